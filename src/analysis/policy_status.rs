@@ -7,7 +7,7 @@ use std::fmt;
 use crate::api::policy::{DegradedLevel, PolicyCondition, WorstGroup};
 use crate::api::{ObjectMeta, PlacementPolicyStatus};
 use crate::groups::{PlacementPolicySpec, PolicyError, Source};
-use crate::model::{PodKey, Selector, Str};
+use crate::model::{OrderBy, PodKey, Selector, Str};
 use crate::placement::{ClusterStanding, FailureDomains, GroupStanding};
 use crate::snapshot::{NamespaceScope, PodQuery, View};
 
@@ -162,9 +162,9 @@ pub fn figures(view: &View<'_>, domains: &FailureDomains) -> BTreeMap<PodKey, Fi
         }
     }
     for found in figures.values_mut() {
-        found.degraded.sort();
+        found.degraded.order_by(Ord::cmp);
         found.degraded.truncate(DEGRADED_MAX);
-        found.worst.sort_by(|one, other| one.order().cmp(&other.order()));
+        found.worst.order_by(|one, other| one.order().cmp(&other.order()));
         found.worst.truncate(WORST_MAX);
     }
     figures

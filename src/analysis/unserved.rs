@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::api::{self, DEFAULT_SCHEDULER};
-use crate::model::{PodKey, Str};
+use crate::model::{CollectSorted, PodKey, Str};
 use crate::snapshot::{PodInfo, View};
 
 /// Whether no scheduler seems to serve the name that a pending pod has. A scheduler that cannot
@@ -29,7 +29,7 @@ pub fn unserved(view: &View<'_>, pods: &[api::Pod]) -> BTreeMap<Str, Vec<PodKey>
     by_name.retain(|_, pods| pods.iter().all(|pod| pod.unscheduled.is_none()));
     by_name.retain(|_, pods| is_unserved(view, &pods[0]));
     let keys = |pods: Vec<PodInfo>| pods.into_iter().map(|pod| pod.key).collect();
-    by_name.into_iter().map(|(name, pods)| (name, keys(pods))).collect()
+    by_name.into_iter().map(|(name, pods)| (name, keys(pods))).collect_sorted()
 }
 
 #[cfg(test)]

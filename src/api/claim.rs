@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use super::amounts::ResourceRequirements;
-use super::meta::{ObjectMeta, null_as_default, str_is_empty};
-use crate::model::{LabelSelector, Str};
+use super::meta::{ObjectMeta, str_is_empty};
+use crate::model::{LabelSelector, Str, null_as_default};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]

@@ -6,8 +6,9 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-use super::meta::{Object, ObjectMeta, is_custom, null_as_default};
-use crate::model::Str;
+use super::decode::from_json;
+use super::meta::{Object, ObjectMeta, is_custom};
+use crate::model::{CollectSorted, Str, null_as_default};
 
 /// The annotation with which users accept what the audit finds about a database. Its value is the
 /// reason.
@@ -37,7 +38,7 @@ impl CustomResource {
     /// name.
     pub(super) fn read(group: Option<&str>, kind: &str, text: &RawValue) -> Option<Self> {
         let group = group.filter(|group| is_custom(group))?;
-        let mut object: Self = serde_json::from_str(text.get()).ok()?;
+        let mut object: Self = from_json(text.get()).ok()?;
         (object.group, object.kind) = (group.into(), kind.into());
         if object.metadata.namespace.is_empty() {
             object.metadata.namespace = DEFAULT_NAMESPACE.into();
@@ -197,7 +198,11 @@ fn identity<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ObjectMeta, D:
         uid: full.uid,
         resource_version: full.resource_version,
         owner_references: full.owner_references,
-        annotations: full.annotations.into_iter().filter(|(key, _)| &**key == ACCEPT).collect(),
+        annotations: full
+            .annotations
+            .into_iter()
+            .filter(|(key, _)| &**key == ACCEPT)
+            .collect_sorted(),
         ..ObjectMeta::default()
     })
 }

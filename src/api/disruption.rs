@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::meta::{ObjectMeta, null_as_default, text_map};
+use super::meta::{ObjectMeta, text_map};
 use super::pod::PodCondition;
-use crate::model::{LabelSelector, Str};
+use crate::model::{LabelSelector, Str, null_as_default};
 
 /// A policy/v1 PodDisruptionBudget.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -6,7 +6,7 @@ use std::fmt;
 use serde::de::{self, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
-use crate::model::{Labels, PodKey, Str};
+use crate::model::{CollectSorted, Labels, PodKey, Str, null_as_default};
 
 /// The metadata that Quorate reads.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -100,22 +100,13 @@ impl ObjectMeta {
     }
 }
 
-/// Decodes `null` as the default value, as Go does.
-pub(crate) fn null_as_default<'de, D, T>(deserializer: D) -> Result<T, D::Error>
-where
-    D: Deserializer<'de>,
-    T: Default + Deserialize<'de>,
-{
-    Ok(Option::deserialize(deserializer)?.unwrap_or_default())
-}
-
 /// Decodes a map of texts. As in Go, `null` is an empty map or text.
 pub(crate) fn text_map<'de, D>(deserializer: D) -> Result<BTreeMap<Str, Str>, D::Error>
 where
     D: Deserializer<'de>,
 {
     let map: BTreeMap<Str, Option<Str>> = null_as_default(deserializer)?;
-    Ok(map.into_iter().map(|(key, text)| (key, text.unwrap_or_default())).collect())
+    Ok(map.into_iter().map(|(key, text)| (key, text.unwrap_or_default())).collect_sorted())
 }
 
 /// Decodes a time. The error contains the original text.

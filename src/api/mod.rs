@@ -27,7 +27,7 @@ pub use amounts::{ResourceList, ResourceRequirements};
 pub use change::Change;
 pub use claim::PersistentVolumeClaim;
 pub use custom::{ACCEPT, CustomResource, LabelValues};
-pub use decode::{DecodeError, FieldProblem, Format, Objects, decode, from_value};
+pub use decode::{DecodeError, FieldProblem, Format, Objects, decode, from_value, to_value};
 pub use disruption::PodDisruptionBudget;
 pub use event::Event;
 pub use kinds::{Kind, Need, ObjectChange, Watched};

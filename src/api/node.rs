@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use super::amounts::ResourceList;
 use super::amounts::amounts;
-use super::meta::{ObjectMeta, is_false, null_as_default};
-use crate::model::{Str, Taint};
+use super::meta::{ObjectMeta, is_false};
+use crate::model::{Str, Taint, null_as_default};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]

@@ -5,9 +5,11 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::amounts::{ResourceList, ResourceRequirements, amounts};
-use super::meta::{ObjectMeta, is_false, null_as_default, optional_time, str_is_empty, text_map};
+use super::meta::{ObjectMeta, is_false, optional_time, str_is_empty, text_map};
 use super::volume::{ResourceClaimRef, Volume, VolumeMount};
-use crate::model::{LabelSelector, NodeSelector, PreferredSchedulingTerm, Str, Toleration};
+use crate::model::{
+    LabelSelector, NodeSelector, PreferredSchedulingTerm, Str, Toleration, null_as_default,
+};
 
 /// The scheduler that the API server writes into pods that name none.
 pub const DEFAULT_SCHEDULER: &str = "default-scheduler";

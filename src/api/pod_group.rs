@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::meta::{ObjectMeta, null_as_default};
-use crate::model::Str;
+use super::meta::ObjectMeta;
+use crate::model::{Str, null_as_default};
 
 /// A scheduling.k8s.io/v1beta1 PodGroup.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::meta::{ObjectMeta, null_as_default, optional_time};
-use crate::model::{LabelSelector, Str};
+use super::meta::{ObjectMeta, optional_time};
+use crate::model::{LabelSelector, Str, null_as_default};
 
 /// Placement rules for databases in one namespace.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]

@@ -3,11 +3,11 @@
 use serde::{Deserialize, Serialize};
 
 use super::amounts::{ResourceList, amounts, optional_amount};
-use super::meta::{ObjectMeta, is_false, null_as_default, str_is_empty};
+use super::meta::{ObjectMeta, is_false, str_is_empty};
 use super::volume::{
     AwsElasticBlockStore, AzureDisk, Cinder, CsiVolume, GcePersistentDisk, PortworxVolume,
 };
-use crate::model::{LabelSelector, NodeSelector, Quantity, Str};
+use crate::model::{LabelSelector, NodeSelector, Quantity, Str, null_as_default};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]

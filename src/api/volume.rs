@@ -5,8 +5,8 @@ use serde::ser::SerializeMap;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::claim::ClaimTemplate;
-use super::meta::{is_false, null_as_default, str_is_empty};
-use crate::model::Str;
+use super::meta::{is_false, str_is_empty};
+use crate::model::{Str, null_as_default};
 
 /// A field whose content does not matter.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

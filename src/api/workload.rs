@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::claim::ClaimTemplate;
-use super::meta::{ObjectMeta, null_as_default, text_map};
+use super::meta::{ObjectMeta, text_map};
 use super::pod::PodSpec;
-use crate::model::{LabelSelector, Str};
+use crate::model::{LabelSelector, Str, null_as_default};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]

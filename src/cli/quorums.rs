@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use comfy_table::Table;
 
 use super::new_table;
-use crate::model::Str;
+use crate::model::{CollectSorted, Str};
 use crate::sim::compare::Comparison;
 use crate::sim::report::SimulationReport;
 
@@ -19,8 +19,10 @@ pub fn text(report: &SimulationReport) -> String {
         return String::new();
     }
     let mut text = format!("\nThe databases at the end:\n\n{}\n", placers_table(rows).trim_fmt());
-    let groups: BTreeSet<&Str> =
-        rows.iter().flat_map(|row| row.databases.lost.iter().map(|lost| &lost.group)).collect();
+    let groups: BTreeSet<&Str> = rows
+        .iter()
+        .flat_map(|row| row.databases.lost.iter().map(|lost| &lost.group))
+        .collect_sorted();
     if !groups.is_empty() {
         text += &format!("\n{}\n", groups_table(rows, &groups).trim_fmt());
         let more = groups.len().saturating_sub(GROUPS_SHOWN_MAX);

@@ -15,7 +15,7 @@ use crate::config::{
 };
 use crate::framework::Registry;
 use crate::kubernetes::{self, DaemonError, Options, Recording};
-use crate::model::Str;
+use crate::model::{CollectSorted, Str};
 use crate::plugins::registry;
 use crate::scheduler::recording::Header;
 use crate::scheduler::topology;
@@ -125,7 +125,7 @@ fn configuration(
 /// In shadow mode, copies the first profile for each of the named schedulers.
 fn take_names(configuration: &mut EffectiveConfiguration, names: &str) {
     let names: BTreeSet<&str> =
-        names.split(',').map(str::trim).filter(|name| !name.is_empty()).collect();
+        names.split(',').map(str::trim).filter(|name| !name.is_empty()).collect_sorted();
     let Some(first) = configuration.profiles.first().filter(|_| !names.is_empty()).cloned() else {
         return;
     };

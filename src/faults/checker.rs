@@ -43,6 +43,7 @@ use crate::api;
 use crate::lease;
 use crate::model::{Instant, PodKey, Str};
 use crate::scheduler::{AuditResults, Effect, EffectId, Op, Outcome, Reply};
+use rustc_hash::FxHashMap;
 
 /// A picture older than this must not be decided on.
 const STALE_AFTER: Duration = Duration::from_secs(90);
@@ -71,17 +72,17 @@ pub struct Checker {
     /// The last binding of each pod that a process decided, since it was started.
     latest: BTreeMap<(usize, Str), PostId>,
     /// Where a process has last said that a pod is going to be: its claims are being made ready.
-    expected: BTreeMap<(usize, Str), Str>,
+    expected: FxHashMap<(usize, Str), Str>,
     /// The bindings that have been decided and have not left yet.
     wanted: BTreeMap<(usize, EffectId), PostId>,
     /// The bindings that have left, and whose process has no answer that reports the outcome.
     unanswered: BTreeMap<(usize, EffectId), PostId>,
     /// Who bound a pod.
-    bound_by: BTreeMap<Str, Writer>,
+    bound_by: FxHashMap<Str, Writer>,
     /// The candidates, by process.
-    candidates: BTreeMap<usize, Candidate>,
+    candidates: FxHashMap<usize, Candidate>,
     /// Until when each process is to be patient, and since when it knows.
-    patience: BTreeMap<usize, (Instant, Instant)>,
+    patience: FxHashMap<usize, (Instant, Instant)>,
     pub broken: Option<Broken>,
 }
 

@@ -12,7 +12,7 @@ use crate::process::Ask;
 use crate::scheduler::{Effect, EffectId, Op, Reply};
 
 /// One life of one process.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Who {
     pub seat: usize,
     pub incarnation: u32,

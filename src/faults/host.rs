@@ -1,8 +1,9 @@
 //! Where a process runs: its feeds, its candidate for the lease and its reports, on one clock. In
 //! the daemon tokio connects them. A process starts from nothing and leaves nothing behind.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
+
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::clock::Clock;
 use super::dice::Dice;
@@ -32,11 +33,11 @@ pub struct Host {
     resigns: bool,
     reports: Reports,
     /// Conditions that wait for a writer.
-    conditions: BTreeMap<EffectId, Effect>,
+    conditions: FxHashMap<EffectId, Effect>,
     /// The namespaces in which conditions are being written.
-    writing: BTreeMap<EffectId, Str>,
+    writing: FxHashMap<EffectId, Str>,
     /// The calls that somebody waits for. Each is answered once.
-    awaited: BTreeSet<EffectId>,
+    awaited: FxHashSet<EffectId>,
     dice: Dice,
     /// For kinds that the API servers of the model do not have. They answer at once and without
     /// faults, so that such a kind does not change what happens with a seed.
@@ -80,9 +81,9 @@ impl Host {
             election,
             resigns: false,
             reports: Reports::default(),
-            conditions: BTreeMap::new(),
-            writing: BTreeMap::new(),
-            awaited: BTreeSet::new(),
+            conditions: FxHashMap::default(),
+            writing: FxHashMap::default(),
+            awaited: FxHashSet::default(),
             dice: Dice::new(seed, &format!("process {seat}.{incarnation}")),
             spare_dice: Dice::new(seed, "missing kinds"),
         }

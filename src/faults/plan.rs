@@ -11,7 +11,7 @@ use super::fault::{Fault, FaultSet};
 use super::pods::{self, Members};
 use super::tenant::{AMONG_FAULTS, Trouble, Webhook};
 use crate::api::{self, Object as _};
-use crate::model::{Instant, PodKey};
+use crate::model::{CollectSorted, Instant, OrderBy, PodKey};
 
 /// How long faults strike.
 pub const FAULTS_LAST: Duration = Duration::from_secs(240);
@@ -93,7 +93,7 @@ impl Plan {
         if faults.contains(Fault::Tenant) {
             plan.let_in_tenant(Trouble::new(seed, &plan.nodes, &AMONG_FAULTS), scope);
         }
-        plan.acts.sort_by_key(|(at, _)| *at);
+        plan.acts.order_by_key(|(at, _)| *at);
         plan
     }
 
@@ -121,7 +121,7 @@ impl Plan {
             Act::Create(pod) => Some(&**pod),
             _ => None,
         });
-        self.pods.iter().chain(later).map(|pod| pod.metadata.name.to_string()).collect()
+        self.pods.iter().chain(later).map(|pod| pod.metadata.name.to_string()).collect_sorted()
     }
 
     fn add_pods(&mut self, members: Vec<Members>, scope: &Scope) {

@@ -1,7 +1,7 @@
 //! The oracle's own arithmetic: whether a node may take a pod, told from plain objects. It shares
 //! no code with the core and knows only what plans contain.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::api;
@@ -127,7 +127,7 @@ impl Scene<'_> {
             return Some(format!("{taken:?} are taken of {offered:?}, and {asked:?} come"));
         }
         let on = self.placed.iter().filter(|placed| **placed.node == *name && !placed.doubtful);
-        let taken: BTreeSet<i32> = on.flat_map(|placed| ports(placed.pod)).collect();
+        let taken: Vec<i32> = on.flat_map(|placed| ports(placed.pod)).collect();
         let port = ports(pod).find(|port| taken.contains(port))?;
         Some(format!("the host port {port} is taken"))
     }

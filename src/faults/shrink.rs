@@ -9,6 +9,7 @@ use super::run::run;
 use super::timed;
 use super::world::Setup;
 use crate::framework::ProfileError;
+use crate::model::CollectSorted;
 
 /// So many runs are spent on it at most.
 const RUNS_MAX: u32 = 150;
@@ -88,8 +89,8 @@ impl Search<'_> {
             let mut from = 0;
             while from < left.len() && self.runs < RUNS_MAX {
                 let part = left[from..left.len().min(from + step)].to_vec();
-                let more: BTreeSet<String> = part.iter().cloned().collect();
-                let without = scope.without.union(&more).cloned().collect();
+                let more: BTreeSet<String> = part.iter().cloned().collect_sorted();
+                let without = scope.without.union(&more).cloned().collect_sorted();
                 let smaller = Scope { faults: scope.faults, without };
                 if self.breaks(&smaller)? {
                     *scope = smaller;

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use rustc_hash::FxHashMap;
 use xxhash_rust::xxh3::Xxh3;
 
 use super::checker::{Checker, PostId, Wanted};
@@ -47,7 +48,7 @@ pub struct World<'a> {
     pub(super) replicas: Vec<Replica>,
     pub(super) streams: BTreeMap<u64, Stream>,
     /// Lists of which not all pages are read, by their token.
-    pub(super) lists: BTreeMap<Str, (u64, Vec<Object>)>,
+    pub(super) lists: FxHashMap<Str, (u64, Vec<Object>)>,
     pub(super) seats: Vec<Seat>,
     pub(super) checker: Checker,
     pub(super) injected: Injected,
@@ -55,7 +56,7 @@ pub struct World<'a> {
     pub(super) healed: bool,
     pub(super) dice: WorldDice,
     /// Until when lines of a kind are late, and by how much.
-    pub(super) late: BTreeMap<Kind, (Instant, Duration)>,
+    pub(super) late: FxHashMap<Kind, (Instant, Duration)>,
     /// So many starts of watches are answered with 410.
     pub(super) refused_starts: u32,
     /// Names that were given, so that each object has its own uid.
@@ -66,7 +67,7 @@ pub struct World<'a> {
     /// How often processes have turned.
     pub(super) turns: u64,
     /// What a webhook has said to calls: it says the same to each copy of them.
-    pub(super) verdicts: BTreeMap<(Who, EffectId), Admission>,
+    pub(super) verdicts: FxHashMap<(Who, EffectId), Admission>,
     pub(super) lease: LeaseObject,
     /// The controller of volumes and the driver.
     pub(super) storage: Storage,
@@ -129,19 +130,19 @@ impl<'a> World<'a> {
             history: History::default(),
             replicas,
             streams: BTreeMap::new(),
-            lists: BTreeMap::new(),
+            lists: FxHashMap::default(),
             seats: (0..seats).map(|_| Seat::empty()).collect(),
             checker: Checker::default(),
             injected: Injected::default(),
             healed: false,
             dice,
-            late: BTreeMap::new(),
+            late: FxHashMap::default(),
             refused_starts: 0,
             uids: 0,
             away: BTreeSet::new(),
             writes_by_us: 0,
             turns: 0,
-            verdicts: BTreeMap::new(),
+            verdicts: FxHashMap::default(),
             lease: LeaseObject::default(),
             storage: Storage::default(),
             making: BTreeSet::new(),

@@ -66,7 +66,9 @@ impl Framework {
         }
         let mut alive = asked.clone();
         prepared.narrow(view, &mut alive);
-        diagnosis.nodes_outside = asked.len() - alive.len();
+        if prepared.narrowed.is_some() {
+            diagnosis.nodes_outside = asked.len() - alive.len();
+        }
         self.run_filters(pod, view, &prepared, &mut alive, &mut refusals)?;
         diagnosis.refusals = self.named(refusals);
         Ok(Filtered { feasible: alive.to_vec(), diagnosis })

@@ -3,10 +3,12 @@
 use serde::Serialize;
 use serde_json::{Map, Value};
 
+use crate::api::to_value;
+use crate::model::CollectSorted;
+
 /// The patch that turns one object into another; none if they are equal or cannot be written.
 pub(super) fn merge_patch<T: Serialize>(old: &T, new: &T) -> Option<Value> {
-    let (old, new) = (serde_json::to_value(old).ok()?, serde_json::to_value(new).ok()?);
-    difference(&old, &new)
+    difference(&to_value(old).ok()?, &to_value(new).ok()?)
 }
 
 /// An object after a patch.
@@ -42,7 +44,7 @@ fn difference(old: &Value, new: &Value) -> Option<Value> {
         };
         Some((key.clone(), value))
     });
-    Some(Value::Object(removed.chain(changed).collect::<Map<String, Value>>()))
+    Some(Value::Object(removed.chain(changed).collect_sorted::<Map<String, Value>>()))
 }
 
 #[cfg(test)]

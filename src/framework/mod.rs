@@ -29,7 +29,7 @@ pub use diagnosis::Diagnosis;
 pub use filtering::{Filtered, PreparedFilters};
 pub use framework::{Framework, ProfileError};
 pub use merge_patch::merged;
-pub use normalize::Normalize;
+pub use normalize::{Normalize, min_and_max};
 pub use plugin::{
     BetterNodes, BindPlugin, Binding, Filter, PreBindPlugin, PreEnqueuePlugin, Prepared, Progress,
     QueueSortPlugin, ReadyFilter, ReservePlugin, SCORE_MAX, Score, SetPlugin, Subject, Write,

@@ -26,10 +26,16 @@ impl Normalize {
     }
 }
 
+/// The lowest and the highest score; both are 0 if there are no scores.
+pub fn min_and_max(scores: &[i64]) -> (i64, i64) {
+    let first = scores.first().copied().unwrap_or(0);
+    scores.iter().fold((first, first), |(min, max), score| (min.min(*score), max.max(*score)))
+}
+
 /// DefaultNormalizeScore of kube-scheduler. If no score is above 0, all stay 0, or become 100 in
 /// reverse.
 fn by_max(scores: &mut [i64], reverse: bool) {
-    let max = scores.iter().copied().max().unwrap_or(0);
+    let (_, max) = min_and_max(scores);
     if max <= 0 {
         if reverse {
             scores.fill(SCORE_MAX);
@@ -43,10 +49,7 @@ fn by_max(scores: &mut [i64], reverse: bool) {
 }
 
 fn by_range(scores: &mut [i64]) {
-    let (Some(min), Some(max)) = (scores.iter().copied().min(), scores.iter().copied().max())
-    else {
-        return;
-    };
+    let (min, max) = min_and_max(scores);
     let range = i128::from(max) - i128::from(min);
     for score in scores {
         let above = i128::from(*score) - i128::from(min);

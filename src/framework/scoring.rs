@@ -87,6 +87,7 @@ impl Framework {
         let keep_raw = matches!(keep, Keep::All(_));
         let mut totals = vec![0_i64; nodes.len()];
         let mut scores = vec![0_i64; nodes.len()];
+        let mut same_total = 0;
         for (name, plugin, weight) in &self.scores {
             let stage = match contained(name, || plugin.prepare_score(pod, view, nodes))? {
                 Prepared::Skip => continue,
@@ -95,18 +96,24 @@ impl Framework {
             };
             let same = contained(name, || stage.same_for_all())?;
             if let Some(score @ 0..=SCORE_MAX) = same.filter(|_| !keep_raw) {
-                totals.iter_mut().for_each(|total| *total += weight * score);
+                same_total += weight * score;
                 keep.same(name, *weight, score);
                 continue;
             }
             scores.fill(0);
             let raw = run_score(name, &*stage, &mut scores, keep_raw)?;
-            for (total, score) in totals.iter_mut().zip(&scores) {
-                *total += weight * score;
-            }
+            add_weighted(&mut totals, &scores, *weight);
             keep.each(name, *weight, raw, &scores);
         }
+        totals.iter_mut().for_each(|total| *total += same_total);
         Ok(totals)
+    }
+}
+
+fn add_weighted(totals: &mut [i64], scores: &[i64], weight: i64) {
+    for index in 0..totals.len().min(scores.len()) {
+        // Both are checked to be small and not negative. With 32 bits, the product is faster.
+        totals[index] += i64::from(weight as u32) * i64::from(scores[index] as u32);
     }
 }
 

@@ -16,7 +16,7 @@ use super::policy::{Check, Policy, PolicyError};
 use super::preset::{OwnerKind, Preset, PresetError};
 use super::rule::Rule;
 use crate::api::{ClusterPlacementPolicy, PlacementPolicy};
-use crate::model::{Labels, Str};
+use crate::model::{CollectSorted, Labels, OrderBy, Str};
 
 type Overlaid = FxHashMap<(usize, Option<usize>), Arc<Definition>>;
 
@@ -29,7 +29,7 @@ pub struct Catalogue {
     /// The presets that make several kinds of groups, whose names then tell the groups apart.
     several: Vec<Str>,
     /// Definitions by a label key that their pods must have.
-    by_label: FxHashMap<Str, Vec<usize>>,
+    by_label: FxHashMap<Str, ByLabelValue>,
     /// The kinds of objects that own pods of presets, by their names.
     kinds: FxHashMap<Str, Vec<Owned>>,
     unknown: Arc<Definition>,
@@ -54,6 +54,28 @@ struct Found {
     places: Vec<usize>,
     /// The pod's labels with the keys that the preset has for them, where they are others.
     labels: Option<Labels>,
+}
+
+/// The definitions that require one label key. Many share a key such as `app`.
+#[derive(Clone, Debug, Default)]
+struct ByLabelValue {
+    any_value: Vec<usize>,
+    by_value: FxHashMap<Str, Vec<usize>>,
+}
+
+impl ByLabelValue {
+    fn insert(&mut self, values: &[Str], definition: usize) {
+        if values.is_empty() {
+            self.any_value.push(definition);
+        }
+        for value in values {
+            self.by_value.entry(value.clone()).or_default().push(definition);
+        }
+    }
+
+    fn get(&self, value: &Str) -> impl Iterator<Item = &usize> {
+        self.any_value.iter().chain(self.by_value.get(value).map_or(&[][..], Vec::as_slice))
+    }
 }
 
 impl Default for Catalogue {
@@ -82,9 +104,9 @@ impl Catalogue {
             }
             for definition in definitions {
                 // A definition that demands no label is refused before.
-                if let Some(key) = definition.demanded_label() {
-                    let places = catalogue.by_label.entry(key.clone()).or_default();
-                    places.push(catalogue.definitions.len());
+                if let Some(label) = definition.demanded_label() {
+                    let by_value = catalogue.by_label.entry(label.key.clone()).or_default();
+                    by_value.insert(&label.values, catalogue.definitions.len());
                 }
                 catalogue.definitions.push(Arc::new(definition));
             }
@@ -108,9 +130,9 @@ impl Catalogue {
         cluster_policies: impl IntoIterator<Item = &'a ClusterPlacementPolicy>,
     ) -> (Self, Vec<(Source, Str, PolicyError)>) {
         let mut own: Vec<&PlacementPolicy> = policies.into_iter().collect();
-        own.sort_by_key(|policy| (policy.metadata.creation_timestamp, &policy.metadata.name));
+        own.order_by_key(|policy| (policy.metadata.creation_timestamp, &policy.metadata.name));
         let mut all: Vec<&ClusterPlacementPolicy> = cluster_policies.into_iter().collect();
-        all.sort_by_key(|policy| (policy.metadata.creation_timestamp, &policy.metadata.name));
+        all.order_by_key(|policy| (policy.metadata.creation_timestamp, &policy.metadata.name));
         let own = own.into_iter().map(|policy| {
             let source = Source::Policy(policy.metadata.name.clone());
             (source, policy.metadata.namespace.clone(), policy.check())
@@ -197,7 +219,7 @@ impl Catalogue {
     pub fn declaring_kinds(&self) -> BTreeSet<ResourceKind> {
         let known = self.definitions.iter().filter(|definition| !definition.rule_is_guess);
         let sizes = known.filter_map(|definition| definition.size_from.as_ref());
-        sizes.map(|size| size.resource.clone()).collect()
+        sizes.map(|size| size.resource.clone()).collect_sorted()
     }
 
     /// The definitions of the presets.
@@ -214,9 +236,10 @@ impl Catalogue {
 
     /// The definitions that fit these labels.
     fn matching(&self, labels: &Labels) -> Vec<usize> {
-        let places = labels.iter().filter_map(|(key, _)| self.by_label.get(key)).flatten();
+        let places =
+            labels.iter().filter_map(|(key, value)| Some(self.by_label.get(key)?.get(value)));
         let fits = |place: &usize| self.definitions[*place].selector.matches(labels);
-        places.copied().filter(fits).collect()
+        places.flatten().copied().filter(fits).collect()
     }
 
     /// The definitions of the preset that fits best: one that knows the pod's labels, and if
@@ -272,7 +295,7 @@ impl Catalogue {
     /// about the labels.
     fn best(&self, mut places: Vec<usize>, is_owned: impl Fn(&usize) -> bool) -> Vec<usize> {
         let said = |place: &usize| self.definitions[*place].selector.requirements().len();
-        places.sort_by_cached_key(|place| (!is_owned(place), Reverse(said(place)), *place));
+        places.order_by_key(|place| (!is_owned(place), Reverse(said(place)), *place));
         places.dedup();
         if let Some(best) = places.first().map(|place| self.definitions[*place].source.clone()) {
             places.retain(|place| self.definitions[*place].source == best);

@@ -78,12 +78,12 @@ pub enum CopyUnit {
 pub(super) const PATIENCE_DEFAULT: Duration = Duration::from_secs(5 * 60);
 
 impl Definition {
-    /// A label without which no pod belongs to the group.
-    pub(super) fn demanded_label(&self) -> Option<&Str> {
+    /// A label that all pods of the group have. Without values, any value will do.
+    pub(super) fn demanded_label(&self) -> Option<&Requirement> {
         let demands = |requirement: &&Requirement| {
             matches!(requirement.operator, Operator::Equals | Operator::In | Operator::Exists)
         };
-        self.selector.requirements().iter().find(demands).map(|requirement| &requirement.key)
+        self.selector.requirements().iter().find(demands)
     }
 
     /// The rule for so many voters; a guess from their number where nothing is known of the pods.

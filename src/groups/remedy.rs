@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::evidence::VerifiedBy;
-use crate::model::{Labels, Str};
+use crate::model::{CollectSorted, Labels, Str};
 
 /// What stands for the label of the nodes in a value.
 const LEVEL: &str = "$level";
@@ -174,7 +174,7 @@ impl Setting {
     /// waits for it: where no better node is left, schedulers ignore it.
     pub fn value_for(&self, level: &str, members: &Labels) -> Value {
         let labels: serde_json::Map<String, Value> =
-            members.iter().map(|(key, value)| (key.to_string(), json!(**value))).collect();
+            members.iter().map(|(key, value)| (key.to_string(), json!(**value))).collect_sorted();
         let selector = json!({"matchLabels": labels});
         if let Some(value) = &self.value {
             return filled(value, level, &selector);
@@ -206,7 +206,11 @@ fn filled(value: &Value, level: &str, selector: &Value) -> Value {
         Value::Object(fields) => {
             let fields = fields.iter();
             let name = |key: &String| if key == LEVEL { level.to_owned() } else { key.clone() };
-            fields.map(|(key, value)| (name(key), filled(value, level, selector))).collect()
+            Value::Object(
+                fields
+                    .map(|(key, value)| (name(key), filled(value, level, selector)))
+                    .collect_sorted(),
+            )
         }
         other => other.clone(),
     }

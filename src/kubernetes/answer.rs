@@ -4,15 +4,18 @@ use std::error::Error as StdError;
 use std::io;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use http::{HeaderMap, Request, Response, header};
 use kube::Client;
 use kube::client::Body;
 use kube::core::Status;
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
 use tokio::time::Instant as Point;
 
 use super::permit::Permit;
-use super::requests::cut;
+use super::requests::{Written, cut};
 use crate::api;
 use crate::api::decode::from_json;
 use crate::model::Str;
@@ -80,10 +83,27 @@ pub(super) async fn ask(
     if unsent { Answer::NotSent } else { Answer::Unknown }
 }
 
+/// Sends a request that changes nothing, and returns the object in the answer. Use this to read a
+/// few fields: each type of k8s-openapi that is decoded makes the build slower.
+pub(super) fn ask_json(client: &Client, request: Written) -> BoxFuture<'_, kube::Result<Value>> {
+    let request = request.map_err(|error| kube::Error::Service(Box::new(error)));
+    Box::pin(async { client.request(request?).await })
+}
+
+/// The items of a list in an answer; none if the list is missing.
+pub(super) fn items(list: &Value) -> std::slice::Iter<'_, Value> {
+    list.as_array().map(|items| items.iter()).unwrap_or_default()
+}
+
+/// Decodes a body as a text, like all other JSON, so that the decoder is compiled once.
+pub(super) fn decode<T: DeserializeOwned>(body: &[u8]) -> serde_json::Result<T> {
+    serde_json::from_str(str::from_utf8(body).map_err(serde::de::Error::custom)?)
+}
+
 impl Answer {
     /// Classifies an answer, which may come from a proxy in front of the API server.
     fn new(code: u16, retry_after: Option<Duration>, body: Vec<u8>) -> Self {
-        let is_of_api_server = || serde_json::from_slice::<Typed>(&body).is_ok();
+        let is_of_api_server = || decode::<Typed>(&body).is_ok();
         match code {
             // Only the API server knows whether something was done or does not exist.
             200..300 | 404 if !is_of_api_server() => Self::Unknown,
@@ -166,7 +186,7 @@ async fn read(response: Response<Body>) -> Result<Answer, kube::Error> {
 
 /// The error message of the API server or of a proxy.
 fn message(body: &[u8]) -> Str {
-    let status = serde_json::from_slice::<Status>(body).ok();
+    let status = decode::<Status>(body).ok();
     let said = status.map(|status| status.message);
     let said = said.unwrap_or_else(|| String::from_utf8_lossy(body).trim().to_owned());
     cut(&said, MESSAGE_BYTES_MAX).into()
@@ -189,7 +209,7 @@ fn cause_of(code: u16, message: &str) -> u16 {
 
 /// Whether the API server names this cause.
 fn names_cause(body: &[u8], cause: &str) -> bool {
-    let details = serde_json::from_slice::<Status>(body).ok().and_then(|status| status.details);
+    let details = decode::<Status>(body).ok().and_then(|status| status.details);
     details.is_some_and(|details| details.causes.iter().any(|one| one.reason == cause))
 }
 

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use futures::FutureExt;
 use http::{Method, Request};
 use kube::Client;
 use tokio::runtime::Handle;
@@ -50,7 +51,7 @@ impl Calls {
         let about_pod = !matches!(effect.op, Op::Write { .. });
         let permit = Permit::new(self.clock, &self.tenure, effect.epoch, effect.not_after);
         let deadline = Point::now() + effect.answer_within;
-        self.runtime.spawn(async move {
+        let call = async move {
             let answer = match written {
                 Ok(request) => {
                     // A read does no harm at any time.
@@ -67,6 +68,7 @@ impl Calls {
             let reply = Reply { id, outcome: answer.outcome(), pod, message: answer.message() };
             // There is no receiver if the daemon is ending.
             _ = replies.send(reply);
-        });
+        };
+        self.runtime.spawn(call.boxed());
     }
 }

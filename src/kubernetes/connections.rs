@@ -5,15 +5,17 @@ use std::collections::VecDeque;
 use std::io::ErrorKind;
 use std::time::Duration;
 
-use axum::Router;
 use hyper::server::conn::http1;
+use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
-use hyper_util::service::TowerToHyperService;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::AbortHandle;
 use tokio::time::{sleep, timeout};
 use tokio_rustls::TlsAcceptor;
+
+use super::http::Endpoints;
+use super::tasks::spawn;
 
 /// How many connections are open at most. A new one replaces the oldest one.
 const CONNECTIONS_MAX: usize = 64;
@@ -30,6 +32,11 @@ const PAUSE: Duration = Duration::from_secs(1);
 #[derive(Default)]
 struct Connections(VecDeque<AbortHandle>);
 
+/// A connection with or without TLS.
+trait Socket: AsyncRead + AsyncWrite + Send + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Socket for T {}
+
 impl Connections {
     fn add(&mut self, new: AbortHandle) {
         self.0.retain(|connection| !connection.is_finished());
@@ -43,12 +50,12 @@ impl Connections {
 }
 
 /// Answers the requests of all connections, with TLS if there is an acceptor.
-pub(super) async fn serve(listener: TcpListener, tls: Option<TlsAcceptor>, routes: Router) {
+pub(super) async fn serve(listener: TcpListener, tls: Option<TlsAcceptor>, endpoints: Endpoints) {
     let mut connections = Connections::default();
     loop {
         match listener.accept().await {
             Ok((stream, _)) => {
-                let connection = tokio::spawn(answer(stream, tls.clone(), routes.clone()));
+                let connection = spawn(answer(stream, tls.clone(), endpoints.clone()));
                 connections.add(connection.abort_handle());
             }
             // The client has already left.
@@ -61,21 +68,22 @@ pub(super) async fn serve(listener: TcpListener, tls: Option<TlsAcceptor>, route
     }
 }
 
-async fn answer(stream: TcpStream, tls: Option<TlsAcceptor>, routes: Router) {
+async fn answer(stream: TcpStream, tls: Option<TlsAcceptor>, endpoints: Endpoints) {
     let Some(tls) = tls else {
-        return answer_requests(stream, routes).await;
+        return answer_requests(Box::new(stream), endpoints).await;
     };
     if let Ok(Ok(stream)) = timeout(HANDSHAKE_MAX, tls.accept(stream)).await {
-        answer_requests(stream, routes).await;
+        answer_requests(Box::new(stream), endpoints).await;
     }
 }
 
-async fn answer_requests(stream: impl AsyncRead + AsyncWrite + Unpin, routes: Router) {
+async fn answer_requests(stream: Box<dyn Socket>, endpoints: Endpoints) {
+    let service = service_fn(|request| endpoints.respond(request.into_parts().0));
     let answered = http1::Builder::new()
         .timer(TokioTimer::new())
         .header_read_timeout(IDLE_MAX)
         .max_buf_size(BUFFER_BYTES_MAX)
-        .serve_connection(TokioIo::new(stream), TowerToHyperService::new(routes));
+        .serve_connection(TokioIo::new(stream), service);
     // An error means that the client sent no valid request, or left before the answer.
     _ = answered.await;
 }
@@ -83,29 +91,50 @@ async fn answer_requests(stream: impl AsyncRead + AsyncWrite + Unpin, routes: Ro
 #[cfg(test)]
 mod tests {
     use std::io::{Read, Write};
-    use std::net::TcpStream as Client;
-
-    use axum::routing::get;
+    use std::net::{SocketAddr, TcpStream as Client};
 
     use super::*;
+    use crate::kubernetes::clock::Clock;
 
-    fn ask(mut client: &Client) -> String {
-        let request = b"GET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n";
+    async fn start() -> SocketAddr {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap();
+        let health = Default::default();
+        spawn(serve(listener, None, Endpoints { health, clock: Clock::start(), readers: None }));
+        address
+    }
+
+    fn ask(mut client: &Client, request: &str) -> String {
+        let request = format!("{request} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
         let mut answer = String::new();
         // A closed connection gives no answer.
-        _ = client.write_all(request).and_then(|()| client.read_to_string(&mut answer));
+        _ = client.write_all(request.as_bytes()).and_then(|()| client.read_to_string(&mut answer));
         answer
     }
 
     #[tokio::test(flavor = "multi_thread")]
+    async fn method_and_path_select_the_answer() {
+        let address = start().await;
+        let check = |request: &str, code: u16, body: &str| {
+            let answer = ask(&Client::connect(address).unwrap(), request);
+            assert!(answer.starts_with(&format!("HTTP/1.1 {code} ")), "{request}: {answer}");
+            assert!(answer.ends_with(&format!("\r\n\r\n{body}")), "{request}: {answer}");
+        };
+        check("GET /livez", 200, "ok\n");
+        check("GET /healthz?verbose", 200, "ok\n");
+        check("HEAD /readyz", 503, "");
+        check("HEAD /metrics", 200, "");
+        check("POST /livez", 405, "");
+        check("GET /", 404, "");
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
     async fn silent_clients_lose_their_connections_to_new_ones() {
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let address = listener.local_addr().unwrap();
-        tokio::spawn(serve(listener, None, Router::new().route("/", get(|| async { "hello" }))));
+        let address = start().await;
         let silent: Vec<Client> =
             (0..CONNECTIONS_MAX).map(|_| Client::connect(address).unwrap()).collect();
-        assert!(ask(&Client::connect(address).unwrap()).ends_with("hello"));
-        assert_eq!(ask(&silent[0]), "");
-        assert!(ask(&silent[1]).ends_with("hello"));
+        assert!(ask(&Client::connect(address).unwrap(), "GET /livez").ends_with("ok\n"));
+        assert_eq!(ask(&silent[0], "GET /livez"), "");
+        assert!(ask(&silent[1], "GET /livez").ends_with("ok\n"));
     }
 }

@@ -8,16 +8,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use k8s_openapi::api::authorization::v1::{
-    ResourceAttributes, SelfSubjectAccessReview, SelfSubjectAccessReviewSpec,
-};
 use kube::Client;
-use kube::api::{Api, PostParams};
+use serde_json::json;
 use tokio::task::JoinHandle;
 
 use super::discovery::{self, Served};
 use super::feed::{FeedContext, FeedRunner, Source};
+use super::{reviews, tasks};
 use crate::groups::ResourceKind;
+use crate::model::CollectSorted;
 
 /// How soon to check again for kinds that are not installed or not allowed.
 const LOOK_EVERY: Duration = Duration::from_secs(60);
@@ -58,7 +57,7 @@ impl CustomResources {
         self.feeds.retain(|_, feed| !feed.is_finished());
         let is_missing = |kind: &&ResourceKind| !self.feeds.contains_key(*kind);
         let missing: BTreeSet<ResourceKind> =
-            self.kinds.iter().filter(is_missing).cloned().collect();
+            self.kinds.iter().filter(is_missing).cloned().collect_sorted();
         if missing.is_empty() {
             return Ok(());
         }
@@ -67,7 +66,7 @@ impl CustomResources {
                 let name = kind.to_string().into();
                 let source = Source { kind: None, name, path, fields: None };
                 let feed = FeedRunner::new(source, self.context.clone());
-                self.feeds.insert(kind, tokio::spawn(feed.run()));
+                self.feeds.insert(kind, tasks::spawn(feed.run()));
             } else if self.told.insert(kind.clone()) {
                 let kind = &*kind.to_string();
                 let role = "quorate presets rbac";
@@ -85,20 +84,8 @@ impl CustomResources {
 /// Whether this process can list and watch a kind in all namespaces.
 async fn may_watch(client: &Client, kind: &ResourceKind) -> Result<bool, kube::Error> {
     for verb in ["list", "watch"] {
-        let attributes = ResourceAttributes {
-            group: Some(kind.group.to_string()),
-            resource: Some(kind.plural.to_string()),
-            verb: Some(verb.to_owned()),
-            ..ResourceAttributes::default()
-        };
-        let spec = SelfSubjectAccessReviewSpec {
-            resource_attributes: Some(attributes),
-            ..SelfSubjectAccessReviewSpec::default()
-        };
-        let review = SelfSubjectAccessReview { spec, ..SelfSubjectAccessReview::default() };
-        let reviews: Api<SelfSubjectAccessReview> = Api::all(client.clone());
-        let answer = reviews.create(&PostParams::default(), &review).await?;
-        if !answer.status.is_some_and(|status| status.allowed) {
+        let attributes = json!({"group": kind.group, "resource": kind.plural, "verb": verb});
+        if !reviews::we_may(client, attributes).await? {
             return Ok(false);
         }
     }

@@ -14,6 +14,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
+use futures::FutureExt;
 use kube::Client;
 use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
@@ -141,7 +142,7 @@ pub fn run(scheduler: Scheduler, options: Options) -> Result<String, DaemonError
         .enable_all()
         .build()
         .map_err(DaemonError::Runtime)?;
-    let ended = runtime.block_on(schedule(scheduler, options));
+    let ended = runtime.block_on(schedule(scheduler, options).boxed_local());
     // Watches do not end by themselves.
     runtime.shutdown_background();
     ended
@@ -157,7 +158,7 @@ async fn schedule(scheduler: Scheduler, options: Options) -> Result<String, Daem
     let endpoints = Endpoints { health: health.clone(), clock, readers: None };
     if options.http_port != 0 {
         let listener = listen(options.http_port).await?;
-        tasks.start("endpoints", connections::serve(listener, None, endpoints.clone().routes()));
+        tasks.start("endpoints", connections::serve(listener, None, endpoints.clone()));
     }
     if let Some(https) = options.https {
         serve_https(https, endpoints, clients.reading.clone(), &tasks).await?;
@@ -287,7 +288,7 @@ fn on_its_own_thread(driver: Driver) -> Result<oneshot::Receiver<Ended>, DaemonE
         .name("scheduler".to_owned())
         .spawn(move || {
             // There is no receiver only if the daemon has already failed.
-            _ = done.send(runtime.block_on(driver.run()));
+            _ = done.send(runtime.block_on(driver.run().boxed_local()));
         })
         .map_err(DaemonError::Runtime)?;
     Ok(ended)
@@ -314,8 +315,8 @@ async fn serve_https(
     let acceptor = TlsAcceptor::from(Arc::new(settings));
     let listener = listen(https.port).await?;
     let readers = Some(Arc::new(Readers::new(client, endpoints.clock)));
-    let routes = Endpoints { readers, ..endpoints }.routes();
-    tasks.start("HTTPS endpoints", connections::serve(listener, Some(acceptor), routes));
+    let endpoints = Endpoints { readers, ..endpoints };
+    tasks.start("HTTPS endpoints", connections::serve(listener, Some(acceptor), endpoints));
     Ok(())
 }
 

@@ -2,12 +2,17 @@
 
 use std::collections::BTreeSet;
 
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{APIGroup, APIResource};
 use kube::Client;
+use serde_json::Value;
 
+use super::answer::{ask_json, items};
+use super::requests;
 use crate::analysis::audit::FieldChange;
 use crate::groups::ResourceKind;
 use crate::model::Str;
+
+/// The path that lists the API groups.
+pub(super) const GROUPS: &str = "/apis";
 
 /// A kind of the API server.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,14 +28,16 @@ pub(super) async fn find(
     kinds: &BTreeSet<ResourceKind>,
 ) -> Result<Vec<Served>, kube::Error> {
     let mut found = Vec::new();
-    for group in client.list_api_groups().await?.groups {
-        let mut missing: Vec<_> = kinds.iter().filter(|kind| *kind.group == group.name).collect();
+    for group in groups(client).await? {
+        let mut missing: Vec<_> =
+            kinds.iter().filter(|kind| group["name"] == *kind.group).collect();
         for version in versions(&group) {
             if missing.is_empty() {
                 break;
             }
-            let served = client.list_api_group_resources(version).await?.resources;
-            let is_served = |kind: &ResourceKind| served.iter().any(|one| one.name == *kind.plural);
+            let served = resources(client, version).await?;
+            let is_served =
+                |kind: &ResourceKind| served.iter().any(|one| one["name"] == *kind.plural);
             found.extend(missing.extract_if(.., |kind| is_served(kind)).map(|kind| Served {
                 kind: kind.clone(),
                 path: format!("/apis/{version}/{}", kind.plural).into(),
@@ -45,12 +52,13 @@ pub(super) async fn path_of(
     client: &Client,
     change: &FieldChange,
 ) -> Result<Option<String>, kube::Error> {
-    let groups = client.list_api_groups().await?.groups;
-    let named = groups.iter().filter(|group| group.name == *change.group);
+    let groups = groups(client).await?;
+    let named = groups.iter().filter(|group| group["name"] == *change.group);
     for version in named.flat_map(versions) {
-        let served = client.list_api_group_resources(version).await?.resources;
-        let is_meant = |one: &&APIResource| one.kind == *change.kind && !one.name.contains('/');
-        if let Some(APIResource { name: plural, .. }) = served.iter().find(is_meant) {
+        let served = resources(client, version).await?;
+        let of_kind = served.iter().filter(|one| one["kind"] == *change.kind);
+        let mut names = of_kind.filter_map(|one| one["name"].as_str());
+        if let Some(plural) = names.find(|name| !name.contains('/')) {
             let FieldChange { namespace, name, .. } = change;
             let path = format!("/apis/{version}/namespaces/{namespace}/{plural}/{name}");
             return Ok(Some(path));
@@ -59,11 +67,23 @@ pub(super) async fn path_of(
     Ok(None)
 }
 
+/// Each `APIGroup` of the API server.
+async fn groups(client: &Client) -> Result<Vec<Value>, kube::Error> {
+    let list = ask_json(client, requests::read(GROUPS)).await?;
+    Ok(items(&list["groups"]).cloned().collect())
+}
+
+/// Each `APIResource` of a version, such as `apps/v1`.
+async fn resources(client: &Client, version: &str) -> Result<Vec<Value>, kube::Error> {
+    let list = ask_json(client, requests::read(&format!("{GROUPS}/{version}"))).await?;
+    Ok(items(&list["resources"]).cloned().collect())
+}
+
 /// The versions of a group, such as `apps/v1`. The preferred one comes first.
-fn versions(group: &APIGroup) -> impl Iterator<Item = &str> {
-    let preferred = group.preferred_version.as_ref();
-    let others = group.versions.iter().filter(move |version| Some(*version) != preferred);
-    preferred.into_iter().chain(others).map(|version| &*version.group_version)
+fn versions(group: &Value) -> impl Iterator<Item = &str> {
+    let preferred = &group["preferredVersion"];
+    let others = items(&group["versions"]).filter(move |version| *version != preferred);
+    [preferred].into_iter().chain(others).filter_map(|version| version["groupVersion"].as_str())
 }
 
 #[cfg(test)]
@@ -76,7 +96,7 @@ mod tests {
             "versions": [{"groupVersion": "kafka.strimzi.io/v1beta2", "version": "v1beta2"},
                 {"groupVersion": "kafka.strimzi.io/v1", "version": "v1"}],
             "preferredVersion": {"groupVersion": "kafka.strimzi.io/v1", "version": "v1"}}"#;
-        let group: APIGroup = serde_json::from_str(group).unwrap();
+        let group: Value = serde_json::from_str(group).unwrap();
         let found: Vec<&str> = versions(&group).collect();
         assert_eq!(found, ["kafka.strimzi.io/v1", "kafka.strimzi.io/v1beta2"]);
     }

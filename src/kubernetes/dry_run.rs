@@ -1,12 +1,12 @@
 //! Asks the API server whether it accepts a change, without making it.
 
-use http::{Method, Request};
+use http::Method;
 use kube::Client;
 use serde::Serialize;
-use serde_json::Value;
 
+use super::answer::ask_json;
 use super::discovery;
-use super::listing::{Access, ListError, connect};
+use super::listing::{Access, ListError, with_client};
 use super::requests;
 use crate::analysis::audit::{FieldChange, Operation};
 
@@ -25,11 +25,9 @@ pub struct Tried {
 
 /// Tries a change with a dry run: the API server checks it and stores nothing.
 pub fn try_change(access: &Access<'_>, change: &FieldChange) -> Result<Tried, ListError> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    runtime.map_err(ListError::Runtime)?.block_on(async {
-        let client = connect(access).await?;
+    with_client(access, async |client| {
         let path = format!("{} {}", change.kind, change.name);
-        tried(&client, change).await.map_err(|source| ListError::of(&path, source))
+        tried(client, change).await.map_err(|source| ListError::of(&path, source))
     })
 }
 
@@ -39,19 +37,15 @@ async fn tried(client: &Client, change: &FieldChange) -> Result<Tried, kube::Err
         let FieldChange { kind, group, .. } = change;
         return rejected(Vec::new(), format!("it has no kind {kind} in the API group {group:?}"));
     };
-    let object: Value = match client.request(built(requests::read(&path))?).await {
+    let object = match ask_json(client, requests::read(&path)).await {
         Err(kube::Error::Api(status)) => return rejected(Vec::new(), status.message),
         object => object?,
     };
     let patch = change.patch(&object);
     let path = format!("{path}?dryRun=All&fieldValidation=Strict");
     let request = requests::write(Method::PATCH, &path, JSON_PATCH, &patch);
-    match client.request::<Value>(built(request)?).await {
+    match ask_json(client, request).await {
         Err(kube::Error::Api(status)) => rejected(patch, status.message),
         answer => answer.map(|_| Tried { patch, rejected: None }),
     }
-}
-
-fn built(request: requests::Written) -> Result<Request<Vec<u8>>, kube::Error> {
-    request.map_err(|error| kube::Error::Service(Box::new(error)))
 }

@@ -4,20 +4,21 @@ use std::io;
 use std::net::{Ipv4Addr, Ipv6Addr};
 use std::sync::Arc;
 
-use axum::Router;
-use axum::extract::State;
-use axum::http::{HeaderMap, StatusCode, header};
-use axum::response::{IntoResponse, Response};
-use axum::routing::get;
+use http::header::{ALLOW, CONTENT_TYPE, WWW_AUTHENTICATE};
+use http::request::Parts;
+use http::{HeaderMap, Method, Response, StatusCode};
 use tokio::net::TcpListener;
 
 use super::clock::Clock;
 use super::health::Health;
-use super::readers::Readers;
+use super::readers::{Readers, Refusal};
 use crate::metrics;
 
 /// The content type that Prometheus expects.
 const METRICS_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
+const TEXT_TYPE: &str = "text/plain; charset=utf-8";
+
+type Responded = http::Result<Response<String>>;
 
 #[derive(Clone)]
 pub(super) struct Endpoints {
@@ -39,42 +40,62 @@ pub(super) async fn bind(port: u16) -> io::Result<TcpListener> {
 }
 
 impl Endpoints {
-    pub(super) fn routes(self) -> Router {
-        Router::new()
-            .route("/livez", get(live))
-            // The name in older versions of Kubernetes.
-            .route("/healthz", get(live))
-            .route("/readyz", get(ready))
-            .route("/metrics", get(render))
-            .with_state(self)
+    pub(super) async fn respond(&self, request: Parts) -> Responded {
+        if !matches!(request.method, Method::GET | Method::HEAD) {
+            let response = text(StatusCode::METHOD_NOT_ALLOWED).header(ALLOW, "GET,HEAD");
+            return response.body(String::new());
+        }
+        match request.uri.path() {
+            // The second is the name in older versions of Kubernetes.
+            "/livez" | "/healthz" => self.live(),
+            "/readyz" => self.ready(),
+            "/metrics" => self.metrics(&request.headers).await,
+            _ => text(StatusCode::NOT_FOUND).body(String::new()),
+        }
+    }
+
+    fn live(&self) -> Responded {
+        if self.health.is_alive(self.clock.now()) {
+            text(StatusCode::OK).body("ok\n".into())
+        } else {
+            text(StatusCode::INTERNAL_SERVER_ERROR).body("the scheduler is stuck\n".into())
+        }
+    }
+
+    fn ready(&self) -> Responded {
+        let complaints = self.health.complaints(self.clock.now());
+        if complaints.is_empty() {
+            text(StatusCode::OK).body("ok\n".into())
+        } else {
+            text(StatusCode::SERVICE_UNAVAILABLE).body(complaints.join("\n") + "\n")
+        }
+    }
+
+    async fn metrics(&self, headers: &HeaderMap) -> Responded {
+        if let Some(readers) = &self.readers
+            && let Err(refusal) = readers.check(headers).await
+        {
+            return refuse(refusal);
+        }
+        self.health.report(self.clock.now());
+        Response::builder().header(CONTENT_TYPE, METRICS_TYPE).body(metrics::render())
     }
 }
 
-async fn live(State(at): State<Endpoints>) -> impl IntoResponse {
-    if at.health.is_alive(at.clock.now()) {
-        (StatusCode::OK, "ok\n")
-    } else {
-        (StatusCode::INTERNAL_SERVER_ERROR, "the scheduler is stuck\n")
+fn refuse(refusal: Refusal) -> Responded {
+    match refusal {
+        Refusal::Unauthorized => text(StatusCode::UNAUTHORIZED)
+            .header(WWW_AUTHENTICATE, "Bearer")
+            .body("send the token of a ServiceAccount: Authorization: Bearer TOKEN\n".into()),
+        Refusal::Forbidden(user) => text(StatusCode::FORBIDDEN)
+            .body(format!("user {user:?} cannot get the path \"/metrics\"\n")),
+        Refusal::Unchecked => text(StatusCode::SERVICE_UNAVAILABLE)
+            .body("the API server did not check the token; see the log of Quorate\n".into()),
     }
 }
 
-async fn ready(State(at): State<Endpoints>) -> impl IntoResponse {
-    let complaints = at.health.complaints(at.clock.now());
-    if complaints.is_empty() {
-        (StatusCode::OK, "ok\n".to_owned())
-    } else {
-        (StatusCode::SERVICE_UNAVAILABLE, complaints.join("\n") + "\n")
-    }
-}
-
-async fn render(State(at): State<Endpoints>, headers: HeaderMap) -> Response {
-    if let Some(readers) = &at.readers
-        && let Err(refusal) = readers.check(&headers).await
-    {
-        return refusal.into_response();
-    }
-    at.health.report(at.clock.now());
-    ([(header::CONTENT_TYPE, METRICS_TYPE)], metrics::render()).into_response()
+fn text(status: StatusCode) -> http::response::Builder {
+    Response::builder().status(status).header(CONTENT_TYPE, TEXT_TYPE)
 }
 
 #[cfg(test)]

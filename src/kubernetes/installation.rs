@@ -4,21 +4,19 @@ use std::collections::BTreeSet;
 
 use futures::StreamExt;
 use jiff::Timestamp;
-use k8s_openapi::api::authorization::v1::{
-    ResourceAttributes, SubjectAccessReview, SubjectAccessReviewSpec,
-};
-use k8s_openapi::api::coordination::v1::Lease;
-use k8s_openapi::api::core::v1::Pod;
-use k8s_openapi::api::rbac::v1::PolicyRule;
-use kube::api::{ApiResource, ListParams, Object, PostParams};
-use kube::{Api, Client, Error};
-use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use kube::{Client, Error};
+use serde::Serialize;
+use serde_json::{Value, json};
 
-use super::listing::{Access, ListError, connect};
+use super::answer::{ask_json, items};
+use super::listing::{Access, ListError, with_client};
+use super::{requests, reviews};
 
-/// The label of our pods.
-const OURS: &str = "app.kubernetes.io/name=quorate";
+/// The pods of Quorate in all namespaces.
+const OUR_PODS: &str = "/api/v1/pods?labelSelector=app.kubernetes.io%2Fname%3Dquorate";
+/// The Leases of Quorate in all namespaces.
+const OUR_LEASES: &str =
+    "/apis/coordination.k8s.io/v1/leases?fieldSelector=metadata.name%3Dquorate";
 /// The permissions that the scheduler needs.
 const ROLES: &str = include_str!("../../deploy/rbac.yaml");
 /// The kind of the role for the whole cluster.
@@ -62,58 +60,50 @@ pub struct Leader {
     pub is_active: bool,
 }
 
-/// A pod of the scheduler, without the type of the whole pod: few of its fields are read.
-type OurPod = Object<Value, Value>;
-
-/// A role in the manifest.
-#[derive(Deserialize)]
-struct Role {
-    kind: String,
-    #[serde(default)]
-    rules: Vec<PolicyRule>,
+/// A verb for a resource, such as `create` for `pods/binding`.
+struct Permission {
+    group: String,
+    resource: String,
+    verb: String,
 }
 
 pub fn read_installation(access: &Access<'_>) -> Result<Installation, ListError> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    runtime.map_err(ListError::Runtime)?.block_on(async {
-        let client = connect(access).await?;
+    with_client(access, async |client| {
         let failed = |what: &'static str| move |source| ListError::of(what, source);
-        let version = client.apiserver_version().await.map_err(failed("/version"))?;
-        let ours = ListParams::default().labels(OURS);
-        let pods = Api::<OurPod>::all_with(client.clone(), &ApiResource::erase::<Pod>(&()));
-        let pods = pods.list(&ours).await.map_err(failed("pods"))?;
-        let pods: Vec<SchedulerPod> = pods.items.into_iter().map(SchedulerPod::from).collect();
-        let leader = leader(&client).await.map_err(failed("leases"))?;
+        let read = |path| ask_json(client, requests::read(path));
+        let version = read("/version").await.map_err(failed("/version"))?;
+        let version = text(&version["gitVersion"]).unwrap_or_default();
+        let pods = read(OUR_PODS).await.map_err(failed("pods"))?;
+        let pods: Vec<SchedulerPod> = items(&pods["items"]).map(SchedulerPod::of).collect();
+        let leader = leader(client).await.map_err(failed("leases"))?;
         let missing_permissions = match pods.first() {
-            Some(pod) => missing(&client, pod).await.map_err(failed("subjectaccessreviews"))?,
+            Some(pod) => missing(client, pod).await.map_err(failed("subjectaccessreviews"))?,
             None => None,
         };
-        Ok(Installation { version: version.git_version, pods, leader, missing_permissions })
+        Ok(Installation { version, pods, leader, missing_permissions })
     })
 }
 
 /// The holder of the Lease. None if there is no Lease, or if the user may not read it.
 async fn leader(client: &Client) -> Result<Option<Leader>, Error> {
-    let named = ListParams::default().fields("metadata.name=quorate");
-    let leases = match Api::<Lease>::all(client.clone()).list(&named).await {
+    let leases = match ask_json(client, requests::read(OUR_LEASES)).await {
         Err(Error::Api(status)) if status.code == FORBIDDEN => return Ok(None),
-        leases => leases?.items,
+        leases => leases?,
     };
-    let mut held = leases.into_iter().filter_map(|lease| lease.spec).filter_map(|spec| {
-        let name = spec.holder_identity.filter(|name| !name.is_empty())?;
-        let seconds = i64::from(spec.lease_duration_seconds.unwrap_or(0));
-        let renewed = spec.renew_time?.0.as_second();
-        Some(Leader { name, is_active: Timestamp::now().as_second() <= renewed + seconds })
-    });
-    Ok(held.next())
+    Ok(items(&leases["items"]).find_map(|lease| {
+        let spec = &lease["spec"];
+        let name = text(&spec["holderIdentity"]).filter(|name| !name.is_empty())?;
+        let seconds = spec["leaseDurationSeconds"].as_i64().unwrap_or(0);
+        let renewed: Timestamp = spec["renewTime"].as_str()?.parse().ok()?;
+        let age_seconds = Timestamp::now().as_second() - renewed.as_second();
+        Some(Leader { name, is_active: age_seconds <= seconds })
+    }))
 }
 
-impl From<OurPod> for SchedulerPod {
-    fn from(pod: OurPod) -> Self {
-        let OurPod { metadata, spec, status, .. } = pod;
-        let status = status.unwrap_or_default();
-        let all = |list: &str| status[list].as_array().into_iter().flatten();
-        let text = |value: &Value| value.as_str().map(str::to_owned);
+impl SchedulerPod {
+    fn of(pod: &Value) -> Self {
+        let spec = &pod["spec"];
+        let all = |list: &str| items(&pod["status"][list]);
         let is = |kind: &str, value: &str| {
             all("conditions").find(|one| one["type"] == kind && one["status"] == value)
         };
@@ -127,8 +117,8 @@ impl From<OurPod> for SchedulerPod {
         });
         let unscheduled = is("PodScheduled", "False").and_then(|one| text(&one["message"]));
         Self {
-            namespace: metadata.namespace.unwrap_or_default(),
-            name: metadata.name.unwrap_or_default(),
+            namespace: text(&pod["metadata"]["namespace"]).unwrap_or_default(),
+            name: text(&pod["metadata"]["name"]).unwrap_or_default(),
             image: text(&spec["containers"][0]["image"]).unwrap_or_default(),
             service_account: text(&spec["serviceAccountName"]).unwrap_or_default(),
             is_ready: is("Ready", "True").is_some(),
@@ -140,27 +130,16 @@ impl From<OurPod> for SchedulerPod {
 /// The permissions that the ServiceAccount of a pod lacks; none if the user may not ask.
 async fn missing(client: &Client, pod: &SchedulerPod) -> Result<Option<BTreeSet<String>>, Error> {
     let user = format!("system:serviceaccount:{}:{}", pod.namespace, pod.service_account);
-    let reviews = Api::<SubjectAccessReview>::all(client.clone());
-    let answers = futures::stream::iter(needed()).map(|attributes| {
-        let (user, reviews) = (user.clone(), reviews.clone());
-        async move {
-            let name = title(&attributes);
-            let spec = SubjectAccessReviewSpec {
-                resource_attributes: Some(attributes),
-                user: Some(user),
-                ..SubjectAccessReviewSpec::default()
-            };
-            let review = SubjectAccessReview { spec, ..SubjectAccessReview::default() };
-            let answer = reviews.create(&PostParams::default(), &review).await?;
-            Ok((name, answer.status.is_some_and(|status| status.allowed)))
-        }
+    let answers = futures::stream::iter(needed()).map(async |permission| {
+        let spec = json!({"user": user, "resourceAttributes": permission.attributes()});
+        (permission, reviews::user_may(client, spec).await)
     });
-    let answers = answers.buffer_unordered(REVIEWS_AT_ONCE).collect::<Vec<_>>().await;
+    let mut answers = answers.buffer_unordered(REVIEWS_AT_ONCE);
     let mut missing = BTreeSet::new();
-    for answer in answers {
-        match answer {
-            Ok((_, true)) => {}
-            Ok((name, false)) => _ = missing.insert(name),
+    while let Some((permission, is_allowed)) = answers.next().await {
+        match is_allowed {
+            Ok(true) => {}
+            Ok(false) => _ = missing.insert(permission.title()),
             Err(Error::Api(status)) if status.code == FORBIDDEN => return Ok(None),
             Err(error) => return Err(error),
         }
@@ -169,34 +148,37 @@ async fn missing(client: &Client, pod: &SchedulerPod) -> Result<Option<BTreeSet<
 }
 
 /// What the scheduler does in the whole cluster.
-fn needed() -> Vec<ResourceAttributes> {
-    let roles: Vec<Role> = serde_saphyr::from_multiple(ROLES).unwrap_or_default();
-    let roles = roles.into_iter().filter(|role| role.kind == CLUSTER_ROLE);
+fn needed() -> Vec<Permission> {
+    let roles: Vec<Value> = serde_saphyr::from_multiple(ROLES).unwrap_or_default();
+    let roles = roles.iter().filter(|role| role["kind"] == CLUSTER_ROLE);
     let mut needed = Vec::new();
-    for rule in roles.flat_map(|role| role.rules) {
-        let group = rule.api_groups.unwrap_or_default().into_iter().next();
-        for resource in rule.resources.unwrap_or_default() {
-            let (resource, subresource) = match resource.split_once('/') {
-                Some((resource, part)) => (resource.to_owned(), Some(part.to_owned())),
-                None => (resource, None),
-            };
-            needed.extend(rule.verbs.iter().map(|verb| ResourceAttributes {
-                group: group.clone(),
-                resource: Some(resource.clone()),
-                subresource: subresource.clone(),
-                verb: Some(verb.clone()),
-                ..ResourceAttributes::default()
-            }));
+    for rule in roles.flat_map(|role| items(&role["rules"])) {
+        let group = text(&rule["apiGroups"][0]).unwrap_or_default();
+        for resource in items(&rule["resources"]).filter_map(text) {
+            for verb in items(&rule["verbs"]).filter_map(text) {
+                needed.push(Permission { group: group.clone(), resource: resource.clone(), verb });
+            }
         }
     }
     needed
 }
 
-/// `create pods/binding`
-fn title(attributes: &ResourceAttributes) -> String {
-    let text = |part: &Option<String>| part.clone().unwrap_or_default();
-    let part = attributes.subresource.as_ref().map_or_else(String::new, |part| format!("/{part}"));
-    format!("{} {}{part}", text(&attributes.verb), text(&attributes.resource))
+impl Permission {
+    /// The `ResourceAttributes` of a review.
+    fn attributes(&self) -> Value {
+        let Self { group, resource, verb } = self;
+        let (resource, subresource) = resource.split_once('/').unwrap_or((resource, ""));
+        json!({"group": group, "resource": resource, "subresource": subresource, "verb": verb})
+    }
+
+    /// `create pods/binding`
+    fn title(&self) -> String {
+        format!("{} {}", self.verb, self.resource)
+    }
+}
+
+fn text(value: &Value) -> Option<String> {
+    value.as_str().map(str::to_owned)
 }
 
 #[cfg(test)]
@@ -205,7 +187,7 @@ mod tests {
 
     #[test]
     fn the_manifest_says_what_the_scheduler_needs() {
-        let needed: Vec<String> = needed().iter().map(title).collect();
+        let needed: Vec<String> = needed().iter().map(Permission::title).collect();
         for one in ["create pods/binding", "patch pods/status", "watch nodes", "create events"] {
             assert!(needed.iter().any(|own| own == one), "{one}: {needed:?}");
         }

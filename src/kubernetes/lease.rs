@@ -5,7 +5,7 @@ use jiff::Timestamp;
 use k8s_openapi::api::coordination::v1::{Lease as Object, LeaseSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{MicroTime, ObjectMeta};
 
-use super::answer::Answer as Reply;
+use super::answer::{Answer as Reply, decode};
 use super::requests::{self, JSON, Written};
 use crate::lease::{Answer, Draft, Lease, Record, Request};
 use crate::model::Str;
@@ -58,7 +58,7 @@ pub fn lease_answer(code: u16, body: &[u8]) -> Answer {
 pub(super) fn read(reply: &Reply) -> (Answer, Option<Object>) {
     let Reply::Status { code, body, .. } = reply else { return (Answer::Failed, None) };
     match code {
-        200..300 => match serde_json::from_slice::<Object>(body) {
+        200..300 => match decode::<Object>(body) {
             Ok(object) => (Answer::Found(lease(&object)), Some(object)),
             Err(error) => {
                 tracing::error!(%error, "The lease could not be decoded.");

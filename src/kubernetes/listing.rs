@@ -4,12 +4,13 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use futures::FutureExt;
 use kube::config::{KubeConfigOptions, Kubeconfig, KubeconfigError};
 use kube::{Client, Config};
 use serde::Deserialize;
 
 use super::client::ConnectError;
-use super::discovery::{self, Served};
+use super::discovery::{self, GROUPS, Served};
 use super::wire;
 use crate::api::{DecodeError, Format, Kind, Need, Objects, decode};
 use crate::groups::built_in_catalogue;
@@ -21,9 +22,6 @@ const PAGE_OBJECTS: u32 = 1_000;
 
 /// The timeout of a page.
 const ANSWER_DEADLINE: Duration = Duration::from_secs(60);
-
-/// The path that lists the API groups.
-const GROUPS: &str = "/apis";
 
 /// Answers that allow to skip an optional kind.
 const FORBIDDEN: u16 = 403;
@@ -116,21 +114,15 @@ struct ReplyMeta {
 
 /// Lists a whole cluster.
 pub fn list_cluster(access: &Access<'_>) -> Result<Listed, ListError> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    runtime.map_err(ListError::Runtime)?.block_on(async {
-        let client = connect(access).await?;
-        list_all(&client).await
-    })
+    with_client(access, list_all)
 }
 
 /// Lists the events that show why controllers cannot create pods.
 pub fn list_failed_creations(access: &Access<'_>) -> Result<Listed, ListError> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    runtime.map_err(ListError::Runtime)?.block_on(async {
-        let client = connect(access).await?;
+    with_client(access, async |client| {
         let path = Kind::Event.path();
         let mut listed = Listed::default();
-        let events = list_selected(&client, &path, Some("reason=FailedCreate")).await;
+        let events = list_selected(client, &path, Some("reason=FailedCreate")).await;
         listed.take_in(&path, events, true)?;
         Ok(listed)
     })
@@ -195,7 +187,17 @@ impl Listed {
     }
 }
 
-pub(super) async fn connect(access: &Access<'_>) -> Result<Client, ListError> {
+/// Connects to the API server, and waits until the work is done.
+pub(super) fn with_client<T>(
+    access: &Access<'_>,
+    work: impl AsyncFnOnce(&Client) -> Result<T, ListError>,
+) -> Result<T, ListError> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let done = async { work(&connect(access).await?).await };
+    runtime.map_err(ListError::Runtime)?.block_on(done.boxed_local())
+}
+
+async fn connect(access: &Access<'_>) -> Result<Client, ListError> {
     let named = match access.kubeconfig {
         Some(path) => Kubeconfig::read_from(path).map(Some),
         None => Kubeconfig::from_env(),

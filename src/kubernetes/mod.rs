@@ -26,6 +26,7 @@ mod readers;
 mod recorder;
 mod reports;
 mod requests;
+mod reviews;
 mod shadow;
 mod statuses;
 mod tasks;

@@ -4,19 +4,15 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use axum::http::{HeaderMap, StatusCode, header};
-use axum::response::{IntoResponse, Response};
-use k8s_openapi::api::authentication::v1::{TokenReview, TokenReviewSpec, UserInfo};
-use k8s_openapi::api::authorization::v1::{
-    NonResourceAttributes, SubjectAccessReview, SubjectAccessReviewSpec,
-};
-use kube::api::PostParams;
-use kube::{Api, Client};
+use http::{HeaderMap, header};
+use kube::Client;
+use serde_json::json;
 use sha2::{Digest, Sha256};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
 use super::clock::Clock;
+use super::reviews;
 use crate::model::Instant;
 
 /// How long an answer of the API server counts, as in kube-scheduler.
@@ -98,37 +94,19 @@ impl Readers {
     }
 
     async fn ask(&self, token: &str) -> Result<Access, kube::Error> {
-        let review = TokenReview {
-            spec: TokenReviewSpec { token: token.to_owned(), ..TokenReviewSpec::default() },
-            ..TokenReview::default()
-        };
-        let reviews = Api::all(self.client.clone());
-        let status = reviews.create(&PostParams::default(), &review).await?.status;
-        let user = status.filter(|status| status.authenticated == Some(true));
-        let Some(user) = user.and_then(|status| status.user) else {
+        let Some(user) = reviews::user_of(&self.client, token).await? else {
             return Ok(Err(Refusal::Unauthorized));
         };
-        let name = user.username.clone().unwrap_or_default();
-        let review = SubjectAccessReview { spec: may_read(user), ..SubjectAccessReview::default() };
-        let reviews = Api::all(self.client.clone());
-        let status = reviews.create(&PostParams::default(), &review).await?.status;
-        let is_allowed = status.is_some_and(|status| status.allowed);
-        Ok(if is_allowed { Ok(()) } else { Err(Refusal::Forbidden(name)) })
-    }
-}
-
-/// The question whether a user may read the metrics.
-fn may_read(user: UserInfo) -> SubjectAccessReviewSpec {
-    SubjectAccessReviewSpec {
-        user: user.username,
-        groups: user.groups,
-        uid: user.uid,
-        extra: user.extra,
-        non_resource_attributes: Some(NonResourceAttributes {
-            path: Some("/metrics".to_owned()),
-            verb: Some("get".to_owned()),
-        }),
-        ..SubjectAccessReviewSpec::default()
+        let name = user["username"].as_str().unwrap_or_default();
+        let read_metrics = json!({
+            "user": name,
+            "groups": user["groups"],
+            "uid": user["uid"],
+            "extra": user["extra"],
+            "nonResourceAttributes": {"path": "/metrics", "verb": "get"},
+        });
+        let is_allowed = reviews::user_may(&self.client, read_metrics).await?;
+        Ok(if is_allowed { Ok(()) } else { Err(Refusal::Forbidden(name.to_owned())) })
     }
 }
 
@@ -162,26 +140,6 @@ impl Answers {
             self.quiet_until = now.plus(COMPLAIN_EVERY);
         }
         may_complain
-    }
-}
-
-impl IntoResponse for Refusal {
-    fn into_response(self) -> Response {
-        match self {
-            Self::Unauthorized => {
-                let text = "send the token of a ServiceAccount: Authorization: Bearer TOKEN\n";
-                let asks = [(header::WWW_AUTHENTICATE, "Bearer")];
-                (StatusCode::UNAUTHORIZED, asks, text).into_response()
-            }
-            Self::Forbidden(user) => {
-                let text = format!("user {user:?} cannot get the path \"/metrics\"\n");
-                (StatusCode::FORBIDDEN, text).into_response()
-            }
-            Self::Unchecked => {
-                let text = "the API server did not check the token; see the log of Quorate\n";
-                (StatusCode::SERVICE_UNAVAILABLE, text).into_response()
-            }
-        }
     }
 }
 

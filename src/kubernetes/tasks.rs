@@ -1,6 +1,8 @@
 //! Starts the tasks that the daemon needs, and reports when one panics.
 
+use futures::FutureExt;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
+use tokio::task::JoinHandle;
 
 /// Starts tasks, and reports those that panic.
 #[derive(Clone, Debug)]
@@ -20,15 +22,20 @@ impl Tasks {
         name: &'static str,
         work: impl Future<Output = ()> + Send + 'static,
     ) {
-        let task = tokio::spawn(work);
+        let task = spawn(work);
         let died = self.died.clone();
-        tokio::spawn(async move {
+        spawn(async move {
             if task.await.is_err_and(|error| error.is_panic()) {
                 // There is no receiver if the daemon is ending.
                 _ = died.send(name);
             }
         });
     }
+}
+
+/// Starts a task. With the box, all tasks have one type, so tokio's code for them is compiled once.
+pub(super) fn spawn(work: impl Future<Output = ()> + Send + 'static) -> JoinHandle<()> {
+    tokio::spawn(work.boxed())
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ use serde::Deserialize;
 use serde::de::Error as _;
 use serde_json::value::RawValue;
 
+use crate::api::decode::from_json;
 use crate::api::{Kind, ObjectChange, ObjectMeta};
 use crate::model::{PodKey, Str};
 use crate::watch::{Failure, Page, Request, StreamEvent};
@@ -141,7 +142,7 @@ pub(super) fn stream_event(
 }
 
 fn named(raw: &RawValue) -> ObjectMeta {
-    serde_json::from_str(raw.get()).map(|Named { metadata }| metadata).unwrap_or_default()
+    from_json(raw.get()).map(|Named { metadata }| metadata).unwrap_or_default()
 }
 
 impl Unreadable {

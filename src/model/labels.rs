@@ -9,6 +9,10 @@ use serde::ser::SerializeMap;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::Str;
+use super::sorting::OrderBy;
+
+/// Up to this many labels, a scan is faster than a binary search: most keys differ in length.
+const SCANNED_MAX: usize = 16;
 
 /// Labels by key. Clones share their entries, which never change.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -16,6 +20,9 @@ pub struct Labels(Arc<[(Str, Str)]>);
 
 impl Labels {
     pub fn get(&self, key: &str) -> Option<&Str> {
+        if self.0.len() <= SCANNED_MAX {
+            return self.0.iter().find(|(own, _)| **own == *key).map(|(_, value)| value);
+        }
         let index = self.0.binary_search_by(|(own, _)| (**own).cmp(key)).ok()?;
         self.0.get(index).map(|(_, value)| value)
     }
@@ -64,7 +71,7 @@ impl Labels {
     fn from_entries(mut entries: Vec<(Str, Str)>) -> Self {
         if !entries.is_sorted_by(|(earlier, _), (later, _)| earlier < later) {
             entries.reverse();
-            entries.sort_by(|(one, _), (other, _)| one.cmp(other));
+            entries.order_by(|(one, _), (other, _)| one.cmp(other));
             entries.dedup_by(|(later, _), (earlier, _)| later == earlier);
         }
         Self(entries.into())
@@ -157,6 +164,15 @@ mod tests {
         let known = labels.with_domains_of(keys.map(Str::from).iter());
         assert_eq!(known.get("new.org/shard").map(|value| &**value), Some("7"));
         assert_eq!(known.len(), 4);
+    }
+
+    #[test]
+    fn each_label_is_found_among_few_and_among_many() {
+        for count in [SCANNED_MAX, SCANNED_MAX + 1] {
+            let labels: Labels = (0..count).map(|n| (format!("k{n}"), n.to_string())).collect();
+            assert!(labels.iter().all(|(key, value)| labels.get(key) == Some(value)));
+            assert_eq!(labels.get("k"), None);
+        }
     }
 
     #[test]

@@ -9,16 +9,15 @@ pub fn counted(count: usize, word: &str) -> String {
 
 /// `a, b and c`, or the first ones and `5 more`.
 pub fn all_of(items: impl IntoIterator<Item = impl Display>, most: usize) -> String {
-    listed(items, most, "and")
+    listed(items.into_iter().map(|item| item.to_string()).collect(), most, "and")
 }
 
 /// `a, b or c`, or the first ones or `5 more`.
 pub fn any_of(items: impl IntoIterator<Item = impl Display>, most: usize) -> String {
-    listed(items, most, "or")
+    listed(items.into_iter().map(|item| item.to_string()).collect(), most, "or")
 }
 
-fn listed(items: impl IntoIterator<Item = impl Display>, most: usize, last_before: &str) -> String {
-    let mut shown: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
+fn listed(mut shown: Vec<String>, most: usize, last_before: &str) -> String {
     let more = shown.len().saturating_sub(most);
     // The last name is as short as `1 more`.
     if more > 1 {

@@ -12,10 +12,12 @@ mod plain;
 mod quantity;
 mod resources;
 mod selector;
+mod sorting;
 mod taint;
 mod version;
 
 use arcstr::ArcStr;
+pub(crate) use decode::null_as_default;
 pub use duration::GoDuration;
 pub use ids::{PodKey, Uid};
 pub use instant::Instant;
@@ -36,6 +38,7 @@ pub use selector::{
     LabelSelector, LabelSelectorRequirement, Operator, Requirement, Selector, SelectorError,
     compile_optional,
 };
+pub use sorting::{CollectSorted, OrderBy};
 pub use taint::{
     CORDONED, NO_EXECUTE, NO_SCHEDULE, PREFER_NO_SCHEDULE, Taint, Toleration, first_untolerated,
 };

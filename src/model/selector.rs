@@ -9,6 +9,7 @@ use thiserror::Error;
 
 use super::decode::null_as_default;
 use super::names::{is_label_key, is_label_value};
+use super::sorting::{CollectSorted, OrderBy};
 use super::{Labels, Str, quoted};
 
 /// A selector as in an object. All parts must match. An empty selector matches everything.
@@ -129,6 +130,7 @@ impl Selector {
         self.0.is_none()
     }
 
+    #[inline]
     pub fn matches(&self, labels: &Labels) -> bool {
         match &self.0 {
             None => false,
@@ -146,7 +148,7 @@ impl Selector {
         let Some(requirements) = &self.0 else {
             return Self(None);
         };
-        let mut known: BTreeSet<Requirement> = requirements.iter().cloned().collect();
+        let mut known: BTreeSet<Requirement> = requirements.iter().cloned().collect_sorted();
         let more = more.into_iter().filter(|one| known.insert(one.clone()));
         let new: Vec<_> = more.collect();
         if new.is_empty() {
@@ -169,7 +171,7 @@ impl Selector {
 
     fn of(mut requirements: Vec<Requirement>) -> Self {
         // The sort is stable: for the same key, labels come before expressions.
-        requirements.sort_by(|one, other| one.key.cmp(&other.key));
+        requirements.order_by(|one, other| one.key.cmp(&other.key));
         Self(Some(requirements.into()))
     }
 }
@@ -214,6 +216,7 @@ impl Requirement {
         Self { key, operator: Operator::Equals, values: vec![value] }
     }
 
+    #[inline]
     fn has(&self, value: &Str) -> bool {
         self.values.binary_search(value).is_ok()
     }

@@ -5,8 +5,9 @@ mod numbers;
 #[cfg(test)]
 mod tests;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use rustc_hash::FxHashMap;
 use xxhash_rust::xxh3::xxh3_64;
 
 use self::claims::mount_claims;
@@ -59,7 +60,7 @@ pub fn missing_pods(objects: &mut Objects) -> Result<Vec<api::Pod>, ExpandError>
 #[derive(Default)]
 struct Existing {
     names: BTreeSet<PodKey>,
-    owned: BTreeMap<Owner, Owned>,
+    owned: FxHashMap<Owner, Owned>,
 }
 
 /// The namespace, kind and name of an owner.

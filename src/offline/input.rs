@@ -10,7 +10,7 @@ use thiserror::Error;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::api::decode::{DecodeError, Format, Objects, decode};
-use crate::model::Str;
+use crate::model::{OrderBy, Str};
 
 /// The maximum size of a file: enough for 250,000 pods of 16 KiB, as kubectl prints them.
 const FILE_BYTES_MAX: u64 = 4 << 30;
@@ -109,7 +109,7 @@ fn list_manifests(folder: &Path, depth: usize, files: &mut Vec<PathBuf>) -> Resu
     let mut entries = fs::read_dir(folder)
         .and_then(|entries| entries.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>())
         .map_err(failed)?;
-    entries.sort();
+    entries.order_by(Ord::cmp);
     for path in entries {
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         // Names with a dot belong to version control or to mounted ConfigMaps.

@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 
 use petgraph::algo::maximum_flow::ford_fulkerson;
 use petgraph::graph::{DiGraph, NodeIndex as Vertex};
+use rustc_hash::FxHashMap;
 
 use crate::snapshot::{NodeIndex, NodeSet};
 
@@ -39,8 +40,8 @@ impl Completion {
         let mut graph: DiGraph<(), u32> = DiGraph::new();
         let source = graph.add_node(());
         let sink = graph.add_node(());
-        let mut domains: BTreeMap<(usize, usize), Vertex> = BTreeMap::new();
-        let mut entries: BTreeMap<NodeIndex, Vertex> = BTreeMap::new();
+        let mut domains: FxHashMap<(usize, usize), Vertex> = FxHashMap::default();
+        let mut entries: FxHashMap<NodeIndex, Vertex> = FxHashMap::default();
         for nodes in &self.rest {
             let member = graph.add_node(());
             graph.add_edge(source, member, 1);
@@ -59,7 +60,7 @@ impl Completion {
     fn add_node(
         &self,
         graph: &mut DiGraph<(), u32>,
-        domains: &mut BTreeMap<(usize, usize), Vertex>,
+        domains: &mut FxHashMap<(usize, usize), Vertex>,
         node: NodeIndex,
         sink: Vertex,
         taken: Option<NodeIndex>,

@@ -1,11 +1,12 @@
 //! Declared infrastructure: power feeds, switches and cooling, what depends on them, and whether it
 //! needs all of them or only one.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use petgraph::algo::toposort;
 use petgraph::graph::{DiGraph, NodeIndex as Vertex};
 use petgraph::visit::EdgeRef;
+use rustc_hash::{FxHashMap, FxHashSet};
 use serde::Deserialize;
 
 use crate::model::{LabelSelector, Selector, SelectorError, Str};
@@ -142,7 +143,7 @@ impl Infrastructure {
             return Err(InfrastructureError::TooMany(declaration.domains.len()));
         }
         let mut graph = DiGraph::new();
-        let mut vertices: BTreeMap<Str, Vertex> = BTreeMap::new();
+        let mut vertices: FxHashMap<Str, Vertex> = FxHashMap::default();
         for (index, domain) in declaration.domains.iter().enumerate() {
             let part = Part { name: domain.name.clone(), requires: domain.requires };
             let before = vertices.insert(domain.name.clone(), graph.add_node(part));
@@ -213,8 +214,8 @@ impl Infrastructure {
 
     /// These domains, and those that fail with them. Each one is checked once, after all that it
     /// depends on.
-    fn dead_parts(&self, gone: &[&Str]) -> BTreeSet<Vertex> {
-        let mut dead = BTreeSet::new();
+    fn dead_parts(&self, gone: &[&Str]) -> FxHashSet<Vertex> {
+        let mut dead = FxHashSet::default();
         for vertex in &self.order {
             let part = &self.graph[*vertex];
             let parents = self.graph.edges_directed(*vertex, petgraph::Direction::Incoming);
@@ -226,7 +227,7 @@ impl Infrastructure {
         dead
     }
 
-    fn is_dead(&self, view: &View<'_>, node: NodeIndex, dead: &BTreeSet<Vertex>) -> bool {
+    fn is_dead(&self, view: &View<'_>, node: NodeIndex, dead: &FxHashSet<Vertex>) -> bool {
         let rules = self.hosts.iter().filter(|rule| rule.holds_for(view, node));
         rules.into_iter().any(|rule| rule.requires.fails(&rule.parents, dead))
     }
@@ -234,7 +235,7 @@ impl Infrastructure {
 
 impl Requires {
     /// Whether something that depends on these parents fails with the ones that have failed.
-    fn fails(self, parents: &[Vertex], dead: &BTreeSet<Vertex>) -> bool {
+    fn fails(self, parents: &[Vertex], dead: &FxHashSet<Vertex>) -> bool {
         let mut gone = parents.iter().map(|parent| dead.contains(parent));
         match self {
             Self::All => gone.any(|gone| gone),

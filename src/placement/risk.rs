@@ -5,12 +5,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rand::SeedableRng;
+use rand::rngs::ChaCha8Rng;
 use rand::seq::index::sample;
-use rand_chacha::ChaCha8Rng;
-use rand_chacha::rand_core::SeedableRng;
+use rustc_hash::{FxHashMap, FxHashSet};
 use serde::Serialize;
 
 use super::units::Unit;
+use crate::model::{CollectSorted, OrderBy};
 use crate::snapshot::{NodeIndex, NodeSet};
 
 /// Draws for figures that are sampled: an error of about one in a hundred at most.
@@ -66,7 +68,7 @@ pub struct PairRisk {
 #[derive(Debug)]
 pub struct Losses {
     /// The places of the groups, and what they have on the host.
-    on_host: BTreeMap<NodeIndex, Vec<(usize, Unit)>>,
+    on_host: FxHashMap<NodeIndex, Vec<(usize, Unit)>>,
     tolerances: Vec<u32>,
 }
 
@@ -128,7 +130,7 @@ impl PairRisk {
 
 impl Losses {
     pub fn of(groups: impl IntoIterator<Item = GroupHosts>) -> Self {
-        let mut losses = Self { on_host: BTreeMap::new(), tolerances: Vec::new() };
+        let mut losses = Self { on_host: FxHashMap::default(), tolerances: Vec::new() };
         for (place, group) in groups.into_iter().enumerate() {
             losses.tolerances.push(group.tolerance);
             for (host, units) in group.units {
@@ -216,7 +218,7 @@ fn killers(group: &GroupHosts) -> impl Iterator<Item = NodeIndex> + '_ {
 /// count too.
 fn killing_pairs(groups: &[GroupHosts], hosts: &[NodeIndex]) -> usize {
     let alone: BTreeSet<NodeIndex> = groups.iter().flat_map(killers).collect();
-    let mut pairs = BTreeSet::new();
+    let mut pairs = FxHashSet::default();
     for group in groups.iter().filter(|group| group.is_lost_with(most_on_two(group))) {
         let members: Vec<(&NodeIndex, &Vec<Unit>)> = group.units.iter().collect();
         for (place, (one, own)) in members.iter().enumerate() {
@@ -237,7 +239,7 @@ fn killing_pairs(groups: &[GroupHosts], hosts: &[NodeIndex]) -> usize {
 /// that the pairs of the others need not be looked at.
 fn most_on_two(group: &GroupHosts) -> usize {
     let mut on_each: Vec<usize> = group.units.values().map(Vec::len).collect();
-    on_each.sort_unstable_by(|one, other| other.cmp(one));
+    on_each.order_by(|one, other| other.cmp(one));
     on_each.iter().take(2).sum()
 }
 
@@ -251,7 +253,7 @@ fn scatter_widths(groups: &[GroupHosts]) -> BTreeMap<NodeIndex, usize> {
         }
     }
     // The host itself is in its set.
-    shared.into_iter().map(|(host, hosts)| (host, hosts.len() - 1)).collect()
+    shared.into_iter().map(|(host, hosts)| (host, hosts.len() - 1)).collect_sorted()
 }
 
 fn any_lost_with_three(groups: &[GroupHosts], hosts: &[NodeIndex], seed: u64) -> Sampled {

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::domains::LevelDomains;
 use crate::groups::{CopyUnit, Definition, Membership, Rule};
-use crate::model::Str;
+use crate::model::{CollectSorted, Str};
 use crate::snapshot::{Domain, Group, Member, NodeIndex, NodeSet};
 
 /// A voter, a rack or a host, by a number of its own within its group.
@@ -55,7 +55,7 @@ impl UnitKind {
         let hosts = members.iter().map(|member| member.node);
         match self {
             Self::Voters => members.len(),
-            Self::Racks => racks.collect::<BTreeSet<_>>().len(),
+            Self::Racks => racks.collect_sorted::<BTreeSet<_>>().len(),
             Self::Hosts => hosts.collect::<BTreeSet<_>>().len(),
         }
     }
@@ -102,9 +102,9 @@ impl Units {
             UnitKind::Racks => {
                 let rack = definition.rack.as_ref();
                 let waiting = group.waiting.values().filter_map(|pod| pod.labels.get(rack?));
-                let waiting: BTreeSet<&Str> = waiting.collect();
+                let waiting: BTreeSet<&Str> = waiting.collect_sorted();
                 let there = group.voters().filter_map(|member| member.membership.rack.as_ref());
-                let there: BTreeSet<&Str> = there.collect();
+                let there: BTreeSet<&Str> = there.collect_sorted();
                 let incomplete = number(waiting.intersection(&there).count());
                 absent.saturating_add(incomplete).max(members.min(1))
             }
@@ -183,7 +183,7 @@ impl Units {
             let leaving = voters.len().saturating_sub(limit as usize);
             (domain, voters[..leaving].iter().sum())
         });
-        surplus.filter(|(_, voters)| *voters > 0).collect()
+        surplus.filter(|(_, voters)| *voters > 0).collect_sorted()
     }
 
     /// How many racks have no member in these domains while that of the member to come has one.

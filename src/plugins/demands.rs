@@ -38,11 +38,13 @@ pub fn demands<'a>(
 }
 
 impl Demand<'_> {
+    #[inline]
     pub fn offer(&self, node: NodeIndex) -> i64 {
         self.allocatable.get(node.index()).copied().unwrap_or(0)
     }
 
     /// What is left there; less than nothing where more is taken than there is.
+    #[inline]
     pub fn left(&self, node: NodeIndex) -> i64 {
         let taken = self.taken.get(node.index()).copied().unwrap_or(0);
         self.offer(node).saturating_sub(taken)

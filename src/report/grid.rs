@@ -2,9 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rustc_hash::FxHashMap;
+
 use super::headline::word;
 use super::screen::{Screen, Tone};
-use crate::model::Str;
+use crate::model::{CollectSorted, Str};
 use crate::placement::HOST;
 use crate::placement::map::{Database, Map};
 
@@ -161,8 +163,8 @@ impl<'a> Columns<'a> {
 
     /// One column for each domain, in the order of their names.
     fn of(map: &Map, domains: Vec<Option<&'a str>>) -> Self {
-        let names: BTreeSet<&str> = domains.iter().copied().flatten().collect();
-        let places: BTreeMap<&str, usize> = names.iter().copied().zip(0..).collect();
+        let names: BTreeSet<&str> = domains.iter().copied().flatten().collect_sorted();
+        let places: FxHashMap<&str, usize> = names.iter().copied().zip(0..).collect();
         let of_host: Vec<_> = domains.iter().map(|name| Some(places[(*name)?])).collect();
         let mut dots = vec![1; names.len()];
         for database in &map.databases {

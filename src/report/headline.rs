@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::analysis::audit::level_word;
-use crate::model::{Str, any_of};
+use crate::model::{CollectSorted, Str, any_of};
 use crate::placement::HOST;
 use crate::placement::map::{DECLARED, Database, Map};
 
@@ -35,7 +35,7 @@ fn risk(map: &Map, some: impl Fn(usize) -> String, none: &str) -> String {
     let fragile = fragile.difference(&at_risk).count();
     let stopping = map.databases.iter().filter(|database| database.is_at_risk());
     let stopping = stopping.flat_map(|database| &database.stops_without);
-    let stopping: BTreeSet<&str> = stopping.map(|one| word(&one.level)).collect();
+    let stopping: BTreeSet<&str> = stopping.map(|one| word(&one.level)).collect_sorted();
     let failure = |levels: Vec<&str>| match levels.len() {
         0 => "failure domain".to_owned(),
         all => any_of(levels, all),
@@ -73,14 +73,14 @@ pub(super) fn within(namespace: Option<&str>) -> String {
 /// The databases that have such a part, by namespace and name.
 fn having(map: &Map, is_such: impl Fn(&Database) -> bool) -> BTreeSet<(&Str, &Str)> {
     let found = map.databases.iter().filter(|database| is_such(database));
-    found.map(|one| (&one.namespace, &one.cluster)).collect()
+    found.map(|one| (&one.namespace, &one.cluster)).collect_sorted()
 }
 
 /// The levels of a cluster that have several domains, the narrowest first.
 fn levels(map: &Map) -> Vec<&str> {
     let has_several = |place: &usize| {
         let domains = map.hosts.iter().filter_map(|host| host.domains[*place].as_ref());
-        domains.collect::<BTreeSet<_>>().len() > 1
+        domains.collect_sorted::<BTreeSet<_>>().len() > 1
     };
     let host = Some(word(HOST)).filter(|_| map.hosts.len() > 1);
     let labels = (0..map.levels.len()).rev().filter(has_several);

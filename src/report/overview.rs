@@ -7,7 +7,7 @@ use super::headline::{headline, within};
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
 use crate::analysis::audit::{AuditReport, Finding, IfLost, LostGroup, Severity, Unknown};
-use crate::model::{all_of, counted};
+use crate::model::{CollectSorted, OrderBy, all_of, counted};
 use crate::placement::map::{Database, Map};
 
 /// The number of databases in the map. `--verbose` shows all.
@@ -52,7 +52,7 @@ impl Overview<'_> {
         if databases.is_empty() {
             return String::new();
         }
-        databases.sort_by_key(|database| {
+        databases.order_by_key(|database| {
             let is_doubtful = !database.is_tolerant || database.rule_is_guess;
             (!database.is_down, !database.is_at_risk(), !is_doubtful)
         });
@@ -110,7 +110,7 @@ impl Overview<'_> {
     fn accepted(&self) -> String {
         let accepted = self.report.accepted.iter();
         let accepted = accepted.filter_map(|one| Some((one.finding.group.as_ref()?, &one.reason)));
-        let accepted: BTreeMap<_, _> = accepted.collect();
+        let accepted: BTreeMap<_, _> = accepted.collect_sorted();
         let lines = accepted.into_iter().map(|(group, reason)| {
             format!("\n{}", self.screen.wrap("", &format!("Accepted: {group}: {reason}")))
         });
@@ -166,8 +166,11 @@ pub fn if_lost_text(if_lost: &IfLost, namespace: Option<&str>, screen: &Screen) 
         hosts => format!(" ({})", counted(hosts, "host")),
     };
     // Parts of the same database only differ after the second slash.
-    let databases: BTreeSet<Vec<&str>> =
-        if_lost.groups.iter().map(|one| one.group.splitn(3, '/').take(2).collect()).collect();
+    let databases: BTreeSet<Vec<&str>> = if_lost
+        .groups
+        .iter()
+        .map(|one| one.group.splitn(3, '/').take(2).collect())
+        .collect_sorted();
     let databases = match databases.len() {
         0 => "no database".to_owned(),
         several => counted(several, "database"),

@@ -8,7 +8,7 @@ use super::headline::headline;
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
 use crate::analysis::plan::{Move, Plan, Remaining};
-use crate::model::any_of;
+use crate::model::{CollectSorted, any_of};
 use crate::placement::map::{Database, Map};
 
 /// So many failures of one database are named.
@@ -80,7 +80,7 @@ impl PlanText<'_> {
     fn maps(&self) -> String {
         let moves = self.plan.moves.iter().map(|one| &one.database);
         let remaining = self.plan.remaining.iter().map(|one| &one.database);
-        let named: BTreeSet<&String> = moves.chain(remaining).collect();
+        let named: BTreeSet<&String> = moves.chain(remaining).collect_sorted();
         if self.plan.moves.is_empty() || named.len() > DATABASES_SHOWN_MAX {
             return String::new();
         }

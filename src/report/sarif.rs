@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 
 use crate::analysis::audit::{AuditReport, Finding, FindingKind, Severity};
+use crate::model::CollectSorted;
 
 const SCHEMA: &str = "https://json.schemastore.org/sarif-2.1.0.json";
 const VERSION: &str = "2.1.0";
@@ -14,7 +15,7 @@ pub fn sarif(report: &AuditReport, source: &str) -> Value {
     let accepted = report.accepted.iter().map(|one| (&one.finding, Some(&*one.reason)));
     let all = report.findings.iter().map(|finding| (finding, None)).chain(accepted);
     let all: Vec<(&Finding, Option<&str>)> = all.collect();
-    let rules: BTreeSet<FindingKind> = all.iter().map(|(finding, _)| finding.kind).collect();
+    let rules: BTreeSet<FindingKind> = all.iter().map(|(finding, _)| finding.kind).collect_sorted();
     let rules = rules.into_iter().map(|kind| json!({"id": kind}));
     let results = all.into_iter().map(|(finding, accepted)| result(finding, accepted, source));
     json!({

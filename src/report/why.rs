@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use rustc_hash::FxHashMap;
+
 use super::grid::grid;
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
@@ -38,7 +40,7 @@ pub fn waiting_text(pods: &[Explanation], invocation: &Invocation, screen: &Scre
         several => format!("{several} database pods wait"),
     };
     let mut text = screen.paint(Tone::Headline, &format!("{count} for a node.")) + "\n";
-    let mut by_command: BTreeMap<&str, &Explanation> = BTreeMap::new();
+    let mut by_command: FxHashMap<&str, &Explanation> = FxHashMap::default();
     for same in by_cause.into_values() {
         let command = same[0].unblock.first().and_then(|change| change.command.as_deref());
         let earlier = command.and_then(|command| by_command.get(command).copied());

@@ -112,21 +112,31 @@ pub fn best(
         return only;
     }
     let pod_seed = xxh3_64_with_seed(pod.uid.as_bytes(), seed);
-    let rank = |node: &NodeIndex| {
-        let name = view.nodes().name(*node);
-        (xxh3_64_with_seed(name.as_bytes(), pod_seed), name)
-    };
-    tied.into_iter().min_by_key(rank).unwrap_or(nodes[0])
+    let table = view.nodes();
+    let mut best = None;
+    for node in tied {
+        let name = table.name(node);
+        let rank = (xxh3_64_with_seed(name.as_bytes(), pod_seed), name);
+        if best.is_none_or(|(lowest, _)| rank < lowest) {
+            best = Some((rank, node));
+        }
+    }
+    best.map_or(nodes[0], |(_, node)| node)
 }
 
 /// The nodes of the highest total.
 pub fn highest(nodes: &[NodeIndex], totals: &[i64]) -> Vec<NodeIndex> {
-    let highest = totals.iter().copied().max().unwrap_or(0);
-    // Every node is written down and all but the tied ones are written over, because whether the
-    // next one is tied is as good as random, and a branch on it would be foretold wrongly.
+    let mut highest = i64::MIN;
     let mut tied = nodes.to_vec();
     let mut count = 0;
     for (node, total) in nodes.iter().zip(totals) {
+        if *total > highest {
+            std::hint::cold_path();
+            highest = *total;
+            count = 0;
+        }
+        // The next node overwrites this one unless it is tied. The processor could not predict a
+        // branch here.
         tied[count] = *node;
         count += usize::from(*total == highest);
     }

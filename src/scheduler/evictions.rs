@@ -17,7 +17,7 @@ use super::binder::{Calls, pause_after};
 use super::effect::{CALL_DEADLINE, EffectId, Op, Outcome};
 use super::event::Reply;
 use crate::framework::{self, Protection};
-use crate::model::{Instant, Str};
+use crate::model::{CollectSorted, Instant, Str};
 use crate::planted::{Bug, planted};
 use crate::snapshot::PodInfo;
 
@@ -118,7 +118,9 @@ impl Evictions {
         let refused = self.refused.iter().filter(|(_, (until, _))| *until > now);
         framework::Evictions {
             leaving: self.victims.keys().cloned().collect(),
-            refused: refused.map(|(uid, (_, reason))| (uid.clone(), reason.clone())).collect(),
+            refused: refused
+                .map(|(uid, (_, reason))| (uid.clone(), reason.clone()))
+                .collect_sorted(),
         }
     }
 

@@ -93,13 +93,11 @@ impl Scheduler {
         registry: &Registry,
         seed: u64,
     ) -> Result<Self, ProfileError> {
-        let profiles = configuration.profiles.iter();
-        let frameworks = profiles
-            .map(|profile| {
-                let framework = Framework::new(profile, registry)?;
-                Ok((profile.scheduler_name.clone(), Arc::new(framework)))
-            })
-            .collect::<Result<BTreeMap<_, _>, ProfileError>>()?;
+        let mut frameworks = BTreeMap::new();
+        for profile in &configuration.profiles {
+            let framework = Framework::new(profile, registry)?;
+            frameworks.insert(profile.scheduler_name.clone(), Arc::new(framework));
+        }
         // All profiles order the queue alike, which the configuration makes sure of.
         let first = frameworks.values().next().ok_or(ProfileError::None)?;
         let backoff = BackoffLimits {

@@ -7,13 +7,11 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::Scheduler;
-use crate::config::EffectiveConfiguration;
+use crate::config::{EffectiveConfiguration, FieldPath, decode};
 use crate::framework::{ArgsError, BriefColumn, ProfileError};
 use crate::groups::Membership;
-use crate::model::Str;
-use crate::placement::{
-    Declaration, FailureDomains, GroupStanding, Topology, TopologyMemo, UnitKind,
-};
+use crate::model::{CollectSorted, Str};
+use crate::placement::{FailureDomains, GroupStanding, Topology, TopologyMemo, UnitKind};
 use crate::snapshot::{NodeIndex, Overlay, PodInfo, View};
 
 /// The annotation of a binding, and then of its pod.
@@ -110,7 +108,7 @@ pub fn topology(configuration: &EffectiveConfiguration) -> Result<Topology, Prof
                 source: ArgsError::Decode(format!("infrastructure.{reason}")),
             };
             let declaration =
-                Declaration::deserialize(declared).map_err(|error| failed(error.to_string()))?;
+                decode(declared, &FieldPath::root()).map_err(|error| failed(error.to_string()))?;
             return Topology::new(&declaration).map_err(|error| failed(error.to_string()));
         }
     }
@@ -131,7 +129,7 @@ impl Reasoning {
         let columns = scored.columns.iter();
         let scores = place.map(|place| {
             let added = columns.map(|column| (column.plugin.clone(), column.at(place)));
-            added.filter(|(_, score)| *score != 0).collect()
+            added.filter(|(_, score)| *score != 0).collect_sorted()
         });
         Reasons {
             nodes: view.nodes().present().len(),

@@ -11,9 +11,11 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use rustc_hash::FxHashMap;
+
 use crate::framework::{CycleError, Framework};
 use crate::groups::{GroupKey, Membership};
-use crate::model::{Labels, Str};
+use crate::model::{CollectSorted, Labels, OrderBy, Str};
 use crate::snapshot::{NodeIndex, PodInfo, Snapshot};
 
 /// Larger problems would take too long.
@@ -98,7 +100,7 @@ impl<'a> Search<'a> {
     fn new(framework: &'a Framework, picture: &'a mut Snapshot, pods: &'a [Arc<PodInfo>]) -> Self {
         let domains = domains(picture);
         let mut voters: BTreeMap<GroupKey, (Membership, u32)> = BTreeMap::new();
-        let mut placed: BTreeMap<GroupKey, Vec<NodeIndex>> = BTreeMap::new();
+        let mut placed: FxHashMap<GroupKey, Vec<NodeIndex>> = FxHashMap::default();
         for (key, group) in picture.groups().iter() {
             placed.insert(key.clone(), group.voters().map(|voter| voter.node).collect());
         }
@@ -109,7 +111,7 @@ impl<'a> Search<'a> {
             let entry = voters.entry(membership.key.clone());
             entry.or_insert_with(|| (membership.clone(), start)).1 += 1;
         }
-        let mut numbers: BTreeMap<GroupKey, usize> = BTreeMap::new();
+        let mut numbers: FxHashMap<GroupKey, usize> = FxHashMap::default();
         let mut groups = Vec::new();
         for (key, (membership, voters)) in voters {
             let definition = &membership.definition;
@@ -148,7 +150,7 @@ impl<'a> Search<'a> {
         }
         let pod = pod.clone();
         let mut nodes = self.framework.filter(&pod, &self.picture.view())?.feasible;
-        nodes.sort_by_cached_key(|node| self.promise(place, *node));
+        nodes.order_by_key(|node| self.promise(place, *node));
         for node in nodes {
             let name = self.picture.nodes().name(node).clone();
             self.count(place, node, GroupCost::add);
@@ -192,7 +194,7 @@ impl<'a> Search<'a> {
 
 impl GroupCost {
     fn new(size: u32, tolerance: u32, domains: &BTreeMap<NodeIndex, Vec<(usize, usize)>>) -> Self {
-        let all: BTreeSet<(usize, usize)> = domains.values().flatten().copied().collect();
+        let all: BTreeSet<(usize, usize)> = domains.values().flatten().copied().collect_sorted();
         let least = std::array::from_fn(|level| {
             let count = all.iter().filter(|(own, _)| *own == level).count();
             let held = u32::try_from(count).unwrap_or(u32::MAX).saturating_mul(tolerance);
@@ -233,7 +235,7 @@ fn voting(picture: &Snapshot, pod: &PodInfo) -> Vec<Membership> {
 /// help there.
 fn domains(picture: &Snapshot) -> BTreeMap<NodeIndex, Vec<(usize, usize)>> {
     let nodes: Vec<NodeIndex> = picture.nodes().present().iter().collect();
-    let mut numbers: BTreeMap<(usize, Vec<Str>), usize> = BTreeMap::new();
+    let mut numbers: FxHashMap<(usize, Vec<Str>), usize> = FxHashMap::default();
     let mut found: BTreeMap<NodeIndex, Vec<(usize, usize)>> = BTreeMap::new();
     for level in 0..LEVELS.len() {
         let named = nodes

@@ -16,7 +16,7 @@ use super::placer::Placer;
 use super::scaling::Step;
 use super::world::World;
 use crate::api;
-use crate::model::{CPU, Instant, MEMORY, PodKey, Str};
+use crate::model::{CPU, CollectSorted, Instant, MEMORY, PodKey, Str};
 use crate::placement::map::Map;
 use crate::placement::{HOST, RACK, ZONE};
 use crate::scheduler::Refusal;
@@ -246,7 +246,7 @@ fn utilisation(snapshot: &Snapshot) -> BTreeMap<Str, Utilisation> {
         let percent = (percent * 100.0).round() / 100.0;
         Some((Str::from(name), Utilisation { requested, allocatable, percent }))
     });
-    rows.collect()
+    rows.collect_sorted()
 }
 
 /// The spread of each workload with a pod that was pending, including its older pods.
@@ -258,9 +258,9 @@ fn spread(
 ) -> Vec<Spread> {
     let workload = |pod: &api::Pod| workload(pod, deployments);
     let pods = waiting.iter().filter_map(|key| world.api.pod(key));
-    let workloads: BTreeSet<(Str, Str)> = pods.filter_map(&workload).collect();
+    let workloads: BTreeSet<(Str, Str)> = pods.filter_map(&workload).collect_sorted();
     let mut nodes: BTreeMap<(Str, Str), Vec<&Str>> =
-        workloads.into_iter().map(|workload| (workload, Vec::new())).collect();
+        workloads.into_iter().map(|workload| (workload, Vec::new())).collect_sorted();
     for pod in world.api.pods().filter(|pod| !pod.spec.node_name.is_empty()) {
         if let Some(on) = workload(pod).and_then(|workload| nodes.get_mut(&workload)) {
             on.push(&pod.spec.node_name);
@@ -277,7 +277,7 @@ fn spread(
             let max = domains.values().copied().max()?;
             Some((*name, Level { domains: domains.len(), max }))
         });
-        Spread { namespace, workload, placed: on.len(), levels: levels.collect() }
+        Spread { namespace, workload, placed: on.len(), levels: levels.collect_sorted() }
     });
     rows.collect()
 }
@@ -288,7 +288,7 @@ fn deployments(sets: &[api::ReplicaSet]) -> BTreeMap<PodKey, Str> {
         let owner = set.metadata.controller().filter(|owner| &*owner.kind == "Deployment")?;
         Some((api::Object::key(set), owner.name.clone()))
     });
-    owned.collect()
+    owned.collect_sorted()
 }
 
 /// The workload of a pod: its namespace, and the kind and name of its controller. For a ReplicaSet

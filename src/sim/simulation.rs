@@ -18,7 +18,7 @@ use crate::api::{self, Object};
 use crate::config::{Base, EffectiveConfiguration};
 use crate::framework::{Framework, ProfileError, Registry};
 use crate::groups::{self, Catalogue};
-use crate::model::{Instant, Str};
+use crate::model::{CollectSorted, Instant, OrderBy, Str};
 use crate::offline::admission::admit;
 use crate::offline::expand::missing_pods;
 use crate::offline::input::{read_isolated, read_snapshot};
@@ -163,7 +163,7 @@ impl Simulation {
                 _ => Comparison::of_runs(placer, &run_all(&self.settings.with(placer)?)?),
             });
         }
-        compare.sort_by_key(|row| row.profile);
+        compare.order_by_key(|row| row.profile);
         let simulated = Simulated {
             name: self.name.clone(),
             seed: self.seed,
@@ -210,7 +210,7 @@ impl Simulation {
 
     /// The strategies to compare. `database` is always one of them, unless there are none.
     fn rivals(&self) -> BTreeSet<Placer> {
-        let mut rivals: BTreeSet<Placer> = self.compare.iter().copied().collect();
+        let mut rivals: BTreeSet<Placer> = self.compare.iter().copied().collect_sorted();
         if !rivals.is_empty() {
             rivals.insert(Placer::Database);
         }

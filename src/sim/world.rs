@@ -5,8 +5,8 @@ mod storage;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
-use rand_chacha::ChaCha8Rng;
 use rustc_hash::FxHashMap;
 
 use super::agenda::Agenda;

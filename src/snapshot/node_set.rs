@@ -27,10 +27,12 @@ impl NodeSet {
     /// How many nodes a word of the set stands for.
     pub const WORD_BITS: usize = usize::BITS as usize;
 
+    #[inline]
     pub fn contains(&self, node: NodeIndex) -> bool {
         self.bits.contains(node.index())
     }
 
+    #[inline]
     pub fn insert(&mut self, node: NodeIndex) {
         self.bits.grow(node.index() + 1);
         self.bits.insert(node.index());

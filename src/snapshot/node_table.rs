@@ -63,6 +63,7 @@ impl NodeTable {
         &self.infos[node.index()]
     }
 
+    #[inline]
     pub fn name(&self, node: NodeIndex) -> &Str {
         &self.names[node.index()]
     }

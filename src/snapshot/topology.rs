@@ -70,6 +70,7 @@ impl TopologyColumn {
     }
 
     /// The node's domain; none if it lacks the key.
+    #[inline]
     pub fn domain(&self, node: NodeIndex) -> Option<Domain> {
         let number = self.of_node.get(node.index()).copied().unwrap_or(NO_DOMAIN);
         (number != NO_DOMAIN).then_some(Domain(number))
@@ -164,11 +165,13 @@ impl DomainSums {
         }
     }
 
+    #[inline]
     pub fn get(&self, domain: Domain) -> i64 {
         self.sums.get(domain.index()).copied().unwrap_or(0)
     }
 
     /// The number of a node's domain; 0 if the node lacks the key.
+    #[inline]
     pub fn at(&self, node: NodeIndex) -> i64 {
         self.column.domain(node).map_or(0, |domain| self.get(domain))
     }

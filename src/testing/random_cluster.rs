@@ -3,9 +3,11 @@
 //! Members restart with their disks or are new, databases have racks, nodes are cordoned, tainted
 //! or not ready, and there is little room.
 
+use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
-use rand_chacha::ChaCha8Rng;
 use serde_json::{Map, Value, json};
+
+use crate::model::CollectSorted;
 
 const NAMESPACE: &str = "db";
 const HOST: &str = "kubernetes.io/hostname";
@@ -365,7 +367,7 @@ impl Operator {
                 ("cassandra.datastax.com/rack", &rack),
             ],
         };
-        labels.iter().map(|(key, value)| ((*key).to_owned(), json!(value))).collect()
+        labels.iter().map(|(key, value)| ((*key).to_owned(), json!(value))).collect_sorted()
     }
 
     /// The custom resource from which the operator creates the members.

@@ -13,8 +13,8 @@ use quorate::faults::{ApiModel, Shown};
 use quorate::lease::{Answer, Draft, Request as LeaseRequest};
 use quorate::model::{PodKey, Str};
 use quorate::scheduler::{ANNOTATION, Condition, Op, Reasons};
+use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
-use rand_chacha::ChaCha8Rng;
 use serde_json::{Value, json};
 
 use crate::control_plane::{Cluster, block_on, borrow};

@@ -6,8 +6,8 @@ use std::thread;
 use std::time::Duration;
 
 use jiff::Timestamp;
+use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
-use rand_chacha::ChaCha8Rng;
 use serde::Serialize;
 
 use super::daemon::Daemon;

@@ -12,7 +12,7 @@ use super::budgets::Budgets;
 use super::drains::{Drains, is_evicted, names_of, shared};
 use super::losses::LossError;
 use super::report::Drain;
-use crate::model::Str;
+use crate::model::{OrderBy, Str};
 use crate::placement::{ClusterStanding, FailureDomains, GroupStanding};
 use crate::snapshot::{Member, NodeIndex, NodeSet, Overlay, PodInfo};
 
@@ -105,7 +105,7 @@ impl<'a> Course<'_, 'a> {
     fn empty(&mut self, node: NodeIndex) -> DrainedNode {
         let pods = self.question.view.pods_on(node).filter(|pod| is_evicted(pod));
         let mut left: Vec<Arc<PodInfo>> = pods.cloned().collect();
-        left.sort_by(|one, other| one.key.cmp(&other.key));
+        left.order_by(|one, other| one.key.cmp(&other.key));
         let mut steps = Vec::new();
         loop {
             let leaving: Vec<_> = left.extract_if(.., |pod| self.evict(node, pod)).collect();

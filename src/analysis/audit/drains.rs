@@ -17,7 +17,7 @@ use super::report::{Drain, Finding, FindingKind, Remedy, Severity};
 use super::{Question, words};
 use crate::api;
 use crate::groups::Primary;
-use crate::model::{PodKey, Str};
+use crate::model::{CollectSorted, OrderBy, PodKey, Str};
 use crate::placement::GroupStanding;
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo};
 
@@ -66,11 +66,11 @@ impl<'a> Drains<'a> {
         let mut found = Vec::new();
         for (node, covered) in by_node {
             for (budgets, mut pods) in covered {
-                pods.sort_by(|one, other| one.key.cmp(&other.key));
+                pods.order_by(|one, other| one.key.cmp(&other.key));
                 found.extend(self.obstacle(node, budgets, pods));
             }
         }
-        found.sort_by(|one, other| {
+        found.order_by(|one, other| {
             let key = |blocked: &Blocked<'_>| {
                 (blocked.drain.node.clone(), blocked.drain.blocked_by.clone())
             };
@@ -263,7 +263,7 @@ pub(super) fn add_findings(
     }
     // Each pod of a database leads to its group.
     let uids: BTreeSet<&Str> =
-        blocked.iter().flat_map(|one| &one.pods).map(|pod| &pod.uid).collect();
+        blocked.iter().flat_map(|one| &one.pods).map(|pod| &pod.uid).collect_sorted();
     let mut group_of: FxHashMap<&Str, &GroupStanding<'_>> = FxHashMap::default();
     for group in groups.iter().filter(|_| !uids.is_empty()) {
         let members = group.pods.members.keys().filter(|uid| uids.contains(uid));

@@ -7,7 +7,7 @@ use super::remedies::Remedies;
 use super::report::{Finding, FindingKind, PrimariesReport, Remedy, Severity};
 use super::{Question, shortfalls, words};
 use crate::analysis::policy_status::{Problem, policy_of};
-use crate::model::{PodKey, Str};
+use crate::model::{CollectSorted, OrderBy, PodKey, Str};
 use crate::placement::{
     DomainMembers, FailureDomains, GroupStanding, HOST, LevelDomains, LevelStanding, REGION,
     Topology,
@@ -50,7 +50,7 @@ impl<'a> Findings<'a> {
 
     /// The worst first; of equal severity by what they are about.
     pub(super) fn ranked(mut self) -> Vec<Finding> {
-        self.found.sort_by(|one, other| {
+        self.found.order_by(|one, other| {
             let key = |finding: &Finding| (finding.severity, finding.kind);
             key(one).cmp(&key(other)).then_with(|| one.group.cmp(&other.group))
         });
@@ -72,7 +72,7 @@ impl<'a> Findings<'a> {
     /// Policies that do not do what they say. With only one namespace, nothing is known about the
     /// others.
     pub(super) fn add_policies(&mut self, groups: &[GroupStanding<'_>], namespace: Option<&str>) {
-        let followed: BTreeSet<PodKey> = groups.iter().filter_map(policy_of).collect();
+        let followed: BTreeSet<PodKey> = groups.iter().filter_map(policy_of).collect_sorted();
         let policies = self.view.snapshot().policies();
         let is_asked = |key: &PodKey| namespace.is_none_or(|name| *key.namespace == *name);
         let known = policies.known(false).into_iter().chain(policies.known(true));

@@ -7,7 +7,7 @@ use std::str::FromStr;
 use super::Question;
 use super::report::{DomainReport, IfLost, LostGroup, PairReport};
 use super::words;
-use crate::model::Str;
+use crate::model::{CollectSorted, Str};
 use crate::placement::risk::Losses;
 use crate::placement::{FailureDomains, GroupStanding, HOST, LevelDomains, RACK, REGION, ZONE};
 use crate::snapshot::{Domain, NodeSet};
@@ -216,5 +216,5 @@ pub(super) fn declared(
     }
     let all = declared.len() * declared.len().saturating_sub(1) / 2;
     let left_out = all - pairs.len();
-    (alone.collect(), pairs, left_out)
+    (alone.collect_sorted(), pairs, left_out)
 }

@@ -5,7 +5,7 @@ use super::objects::Target;
 use super::report::Remedy;
 use super::{pinned, words};
 use crate::groups::{Membership, PLACEHOLDERS, Preset, Remedy as Fields, VerifiedBy};
-use crate::model::{PodKey, Str};
+use crate::model::{OrderBy, PodKey, Str};
 use crate::placement::{FailureDomains, GroupStanding, LevelDomains};
 use crate::snapshot::{Domain, Member, NodeSet, View};
 
@@ -49,7 +49,7 @@ pub(super) fn moves<'a>(
         let is_pinned =
             |member: &Member| pinned.iter().any(|other| other.pod.uid == member.pod.uid);
         // The last one goes first.
-        here.sort_by_key(|member| {
+        here.order_by_key(|member| {
             let Membership { primary, rack, .. } = &member.membership;
             (!primary.is_one(), rack, !is_pinned(member))
         });

@@ -8,7 +8,7 @@ use super::field_change::FieldChange;
 use super::unknown::Unknown;
 use super::words;
 use crate::groups::{Mode, Primary, Rule, Source};
-use crate::model::Str;
+use crate::model::{CollectSorted, OrderBy, Str};
 use crate::placement::risk::{Risk, together};
 use crate::placement::{
     ClusterStanding, GroupStanding, HOST, LevelDomains, LevelStanding, Primaries, Unit, UnitKind,
@@ -343,7 +343,7 @@ impl Summary {
             .iter()
             .filter(|finding| finding.takes_quorum)
             .filter_map(|finding| finding.group.as_ref())
-            .collect();
+            .collect_sorted();
         Self {
             nodes: view.nodes().present().len(),
             pods: view.snapshot().pods_len(),
@@ -409,7 +409,7 @@ impl HostPairs {
         let mut hosts: Vec<(NodeIndex, Vec<Unit>)> = group.units.by_host().into_iter().collect();
         hosts.retain(|(_, units)| units.len() <= tolerance);
         // With the most first, a pair that could do no harm ends a row.
-        hosts.sort_by_key(|(node, units)| (std::cmp::Reverse(units.len()), *node));
+        hosts.order_by_key(|(node, units)| (std::cmp::Reverse(units.len()), *node));
         let mut found = Self::default();
         for (place, (one, first)) in hosts.iter().enumerate() {
             let others = hosts[place + 1..].iter();
@@ -444,7 +444,7 @@ impl PrimariesReport {
     pub(super) fn of(view: &View<'_>, standing: &ClusterStanding<'_>) -> Self {
         let Primaries { total, max, ideal } = standing.totals.primaries(view);
         let mut worst = view.snapshot().groups().primaries().to_vec();
-        worst.sort_by_key(|(node, primaries)| (std::cmp::Reverse(*primaries), *node));
+        worst.order_by_key(|(node, primaries)| (std::cmp::Reverse(*primaries), *node));
         let hosts = worst.into_iter().take(HOSTS_SHOWN_MAX).map(|(node, primaries)| {
             let node = view.nodes().name(node).clone();
             HostPrimaries { node, primaries }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::remedies::Remedies;
 use super::report::{Finding, FindingKind, Remedy, Severity};
 use super::words;
-use crate::model::Str;
+use crate::model::{CollectSorted, Str};
 use crate::placement::{GroupStanding, HOST, UnitKind};
 use crate::snapshot::Snapshot;
 
@@ -54,7 +54,7 @@ fn find_missing(group: &GroupStanding<'_>, snapshot: &Snapshot) -> Remedy {
     let (has, command) = match waiting.as_slice() {
         [] => {
             let placed: BTreeSet<&str> =
-                group.pods.members.values().map(|member| &*member.pod.key.name).collect();
+                group.pods.members.values().map(|member| &*member.pod.key.name).collect_sorted();
             let mut replicas = snapshot.groups().replicas_of(&group.key);
             let Some(missing) = replicas.find(|replica| !placed.contains(&*replica.name)) else {
                 let text = "find out in the log of the operator why members are missing";

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::case::PostFilter;
 use crate::framework::{Code, PostFiltered};
-use crate::model::Str;
+use crate::model::{CollectSorted, Str};
 
 /// On which nodes preemption makes room, and what it reports.
 #[derive(Debug, Default, PartialEq)]
@@ -26,7 +26,7 @@ impl Preemption {
             candidates.map(|one| (one.node, (one.victims.clone(), one.pdb_violations)));
         (recorded.code != Code::Error).then(|| Self {
             message: recorded.message.clone(),
-            candidates: candidates.collect(),
+            candidates: candidates.collect_sorted(),
             nominated: recorded.nominated.clone(),
             clears_nomination: recorded.clears_nomination,
         })
@@ -49,7 +49,7 @@ impl Preemption {
         });
         Self {
             message: message.filter(|_| nominated.len() == 1),
-            candidates: all.collect(),
+            candidates: all.collect_sorted(),
             nominated,
             clears_nomination: false,
         }

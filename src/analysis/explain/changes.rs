@@ -6,7 +6,7 @@ use super::side_effects::side_effects;
 use super::verdicts::{Verdict, sole};
 use super::{Change, Question, obstacles, room};
 use crate::framework::{Advice, BlockedPod, Effort, Subject};
-use crate::model::Str;
+use crate::model::{OrderBy, Str};
 use crate::snapshot::{NodeIndex, PodInfo};
 
 /// So many changes are shown, the smallest first.
@@ -69,7 +69,7 @@ pub(super) fn unblock(
     if found.is_empty() {
         found.extend(closest(question, verdicts).map(|change| (Effort::Unknown, change)));
     }
-    found.sort_by(|(effort, one), (other_effort, other)| {
+    found.order_by(|(effort, one), (other_effort, other)| {
         let by_nodes = other.nodes.cmp(&one.nodes);
         effort.cmp(other_effort).then(by_nodes).then_with(|| one.change.cmp(&other.change))
     });

@@ -6,7 +6,7 @@ use super::{Change, Question};
 use crate::analysis::audit::{data_loss, with_warning};
 use crate::api::{self, DEFAULT_CLASS};
 use crate::framework::Subject;
-use crate::model::{PodKey, Str, any_of};
+use crate::model::{OrderBy, PodKey, Str, any_of};
 use crate::snapshot::PodInfo;
 use crate::snapshot::volumes::ClaimInfo;
 
@@ -120,7 +120,7 @@ fn classes<'a>(question: &Question<'a>) -> Vec<&'a Str> {
     let volumes = question.view.volumes().shown();
     let mut classes: Vec<&Str> = volumes.class_names().collect();
     let is_early = |name: &Str| volumes.class(name).is_some_and(|one| !one.waits_for_consumer);
-    classes.sort_by_key(|name| (is_early(name), (*name).clone()));
+    classes.order_by_key(|name| (is_early(name), (*name).clone()));
     classes
 }
 

@@ -25,7 +25,7 @@ use crate::api::{self, Objects};
 use crate::config::EffectiveProfile;
 use crate::framework::{CycleError, Filtered, Framework, Keep};
 use crate::groups::Preset;
-use crate::model::Str;
+use crate::model::{CollectSorted, OrderBy, Str};
 use crate::snapshot::{NodeIndex, PodInfo, View};
 
 /// Names this layout of the report.
@@ -187,11 +187,11 @@ fn best(
     let totals = question.framework.score(pod, question.view, feasible, Keep::All(&mut columns))?;
     let name = |place: usize| question.view.nodes().name(feasible[place]);
     let mut order: Vec<usize> = (0..feasible.len()).collect();
-    order.sort_by(|one, other| {
+    order.order_by(|one, other| {
         totals[*other].cmp(&totals[*one]).then_with(|| name(*one).cmp(name(*other)))
     });
     let weights: BTreeMap<&Str, i64> =
-        question.profile.score.iter().map(|(plugin, weight)| (plugin, *weight)).collect();
+        question.profile.score.iter().map(|(plugin, weight)| (plugin, *weight)).collect_sorted();
     let shown = order.into_iter().take(BEST_SHOWN_MAX).map(|place| Best {
         node: name(place).clone(),
         total: totals[place],
@@ -201,7 +201,7 @@ fn best(
                 let weight = weights.get(&column.plugin).copied().unwrap_or(1);
                 (column.plugin.clone(), weight * column.normalized[place])
             })
-            .collect(),
+            .collect_sorted(),
     });
     Ok(shown.collect())
 }

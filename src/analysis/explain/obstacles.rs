@@ -14,7 +14,7 @@ use crate::analysis::unserved::is_unserved;
 use crate::api::DEFAULT_SCHEDULER;
 use crate::framework::{Effort, Subject};
 use crate::groups::{Preset, RemedyObject};
-use crate::model::{PodKey, Str, all_of};
+use crate::model::{OrderBy, PodKey, Str, all_of};
 use crate::placement::HOST;
 use crate::snapshot::{NodeSet, PodInfo, View};
 
@@ -215,7 +215,7 @@ fn conflicting<'a>(view: &'a View<'_>, pod: &PodInfo, nodes: &NodeSet) -> Vec<Pl
     let mut found: Vec<Placed<'a>> = placed
         .filter(|(other, _)| refuses(pod, other) || refuses(other, pod) || is_sibling(other))
         .collect();
-    found.sort_by(|(one, _), (other, _)| one.key.cmp(&other.key));
+    found.order_by(|(one, _), (other, _)| one.key.cmp(&other.key));
     found
 }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::Question;
 use crate::api;
-use crate::model::PodKey;
+use crate::model::{OrderBy, PodKey};
 use crate::snapshot::{NodeIndex, Overlay, PodInfo};
 
 /// So many pods of a node are tried: each takes two runs of all filters.
@@ -33,7 +33,7 @@ pub(super) fn movable_from(
     };
     let there = view.pods_on(node).filter(|other| is_free(other) && is_enough(other));
     let mut there: Vec<&Arc<PodInfo>> = there.collect();
-    there.sort_by_cached_key(|other| {
+    there.order_by_key(|other| {
         (
             other.template.requests.iter().map(|(_, amount)| amount).collect::<Vec<_>>(),
             other.key.clone(),

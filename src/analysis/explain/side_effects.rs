@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::Question;
 use super::edit::{TOLERATIONS, WITH_TEMPLATE};
-use crate::api::from_value;
+use crate::api::{from_value, to_value};
 use crate::framework::merged;
 use crate::snapshot::{Overlay, PodInfo};
 
@@ -57,7 +57,7 @@ fn running(question: &Question<'_>, pod: &PodInfo) -> Vec<Arc<PodInfo>> {
 fn starts_again(question: &Question<'_>, other: &PodInfo, patch: &Value) -> Option<bool> {
     let mut pods = question.objects.pods.iter();
     let mut declared = pods.find(|one| one.metadata.uid == other.uid)?.created_again();
-    let spec = serde_json::to_value(&declared.spec).ok()?;
+    let spec = to_value(&declared.spec).ok()?;
     declared.spec = from_value(&merged(&spec, patch)).ok()?;
     let removed = [other.uid.clone()].into();
     let view = question.view.with(Overlay { removed, ..Overlay::default() });

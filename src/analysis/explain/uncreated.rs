@@ -6,7 +6,7 @@ use super::edit::edit;
 use super::{Change, Question};
 use crate::api::{Event, Pod};
 use crate::framework::Effort;
-use crate::model::{PodKey, Quantity};
+use crate::model::{CollectSorted, PodKey, Quantity};
 use crate::snapshot::PodInfo;
 
 /// The reason of such events, and the name of this obstacle in reports.
@@ -69,7 +69,7 @@ fn quota(problem: &str, pod: &PodInfo) -> Option<Found> {
         let sum = Quantity::parse(&amount).ok()?.add(&Quantity::parse(used).ok()?);
         Some((name, Value::from(sum.canonical())))
     });
-    let needed: Map<String, Value> = needed.collect();
+    let needed: Map<String, Value> = needed.collect_sorted();
     let resources: Vec<String> = needed.iter().map(|(name, sum)| format!("{name}={sum}")).collect();
     let patch = json!({"spec": {"hard": needed}});
     let namespace = &pod.key.namespace;

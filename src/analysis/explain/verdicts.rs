@@ -1,9 +1,10 @@
 //! What each stage says of each node by itself.
 
 use std::collections::BTreeMap;
+use std::iter::once;
 
 use crate::framework::{CycleError, Framework, GANG_SCHEDULING, NOMINATED_PODS, Subject};
-use crate::model::{CORDONED, Str, Taint};
+use crate::model::{CORDONED, CollectSorted, Str, Taint};
 use crate::plugins::eligibility::has_untolerated_taint;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
@@ -112,11 +113,11 @@ impl Verdict {
         let reasons = self.reasons.iter().map(|(reason, refused)| {
             (reason.clone(), refused.intersection(nodes).collect::<NodeSet>())
         });
-        reasons.filter(|(_, nodes)| !nodes.is_empty()).collect()
+        reasons.filter(|(_, nodes)| !nodes.is_empty()).collect_sorted()
     }
 
     fn of_all(plugin: Str, reason: Str, nodes: &NodeSet) -> Self {
-        let reasons = BTreeMap::from([(reason, nodes.clone())]);
+        let reasons = once((reason, nodes.clone())).collect_sorted();
         Self { plugin, subject: Subject::Other, nodes: nodes.clone(), reasons, is_gate: false }
     }
 }

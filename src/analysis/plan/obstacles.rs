@@ -7,7 +7,7 @@ use super::steering::Schedulers;
 use super::trial::Trial;
 use crate::analysis::audit::missing_volume;
 use crate::groups::GroupKey;
-use crate::model::Str;
+use crate::model::{OrderBy, Str};
 use crate::placement::{FailureDomains, GroupStanding};
 use crate::snapshot::{NodeSet, PodInfo};
 
@@ -85,7 +85,7 @@ fn refusals(
         }
     }
     let mut reasons: Vec<(Str, usize)> = reasons.into_iter().collect();
-    reasons.sort_by_key(|(_, nodes)| std::cmp::Reverse(*nodes));
+    reasons.order_by_key(|(_, nodes)| std::cmp::Reverse(*nodes));
     let shown = reasons.iter().take(REASONS_MAX);
     let shown: Vec<String> = shown.map(|(reason, nodes)| format!("{nodes} {reason}")).collect();
     match shown.is_empty() {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use petgraph::unionfind::UnionFind;
+use rustc_hash::FxHashMap;
 
 use super::Question;
 use super::crowding::Crowding;
@@ -10,7 +11,7 @@ use super::obstacles::Obstacle;
 use super::search::{Search, Step};
 use super::trial::Trial;
 use crate::groups::GroupKey;
-use crate::model::Str;
+use crate::model::{CollectSorted, OrderBy, Str};
 use crate::placement::{FailureDomains, GroupStanding};
 use crate::snapshot::{NodeIndex, Snapshot};
 
@@ -77,7 +78,7 @@ impl<'s, 'a> Planner<'s, 'a> {
             }
             // Those that had to make a detour, or found no room, come first next time.
             let mut next = order.clone();
-            next.sort_by_key(|one| !in_trouble.contains(one));
+            next.order_by_key(|one| !in_trouble.contains(one));
             if next == order {
                 break;
             }
@@ -94,13 +95,13 @@ impl<'s, 'a> Planner<'s, 'a> {
 
     /// Why databases are crowded that need not be.
     pub(super) fn obstacles(&mut self) -> BTreeMap<GroupKey, Obstacle> {
-        let keys: BTreeSet<GroupKey> = self.crowded.iter().flatten().cloned().collect();
+        let keys: BTreeSet<GroupKey> = self.crowded.iter().flatten().cloned().collect_sorted();
         let found = keys.into_iter().filter_map(|key| {
             let schedulers = &self.question.schedulers;
             let found = Obstacle::of(&mut self.trial, self.domains, schedulers, &key)?;
             Some((key, found))
         });
-        found.collect()
+        found.collect_sorted()
     }
 
     /// Repairs the databases in this order. Returns those that are in the way of others, or others
@@ -220,7 +221,7 @@ impl<'s, 'a> Planner<'s, 'a> {
 /// The crowded databases. Those that share members, directly or through others, are together.
 fn together(groups: &[GroupStanding<'_>], domains: &FailureDomains) -> Vec<Vec<GroupKey>> {
     let mut sets = UnionFind::<usize>::new(groups.len());
-    let mut first_of: BTreeMap<&Str, usize> = BTreeMap::new();
+    let mut first_of: FxHashMap<&Str, usize> = FxHashMap::default();
     for (place, group) in groups.iter().enumerate() {
         for member in group.pods.voters() {
             let first = *first_of.entry(&member.pod.uid).or_insert(place);

@@ -10,7 +10,7 @@ use super::obstacles::Obstacle;
 use super::planner::Moved;
 use crate::analysis::audit::{self, Finding, Relocations, with_warning};
 use crate::groups::GroupKey;
-use crate::model::Str;
+use crate::model::{CollectSorted, Str};
 use crate::placement::{FailureDomains, GroupStanding};
 use crate::snapshot::volumes::ClaimInfo;
 use crate::snapshot::{Member, View};
@@ -123,7 +123,7 @@ impl Writer<'_, '_> {
         let databases = self.today.iter().map(|group| (&group.key.namespace, &group.key.cluster));
         Plan {
             schema: SCHEMA,
-            databases: databases.collect::<BTreeSet<_>>().len(),
+            databases: databases.collect_sorted::<BTreeSet<_>>().len(),
             before: Failures::of(self.today),
             after: Failures::of(afterwards),
             moves: self.moves(moves),
@@ -134,9 +134,9 @@ impl Writer<'_, '_> {
     fn moves(&self, moves: &[Moved]) -> Vec<Move> {
         let question = self.question;
         let relocations = Relocations::new(question.view, question.presets, question.pods);
-        let leaving: BTreeSet<&Str> = moves.iter().map(|one| &one.uid).collect();
+        let leaving: BTreeSet<&Str> = moves.iter().map(|one| &one.uid).collect_sorted();
         let groups: BTreeMap<&GroupKey, &GroupStanding<'_>> =
-            self.today.iter().map(|group| (&group.key, group)).collect();
+            self.today.iter().map(|group| (&group.key, group)).collect_sorted();
         let moves = moves.iter().filter_map(|one| {
             let groups = one.groups.iter().filter_map(|key| groups.get(key).copied());
             let of_member = groups.filter(|group| group.pods.members.contains_key(&one.uid));

@@ -9,7 +9,7 @@ use super::crowding::{Crowding, Need, stopping};
 use super::trial::Trial;
 use crate::framework::Framework;
 use crate::groups::GroupKey;
-use crate::model::Str;
+use crate::model::{CollectSorted, OrderBy, Str};
 use crate::placement::{FailureDomains, GroupStanding};
 use crate::snapshot::{Domain, NodeIndex, PodInfo, View};
 
@@ -169,7 +169,7 @@ impl Search<'_, '_> {
             let Some(group) = GroupStanding::of(&view, self.domains, key) else { continue };
             let crowding = Crowding::of(&group, self.domains);
             let primaries: BTreeSet<&Str> =
-                group.pods.primaries().map(|member| &member.pod.uid).collect();
+                group.pods.primaries().map(|member| &member.pod.uid).collect_sorted();
             for member in group.voters().into_iter().rev() {
                 let uid = &member.pod.uid;
                 let is_primary = primaries.contains(uid);
@@ -189,7 +189,7 @@ impl Search<'_, '_> {
                 }
             }
         }
-        found.sort_by_key(|candidate| candidate.is_primary);
+        found.order_by_key(|candidate| candidate.is_primary);
         found
     }
 
@@ -215,7 +215,7 @@ impl Search<'_, '_> {
                 break;
             }
         }
-        choices.sort_by_key(|choice| (choice.need, choice.new_volumes));
+        choices.order_by_key(|choice| (choice.need, choice.new_volumes));
         choices
     }
 

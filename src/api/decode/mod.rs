@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::de::{DeserializeOwned, Error as _, IgnoredAny, MapAccess, Visitor};
-use serde::{Deserialize, Deserializer};
+use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::value::RawValue;
 
 pub use error::{DecodeError, FieldProblem, ObjectName, TextLocation};
@@ -56,6 +56,11 @@ pub fn from_json<'a, T: Deserialize<'a>>(text: &'a str) -> serde_json::Result<T>
 /// Decodes a file without API objects, such as a configuration. It also converts YAML to JSON.
 pub fn from_value<T: DeserializeOwned>(value: &serde_json::Value) -> Result<T, FieldProblem> {
     typed(&value.to_string()).map(|(value, _)| value)
+}
+
+/// The reverse of [`from_value`]. It goes through a text, so that the encoder is compiled once.
+pub fn to_value(object: &impl Serialize) -> serde_json::Result<serde_json::Value> {
+    from_json(&serde_json::to_string(object)?)
 }
 
 /// Decodes all objects in a text.

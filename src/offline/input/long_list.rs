@@ -10,6 +10,7 @@ use std::thread;
 use super::{FILE_BYTES_MAX, unpacked};
 use crate::api::Objects;
 use crate::api::decode::{ItemList, Part, Seam};
+use crate::model::OrderBy;
 
 /// A part is small enough for the cache of a core.
 const PART_BYTES: usize = 1 << 20;
@@ -55,7 +56,7 @@ fn decode_all(list: &ItemList, parts: &Mutex<Parts<'_>>) -> Option<Objects> {
         threads.into_iter().map(|thread| thread.join().ok()?).collect()
     });
     let mut decoded: Vec<(usize, Part)> = decoded?.into_iter().flatten().collect();
-    decoded.sort_by_key(|(number, _)| *number);
+    decoded.order_by_key(|(number, _)| *number);
     Part::join(decoded.into_iter().map(|(_, part)| part))
 }
 

@@ -11,7 +11,7 @@ use crate::framework::{
     Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Prepared, ReadyFilter, Refusals, Status,
 };
 use crate::groups::{LevelRule, Membership, Mode, Source};
-use crate::model::Str;
+use crate::model::{OrderBy, Str};
 use crate::placement::{
     FailureDomains, HOST, LevelDomains, Quota, TopologyMemo, Unit, UnitKind, Units, levels_of,
 };
@@ -149,7 +149,7 @@ impl DomainLimits {
         });
         let mut levels: Vec<FullDomains> =
             groups.flat_map(|group| group.full_domains(&domains, &usable, &has_room)).collect();
-        levels.sort_by_key(|level| level.position);
+        levels.order_by_key(|level| level.position);
         Self { levels }
     }
 

@@ -1,4 +1,6 @@
 //! What the scores of resources share: which resources count, and their columns in blocks of nodes.
+//!
+//! Loops over a block use indices: without link-time optimization, each `zip` is a call.
 
 use std::borrow::Cow;
 
@@ -127,6 +129,7 @@ pub fn scored<'a>(
 
 impl ScoredResource<'_> {
     /// What a node offers, and what its pods take.
+    #[inline]
     pub fn at(&self, node: NodeIndex) -> (i64, i64) {
         let at = |column: &[i64]| column.get(node.index()).copied().unwrap_or(0);
         (at(self.allocatable), at(&self.taken))
@@ -142,12 +145,13 @@ impl ScoredResource<'_> {
     ) -> Option<Block<'a>> {
         let block = match self.side_by_side(nodes) {
             Some(block) => block,
-            None => self.gather(nodes, buffer),
+            None => self.gather(nodes, buffer)?,
         };
-        let lanes = block.capacity.iter().zip(block.taken).take(nodes.len());
-        let bits = lanes.fold(self.request, |bits, (capacity, taken)| {
-            bits | capacity | taken | capacity.wrapping_sub(1)
-        });
+        let mut bits = self.request;
+        for lane in 0..nodes.len().min(BLOCK_NODES) {
+            let capacity = block.capacity[lane];
+            bits |= capacity | block.taken[lane] | capacity.wrapping_sub(1);
+        }
         (bits.cast_unsigned() >> power == 0).then_some(block)
     }
 
@@ -155,20 +159,26 @@ impl ScoredResource<'_> {
     fn side_by_side(&self, nodes: &[NodeIndex]) -> Option<Block<'_>> {
         let nodes: &[NodeIndex; BLOCK_NODES] = nodes.try_into().ok()?;
         let first = nodes[0].index();
-        let apart = nodes.iter().zip(first..);
-        let apart = apart.fold(0, |apart, (node, place)| apart | (node.index() ^ place));
+        if nodes[BLOCK_NODES - 1].index() != first + BLOCK_NODES - 1 {
+            return None;
+        }
+        // An index has 32 bits, and the processor compares twice as many such numbers at once.
+        let distance = |lane: usize| nodes[lane].index().wrapping_sub(first + lane) as u32;
+        let apart = (0..BLOCK_NODES).fold(0, |apart, lane| apart | distance(lane));
         let lanes = |column| <[i64]>::get(column, first..)?.first_chunk();
         let capacity = lanes(self.allocatable)?;
         let taken = lanes(&self.taken)?;
         (apart == 0).then_some(Block { capacity, taken })
     }
 
-    fn gather<'a>(&self, nodes: &[NodeIndex], buffer: &'a mut BlockBuffer) -> Block<'a> {
-        let lanes = buffer.capacity.iter_mut().zip(&mut buffer.taken);
-        for ((capacity, taken), node) in lanes.zip(nodes) {
-            (*capacity, *taken) = self.at(*node);
+    /// Copies the amounts into the buffer; none if a column does not have one of the nodes.
+    fn gather<'a>(&self, nodes: &[NodeIndex], buffer: &'a mut BlockBuffer) -> Option<Block<'a>> {
+        let taken = self.taken.get(..self.allocatable.len())?;
+        for (lane, node) in nodes[..nodes.len().min(BLOCK_NODES)].iter().enumerate() {
+            buffer.capacity[lane] = *self.allocatable.get(node.index())?;
+            buffer.taken[lane] = taken[node.index()];
         }
-        Block { capacity: &buffer.capacity, taken: &buffer.taken }
+        Some(Block { capacity: &buffer.capacity, taken: &buffer.taken })
     }
 }
 

@@ -24,10 +24,11 @@ use self::provisioner::Trouble;
 use self::room::DriverPools;
 use crate::api::decode::Objects;
 use crate::api::{self, Object};
-use crate::model::{Labels, PodKey, Quantity, Str};
+use crate::model::{CollectSorted, Labels, PodKey, Quantity, Str};
 use crate::offline::admission::admit_claim;
 use crate::scheduler::{Change, Event, ObjectChange};
 use crate::snapshot::volumes::{ClaimInfo, ClassInfo, VolumeInfo};
+use rustc_hash::FxHashMap;
 
 /// All claims and volumes of a cluster.
 #[derive(Debug, Default)]
@@ -35,9 +36,9 @@ pub struct Storage {
     claims: BTreeMap<PodKey, api::PersistentVolumeClaim>,
     volumes: BTreeMap<Str, api::PersistentVolume>,
     /// The volumes that are bound to a claim or reserved for it.
-    of_claim: BTreeMap<PodKey, BTreeSet<Str>>,
+    of_claim: FxHashMap<PodKey, BTreeSet<Str>>,
     /// The free volumes of each class, smallest first.
-    available: BTreeMap<Str, BTreeMap<(Quantity, Str), VolumeInfo>>,
+    available: FxHashMap<Str, BTreeMap<(Quantity, Str), VolumeInfo>>,
     classes: Vec<api::StorageClass>,
     /// The nodes by name.
     nodes: BTreeMap<Str, Node>,
@@ -47,7 +48,7 @@ pub struct Storage {
     newcomers: BTreeSet<PodKey>,
     /// Claims for which a provisioner created a volume.
     provisioned: BTreeSet<PodKey>,
-    troubles: BTreeMap<PodKey, Trouble>,
+    troubles: FxHashMap<PodKey, Trouble>,
     failures: usize,
     /// The names of deleted claims. A new claim with such a name is another one.
     deleted: BTreeSet<PodKey>,
@@ -272,11 +273,12 @@ fn nodes(objects: &Objects) -> BTreeMap<Str, Node> {
         let labels = node.metadata.labels.clone();
         (node.metadata.name.clone(), Node { labels, drivers: BTreeMap::new() })
     });
-    let mut nodes: BTreeMap<Str, Node> = named.collect();
+    let mut nodes: BTreeMap<Str, Node> = named.collect_sorted();
     for installed in &objects.csi_nodes {
         if let Some(node) = nodes.get_mut(&installed.metadata.name) {
             let drivers = installed.spec.drivers.iter();
-            node.drivers = drivers.map(|d| (d.name.clone(), d.topology_keys.clone())).collect();
+            node.drivers =
+                drivers.map(|d| (d.name.clone(), d.topology_keys.clone())).collect_sorted();
         }
     }
     nodes

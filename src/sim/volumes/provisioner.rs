@@ -12,7 +12,8 @@ use crate::api::storage::{
 use crate::api::volume::CsiVolume;
 use crate::api::{self, ObjectMeta};
 use crate::model::{
-    Labels, NodeSelector, NodeSelectorRequirement, NodeSelectorTerm, PodKey, Quantity, Str,
+    CollectSorted, Labels, NodeSelector, NodeSelectorRequirement, NodeSelectorTerm, PodKey,
+    Quantity, Str,
 };
 use crate::scheduler::Event;
 use crate::snapshot::volumes::{ClaimInfo, ClassInfo, SELECTED_NODE};
@@ -208,7 +209,7 @@ fn volume(
             ..ObjectMeta::default()
         },
         spec: PersistentVolumeSpec {
-            capacity: [(STORAGE.into(), size)].into_iter().collect(),
+            capacity: [(STORAGE.into(), size)].into_iter().collect_sorted(),
             access_modes: spec.access_modes.clone(),
             claim_ref: Some(ClaimRef {
                 namespace: meta.namespace.clone(),

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use rustc_hash::FxHashMap;
+
 use super::Storage;
 use crate::api;
 use crate::api::Object;
@@ -14,7 +16,7 @@ use crate::snapshot::volumes::CapacityInfo;
 pub(super) struct DriverPools {
     pools: BTreeMap<PodKey, Pool>,
     /// The pool and the size of each volume.
-    taken: BTreeMap<Str, (PodKey, i64)>,
+    taken: FxHashMap<Str, (PodKey, i64)>,
 }
 
 #[derive(Debug)]

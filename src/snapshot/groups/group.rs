@@ -6,7 +6,7 @@ use std::sync::Arc;
 use crate::groups::{
     Definition, GroupKey, InitialPrimary, MEMBERS_MAX, Membership, Primary, Rule, ordinal,
 };
-use crate::model::Str;
+use crate::model::{CollectSorted, Str};
 use crate::snapshot::declarations::Declarations;
 use crate::snapshot::node_set::NodeIndex;
 use crate::snapshot::pod_info::PodInfo;
@@ -77,7 +77,7 @@ impl Group {
         };
         let placed = self.voters().filter_map(|member| member.membership.rack.as_ref());
         let waiting = self.waiting.values().filter_map(|pod| pod.labels.get(key));
-        placed.chain(waiting).chain(self.sets.values().flatten()).collect()
+        placed.chain(waiting).chain(self.sets.values().flatten()).collect_sorted()
     }
 
     /// The primary: a live one if there is one, else the one that is foreseen.
@@ -151,7 +151,9 @@ impl Group {
         let Some(definition) = self.definition() else { return };
         let Some(field) = &definition.size_from else { return };
         let names = match &field.name {
-            Some(label) => self.voting_pods().filter_map(|pod| pod.labels.get(label)).collect(),
+            Some(label) => {
+                self.voting_pods().filter_map(|pod| pod.labels.get(label)).collect_sorted()
+            }
             None => [&key.cluster].into(),
         };
         let mut rules = definition.switched_rules.iter();
@@ -163,7 +165,7 @@ impl Group {
             declarations.confirming_replicas(&key.namespace, &names, &field.resource, fields)
         });
         let values = |label: &str| -> BTreeSet<&Str> {
-            self.voting_pods().filter_map(|pod| pod.labels.get(label)).collect()
+            self.voting_pods().filter_map(|pod| pod.labels.get(label)).collect_sorted()
         };
         let declared = declarations.size(&key.namespace, names, field, &values);
         self.declared = declared;

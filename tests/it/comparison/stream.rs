@@ -6,8 +6,8 @@ mod pods;
 mod volumes;
 
 use jiff::Timestamp;
+use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
-use rand_chacha::ChaCha8Rng;
 use serde_json::{Value, json};
 
 use super::request::{PODS, Request, name_of};

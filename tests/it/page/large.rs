@@ -2,8 +2,8 @@
 
 use quorate::placement::map::{Database, Host, Map, Placed, StoppingDomains};
 use quorate::report::page::Page;
+use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
-use rand_chacha::ChaCha8Rng;
 
 use super::browser::Browser;
 use super::write;

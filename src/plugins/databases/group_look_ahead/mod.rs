@@ -17,11 +17,13 @@ use crate::framework::{
     Status,
 };
 use crate::groups::{Membership, Mode};
+use crate::model::CollectSorted;
 use crate::placement::{
     Completion, LevelDomains, Quota, Room, TopologyMemo, UnitKind, Units, levels_of,
 };
 use crate::plugins::eligibility::eligible_nodes;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
+use rustc_hash::FxHashMap;
 
 pub const NAME: &str = "GroupLookAhead";
 
@@ -122,11 +124,12 @@ impl GroupLookAhead {
 fn level_capacity(level: &LevelDomains, limit: u32, units: &Units, eligible: &NodeSet) -> Room {
     let found = eligible.iter().filter_map(|node| Some((node, level.domain(node)?.index())));
     let domains = level.column.domains();
-    let mut left: BTreeMap<usize, u32> = domains.map(|domain| (domain.index(), limit)).collect();
+    let mut left: BTreeMap<usize, u32> =
+        domains.map(|domain| (domain.index(), limit)).collect_sorted();
     for (domain, _) in units.by_domain(level) {
         left.entry(domain.index()).and_modify(|left| *left = left.saturating_sub(1));
     }
-    Room { domain: found.collect(), left }
+    Room { domain: found.collect_sorted(), left }
 }
 
 /// As many nodes of each class as there are members will do for all of them.
@@ -136,7 +139,7 @@ fn some_of_each_class(
     usable: &NodeSet,
     members: usize,
 ) -> NodeSet {
-    let mut found: BTreeMap<Class, usize> = BTreeMap::new();
+    let mut found: FxHashMap<Class, usize> = FxHashMap::default();
     let classes = Classes::new(levels.iter().map(|(level, _)| level), pinned);
     let nodes = usable.iter().filter(|node| {
         let count = found.entry(classes.of(*node)).or_default();
@@ -186,7 +189,7 @@ fn keep_what_can_be_kept(
 impl Filter for Rest {
     fn filter(&self, nodes: &NodeSet, refusals: &mut Refusals) {
         let classes = Classes::new(self.completion.levels.iter(), &self.pinned);
-        let mut known: BTreeMap<Class, bool> = BTreeMap::new();
+        let mut known: FxHashMap<Class, bool> = FxHashMap::default();
         let mut dead = NodeSet::default();
         for node in nodes.iter() {
             let live = known

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use crate::model::OrderBy;
 use crate::placement::HOST;
 use crate::plugins::databases::reach::{has_volume, reaching_claims_of};
 use crate::plugins::demands::{Demand, demands};
@@ -53,7 +54,7 @@ impl<'a> Guests<'a> {
         let guests = waiting.map(|other| Guest::new(other, view));
         let mut others: Vec<Guest<'a>> =
             guests.filter(|guest| (1..=WAITING_MAX).contains(&guest.nodes.len())).collect();
-        others.sort_by_key(|guest| guest.nodes.len());
+        others.order_by_key(|guest| guest.nodes.len());
         let demands = demands(pod.template.requests.iter(), view);
         Self { own: Guest { pod, demands, nodes: Vec::new() }, others }
     }
@@ -95,7 +96,8 @@ impl<'a> Guest<'a> {
         nodes.difference_with(&excluded_by_anti_affinity(pod, view));
         let mut guest =
             Self { pod, demands: demands(pod.template.requests.iter(), view), nodes: Vec::new() };
-        let fitting = nodes.iter().filter(|node| guest.room(*node, &[]) > 0);
+        let fits = |node| guest.demands.iter().all(|demand| demand.request <= demand.left(node));
+        let fitting = nodes.iter().filter(|node| fits(*node));
         guest.nodes = fitting.take(WAITING_MAX + 1).collect();
         guest
     }

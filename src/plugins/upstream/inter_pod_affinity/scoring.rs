@@ -2,7 +2,7 @@
 
 use super::filtering::query;
 use super::key_sums::KeySums;
-use crate::framework::{SCORE_MAX, Score};
+use crate::framework::{SCORE_MAX, Score, min_and_max};
 use crate::snapshot::{NodeIndex, PodInfo, TermKind, View, WeightedTerm};
 
 /// What all wishes together say of the nodes.
@@ -52,8 +52,7 @@ impl Score for AffinityScore<'_> {
     /// The lowest score becomes 0, the highest 100. The share is taken before it is multiplied,
     /// as in Go: 29 of 100 gives 28, because the product falls just short of 29.
     fn normalize(&self, scores: &mut [i64]) {
-        let least = scores.iter().copied().min().unwrap_or(0);
-        let most = scores.iter().copied().max().unwrap_or(0);
+        let (least, most) = min_and_max(scores);
         let range = most.saturating_sub(least);
         for score in scores {
             *score = if range > 0 {

@@ -4,6 +4,7 @@
 //! everything, which a few subtractions show, nothing more is asked.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 use super::REASON_PODS;
 use crate::framework::{Code, Filter, Refusals, Status, StatusId};
@@ -23,6 +24,9 @@ pub struct Ignored {
 pub struct FitFilter<'a> {
     demands: Vec<Demand<'a>>,
 }
+
+/// One amount for each node of a word.
+type WordAmounts = [i64; NodeSet::WORD_BITS];
 
 /// A demand that a node does not meet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,30 +66,18 @@ impl<'a> FitFilter<'a> {
         Self { demands }
     }
 
-    /// The nodes of a word that may lack something: all that do, and none with usual amounts that
-    /// does not.
+    /// The nodes of a word that need a closer look. All others have enough of everything.
     fn doubtful(&self, first: usize) -> usize {
-        let mut signs = [0_i64; NodeSet::WORD_BITS];
-        if self.demands.iter().any(|demand| demand.allocatable.is_empty()) {
-            return usize::MAX;
-        }
+        let mut word = 0;
         for demand in &self.demands {
-            let allocatable = demand.allocatable.get(first..).unwrap_or_default();
-            let taken = demand.taken.get(first..).unwrap_or_default();
-            let request = demand.request;
-            for ((sign, offer), taken) in signs.iter_mut().zip(allocatable).zip(taken) {
-                // The sign is set where the rest is below 0, and where it cannot be trusted,
-                // because an amount is negative or not below 2^62, or the request was not.
-                let rest = offer.wrapping_sub(*taken).wrapping_sub(request);
-                let amounts = offer | taken | request;
-                *sign |= rest | amounts | amounts << 1;
+            let whole_word = |column| <[i64]>::get(column, first..)?.first_chunk();
+            match (whole_word(&demand.allocatable), whole_word(&demand.taken)) {
+                (Some(offered), Some(taken)) => word |= may_lack(offered, taken, demand.request),
+                // These are the last few nodes, or no node offers the resource.
+                _ => return usize::MAX,
             }
         }
-        if signs.iter().fold(0, |all, sign| all | sign) >= 0 {
-            return 0;
-        }
-        let bits = signs.iter().enumerate();
-        bits.fold(0, |word, (bit, sign)| word | usize::from(*sign < 0) << bit)
+        word
     }
 
     fn shortfalls(&self, node: NodeIndex) -> impl Iterator<Item = Shortfall> {
@@ -114,6 +106,25 @@ impl<'a> FitFilter<'a> {
             reasons: reasons.collect(),
         }
     }
+}
+
+/// One bit for each node that has less left than the request, or whose amounts are negative or not
+/// below 2^62, so that the subtraction may overflow.
+fn may_lack(offered: &WordAmounts, taken: &WordAmounts, request: i64) -> usize {
+    let is_doubtful = |bits: Range<usize>| {
+        let mut rests = 0;
+        let mut amounts = request;
+        for bit in bits {
+            rests |= offered[bit].wrapping_sub(taken[bit]).wrapping_sub(request);
+            amounts |= offered[bit] | taken[bit];
+        }
+        (rests | amounts | amounts << 1) < 0
+    };
+    let bits = 0..NodeSet::WORD_BITS;
+    if !is_doubtful(bits.clone()) {
+        return 0;
+    }
+    bits.fold(0, |word, bit| word | usize::from(is_doubtful(bit..bit + 1)) << bit)
 }
 
 impl Filter for FitFilter<'_> {

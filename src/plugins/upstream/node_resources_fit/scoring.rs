@@ -72,11 +72,10 @@ impl AllocationScore<'_> {
         for resource in &self.resources {
             let block = resource.read(nodes, EXACT_BITS, buffer)?;
             let weight = resource.weight as f64;
-            let lanes = block.capacity.iter().zip(block.taken);
-            for (sum, (capacity, taken)) in sums.iter_mut().zip(lanes) {
+            for (lane, sum) in sums.iter_mut().enumerate() {
                 // Only places past the last node can wrap.
-                let requested = to_float(taken.wrapping_add(resource.request));
-                let capacity = to_float(*capacity);
+                let requested = to_float(block.taken[lane].wrapping_add(resource.request));
+                let capacity = to_float(block.capacity[lane]);
                 *sum += weight * percent(part(requested, capacity), capacity);
             }
             weights += weight;
@@ -84,8 +83,11 @@ impl AllocationScore<'_> {
         if weights == 0.0 {
             return None;
         }
-        for (score, sum) in scores.iter_mut().zip(&sums) {
-            *score = floor_to_integer(sum / weights);
+        // Multiplying is faster than dividing. The sums are whole numbers, so adding a half does
+        // not change the result, and keeps rounding errors from changing it.
+        let inverse = 1.0 / weights;
+        for lane in 0..scores.len().min(BLOCK_NODES) {
+            scores[lane] = floor_to_integer((sums[lane] + 0.5) * inverse);
         }
         Some(())
     }

@@ -7,7 +7,7 @@ use super::claims::{LateClaim, PodClaims, is_reached};
 use super::siblings::{Siblings, is_lost};
 use super::{REASON_BIND_CONFLICT, REASON_NO_SPACE, REASON_NO_VOLUME, REASON_NODE_CONFLICT};
 use crate::framework::{Code, Status};
-use crate::model::Str;
+use crate::model::{OrderBy, Str};
 use crate::snapshot::volumes::{CapacityInfo, ClaimInfo, VolumeInfo};
 use crate::snapshot::{NodeInfo, PodInfo, View, VolumesView};
 
@@ -79,7 +79,7 @@ impl<'a> Planner<'a> {
             }
         }
         // Of equal ones the first stays first.
-        open.sort_by_key(|late| size(late.claim));
+        open.order_by_key(|late| size(late.claim));
         let open = open.into_iter().map(|late| {
             (late, Candidates::new(late.claim, volumes), AvailableCapacity::new(&late, volumes))
         });

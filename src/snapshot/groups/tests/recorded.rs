@@ -1,9 +1,9 @@
 //! Tests of replica groups with objects that operators made: with their own names, and with names
 //! that no preset knows.
 
+use rand::rngs::ChaCha8Rng;
 use rand::seq::SliceRandom;
 use rand::{RngExt, SeedableRng};
-use rand_chacha::ChaCha8Rng;
 
 use crate::api::{Change, Object, ObjectChange, Objects, decode};
 use crate::groups::built_in_catalogue;
