@@ -9,7 +9,7 @@ use criterion::{BenchmarkId, Criterion, Throughput, criterion_group, criterion_m
 use quorate::config::resolve;
 use quorate::plugins::registry;
 use quorate::sim::core_bench::{CoreBench, Measured};
-use quorate::sim::shapes::Shape;
+use quorate::sim::shapes::PodShape;
 
 /// The number of pods on nodes at the start, and the number of pods to schedule.
 const PLACED: usize = 20_000;
@@ -21,7 +21,9 @@ fn core(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("core");
     group.sample_size(10).warm_up_time(Duration::from_millis(500));
     group.throughput(Throughput::Elements(PODS as u64));
-    for shape in [Shape::Basic, Shape::Group, Shape::Anti, Shape::Spread, Shape::Affinity] {
+    for shape in
+        [PodShape::Basic, PodShape::Group, PodShape::Anti, PodShape::Spread, PodShape::Affinity]
+    {
         for nodes in [100, 1000, 5000, 20_000] {
             let measured = Measured { shape, nodes, placed: PLACED, pods: PODS };
             let id = BenchmarkId::new(format!("{shape:?}"), nodes);

@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use clap::Parser;
 use quorate::api::decode::{Format, decode};
 use quorate::plugins::registry;
-use quorate::sim::compare::Comparison;
+use quorate::sim::compare::StrategyResult;
 use quorate::sim::placer::Placer;
 use quorate::sim::simulation::Simulation;
 use quorate::testing::random_cluster;
@@ -40,7 +40,8 @@ struct Total {
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let args = Args::parse();
     let registry = registry();
-    let (mut ours, mut theirs) = (Total::default(), Total::default());
+    let mut ours = Total::default();
+    let mut theirs = Total::default();
     let mut more_pending = 0;
     for seed in args.first..args.first + args.clusters {
         let cluster = random_cluster(seed);
@@ -68,7 +69,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
 }
 
 impl Total {
-    fn of(row: &Comparison) -> Self {
+    fn of(row: &StrategyResult) -> Self {
         let stopped: BTreeSet<_> = row.databases.lost.iter().map(|lost| &lost.group).collect();
         let pairs = row.databases.quorums_lost_by_one_domain;
         Self { pending: row.pending, stopped: stopped.len(), pairs }

@@ -9,16 +9,16 @@ use std::process::{Command, Stdio};
 
 use anstyle::RgbColor;
 use anstyle_svg::{Palette, Term, WIN10_CONSOLE};
-use quorate::analysis::audit::{Acceptances, AuditReport, Question, audit};
+use quorate::analysis::audit::{Acceptances, AuditQuestion, AuditReport, audit};
 use quorate::framework::Framework;
 use quorate::groups::{Catalogue, built_in};
 use quorate::offline::input::read_snapshot;
 use quorate::placement::map::Map;
 use quorate::placement::{FailureDomains, Topology};
 use quorate::plugins::registry;
-use quorate::report::page::Page;
+use quorate::report::page::HtmlPage;
 use quorate::report::{Invocation, Overview, Screen, headline};
-use quorate::sim::placer::{Placer, Settings};
+use quorate::sim::placer::{Placer, PlacerSettings};
 use quorate::snapshot::Snapshot;
 
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
@@ -56,7 +56,7 @@ fn main() -> Result<()> {
     let folder = root.join(FOLDER);
     fs::create_dir_all(&folder)?;
     fs::write(folder.join("terminal.svg"), terminal(&map, &report))?;
-    let page = Page::new(&headline(&map), DEMO, &map, &report.findings).render()?;
+    let page = HtmlPage::new(&headline(&map), DEMO, &map, &report.findings).render()?;
     photograph(&page, &folder.join("map.png"))
 }
 
@@ -68,8 +68,8 @@ fn examine(dump: &Path) -> Result<(Map, AuditReport)> {
     let view = snapshot.view();
     let topology = Topology::default();
     let registry = registry();
-    let settings = Settings::read(None, &registry)?.with(Placer::Parity)?;
-    let report = audit(&Question {
+    let settings = PlacerSettings::read(None, &registry)?.with(Placer::Parity)?;
+    let report = audit(&AuditQuestion {
         view: &view,
         framework: &Framework::new(&settings.profiles[0], &registry)?,
         topology: &topology,

@@ -19,7 +19,7 @@ use quorate::scheduler::recording::{self, Reader};
 use quorate::scheduler::{Credit, Effect, Event, Outcome, Reply, Scheduler};
 use quorate::sim::experiment::Experiment;
 use quorate::snapshot::{NodeInfo, PodInfo};
-use quorate::watch::{Step, StreamEvent, Watch};
+use quorate::watch::{StreamEvent, Watch, WatchStep};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -248,8 +248,8 @@ pub fn decisions(data: &[u8]) {
 /// and nothing may be written after the end of its term.
 #[cfg(feature = "kubernetes")]
 pub fn lease(data: &[u8]) {
-    use quorate::lease::{Election, Settings, Step};
-    let settings = Settings {
+    use quorate::lease::{Election, ElectionSettings, ElectionStep};
+    let settings = ElectionSettings {
         identity: "one".into(),
         lease_duration: Duration::from_secs(15),
         renew_deadline: Duration::from_secs(10),
@@ -259,7 +259,7 @@ pub fn lease(data: &[u8]) {
     let mut now = Instant(0);
     for line in data.split(|byte| *byte == b'\n') {
         match election.next(now, 7) {
-            Step::Send(call) => {
+            ElectionStep::Send(call) => {
                 let code = match line.first() {
                     Some(b'4') => 404,
                     Some(b'9') => 409,
@@ -269,8 +269,8 @@ pub fn lease(data: &[u8]) {
                 let answer = quorate::kubernetes::lease_answer(code, line.get(1..).unwrap_or(&[]));
                 election.answered(now, call.number, answer, 7);
             }
-            Step::Wait(until) => now = until.max(now.plus(Duration::from_secs(1))),
-            Step::Lost | Step::Ended { .. } => {
+            ElectionStep::Wait(until) => now = until.max(now.plus(Duration::from_secs(1))),
+            ElectionStep::Lost | ElectionStep::Ended { .. } => {
                 assert!(election.term().is_none(), "a term after the end");
                 return;
             }
@@ -287,7 +287,7 @@ struct Line {
 
 fn opened(kind: Kind) -> Watch {
     let mut watch = Watch::new(Some(kind));
-    assert!(matches!(watch.next(Instant(0), 0), Step::Send(_)));
+    assert!(matches!(watch.next(Instant(0), 0), WatchStep::Send(_)));
     watch
 }
 

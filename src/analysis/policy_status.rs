@@ -28,12 +28,12 @@ pub struct Figures {
     members: u32,
     lost_by_one_domain: u32,
     degraded: Vec<DegradedLevel>,
-    worst: Vec<Risk>,
+    worst: Vec<GroupAtRisk>,
 }
 
 /// A group at risk, with what orders it among its like.
 #[derive(Clone, Debug, PartialEq)]
-struct Risk {
+struct GroupAtRisk {
     /// Whether nothing but its size is at fault.
     untolerant: bool,
     /// The place of the level, the widest first.
@@ -44,7 +44,7 @@ struct Risk {
 
 /// Why a policy does not work as written.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Problem {
+pub enum PolicyProblem {
     Invalid(PolicyError),
     /// No profile has the base `database`.
     Unused,
@@ -56,7 +56,7 @@ pub enum Problem {
     Overridden(Source),
 }
 
-impl Problem {
+impl PolicyProblem {
     /// Why a policy does not work as written. `has_groups` is whether any group follows it.
     pub fn of(
         view: &View<'_>,
@@ -101,7 +101,7 @@ impl Problem {
     }
 }
 
-impl fmt::Display for Problem {
+impl fmt::Display for PolicyProblem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Invalid(error) => write!(f, "{error}"),
@@ -175,7 +175,7 @@ pub fn status(
     meta: &ObjectMeta,
     before: &PlacementPolicyStatus,
     figures: &Figures,
-    problem: Option<&Problem>,
+    problem: Option<&PolicyProblem>,
     now: jiff::Timestamp,
 ) -> PlacementPolicyStatus {
     let condition = |type_: &str, holds: bool, reason: &str, message: String| {
@@ -228,14 +228,14 @@ impl Figures {
             let level = level.key.clone();
             DegradedLevel { group, level }
         }));
-        if let Some(risk) = Risk::of(standing, name) {
+        if let Some(risk) = GroupAtRisk::of(standing, name) {
             self.lost_by_one_domain = self.lost_by_one_domain.saturating_add(1);
             self.worst.push(risk);
         }
     }
 }
 
-impl Risk {
+impl GroupAtRisk {
     /// The widest domains that take the quorum alone; none if no domain does.
     fn of(standing: &GroupStanding<'_>, group: Str) -> Option<Self> {
         let levels = standing.levels.iter().map(|level| (&level.key, &level.lost_by));
@@ -352,7 +352,7 @@ mod tests {
         assert_eq!(of(&snapshot, "db").worst[0].lost_by, ["zone-0"]);
         assert_eq!(of(&snapshot, "queue").members, 3);
         assert_eq!(of(&snapshot, "none"), of(&cluster(3, &[]), "none"));
-        let risk = |untolerant, rank, lost_by, group: &str| Risk {
+        let risk = |untolerant, rank, lost_by, group: &str| GroupAtRisk {
             untolerant,
             rank,
             lost_by,
@@ -377,7 +377,7 @@ mod tests {
         let first = status(&meta, &PlacementPolicyStatus::default(), &figures, None, at(1));
         let second = status(&meta, &first, &figures, None, at(2));
         assert_eq!(first, second);
-        let third = status(&meta, &second, &figures, Some(&Problem::Unused), at(3));
+        let third = status(&meta, &second, &figures, Some(&PolicyProblem::Unused), at(3));
         let times: Vec<_> =
             third.conditions.iter().map(|one| one.last_transition_time.unwrap()).collect();
         assert_eq!(times, [at(3), at(1)]);
@@ -410,7 +410,7 @@ mod tests {
             let found = figures(&view, &domains);
             let problems = policies.iter().map(|policy| {
                 let key = PodKey::new("default", policy.metadata.name.clone());
-                let problem = Problem::of(&view, &domains, &key, found.contains_key(&key));
+                let problem = PolicyProblem::of(&view, &domains, &key, found.contains_key(&key));
                 problem.map(|problem| problem.to_string())
             });
             let problems: Vec<Option<String>> = problems.collect();

@@ -79,7 +79,7 @@ impl CustomResource {
     /// Whether [`number`](Self::number) understands a path.
     pub fn is_path(path: &str) -> bool {
         let mut rest = path.strip_prefix(SPEC).unwrap_or_default();
-        while let Some(step) = Step::first(rest) {
+        while let Some(step) = PathSegment::first(rest) {
             if step.rest.is_empty() {
                 return true;
             }
@@ -96,20 +96,20 @@ const SPEC: &str = "spec.";
 pub type LabelValues<'f, 'a> = dyn Fn(&str) -> BTreeSet<&'a Str> + 'f;
 
 /// One field of a path.
-struct Step<'a> {
+struct PathSegment<'a> {
     field: &'a str,
     /// Which entries count if the field is a list: all, or those that the members name in a label.
-    entries: Option<Entries<'a>>,
+    entries: Option<SelectedEntries<'a>>,
     rest: &'a str,
 }
 
 #[derive(Clone, Copy)]
-enum Entries<'a> {
+enum SelectedEntries<'a> {
     All,
     Named { field: &'a str, label: &'a str },
 }
 
-impl<'a> Step<'a> {
+impl<'a> PathSegment<'a> {
     fn first(path: &'a str) -> Option<Self> {
         let (field, rest) = path.split_at(path.find(['.', '[']).unwrap_or(path.len()));
         let (entries, rest) = match rest.strip_prefix('[') {
@@ -118,9 +118,9 @@ impl<'a> Step<'a> {
                 let (chosen, rest) = list.split_once(']')?;
                 let entries = match chosen.split_once('=') {
                     Some((field, label)) if NAMES.contains(&field) => {
-                        Entries::Named { field, label }
+                        SelectedEntries::Named { field, label }
                     }
-                    None if chosen.is_empty() => Entries::All,
+                    None if chosen.is_empty() => SelectedEntries::All,
                     _ => return None,
                 };
                 (Some(entries), rest)
@@ -144,13 +144,13 @@ fn sum(value: &Value, path: &str, values: &LabelValues<'_, '_>) -> Option<u32> {
     if value.get("enabled") == Some(&Value::Bool(false)) {
         return Some(0);
     }
-    let Step { field, entries, rest } = Step::first(path)?;
+    let PathSegment { field, entries, rest } = PathSegment::first(path)?;
     let value = value.get(field)?;
     let Some(entries) = entries else { return sum(value, rest, values) };
     let list = value.as_array()?;
     let chosen: Vec<&Value> = match entries {
-        Entries::All => list.iter().collect(),
-        Entries::Named { field, label } => {
+        SelectedEntries::All => list.iter().collect(),
+        SelectedEntries::Named { field, label } => {
             let names = Some(values(label)).filter(|names| !names.is_empty())?;
             names.into_iter().map(|name| named(list, field, name)).collect::<Option<_>>()?
         }

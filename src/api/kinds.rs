@@ -86,7 +86,7 @@ pub enum Need {
 
 /// The names of a kind in the API.
 #[derive(Debug)]
-struct Row {
+struct KindNames {
     name: &'static str,
     group: &'static str,
     version: &'static str,
@@ -120,7 +120,7 @@ macro_rules! define {
             pub const ALL: &[Self] =
                 &[$(Self::$watched,)+ $(Self::$listed,)+ $(Self::$filed,)+];
 
-            const fn row(self) -> Row {
+            const fn row(self) -> KindNames {
                 match self {
                     $(Self::$watched => row(($($watched_row),+), Need::Watched),)+
                     $(Self::$listed => row(($($listed_row),+), Need::Listed),)+
@@ -240,8 +240,8 @@ const fn row(
         bool,
     ),
     need: Need,
-) -> Row {
-    Row { name, group, version, plural, need }
+) -> KindNames {
+    KindNames { name, group, version, plural, need }
 }
 
 impl Watched for CustomResource {
@@ -302,7 +302,7 @@ impl Kind {
 
     /// The path where the API server lists all objects of this kind.
     pub fn path(self) -> String {
-        let Row { group, version, plural, .. } = self.row();
+        let KindNames { group, version, plural, .. } = self.row();
         match group {
             "" => format!("/api/{version}/{plural}"),
             group => format!("/apis/{group}/{version}/{plural}"),

@@ -33,7 +33,7 @@ pub struct Counting {
 
 /// The source of a container's requests.
 #[derive(Clone, Copy)]
-enum Source {
+enum RequestSource {
     Spec,
     /// The allocated resources, if the status has them.
     Allocated,
@@ -111,7 +111,7 @@ pub fn amounts(pod: &Pod, counting: Counting) -> ResourceList {
 
 /// The limits of a pending pod before rounding. Overhead is added to existing limits.
 pub fn limit_amounts(pod: &Pod) -> ResourceList {
-    let mut sum = aggregate(pod, Counting::default(), Source::Limits);
+    let mut sum = aggregate(pod, Counting::default(), RequestSource::Limits);
     if let Some(resources) = &pod.spec.resources {
         let supported = resources.limits.iter().filter(|(name, _)| has_pod_level(name));
         sum.extend(supported.map(|(name, amount)| (name.clone(), amount.clone())));
@@ -132,11 +132,11 @@ fn rounded(pod: &Pod, counting: Counting) -> Resources {
 /// allocated resources and actual resources.
 fn container_amounts(pod: &Pod, counting: Counting) -> ResourceList {
     if !counting.status || !has_resource_status(pod) && !resize_is_infeasible(pod) {
-        return aggregate(pod, counting, Source::Spec);
+        return aggregate(pod, counting, RequestSource::Spec);
     }
     let mut largest = match resize_is_infeasible(pod) {
         true => ResourceList::default(),
-        false => aggregate(pod, counting, Source::Spec),
+        false => aggregate(pod, counting, RequestSource::Spec),
     };
     match pod_level_status(pod) {
         Some((allocated, actual)) => {
@@ -144,8 +144,8 @@ fn container_amounts(pod: &Pod, counting: Counting) -> ResourceList {
             keep_larger(&mut largest, allocated);
         }
         None => {
-            keep_larger(&mut largest, &aggregate(pod, counting, Source::Actual));
-            keep_larger(&mut largest, &aggregate(pod, counting, Source::Allocated));
+            keep_larger(&mut largest, &aggregate(pod, counting, RequestSource::Actual));
+            keep_larger(&mut largest, &aggregate(pod, counting, RequestSource::Allocated));
         }
     }
     largest
@@ -153,7 +153,7 @@ fn container_amounts(pod: &Pod, counting: Counting) -> ResourceList {
 
 /// The sum over all containers, or the largest need during initialization, whichever is larger.
 /// Sidecars are init containers that continue to run.
-fn aggregate(pod: &Pod, counting: Counting, source: Source) -> ResourceList {
+fn aggregate(pod: &Pod, counting: Counting, source: RequestSource) -> ResourceList {
     let infeasible = counting.status && resize_is_infeasible(pod);
     let status = |container: &Container| {
         counting.status.then(|| container_status(pod, &container.name)).flatten()
@@ -261,7 +261,7 @@ fn resize_is_infeasible(pod: &Pod) -> bool {
     pending.is_some_and(|condition| &*condition.reason == "Infeasible")
 }
 
-impl Source {
+impl RequestSource {
     /// The requests of a container; none if the source has no value.
     fn of<'a>(
         self,

@@ -35,8 +35,8 @@ use crate::snapshot::{ClaimDecision, PodInfo, Snapshot};
 #[derive(Debug, Default)]
 pub struct Cache {
     pub snapshot: Snapshot,
-    pods: FxHashMap<Str, Entry>,
-    names: FxHashSet<Named>,
+    pods: FxHashMap<Str, CachedPod>,
+    names: FxHashSet<PodByName>,
     /// Pods that are deleted or finished according to an answer, but not yet according to the
     /// watch.
     told_gone: FxHashMap<PodKey, Str>,
@@ -51,10 +51,10 @@ pub struct Cache {
 
 /// A pod, which is found by its name.
 #[derive(Debug)]
-struct Named(Arc<PodInfo>);
+struct PodByName(Arc<PodInfo>);
 
 #[derive(Debug)]
-struct Entry {
+struct CachedPod {
     info: Arc<PodInfo>,
     state: PodState,
     /// Whether it is on the node that Quorate chose.
@@ -111,7 +111,7 @@ impl Cache {
         };
         let new = Arc::new(new);
         let old = std::mem::replace(&mut entry.info, new.clone());
-        self.names.replace(Named(new.clone()));
+        self.names.replace(PodByName(new.clone()));
         self.snapshot.unset_waiting(&old);
         let node = if new.node_name.is_empty() { entry.state.node() } else { Some(&new.node_name) };
         if let Some(node) = node {
@@ -173,7 +173,7 @@ impl Cache {
 
     /// The uid of the current pod with this name.
     pub fn uid_of(&self, key: &PodKey) -> Option<&Str> {
-        self.names.get(key).map(|Named(pod)| &pod.uid)
+        self.names.get(key).map(|PodByName(pod)| &pod.uid)
     }
 
     pub fn pod(&self, uid: &str) -> Option<&Arc<PodInfo>> {
@@ -193,7 +193,7 @@ impl Cache {
 
     /// The names of all pods, in no particular order.
     pub fn keys(&self) -> impl Iterator<Item = &PodKey> {
-        self.names.iter().map(|Named(pod)| &pod.key)
+        self.names.iter().map(|PodByName(pod)| &pod.key)
     }
 
     /// The number of pods.
@@ -255,9 +255,9 @@ impl Cache {
     }
 
     fn add_pod(&mut self, pod: Arc<PodInfo>) -> PodChange {
-        self.names.replace(Named(pod.clone()));
+        self.names.replace(PodByName(pod.clone()));
         let state = if pod.node_name.is_empty() { PodState::Pending } else { PodState::Bound };
-        let entry = Entry { info: pod.clone(), state: state.clone(), is_bound_by_us: false };
+        let entry = CachedPod { info: pod.clone(), state: state.clone(), is_bound_by_us: false };
         self.pods.insert(pod.uid.clone(), entry);
         let foreign = &*pod.template.scheduler_name == "default-scheduler";
         if state == PodState::Bound && !(planted(Bug::IgnoreForeignPods) && foreign) {
@@ -321,25 +321,25 @@ fn nominated<'a>(pod: &'a PodInfo, ended: &FxHashMap<Str, [Str; 2]>) -> Option<&
     node.filter(|node| !ended.get(&pod.uid).is_some_and(|ended| ended.contains(node)))
 }
 
-impl Borrow<PodKey> for Named {
+impl Borrow<PodKey> for PodByName {
     fn borrow(&self) -> &PodKey {
         &self.0.key
     }
 }
 
-impl Hash for Named {
+impl Hash for PodByName {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         self.0.key.hash(hasher);
     }
 }
 
-impl PartialEq for Named {
+impl PartialEq for PodByName {
     fn eq(&self, other: &Self) -> bool {
         self.0.key == other.0.key
     }
 }
 
-impl Eq for Named {}
+impl Eq for PodByName {}
 
 impl PodState {
     /// The node on which a pod counts but is not shown yet.

@@ -10,7 +10,7 @@ use clap::ValueEnum;
 use super::cluster::{Cluster, ScopeArgs, snapshot, warn};
 use super::terminal::screen;
 use super::{FOUND, print, print_json};
-use crate::analysis::audit::{Acceptances, AuditReport, Loss, Question, audit};
+use crate::analysis::audit::{Acceptances, AuditQuestion, AuditReport, Loss, audit};
 use crate::framework::Framework;
 use crate::groups::built_in;
 use crate::model::{Str, yaml_problem};
@@ -18,9 +18,9 @@ use crate::offline::infrastructure::read_topology;
 use crate::placement::FailureDomains;
 use crate::placement::map::Map;
 use crate::plugins::registry;
-use crate::report::page::Page;
+use crate::report::page::HtmlPage;
 use crate::report::{Overview, headline, junit, sarif};
-use crate::sim::placer::{Placer, Settings};
+use crate::sim::placer::{Placer, PlacerSettings};
 
 #[derive(Debug, clap::Args)]
 pub struct AuditArgs {
@@ -41,12 +41,12 @@ pub struct AuditArgs {
     seed: u64,
     /// The format of the output.
     #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
-    output: Format,
+    output: AuditFormat,
 }
 
 /// The format of the output.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-enum Format {
+enum AuditFormat {
     /// The map and the worst findings.
     #[default]
     Text,
@@ -71,7 +71,7 @@ pub fn run(args: &AuditArgs) -> anyhow::Result<ExitCode> {
     let named = args.accept.as_deref().map(read_accepted).transpose()?.unwrap_or_default();
     let accepted: Vec<String> = named.keys().cloned().collect();
     let audited = ask(&args.scope, named, |question| {
-        let report = audit(&Question { lost: &lost, seed: args.seed, ..*question });
+        let report = audit(&AuditQuestion { lost: &lost, seed: args.seed, ..*question });
         Ok(Audited { report: report.context("--if-lost")?, map: map(question) })
     })?;
     let Audited { map, report } = &audited;
@@ -85,14 +85,14 @@ pub fn run(args: &AuditArgs) -> anyhow::Result<ExitCode> {
     }
     let source = args.scope.cluster.source();
     match args.output {
-        Format::Json => print_json(report)?,
-        Format::Html => {
-            let page = Page::new(&headline(map), &source, map, &report.findings);
+        AuditFormat::Json => print_json(report)?,
+        AuditFormat::Html => {
+            let page = HtmlPage::new(&headline(map), &source, map, &report.findings);
             print(&page.render()?)?;
         }
-        Format::Sarif => print_json(&sarif(report, &source))?,
-        Format::Junit => print(&junit(report)?)?,
-        Format::Text => {
+        AuditFormat::Sarif => print_json(&sarif(report, &source))?,
+        AuditFormat::Junit => print(&junit(report)?)?,
+        AuditFormat::Text => {
             let overview = Overview {
                 map,
                 report,
@@ -118,7 +118,7 @@ pub fn losses(texts: &[String]) -> anyhow::Result<Vec<Loss>> {
 /// Reads a cluster and audits its databases.
 pub fn examine(scope: &ScopeArgs, lost: &[Loss]) -> anyhow::Result<Audited> {
     ask(scope, BTreeMap::new(), |question| {
-        let report = audit(&Question { lost, ..*question })?;
+        let report = audit(&AuditQuestion { lost, ..*question })?;
         Ok(Audited { report, map: map(question) })
     })
 }
@@ -128,7 +128,7 @@ pub fn examine(scope: &ScopeArgs, lost: &[Loss]) -> anyhow::Result<Audited> {
 pub fn ask<T>(
     scope: &ScopeArgs,
     accepted: BTreeMap<String, Str>,
-    answer: impl FnOnce(&Question<'_>) -> anyhow::Result<T>,
+    answer: impl FnOnce(&AuditQuestion<'_>) -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
     let Cluster { objects, has_budgets, .. } = scope.read()?;
     let presets = built_in()?;
@@ -137,9 +137,9 @@ pub fn ask<T>(
     let topology = read_topology(scope.infrastructure.as_deref(), &view)?;
     // After an eviction, the pod can go to all nodes that kube-scheduler would accept.
     let registry = registry();
-    let settings = Settings::read(None, &registry)?.with(Placer::Parity)?;
+    let settings = PlacerSettings::read(None, &registry)?.with(Placer::Parity)?;
     let profile = settings.profiles.first().context("there is no profile")?;
-    let answer = answer(&Question {
+    let answer = answer(&AuditQuestion {
         view: &view,
         framework: &Framework::new(profile, &registry)?,
         topology: &topology,
@@ -157,7 +157,7 @@ pub fn ask<T>(
     answer
 }
 
-fn map(question: &Question<'_>) -> Map {
+fn map(question: &AuditQuestion<'_>) -> Map {
     let domains = FailureDomains::of(question.view, question.topology);
     Map::of(question.view, &domains, question.namespace)
 }

@@ -9,7 +9,7 @@ use super::{Output, print, print_json};
 use crate::config::resolve;
 use crate::plugins::registry;
 use crate::sim::core_bench::{CoreBench, Measured};
-use crate::sim::shapes::Shape;
+use crate::sim::shapes::PodShape;
 
 /// The version of the report's fields.
 const SCHEMA: &str = "quorate.dev/bench-core/v1";
@@ -124,7 +124,7 @@ fn text(report: &BenchReport) -> String {
     )
 }
 
-impl From<ShapeArg> for Shape {
+impl From<ShapeArg> for PodShape {
     fn from(shape: ShapeArg) -> Self {
         match shape {
             ShapeArg::Basic => Self::Basic,

@@ -35,7 +35,7 @@ pub struct ConformanceArgs {
 
 /// One file of recorded decisions.
 #[derive(Debug)]
-struct Recording {
+struct DecisionFile {
     path: PathBuf,
     topic: String,
     bytes: u64,
@@ -71,7 +71,7 @@ fn parity_framework() -> anyhow::Result<Framework> {
 }
 
 /// The recordings of a folder, by topic.
-fn recordings(folder: &Path, topic: Option<&str>) -> anyhow::Result<Vec<Recording>> {
+fn recordings(folder: &Path, topic: Option<&str>) -> anyhow::Result<Vec<DecisionFile>> {
     let unreadable = || format!("failed to read {}", folder.display());
     let mut recordings = Vec::new();
     for entry in fs::read_dir(folder).with_context(unreadable)? {
@@ -81,7 +81,7 @@ fn recordings(folder: &Path, topic: Option<&str>) -> anyhow::Result<Vec<Recordin
             continue;
         };
         if topic.is_none_or(|wanted| wanted == found) {
-            recordings.push(Recording {
+            recordings.push(DecisionFile {
                 path: entry.path(),
                 topic: found.to_owned(),
                 bytes: entry.metadata().with_context(unreadable)?.len(),
@@ -99,7 +99,7 @@ fn recordings(folder: &Path, topic: Option<&str>) -> anyhow::Result<Vec<Recordin
 /// Compares all recordings on all processors. The result does not depend on their order.
 fn compare_all(
     framework: &Framework,
-    recordings: &[Recording],
+    recordings: &[DecisionFile],
     bar: &ProgressBar,
 ) -> anyhow::Result<ConformanceReport> {
     // The largest come first, so that the threads end at about the same time.
@@ -132,7 +132,7 @@ fn compare_all(
 
 fn compare_file(
     framework: &Framework,
-    recording: &Recording,
+    recording: &DecisionFile,
     bar: &ProgressBar,
 ) -> anyhow::Result<ConformanceReport> {
     let path = recording.path.display();

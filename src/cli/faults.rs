@@ -22,19 +22,19 @@ pub struct FaultsArgs {
     pub faults: Option<FaultSet>,
     /// The seeds for --faults, such as 0..2000, which does not include 2000.
     #[arg(long, requires = "faults", value_name = "A..B")]
-    seeds: Option<Seeds>,
+    seeds: Option<SeedRange>,
     /// Plant a bug, or `all` of them one after the other. Needs the cargo feature `planted`.
     #[arg(long, requires = "faults", value_name = "BUG|all")]
     plant: Option<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Seeds(std::ops::Range<u64>);
+struct SeedRange(std::ops::Range<u64>);
 
 /// How many seeds were needed to find each planted bug.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Found {
+struct PlantedBugsReport {
     schema: &'static str,
     faults: String,
     seeds: u64,
@@ -58,7 +58,7 @@ struct Runner<'a> {
 }
 
 pub fn run(args: &FaultsArgs, output: Output) -> anyhow::Result<ExitCode> {
-    let (Some(faults), Some(Seeds(seeds))) = (args.faults, args.seeds.clone()) else {
+    let (Some(faults), Some(SeedRange(seeds))) = (args.faults, args.seeds.clone()) else {
         anyhow::bail!("--faults and --seeds go together");
     };
     let registry = registry();
@@ -92,7 +92,7 @@ impl Runner<'_> {
 
     /// Plants each bug, one after the other. The exit code is 1 if one of them is not found.
     fn run_all(&self, output: Output) -> anyhow::Result<ExitCode> {
-        let mut found = Found {
+        let mut found = PlantedBugsReport {
             schema: SCHEMA,
             faults: self.faults.to_string(),
             seeds: self.seeds.end.saturating_sub(self.seeds.start),
@@ -172,7 +172,7 @@ fn violation_text(violation: &Violation) -> String {
     )
 }
 
-fn planted_text(found: &Found) -> String {
+fn planted_text(found: &PlantedBugsReport) -> String {
     let mut table = new_table(&["planted bug", "seeds needed", "breaks", "how"], 1..2);
     for FoundBug { bug, seeds_needed, violation } in &found.planted {
         let needed = seeds_needed.map_or("not found".to_owned(), |seeds| seeds.to_string());
@@ -182,12 +182,13 @@ fn planted_text(found: &Found) -> String {
     format!("{}\n", table.trim_fmt())
 }
 
-impl FromStr for Seeds {
+impl FromStr for SeedRange {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
         let range = text.split_once("..").and_then(|(from, to)| {
-            let (from, to): (u64, u64) = (from.parse().ok()?, to.parse().ok()?);
+            let from: u64 = from.parse().ok()?;
+            let to: u64 = to.parse().ok()?;
             (from < to).then_some(from..to)
         });
         range
@@ -203,7 +204,7 @@ mod tests {
     #[test]
     fn ranges_of_seeds_are_read() {
         let check = |text: &str, expected: Option<std::ops::Range<u64>>| {
-            assert_eq!(text.parse().ok(), expected.map(Seeds), "{text}");
+            assert_eq!(text.parse().ok(), expected.map(SeedRange), "{text}");
         };
         check("0..2000", Some(0..2000));
         check("7..8", Some(7..8));

@@ -30,15 +30,15 @@ pub struct FixArgs {
 
 /// The changes that protect a database, the most important first.
 #[derive(Debug, Serialize)]
-struct Answer<'a> {
+struct FixReport<'a> {
     schema: &'static str,
-    changes: Vec<Change<'a>>,
+    changes: Vec<CheckedFix<'a>>,
 }
 
 /// What one change repairs, and what the API server says about it.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Change<'a> {
+struct CheckedFix<'a> {
     finding: &'a Finding,
     patch: Vec<Operation>,
     /// Whether the API server accepts the patch; null if it was not asked.
@@ -54,11 +54,11 @@ pub fn run(args: &FixArgs) -> anyhow::Result<ExitCode> {
     let own = audited.report.findings.iter().filter(belongs);
     let mut changes = Vec::new();
     for finding in different(own) {
-        let mut change = Change { finding, patch: Vec::new(), accepted: None, rejected: None };
+        let mut change = CheckedFix { finding, patch: Vec::new(), accepted: None, rejected: None };
         change.ask(&args.scope)?;
         changes.push(change);
     }
-    let answer = Answer { schema: SCHEMA, changes };
+    let answer = FixReport { schema: SCHEMA, changes };
     match args.output {
         Output::Json => print_json(&answer)?,
         Output::Text => {
@@ -82,7 +82,8 @@ fn different<'a>(findings: impl Iterator<Item = &'a Finding>) -> Vec<&'a Finding
     let mut found: Vec<&Finding> = Vec::new();
     for finding in findings.filter(|finding| !finding.remedy.text.is_empty()) {
         let is_known = |other: &&Finding| {
-            let (one, other) = (&finding.remedy, &other.remedy);
+            let one = &finding.remedy;
+            let other = &other.remedy;
             one.text == other.text && one.commands == other.commands
         };
         if !found.iter().any(is_known) {
@@ -92,7 +93,7 @@ fn different<'a>(findings: impl Iterator<Item = &'a Finding>) -> Vec<&'a Finding
     found
 }
 
-impl Change<'_> {
+impl CheckedFix<'_> {
     /// Asks the API server about the change. A dump has none to ask.
     #[cfg(feature = "kubernetes")]
     fn ask(&mut self, scope: &ScopeArgs) -> anyhow::Result<()> {
@@ -112,11 +113,11 @@ impl Change<'_> {
 }
 
 /// A database, which can have several groups of replicas.
-struct Database {
+struct DatabaseFindings {
     name: String,
 }
 
-impl Database {
+impl DatabaseFindings {
     /// Whether a group is this database, or a part of it.
     fn has(&self, group: &str) -> bool {
         let part = group.strip_prefix(&self.name);
@@ -124,7 +125,7 @@ impl Database {
     }
 }
 
-fn find(audited: &Audited, name: &str) -> anyhow::Result<Database> {
+fn find(audited: &Audited, name: &str) -> anyhow::Result<DatabaseFindings> {
     let databases = audited.map.databases.iter();
     let mut found: Vec<String> = databases
         .filter_map(|one| {
@@ -138,7 +139,7 @@ fn find(audited: &Audited, name: &str) -> anyhow::Result<Database> {
         .collect();
     found.dedup();
     match found.as_slice() {
-        [only] => Ok(Database { name: only.clone() }),
+        [only] => Ok(DatabaseFindings { name: only.clone() }),
         [] => {
             let databases = audited.map.databases.iter();
             let names = databases.map(|one| format!("{}/{}", one.namespace, one.cluster));

@@ -8,16 +8,16 @@ use anyhow::Context;
 use super::cluster::{Cluster, ScopeArgs, snapshot};
 use super::terminal::screen;
 use super::{FOUND, PageOutput, print, print_json};
-use crate::analysis::plan::{Question, Schedulers, plan};
+use crate::analysis::plan::{PlanQuestion, Schedulers, plan};
 use crate::framework::Framework;
 use crate::groups::built_in;
 use crate::placement::FailureDomains;
 use crate::placement::map::Map;
 use crate::plugins::registry;
 use crate::report::PlanText;
-use crate::report::page::{Page, Placement};
+use crate::report::page::{HtmlPage, Placement};
 use crate::scheduler::topology;
-use crate::sim::placer::{Placer, Settings};
+use crate::sim::placer::{Placer, PlacerSettings};
 
 #[derive(Debug, clap::Args)]
 pub struct PlanArgs {
@@ -38,7 +38,7 @@ pub fn run(args: &PlanArgs) -> anyhow::Result<ExitCode> {
     let mut copy = snapshot(&objects, &presets)?;
     let view = today.view();
     let registry = registry();
-    let mut settings = Settings::read(args.config.as_deref(), &registry)?;
+    let mut settings = PlacerSettings::read(args.config.as_deref(), &registry)?;
     if let Some(file) = &args.scope.infrastructure {
         settings.declare(file, &view)?;
     }
@@ -50,7 +50,7 @@ pub fn run(args: &PlanArgs) -> anyhow::Result<ExitCode> {
     let parity = parity.profiles.first().context("there is no profile")?;
     let topology = topology(&configuration)?;
     let namespace = args.scope.namespace.as_deref();
-    let question = Question {
+    let question = PlanQuestion {
         view: &view,
         schedulers: Schedulers {
             kube_scheduler: &Framework::new(parity, &registry)?,
@@ -63,7 +63,8 @@ pub fn run(args: &PlanArgs) -> anyhow::Result<ExitCode> {
     };
     let plan = plan(&question, &mut copy);
     let map = |view| Map::of(view, &FailureDomains::of(view, &topology), namespace);
-    let (before, after) = (map(&view), map(&copy.view()));
+    let before = map(&view);
+    let after = map(&copy.view());
     match args.output {
         PageOutput::Json => print_json(&plan)?,
         PageOutput::Text => {
@@ -83,7 +84,7 @@ pub fn run(args: &PlanArgs) -> anyhow::Result<ExitCode> {
                 Placement { title: "today", map: &before },
                 Placement { title: "after the plan", map: &after },
             ];
-            print(&Page::comparing(&source, placements).render()?)?;
+            print(&HtmlPage::comparing(&source, placements).render()?)?;
         }
     }
     let is_repaired = plan.remaining.is_empty();

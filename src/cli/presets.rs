@@ -12,7 +12,7 @@ use serde_json::Value;
 use super::{Output, new_table, print, print_json, terminal};
 use crate::groups::admission::{self, Stamp};
 use crate::groups::{
-    Catalogue, CustomResource, Part, Preset, SchedulerField, VerifiedBy, built_in, file,
+    Catalogue, DeclaringResource, Preset, PresetPart, SchedulerField, VerifiedBy, built_in, file,
     permissions,
 };
 use crate::model::{LabelSelector, Str};
@@ -22,14 +22,14 @@ use crate::placement::ZONE;
 #[command(args_conflicts_with_subcommands = true)]
 pub struct PresetsArgs {
     #[command(subcommand)]
-    command: Option<Command>,
+    command: Option<PresetsCommand>,
     /// The format of the output.
     #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
     output: Output,
 }
 
 #[derive(Debug, Subcommand)]
-enum Command {
+enum PresetsCommand {
     /// Prints the file of a preset.
     Show {
         /// The name of the preset.
@@ -65,7 +65,7 @@ struct AdmissionArgs {
 /// A preset in the list.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Listed<'a> {
+struct ListedPreset<'a> {
     name: &'a str,
     title: &'a str,
     verified: VerifiedBy,
@@ -80,23 +80,23 @@ struct Listed<'a> {
     source: Option<&'a Str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     note: Option<&'a Str>,
-    parts: &'a [Part],
+    parts: &'a [PresetPart],
     scheduler_field: &'a SchedulerField,
     default_placement: &'a str,
-    custom_resource: Option<&'a CustomResource>,
+    custom_resource: Option<&'a DeclaringResource>,
 }
 
 pub fn run(args: &PresetsArgs) -> anyhow::Result<ExitCode> {
     let presets = built_in()?;
     match (&args.command, args.output) {
-        (Some(Command::Show { name }), _) => {
+        (Some(PresetsCommand::Show { name }), _) => {
             let text = file(name).with_context(|| unknown(name))?;
             print(text)?;
         }
-        (Some(Command::Admission(args)), _) => print(&stamping(args, &presets)?)?,
-        (Some(Command::Rbac { names }), _) => print(&rbac(names, &presets)?)?,
+        (Some(PresetsCommand::Admission(args)), _) => print(&stamping(args, &presets)?)?,
+        (Some(PresetsCommand::Rbac { names }), _) => print(&rbac(names, &presets)?)?,
         (None, Output::Json) => {
-            print_json(&presets.iter().map(Listed::of).collect::<Vec<_>>())?;
+            print_json(&presets.iter().map(ListedPreset::of).collect::<Vec<_>>())?;
         }
         (None, Output::Text) => print(&list(&presets))?,
     }
@@ -197,7 +197,7 @@ fn verified(by: VerifiedBy) -> &'static str {
     }
 }
 
-impl<'a> Listed<'a> {
+impl<'a> ListedPreset<'a> {
     fn of(preset: &'a Preset) -> Self {
         Self {
             name: &preset.name,
@@ -292,7 +292,7 @@ mod tests {
     #[test]
     fn the_list_shows_how_each_preset_was_verified() {
         let listed = presets();
-        let listed = serde_json::to_value(Listed::of(&listed[1])).unwrap();
+        let listed = serde_json::to_value(ListedPreset::of(&listed[1])).unwrap();
         let expected = serde_json::json!({"name": "named", "verified": "source", "source": "here"});
         for (field, value) in expected.as_object().unwrap() {
             assert_eq!(&listed[field], value, "{field}");

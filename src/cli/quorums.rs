@@ -6,7 +6,7 @@ use comfy_table::Table;
 
 use super::new_table;
 use crate::model::{CollectSorted, Str};
-use crate::sim::compare::Comparison;
+use crate::sim::compare::StrategyResult;
 use crate::sim::report::SimulationReport;
 
 /// How many groups the text shows.
@@ -33,7 +33,7 @@ pub fn text(report: &SimulationReport) -> String {
     text + &infeasible(report)
 }
 
-fn placers_table(rows: &[Comparison]) -> Table {
+fn placers_table(rows: &[StrategyResult]) -> Table {
     let header = [
         "strategy",
         "placed",
@@ -61,7 +61,7 @@ fn placers_table(rows: &[Comparison]) -> Table {
 }
 
 /// The domains that would stop each group.
-fn groups_table(rows: &[Comparison], groups: &BTreeSet<&Str>) -> Table {
+fn groups_table(rows: &[StrategyResult], groups: &BTreeSet<&Str>) -> Table {
     let names = rows.iter().map(|row| row.profile.title());
     let header: Vec<&str> = std::iter::once("stops without").chain(names).collect();
     let mut table = new_table(&header, 0..0);

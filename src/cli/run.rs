@@ -14,10 +14,10 @@ use crate::config::{
     self, ConfigError, EffectiveConfiguration, EffectiveProfile, GoDuration, SchedulerConfiguration,
 };
 use crate::framework::Registry;
-use crate::kubernetes::{self, DaemonError, Options, Recording};
+use crate::kubernetes::{self, DaemonError, Options, RecordingOptions};
 use crate::model::{CollectSorted, Str};
 use crate::plugins::registry;
-use crate::scheduler::recording::Header;
+use crate::scheduler::recording::RecordingHeader;
 use crate::scheduler::topology;
 use crate::telemetry::{self, LogFormat};
 
@@ -73,7 +73,7 @@ pub fn run(args: RunArgs) -> anyhow::Result<ExitCode> {
     let text = args.config.map(|file| File::open(file).and_then(config::read)).transpose();
     let name = file.clone().unwrap_or_default();
     let text = text.with_context(|| name.clone())?;
-    let header = Header::new(env!("CARGO_PKG_VERSION"), args.seed, text);
+    let header = RecordingHeader::new(env!("CARGO_PKG_VERSION"), args.seed, text);
     let registry = registry();
     let mut configuration = configuration(&header, args.leader, &registry).context(name)?;
     if let Some(names) = &args.shadow {
@@ -90,7 +90,7 @@ pub fn run(args: RunArgs) -> anyhow::Result<ExitCode> {
         https,
         audit_every: args.cache_audit_interval.get().filter(|every| !every.is_zero()),
         shadow: args.shadow.map(|_| names(&configuration)),
-        record: args.record.map(|path| Recording { path, header }),
+        record: args.record.map(|path| RecordingOptions { path, header }),
         candidacy: configuration.leader_election.as_ref().map(candidacy),
         topology: topology(&configuration)?,
     };
@@ -110,7 +110,7 @@ pub fn run(args: RunArgs) -> anyhow::Result<ExitCode> {
 
 /// The configuration from the file and the flags, which take precedence.
 fn configuration(
-    header: &Header,
+    header: &RecordingHeader,
     leader: LeaderFlags,
     registry: &Registry,
 ) -> Result<EffectiveConfiguration, ConfigError> {

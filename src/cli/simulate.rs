@@ -14,7 +14,7 @@ use super::{FOUND, Output, PageOutput, faults, new_table, print, print_json, quo
 use crate::model::plain;
 use crate::plugins::registry;
 use crate::report::Tone;
-use crate::report::page::{Page, Placement};
+use crate::report::page::{HtmlPage, Placement};
 use crate::sim::placer::Placer;
 use crate::sim::report::{PodReport, RunReport, SimulationReport};
 use crate::sim::simulation::Simulation;
@@ -118,7 +118,7 @@ fn page(report: &SimulationReport) -> anyhow::Result<String> {
         Placement { title: &titles[0], map: other_map },
         Placement { title: &titles[1], map: our_map },
     ];
-    Ok(Page::comparing(&report.simulation, placements).render()?)
+    Ok(HtmlPage::comparing(&report.simulation, placements).render()?)
 }
 
 /// A progress bar, if standard error is a terminal.

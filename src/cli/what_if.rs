@@ -20,11 +20,11 @@ const DRAIN_SCHEMA: &str = "quorate.dev/drain/v1";
 #[derive(Debug, clap::Args)]
 pub struct WhatIfArgs {
     #[command(subcommand)]
-    event: Event,
+    event: WhatIfCommand,
 }
 
 #[derive(Debug, clap::Subcommand)]
-enum Event {
+enum WhatIfCommand {
     /// Shows which databases stop if these fail at the same time.
     Lose(LoseArgs),
     /// Shows in which order the pods of these nodes would leave, what would block `kubectl drain`,
@@ -58,7 +58,7 @@ struct DrainArgs {
 }
 
 #[derive(Serialize)]
-struct Lost<'a> {
+struct LossReport<'a> {
     schema: &'static str,
     #[serde(flatten)]
     if_lost: &'a IfLost,
@@ -73,8 +73,8 @@ struct Drained<'a> {
 
 pub fn run(args: &WhatIfArgs) -> anyhow::Result<ExitCode> {
     match &args.event {
-        Event::Lose(args) => lose(args),
-        Event::Drain(args) => drain_nodes(args),
+        WhatIfCommand::Lose(args) => lose(args),
+        WhatIfCommand::Drain(args) => drain_nodes(args),
     }
 }
 
@@ -82,7 +82,7 @@ fn lose(args: &LoseArgs) -> anyhow::Result<ExitCode> {
     let report = examine(&args.scope, &losses(&args.lost)?)?.report;
     if let Some(if_lost) = &report.if_lost {
         match args.output {
-            Output::Json => print_json(&Lost { schema: LOSE_SCHEMA, if_lost })?,
+            Output::Json => print_json(&LossReport { schema: LOSE_SCHEMA, if_lost })?,
             Output::Text => {
                 print(&if_lost_text(if_lost, args.scope.namespace.as_deref(), &screen()))?
             }

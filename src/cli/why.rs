@@ -10,7 +10,7 @@ use super::cluster::{Cluster, ScopeArgs, snapshot};
 use super::suggestion::suggestion;
 use super::terminal::screen;
 use super::{Output, print, print_json};
-use crate::analysis::explain::{Explanation, Question, explain, refusal};
+use crate::analysis::explain::{ExplainQuestion, Explanation, explain, refusal};
 use crate::api::{self, DEFAULT_SCHEDULER, Objects};
 use crate::config::{EffectiveConfiguration, EffectiveProfile};
 use crate::framework::{Framework, Registry};
@@ -23,7 +23,7 @@ use crate::placement::FailureDomains;
 use crate::placement::map::Map;
 use crate::plugins::registry;
 use crate::report::{Detail, waiting_text};
-use crate::sim::placer::{Placer, Settings};
+use crate::sim::placer::{Placer, PlacerSettings};
 use crate::snapshot::{Overlay, PodInfo, Snapshot};
 
 /// The name of the JSON schema for several pods.
@@ -48,7 +48,7 @@ pub struct WhyArgs {
 }
 
 /// The schedulers whose rules explain a pod.
-struct Schedulers {
+struct SchedulerProfiles {
     registry: Registry,
     quorate: EffectiveConfiguration,
     /// For pods that another scheduler places.
@@ -66,7 +66,7 @@ struct ReadCluster<'a> {
 }
 
 #[derive(Serialize)]
-struct Waiting {
+struct WaitingReport {
     schema: &'static str,
     pods: Vec<Explanation>,
 }
@@ -83,7 +83,7 @@ pub fn run(args: &WhyArgs) -> anyhow::Result<ExitCode> {
     objects.pods.iter_mut().for_each(|pod| admit(pod, classes));
     let presets = built_in()?;
     let snapshot = snapshot(&objects, &presets)?;
-    let schedulers = Schedulers::read(args, &snapshot)?;
+    let schedulers = SchedulerProfiles::read(args, &snapshot)?;
     let cluster =
         ReadCluster { objects: &objects, has_volumes, snapshot: &snapshot, presets: &presets };
     match &args.pod {
@@ -111,7 +111,7 @@ pub fn run(args: &WhyArgs) -> anyhow::Result<ExitCode> {
             let pods = waiting.map(|pod| schedulers.explain(&cluster, pod));
             let pods: Vec<Explanation> = pods.collect::<anyhow::Result<_>>()?;
             match args.output {
-                Output::Json => print_json(&Waiting { schema: SCHEMA, pods })?,
+                Output::Json => print_json(&WaitingReport { schema: SCHEMA, pods })?,
                 Output::Text => {
                     let invocation = args.scope.invocation();
                     print(&waiting_text(&pods, &invocation, &screen()))?;
@@ -129,10 +129,10 @@ fn is_waiting_for_database(snapshot: &Snapshot, pod: &api::Pod) -> bool {
     waits && (info.has_claims() || !snapshot.view().memberships(&info).is_empty())
 }
 
-impl Schedulers {
+impl SchedulerProfiles {
     fn read(args: &WhyArgs, snapshot: &Snapshot) -> anyhow::Result<Self> {
         let registry = registry();
-        let mut settings = Settings::read(args.config.as_deref(), &registry)?;
+        let mut settings = PlacerSettings::read(args.config.as_deref(), &registry)?;
         if let Some(file) = &args.scope.infrastructure {
             settings.declare(file, &snapshot.view())?;
         }
@@ -161,7 +161,7 @@ impl Schedulers {
         let mut pod = pod.clone();
         let node = std::mem::take(&mut pod.spec.node_name);
         let removed = [PodInfo::of_object(&pod).uid].into();
-        let report = explain(&Question {
+        let report = explain(&ExplainQuestion {
             framework: &Framework::new(profile, &self.registry)?,
             profile,
             view: &cluster.snapshot.view_with(Overlay { removed, ..Overlay::default() }),

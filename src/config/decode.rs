@@ -17,48 +17,52 @@ pub(super) fn parse_yaml(text: &str) -> Result<Value, ConfigError> {
 
 /// Decodes `value`, which is at `path`, and rejects fields that `T` does not have.
 pub fn decode<T: DeserializeOwned>(value: &Value, path: &FieldPath) -> Result<T, ConfigError> {
-    T::deserialize(Node { value, path: path.clone() }).map_err(|fault| fault.into_error(path))
+    T::deserialize(ValueAtPath { value, path: path.clone() })
+        .map_err(|fault| fault.into_error(path))
 }
 
 /// A value and its path.
-struct Node<'a> {
+struct ValueAtPath<'a> {
     value: &'a Value,
     path: FieldPath,
 }
 
-/// An error of serde. The innermost [`Node`] adds the path.
+/// An error of serde. The innermost [`ValueAtPath`] adds the path.
 #[derive(Debug)]
-struct Fault {
+struct DecodeFailure {
     at: Option<(FieldPath, String)>,
-    problem: Problem,
+    problem: DecodeProblem,
 }
 
 #[derive(Debug)]
-enum Problem {
+enum DecodeProblem {
     Expected(String),
     Missing(&'static str),
     Unknown(String),
     Rejected(String),
 }
 
-impl<'de> de::Deserializer<'de> for Node<'de> {
-    type Error = Fault;
+impl<'de> de::Deserializer<'de> for ValueAtPath<'de> {
+    type Error = DecodeFailure;
 
-    fn deserialize_any<V: de::Visitor<'de>>(self, visitor: V) -> Result<V::Value, Fault> {
+    fn deserialize_any<V: de::Visitor<'de>>(self, visitor: V) -> Result<V::Value, DecodeFailure> {
         let result = match self.value {
             Value::Null => visitor.visit_unit(),
             Value::Bool(flag) => visitor.visit_bool(*flag),
             Value::Number(number) => visit_number(number, visitor),
             Value::String(text) => visitor.visit_borrowed_str(text),
             Value::Array(list) => {
-                visitor.visit_seq(List { elements: list.iter().enumerate(), path: &self.path })
+                visitor.visit_seq(Elements { elements: list.iter().enumerate(), path: &self.path })
             }
             Value::Object(map) => visitor.visit_map(Fields::of(map, &self.path, Nulls::Keep)),
         };
         result.map_err(|fault| fault.within(&self))
     }
 
-    fn deserialize_option<V: de::Visitor<'de>>(self, visitor: V) -> Result<V::Value, Fault> {
+    fn deserialize_option<V: de::Visitor<'de>>(
+        self,
+        visitor: V,
+    ) -> Result<V::Value, DecodeFailure> {
         match self.value {
             Value::Null => visitor.visit_none(),
             _ => visitor.visit_some(self),
@@ -69,7 +73,7 @@ impl<'de> de::Deserializer<'de> for Node<'de> {
         self,
         _name: &'static str,
         visitor: V,
-    ) -> Result<V::Value, Fault> {
+    ) -> Result<V::Value, DecodeFailure> {
         visitor.visit_newtype_struct(self)
     }
 
@@ -78,9 +82,11 @@ impl<'de> de::Deserializer<'de> for Node<'de> {
         _name: &'static str,
         fields: &'static [&'static str],
         visitor: V,
-    ) -> Result<V::Value, Fault> {
+    ) -> Result<V::Value, DecodeFailure> {
         let Value::Object(map) = self.value else {
-            return Err(Fault::new(Problem::Expected("a mapping".to_owned())).within(&self));
+            return Err(
+                DecodeFailure::new(DecodeProblem::Expected("a mapping".to_owned())).within(&self)
+            );
         };
         self.require_fields(map, fields)?;
         visitor
@@ -89,14 +95,17 @@ impl<'de> de::Deserializer<'de> for Node<'de> {
     }
 
     /// A type without fields, such as the arguments of a plugin that has none.
-    fn deserialize_unit<V: de::Visitor<'de>>(self, visitor: V) -> Result<V::Value, Fault> {
+    fn deserialize_unit<V: de::Visitor<'de>>(self, visitor: V) -> Result<V::Value, DecodeFailure> {
         match self.value {
             Value::Null => visitor.visit_unit(),
             Value::Object(map) => {
                 self.require_fields(map, &[])?;
                 visitor.visit_unit()
             }
-            _ => Err(Fault::new(Problem::Expected("a mapping".to_owned())).within(&self)),
+            _ => {
+                Err(DecodeFailure::new(DecodeProblem::Expected("a mapping".to_owned()))
+                    .within(&self))
+            }
         }
     }
 
@@ -105,19 +114,22 @@ impl<'de> de::Deserializer<'de> for Node<'de> {
         _name: &'static str,
         variants: &'static [&'static str],
         visitor: V,
-    ) -> Result<V::Value, Fault> {
+    ) -> Result<V::Value, DecodeFailure> {
         match self.value {
             Value::String(name) if variants.contains(&name.as_str()) => {
                 visitor.visit_enum(name.as_str().into_deserializer())
             }
             _ => {
                 let expected = format!("one of {}", variants.join(", "));
-                Err(Fault::new(Problem::Expected(expected)).within(&self))
+                Err(DecodeFailure::new(DecodeProblem::Expected(expected)).within(&self))
             }
         }
     }
 
-    fn deserialize_ignored_any<V: de::Visitor<'de>>(self, visitor: V) -> Result<V::Value, Fault> {
+    fn deserialize_ignored_any<V: de::Visitor<'de>>(
+        self,
+        visitor: V,
+    ) -> Result<V::Value, DecodeFailure> {
         visitor.visit_unit()
     }
 
@@ -127,10 +139,14 @@ impl<'de> de::Deserializer<'de> for Node<'de> {
     }
 }
 
-impl Node<'_> {
+impl ValueAtPath<'_> {
     /// Rejects the first field that is not one of `fields`. serde does not see fields that are
     /// null.
-    fn require_fields(&self, map: &Map<String, Value>, fields: &[&str]) -> Result<(), Fault> {
+    fn require_fields(
+        &self,
+        map: &Map<String, Value>,
+        fields: &[&str],
+    ) -> Result<(), DecodeFailure> {
         let unknown = map.iter().find(|(name, _)| !fields.contains(&name.as_str()));
         let Some((name, value)) = unknown else {
             return Ok(());
@@ -140,14 +156,14 @@ impl Node<'_> {
             fields => format!("one of {}", fields.join(", ")),
         };
         let at = Some((self.path.field(name), shown(value)));
-        Err(Fault { at, problem: Problem::Unknown(expected) })
+        Err(DecodeFailure { at, problem: DecodeProblem::Unknown(expected) })
     }
 }
 
 fn visit_number<'de, V: de::Visitor<'de>>(
     number: &serde_json::Number,
     visitor: V,
-) -> Result<V::Value, Fault> {
+) -> Result<V::Value, DecodeFailure> {
     if let Some(value) = number.as_i64() {
         visitor.visit_i64(value)
     } else if let Some(value) = number.as_u64() {
@@ -158,22 +174,22 @@ fn visit_number<'de, V: de::Visitor<'de>>(
 }
 
 /// The elements of a list.
-struct List<'de, 'p> {
+struct Elements<'de, 'p> {
     elements: std::iter::Enumerate<std::slice::Iter<'de, Value>>,
     path: &'p FieldPath,
 }
 
-impl<'de> de::SeqAccess<'de> for List<'de, '_> {
-    type Error = Fault;
+impl<'de> de::SeqAccess<'de> for Elements<'de, '_> {
+    type Error = DecodeFailure;
 
     fn next_element_seed<T: de::DeserializeSeed<'de>>(
         &mut self,
         seed: T,
-    ) -> Result<Option<T::Value>, Fault> {
+    ) -> Result<Option<T::Value>, DecodeFailure> {
         let Some((index, value)) = self.elements.next() else {
             return Ok(None);
         };
-        seed.deserialize(Node { value, path: self.path.index(index) }).map(Some)
+        seed.deserialize(ValueAtPath { value, path: self.path.index(index) }).map(Some)
     }
 }
 
@@ -199,12 +215,12 @@ impl<'de, 'p> Fields<'de, 'p> {
 }
 
 impl<'de> de::MapAccess<'de> for Fields<'de, '_> {
-    type Error = Fault;
+    type Error = DecodeFailure;
 
     fn next_key_seed<K: de::DeserializeSeed<'de>>(
         &mut self,
         seed: K,
-    ) -> Result<Option<K::Value>, Fault> {
+    ) -> Result<Option<K::Value>, DecodeFailure> {
         let nulls = self.nulls;
         let next = self.entries.find(|(_, value)| nulls == Nulls::Keep || !value.is_null());
         let Some((name, value)) = next else {
@@ -214,19 +230,22 @@ impl<'de> de::MapAccess<'de> for Fields<'de, '_> {
         seed.deserialize(name.as_str().into_deserializer()).map(Some)
     }
 
-    fn next_value_seed<T: de::DeserializeSeed<'de>>(&mut self, seed: T) -> Result<T::Value, Fault> {
+    fn next_value_seed<T: de::DeserializeSeed<'de>>(
+        &mut self,
+        seed: T,
+    ) -> Result<T::Value, DecodeFailure> {
         let (name, value) = self.current.take().unwrap_or(("", &Value::Null));
-        seed.deserialize(Node { value, path: self.path.field(name) })
+        seed.deserialize(ValueAtPath { value, path: self.path.field(name) })
     }
 }
 
-impl Fault {
-    fn new(problem: Problem) -> Fault {
-        Fault { at: None, problem }
+impl DecodeFailure {
+    fn new(problem: DecodeProblem) -> DecodeFailure {
+        DecodeFailure { at: None, problem }
     }
 
     /// Notes the path, unless an inner path is already known.
-    fn within(mut self, node: &Node<'_>) -> Fault {
+    fn within(mut self, node: &ValueAtPath<'_>) -> DecodeFailure {
         self.at.get_or_insert_with(|| (node.path.clone(), shown(node.value)));
         self
     }
@@ -234,39 +253,39 @@ impl Fault {
     fn into_error(self, root: &FieldPath) -> ConfigError {
         let (path, value) = self.at.unwrap_or_else(|| (root.clone(), String::new()));
         match self.problem {
-            Problem::Expected(expected) => ConfigError::Invalid { path, value, expected },
-            Problem::Missing(field) => {
+            DecodeProblem::Expected(expected) => ConfigError::Invalid { path, value, expected },
+            DecodeProblem::Missing(field) => {
                 ConfigError::Missing { path: path.field(field), expected: "a value".to_owned() }
             }
-            Problem::Unknown(expected) => ConfigError::UnknownField { path, value, expected },
-            Problem::Rejected(reason) => ConfigError::Rejected { path, value, reason },
+            DecodeProblem::Unknown(expected) => ConfigError::UnknownField { path, value, expected },
+            DecodeProblem::Rejected(reason) => ConfigError::Rejected { path, value, reason },
         }
     }
 }
 
-impl std::fmt::Display for Fault {
+impl std::fmt::Display for DecodeFailure {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{:?}", self.problem)
     }
 }
 
-impl std::error::Error for Fault {}
+impl std::error::Error for DecodeFailure {}
 
-impl de::Error for Fault {
-    fn custom<T: std::fmt::Display>(message: T) -> Fault {
-        Fault::new(Problem::Rejected(message.to_string()))
+impl de::Error for DecodeFailure {
+    fn custom<T: std::fmt::Display>(message: T) -> DecodeFailure {
+        DecodeFailure::new(DecodeProblem::Rejected(message.to_string()))
     }
 
-    fn invalid_type(_: de::Unexpected<'_>, expected: &dyn de::Expected) -> Fault {
-        Fault::new(Problem::Expected(plain(&expected.to_string()).to_owned()))
+    fn invalid_type(_: de::Unexpected<'_>, expected: &dyn de::Expected) -> DecodeFailure {
+        DecodeFailure::new(DecodeProblem::Expected(plain(&expected.to_string()).to_owned()))
     }
 
-    fn invalid_value(_: de::Unexpected<'_>, expected: &dyn de::Expected) -> Fault {
-        Fault::new(Problem::Expected(plain(&expected.to_string()).to_owned()))
+    fn invalid_value(_: de::Unexpected<'_>, expected: &dyn de::Expected) -> DecodeFailure {
+        DecodeFailure::new(DecodeProblem::Expected(plain(&expected.to_string()).to_owned()))
     }
 
-    fn missing_field(field: &'static str) -> Fault {
-        Fault::new(Problem::Missing(field))
+    fn missing_field(field: &'static str) -> DecodeFailure {
+        DecodeFailure::new(DecodeProblem::Missing(field))
     }
 }
 

@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 
 use super::error::shown;
 use super::extension_point::ExtensionPoint;
-use super::known::Known;
+use super::known::KnownPlugins;
 use super::merge::Merged;
 use super::types::{Base, LeaderElection, Plugin, PluginConfig, Profile, SchedulerConfiguration};
 use super::{
@@ -21,7 +21,7 @@ pub fn resolve(
     config: &SchedulerConfiguration,
     catalog: &[PluginPoints],
 ) -> Result<EffectiveConfiguration, ConfigError> {
-    let known = Known::new(catalog);
+    let known = KnownPlugins::new(catalog);
     validation::validate(config, &known)?;
     let mut profiles = Vec::new();
     for (index, profile) in config.profiles().iter().enumerate() {
@@ -56,7 +56,7 @@ fn resolve_profile(
     config: &SchedulerConfiguration,
     profile: &Profile,
     path: &FieldPath,
-    known: &Known<'_>,
+    known: &KnownPlugins<'_>,
 ) -> Result<EffectiveProfile, ConfigError> {
     let base = config.base(profile);
     let merged = Merged::new(&profile.plugins, base, known);
@@ -91,7 +91,7 @@ fn runs_here(
     plugin: &Plugin,
     point: ExtensionPoint,
     merged: &Merged<'_>,
-    known: &Known<'_>,
+    known: &KnownPlugins<'_>,
 ) -> bool {
     let prepared = match point {
         ExtensionPoint::Filter => !merged.is_disabled_at(&plugin.name, ExtensionPoint::PreFilter),
@@ -139,7 +139,7 @@ fn require_same_queue_sort(
 fn args(
     configs: &[PluginConfig],
     infrastructure: Option<&Value>,
-    known: &Known<'_>,
+    known: &KnownPlugins<'_>,
 ) -> BTreeMap<Str, Value> {
     let ours = configs.iter().filter(|config| known.ours(&config.name).is_some());
     let written = ours.filter_map(|config| {
@@ -160,7 +160,7 @@ fn args(
     args
 }
 
-fn unsupported(merged: &Merged<'_>, known: &Known<'_>) -> Vec<Str> {
+fn unsupported(merged: &Merged<'_>, known: &KnownPlugins<'_>) -> Vec<Str> {
     let runs = |name: &str| {
         ExtensionPoint::ALL
             .into_iter()

@@ -49,13 +49,13 @@ pub(super) const REMOVED: [&str; 4] =
     ["AzureDiskLimits", "CinderLimits", "EBSLimits", "GCEPDLimits"];
 
 /// The plugins of one configuration.
-pub(super) struct Known<'a> {
+pub(super) struct KnownPlugins<'a> {
     catalog: &'a [PluginPoints],
 }
 
-impl<'a> Known<'a> {
-    pub(super) fn new(catalog: &'a [PluginPoints]) -> Known<'a> {
-        Known { catalog }
+impl<'a> KnownPlugins<'a> {
+    pub(super) fn new(catalog: &'a [PluginPoints]) -> KnownPlugins<'a> {
+        KnownPlugins { catalog }
     }
 
     /// The plugin of Quorate with this name.

@@ -2,18 +2,18 @@
 //! precedence over `multiPoint`, and `multiPoint` over the defaults.
 
 use super::extension_point::ExtensionPoint;
-use super::known::Known;
+use super::known::KnownPlugins;
 use super::types::{Base, Plugin, PluginSet, Plugins};
 
 /// The plugins of one profile after its `multiPoint` has been merged into the defaults.
 pub(super) struct Merged<'a> {
     plugins: &'a Plugins,
-    pub(super) known: &'a Known<'a>,
+    pub(super) known: &'a KnownPlugins<'a>,
     multi_point: Vec<Plugin>,
 }
 
 impl<'a> Merged<'a> {
-    pub(super) fn new(plugins: &'a Plugins, base: Base, known: &'a Known<'a>) -> Merged<'a> {
+    pub(super) fn new(plugins: &'a Plugins, base: Base, known: &'a KnownPlugins<'a>) -> Merged<'a> {
         let multi_point = merge_defaults(known.defaults(base), &plugins.multi_point);
         Merged { plugins, known, multi_point }
     }

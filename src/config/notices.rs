@@ -1,7 +1,7 @@
 //! Settings without effect, with one line for each.
 
 use super::extension_point::ExtensionPoint;
-use super::known::{Known, REMOVED};
+use super::known::{KnownPlugins, REMOVED};
 use super::merge::Merged;
 use super::types::{
     ClientConnection, LeaderElection, PluginConfig, PluginSet, Profile, SchedulerConfiguration,
@@ -88,7 +88,7 @@ fn of_enabled(
     point: ExtensionPoint,
     path: &FieldPath,
     effective: &EffectiveProfile,
-    known: &Known<'_>,
+    known: &KnownPlugins<'_>,
 ) -> Vec<String> {
     let mut notices = Vec::new();
     for (index, plugin) in set.enabled.iter().enumerate() {
@@ -147,7 +147,7 @@ fn of_args(
     configs: &[PluginConfig],
     path: &FieldPath,
     effective: &EffectiveProfile,
-    known: &Known<'_>,
+    known: &KnownPlugins<'_>,
 ) -> Vec<String> {
     let runs_anywhere =
         |name: &str| ExtensionPoint::ALL.into_iter().any(|point| runs(name, point, effective));

@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::defaults::{API_VERSION, KIND, UPSTREAM_API_VERSION, UPSTREAM_KIND};
 use super::error::shown;
 use super::extension_point::ExtensionPoint;
-use super::known::{Known, REMOVED};
+use super::known::{KnownPlugins, REMOVED};
 use super::types::{
     ClientConnection, LeaderElection, Plugin, PluginConfig, PluginSet, Profile,
     SchedulerConfiguration,
@@ -46,7 +46,7 @@ pub(super) fn check_version(document: &Value) -> Result<(), ConfigError> {
 /// Checks everything that does not depend on merging the plugins of a profile.
 pub(super) fn validate(
     config: &SchedulerConfiguration,
-    known: &Known<'_>,
+    known: &KnownPlugins<'_>,
 ) -> Result<(), ConfigError> {
     let root = FieldPath::root();
     let parallelism = config.parallelism();
@@ -145,7 +145,7 @@ fn validate_backoff(config: &SchedulerConfiguration) -> Result<(), ConfigError> 
 fn validate_profile(
     profile: &Profile,
     path: &FieldPath,
-    known: &Known<'_>,
+    known: &KnownPlugins<'_>,
 ) -> Result<(), ConfigError> {
     validate_percentage(profile.percentage_of_nodes_to_score, path)?;
     let plugins = path.field("plugins");
@@ -163,7 +163,11 @@ fn validate_profile(
     validate_plugin_config(&profile.plugin_config, &path.field("pluginConfig"), known)
 }
 
-fn validate_set(set: &PluginSet, path: &FieldPath, known: &Known<'_>) -> Result<(), ConfigError> {
+fn validate_set(
+    set: &PluginSet,
+    path: &FieldPath,
+    known: &KnownPlugins<'_>,
+) -> Result<(), ConfigError> {
     let mut names = BTreeMap::new();
     for (index, plugin) in set.enabled.iter().enumerate() {
         let path = path.field("enabled").index(index);
@@ -191,7 +195,7 @@ fn validate_weight(plugin: &Plugin, path: &FieldPath) -> Result<(), ConfigError>
 fn validate_plugin_config(
     configs: &[PluginConfig],
     path: &FieldPath,
-    known: &Known<'_>,
+    known: &KnownPlugins<'_>,
 ) -> Result<(), ConfigError> {
     let mut names = BTreeMap::new();
     for (index, config) in configs.iter().enumerate() {
@@ -236,7 +240,11 @@ fn require(
     Err(ConfigError::invalid(path, value, expected))
 }
 
-fn require_known(name: &str, path: &FieldPath, known: &Known<'_>) -> Result<(), ConfigError> {
+fn require_known(
+    name: &str,
+    path: &FieldPath,
+    known: &KnownPlugins<'_>,
+) -> Result<(), ConfigError> {
     if known.contains(name) {
         return Ok(());
     }

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use super::act::Act;
 use super::disks;
-use super::events::Happening;
+use super::events::WorldEvent;
 use super::fault::Fault;
-use super::history::{Object, Write, Writer};
+use super::history::{StoredObject, StoredWrite, Writer};
 use super::pods::{self, FOREIGN};
 use super::scene::ResourceSum;
 use super::world::World;
@@ -28,17 +28,17 @@ impl World<'_> {
     pub(super) fn populate(&mut self) {
         self.list_disks();
         for class in disks::classes() {
-            self.write(Writer::Other, Object::Class(Arc::new(class)), None);
+            self.write(Writer::Other, StoredObject::Class(Arc::new(class)), None);
         }
-        self.write(Writer::Other, Object::Driver(Arc::new(disks::driver())), None);
+        self.write(Writer::Other, StoredObject::Driver(Arc::new(disks::driver())), None);
         for node in self.plan.nodes.clone() {
-            self.write(Writer::Other, Object::Node(Arc::new(node)), None);
+            self.write(Writer::Other, StoredObject::Node(Arc::new(node)), None);
         }
         for pod in self.plan.pods.clone() {
             self.create(pod);
         }
         for (at, act) in std::mem::take(&mut self.plan.acts) {
-            self.push(at, Happening::Act(act));
+            self.push(at, WorldEvent::Act(act));
         }
     }
 
@@ -72,7 +72,7 @@ impl World<'_> {
             Act::Flap(key) => self.flap(&key),
             Act::Restore(node) => {
                 self.away.remove(&node.metadata.name);
-                self.write(Writer::Other, Object::Node(Arc::new(*node)), None);
+                self.write(Writer::Other, StoredObject::Node(Arc::new(*node)), None);
             }
             Act::Collect(key) => self.collect(&key),
             Act::Strike(fault) => self.strike(fault),
@@ -89,18 +89,18 @@ impl World<'_> {
 
     /// A kubelet takes care of the pods that come to its node; pods of a node that is gone are
     /// removed by and by.
-    pub(super) fn kubelet_sees(&mut self, write: &Write) {
+    pub(super) fn kubelet_sees(&mut self, write: &StoredWrite) {
         let wait = self.dice.others.millis(KUBELET_MS.0, KUBELET_MS.1);
         let at = self.now.plus(wait);
         match (&write.old, &write.new) {
-            (Some(Object::Pod(old)), Some(Object::Pod(new)))
+            (Some(StoredObject::Pod(old)), Some(StoredObject::Pod(new)))
                 if old.spec.node_name != new.spec.node_name =>
             {
                 let uid = new.metadata.uid.to_string();
-                self.push(at, Happening::Act(Act::Admit(write.key.clone(), uid)));
+                self.push(at, WorldEvent::Act(Act::Admit(write.key.clone(), uid)));
             }
-            (Some(Object::Node(_)), None) => {
-                self.push(at, Happening::Act(Act::Collect(write.key.clone())));
+            (Some(StoredObject::Node(_)), None) => {
+                self.push(at, WorldEvent::Act(Act::Collect(write.key.clone())));
             }
             _ => {}
         }
@@ -109,7 +109,7 @@ impl World<'_> {
     fn create(&mut self, pod: api::Pod) {
         if self.pod(&pod.key()).is_none() {
             self.claims_come(&pod.key());
-            self.write(Writer::Other, Object::Pod(Arc::new(pod)), None);
+            self.write(Writer::Other, StoredObject::Pod(Arc::new(pod)), None);
         }
     }
 
@@ -135,16 +135,16 @@ impl World<'_> {
         pod.status = api::PodStatus { phase: "Pending".into(), ..api::PodStatus::default() };
         if &*pod.spec.scheduler_name == FOREIGN {
             let soon = self.now.plus(self.dice.others.millis(1, 3_000));
-            self.push(soon, Happening::Act(Act::RivalBinds(key.clone())));
+            self.push(soon, WorldEvent::Act(Act::RivalBinds(key.clone())));
         }
         pod.spec.node_name = "".into();
         if gated {
             pod.spec.scheduling_gates.push(api::SchedulingGate { name: "wait".into() });
             let later = self.now.plus(self.dice.others.millis(500, 30_000));
-            self.push(later, Happening::Act(Act::Ungate(key.clone())));
+            self.push(later, WorldEvent::Act(Act::Ungate(key.clone())));
         }
         self.claims_come(key);
-        self.write(Writer::Other, Object::Pod(Arc::new(pod)), None);
+        self.write(Writer::Other, StoredObject::Pod(Arc::new(pod)), None);
     }
 
     /// A pod on a node gets time to end; one without is gone at once.
@@ -163,7 +163,7 @@ impl World<'_> {
             pod.metadata.deletion_timestamp = Some(jiff::Timestamp::UNIX_EPOCH);
         });
         let end = self.now.plus(self.dice.others.millis(GRACE_MS.0, GRACE_MS.1));
-        self.push(end, Happening::Act(Act::Remove(key.clone(), uid)));
+        self.push(end, WorldEvent::Act(Act::Remove(key.clone(), uid)));
     }
 
     /// Somebody else binds a pod of ours.
@@ -230,7 +230,9 @@ impl World<'_> {
         let seen = self.history.shown_at(Kind::Pod, then);
         let taken = |node: &str| {
             let on = seen.iter().filter_map(|object| match object {
-                Object::Pod(pod) if *pod.spec.node_name == *node => Some(ResourceSum::of_pod(pod)),
+                StoredObject::Pod(pod) if *pod.spec.node_name == *node => {
+                    Some(ResourceSum::of_pod(pod))
+                }
                 _ => None,
             });
             on.fold(ResourceSum::of_pod(&pod), ResourceSum::plus)
@@ -247,7 +249,7 @@ impl World<'_> {
             }
             None if !self.healed => {
                 let again = self.now.plus(self.dice.others.millis(2_000, 20_000));
-                self.push(again, Happening::Act(Act::RivalBinds(key.clone())));
+                self.push(again, WorldEvent::Act(Act::RivalBinds(key.clone())));
             }
             None => {}
         }
@@ -262,7 +264,7 @@ impl World<'_> {
         self.inject(Fault::NodeFlap, || key.to_string());
         let mut restored = (*node).clone();
         match next {
-            Some(next) => self.write(Writer::Other, Object::Node(Arc::new(next)), None),
+            Some(next) => self.write(Writer::Other, StoredObject::Node(Arc::new(next)), None),
             None => {
                 self.remove(Kind::Node, key);
                 self.uids += 1;
@@ -273,7 +275,7 @@ impl World<'_> {
         let gone = !self.history.nodes.contains_key(key);
         if !away && (gone || self.uids.is_multiple_of(2)) {
             self.away.insert(key.name.clone());
-            self.push(back, Happening::Act(Act::Restore(Box::new(restored))));
+            self.push(back, WorldEvent::Act(Act::Restore(Box::new(restored))));
         }
     }
 
@@ -295,7 +297,7 @@ impl World<'_> {
         let mut new = old.clone();
         change(&mut new);
         if new != *old {
-            self.write(Writer::Other, Object::Pod(Arc::new(new)), None);
+            self.write(Writer::Other, StoredObject::Pod(Arc::new(new)), None);
         }
     }
 }

@@ -2,7 +2,7 @@
 //! time, and some pods cannot grow. And what else happens to these pods.
 
 use super::events::Admission;
-use super::events::{Call, Fate, Happening};
+use super::events::{CallFate, CallInFlight, WorldEvent};
 use super::fault::Fault;
 use super::tenant::{self, Webhook};
 use super::world::World;
@@ -25,7 +25,7 @@ const EDIT_MS: (u64, u64) = (20, 200);
 
 impl World<'_> {
     /// Asks the webhook. Returns whether the call goes no further now.
-    pub(super) fn is_kept_by_webhook(&mut self, call: &Call, key: &PodKey) -> bool {
+    pub(super) fn is_kept_by_webhook(&mut self, call: &CallInFlight, key: &PodKey) -> bool {
         let id = (call.who, call.id);
         match self.verdicts.get(&id).copied().unwrap_or(call.admission) {
             Admission::NotAsked => {}
@@ -49,8 +49,8 @@ impl World<'_> {
         self.inject(Fault::Tenant, || format!("a webhook takes {wait:?} for {:?}", call.op));
         let admission = if admits { Admission::Admitted } else { Admission::Denied };
         self.verdicts.insert(id, admission);
-        let later = Call { admission, ..call.clone() };
-        self.push(self.now.plus(wait), Happening::Arrive(Box::new(later)));
+        let later = CallInFlight { admission, ..call.clone() };
+        self.push(self.now.plus(wait), WorldEvent::Arrive(Box::new(later)));
         true
     }
 
@@ -83,7 +83,7 @@ impl World<'_> {
         let time = self.now.0.to_string();
         self.change(&key, |pod| _ = pod.metadata.annotations.insert("time".into(), time.into()));
         let again = self.fault_dice(Fault::Tenant).millis(EDIT_MS.0, EDIT_MS.1);
-        self.push(self.now.plus(again), Happening::Act(super::act::Act::Edit(key, until)));
+        self.push(self.now.plus(again), WorldEvent::Act(super::act::Act::Edit(key, until)));
     }
 
     /// The kubelet rejects a pod that did not come from a scheduler.
@@ -105,11 +105,11 @@ impl World<'_> {
         (concerned && &*key.namespace == tenant::NAMESPACE).then_some(webhook)
     }
 
-    fn deny(&mut self, call: &Call) {
+    fn deny(&mut self, call: &CallInFlight) {
         self.checker.denied(call.post);
         match call.fate {
-            Fate::Lost => {}
-            Fate::Hidden => self.hide(call),
+            CallFate::Lost => {}
+            CallFate::Hidden => self.hide(call),
             _ => self.reply(call, Outcome::Refused { code: DENIED, retry_after: None }, None),
         }
     }

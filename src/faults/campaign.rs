@@ -10,7 +10,7 @@ use xxhash_rust::xxh3::Xxh3;
 
 use super::checker::Broken;
 use super::fault::{FaultSet, Injected};
-use super::outcome::Outcome;
+use super::outcome::RunOutcome;
 use super::plan::Scope;
 use super::run::run;
 use super::shrink::shrink;
@@ -85,7 +85,7 @@ impl Campaign<'_> {
     pub fn run(&self, progress: impl Fn(u64) + Sync) -> Result<CampaignReport, ProfileError> {
         let next = AtomicU64::new(self.seeds.start);
         let end = AtomicU64::new(self.seeds.end);
-        let results: Mutex<BTreeMap<u64, Outcome>> = Mutex::default();
+        let results: Mutex<BTreeMap<u64, RunOutcome>> = Mutex::default();
         let failure: Mutex<Option<ProfileError>> = Mutex::default();
         let work = || {
             plant(self.bug);
@@ -124,7 +124,7 @@ impl Campaign<'_> {
         self.report(&results)
     }
 
-    fn run_seed(&self, seed: u64) -> Result<Outcome, ProfileError> {
+    fn run_seed(&self, seed: u64) -> Result<RunOutcome, ProfileError> {
         let scope = Scope { faults: self.faults, ..Scope::default() };
         let mut outcome = run(self.setup, seed, &scope, false)?;
         if is_repeated(seed) && outcome.broken.is_none() {
@@ -137,7 +137,7 @@ impl Campaign<'_> {
         Ok(outcome)
     }
 
-    fn report(&self, results: &BTreeMap<u64, Outcome>) -> Result<CampaignReport, ProfileError> {
+    fn report(&self, results: &BTreeMap<u64, RunOutcome>) -> Result<CampaignReport, ProfileError> {
         let mut injected = Injected::default();
         let mut hash = Xxh3::new();
         for outcome in results.values() {
@@ -164,7 +164,11 @@ impl Campaign<'_> {
         })
     }
 
-    fn violation(&self, seed: u64, outcome: &Outcome) -> Result<Option<Violation>, ProfileError> {
+    fn violation(
+        &self,
+        seed: u64,
+        outcome: &RunOutcome,
+    ) -> Result<Option<Violation>, ProfileError> {
         let Some(broken) = &outcome.broken else {
             return Ok(None);
         };

@@ -33,12 +33,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use self::delays::Delays;
-use super::history::{History, Object, Write, Writer};
+use self::delays::BindingDelays;
+use super::history::{History, StoredObject, StoredWrite, Writer};
 use super::lease::RENEW_DEADLINE;
 use super::mirror::Mirror;
 use super::pods::OURS;
-use super::scene::{Placed, ResourceSum, Scene};
+use super::scene::{PodOnNode, ResourceSum, Scene};
 use crate::api;
 use crate::lease;
 use crate::model::{Instant, PodKey, Str};
@@ -67,7 +67,7 @@ pub struct Broken {
 #[derive(Debug, Default)]
 pub struct Checker {
     pub mirrors: BTreeMap<usize, Mirror>,
-    pub delays: Delays,
+    pub delays: BindingDelays,
     posts: Vec<Post>,
     /// The last binding of each pod that a process decided, since it was started.
     latest: BTreeMap<(usize, Str), PostId>,
@@ -80,7 +80,7 @@ pub struct Checker {
     /// Who bound a pod.
     bound_by: FxHashMap<Str, Writer>,
     /// The candidates, by process.
-    candidates: FxHashMap<usize, Candidate>,
+    candidates: FxHashMap<usize, LeaseKnowledge>,
     /// Until when each process is to be patient, and since when it knows.
     patience: FxHashMap<usize, (Instant, Instant)>,
     pub broken: Option<Broken>,
@@ -88,7 +88,7 @@ pub struct Checker {
 
 /// What a process may know of its right to write.
 #[derive(Debug, Default)]
-struct Candidate {
+struct LeaseKnowledge {
     /// The last write of the lease: its number, and when it was sent.
     write: Option<(u64, Instant)>,
     /// When the last write that was answered well was sent.
@@ -195,17 +195,17 @@ impl Checker {
     }
 
     /// A candidate sends a call about the lease.
-    pub fn stands(&mut self, process: usize, call: &lease::Call, now: Instant) {
+    pub fn stands(&mut self, process: usize, call: &lease::LeaseCall, now: Instant) {
         let candidate = self.candidates.entry(process).or_default();
-        if call.request != lease::Request::Get {
+        if call.request != lease::LeaseRequest::Get {
             candidate.write = Some((call.number, now));
         }
     }
 
     /// A candidate reads the answer to a call.
-    pub fn elected(&mut self, process: usize, number: u64, answer: &lease::Answer) {
+    pub fn elected(&mut self, process: usize, number: u64, answer: &lease::LeaseAnswer) {
         let Some(candidate) = self.candidates.get_mut(&process) else { return };
-        if let (Some((write, sent)), lease::Answer::Found(_)) = (candidate.write, answer)
+        if let (Some((write, sent)), lease::LeaseAnswer::Found(_)) = (candidate.write, answer)
             && write == number
         {
             candidate.renewed = Some(sent);
@@ -258,11 +258,12 @@ impl Checker {
     }
 
     /// Something was written.
-    pub fn wrote(&mut self, write: &Write, post: Option<PostId>, history: &History) {
+    pub fn wrote(&mut self, write: &StoredWrite, post: Option<PostId>, history: &History) {
         if let Some((text, about)) = history.stores().broken_by(write) {
             self.report("S10", text, &[&about]);
         }
-        let (Some(Object::Pod(new)), Some(Object::Pod(old))) = (&write.new, &write.old) else {
+        let (Some(StoredObject::Pod(new)), Some(StoredObject::Pod(old))) = (&write.new, &write.old)
+        else {
             return;
         };
         let from = &old.spec.node_name;
@@ -397,10 +398,10 @@ impl Checker {
         but: &Str,
         mirror: &'a Mirror,
         history: &History,
-    ) -> Vec<Placed<'a>> {
+    ) -> Vec<PodOnNode<'a>> {
         let shown = mirror.pods.values();
         let shown = shown.filter(|pod| !pod.spec.node_name.is_empty() && holds(pod));
-        let shown = shown.map(|pod| Placed { pod, node: &pod.spec.node_name, doubtful: false });
+        let shown = shown.map(|pod| PodOnNode { pod, node: &pod.spec.node_name, doubtful: false });
         let sent = self.latest.range((process, Str::default())..(process + 1, Str::default()));
         let sent = sent.filter_map(|((_, uid), PostId(at))| {
             let post = self.posts.get(*at)?;
@@ -408,7 +409,7 @@ impl Checker {
             let waits = pod.metadata.uid == *uid && pod.spec.node_name.is_empty();
             (waits && uid != but).then(|| {
                 let doubtful = !post.counts(history);
-                Placed { pod, node: &post.node, doubtful }
+                PodOnNode { pod, node: &post.node, doubtful }
             })
         });
         let expected = mirror.pods.values().filter_map(|pod| {
@@ -419,7 +420,7 @@ impl Checker {
             let latest = self.latest.get(&(process, uid.clone()));
             let latest = latest.and_then(|PostId(at)| self.posts.get(*at));
             let decided = latest.is_some_and(|post| post.node == *node);
-            (waits && uid != but && !decided && !node.is_empty()).then_some(Placed {
+            (waits && uid != but && !decided && !node.is_empty()).then_some(PodOnNode {
                 pod,
                 node,
                 doubtful: true,

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::disks::{LOCAL, POOLED, ZONAL};
-use super::history::{History, Object, Write};
+use super::history::{History, StoredObject, StoredWrite};
 use super::pods::ZONE;
 use super::scene::milli;
 use crate::api;
@@ -112,9 +112,9 @@ impl Stores<'_> {
 
     /// What a write has spoilt, and which object it is about: a volume has one claim, for good, and
     /// holds what that asks for.
-    pub fn broken_by(&self, write: &Write) -> Option<(String, Str)> {
+    pub fn broken_by(&self, write: &StoredWrite) -> Option<(String, Str)> {
         match (&write.old, &write.new) {
-            (_, Some(Object::Claim(claim))) if !claim.spec.volume_name.is_empty() => {
+            (_, Some(StoredObject::Claim(claim))) if !claim.spec.volume_name.is_empty() => {
                 let name = &claim.metadata.name;
                 let volume = &claim.spec.volume_name;
                 let text = match self.rival(claim) {
@@ -124,7 +124,7 @@ impl Stores<'_> {
                 };
                 Some((text, name.clone()))
             }
-            (Some(Object::Volume(old)), Some(Object::Volume(new))) => {
+            (Some(StoredObject::Volume(old)), Some(StoredObject::Volume(new))) => {
                 let uid = |volume: &api::PersistentVolume| {
                     let reference = volume.spec.claim_ref.as_ref();
                     reference.map(|claim| claim.uid.clone()).filter(|uid| !uid.is_empty())

@@ -6,7 +6,7 @@ use crate::model::Instant;
 
 /// Maps the time of the world to the time of a process, and back.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Clock {
+pub struct SkewedClock {
     /// Here both are known.
     world: Instant,
     own: Instant,
@@ -17,7 +17,7 @@ pub struct Clock {
 /// A clock that is right.
 pub const RIGHT: u64 = 1000;
 
-impl Clock {
+impl SkewedClock {
     pub fn new(world: Instant, own: Instant, permille: u64) -> Self {
         Self { world, own, permille: permille.max(1) }
     }
@@ -53,7 +53,7 @@ mod tests {
     #[test]
     fn a_clock_may_start_elsewhere_and_run_wrong() {
         let check = |permille: u64, world: u64, own: u64| {
-            let clock = Clock::new(Instant(10 * SECOND), Instant(3600 * SECOND), permille);
+            let clock = SkewedClock::new(Instant(10 * SECOND), Instant(3600 * SECOND), permille);
             assert_eq!(clock.read(Instant(world * SECOND)), Instant(own * SECOND), "{permille}");
             assert_eq!(clock.when(Instant(own * SECOND)), Instant(world * SECOND), "{permille}");
         };
@@ -66,7 +66,7 @@ mod tests {
     #[test]
     fn a_wait_is_never_too_short() {
         for permille in [500, 501, 777, 999, 1001, 1999] {
-            let clock = Clock::new(Instant(1), Instant(5), permille);
+            let clock = SkewedClock::new(Instant(1), Instant(5), permille);
             for own in [6, 7, 1000, 999_999_937] {
                 assert!(clock.read(clock.when(Instant(own))) >= Instant(own), "{permille} {own}");
             }
@@ -75,7 +75,7 @@ mod tests {
 
     #[test]
     fn a_clock_that_jumps_goes_on_from_there() {
-        let mut clock = Clock::new(Instant(0), Instant(0), RIGHT);
+        let mut clock = SkewedClock::new(Instant(0), Instant(0), RIGHT);
         clock.set(Instant(SECOND), 2 * RIGHT, Duration::from_secs(60));
         assert_eq!(clock.read(Instant(2 * SECOND)), Instant(63 * SECOND));
         clock.set(Instant(2 * SECOND), RIGHT, Duration::ZERO);

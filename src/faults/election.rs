@@ -1,31 +1,32 @@
 //! Calls about the lease on their way to the API server and back.
 
-use super::events::{Happening, Who};
+use super::events::{Who, WorldEvent};
 use super::fault::Fault;
 use super::world::World;
-use crate::lease::{Answer, Call, Request};
+use crate::lease::{LeaseAnswer, LeaseCall, LeaseRequest};
 
 impl World<'_> {
     /// A candidate sends a call.
-    pub(super) fn stand(&mut self, who: Who, call: Call) {
+    pub(super) fn stand(&mut self, who: Who, call: LeaseCall) {
         if self.strikes(Fault::LostRequest) {
             return self.inject(Fault::LostRequest, || format!("lease: {:?}", call.request));
         }
         let at = self.arrival();
-        self.push(at, Happening::Stand(who, Box::new(call)));
+        self.push(at, WorldEvent::Stand(who, Box::new(call)));
     }
 
     /// A call about the lease reaches the API server.
-    pub(super) fn stood(&mut self, who: Who, call: &Call) {
+    pub(super) fn stood(&mut self, who: Who, call: &LeaseCall) {
         let fails = self.strikes(Fault::Unavailable);
         let answer = if fails {
             self.inject(Fault::Unavailable, || format!("lease: {:?}", call.request));
-            Answer::Failed
+            LeaseAnswer::Failed
         } else {
             self.lease.call(&call.request, self.now)
         };
         self.tell(|| format!("process {} about the lease: {:?}", who.seat, call.request));
-        if let (Request::Update { draft, .. }, Answer::Found(_)) = (&call.request, &answer)
+        if let (LeaseRequest::Update { draft, .. }, LeaseAnswer::Found(_)) =
+            (&call.request, &answer)
             && draft.holder.is_empty()
         {
             self.checker.released(who.seat, &self.history);
@@ -34,11 +35,11 @@ impl World<'_> {
             return self.inject(Fault::LostReply, || "lease".to_owned());
         }
         let at = self.arrival();
-        self.push(at, Happening::Elect(who, call.number, Box::new(answer)));
+        self.push(at, WorldEvent::Elect(who, call.number, Box::new(answer)));
     }
 
     /// An answer about the lease reaches its candidate.
-    pub(super) fn elected(&mut self, who: Who, number: u64, answer: Answer) {
+    pub(super) fn elected(&mut self, who: Who, number: u64, answer: LeaseAnswer) {
         let now = self.now;
         let Some(host) = self.host(who) else { return };
         let own = host.clock.read(now);

@@ -20,18 +20,18 @@ pub struct Who {
 
 /// A call on its way.
 #[derive(Clone, Debug)]
-pub struct Call {
+pub struct CallInFlight {
     pub who: Who,
     pub id: EffectId,
     pub op: Op,
     pub post: Option<PostId>,
     pub admission: Admission,
     /// What becomes of its answer.
-    pub fate: Fate,
+    pub fate: CallFate,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fate {
+pub enum CallFate {
     Answered,
     /// Carried out, and nobody hears of it.
     Lost,
@@ -45,15 +45,15 @@ pub enum Fate {
     Refused(u16, Option<Duration>),
 }
 
-pub enum Happening {
+pub enum WorldEvent {
     Turn(usize),
     Send(Who, Box<Effect>),
-    Arrive(Box<Call>),
+    Arrive(Box<CallInFlight>),
     Answer(Who, Box<Reply>, bool),
     GiveUp(Who, EffectId),
     Ask(Who, Kind, Ask),
-    Stand(Who, Box<lease::Call>),
-    Elect(Who, u64, Box<lease::Answer>),
+    Stand(Who, Box<lease::LeaseCall>),
+    Elect(Who, u64, Box<lease::LeaseAnswer>),
     Hear(Who, Kind, u64, Message),
     Apply(usize, u64),
     Bookmark(u64),
@@ -63,7 +63,7 @@ pub enum Happening {
     Start(usize),
 }
 
-impl Happening {
+impl WorldEvent {
     /// The seat whose process has to be awake for it.
     pub fn seat(&self) -> Option<usize> {
         match self {

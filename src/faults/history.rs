@@ -16,7 +16,7 @@ pub const CHANGING: [Kind; 5] = [
 ];
 
 #[derive(Clone, Debug, PartialEq)]
-pub enum Object {
+pub enum StoredObject {
     Pod(Arc<api::Pod>),
     Node(Arc<api::Node>),
     Claim(Arc<api::PersistentVolumeClaim>),
@@ -37,29 +37,29 @@ pub enum Writer {
 
 /// One write. Its revision is the object's new version.
 #[derive(Clone, Debug)]
-pub struct Write {
+pub struct StoredWrite {
     pub revision: u64,
     pub by: Writer,
     pub kind: Kind,
     pub key: PodKey,
-    pub old: Option<Object>,
-    pub new: Option<Object>,
+    pub old: Option<StoredObject>,
+    pub new: Option<StoredObject>,
 }
 
 /// All writes, and what they add up to.
 #[derive(Debug, Default)]
 pub struct History {
-    log: Vec<Write>,
+    log: Vec<StoredWrite>,
     pub pods: BTreeMap<PodKey, Arc<api::Pod>>,
     pub nodes: BTreeMap<PodKey, Arc<api::Node>>,
     pub claims: BTreeMap<PodKey, Arc<api::PersistentVolumeClaim>>,
     pub volumes: BTreeMap<PodKey, Arc<api::PersistentVolume>>,
     pub capacities: BTreeMap<PodKey, Arc<api::CsiStorageCapacity>>,
     /// Classes and drivers, which are there from the start.
-    others: BTreeMap<(Kind, PodKey), Object>,
+    others: BTreeMap<(Kind, PodKey), StoredObject>,
 }
 
-impl Object {
+impl StoredObject {
     pub fn kind(&self) -> Kind {
         match self {
             Self::Pod(_) => Kind::Pod,
@@ -139,66 +139,70 @@ impl History {
     }
 
     /// The writes after a revision, oldest first.
-    pub fn after(&self, revision: u64) -> &[Write] {
+    pub fn after(&self, revision: u64) -> &[StoredWrite] {
         let from = usize::try_from(revision).unwrap_or(usize::MAX).min(self.log.len());
         &self.log[from..]
     }
 
     /// Writes an object under its name.
-    pub fn put(&mut self, by: Writer, object: Object) -> &Write {
+    pub fn put(&mut self, by: Writer, object: StoredObject) -> &StoredWrite {
         let revision = self.revision() + 1;
         let object = object.at_revision(revision);
         let kind = object.kind();
         let key = object.key();
         let old = match &object {
-            Object::Pod(pod) => self.pods.insert(key.clone(), pod.clone()).map(Object::Pod),
-            Object::Node(node) => self.nodes.insert(key.clone(), node.clone()).map(Object::Node),
-            Object::Claim(claim) => {
-                self.claims.insert(key.clone(), claim.clone()).map(Object::Claim)
+            StoredObject::Pod(pod) => {
+                self.pods.insert(key.clone(), pod.clone()).map(StoredObject::Pod)
             }
-            Object::Volume(volume) => {
-                self.volumes.insert(key.clone(), volume.clone()).map(Object::Volume)
+            StoredObject::Node(node) => {
+                self.nodes.insert(key.clone(), node.clone()).map(StoredObject::Node)
             }
-            Object::Capacity(capacity) => {
-                self.capacities.insert(key.clone(), capacity.clone()).map(Object::Capacity)
+            StoredObject::Claim(claim) => {
+                self.claims.insert(key.clone(), claim.clone()).map(StoredObject::Claim)
             }
-            Object::Class(_) | Object::Driver(_) => {
+            StoredObject::Volume(volume) => {
+                self.volumes.insert(key.clone(), volume.clone()).map(StoredObject::Volume)
+            }
+            StoredObject::Capacity(capacity) => {
+                self.capacities.insert(key.clone(), capacity.clone()).map(StoredObject::Capacity)
+            }
+            StoredObject::Class(_) | StoredObject::Driver(_) => {
                 self.others.insert((kind, key.clone()), object.clone())
             }
         };
-        self.log(Write { revision, by, kind, key, old, new: Some(object) })
+        self.log(StoredWrite { revision, by, kind, key, old, new: Some(object) })
     }
 
     /// Removes an object, if it is there.
-    pub fn remove(&mut self, by: Writer, kind: Kind, key: &PodKey) -> Option<&Write> {
+    pub fn remove(&mut self, by: Writer, kind: Kind, key: &PodKey) -> Option<&StoredWrite> {
         let old = match kind {
-            Kind::Pod => self.pods.remove(key).map(Object::Pod),
-            Kind::Node => self.nodes.remove(key).map(Object::Node),
-            Kind::PersistentVolumeClaim => self.claims.remove(key).map(Object::Claim),
-            Kind::PersistentVolume => self.volumes.remove(key).map(Object::Volume),
-            Kind::CsiStorageCapacity => self.capacities.remove(key).map(Object::Capacity),
+            Kind::Pod => self.pods.remove(key).map(StoredObject::Pod),
+            Kind::Node => self.nodes.remove(key).map(StoredObject::Node),
+            Kind::PersistentVolumeClaim => self.claims.remove(key).map(StoredObject::Claim),
+            Kind::PersistentVolume => self.volumes.remove(key).map(StoredObject::Volume),
+            Kind::CsiStorageCapacity => self.capacities.remove(key).map(StoredObject::Capacity),
             _ => self.others.remove(&(kind, key.clone())),
         };
         let old = Some(old?);
         let revision = self.revision() + 1;
         let key = key.clone();
-        Some(self.log(Write { revision, by, kind, key, old, new: None }))
+        Some(self.log(StoredWrite { revision, by, kind, key, old, new: None }))
     }
 
     /// The shown objects of a kind as they were at a revision, by name.
-    pub fn shown_at(&self, kind: Kind, revision: u64) -> Vec<Object> {
-        let objects: Vec<Object> = if revision >= self.revision() {
+    pub fn shown_at(&self, kind: Kind, revision: u64) -> Vec<StoredObject> {
+        let objects: Vec<StoredObject> = if revision >= self.revision() {
             match kind {
-                Kind::Pod => self.pods.values().cloned().map(Object::Pod).collect(),
-                Kind::Node => self.nodes.values().cloned().map(Object::Node).collect(),
+                Kind::Pod => self.pods.values().cloned().map(StoredObject::Pod).collect(),
+                Kind::Node => self.nodes.values().cloned().map(StoredObject::Node).collect(),
                 Kind::PersistentVolumeClaim => {
-                    self.claims.values().cloned().map(Object::Claim).collect()
+                    self.claims.values().cloned().map(StoredObject::Claim).collect()
                 }
                 Kind::PersistentVolume => {
-                    self.volumes.values().cloned().map(Object::Volume).collect()
+                    self.volumes.values().cloned().map(StoredObject::Volume).collect()
                 }
                 Kind::CsiStorageCapacity => {
-                    self.capacities.values().cloned().map(Object::Capacity).collect()
+                    self.capacities.values().cloned().map(StoredObject::Capacity).collect()
                 }
                 _ => {
                     let others = self.others.iter().filter(|((of, _), _)| *of == kind);
@@ -216,10 +220,10 @@ impl History {
             }
             then.into_values().collect()
         };
-        objects.into_iter().filter(Object::is_shown).collect()
+        objects.into_iter().filter(StoredObject::is_shown).collect()
     }
 
-    fn log(&mut self, write: Write) -> &Write {
+    fn log(&mut self, write: StoredWrite) -> &StoredWrite {
         self.log.push(write);
         &self.log[self.log.len() - 1]
     }
@@ -230,7 +234,7 @@ mod tests {
     use super::*;
     use crate::testing::{node, pod};
 
-    fn names(objects: &[Object]) -> Vec<String> {
+    fn names(objects: &[StoredObject]) -> Vec<String> {
         let named = objects.iter().map(|o| format!("{}@{}", o.meta().name, o.revision()));
         named.collect()
     }
@@ -240,11 +244,11 @@ mod tests {
         let mut history = History::default();
         let put = |history: &mut History, name: &str, phase: &str| {
             let pod = pod(name).phase(phase).build();
-            history.put(Writer::Other, Object::Pod(Arc::new(pod))).revision
+            history.put(Writer::Other, StoredObject::Pod(Arc::new(pod))).revision
         };
         put(&mut history, "a", "Pending");
         put(&mut history, "b", "Pending");
-        history.put(Writer::Other, Object::Node(Arc::new(node("n").build())));
+        history.put(Writer::Other, StoredObject::Node(Arc::new(node("n").build())));
         put(&mut history, "a", "Running");
         history.remove(Writer::Other, Kind::Pod, &PodKey::new("default", "b"));
         put(&mut history, "a", "Succeeded");

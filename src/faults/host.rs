@@ -5,24 +5,26 @@ use std::time::Duration;
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::clock::Clock;
+use super::clock::SkewedClock;
 use super::dice::Dice;
 use super::events::Who;
 use super::messages::Message;
 use crate::api::Kind;
 use crate::lease::{self, Election};
 use crate::model::{Instant, Str};
-use crate::process::{Ask, Calls, Feed, Heard, Process, Reports, Standing, Statement, Step};
+use crate::process::{
+    Ask, CallSlots, Feed, Heard, Process, ProcessStep, Reports, Standing, Statement,
+};
 use crate::scheduler::{Effect, EffectId, Op, Outcome, Reply, Scheduler};
 use crate::watch::Failure;
 
 /// How often the cache is compared with a list: often enough to meet every fault.
 const AUDIT_EVERY: Duration = Duration::from_secs(50);
 
-pub struct Host {
+pub struct ProcessHost {
     /// How often a process has been started here.
     pub incarnation: u32,
-    pub clock: Clock,
+    pub clock: SkewedClock,
     pub process: Process,
     /// When the process was asked to stop, on its own clock.
     pub stops_since: Option<Instant>,
@@ -53,24 +55,24 @@ pub struct Turn {
     /// The kinds whose changes the process has taken in.
     pub delivered: Vec<Kind>,
     /// Calls about the lease.
-    pub stands: Vec<lease::Call>,
+    pub stands: Vec<lease::LeaseCall>,
     /// Nothing is left of the process, for this reason.
     pub ended: Option<&'static str>,
     /// When to turn again at the latest, on the clock of the process.
     pub wake: Instant,
 }
 
-impl Host {
+impl ProcessHost {
     pub fn new(
         who: Who,
-        clock: Clock,
+        clock: SkewedClock,
         now: Instant,
         scheduler: Scheduler,
         election: Option<Election>,
         seed: u64,
     ) -> Self {
         let Who { seat, incarnation } = who;
-        let process = Process::new(scheduler, Calls::default(), election.is_some(), None, now);
+        let process = Process::new(scheduler, CallSlots::default(), election.is_some(), None, now);
         let feeds = Kind::WATCHED.iter().map(|kind| Feed::new(*kind, Some(AUDIT_EVERY)));
         Self {
             incarnation,
@@ -122,7 +124,7 @@ impl Host {
     }
 
     /// The answer to a call about the lease came.
-    pub fn elected(&mut self, now: Instant, number: u64, answer: lease::Answer) {
+    pub fn elected(&mut self, now: Instant, number: u64, answer: lease::LeaseAnswer) {
         let random = self.dice.number();
         if let Some(election) = &mut self.election {
             election.answered(now, number, answer, random);
@@ -148,9 +150,9 @@ impl Host {
         }
         let mut effects = Vec::new();
         match self.process.turn(now, &mut effects) {
-            Step::Wait(until) => turn.wake = until.min(elect_again),
-            Step::Lost => turn.ended = Some("has lost the lease"),
-            Step::Stopped { settled } => self.end(settled, now, &mut turn),
+            ProcessStep::Wait(until) => turn.wake = until.min(elect_again),
+            ProcessStep::Lost => turn.ended = Some("has lost the lease"),
+            ProcessStep::Stopped { settled } => self.end(settled, now, &mut turn),
         }
         for effect in effects {
             self.carry_out(effect, now, &mut turn);
@@ -203,7 +205,7 @@ impl Host {
     fn write_conditions(&mut self, turn: &mut Turn) {
         while let Some(job) = self.reports.next(self.process.open_calls() > 0) {
             let namespace = job.namespace().clone();
-            let crate::process::Job::Condition(Statement { id, .. }) = job else { continue };
+            let crate::process::ReportJob::Condition(Statement { id, .. }) = job else { continue };
             turn.effects.extend(self.conditions.remove(&id));
             self.writing.insert(id, namespace);
         }
@@ -220,10 +222,10 @@ impl Host {
                 self.feeds.iter_mut().for_each(|feed| feed.lead());
             }
             match step {
-                lease::Step::Send(call) => turn.stands.push(call),
-                lease::Step::Wait(until) => return until,
-                lease::Step::Lost => return now,
-                lease::Step::Ended { .. } => {
+                lease::ElectionStep::Send(call) => turn.stands.push(call),
+                lease::ElectionStep::Wait(until) => return until,
+                lease::ElectionStep::Lost => return now,
+                lease::ElectionStep::Ended { .. } => {
                     turn.ended = Some("has released the lease");
                     return now;
                 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::lease::{Answer, Draft, Lease, Record, Request, Settings};
+use crate::lease::{Draft, ElectionSettings, Lease, LeaseAnswer, LeaseRequest, Record};
 use crate::model::{Instant, Str};
 
 /// The times that the daemon has by default.
@@ -18,8 +18,8 @@ pub struct LeaseObject {
 }
 
 /// Who stands for election.
-pub fn candidacy(seat: usize, incarnation: u32) -> Settings {
-    Settings {
+pub fn candidacy(seat: usize, incarnation: u32) -> ElectionSettings {
+    ElectionSettings {
         identity: format!("process-{seat}.{incarnation}").into(),
         lease_duration: LEASE_DURATION,
         renew_deadline: RENEW_DEADLINE,
@@ -29,29 +29,32 @@ pub fn candidacy(seat: usize, incarnation: u32) -> Settings {
 
 impl LeaseObject {
     /// Carries out a call.
-    pub fn call(&mut self, request: &Request, now: Instant) -> Answer {
+    pub fn call(&mut self, request: &LeaseRequest, now: Instant) -> LeaseAnswer {
         match request {
-            Request::Get => self.found().unwrap_or(Answer::Missing),
-            Request::Create(_) if self.record.is_some() => Answer::Conflict,
-            Request::Create(draft) => self.write(draft, now),
-            Request::Update { resource_version, draft } => {
+            LeaseRequest::Get => self.found().unwrap_or(LeaseAnswer::Missing),
+            LeaseRequest::Create(_) if self.record.is_some() => LeaseAnswer::Conflict,
+            LeaseRequest::Create(draft) => self.write(draft, now),
+            LeaseRequest::Update { resource_version, draft } => {
                 // A lease that is gone is made by its update, whatever version that names.
                 let gone = self.record.is_none();
                 if gone || **resource_version == *self.version.to_string() {
                     self.write(draft, now)
                 } else {
-                    Answer::Conflict
+                    LeaseAnswer::Conflict
                 }
             }
         }
     }
 
-    fn found(&self) -> Option<Answer> {
+    fn found(&self) -> Option<LeaseAnswer> {
         let record = self.record.clone()?;
-        Some(Answer::Found(Lease { resource_version: self.version.to_string().into(), record }))
+        Some(LeaseAnswer::Found(Lease {
+            resource_version: self.version.to_string().into(),
+            record,
+        }))
     }
 
-    fn write(&mut self, draft: &Draft, now: Instant) -> Answer {
+    fn write(&mut self, draft: &Draft, now: Instant) -> LeaseAnswer {
         self.version += 1;
         let time: Str = now.0.to_string().into();
         self.record = Some(Record {
@@ -61,7 +64,7 @@ impl LeaseObject {
             acquire_time: draft.acquire_time.clone().unwrap_or_else(|| time.clone()),
             renew_time: time,
         });
-        self.found().unwrap_or(Answer::Missing)
+        self.found().unwrap_or(LeaseAnswer::Missing)
     }
 }
 
@@ -78,17 +81,19 @@ mod tests {
             transitions: 0,
             acquire_time: None,
         };
-        let update =
-            |version: &str| Request::Update { resource_version: version.into(), draft: draft("b") };
+        let update = |version: &str| LeaseRequest::Update {
+            resource_version: version.into(),
+            draft: draft("b"),
+        };
         let now = Instant(7);
-        assert_eq!(lease.call(&Request::Get, now), Answer::Missing);
+        assert_eq!(lease.call(&LeaseRequest::Get, now), LeaseAnswer::Missing);
         let made = LeaseObject::default().call(&update("1"), now);
-        assert!(matches!(made, Answer::Found(lease) if &*lease.record.holder == "b"));
-        let created = lease.call(&Request::Create(draft("a")), now);
-        assert!(matches!(created, Answer::Found(lease) if &*lease.record.holder == "a"));
-        assert_eq!(lease.call(&Request::Create(draft("b")), now), Answer::Conflict);
-        assert_eq!(lease.call(&update("7"), now), Answer::Conflict);
+        assert!(matches!(made, LeaseAnswer::Found(lease) if &*lease.record.holder == "b"));
+        let created = lease.call(&LeaseRequest::Create(draft("a")), now);
+        assert!(matches!(created, LeaseAnswer::Found(lease) if &*lease.record.holder == "a"));
+        assert_eq!(lease.call(&LeaseRequest::Create(draft("b")), now), LeaseAnswer::Conflict);
+        assert_eq!(lease.call(&update("7"), now), LeaseAnswer::Conflict);
         let updated = lease.call(&update("1"), now);
-        assert!(matches!(updated, Answer::Found(lease) if &*lease.resource_version == "2"));
+        assert!(matches!(updated, LeaseAnswer::Found(lease) if &*lease.resource_version == "2"));
     }
 }

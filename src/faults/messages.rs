@@ -1,6 +1,6 @@
 //! What the API servers of the model send to feeds, and how it reads: in the daemon this is JSON.
 
-use super::history::Object;
+use super::history::StoredObject;
 use super::replica::Line;
 use crate::model::{PodKey, Str};
 use crate::process::Heard;
@@ -10,15 +10,15 @@ use crate::watch::{Failure, Page, StreamEvent};
 #[derive(Clone, Debug, PartialEq)]
 pub enum Message {
     Refused(Failure),
-    Page(Listed),
+    Page(ListedPage),
     Opened,
     Line(Line),
 }
 
 /// A page of a list.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Listed {
-    pub objects: Vec<Object>,
+pub struct ListedPage {
+    pub objects: Vec<StoredObject>,
     pub revision: u64,
     /// Empty on the last page.
     pub token: Str,
@@ -30,7 +30,7 @@ impl Message {
         match self {
             Self::Refused(failure) => Heard::Failed(failure.clone()),
             Self::Page(page) => Heard::Page(Page {
-                items: page.objects.iter().map(Object::change).collect(),
+                items: page.objects.iter().map(StoredObject::change).collect(),
                 unreadable: Vec::new(),
                 resource_version: page.revision.to_string().into(),
                 continue_token: page.token.clone(),

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::claims::Stores;
-use super::history::Object;
+use super::history::StoredObject;
 use super::messages::Message;
 use super::replica::Line;
 use crate::api;
@@ -21,7 +21,7 @@ pub struct Mirror {
     pub claims: BTreeMap<PodKey, Arc<api::PersistentVolumeClaim>>,
     pub volumes: BTreeMap<PodKey, Arc<api::PersistentVolume>>,
     pub capacities: BTreeMap<PodKey, Arc<api::CsiStorageCapacity>>,
-    feeds: [Feed; Kind::WATCHED.len()],
+    feeds: [MirroredFeed; Kind::WATCHED.len()],
     /// Pods that answers to calls carried and the scheduler has yet to read.
     answers: Vec<Arc<api::Pod>>,
     /// Pods, by uid, that such an answer showed to have ended: what a watch shows of them then is
@@ -30,9 +30,9 @@ pub struct Mirror {
 }
 
 #[derive(Debug, Default)]
-struct Feed {
+struct MirroredFeed {
     /// What was heard since the scheduler was told last; none for what is gone.
-    fresh: BTreeMap<PodKey, Option<Object>>,
+    fresh: BTreeMap<PodKey, Option<StoredObject>>,
     /// What the list that is being read has shown so far.
     shown: Option<BTreeSet<PodKey>>,
     /// The request whose answers are read; none once the connection is closed.
@@ -91,7 +91,7 @@ impl Mirror {
     /// one that is not known nobody can say whether it is yet to be shown or gone already.
     pub fn read_answers(&mut self) {
         for pod in std::mem::take(&mut self.answers) {
-            let key = Object::Pod(pod.clone()).key();
+            let key = StoredObject::Pod(pod.clone()).key();
             if let Some(known) = self.pods.get(&key).filter(|known| is_heir(&pod, known)) {
                 self.ended.insert(known.metadata.uid.clone());
                 self.pods.remove(&key);
@@ -115,14 +115,14 @@ impl Mirror {
         feed.told_list = feed.lists > 0;
         for (key, object) in std::mem::take(&mut feed.fresh) {
             match (kind, object) {
-                (_, Some(Object::Pod(pod)))
+                (_, Some(StoredObject::Pod(pod)))
                     if self.pods.get(&key).is_some_and(|known| is_newer(known, &pod)) => {}
-                (_, Some(Object::Pod(pod))) if self.ended.contains(&pod.metadata.uid) => {}
-                (_, Some(Object::Pod(pod))) => _ = self.pods.insert(key, pod),
-                (_, Some(Object::Node(node))) => _ = self.nodes.insert(key, node),
-                (_, Some(Object::Claim(claim))) => _ = self.claims.insert(key, claim),
-                (_, Some(Object::Volume(volume))) => _ = self.volumes.insert(key, volume),
-                (_, Some(Object::Capacity(one))) => _ = self.capacities.insert(key, one),
+                (_, Some(StoredObject::Pod(pod))) if self.ended.contains(&pod.metadata.uid) => {}
+                (_, Some(StoredObject::Pod(pod))) => _ = self.pods.insert(key, pod),
+                (_, Some(StoredObject::Node(node))) => _ = self.nodes.insert(key, node),
+                (_, Some(StoredObject::Claim(claim))) => _ = self.claims.insert(key, claim),
+                (_, Some(StoredObject::Volume(volume))) => _ = self.volumes.insert(key, volume),
+                (_, Some(StoredObject::Capacity(one))) => _ = self.capacities.insert(key, one),
                 (Kind::Pod, None) => _ = self.pods.remove(&key),
                 (Kind::Node, None) => _ = self.nodes.remove(&key),
                 (Kind::PersistentVolumeClaim, None) => _ = self.claims.remove(&key),
@@ -187,7 +187,7 @@ impl Mirror {
         feed.fresh.extend(gone.into_iter().map(|key| (key, None)));
     }
 
-    fn feed(&mut self, kind: Kind) -> &mut Feed {
+    fn feed(&mut self, kind: Kind) -> &mut MirroredFeed {
         &mut self.feeds[kind as usize]
     }
 }
@@ -206,8 +206,8 @@ fn version(pod: &api::Pod) -> u64 {
     pod.metadata.resource_version.parse().unwrap_or(0)
 }
 
-impl Feed {
-    fn upsert(&mut self, object: &Object) {
+impl MirroredFeed {
+    fn upsert(&mut self, object: &StoredObject) {
         let key = object.key();
         self.shown.iter_mut().for_each(|shown| _ = shown.insert(key.clone()));
         self.fresh.insert(key, Some(object.clone()));
@@ -217,12 +217,12 @@ impl Feed {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::faults::messages::Listed;
+    use crate::faults::messages::ListedPage;
     use crate::process::Purpose;
     use crate::testing::pod;
 
-    fn object(name: &str) -> Object {
-        Object::Pod(Arc::new(pod(name).build()))
+    fn object(name: &str) -> StoredObject {
+        StoredObject::Pod(Arc::new(pod(name).build()))
     }
 
     fn line(line: Line) -> Message {
@@ -231,7 +231,7 @@ mod tests {
 
     fn page(names: &[&str], token: &str) -> Message {
         let objects = names.iter().map(|name| object(name)).collect();
-        Message::Page(Listed { objects, revision: 1, token: token.into() })
+        Message::Page(ListedPage { objects, revision: 1, token: token.into() })
     }
 
     fn ask(request: &Request) -> Ask {

@@ -39,5 +39,5 @@ mod world;
 
 pub use campaign::{Campaign, CampaignReport, SCHEMA, Seeds, Violation};
 pub use fault::{FAULTS, Fault, FaultSet, Injected, UnknownFault};
-pub use model::{ApiModel, Refused, Shown};
+pub use model::{ApiModel, Refused, WatchedChange};
 pub use world::Setup;

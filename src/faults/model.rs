@@ -3,9 +3,9 @@
 
 use std::sync::Arc;
 
-use super::history::{History, Object, Writer};
+use super::history::{History, StoredObject, Writer};
 use super::lease::LeaseObject;
-use super::replica::{Line, Replica};
+use super::replica::{Line, ServerReplica};
 use crate::api;
 use crate::api::Kind;
 use crate::lease;
@@ -25,7 +25,7 @@ pub type Refused = (u16, &'static str);
 
 /// What a watch shows.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Shown {
+pub enum WatchedChange {
     Upsert(Arc<api::Pod>),
     Deleted(Arc<api::Pod>),
 }
@@ -105,32 +105,32 @@ impl ApiModel {
     }
 
     /// What a watch from a version shows, with the daemon's field selector.
-    pub fn watch(&self, from: u64) -> Vec<Shown> {
-        let replica = Replica { applied: self.revision(), ..Replica::default() };
+    pub fn watch(&self, from: u64) -> Vec<WatchedChange> {
+        let replica = ServerReplica { applied: self.revision(), ..ServerReplica::default() };
         let lines = replica.lines(&self.history, Kind::Pod, from);
         let shown = lines.into_iter().filter_map(|line| match line {
-            Line::Upsert(object) => pod_of(object).map(Shown::Upsert),
-            Line::Deleted(object) => pod_of(object).map(Shown::Deleted),
+            Line::Upsert(object) => pod_of(object).map(WatchedChange::Upsert),
+            Line::Deleted(object) => pod_of(object).map(WatchedChange::Deleted),
             _ => None,
         });
         shown.collect()
     }
 
     /// Carries out a call of a candidate.
-    pub fn lease(&mut self, request: &lease::Request) -> lease::Answer {
+    pub fn lease(&mut self, request: &lease::LeaseRequest) -> lease::LeaseAnswer {
         self.lease.call(request, Instant(0))
     }
 
     fn put(&mut self, pod: api::Pod) {
-        self.history.put(Writer::Other, Object::Pod(Arc::new(pod)));
+        self.history.put(Writer::Other, StoredObject::Pod(Arc::new(pod)));
     }
 }
 
 const NOT_FOUND: Refused = (404, "NotFound");
 
-fn pod_of(object: Object) -> Option<Arc<api::Pod>> {
+fn pod_of(object: StoredObject) -> Option<Arc<api::Pod>> {
     match object {
-        Object::Pod(pod) => Some(pod),
+        StoredObject::Pod(pod) => Some(pod),
         _ => None,
     }
 }

@@ -5,12 +5,12 @@ use std::time::Duration;
 use super::admission::{DENIED, TOO_LARGE};
 use super::checker::Wanted;
 use super::events::Admission;
-use super::events::{Call, Fate, Happening, Who};
+use super::events::{CallFate, CallInFlight, Who, WorldEvent};
 use super::fault::Fault;
-use super::history::{Object, Writer};
+use super::history::{StoredObject, Writer};
 use super::pods::OURS;
 use super::quiet::EVICTED_AGAIN_WITHIN;
-use super::world::{End, World};
+use super::world::{ProcessEnd, World};
 use crate::model::PodKey;
 use crate::process::{failure_of, may_leave};
 use crate::scheduler::{CALL_DEADLINE, Effect, Op, Outcome, Reply};
@@ -43,19 +43,19 @@ impl World<'_> {
         host.sent(effect.id);
         let give_up = host.clock.when(own.plus(effect.answer_within));
         let post = self.checker.leaves(Wanted { process: who.seat, effect: &effect, now: own });
-        self.push(give_up, Happening::GiveUp(who, effect.id));
+        self.push(give_up, WorldEvent::GiveUp(who, effect.id));
         self.tell(|| format!("process {} sends {:?}", who.seat, effect.op));
         let Effect { id, op, .. } = effect;
         let admission = Admission::NotAsked;
         let end = self.end_due(who.seat);
         let fate = match end {
-            Some(End::AskedToStop) if self.loses_connection() => Fate::AnsweredEarly,
-            _ => Fate::Answered,
+            Some(ProcessEnd::AskedToStop) if self.loses_connection() => CallFate::AnsweredEarly,
+            _ => CallFate::Answered,
         };
-        self.travel(Call { who, id, op, post, admission, fate });
+        self.travel(CallInFlight { who, id, op, post, admission, fate });
         match end {
-            Some(End::AskedToStop) => self.stop(who.seat),
-            Some(End::Killed) => {
+            Some(ProcessEnd::AskedToStop) => self.stop(who.seat),
+            Some(ProcessEnd::Killed) => {
                 self.inject(Fault::Crash, || format!("process {}", who.seat));
                 self.die(who.seat);
             }
@@ -64,7 +64,7 @@ impl World<'_> {
     }
 
     /// The call is on its way, and something may strike it.
-    fn travel(&mut self, mut call: Call) {
+    fn travel(&mut self, mut call: CallInFlight) {
         let mut at = self.arrival();
         if self.strikes(Fault::LostRequest) {
             self.inject(Fault::LostRequest, || format!("{:?}", call.op));
@@ -82,13 +82,13 @@ impl World<'_> {
             let again = self.fault_dice(Fault::Duplicate).millis(0, most);
             self.inject(Fault::Duplicate, || format!("{again:?} later: {:?}", call.op));
             self.checker.copied(call.post);
-            let copy = Call { fate: Fate::Lost, ..call.clone() };
-            self.push(at.plus(again), Happening::Arrive(Box::new(copy)));
+            let copy = CallInFlight { fate: CallFate::Lost, ..call.clone() };
+            self.push(at.plus(again), WorldEvent::Arrive(Box::new(copy)));
         }
-        if call.fate == Fate::Answered {
+        if call.fate == CallFate::Answered {
             call.fate = self.fate(&call.op);
         }
-        self.push(at, Happening::Arrive(Box::new(call)));
+        self.push(at, WorldEvent::Arrive(Box::new(call)));
     }
 
     /// How much later than its first copy, or than its answer, a call is carried out at most.
@@ -96,16 +96,16 @@ impl World<'_> {
         (self.plan.late_ms_max() / 2).min(AGAIN_MS_MAX)
     }
 
-    fn fate(&mut self, op: &Op) -> Fate {
+    fn fate(&mut self, op: &Op) -> CallFate {
         if self.strikes(Fault::LostReply) {
             self.inject(Fault::LostReply, || format!("{op:?}"));
-            return Fate::Lost;
+            return CallFate::Lost;
         }
         if self.strikes(Fault::Throttled) {
             let dice = self.fault_dice(Fault::Throttled);
             let patience = dice.pick(&PATIENCE_SECONDS).copied().flatten();
             self.inject(Fault::Throttled, || format!("{patience:?}: {op:?}"));
-            return Fate::Refused(429, patience.map(Duration::from_secs));
+            return CallFate::Refused(429, patience.map(Duration::from_secs));
         }
         for (fault, codes) in
             [(Fault::ServerError, &[500][..]), (Fault::Unavailable, &[503, 504][..])]
@@ -117,39 +117,39 @@ impl World<'_> {
             let code = dice.pick(codes).copied().unwrap_or(500);
             let fate = match code {
                 // The API server does not stop a request that has taken too long.
-                504 if dice.permille(500) => Fate::AnsweredEarly,
-                500 | 504 if dice.permille(500) => Fate::Hidden,
-                _ => Fate::Refused(code, None),
+                504 if dice.permille(500) => CallFate::AnsweredEarly,
+                500 | 504 if dice.permille(500) => CallFate::Hidden,
+                _ => CallFate::Refused(code, None),
             };
             self.inject(fault, || format!("{code}, {fate:?}: {op:?}"));
             return fate;
         }
         if self.strikes(Fault::CorruptAnswer) {
             self.inject(Fault::CorruptAnswer, || format!("{op:?}"));
-            return Fate::Corrupt;
+            return CallFate::Corrupt;
         }
-        Fate::Answered
+        CallFate::Answered
     }
 
     /// A call arrives at the API server.
-    pub(super) fn arrive(&mut self, call: Call) {
+    pub(super) fn arrive(&mut self, call: CallInFlight) {
         let seat = &self.seats[call.who.seat];
         let orphan = seat.host.as_ref().is_none_or(|p| p.incarnation != call.who.incarnation);
         if orphan && self.now.since(seat.died) > ORPHAN_MAX {
             self.checker.arrived(call.post, false);
             return;
         }
-        if let Fate::Refused(code, retry_after) = call.fate {
+        if let CallFate::Refused(code, retry_after) = call.fate {
             self.checker.arrived(call.post, false);
             self.reply(&call, failure_of(code, retry_after), None);
             return;
         }
-        if call.fate == Fate::AnsweredEarly {
+        if call.fate == CallFate::AnsweredEarly {
             self.hide(&call);
             let most = self.copy_ms_max();
             let later = self.fault_dice(Fault::Unavailable).millis(0, most);
-            let call = Call { fate: Fate::Lost, ..call };
-            return self.push(self.now.plus(later), Happening::Arrive(Box::new(call)));
+            let call = CallInFlight { fate: CallFate::Lost, ..call };
+            return self.push(self.now.plus(later), WorldEvent::Arrive(Box::new(call)));
         }
         if let Op::Write { write } = &call.op {
             return self.arrive_at_storage(&call, write);
@@ -175,7 +175,7 @@ impl World<'_> {
             }
             Ruling::Unchanged => Outcome::Applied(None),
             Ruling::Changed(pod) => {
-                let object = Object::Pod(std::sync::Arc::new(*pod));
+                let object = StoredObject::Pod(std::sync::Arc::new(*pod));
                 self.write(Writer::Quorate(call.who.seat), object, call.post);
                 Outcome::Applied(None)
             }
@@ -189,9 +189,9 @@ impl World<'_> {
         let told = outcome == Outcome::Applied(None) && !matches!(call.op, Op::Bind { .. });
         let pod = self.pod(&key).filter(|_| told).cloned();
         match call.fate {
-            Fate::Lost => {}
-            Fate::Hidden => self.hide(&call),
-            Fate::Corrupt => self.reply(&call, outcome, None),
+            CallFate::Lost => {}
+            CallFate::Hidden => self.hide(&call),
+            CallFate::Corrupt => self.reply(&call, outcome, None),
             _ => {
                 let version = pod.as_ref().map(|pod| pod.metadata.resource_version.clone());
                 let outcome = match outcome {
@@ -204,13 +204,13 @@ impl World<'_> {
     }
 
     /// The answer says nothing of what was carried out.
-    pub(super) fn hide(&mut self, call: &Call) {
+    pub(super) fn hide(&mut self, call: &CallInFlight) {
         self.reply(call, failure_of(500, None), None);
     }
 
     pub(super) fn reply(
         &mut self,
-        call: &Call,
+        call: &CallInFlight,
         outcome: Outcome,
         pod: Option<Box<crate::api::Pod>>,
     ) {
@@ -222,7 +222,7 @@ impl World<'_> {
         }
         let reply = Box::new(Reply { pod, ..Reply::new(call.id, outcome) });
         let bind = matches!(call.op, Op::Bind { .. });
-        self.push(at, Happening::Answer(call.who, reply, bind));
+        self.push(at, WorldEvent::Answer(call.who, reply, bind));
     }
 
     /// An answer reaches the process, or the process has waited long enough for it.
@@ -284,7 +284,7 @@ impl World<'_> {
     }
 
     /// How the process ends, if its end begins with this call.
-    fn end_due(&mut self, seat: usize) -> Option<End> {
+    fn end_due(&mut self, seat: usize) -> Option<ProcessEnd> {
         let ends_after = &mut self.seats.get_mut(seat)?.ends_after;
         let (left, end) = ends_after.as_mut()?;
         *left = left.saturating_sub(1);

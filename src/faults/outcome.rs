@@ -6,7 +6,7 @@ use crate::framework::ProfileError;
 
 /// What came of a run.
 #[derive(Clone, Debug)]
-pub struct Outcome {
+pub struct RunOutcome {
     /// The faults that this seed takes.
     pub faults: FaultSet,
     pub injected: Injected,
@@ -16,7 +16,7 @@ pub struct Outcome {
     pub trace: Vec<String>,
 }
 
-impl Outcome {
+impl RunOutcome {
     /// Runs something more, unless a promise is broken already.
     pub fn then(
         self,

@@ -8,8 +8,8 @@ use super::act::Act;
 use super::dice::Dice;
 use super::disks;
 use super::fault::{Fault, FaultSet};
-use super::pods::{self, Members};
-use super::tenant::{AMONG_FAULTS, Trouble, Webhook};
+use super::pods::{self, RelatedPods};
+use super::tenant::{AMONG_FAULTS, TenantBehavior, Webhook};
 use crate::api::{self, Object as _};
 use crate::model::{CollectSorted, Instant, OrderBy, PodKey};
 
@@ -22,7 +22,7 @@ const DROPPED_PERMILLE: u64 = 120;
 
 /// A run.
 #[derive(Clone, Debug)]
-pub struct Plan {
+pub struct RunPlan {
     pub seed: u64,
     pub faults: FaultSet,
     /// How many messages in a thousand each fault of messages strikes.
@@ -60,7 +60,7 @@ pub struct Scope {
     pub without: BTreeSet<String>,
 }
 
-impl Plan {
+impl RunPlan {
     /// The plan of a seed. Of the faults in scope each seed takes some.
     pub fn new(seed: u64, scope: &Scope) -> Self {
         let mut dice = Dice::new(seed, "plan");
@@ -91,14 +91,14 @@ impl Plan {
         plan.flap_nodes();
         plan.strike();
         if faults.contains(Fault::Tenant) {
-            plan.let_in_tenant(Trouble::new(seed, &plan.nodes, &AMONG_FAULTS), scope);
+            plan.let_in_tenant(TenantBehavior::new(seed, &plan.nodes, &AMONG_FAULTS), scope);
         }
         plan.acts.order_by_key(|(at, _)| *at);
         plan
     }
 
     /// Adds a tenant who makes trouble.
-    pub fn let_in_tenant(&mut self, trouble: Trouble, scope: &Scope) {
+    pub fn let_in_tenant(&mut self, trouble: TenantBehavior, scope: &Scope) {
         self.webhook = trouble.webhook;
         self.acts.extend(trouble.acts.into_iter().filter(|(_, act)| comes(act, scope)));
     }
@@ -124,7 +124,7 @@ impl Plan {
         self.pods.iter().chain(later).map(|pod| pod.metadata.name.to_string()).collect_sorted()
     }
 
-    fn add_pods(&mut self, members: Vec<Members>, scope: &Scope) {
+    fn add_pods(&mut self, members: Vec<RelatedPods>, scope: &Scope) {
         let churn = self.faults.contains(Fault::PodChurn);
         let rival = self.faults.contains(Fault::Rival);
         for group in members {
@@ -276,7 +276,7 @@ mod tests {
 
     #[test]
     fn a_plan_follows_from_its_seed() {
-        let plan = |seed| format!("{:?}", Plan::new(seed, &scope(FaultSet::all())));
+        let plan = |seed| format!("{:?}", RunPlan::new(seed, &scope(FaultSet::all())));
         assert_eq!(plan(7), plan(7));
         assert_ne!(plan(7), plan(8));
     }
@@ -284,10 +284,10 @@ mod tests {
     #[test]
     fn a_pod_that_is_left_out_changes_no_other() {
         let all = scope(FaultSet::all());
-        let plan = Plan::new(3, &all);
+        let plan = RunPlan::new(3, &all);
         let gone = plan.names().into_iter().find(|name| !name.starts_with("placed")).unwrap();
         let without = Scope { without: [gone.clone()].into(), ..all };
-        let smaller = Plan::new(3, &without);
+        let smaller = RunPlan::new(3, &without);
         let mut names = plan.names();
         names.remove(&gone);
         assert_eq!(smaller.names(), names);
@@ -297,13 +297,13 @@ mod tests {
     #[test]
     fn seeds_take_different_faults_and_few_are_taken_at_once() {
         let sets: Vec<FaultSet> =
-            (0..40).map(|seed| Plan::new(seed, &scope(FaultSet::all())).faults).collect();
+            (0..40).map(|seed| RunPlan::new(seed, &scope(FaultSet::all())).faults).collect();
         assert!(sets.contains(&FaultSet::all()));
         for fault in FaultSet::all().iter() {
             assert!(sets.iter().any(|set| set.contains(fault)));
             assert!(sets.iter().any(|set| !set.contains(fault)));
         }
         let one = FaultSet::NONE.with(Fault::Crash);
-        assert!((0..9).all(|seed| Plan::new(seed, &scope(one)).faults == one));
+        assert!((0..9).all(|seed| RunPlan::new(seed, &scope(one)).faults == one));
     }
 }

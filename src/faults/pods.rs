@@ -18,7 +18,7 @@ const MEMBERS: (u64, u64) = (3, 9);
 
 /// Pods that belong together.
 #[derive(Clone, Debug)]
-pub struct Members {
+pub struct RelatedPods {
     pub name: String,
     pub foreign: bool,
     pub pods: Vec<api::Pod>,
@@ -39,7 +39,7 @@ pub fn nodes(dice: &mut Dice) -> Vec<api::Node> {
 }
 
 /// The pods that come, up to so many that some find no room.
-pub fn pods(dice: &mut Dice, nodes: &[api::Node]) -> Vec<Members> {
+pub fn pods(dice: &mut Dice, nodes: &[api::Node]) -> Vec<RelatedPods> {
     let amounts = nodes.iter().filter_map(|node| node.status.allocatable.get("cpu"));
     let offered: i64 = amounts.map(|amount| amount.milli_value()).sum();
     let mut room = u64::try_from(offered).unwrap_or(0) * dice.range(40, 130) / 100;
@@ -106,7 +106,7 @@ fn new_node(number: u64, zones: u64, dice: &mut Dice) -> NodeBuilder {
 }
 
 /// Members that keep apart from each other. With what they ask for altogether.
-fn database(number: usize, dice: &mut Dice) -> (u64, Members) {
+fn database(number: usize, dice: &mut Dice) -> (u64, RelatedPods) {
     let name = format!("db-{number}");
     let count = dice.range(MEMBERS.0, MEMBERS.1);
     let size = size(dice);
@@ -138,10 +138,10 @@ fn database(number: usize, dice: &mut Dice) -> (u64, Members) {
         pod.priority(priority).build()
     };
     let pods = (0..count).map(member).collect();
-    (size.milli_cpu * count, Members { name, foreign: false, pods })
+    (size.milli_cpu * count, RelatedPods { name, foreign: false, pods })
 }
 
-fn single(number: usize, dice: &mut Dice) -> (u64, Members) {
+fn single(number: usize, dice: &mut Dice) -> (u64, RelatedPods) {
     let name = format!("app-{number}");
     let size = size(dice);
     let mut pod = new_pod(&name, size).labels(&[("app", "single")]).priority(priority(dice));
@@ -157,10 +157,10 @@ fn single(number: usize, dice: &mut Dice) -> (u64, Members) {
     if dice.permille(150) {
         pod = pod.node_selector(&[(DISK, "ssd")]);
     }
-    (size.milli_cpu, Members { name, foreign: false, pods: vec![pod.build()] })
+    (size.milli_cpu, RelatedPods { name, foreign: false, pods: vec![pod.build()] })
 }
 
-fn foreign(number: usize, dice: &mut Dice) -> (u64, Members) {
+fn foreign(number: usize, dice: &mut Dice) -> (u64, RelatedPods) {
     let name = format!("other-{number}");
     let size = size(dice);
     let one = |number: u64| {
@@ -169,7 +169,7 @@ fn foreign(number: usize, dice: &mut Dice) -> (u64, Members) {
     };
     let count = dice.range(1, 4);
     let pods = (0..count).map(one).collect();
-    (size.milli_cpu * count, Members { name, foreign: true, pods })
+    (size.milli_cpu * count, RelatedPods { name, foreign: true, pods })
 }
 
 fn new_pod(name: &str, size: Size) -> PodBuilder {

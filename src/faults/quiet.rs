@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use super::checker::{Checker, holds};
 use super::claims::Stores;
-use super::host::Host;
+use super::host::ProcessHost;
 use super::pods::OURS;
-use super::scene::{Placed, ResourceSum, Scene};
+use super::scene::{PodOnNode, ResourceSum, Scene};
 use super::tenant::{is_full, is_hopeless};
 use super::world::World;
 use crate::api;
@@ -174,7 +174,8 @@ impl World<'_> {
         let others = others.len();
         let placed =
             self.history.pods.values().filter(|pod| !pod.spec.node_name.is_empty() && holds(pod));
-        let placed = placed.map(|pod| Placed { pod, node: &pod.spec.node_name, doubtful: false });
+        let placed =
+            placed.map(|pod| PodOnNode { pod, node: &pod.spec.node_name, doubtful: false });
         let scene = Scene { nodes: &self.history.nodes, placed: placed.collect() };
         for seat in &self.seats {
             if let Some(host) = &seat.host {
@@ -192,7 +193,7 @@ impl World<'_> {
 /// L1: no pod that waits fits anywhere, nor would it without pods of lower priority.
 fn check_liveness(
     checker: &mut Checker,
-    host: &Host,
+    host: &ProcessHost,
     waiting: &[&api::Pod],
     (scene, stores): (&Scene<'_>, Stores<'_>),
 ) {
@@ -212,7 +213,7 @@ fn check_liveness(
             let text = format!("{name} waits and fits on {}; it was told {told:?}", node.name);
             return checker.report("L1", text, &[name, &node.name]);
         }
-        let more_important = |placed: &&Placed<'_>| placed.pod.priority() >= pod.priority();
+        let more_important = |placed: &&PodOnNode<'_>| placed.pod.priority() >= pod.priority();
         let placed = scene.placed.iter().filter(more_important).copied().collect();
         let without = Scene { nodes: scene.nodes, placed };
         let can_fit = |(key, node): &(&PodKey, &Arc<api::Node>)| {
@@ -227,7 +228,7 @@ fn check_liveness(
 }
 
 /// L5: a process that is asked to stop does so soon.
-fn check_stop(checker: &mut Checker, host: &Host, now: Instant) {
+fn check_stop(checker: &mut Checker, host: &ProcessHost, now: Instant) {
     let since = host.stops_since.map(|at| host.clock.read(now).since(at));
     if let Some(since) = since.filter(|since| *since > STOPPED_WITHIN) {
         let text = format!("a process still runs {since:?} after it was asked to stop");
@@ -236,7 +237,7 @@ fn check_stop(checker: &mut Checker, host: &Host, now: Instant) {
 }
 
 /// L2: what waits at the API server waits in the queue, and no call is forgotten.
-fn check_queue(checker: &mut Checker, host: &Host, waiting: &[&api::Pod]) {
+fn check_queue(checker: &mut Checker, host: &ProcessHost, waiting: &[&api::Pod]) {
     let lengths = host.process.scheduler().queue_lengths();
     let queued = lengths.active + lengths.backoff + lengths.unschedulable + lengths.gated;
     let queued = queued + lengths.held;
@@ -256,7 +257,7 @@ fn check_queue(checker: &mut Checker, host: &Host, waiting: &[&api::Pod]) {
 /// others that wait.
 fn check_cache(
     checker: &mut Checker,
-    host: &Host,
+    host: &ProcessHost,
     (waiting, others): (&[&api::Pod], usize),
     scene: &Scene<'_>,
 ) {
@@ -290,7 +291,7 @@ fn check_cache(
 }
 
 /// L3: storage, too, and nothing that is gone.
-fn check_stores(checker: &mut Checker, host: &Host, stores: Stores<'_>) {
+fn check_stores(checker: &mut Checker, host: &ProcessHost, stores: Stores<'_>) {
     let cached = &host.process.scheduler().cache().snapshot.volumes;
     let known = [
         cached.claim_keys().count(),
@@ -318,7 +319,7 @@ fn check_stores(checker: &mut Checker, host: &Host, stores: Stores<'_>) {
     }
 }
 
-fn check_nodes(checker: &mut Checker, host: &Host, scene: &Scene<'_>) {
+fn check_nodes(checker: &mut Checker, host: &ProcessHost, scene: &Scene<'_>) {
     let nodes = host.process.scheduler().cache().snapshot.nodes();
     if nodes.present().len() != scene.nodes.len() {
         let text = format!("{} nodes, {} in the cache", scene.nodes.len(), nodes.present().len());

@@ -1,12 +1,12 @@
 //! One API server: a watch cache that lags behind the history and remembers only so much of it.
 
-use super::history::{History, Object, Write};
+use super::history::{History, StoredObject, StoredWrite};
 use crate::api::Kind;
 use crate::model::Instant;
 
 /// One API server.
 #[derive(Debug, Default)]
-pub struct Replica {
+pub struct ServerReplica {
     /// How far its watch cache has come.
     pub applied: u64,
     /// No watch can start before this version.
@@ -20,8 +20,8 @@ pub struct Replica {
 /// One line of a watch, as a client reads it.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Line {
-    Upsert(Object),
-    Deleted(Object),
+    Upsert(StoredObject),
+    Deleted(StoredObject),
     Bookmark {
         revision: u64,
         ends_list: bool,
@@ -36,7 +36,7 @@ pub enum Line {
     Break,
 }
 
-impl Replica {
+impl ServerReplica {
     /// A watch from a version can be served.
     pub fn remembers(&self, revision: u64) -> bool {
         revision >= self.floor
@@ -63,7 +63,7 @@ impl Replica {
 
 /// How a watch with the daemon's field selectors shows a write: an object that is no longer
 /// selected looks deleted.
-fn shown(write: &Write) -> Option<Line> {
+fn shown(write: &StoredWrite) -> Option<Line> {
     let new = write.new.as_ref().filter(|object| object.is_shown());
     if let Some(object) = new {
         return Some(Line::Upsert(object.clone()));
@@ -86,11 +86,11 @@ mod tests {
         let mut history = History::default();
         for phase in ["Pending", "Running", "Succeeded", "Succeeded"] {
             let pod = pod("a").phase(phase).build();
-            history.put(Writer::Other, Object::Pod(Arc::new(pod)));
+            history.put(Writer::Other, StoredObject::Pod(Arc::new(pod)));
         }
         history.remove(Writer::Other, Kind::Pod, &PodKey::new("default", "a"));
         let check = |applied: u64, position: u64, expected: &[&str]| {
-            let replica = Replica { applied, ..Replica::default() };
+            let replica = ServerReplica { applied, ..ServerReplica::default() };
             let lines = replica.lines(&history, Kind::Pod, position);
             let texts = lines.iter().map(|line| match line {
                 Line::Upsert(object) => format!("upsert@{}", object.revision()),
@@ -111,9 +111,9 @@ mod tests {
     fn a_replica_that_restarts_remembers_nothing() {
         let mut history = History::default();
         for _ in 0..5 {
-            history.put(Writer::Other, Object::Pod(Arc::new(pod("a").build())));
+            history.put(Writer::Other, StoredObject::Pod(Arc::new(pod("a").build())));
         }
-        let mut replica = Replica { applied: 5, ..Replica::default() };
+        let mut replica = ServerReplica { applied: 5, ..ServerReplica::default() };
         assert!(replica.remembers(0));
         replica.forget(2);
         assert!(replica.remembers(3) && !replica.remembers(2));

@@ -1,7 +1,7 @@
 //! One seed from start to end, and what is told of it.
 
-use super::outcome::Outcome;
-use super::plan::{Plan, Scope};
+use super::outcome::RunOutcome;
+use super::plan::{RunPlan, Scope};
 use super::timed;
 use super::world::{Setup, World};
 use crate::framework::ProfileError;
@@ -13,7 +13,7 @@ pub fn run(
     seed: u64,
     scope: &Scope,
     traced: bool,
-) -> Result<Outcome, ProfileError> {
+) -> Result<RunOutcome, ProfileError> {
     let timed = || timed::run(setup, seed, scope, traced);
     let ordinary = || play(setup, seed, scope, traced);
     match scope.faults {
@@ -24,12 +24,17 @@ pub fn run(
 }
 
 /// Faults, their end, and what comes after it.
-fn play(setup: Setup<'_>, seed: u64, scope: &Scope, traced: bool) -> Result<Outcome, ProfileError> {
-    let plan = Plan::new(seed, scope);
+fn play(
+    setup: Setup<'_>,
+    seed: u64,
+    scope: &Scope,
+    traced: bool,
+) -> Result<RunOutcome, ProfileError> {
+    let plan = RunPlan::new(seed, scope);
     let faults = plan.faults;
     let mut world = World::new(setup, plan, traced)?;
     world.run()?;
-    Ok(Outcome {
+    Ok(RunOutcome {
         faults,
         injected: world.injected,
         broken: world.checker.broken.clone(),
@@ -52,7 +57,7 @@ mod tests {
     /// Seeds within which a planted bug has to be found.
     const SEEDS_TO_FIND: u64 = 100;
 
-    fn run_seeds(seeds: impl Iterator<Item = u64>, faults: FaultSet) -> Vec<(u64, Outcome)> {
+    fn run_seeds(seeds: impl Iterator<Item = u64>, faults: FaultSet) -> Vec<(u64, RunOutcome)> {
         let registry = registry();
         let configuration = resolve(&Default::default(), &registry.catalog()).unwrap();
         let setup = Setup { configuration: &configuration, registry: &registry };

@@ -10,11 +10,11 @@ use crate::model::{LabelSelector, Labels, PodKey, Str};
 /// Nodes, and pods on them.
 pub struct Scene<'a> {
     pub nodes: &'a BTreeMap<PodKey, Arc<api::Node>>,
-    pub placed: Vec<Placed<'a>>,
+    pub placed: Vec<PodOnNode<'a>>,
 }
 
 #[derive(Clone, Copy)]
-pub struct Placed<'a> {
+pub struct PodOnNode<'a> {
     pub pod: &'a api::Pod,
     pub node: &'a Str,
     /// The pod may or may not count.
@@ -101,11 +101,11 @@ impl Scene<'_> {
 
     /// Whether the node can take the pod, whichever of the doubtful pods count.
     pub fn surely_takes(&self, pod: &api::Pod, node_name: &str) -> bool {
-        let (doubtful, sure): (Vec<Placed<'_>>, Vec<Placed<'_>>) =
+        let (doubtful, sure): (Vec<PodOnNode<'_>>, Vec<PodOnNode<'_>>) =
             self.placed.iter().partition(|placed| placed.doubtful);
         let takes = |subset: usize| {
             let some = doubtful.iter().enumerate().filter(|(at, _)| subset & (1 << at) != 0);
-            let some = some.map(|(_, placed)| Placed { doubtful: false, ..*placed });
+            let some = some.map(|(_, placed)| PodOnNode { doubtful: false, ..*placed });
             let placed = sure.iter().copied().chain(some).collect();
             Scene { nodes: self.nodes, placed }.refuses(pod, node_name).is_none()
         };
@@ -135,7 +135,7 @@ impl Scene<'_> {
     /// A pod in the same domain which the pod, or which the pod does not bear.
     fn repelled(&self, pod: &api::Pod, node: &api::Node) -> Option<String> {
         let sure = self.placed.iter().filter(|placed| !placed.doubtful);
-        for Placed { pod: other, node: other_node, .. } in sure {
+        for PodOnNode { pod: other, node: other_node, .. } in sure {
             let Some(other_node) = self.nodes.get(&PodKey::new("", (*other_node).clone())) else {
                 continue;
             };
@@ -163,12 +163,12 @@ impl Scene<'_> {
         let constraints = &pod.spec.topology_spread_constraints;
         let hard = constraints.iter().filter(|c| &*c.when_unsatisfiable == "DoNotSchedule");
         for constraint in hard {
-            let counts = |placed: &&Placed<'_>| {
+            let counts = |placed: &&PodOnNode<'_>| {
                 placed.pod.metadata.namespace == pod.metadata.namespace
                     && placed.pod.metadata.deletion_timestamp.is_none()
                     && matches(constraint.label_selector.as_ref(), &placed.pod.metadata.labels)
             };
-            let counted: Vec<&Placed<'_>> = self.placed.iter().filter(counts).collect();
+            let counted: Vec<&PodOnNode<'_>> = self.placed.iter().filter(counts).collect();
             let (doubtful, sure): (Vec<_>, Vec<_>) =
                 counted.into_iter().partition(|placed| placed.doubtful);
             if doubtful.len() > DOUBTFUL_MAX {
@@ -191,7 +191,7 @@ impl Scene<'_> {
         pod: &api::Pod,
         node: &api::Node,
         constraint: &api::TopologySpreadConstraint,
-        pods: impl Iterator<Item = &'b Placed<'b>>,
+        pods: impl Iterator<Item = &'b PodOnNode<'b>>,
     ) -> i64 {
         let key = &constraint.topology_key;
         let Some(own) = node.metadata.labels.get(key) else {
@@ -287,7 +287,7 @@ mod tests {
         let nodes = nodes.map(|n| (PodKey::new("", n.metadata.name.clone()), Arc::new(n))).into();
         let placed: Vec<(api::Pod, Str)> =
             placed.iter().map(|(pod, node)| (pod.clone().build(), (*node).into())).collect();
-        let placed = placed.iter().map(|(pod, node)| Placed { pod, node, doubtful }).collect();
+        let placed = placed.iter().map(|(pod, node)| PodOnNode { pod, node, doubtful }).collect();
         let scene = Scene { nodes: &nodes, placed };
         let refused = scene.refuses(&pod.build(), node).map(|(invariant, _)| invariant);
         assert_eq!(refused, expected);
@@ -356,7 +356,7 @@ mod tests {
             let pods: Vec<(api::Pod, Str, bool)> = pods.collect();
             let placed = pods.iter();
             let placed =
-                placed.map(|(pod, node, doubtful)| Placed { pod, node, doubtful: *doubtful });
+                placed.map(|(pod, node, doubtful)| PodOnNode { pod, node, doubtful: *doubtful });
             let scene = Scene { nodes: &nodes, placed: placed.collect() };
             let pod = db("p").requests(&[("cpu", "600m")]).build();
             assert_eq!(

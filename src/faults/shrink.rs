@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::checker::Broken;
-use super::outcome::Outcome;
-use super::plan::{Plan, Scope};
+use super::outcome::RunOutcome;
+use super::plan::{RunPlan, Scope};
 use super::run::run;
 use super::timed;
 use super::world::Setup;
@@ -27,7 +27,7 @@ pub struct Small {
     pub trace: Vec<String>,
 }
 
-struct Search<'a> {
+struct Shrinker<'a> {
     setup: Setup<'a>,
     seed: u64,
     invariant: &'static str,
@@ -38,12 +38,12 @@ struct Search<'a> {
 pub fn shrink(
     setup: Setup<'_>,
     seed: u64,
-    outcome: &Outcome,
+    outcome: &RunOutcome,
 ) -> Result<Option<Small>, ProfileError> {
     let Some(broken) = &outcome.broken else {
         return Ok(None);
     };
-    let mut search = Search { setup, seed, invariant: broken.invariant, runs: 0 };
+    let mut search = Shrinker { setup, seed, invariant: broken.invariant, runs: 0 };
     let mut scope = Scope { faults: outcome.faults, ..Scope::default() };
     if !search.breaks(&scope)? {
         return Ok(None);
@@ -63,7 +63,7 @@ pub fn shrink(
     Ok(Some(Small { scope, pods, text, trace: shorten(traced.trace, &about) }))
 }
 
-impl Search<'_> {
+impl Shrinker<'_> {
     /// Whether the same promise is broken.
     fn breaks(&mut self, scope: &Scope) -> Result<bool, ProfileError> {
         self.runs += 1;
@@ -75,7 +75,7 @@ impl Search<'_> {
     fn names(&self, scope: &Scope) -> BTreeSet<String> {
         match self.invariant {
             "T1" => timed::plan(self.seed, scope, scope.faults).names(),
-            _ => Plan::new(self.seed, scope).names(),
+            _ => RunPlan::new(self.seed, scope).names(),
         }
     }
 

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use super::act::Act;
 use super::claims;
 use super::disks;
-use super::events::{Call, Fate, Happening};
+use super::events::{CallFate, CallInFlight, WorldEvent};
 use super::fault::Fault;
-use super::history::{Object, Write, Writer};
+use super::history::{StoredObject, StoredWrite, Writer};
 use super::quiet::NEXT_VOLUME_WITHIN;
 use super::world::World;
 use crate::api::Kind;
@@ -46,7 +46,7 @@ impl World<'_> {
         let late = self.dice.others.permille(CLAIMS_LATE_PERMILLE);
         let wait = self.dice.others.millis(CLAIMS_LATE_MS.0, CLAIMS_LATE_MS.1);
         match late {
-            true => self.push(self.now.plus(wait), Happening::Act(Act::Claim(pod.clone()))),
+            true => self.push(self.now.plus(wait), WorldEvent::Act(Act::Claim(pod.clone()))),
             false => self.claim(pod),
         }
     }
@@ -64,13 +64,13 @@ impl World<'_> {
         for event in events {
             let object = match event {
                 Event::Object(ObjectChange::PersistentVolumeClaim(Change::Upsert(claim))) => {
-                    Object::Claim(Arc::new(*claim))
+                    StoredObject::Claim(Arc::new(*claim))
                 }
                 Event::Object(ObjectChange::PersistentVolume(Change::Upsert(volume))) => {
-                    Object::Volume(Arc::new(*volume))
+                    StoredObject::Volume(Arc::new(*volume))
                 }
                 Event::Object(ObjectChange::CsiStorageCapacity(Change::Upsert(room))) => {
-                    Object::Capacity(Arc::new(*room))
+                    StoredObject::Capacity(Arc::new(*room))
                 }
                 Event::Object(ObjectChange::PersistentVolumeClaim(Change::Delete {
                     key, ..
@@ -89,14 +89,14 @@ impl World<'_> {
     }
 
     /// Controllers see a write.
-    pub(super) fn controllers_see(&mut self, write: &Write) {
+    pub(super) fn controllers_see(&mut self, write: &StoredWrite) {
         let claim = match &write.new {
-            Some(Object::Claim(_)) => Some(write.key.clone()),
-            Some(Object::Volume(volume)) => {
+            Some(StoredObject::Claim(_)) => Some(write.key.clone()),
+            Some(StoredObject::Volume(volume)) => {
                 let reference = volume.spec.claim_ref.as_ref();
                 reference.map(|claim| PodKey::new(claim.namespace.clone(), claim.name.clone()))
             }
-            Some(Object::Node(node)) => {
+            Some(StoredObject::Node(node)) => {
                 let meta = &node.metadata;
                 return self.storage.set_node(meta.name.clone(), meta.labels.clone());
             }
@@ -108,7 +108,7 @@ impl World<'_> {
         };
         if let Some(claim) = claim {
             let wait = self.dice.others.millis(CONTROLLER_MS.0, CONTROLLER_MS.1);
-            self.push(self.now.plus(wait), Happening::Act(Act::LookAt(claim)));
+            self.push(self.now.plus(wait), WorldEvent::Act(Act::LookAt(claim)));
         }
     }
 
@@ -126,7 +126,7 @@ impl World<'_> {
     fn take_order(&mut self, order: Order) {
         if self.making.insert(order.claim.clone()) {
             let wait = self.dice.others.millis(DRIVER_MS.0, DRIVER_MS.1);
-            self.push(self.now.plus(wait), Happening::Act(Act::Fill(Box::new(order))));
+            self.push(self.now.plus(wait), WorldEvent::Act(Act::Fill(Box::new(order))));
         }
     }
 
@@ -153,7 +153,7 @@ impl World<'_> {
     fn will_publish_room(&mut self) {
         if self.storage.room_is_outdated() {
             let wait = self.dice.others.millis(ROOM_LATE_MS.0, ROOM_LATE_MS.1);
-            self.push(self.now.plus(wait), Happening::Act(Act::PublishRoom));
+            self.push(self.now.plus(wait), WorldEvent::Act(Act::PublishRoom));
         }
     }
 
@@ -170,8 +170,8 @@ impl World<'_> {
     }
 
     /// A pod is gone. Its claims may be deleted with it, and go now if they were before.
-    fn claims_follow(&mut self, write: &Write) {
-        let Some(Object::Pod(pod)) = &write.old else { return };
+    fn claims_follow(&mut self, write: &StoredWrite) {
+        let Some(StoredObject::Pod(pod)) = &write.old else { return };
         let names: Vec<PodKey> = claims::names(pod).collect();
         if names.is_empty() {
             return;
@@ -179,7 +179,7 @@ impl World<'_> {
         if self.dice.others.permille(DROPPED_PERMILLE) {
             let wait = self.dice.others.millis(CONTROLLER_MS.0, CONTROLLER_MS.1);
             let act = Act::DropClaims(write.key.clone());
-            self.push(self.now.plus(wait), Happening::Act(act));
+            self.push(self.now.plus(wait), WorldEvent::Act(act));
         }
         names.into_iter().for_each(|claim| self.will_release(claim));
     }
@@ -196,7 +196,7 @@ impl World<'_> {
 
     fn will_release(&mut self, claim: PodKey) {
         let wait = self.dice.others.millis(CONTROLLER_MS.0, CONTROLLER_MS.1);
-        self.push(self.now.plus(wait), Happening::Act(Act::ReleaseClaim(claim)));
+        self.push(self.now.plus(wait), WorldEvent::Act(Act::ReleaseClaim(claim)));
     }
 
     /// A claim that is being deleted goes, and its volume may go with it. Whoever made a pod that
@@ -215,7 +215,7 @@ impl World<'_> {
         self.will_publish_room();
         if let Some(pod) = users.first().filter(|_| self.dice.others.permille(RENEWED_PERMILLE)) {
             let wait = self.dice.others.millis(CLAIMS_LATE_MS.0, CLAIMS_LATE_MS.1);
-            self.push(self.now.plus(wait), Happening::Act(Act::Claim(pod.key())));
+            self.push(self.now.plus(wait), WorldEvent::Act(Act::Claim(pod.key())));
         }
     }
 
@@ -227,7 +227,7 @@ impl World<'_> {
     }
 
     /// A write of the scheduler about a claim or a volume arrives.
-    pub(super) fn arrive_at_storage(&mut self, call: &Call, write: &framework::Write) {
+    pub(super) fn arrive_at_storage(&mut self, call: &CallInFlight, write: &framework::Write) {
         self.edit_claim(write);
         self.storage.resume_at(self.history.revision());
         let outcome = match self.storage.apply(write) {
@@ -238,8 +238,8 @@ impl World<'_> {
             Err(code) => Outcome::Refused { code, retry_after: None },
         };
         match call.fate {
-            Fate::Lost => {}
-            Fate::Hidden => self.hide(call),
+            CallFate::Lost => {}
+            CallFate::Hidden => self.hide(call),
             _ => self.reply(call, outcome, None),
         }
     }

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use super::events::Stream;
-use super::events::{Happening, Who};
+use super::events::{Who, WorldEvent};
 use super::fault::Fault;
-use super::history::{History, Object};
-use super::messages::{Listed, Message};
+use super::history::{History, StoredObject};
+use super::messages::{ListedPage, Message};
 use super::replica::Line;
 use super::world::World;
 use crate::api::Kind;
@@ -42,7 +42,7 @@ impl World<'_> {
             }
         }
         let at = self.arrival();
-        self.push(at, Happening::Ask(who, kind, ask));
+        self.push(at, WorldEvent::Ask(who, kind, ask));
     }
 
     /// A list or watch reaches one of the API servers.
@@ -141,7 +141,7 @@ impl World<'_> {
             token = format!("{revision}.{}", self.uids).into();
             self.lists.insert(token.clone(), (revision, rest));
         }
-        Message::Page(Listed { objects, revision, token })
+        Message::Page(ListedPage { objects, revision, token })
     }
 
     fn open(
@@ -175,9 +175,9 @@ impl World<'_> {
             self.end(id, Line::End);
             return;
         }
-        self.push(ends_at, Happening::Close(id));
+        self.push(ends_at, WorldEvent::Close(id));
         if let Some((_, until)) = waits_for {
-            self.push(until, Happening::Close(id));
+            self.push(until, WorldEvent::Close(id));
         }
         self.schedule_bookmark(id);
         self.pump(id);
@@ -187,7 +187,7 @@ impl World<'_> {
     pub(super) fn apply(&mut self, replica: usize, revision: u64) {
         let cut_off_until = self.replicas[replica].cut_off_until;
         if self.now < cut_off_until {
-            return self.push(cut_off_until, Happening::Apply(replica, revision));
+            return self.push(cut_off_until, WorldEvent::Apply(replica, revision));
         }
         let least = if self.healed { REMEMBERED_MIN } else { 0 };
         let remembered = self.plan.remembered.max(least);
@@ -238,7 +238,7 @@ impl World<'_> {
         let left = self.streams.get(&id).map(|stream| stream.ends_at.since(self.now));
         let until_last = left.and_then(|left| left.checked_sub(BOOKMARK_BEFORE_END));
         let wait = until_last.filter(|time| !time.is_zero()).map_or(wait, |time| wait.min(time));
-        self.push(self.now.plus(wait), Happening::Bookmark(id));
+        self.push(self.now.plus(wait), WorldEvent::Bookmark(id));
     }
 
     /// The time of a watch is over, or that of a list which waited for a fresh watch cache.
@@ -280,12 +280,12 @@ impl World<'_> {
         let who = stream.who;
         let kind = stream.kind;
         let ticket = stream.ticket;
-        self.push(at, Happening::Hear(who, kind, ticket, heard));
+        self.push(at, WorldEvent::Hear(who, kind, ticket, heard));
     }
 
     fn say(&mut self, who: Who, kind: Kind, ticket: u64, heard: Message) {
         let at = self.arrival();
-        self.push(at, Happening::Hear(who, kind, ticket, heard));
+        self.push(at, WorldEvent::Hear(who, kind, ticket, heard));
     }
 
     /// Something reaches a feed.
@@ -305,7 +305,7 @@ impl World<'_> {
 
 /// What a streaming list shows: everything, and a bookmark behind it.
 fn whole_list(history: &History, kind: Kind, revision: u64) -> Vec<Line> {
-    let objects: Vec<Object> = history.shown_at(kind, revision);
+    let objects: Vec<StoredObject> = history.shown_at(kind, revision);
     let end = Line::Bookmark { revision, ends_list: true };
     objects.into_iter().map(Line::Upsert).chain([end]).collect()
 }

@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use super::act::Act;
 use super::clock::RIGHT;
-use super::events::Happening;
+use super::events::WorldEvent;
 use super::fault::Fault;
 use super::history::CHANGING;
 use super::messages::Message;
 use super::replica::Line;
-use super::world::{End, World};
+use super::world::{ProcessEnd, World};
 use crate::api::Kind;
 
 /// How long an API server is cut off from etcd, in milliseconds.
@@ -129,7 +129,7 @@ impl World<'_> {
         for replica in &mut self.replicas {
             replica.down_until = replica.down_until.max(until);
         }
-        self.push(until, Happening::Act(Act::Forget));
+        self.push(until, WorldEvent::Act(Act::Forget));
     }
 
     fn cut_off(&mut self) {
@@ -171,7 +171,7 @@ impl World<'_> {
             return self.stop(seat);
         }
         if let Some(seat) = self.seats.get_mut(seat) {
-            let end = if stops { End::AskedToStop } else { End::Killed };
+            let end = if stops { ProcessEnd::AskedToStop } else { ProcessEnd::Killed };
             seat.ends_after = Some((calls, end));
         }
     }
@@ -199,7 +199,7 @@ impl World<'_> {
         place.turn_at = None;
         self.streams.retain(|_, stream| stream.who.seat != seat);
         self.tell(|| format!("process {seat} is gone, and back after {wait:?}"));
-        self.push(now.plus(wait), Happening::Start(seat));
+        self.push(now.plus(wait), WorldEvent::Start(seat));
     }
 
     /// The process stands still, now or between its next decision and what follows from it.
@@ -224,7 +224,7 @@ impl World<'_> {
         let Some(time) = place.pauses.take() else { return };
         place.held = Some(Vec::new());
         self.inject(Fault::Pause, || format!("process {seat} for {time:?}"));
-        self.push(self.now.plus(time), Happening::Resume(seat));
+        self.push(self.now.plus(time), WorldEvent::Resume(seat));
     }
 
     /// The process goes on, and finds all that came meanwhile.

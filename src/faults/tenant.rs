@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::act::Act;
 use super::dice::Dice;
-use super::history::Object;
+use super::history::StoredObject;
 use super::pods::OURS;
 use crate::api::{self, Object as _};
 use crate::model::{Instant, PodKey};
@@ -80,36 +80,36 @@ pub struct Webhook {
 
 /// What the tenant does in one run.
 #[derive(Clone, Debug)]
-pub struct Trouble {
+pub struct TenantBehavior {
     pub webhook: Option<Webhook>,
     pub acts: Vec<(Instant, Act)>,
 }
 
 /// Makes the tenant's pods.
-struct Maker<'a> {
+struct TenantPods<'a> {
     dice: Dice,
     scale: &'a Scale,
     nodes: &'a [api::Node],
     priority: i32,
-    trouble: Trouble,
+    trouble: TenantBehavior,
 }
 
-impl Trouble {
+impl TenantBehavior {
     /// One sort of trouble at least, and any of them together.
     pub fn new(seed: u64, nodes: &[api::Node], scale: &Scale) -> Self {
         let sorts = [
-            Maker::webhook,
-            Maker::full_pods,
-            Maker::busy_pods,
-            Maker::rejected_pods,
-            Maker::nominated_pods,
+            TenantPods::webhook,
+            TenantPods::full_pods,
+            TenantPods::busy_pods,
+            TenantPods::rejected_pods,
+            TenantPods::nominated_pods,
         ];
         let mut dice = Dice::new(seed, "trouble");
         let always = dice.range(0, sorts.len() as u64 - 1);
         let priority = dice.pick(&[0, 0, 100, 1000]).copied().unwrap_or(0);
         let nodes = &nodes[..nodes.len().min(scale.nodes_max)];
         let trouble = Self { webhook: None, acts: Vec::new() };
-        let mut maker = Maker { dice, scale, nodes, priority, trouble };
+        let mut maker = TenantPods { dice, scale, nodes, priority, trouble };
         for (number, make) in (0..).zip(sorts) {
             if maker.dice.permille(400) || number == always {
                 make(&mut maker);
@@ -130,11 +130,11 @@ pub fn is_hopeless(pod: &api::Pod) -> bool {
 }
 
 /// Whether an object is a pod of somebody else than the tenant.
-pub fn is_neighbour(object: &Object) -> bool {
-    matches!(object, Object::Pod(pod) if &*pod.metadata.namespace != NAMESPACE)
+pub fn is_neighbour(object: &StoredObject) -> bool {
+    matches!(object, StoredObject::Pod(pod) if &*pod.metadata.namespace != NAMESPACE)
 }
 
-impl Maker<'_> {
+impl TenantPods<'_> {
     fn webhook(&mut self) {
         let is_slow = self.dice.permille(700);
         let sees_status = self.dice.permille(500);
@@ -233,9 +233,9 @@ mod tests {
     use super::*;
     use crate::testing::node;
 
-    fn trouble(seed: u64) -> Trouble {
+    fn trouble(seed: u64) -> TenantBehavior {
         let nodes = ["a", "b"].map(|name| node(name).allocatable(&[("cpu", "4")]).build());
-        Trouble::new(seed, &nodes, &AMONG_FAULTS)
+        TenantBehavior::new(seed, &nodes, &AMONG_FAULTS)
     }
 
     #[test]

@@ -7,10 +7,10 @@ use std::time::Duration;
 use super::act::Act;
 use super::dice::Dice;
 use super::fault::{Fault, FaultSet};
-use super::outcome::Outcome;
-use super::plan::{self, Plan, Scope};
+use super::outcome::RunOutcome;
+use super::plan::{self, RunPlan, Scope};
 use super::pods::OURS;
-use super::tenant::{AMONG_TIMED, Trouble};
+use super::tenant::{AMONG_TIMED, TenantBehavior};
 use super::world::{Setup, World};
 use crate::api;
 use crate::framework::ProfileError;
@@ -43,14 +43,14 @@ pub fn run(
     seed: u64,
     scope: &Scope,
     traced: bool,
-) -> Result<Outcome, ProfileError> {
+) -> Result<RunOutcome, ProfileError> {
     let mut without = World::new(setup, plan(seed, scope, FaultSet::NONE), false)?;
     without.run_until(Instant(0).plus(ENDS))?;
     let mut beside = World::new(setup, plan(seed, scope, ALONE), traced)?;
     beside.run_until(Instant(0).plus(ENDS))?;
     let delayed = || beside.checker.delays.broken_beside(&without.checker.delays);
     let broken = without.checker.broken.clone().or_else(|| beside.checker.broken.clone());
-    Ok(Outcome {
+    Ok(RunOutcome {
         faults: ALONE,
         injected: beside.injected,
         broken: broken.or_else(delayed),
@@ -60,7 +60,7 @@ pub fn run(
 }
 
 /// A cluster with room for everybody, one process, and small pods of several namespaces.
-pub fn plan(seed: u64, scope: &Scope, faults: FaultSet) -> Plan {
+pub fn plan(seed: u64, scope: &Scope, faults: FaultSet) -> RunPlan {
     let mut dice = Dice::new(seed, "timed plan");
     let nodes: Vec<api::Node> = (0..dice.range(3, 8)).map(roomy).collect();
     let mut acts = Vec::new();
@@ -77,7 +77,7 @@ pub fn plan(seed: u64, scope: &Scope, faults: FaultSet) -> Plan {
         at = at.plus(dice.millis(NEXT_MS.0, NEXT_MS.1));
     }
     acts.retain(|(_, act)| plan::comes(act, scope));
-    let mut plan = Plan {
+    let mut plan = RunPlan {
         seed,
         faults,
         permille: 0,
@@ -96,7 +96,7 @@ pub fn plan(seed: u64, scope: &Scope, faults: FaultSet) -> Plan {
         acts,
     };
     if faults.contains(Fault::Tenant) {
-        plan.let_in_tenant(Trouble::new(seed, &plan.nodes, &AMONG_TIMED), scope);
+        plan.let_in_tenant(TenantBehavior::new(seed, &plan.nodes, &AMONG_TIMED), scope);
     }
     plan
 }

@@ -7,17 +7,17 @@ use rustc_hash::FxHashMap;
 use xxhash_rust::xxh3::Xxh3;
 
 use super::checker::{Checker, PostId, Wanted};
-use super::clock::{Clock, RIGHT};
+use super::clock::{RIGHT, SkewedClock};
 use super::dice::Dice;
 use super::events::Admission;
 use super::events::Stream;
-use super::events::{Happening, Who};
+use super::events::{Who, WorldEvent};
 use super::fault::{FAULTS, Fault, Injected};
-use super::history::{History, Object, Writer};
-use super::host::{Host, Turn};
+use super::history::{History, StoredObject, Writer};
+use super::host::{ProcessHost, Turn};
 use super::lease::{LeaseObject, candidacy};
-use super::plan::Plan;
-use super::replica::Replica;
+use super::plan::RunPlan;
+use super::replica::ServerReplica;
 use crate::api;
 use crate::api::Kind;
 use crate::config::EffectiveConfiguration;
@@ -42,13 +42,13 @@ pub struct Setup<'a> {
 
 pub struct World<'a> {
     pub(super) setup: Setup<'a>,
-    pub(super) plan: Plan,
+    pub(super) plan: RunPlan,
     pub(super) now: Instant,
     pub(super) history: History,
-    pub(super) replicas: Vec<Replica>,
+    pub(super) replicas: Vec<ServerReplica>,
     pub(super) streams: BTreeMap<u64, Stream>,
     /// Lists of which not all pages are read, by their token.
-    pub(super) lists: FxHashMap<Str, (u64, Vec<Object>)>,
+    pub(super) lists: FxHashMap<Str, (u64, Vec<StoredObject>)>,
     pub(super) seats: Vec<Seat>,
     pub(super) checker: Checker,
     pub(super) injected: Injected,
@@ -75,30 +75,30 @@ pub struct World<'a> {
     pub(super) making: BTreeSet<PodKey>,
     /// Until then, pods may wait although they fit: see `let_pods_wait`.
     pub(super) may_wait_until: Instant,
-    under_way: Agenda<Happening>,
+    under_way: Agenda<WorldEvent>,
     hash: Xxh3,
     trace: Option<Vec<String>>,
 }
 
 /// A place for a process: it may be empty for a while, or the process may stand still.
 pub(super) struct Seat {
-    pub host: Option<Host>,
+    pub host: Option<ProcessHost>,
     pub incarnation: u32,
     /// When the last process died.
     pub died: Instant,
     /// What came while the process stood still.
-    pub held: Option<Vec<Happening>>,
+    pub held: Option<Vec<WorldEvent>>,
     /// When it turns next.
     pub turn_at: Option<Instant>,
     /// It stands still so long once it has decided something more, before anything leaves.
     pub pauses: Option<Duration>,
     /// After so many more calls it is killed, or asked to stop.
-    pub ends_after: Option<(u64, End)>,
+    pub ends_after: Option<(u64, ProcessEnd)>,
 }
 
 /// How the end of a process begins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum End {
+pub(super) enum ProcessEnd {
     Killed,
     AskedToStop,
 }
@@ -112,7 +112,7 @@ pub(super) struct WorldDice {
 }
 
 impl<'a> World<'a> {
-    pub fn new(setup: Setup<'a>, plan: Plan, traced: bool) -> Result<Self, ProfileError> {
+    pub fn new(setup: Setup<'a>, plan: RunPlan, traced: bool) -> Result<Self, ProfileError> {
         let seed = plan.seed;
         let faults = FAULTS.iter().map(|(_, name, _)| Dice::new(seed, &format!("world {name}")));
         let dice = WorldDice {
@@ -122,7 +122,7 @@ impl<'a> World<'a> {
             evictions: Dice::new(seed, "evictions"),
         };
         let seats = plan.seats;
-        let replicas = (0..plan.replicas).map(|_| Replica::default()).collect();
+        let replicas = (0..plan.replicas).map(|_| ServerReplica::default()).collect();
         let mut world = Self {
             setup,
             plan,
@@ -192,7 +192,7 @@ impl<'a> World<'a> {
         }
     }
 
-    pub(super) fn push(&mut self, at: Instant, what: Happening) {
+    pub(super) fn push(&mut self, at: Instant, what: WorldEvent) {
         self.under_way.push(at, what);
     }
 
@@ -218,7 +218,7 @@ impl<'a> World<'a> {
     }
 
     /// Writes an object. `post` is the binding that does it.
-    pub(super) fn write(&mut self, by: Writer, object: Object, post: Option<PostId>) {
+    pub(super) fn write(&mut self, by: Writer, object: StoredObject, post: Option<PostId>) {
         let write = self.history.put(by, object).clone();
         self.written(&write, post);
     }
@@ -229,12 +229,12 @@ impl<'a> World<'a> {
         }
     }
 
-    fn written(&mut self, write: &super::history::Write, post: Option<PostId>) {
+    fn written(&mut self, write: &super::history::StoredWrite, post: Option<PostId>) {
         let by_us = matches!(write.by, Writer::Quorate(_));
         self.writes_by_us += u64::from(by_us);
         self.hash.update(&write.revision.to_le_bytes());
         self.hash.update(write.key.name.as_bytes());
-        if let Some(Object::Pod(pod)) = &write.new {
+        if let Some(StoredObject::Pod(pod)) = &write.new {
             self.hash.update(pod.spec.node_name.as_bytes());
         }
         self.tell(|| describe(write));
@@ -242,13 +242,13 @@ impl<'a> World<'a> {
         self.checker.delays.note(write, self.now);
         for replica in 0..self.replicas.len() {
             let lag = self.dice.network.micros(100, self.plan.lag_ms * 1000);
-            self.push(self.now.plus(lag), Happening::Apply(replica, write.revision));
+            self.push(self.now.plus(lag), WorldEvent::Apply(replica, write.revision));
         }
         self.kubelet_sees(write);
         self.controllers_see(write);
     }
 
-    fn happen(&mut self, what: Happening) -> Result<(), ProfileError> {
+    fn happen(&mut self, what: WorldEvent) -> Result<(), ProfileError> {
         let seat = what.seat();
         if let Some(seat) = seat.and_then(|seat| self.seats.get_mut(seat))
             && let Some(held) = &mut seat.held
@@ -257,24 +257,24 @@ impl<'a> World<'a> {
             return Ok(());
         }
         match what {
-            Happening::Turn(seat) => self.turn(seat),
-            Happening::Send(who, effect) => self.send(who, *effect),
-            Happening::Arrive(call) => self.arrive(*call),
-            Happening::Answer(who, reply, bind) => self.answer(who, *reply, bind),
-            Happening::GiveUp(who, id) => {
+            WorldEvent::Turn(seat) => self.turn(seat),
+            WorldEvent::Send(who, effect) => self.send(who, *effect),
+            WorldEvent::Arrive(call) => self.arrive(*call),
+            WorldEvent::Answer(who, reply, bind) => self.answer(who, *reply, bind),
+            WorldEvent::GiveUp(who, id) => {
                 let reply = Reply::new(id, Outcome::Unknown);
                 self.answer(who, reply, false);
             }
-            Happening::Ask(who, kind, ask) => self.asked(who, kind, &ask),
-            Happening::Stand(who, call) => self.stood(who, &call),
-            Happening::Elect(who, number, answer) => self.elected(who, number, *answer),
-            Happening::Hear(who, kind, ticket, heard) => self.hear(who, kind, ticket, &heard),
-            Happening::Apply(replica, revision) => self.apply(replica, revision),
-            Happening::Bookmark(stream) => self.bookmark(stream),
-            Happening::Close(stream) => self.close(stream),
-            Happening::Act(act) => self.act(act),
-            Happening::Resume(seat) => self.resume(seat),
-            Happening::Start(seat) => self.start(seat)?,
+            WorldEvent::Ask(who, kind, ask) => self.asked(who, kind, &ask),
+            WorldEvent::Stand(who, call) => self.stood(who, &call),
+            WorldEvent::Elect(who, number, answer) => self.elected(who, number, *answer),
+            WorldEvent::Hear(who, kind, ticket, heard) => self.hear(who, kind, ticket, &heard),
+            WorldEvent::Apply(replica, revision) => self.apply(replica, revision),
+            WorldEvent::Bookmark(stream) => self.bookmark(stream),
+            WorldEvent::Close(stream) => self.close(stream),
+            WorldEvent::Act(act) => self.act(act),
+            WorldEvent::Resume(seat) => self.resume(seat),
+            WorldEvent::Start(seat) => self.start(seat)?,
         }
         Ok(())
     }
@@ -294,23 +294,23 @@ impl<'a> World<'a> {
         let election =
             (self.plan.seats > 1).then(|| Election::new(candidacy(seat, place.incarnation)));
         let own = clock.read(now);
-        place.host = Some(Host::new(who, clock, own, scheduler, election, seed));
+        place.host = Some(ProcessHost::new(who, clock, own, scheduler, election, seed));
         self.checker.started(seat);
         self.tell(|| format!("process {seat} starts"));
         self.turn_by(seat, now);
         Ok(())
     }
 
-    fn new_clock(&mut self) -> Clock {
+    fn new_clock(&mut self) -> SkewedClock {
         if self.healed || !self.plan.faults.contains(Fault::Clock) {
-            return Clock::new(self.now, Instant(0), RIGHT);
+            return SkewedClock::new(self.now, Instant(0), RIGHT);
         }
         let now = self.now;
         let rates = self.plan.clock_rates();
         let dice = self.fault_dice(Fault::Clock);
         let own = Instant(0).plus(Duration::from_secs(dice.range(0, 7200)));
         let (least, most) = rates;
-        Clock::new(now, own, dice.range(least, most))
+        SkewedClock::new(now, own, dice.range(least, most))
     }
 
     /// The process on a seat turns at `at` or a little later, unless it turns before that.
@@ -319,7 +319,7 @@ impl<'a> World<'a> {
         let Some(place) = self.seats.get_mut(seat) else { return };
         if place.turn_at.is_none_or(|turn| turn > at) {
             place.turn_at = Some(at);
-            self.push(at, Happening::Turn(seat));
+            self.push(at, WorldEvent::Turn(seat));
         }
     }
 
@@ -353,7 +353,7 @@ impl<'a> World<'a> {
             let wanted = Wanted { process: seat, effect: &effect, now: own };
             self.checker.wants(wanted, &self.history);
             let at = now.plus(self.dice.network.micros(10, 1_000));
-            self.push(at, Happening::Send(who, Box::new(effect)));
+            self.push(at, WorldEvent::Send(who, Box::new(effect)));
         }
         for call in stands {
             self.checker.stands(seat, &call, own);
@@ -366,7 +366,7 @@ impl<'a> World<'a> {
     }
 
     /// Where the process runs, if it is still the same one.
-    pub(super) fn host(&mut self, who: Who) -> Option<&mut Host> {
+    pub(super) fn host(&mut self, who: Who) -> Option<&mut ProcessHost> {
         let host = self.seats.get_mut(who.seat)?.host.as_mut()?;
         (host.incarnation == who.incarnation).then_some(host)
     }
@@ -391,13 +391,13 @@ impl Seat {
     }
 }
 
-fn describe(write: &super::history::Write) -> String {
+fn describe(write: &super::history::StoredWrite) -> String {
     let by = write.by;
     let key = &write.key;
     let revision = write.revision;
     match &write.new {
         None => format!("{by:?} deletes {} {key} @{revision}", write.kind.plural()),
-        Some(Object::Node(node)) => {
+        Some(StoredObject::Node(node)) => {
             let labels = &node.metadata.labels;
             let spec = &node.spec;
             let offered = &node.status.allocatable;
@@ -406,21 +406,21 @@ fn describe(write: &super::history::Write) -> String {
                 spec.unschedulable, spec.taints
             )
         }
-        Some(Object::Claim(claim)) => format!(
+        Some(StoredObject::Claim(claim)) => format!(
             "{by:?} writes claim {key} @{revision}: {:?} on {:?}",
             claim.metadata.annotations, &*claim.spec.volume_name
         ),
-        Some(Object::Volume(volume)) => format!(
+        Some(StoredObject::Volume(volume)) => format!(
             "{by:?} writes volume {key} @{revision}: of {:?}, {}",
             volume.spec.claim_ref, volume.status.phase
         ),
-        Some(Object::Capacity(room)) => {
+        Some(StoredObject::Capacity(room)) => {
             format!("{by:?} writes capacity {key} @{revision}: {:?}", room.capacity)
         }
-        Some(Object::Class(_) | Object::Driver(_)) => {
+        Some(StoredObject::Class(_) | StoredObject::Driver(_)) => {
             format!("{by:?} writes {} {key} @{revision}", write.kind.plural())
         }
-        Some(Object::Pod(pod)) => format!(
+        Some(StoredObject::Pod(pod)) => format!(
             "{by:?} writes pod {key} @{revision}: uid {} on {:?} nominated {:?} {}{}",
             pod.metadata.uid,
             &*pod.spec.node_name,

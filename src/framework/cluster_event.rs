@@ -53,13 +53,13 @@ pub enum ClusterEvent<'a> {
 /// A change of storage. `old` is missing if the object is new.
 #[derive(Clone, Copy, Debug)]
 pub enum StorageEvent<'a> {
-    Claim(Change<'a, ClaimInfo>),
-    Volume(Change<'a, VolumeInfo>),
-    Class(Change<'a, ClassInfo>),
-    Driver(Change<'a, DriverInfo>),
+    Claim(ChangedObject<'a, ClaimInfo>),
+    Volume(ChangedObject<'a, VolumeInfo>),
+    Class(ChangedObject<'a, ClassInfo>),
+    Driver(ChangedObject<'a, DriverInfo>),
     /// The CSINode of a node.
-    NodeDrivers(Change<'a, NodeDrivers>),
-    Capacity(Change<'a, CapacityInfo>),
+    NodeDrivers(ChangedObject<'a, NodeDrivers>),
+    Capacity(ChangedObject<'a, CapacityInfo>),
     /// A volume was detached from its node.
     Detached(&'a AttachmentInfo),
     /// Reserved volumes or storage are free again.
@@ -68,7 +68,7 @@ pub enum StorageEvent<'a> {
 
 /// An object that was added or changed.
 #[derive(Debug)]
-pub struct Change<'a, T> {
+pub struct ChangedObject<'a, T> {
     pub old: Option<&'a T>,
     pub new: &'a T,
 }
@@ -150,7 +150,7 @@ impl StorageEvent<'_> {
     }
 }
 
-impl<'a, T> Change<'a, T> {
+impl<'a, T> ChangedObject<'a, T> {
     pub fn new(old: Option<&'a Arc<T>>, new: &'a T) -> Self {
         Self { old: old.map(|old| &**old), new }
     }
@@ -196,7 +196,8 @@ fn pod_update(old: &PodInfo, new: &PodInfo) -> PodUpdate {
 /// one.
 fn node_update(old: &NodeInfo, new: &NodeInfo) -> &'static str {
     let is_uncordoned = old.unschedulable && !new.unschedulable;
-    let (room, before) = (&new.allocatable, &old.allocatable);
+    let room = &new.allocatable;
+    let before = &old.allocatable;
     if is_uncordoned {
         "NodeUpdateNodeTaint"
     } else if room != before || new.pods_allocatable != old.pods_allocatable {
@@ -212,10 +213,10 @@ fn node_update(old: &NodeInfo, new: &NodeInfo) -> &'static str {
     }
 }
 
-impl<T> Clone for Change<'_, T> {
+impl<T> Clone for ChangedObject<'_, T> {
     fn clone(&self) -> Self {
         *self
     }
 }
 
-impl<T> Copy for Change<'_, T> {}
+impl<T> Copy for ChangedObject<'_, T> {}

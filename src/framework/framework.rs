@@ -71,7 +71,7 @@ impl Framework {
     }
 
     pub fn new(profile: &EffectiveProfile, registry: &Registry) -> Result<Self, ProfileError> {
-        let mut plugins = Plugins { profile, registry, built: BTreeMap::new() };
+        let mut plugins = PluginInstances { profile, registry, built: BTreeMap::new() };
         let mut framework = Self {
             scheduler_name: profile.scheduler_name.clone(),
             pre_enqueue: Vec::new(),
@@ -244,13 +244,13 @@ impl QueueSortPlugin for ContainedSort {
 }
 
 /// The plugins of a profile. Each one is created once.
-struct Plugins<'a> {
+struct PluginInstances<'a> {
     profile: &'a EffectiveProfile,
     registry: &'a Registry,
     built: BTreeMap<Str, Instance>,
 }
 
-impl Plugins<'_> {
+impl PluginInstances<'_> {
     /// The plugin at one extension point.
     fn at<T>(
         &mut self,

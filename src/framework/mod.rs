@@ -24,7 +24,7 @@ mod unsupported;
 pub use advice::{Advice, BlockedPod, Effort};
 pub use attempt::CycleError;
 pub use builtin::{GANG_SCHEDULING, NOMINATED_PODS, PREEMPTION, UNSUPPORTED_FIELDS};
-pub use cluster_event::{Change, ClusterEvent, Hint, StorageEvent};
+pub use cluster_event::{ChangedObject, ClusterEvent, Hint, StorageEvent};
 pub use diagnosis::Diagnosis;
 pub use filtering::{Filtered, PreparedFilters};
 pub use framework::{Framework, ProfileError};
@@ -35,7 +35,8 @@ pub use plugin::{
     QueueSortPlugin, ReadyFilter, ReservePlugin, SCORE_MAX, Score, SetPlugin, Subject, Write,
 };
 pub use post_filter::{
-    Candidate, Evictions, FailedAttempt, PostFilterPlugin, PostFiltered, Protection, VictimPlugin,
+    Candidate, FailedAttempt, KnownEvictions, PostFilterPlugin, PostFiltered, Protection,
+    VictimPlugin,
 };
 pub use refusals::{Refusals, StatusId};
 pub use registry::{ArgsError, Instance, Registration, Registry, decode_args};

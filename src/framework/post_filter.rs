@@ -73,7 +73,7 @@ impl PostFiltered {
 
 /// What is known of evictions that the snapshot does not show yet.
 #[derive(Clone, Debug, Default)]
-pub struct Evictions {
+pub struct KnownEvictions {
     /// The pods that are being evicted, by uid.
     pub leaving: BTreeSet<Str>,
     /// The pods that the API server does not let go, by uid.
@@ -97,7 +97,7 @@ pub struct FailedAttempt<'a> {
     pub pod: &'a PodInfo,
     pub view: &'a View<'a>,
     pub diagnosis: &'a Diagnosis,
-    pub evictions: &'a Evictions,
+    pub evictions: &'a KnownEvictions,
     pub seed: u64,
     pub(super) filters: &'a dyn Filters,
     pub(super) victims: &'a [(Str, Arc<dyn VictimPlugin>)],

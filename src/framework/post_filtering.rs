@@ -3,7 +3,7 @@
 use super::attempt::{CycleError, contained};
 use super::diagnosis::Diagnosis;
 use super::framework::Framework;
-use super::post_filter::{Evictions, FailedAttempt, Filters, PostFiltered};
+use super::post_filter::{FailedAttempt, Filters, KnownEvictions, PostFiltered};
 use super::status::Status;
 use crate::model::Str;
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
@@ -22,7 +22,7 @@ impl Framework {
         pod: &PodInfo,
         view: &View<'_>,
         diagnosis: &Diagnosis,
-        evictions: &Evictions,
+        evictions: &KnownEvictions,
         seed: u64,
     ) -> Result<Option<PostFiltered>, CycleError> {
         let Some((name, plugin)) = &self.post_filter else { return Ok(None) };

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value, json};
 
-use super::preset::{Part, Preset};
+use super::preset::{Preset, PresetPart};
 use crate::api::DEFAULT_SCHEDULER;
 use crate::model::{CollectSorted, LabelSelector, LabelSelectorRequirement, Str};
 
@@ -53,7 +53,7 @@ pub fn manifests(preset: &Preset, stamp: &Stamp) -> Vec<Value> {
 /// Selects the members and their first consumers. Jobs that have finished do not count, so a
 /// constraint that selects only them would not see the members that are there. A selector has no
 /// "or": this one keeps the labels that both have.
-fn members_and(part: &Part, first: &LabelSelector) -> LabelSelector {
+fn members_and(part: &PresetPart, first: &LabelSelector) -> LabelSelector {
     let mut members = required_labels(&part.selector);
     if let Some(key) = &part.member {
         members.entry(key).or_default();
@@ -86,7 +86,7 @@ fn required_labels(selector: &LabelSelector) -> BTreeMap<&Str, BTreeSet<&Str>> {
 /// those that `counted` selects.
 fn policy(
     name: &str,
-    part: &Part,
+    part: &PresetPart,
     selector: &LabelSelector,
     counted: &LabelSelector,
     stamp: &Stamp,
@@ -158,7 +158,7 @@ fn object_selector(selector: &LabelSelector) -> Value {
 /// Pods whose labels do not tell one cluster from another get none: it would spread all clusters of
 /// the namespace as if they were one. Domains whose nodes all have a taint do not count: otherwise,
 /// after the failure of a zone, members that restart elsewhere would have to wait for it.
-fn spread(part: &Part, selector: &LabelSelector, key: &Str) -> Option<String> {
+fn spread(part: &PresetPart, selector: &LabelSelector, key: &Str) -> Option<String> {
     let cluster = part.cluster.as_ref()?;
     let same: Vec<&Str> = std::iter::once(cluster).chain(&part.part).collect();
     let object = "Object.spec.topologySpreadConstraints";

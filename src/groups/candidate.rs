@@ -5,7 +5,7 @@ use crate::model::{Labels, Str};
 
 /// What is looked at to find a pod's groups: a pod, or the template of pods to come.
 #[derive(Clone, Copy, Debug)]
-pub struct Candidate<'a> {
+pub struct MemberCandidate<'a> {
     pub namespace: &'a Str,
     pub namespace_labels: &'a Labels,
     pub name: &'a Str,
@@ -20,7 +20,7 @@ pub struct Candidate<'a> {
     pub runs_once: bool,
 }
 
-impl<'a> Candidate<'a> {
+impl<'a> MemberCandidate<'a> {
     /// The object that controls the pod.
     pub fn owner(&self) -> Option<&'a OwnerReference> {
         self.owners.first().copied()

@@ -8,11 +8,11 @@ use std::sync::Arc;
 
 use rustc_hash::FxHashMap;
 
-use super::candidate::Candidate;
+use super::candidate::MemberCandidate;
 use super::definition::{Definition, InitialPrimary, ResourceKind, Source};
 use super::guess::{self, Guess};
 use super::membership::{GroupKey, Membership, Primary};
-use super::policy::{Check, Policy, PolicyError};
+use super::policy::{CheckPolicy, Policy, PolicyError};
 use super::preset::{OwnerKind, Preset, PresetError};
 use super::rule::Rule;
 use crate::api::{ClusterPlacementPolicy, PlacementPolicy};
@@ -31,7 +31,7 @@ pub struct Catalogue {
     /// Definitions by a label key that their pods must have.
     by_label: FxHashMap<Str, ByLabelValue>,
     /// The kinds of objects that own pods of presets, by their names.
-    kinds: FxHashMap<Str, Vec<Owned>>,
+    kinds: FxHashMap<Str, Vec<OwnerDefinitions>>,
     unknown: Arc<Definition>,
     /// The first that fits counts: those of a namespace first, then the older, then by name.
     policies: Vec<Arc<Policy>>,
@@ -42,7 +42,7 @@ pub struct Catalogue {
 
 /// The definitions of a preset, for the pods of objects of one kind.
 #[derive(Clone, Debug)]
-struct Owned {
+struct OwnerDefinitions {
     /// The API group of the kind.
     group: Str,
     definitions: Range<usize>,
@@ -50,7 +50,7 @@ struct Owned {
 
 /// The definitions that fit a pod.
 #[derive(Debug, Default)]
-struct Found {
+struct MatchedDefinitions {
     places: Vec<usize>,
     /// The pod's labels with the keys that the preset has for them, where they are others.
     labels: Option<Labels>,
@@ -112,7 +112,7 @@ impl Catalogue {
             }
             let definitions = first..catalogue.definitions.len();
             for OwnerKind { group, kind } in preset.owner_kinds() {
-                let owned = Owned { group, definitions: definitions.clone() };
+                let owned = OwnerDefinitions { group, definitions: definitions.clone() };
                 catalogue.kinds.entry(kind).or_default().push(owned);
             }
         }
@@ -153,7 +153,7 @@ impl Catalogue {
     }
 
     /// The groups of a pod. Mostly there is one or none.
-    pub fn memberships(&self, candidate: Candidate<'_>) -> Vec<Membership> {
+    pub fn memberships(&self, candidate: MemberCandidate<'_>) -> Vec<Membership> {
         // Jobs that back a database up or set it up carry its labels and do not vote. One that
         // mounts the claim of a new member is placed as that member: see `View::memberships`.
         if candidate.owner().is_some_and(|owner| &*owner.kind == "Job") {
@@ -163,12 +163,12 @@ impl Catalogue {
             policy.covers(candidate.namespace, candidate.namespace_labels)
                 && policy.selector.matches(candidate.labels)
         });
-        let Found { places, labels } = self.find(candidate);
+        let MatchedDefinitions { places, labels } = self.find(candidate);
         let Some(first) = places.first() else {
             return self.unknown(candidate, policy);
         };
         let candidate =
-            Candidate { labels: labels.as_ref().unwrap_or(candidate.labels), ..candidate };
+            MemberCandidate { labels: labels.as_ref().unwrap_or(candidate.labels), ..candidate };
         let preset = match &self.definitions[*first].source {
             Source::Preset(name) => name.clone(),
             _ => Str::default(),
@@ -182,7 +182,7 @@ impl Catalogue {
     }
 
     /// The groups of a pod that no preset knows.
-    fn unknown(&self, candidate: Candidate<'_>, policy: Option<usize>) -> Vec<Membership> {
+    fn unknown(&self, candidate: MemberCandidate<'_>, policy: Option<usize>) -> Vec<Membership> {
         let mut guesses = guess::guesses(candidate);
         let definition = match policy {
             Some(policy) => self.overlaid(policy, None),
@@ -245,9 +245,9 @@ impl Catalogue {
     /// The definitions of the preset that fits best: one that knows the pod's labels, and if
     /// possible its owners. Where none does, the kind of an owner is enough to understand labels
     /// whose domain has changed.
-    fn find(&self, candidate: Candidate<'_>) -> Found {
+    fn find(&self, candidate: MemberCandidate<'_>) -> MatchedDefinitions {
         let places = self.matching(candidate.labels);
-        let owned: Vec<(&Owned, bool)> = self.owned(candidate).collect();
+        let owned: Vec<(&OwnerDefinitions, bool)> = self.owned(candidate).collect();
         if places.is_empty() {
             return self.find_by_owner(candidate, &owned);
         }
@@ -261,15 +261,19 @@ impl Catalogue {
             Some(false) => self.definitions.len() / 2 + place,
             Some(true) | None => place,
         };
-        Found { places: places.into_iter().map(fork).collect(), labels: None }
+        MatchedDefinitions { places: places.into_iter().map(fork).collect(), labels: None }
     }
 
-    fn find_by_owner(&self, candidate: Candidate<'_>, owned: &[(&Owned, bool)]) -> Found {
+    fn find_by_owner(
+        &self,
+        candidate: MemberCandidate<'_>,
+        owned: &[(&OwnerDefinitions, bool)],
+    ) -> MatchedDefinitions {
         let is_any_known = owned.iter().any(|(_, is_known)| *is_known);
         let same = owned.iter().filter(|(_, is_known)| *is_known == is_any_known);
         let ranges: Vec<Range<usize>> = same.map(|(owned, _)| owned.definitions.clone()).collect();
         if ranges.is_empty() {
-            return Found::default();
+            return MatchedDefinitions::default();
         }
         let definitions = ranges.iter().flat_map(|range| &self.definitions[range.clone()]);
         let keys = definitions.flat_map(|definition| definition.label_keys());
@@ -280,11 +284,14 @@ impl Catalogue {
         };
         let first = if is_any_known { 0 } else { self.definitions.len() / 2 };
         let places = ranges.into_iter().flatten().filter(fits).map(|place| first + place);
-        Found { places: self.best(places.collect(), |_| true), labels: Some(labels) }
+        MatchedDefinitions { places: self.best(places.collect(), |_| true), labels: Some(labels) }
     }
 
     /// What presets have for the kinds of a pod's owners, and whether they know the API group.
-    fn owned<'a>(&'a self, candidate: Candidate<'a>) -> impl Iterator<Item = (&'a Owned, bool)> {
+    fn owned<'a>(
+        &'a self,
+        candidate: MemberCandidate<'a>,
+    ) -> impl Iterator<Item = (&'a OwnerDefinitions, bool)> {
         candidate.owners.iter().filter(|owner| owner.is_custom()).flat_map(|owner| {
             let known = self.kinds.get(&owner.kind).into_iter().flatten();
             known.map(|owned| (owned, *owned.group == *owner.group()))
@@ -316,12 +323,12 @@ impl Catalogue {
     }
 }
 
-fn is_of_stateful_set(candidate: Candidate<'_>) -> bool {
+fn is_of_stateful_set(candidate: MemberCandidate<'_>) -> bool {
     candidate.owner().is_some_and(|owner| &*owner.kind == "StatefulSet")
 }
 
 fn membership(
-    candidate: Candidate<'_>,
+    candidate: MemberCandidate<'_>,
     definition: Arc<Definition>,
     preset: &Str,
     several: bool,
@@ -355,7 +362,7 @@ fn membership(
 }
 
 /// A role that the operator has written down counts; before that, what can be foreseen.
-fn primary(candidate: Candidate<'_>, definition: &Definition) -> Primary {
+fn primary(candidate: MemberCandidate<'_>, definition: &Definition) -> Primary {
     let role = definition.role.as_ref();
     if let Some((role, value)) =
         role.and_then(|role| Some((role, candidate.labels.get(&role.key)?)))
@@ -372,7 +379,7 @@ fn primary(candidate: Candidate<'_>, definition: &Definition) -> Primary {
 }
 
 /// StatefulSets count their pods from 0, operators that make pods themselves from 1.
-fn first_ordinal(candidate: Candidate<'_>) -> u32 {
+fn first_ordinal(candidate: MemberCandidate<'_>) -> u32 {
     u32::from(!is_of_stateful_set(candidate))
 }
 

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use super::candidate::Candidate;
+use super::candidate::MemberCandidate;
 use super::catalogue::Catalogue;
 use super::definition::Definition;
 use super::membership::Membership;
@@ -73,7 +73,7 @@ impl Catalogue {
             return Vec::new();
         };
         let member = definition.claimed_member(claim);
-        let mut memberships = self.memberships(Candidate {
+        let mut memberships = self.memberships(MemberCandidate {
             namespace: claim.namespace,
             namespace_labels,
             name: &member.name,

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::remedy::Remedy;
+use super::remedy::PresetRemedy;
 use super::rule::Rule;
 use crate::api::{CustomResource, LevelRule, Preemption, Primaries};
 use crate::model::{Operator, Requirement, Selector, Str};
@@ -44,7 +44,7 @@ pub struct Definition {
     pub rule_is_guess: bool,
     /// Why this rule, in a sentence.
     pub why: Str,
-    pub remedy: Remedy,
+    pub remedy: PresetRemedy,
     /// The number of members that a policy sets.
     pub desired_size: Option<u32>,
     /// The field of a custom resource with the desired number of members.
@@ -111,7 +111,7 @@ impl Definition {
             synchronous: None,
             rule_is_guess: true,
             why: "no preset knows these pods; the rule is a guess from their number".into(),
-            remedy: Remedy::default(),
+            remedy: PresetRemedy::default(),
             desired_size: None,
             size_from: None,
             levels: Vec::new(),

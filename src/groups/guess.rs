@@ -1,7 +1,7 @@
 //! The groups of pods that no preset knows, from their owners, their program and the labels that
 //! many operators use. No vendor has a name here.
 
-use super::candidate::Candidate;
+use super::candidate::MemberCandidate;
 use crate::api::OwnerReference;
 use crate::model::{Labels, Str};
 
@@ -43,7 +43,7 @@ pub(super) struct Guess {
 
 /// The groups of a pod; none for one that belongs to no database. Nothing is read but the pod and
 /// its owners, so that the answer does not depend on which other pods are known.
-pub(super) fn guesses(candidate: Candidate<'_>) -> Vec<Guess> {
+pub(super) fn guesses(candidate: MemberCandidate<'_>) -> Vec<Guess> {
     let Some(root) = database(candidate) else {
         return Vec::new();
     };
@@ -85,14 +85,14 @@ pub(super) fn guesses(candidate: Candidate<'_>) -> Vec<Guess> {
 
 impl Guess {
     /// The group of the pods that one object controls, which a policy makes of any pods.
-    pub fn of_owner(candidate: Candidate<'_>) -> Self {
+    pub fn of_owner(candidate: MemberCandidate<'_>) -> Self {
         let controller = candidate.owner().map(|owner| owner.kind.clone()).unwrap_or_default();
         Self { cluster: database_name(candidate), part: "".into(), controller, voter: true }
     }
 }
 
 /// The name of the database of a pod whose labels do not say it: that of its topmost owner.
-pub(super) fn database_name(candidate: Candidate<'_>) -> Str {
+pub(super) fn database_name(candidate: MemberCandidate<'_>) -> Str {
     match root(candidate).or(candidate.owner()) {
         Some(owner) => owner.name.clone(),
         None => stem(candidate.name),
@@ -108,7 +108,7 @@ fn stem(name: &Str) -> Str {
 }
 
 /// The topmost owner of a pod that may be a member of a database.
-fn database<'a>(candidate: Candidate<'a>) -> Option<&'a OwnerReference> {
+fn database<'a>(candidate: MemberCandidate<'a>) -> Option<&'a OwnerReference> {
     let owners = candidate.owners;
     let is_any = |kind: &str| owners.iter().any(|owner| &*owner.kind == kind);
     // A Deployment without volumes is a proxy, or the operator itself.
@@ -119,14 +119,14 @@ fn database<'a>(candidate: Candidate<'a>) -> Option<&'a OwnerReference> {
 }
 
 /// The topmost owner that can be a database: a custom resource or a StatefulSet.
-fn root<'a>(candidate: Candidate<'a>) -> Option<&'a OwnerReference> {
+fn root<'a>(candidate: MemberCandidate<'a>) -> Option<&'a OwnerReference> {
     let is_root = |owner: &&&OwnerReference| owner.is_custom() || &*owner.kind == "StatefulSet";
     candidate.owners.iter().rev().find(is_root).copied()
 }
 
 /// The name of the database. Some operators have an object for each member, whose own owner may not
 /// be known; the labels name the database then.
-fn cluster(candidate: Candidate<'_>, root: &OwnerReference) -> Str {
+fn cluster(candidate: MemberCandidate<'_>, root: &OwnerReference) -> Str {
     let named = || values(candidate.labels, CLUSTER).next();
     let name = match root.name == *candidate.name {
         true => named().or_else(|| candidate.labels.get(INSTANCE)),

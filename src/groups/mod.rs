@@ -20,7 +20,7 @@ mod rule;
 #[cfg(test)]
 mod tests;
 
-pub use candidate::Candidate;
+pub use candidate::MemberCandidate;
 pub use catalogue::{Catalogue, ordinal};
 pub use claims::{ClaimSet, Claimed, ClaimedMember};
 pub use definition::{
@@ -29,9 +29,11 @@ pub use definition::{
 pub use evidence::{Verification, VerifiedBy};
 pub use membership::{GroupKey, Membership, Primary};
 pub use policy::{LEVELS_MAX, MEMBERS_MAX, PolicyError};
-pub use preset::{CustomResource, OwnerKind, Part, PartSize, Preset, PresetError, SchedulerField};
+pub use preset::{
+    DeclaringResource, OwnerKind, PartSize, Preset, PresetError, PresetPart, SchedulerField,
+};
 pub use presets::{built_in, built_in_catalogue, file};
-pub use remedy::{OwnedBudget, PLACEHOLDERS, Remedy, RemedyObject, Replacement, Setting};
+pub use remedy::{OwnedBudget, PLACEHOLDERS, PresetRemedy, RemedyObject, Replacement, Setting};
 pub use rule::{Rule, RuleError};
 
 pub use crate::api::{

@@ -44,11 +44,11 @@ pub(super) struct Policy {
 }
 
 /// What can be checked.
-pub(super) trait Check {
+pub(super) trait CheckPolicy {
     fn check(&self) -> Result<Policy, PolicyError>;
 }
 
-impl Check for PlacementPolicy {
+impl CheckPolicy for PlacementPolicy {
     fn check(&self) -> Result<Policy, PolicyError> {
         if self.spec.namespace_selector.is_some() {
             let expected = "none: a PlacementPolicy applies only to its own namespace";
@@ -60,7 +60,7 @@ impl Check for PlacementPolicy {
     }
 }
 
-impl Check for ClusterPlacementPolicy {
+impl CheckPolicy for ClusterPlacementPolicy {
     fn check(&self) -> Result<Policy, PolicyError> {
         Policy::new(&self.spec, Source::ClusterPolicy(self.metadata.name.clone()))
     }

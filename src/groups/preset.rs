@@ -7,7 +7,7 @@ use super::definition::{
     Synchronous,
 };
 use super::evidence::{Verification, VerifiedBy};
-use super::remedy::Remedy;
+use super::remedy::PresetRemedy;
 use super::rule::{Rule, RuleError, RuleName};
 use crate::api::meta::is_false;
 use crate::api::{self, Preemption, Primaries};
@@ -20,12 +20,12 @@ pub struct Preset {
     pub name: Str,
     /// What people call it.
     pub title: Str,
-    pub parts: Vec<Part>,
+    pub parts: Vec<PresetPart>,
     pub scheduler: SchedulerField,
     /// How the operator places the pods by itself.
     pub default_placement: Str,
     #[serde(default)]
-    pub custom_resource: Option<CustomResource>,
+    pub custom_resource: Option<DeclaringResource>,
     /// Other objects that own the pods: those between them and the custom resource, and the custom
     /// resource under the names that its API group had before.
     #[serde(default)]
@@ -33,14 +33,14 @@ pub struct Preset {
     /// Objects for which the operator creates other pods beside a database, such as proxies, with
     /// the field for their number.
     #[serde(default)]
-    pub helpers: Vec<Remedy>,
+    pub helpers: Vec<PresetRemedy>,
     pub verified: Verification,
 }
 
 /// One kind of group that the operator makes.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct Part {
+pub struct PresetPart {
     pub name: Str,
     #[serde(rename = "match")]
     pub selector: LabelSelector,
@@ -83,7 +83,7 @@ pub struct Part {
     pub synchronous: Option<Synchronous>,
     pub why: Str,
     #[serde(default)]
-    pub remedy: Remedy,
+    pub remedy: PresetRemedy,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub size: Option<PartSize>,
     /// What the database keeps copies of the same data apart by.
@@ -156,7 +156,7 @@ pub struct SchedulerField {
 /// The object in which a user declares the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct CustomResource {
+pub struct DeclaringResource {
     pub group: Str,
     pub kind: Str,
     /// How URLs and roles call the kind; needed where a size is read from it.
@@ -175,7 +175,7 @@ pub struct OwnerKind {
     pub kind: Str,
 }
 
-impl CustomResource {
+impl DeclaringResource {
     fn of_kind(&self) -> Option<ResourceKind> {
         let group = self.group.clone();
         let kind = self.kind.clone();
@@ -228,7 +228,7 @@ impl Preset {
         parts.map(|(index, part)| self.definition(index, part)).collect()
     }
 
-    fn definition(&self, index: usize, part: &Part) -> Result<Definition, PresetError> {
+    fn definition(&self, index: usize, part: &PresetPart) -> Result<Definition, PresetError> {
         let compile = |field, selector: &LabelSelector| {
             selector.compile().map_err(|source| PresetError::Selector {
                 preset: self.name.clone(),
@@ -285,7 +285,7 @@ impl Preset {
         Ok(definition)
     }
 
-    fn size_from(&self, index: usize, part: &Part) -> Result<Option<SizeField>, PresetError> {
+    fn size_from(&self, index: usize, part: &PresetPart) -> Result<Option<SizeField>, PresetError> {
         let Some(PartSize { field, more, plus, name, resource }) = &part.size else {
             return Ok(None);
         };
@@ -299,7 +299,7 @@ impl Preset {
         if let Some(wrong) = paths.find(|path| !api::CustomResource::is_path(path)) {
             return Err(invalid(wrong, "the path of a number, such as spec.replicas"));
         }
-        let own = || self.custom_resource.as_ref().and_then(CustomResource::of_kind);
+        let own = || self.custom_resource.as_ref().and_then(DeclaringResource::of_kind);
         let resource = resource.clone().or_else(own).ok_or_else(|| {
             invalid(field, "a customResource with its plural beside the parts, which has the field")
         })?;
@@ -312,7 +312,11 @@ impl Preset {
         }))
     }
 
-    fn initial_primary(&self, index: usize, part: &Part) -> Result<InitialPrimary, PresetError> {
+    fn initial_primary(
+        &self,
+        index: usize,
+        part: &PresetPart,
+    ) -> Result<InitialPrimary, PresetError> {
         match (part.initial_primary, &part.initial_primary_label) {
             (InitialPrimaryName::None, None) => Ok(InitialPrimary::None),
             (InitialPrimaryName::Ordinal0, None) => Ok(InitialPrimary::Ordinal0),

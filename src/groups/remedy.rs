@@ -20,7 +20,7 @@ pub const PLACEHOLDERS: [&str; 7] =
 /// The fields and commands for one kind of group. All fields are in one object.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
-pub struct Remedy {
+pub struct PresetRemedy {
     /// The object, where it is not the custom resource with the name of the cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub object: Option<RemedyObject>,
@@ -45,7 +45,7 @@ pub struct Remedy {
     pub edit: Vec<Str>,
     /// What differs for members with one of these labels, `KEY` or `KEY=VALUE`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub labelled: BTreeMap<Str, Remedy>,
+    pub labelled: BTreeMap<Str, PresetRemedy>,
 }
 
 /// An object that a user edits.
@@ -118,7 +118,7 @@ pub struct Replacement {
     pub copied: Option<Str>,
 }
 
-impl Remedy {
+impl PresetRemedy {
     /// The remedy for members with these labels.
     pub fn of(&self, labels: &Labels) -> &Self {
         let has = |condition: &str| match condition.split_once('=') {

@@ -14,7 +14,7 @@ const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/config/presets");
 fn memberships(catalogue: &Catalogue, pod: &api::Pod) -> Vec<Membership> {
     let none = Labels::default();
     let owners: Vec<&api::OwnerReference> = pod.metadata.controller().into_iter().collect();
-    catalogue.memberships(Candidate {
+    catalogue.memberships(MemberCandidate {
         namespace: &pod.metadata.namespace,
         namespace_labels: &none,
         name: &pod.metadata.name,

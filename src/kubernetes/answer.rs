@@ -41,7 +41,7 @@ struct Typed {
 
 /// The result of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Answer {
+pub(super) enum HttpAnswer {
     Status {
         code: u16,
         retry_after: Option<Duration>,
@@ -59,9 +59,9 @@ pub(super) async fn ask(
     request: Request<Vec<u8>>,
     permit: Option<&Permit>,
     deadline: Point,
-) -> Answer {
+) -> HttpAnswer {
     if permit.is_some_and(|permit| !permit.holds()) {
-        return Answer::NotSent;
+        return HttpAnswer::NotSent;
     }
     let mut request = request.map(Body::from);
     if let Some(permit) = permit {
@@ -80,7 +80,7 @@ pub(super) async fn ask(
         tracing::debug!(%error, "A request got no answer.");
     }
     let unsent = permit.is_some_and(Permit::revoke) || error.as_ref().is_some_and(never_left);
-    if unsent { Answer::NotSent } else { Answer::Unknown }
+    if unsent { HttpAnswer::NotSent } else { HttpAnswer::Unknown }
 }
 
 /// Sends a request that changes nothing, and returns the object in the answer. Use this to read a
@@ -100,7 +100,7 @@ pub(super) fn decode<T: DeserializeOwned>(body: &[u8]) -> serde_json::Result<T> 
     serde_json::from_str(str::from_utf8(body).map_err(serde::de::Error::custom)?)
 }
 
-impl Answer {
+impl HttpAnswer {
     /// Classifies an answer, which may come from a proxy in front of the API server.
     fn new(code: u16, retry_after: Option<Duration>, body: Vec<u8>) -> Self {
         let is_of_api_server = || decode::<Typed>(&body).is_ok();
@@ -177,11 +177,11 @@ impl Answer {
 }
 
 /// Reads the whole body, so that the connection can be reused.
-async fn read(response: Response<Body>) -> Result<Answer, kube::Error> {
+async fn read(response: Response<Body>) -> Result<HttpAnswer, kube::Error> {
     let code = response.status().as_u16();
     let retry_after = retry_after(response.headers());
     let body = response.into_body().collect_bytes().await?.to_vec();
-    Ok(Answer::new(code, retry_after, body))
+    Ok(HttpAnswer::new(code, retry_after, body))
 }
 
 /// The error message of the API server or of a proxy.
@@ -242,13 +242,13 @@ fn never_left(error: &kube::Error) -> bool {
 mod tests {
     use super::*;
 
-    fn status(code: u16, body: &str) -> Answer {
-        Answer::new(code, None, body.as_bytes().to_vec())
+    fn status(code: u16, body: &str) -> HttpAnswer {
+        HttpAnswer::new(code, None, body.as_bytes().to_vec())
     }
 
     #[test]
     fn every_answer_has_the_right_outcome() {
-        let check = |answer: Answer, expected: Outcome| assert_eq!(answer.outcome(), expected);
+        let check = |answer: HttpAnswer, expected: Outcome| assert_eq!(answer.outcome(), expected);
         let refused = |code| Outcome::Refused { code, retry_after: None };
         check(status(201, r#"{"kind":"Status","metadata":{}}"#), Outcome::Applied(None));
         check(
@@ -268,8 +268,8 @@ mod tests {
         for code in [500, 502, 503, 504, 599] {
             check(status(code, ""), Outcome::Unknown);
         }
-        check(Answer::NotSent, Outcome::NotSent);
-        check(Answer::Unknown, Outcome::Unknown);
+        check(HttpAnswer::NotSent, Outcome::NotSent);
+        check(HttpAnswer::Unknown, Outcome::Unknown);
     }
 
     #[test]

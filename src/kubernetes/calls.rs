@@ -10,7 +10,7 @@ use tokio::runtime::Handle;
 use tokio::sync::mpsc::UnboundedSender;
 use tokio::time::Instant as Point;
 
-use super::answer::{Answer, ask};
+use super::answer::{HttpAnswer, ask};
 use super::clock::Clock;
 use super::permit::{Permit, Tenure};
 use super::requests::RequestError;
@@ -18,7 +18,7 @@ use crate::metrics;
 use crate::scheduler::{Effect, Op, Reply};
 
 /// Sends bindings, fences and reads. The process limits how many run at the same time.
-pub(super) struct Calls {
+pub(super) struct CallSender {
     client: Client,
     clock: Clock,
     tenure: Arc<Tenure>,
@@ -26,7 +26,7 @@ pub(super) struct Calls {
     replies: UnboundedSender<Reply>,
 }
 
-impl Calls {
+impl CallSender {
     /// Uses the current runtime.
     pub(super) fn new(
         client: Client,
@@ -60,7 +60,7 @@ impl Calls {
                 }
                 Err(error) => {
                     tracing::error!(what, %error, "A call could not be encoded.");
-                    Answer::NotSent
+                    HttpAnswer::NotSent
                 }
             };
             metrics::call(what, answer.label());

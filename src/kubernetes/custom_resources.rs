@@ -13,7 +13,7 @@ use serde_json::json;
 use tokio::task::JoinHandle;
 
 use super::discovery::{self, Served};
-use super::feed::{FeedContext, FeedRunner, Source};
+use super::feed::{FeedContext, FeedRunner, FeedSource};
 use super::{reviews, tasks};
 use crate::groups::ResourceKind;
 use crate::model::CollectSorted;
@@ -64,7 +64,7 @@ impl CustomResources {
         for Served { kind, path } in discovery::find(&self.context.client, &missing).await? {
             if may_watch(&self.context.client, &kind).await? {
                 let name = kind.to_string().into();
-                let source = Source { kind: None, name, path, fields: None };
+                let source = FeedSource { kind: None, name, path, fields: None };
                 let feed = FeedRunner::new(source, self.context.clone());
                 self.feeds.insert(kind, tasks::spawn(feed.run()));
             } else if self.told.insert(kind.clone()) {

@@ -21,16 +21,16 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio_rustls::TlsAcceptor;
 
-use super::calls::Calls;
+use super::calls::CallSender;
 use super::certificate::{self, CertificateError, CertificateFiles};
 use super::client::{Clients, ConnectError};
 use super::clock::Clock;
 use super::connections;
 use super::custom_resources::CustomResources;
-use super::driver::{Driver, Ended, Inbox, Outbox};
+use super::driver::{Driver, DriverEnd, Inbox, Outbox};
 use super::elector::{Elector, Standings};
 use super::exposure::Exposed;
-use super::feed::{FeedContext, FeedRunner, Source};
+use super::feed::{FeedContext, FeedRunner, FeedSource};
 use super::health::Health;
 use super::http::{self, Endpoints};
 use super::lease::LeaseName;
@@ -42,13 +42,13 @@ use super::shadow::Shadow;
 use super::statuses::Statuses;
 use super::tasks::Tasks;
 use crate::api::Kind;
-use crate::lease::Settings;
+use crate::lease::ElectionSettings;
 use crate::metrics;
 use crate::model::Str;
 use crate::placement::Topology;
-use crate::process::{Calls as Slots, Process, Tap};
+use crate::process::{CallSlots, Process, Tap};
 use crate::scheduler::Scheduler;
-use crate::scheduler::recording::Header;
+use crate::scheduler::recording::RecordingHeader;
 
 /// How many deliveries can wait for the scheduler. After that, the feeds keep only the newest state
 /// of each object.
@@ -68,7 +68,7 @@ pub struct Options {
     pub http_port: u16,
     /// The endpoints with encryption; none if they are off.
     pub https: Option<Https>,
-    pub record: Option<Recording>,
+    pub record: Option<RecordingOptions>,
     /// How often the cache is compared with a consistent list; none for never.
     pub audit_every: Option<Duration>,
     /// The schedulers to shadow, without writing anything; none to schedule.
@@ -99,9 +99,9 @@ pub struct Candidacy {
 
 /// The recording: its file, and its header.
 #[derive(Debug)]
-pub struct Recording {
+pub struct RecordingOptions {
     pub path: PathBuf,
-    pub header: Header,
+    pub header: RecordingHeader,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -124,7 +124,7 @@ pub enum DaemonError {
 }
 
 /// The part of the daemon for leader election.
-struct Candidate {
+struct ElectionHandle {
     tenure: Arc<Tenure>,
     standings: Standings,
     /// Asks the elector to resign, and returns whether it has released the lease; none without
@@ -165,13 +165,13 @@ async fn schedule(scheduler: Scheduler, options: Options) -> Result<String, Daem
     }
 
     let candidate = match &options.shadow {
-        Some(_) => Candidate::never(),
-        None => Candidate::start(options.candidacy, clients.electing, clock, &tasks),
+        Some(_) => ElectionHandle::never(),
+        None => ElectionHandle::start(options.candidacy, clients.electing, clock, &tasks),
     };
-    let Candidate { tenure, standings, .. } = &candidate;
+    let ElectionHandle { tenure, standings, .. } = &candidate;
     let (out, deliveries) = mpsc::channel(DELIVERIES_MAX);
     let (answers, replies) = mpsc::unbounded_channel();
-    let calls = Calls::new(clients.binding, clock, tenure.clone(), answers.clone());
+    let calls = CallSender::new(clients.binding, clock, tenure.clone(), answers.clone());
     let is_binding = Arc::new(AtomicBool::new(false));
     let reports = ReportWriter::new(
         clients.reporting,
@@ -186,7 +186,8 @@ async fn schedule(scheduler: Scheduler, options: Options) -> Result<String, Daem
         reports.start(&tasks);
     }
     let declaring = scheduler.cache().snapshot.groups().declaring_kinds();
-    let slots = if options.shadow.is_some() { Slots::unlimited() } else { Slots::default() };
+    let slots =
+        if options.shadow.is_some() { CallSlots::unlimited() } else { CallSlots::default() };
     let tap = recorder.map(|recorder| Box::new(recorder) as Box<dyn Tap + Send>);
     let driver = Driver {
         process: Process::new(scheduler, slots, standings.is_some(), tap, clock.now()),
@@ -209,15 +210,15 @@ async fn schedule(scheduler: Scheduler, options: Options) -> Result<String, Daem
         Some(task) = died.recv() => return Err(DaemonError::Died(task)),
     };
     match ended {
-        Ended::Stopped { decisions_hash, settled } => {
+        DriverEnd::Stopped { decisions_hash, settled } => {
             candidate.resign(settled).await;
             Ok(decisions_hash)
         }
-        Ended::Lost => Err(DaemonError::LeaseLost),
+        DriverEnd::Lost => Err(DaemonError::LeaseLost),
     }
 }
 
-impl Candidate {
+impl ElectionHandle {
     /// A daemon that makes decisions but never writes.
     fn never() -> Self {
         Self { tenure: Arc::new(Tenure::none()), standings: None, elector: None }
@@ -229,7 +230,7 @@ impl Candidate {
             return Self { tenure, standings: None, elector: None };
         };
         let tenure = Arc::new(Tenure::none());
-        let settings = Settings {
+        let settings = ElectionSettings {
             identity: identity().into(),
             lease_duration: candidacy.lease_duration,
             renew_deadline: candidacy.renew_deadline,
@@ -267,7 +268,7 @@ impl Candidate {
 /// Starts a feed for each kind. Pods of all schedulers count.
 fn start_feeds(context: &FeedContext, tasks: &Tasks) {
     for kind in Kind::WATCHED {
-        let source = Source {
+        let source = FeedSource {
             kind: Some(*kind),
             name: kind.plural().into(),
             path: kind.path().into(),
@@ -278,7 +279,7 @@ fn start_feeds(context: &FeedContext, tasks: &Tasks) {
 }
 
 /// Runs the driver on its own thread.
-fn on_its_own_thread(driver: Driver) -> Result<oneshot::Receiver<Ended>, DaemonError> {
+fn on_its_own_thread(driver: Driver) -> Result<oneshot::Receiver<DriverEnd>, DaemonError> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_time()
         .build()
@@ -320,7 +321,7 @@ async fn serve_https(
     Ok(())
 }
 
-fn create_recording(recording: Recording) -> Result<Recorder, DaemonError> {
+fn create_recording(recording: RecordingOptions) -> Result<Recorder, DaemonError> {
     Recorder::create(&recording.path, &recording.header)
         .map_err(|source| DaemonError::Record { path: recording.path, source })
 }

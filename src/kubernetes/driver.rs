@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::sync::mpsc::{Receiver, UnboundedReceiver};
 use tokio::sync::watch;
 
-use super::calls::Calls;
+use super::calls::CallSender;
 use super::clock::Clock;
 use super::elector::{self, Standings};
 use super::exposure::{Exposed, SURVEY_TURN_MAX};
@@ -17,7 +17,7 @@ use super::requests;
 use super::shadow::Shadow;
 use super::statuses::Statuses;
 use crate::model::Instant;
-use crate::process::{Delivery, Process, Statement, Step};
+use crate::process::{Delivery, Process, ProcessStep, Statement};
 use crate::scheduler::{Effect, Event, ObjectChange, Op, Reply};
 
 /// How many events are handled before the next decisions. Events that arrive together can exceed
@@ -37,7 +37,7 @@ pub(super) struct Inbox {
 
 /// The output.
 pub(super) struct Outbox {
-    pub(super) calls: Calls,
+    pub(super) calls: CallSender,
     pub(super) reports: Arc<ReportWriter>,
     /// Whether there are open calls, so that reports can leave them room.
     pub(super) is_binding: Arc<AtomicBool>,
@@ -57,7 +57,7 @@ pub(super) struct Driver {
 
 /// How the driver ended.
 #[derive(Debug)]
-pub(super) enum Ended {
+pub(super) enum DriverEnd {
     /// As requested.
     Stopped {
         decisions_hash: String,
@@ -70,7 +70,7 @@ pub(super) enum Ended {
 
 impl Driver {
     /// Runs until it is asked to stop, or until the lease is lost.
-    pub(super) async fn run(mut self) -> Ended {
+    pub(super) async fn run(mut self) -> DriverEnd {
         let mut wake = self.clock.now();
         loop {
             self.wait(wake).await;
@@ -85,12 +85,12 @@ impl Driver {
             }
             self.health.turned(now);
             match step {
-                Step::Wait(until) => wake = until,
-                Step::Lost => return Ended::Lost,
-                Step::Stopped { settled } => {
+                ProcessStep::Wait(until) => wake = until,
+                ProcessStep::Lost => return DriverEnd::Lost,
+                ProcessStep::Stopped { settled } => {
                     self.end().await;
                     let decisions_hash = self.process.scheduler().decisions_hash();
-                    return Ended::Stopped { decisions_hash, settled };
+                    return DriverEnd::Stopped { decisions_hash, settled };
                 }
             }
             self.report_policies();

@@ -13,7 +13,9 @@ use super::answer::ask;
 use super::clock::Clock;
 use super::lease::{self, LeaseName};
 use super::permit::{Permit, Tenure};
-use crate::lease::{Answer, Call, Election, Request, Settings, Step};
+use crate::lease::{
+    Election, ElectionSettings, ElectionStep, LeaseAnswer, LeaseCall, LeaseRequest,
+};
 use crate::metrics;
 use crate::process::Standing;
 
@@ -38,13 +40,13 @@ pub(super) struct Elector {
 /// The answer to a call, with its number.
 struct Answered {
     number: u64,
-    answer: Answer,
+    answer: LeaseAnswer,
     object: Option<Object>,
 }
 
 impl Elector {
     pub(super) fn new(
-        settings: Settings,
+        settings: ElectionSettings,
         place: LeaseName,
         client: Client,
         clock: Clock,
@@ -76,8 +78,8 @@ impl Elector {
             let step = self.election.next(self.clock.now(), rand::random());
             self.tell(&step);
             match step {
-                Step::Send(call) => self.send(call),
-                Step::Wait(until) => tokio::select! {
+                ElectionStep::Send(call) => self.send(call),
+                ElectionStep::Wait(until) => tokio::select! {
                     biased;
                     _ = &mut resign, if !resigned => {
                         resigned = true;
@@ -86,16 +88,16 @@ impl Elector {
                     answered = next(&mut self.open) => self.take(answered),
                     () = self.clock.sleep_until(until) => {}
                 },
-                Step::Lost => return false,
-                Step::Ended { released } => return released,
+                ElectionStep::Lost => return false,
+                ElectionStep::Ended { released } => return released,
             }
         }
     }
 
     /// Starts a call. A call that is still running is given up.
-    fn send(&mut self, call: Call) {
-        let Call { number, request, deadline } = call;
-        if request == Request::Get && self.election.term().is_some() {
+    fn send(&mut self, call: LeaseCall) {
+        let LeaseCall { number, request, deadline } = call;
+        if request == LeaseRequest::Get && self.election.term().is_some() {
             metrics::leader_slowpath(&self.place.name);
         }
         let written = lease::write(&self.place, &request, self.object.as_ref(), Timestamp::now());
@@ -103,7 +105,7 @@ impl Elector {
             Ok(written) => written,
             Err(error) => {
                 tracing::error!(%error, "The lease could not be encoded.");
-                return self.take(Answered { number, answer: Answer::Failed, object: None });
+                return self.take(Answered { number, answer: LeaseAnswer::Failed, object: None });
             }
         };
         let client = self.client.clone();
@@ -112,10 +114,10 @@ impl Elector {
             // The election ignores late answers to lease calls.
             let unlimited = Arc::new(Tenure::unlimited());
             let permit = Permit::in_any_term(clock, &unlimited, deadline);
-            let permit = (request != Request::Get).then_some(&permit);
+            let permit = (request != LeaseRequest::Get).then_some(&permit);
             let reply = ask(&client, written, permit, clock.point(deadline)).await;
             let (answer, object) = lease::read(&reply);
-            if answer == Answer::Failed {
+            if answer == LeaseAnswer::Failed {
                 let outcome = reply.outcome();
                 tracing::warn!(?outcome, "Failed to read or write the lease.");
             }
@@ -131,7 +133,7 @@ impl Elector {
     }
 
     /// Tells the other tasks about a change, before anything else happens.
-    fn tell(&mut self, step: &Step) {
+    fn tell(&mut self, step: &ElectionStep) {
         let term = self.election.term();
         self.tenure.set(term);
         let standing = Standing::after(step, term);

@@ -34,7 +34,7 @@ const PENDING_BYTES_MAX: usize = 16 << 20;
 
 /// How to request a kind.
 #[derive(Clone, Debug)]
-pub(super) struct Source {
+pub(super) struct FeedSource {
     /// None for a custom resource.
     pub(super) kind: Option<Kind>,
     /// The name of the kind in logs and metrics.
@@ -67,7 +67,7 @@ type Answers = Option<(u64, BoxStream<'static, Incoming>)>;
 
 /// The feed of one kind on a network.
 pub(super) struct FeedRunner {
-    source: Source,
+    source: FeedSource,
     context: FeedContext,
     feed: Feed,
     watching: Answers,
@@ -82,7 +82,7 @@ pub(super) struct FeedRunner {
 }
 
 impl FeedRunner {
-    pub(super) fn new(source: Source, context: FeedContext) -> Self {
+    pub(super) fn new(source: FeedSource, context: FeedContext) -> Self {
         let feed = match source.kind {
             Some(kind) => Feed::new(kind, context.audit_every),
             None => Feed::where_allowed(),
@@ -208,8 +208,8 @@ async fn next(answers: &mut Answers) -> (u64, Incoming) {
 }
 
 /// The answer to a request: a page, or the lines of a watch.
-fn answers(client: Client, source: &Source, request: Request) -> BoxStream<'static, Incoming> {
-    let Source { kind, name, path, fields } = source.clone();
+fn answers(client: Client, source: &FeedSource, request: Request) -> BoxStream<'static, Incoming> {
+    let FeedSource { kind, name, path, fields } = source.clone();
     if matches!(request, Request::List { .. }) {
         let page = async move {
             let page = read_page(&client, kind, &path, fields, &request).await;

@@ -14,13 +14,13 @@ const STUCK_AFTER: Duration = Duration::from_secs(120);
 /// Written by the feeds and the driver, and read by the endpoints.
 #[derive(Debug, Default)]
 pub(super) struct Health {
-    feeds: [Feed; Kind::WATCHED.len()],
+    feeds: [FeedHealth; Kind::WATCHED.len()],
     turned: AtomicU64,
 }
 
 /// The feed of one kind.
 #[derive(Debug, Default)]
-struct Feed {
+struct FeedHealth {
     synced: AtomicBool,
     /// When its state was last known to be current.
     heard: AtomicU64,
@@ -79,7 +79,7 @@ impl Health {
         Instant(self.feed(kind).heard.load(Ordering::Relaxed))
     }
 
-    fn feed(&self, kind: Kind) -> &Feed {
+    fn feed(&self, kind: Kind) -> &FeedHealth {
         &self.feeds[kind as usize]
     }
 }

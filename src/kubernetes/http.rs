@@ -11,7 +11,7 @@ use tokio::net::TcpListener;
 
 use super::clock::Clock;
 use super::health::Health;
-use super::readers::{Readers, Refusal};
+use super::readers::{AccessDenial, Readers};
 use crate::metrics;
 
 /// The content type that Prometheus expects.
@@ -82,14 +82,14 @@ impl Endpoints {
     }
 }
 
-fn refuse(refusal: Refusal) -> Responded {
+fn refuse(refusal: AccessDenial) -> Responded {
     match refusal {
-        Refusal::Unauthorized => text(StatusCode::UNAUTHORIZED)
+        AccessDenial::Unauthorized => text(StatusCode::UNAUTHORIZED)
             .header(WWW_AUTHENTICATE, "Bearer")
             .body("send the token of a ServiceAccount: Authorization: Bearer TOKEN\n".into()),
-        Refusal::Forbidden(user) => text(StatusCode::FORBIDDEN)
+        AccessDenial::Forbidden(user) => text(StatusCode::FORBIDDEN)
             .body(format!("user {user:?} cannot get the path \"/metrics\"\n")),
-        Refusal::Unchecked => text(StatusCode::SERVICE_UNAVAILABLE)
+        AccessDenial::Unchecked => text(StatusCode::SERVICE_UNAVAILABLE)
             .body("the API server did not check the token; see the log of Quorate\n".into()),
     }
 }

@@ -5,9 +5,9 @@ use jiff::Timestamp;
 use k8s_openapi::api::coordination::v1::{Lease as Object, LeaseSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{MicroTime, ObjectMeta};
 
-use super::answer::{Answer as Reply, decode};
+use super::answer::{HttpAnswer, decode};
 use super::requests::{self, JSON, Written};
-use crate::lease::{Answer, Draft, Lease, Record, Request};
+use crate::lease::{Draft, Lease, LeaseAnswer, LeaseRequest, Record};
 use crate::model::Str;
 
 /// The name of the Lease.
@@ -21,7 +21,7 @@ pub(super) struct LeaseName {
 /// labels and annotations.
 pub(super) fn write(
     place: &LeaseName,
-    request: &Request,
+    request: &LeaseRequest,
     last: Option<&Object>,
     now: Timestamp,
 ) -> Written {
@@ -33,12 +33,12 @@ pub(super) fn write(
         ..ObjectMeta::default()
     };
     match request {
-        Request::Get => requests::read(&path),
-        Request::Create(draft) => {
+        LeaseRequest::Get => requests::read(&path),
+        LeaseRequest::Create(draft) => {
             let object = Object { metadata: fresh(), spec: Some(spec(draft, now)) };
             requests::write(Method::POST, &folder, JSON, &object)
         }
-        Request::Update { resource_version, draft } => {
+        LeaseRequest::Update { resource_version, draft } => {
             let metadata = ObjectMeta {
                 resource_version: Some(resource_version.to_string()),
                 ..last.map_or_else(fresh, |last| last.metadata.clone())
@@ -50,24 +50,24 @@ pub(super) fn write(
 }
 
 /// Translates an answer with this code and body.
-pub fn lease_answer(code: u16, body: &[u8]) -> Answer {
-    read(&Reply::Status { code, retry_after: None, body: body.to_vec() }).0
+pub fn lease_answer(code: u16, body: &[u8]) -> LeaseAnswer {
+    read(&HttpAnswer::Status { code, retry_after: None, body: body.to_vec() }).0
 }
 
 /// Translates an answer, and returns the Lease object.
-pub(super) fn read(reply: &Reply) -> (Answer, Option<Object>) {
-    let Reply::Status { code, body, .. } = reply else { return (Answer::Failed, None) };
+pub(super) fn read(reply: &HttpAnswer) -> (LeaseAnswer, Option<Object>) {
+    let HttpAnswer::Status { code, body, .. } = reply else { return (LeaseAnswer::Failed, None) };
     match code {
         200..300 => match decode::<Object>(body) {
-            Ok(object) => (Answer::Found(lease(&object)), Some(object)),
+            Ok(object) => (LeaseAnswer::Found(lease(&object)), Some(object)),
             Err(error) => {
                 tracing::error!(%error, "The lease could not be decoded.");
-                (Answer::Failed, None)
+                (LeaseAnswer::Failed, None)
             }
         },
-        404 => (Answer::Missing, None),
-        409 => (Answer::Conflict, None),
-        _ => (Answer::Failed, None),
+        404 => (LeaseAnswer::Missing, None),
+        409 => (LeaseAnswer::Conflict, None),
+        _ => (LeaseAnswer::Failed, None),
     }
 }
 
@@ -117,7 +117,7 @@ mod tests {
         }
     }
 
-    fn check(request: &Request, last: Option<&Object>, head: &str, body: Value) {
+    fn check(request: &LeaseRequest, last: Option<&Object>, head: &str, body: Value) {
         let now = Timestamp::from_microsecond(7_000_042).unwrap();
         let written = write(&place(), request, last, now).unwrap();
         assert_eq!(format!("{} {}", written.method(), written.uri()), head);
@@ -138,7 +138,7 @@ mod tests {
         let now = "1970-01-01T00:00:07.000042Z";
         let earlier = "1970-01-01T00:00:05.000000Z";
         check(
-            &Request::Create(draft(None)),
+            &LeaseRequest::Create(draft(None)),
             None,
             "POST /apis/coordination.k8s.io/v1/namespaces/kube-system/leases",
             written(json!({"name": "quorate", "namespace": "kube-system"}), now),
@@ -151,9 +151,9 @@ mod tests {
             "spec": {"holderIdentity": "host_1", "preferredHolder": "host_2"},
         });
         let body = serde_json::to_vec(&last).unwrap();
-        let (_, last) = read(&Reply::Status { code: 200, retry_after: None, body });
+        let (_, last) = read(&HttpAnswer::Status { code: 200, retry_after: None, body });
         check(
-            &Request::Update { resource_version: "42".into(), draft: draft(Some(earlier)) },
+            &LeaseRequest::Update { resource_version: "42".into(), draft: draft(Some(earlier)) },
             last.as_ref(),
             "PUT /apis/coordination.k8s.io/v1/namespaces/kube-system/leases/quorate",
             written(
@@ -168,22 +168,22 @@ mod tests {
 
     #[test]
     fn every_answer_is_translated() {
-        let check = |code: u16, body: &str, expected: Answer| {
+        let check = |code: u16, body: &str, expected: LeaseAnswer| {
             let body = body.as_bytes().to_vec();
-            let (answer, _) = read(&Reply::Status { code, retry_after: None, body });
+            let (answer, _) = read(&HttpAnswer::Status { code, retry_after: None, body });
             assert_eq!(answer, expected, "{code}");
         };
         let bare = r#"{"metadata":{"name":"quorate","resourceVersion":"5"}}"#;
         let record = Record::default();
-        check(201, bare, Answer::Found(Lease { resource_version: "5".into(), record }));
-        check(200, "no json", Answer::Failed);
-        check(404, "", Answer::Missing);
-        check(409, "", Answer::Conflict);
+        check(201, bare, LeaseAnswer::Found(Lease { resource_version: "5".into(), record }));
+        check(200, "no json", LeaseAnswer::Failed);
+        check(404, "", LeaseAnswer::Missing);
+        check(409, "", LeaseAnswer::Conflict);
         for code in [400, 401, 403, 422, 429, 500, 503] {
-            check(code, "", Answer::Failed);
+            check(code, "", LeaseAnswer::Failed);
         }
-        assert_eq!(read(&Reply::Unknown).0, Answer::Failed);
-        assert_eq!(read(&Reply::NotSent).0, Answer::Failed);
+        assert_eq!(read(&HttpAnswer::Unknown).0, LeaseAnswer::Failed);
+        assert_eq!(read(&HttpAnswer::NotSent).0, LeaseAnswer::Failed);
     }
 
     #[test]

@@ -35,7 +35,7 @@ const LIST_ATTEMPTS_MAX: u32 = 3;
 
 /// The objects of a cluster.
 #[derive(Debug, Default)]
-pub struct Listed {
+pub struct ListedCluster {
     pub objects: Objects,
     pub left_out: Vec<LeftOut>,
 }
@@ -100,36 +100,36 @@ pub struct Access<'a> {
 
 /// The metadata of a list, which shows whether there is another page.
 #[derive(Deserialize)]
-struct Reply {
+struct PageHead {
     #[serde(default)]
-    metadata: ReplyMeta,
+    metadata: PageMeta,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct ReplyMeta {
+struct PageMeta {
     #[serde(rename = "continue")]
     continue_token: String,
 }
 
 /// Lists a whole cluster.
-pub fn list_cluster(access: &Access<'_>) -> Result<Listed, ListError> {
+pub fn list_cluster(access: &Access<'_>) -> Result<ListedCluster, ListError> {
     with_client(access, list_all)
 }
 
 /// Lists the events that show why controllers cannot create pods.
-pub fn list_failed_creations(access: &Access<'_>) -> Result<Listed, ListError> {
+pub fn list_failed_creations(access: &Access<'_>) -> Result<ListedCluster, ListError> {
     with_client(access, async |client| {
         let path = Kind::Event.path();
-        let mut listed = Listed::default();
+        let mut listed = ListedCluster::default();
         let events = list_selected(client, &path, Some("reason=FailedCreate")).await;
         listed.take_in(&path, events, true)?;
         Ok(listed)
     })
 }
 
-async fn list_all(client: &Client) -> Result<Listed, ListError> {
-    let mut listed = Listed::default();
+async fn list_all(client: &Client) -> Result<ListedCluster, ListError> {
+    let mut listed = ListedCluster::default();
     for kind in Kind::ALL.iter().filter(|kind| kind.need() != Need::Filed) {
         let path = kind.path();
         let may_be_left_out = !matches!(kind, Kind::Node | Kind::Pod);
@@ -155,7 +155,7 @@ async fn find_declaring(client: &Client) -> Result<Vec<Served>, ListError> {
     found.map_err(|source| ListError::of(GROUPS, source))
 }
 
-impl Listed {
+impl ListedCluster {
     fn take_in(
         &mut self,
         path: &str,
@@ -258,7 +258,7 @@ async fn list_pages(
         let written = wire::write_request(path, fields, &request).map_err(failed)?;
         let answer = tokio::time::timeout(ANSWER_DEADLINE, client.request_text(written)).await;
         let text = answer.map_err(|_| ListError::Late { path: path.into() })?.map_err(failed)?;
-        let reply: Reply =
+        let reply: PageHead =
             serde_json::from_str(&text).map_err(|e| failed(kube::Error::SerdeError(e)))?;
         let page = decode(&text, Format::Json);
         let mut page = page.map_err(|source| ListError::decode(path, source))?;

@@ -37,7 +37,7 @@ pub(super) struct Readers {
 
 /// Why somebody may not read the metrics.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Refusal {
+pub(super) enum AccessDenial {
     /// There is no valid token.
     Unauthorized,
     /// The user with this name does not have the permission.
@@ -46,7 +46,7 @@ pub(super) enum Refusal {
     Unchecked,
 }
 
-type Access = Result<(), Refusal>;
+type Access = Result<(), AccessDenial>;
 
 /// The last answers.
 #[derive(Debug, Default)]
@@ -65,7 +65,7 @@ impl Readers {
 
     /// Whether a request with these headers may read the metrics.
     pub(super) async fn check(&self, headers: &HeaderMap) -> Access {
-        let token = bearer_token(headers).ok_or(Refusal::Unauthorized)?;
+        let token = bearer_token(headers).ok_or(AccessDenial::Unauthorized)?;
         let hash = Sha256::digest(token).into();
         if let Some(known) = self.answers().get(&hash, self.clock.now()) {
             return known;
@@ -86,7 +86,7 @@ impl Readers {
         if self.answers().may_complain(self.clock.now()) {
             tracing::warn!(error, "The API server did not check who reads the metrics.");
         }
-        Err(Refusal::Unchecked)
+        Err(AccessDenial::Unchecked)
     }
 
     fn answers(&self) -> MutexGuard<'_, Answers> {
@@ -95,7 +95,7 @@ impl Readers {
 
     async fn ask(&self, token: &str) -> Result<Access, kube::Error> {
         let Some(user) = reviews::user_of(&self.client, token).await? else {
-            return Ok(Err(Refusal::Unauthorized));
+            return Ok(Err(AccessDenial::Unauthorized));
         };
         let name = user["username"].as_str().unwrap_or_default();
         let read_metrics = json!({
@@ -106,7 +106,7 @@ impl Readers {
             "nonResourceAttributes": {"path": "/metrics", "verb": "get"},
         });
         let is_allowed = reviews::user_may(&self.client, read_metrics).await?;
-        Ok(if is_allowed { Ok(()) } else { Err(Refusal::Forbidden(name.to_owned())) })
+        Ok(if is_allowed { Ok(()) } else { Err(AccessDenial::Forbidden(name.to_owned())) })
     }
 }
 
@@ -158,11 +158,11 @@ mod tests {
         assert_eq!(answers.get(&hash(0), second(11)), None);
         answers.add(hash(0), Ok(()), second(20));
         for n in 1..=ANSWERS_MAX {
-            answers.add(hash(n), Err(Refusal::Unauthorized), second(21));
+            answers.add(hash(n), Err(AccessDenial::Unauthorized), second(21));
         }
         assert_eq!(answers.known.len(), ANSWERS_MAX);
         assert_eq!(answers.get(&hash(0), second(21)), None, "the oldest one");
-        assert_eq!(answers.get(&hash(1), second(21)), Some(Err(Refusal::Unauthorized)));
+        assert_eq!(answers.get(&hash(1), second(21)), Some(Err(AccessDenial::Unauthorized)));
     }
 
     #[test]

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use crate::model::Instant;
 use crate::process::Tap;
-use crate::scheduler::recording::{Call, Header, effects_hash};
+use crate::scheduler::recording::{RecordedCall, RecordingHeader, effects_hash};
 use crate::scheduler::{Credit, Effect, Event};
 
 /// Writes lines until an error occurs. Then scheduling continues without a recording.
@@ -17,7 +17,7 @@ pub(super) struct Recorder {
 
 impl Recorder {
     /// Starts a new recording and replaces an existing file.
-    pub(super) fn create(path: &Path, header: &Header) -> io::Result<Self> {
+    pub(super) fn create(path: &Path, header: &RecordingHeader) -> io::Result<Self> {
         let mut out = BufWriter::new(File::create(path)?);
         write_line(&mut out, header)?;
         out.flush()?;
@@ -35,7 +35,7 @@ impl Recorder {
 
 impl Tap for Recorder {
     fn observe(&mut self, at: Instant, event: &Event) {
-        self.write(|out| write_line(out, &Call::Observe { at, event }));
+        self.write(|out| write_line(out, &RecordedCall::Observe { at, event }));
     }
 
     /// When this returns, the operating system has all lines, so that they survive the end of the
@@ -43,7 +43,7 @@ impl Tap for Recorder {
     fn advance(&mut self, now: Instant, credit: Credit, effects: &[Effect]) {
         self.write(|out| {
             let effects = effects_hash(effects)?;
-            let call: Call = Call::Advance { now, credit, effects };
+            let call: RecordedCall = RecordedCall::Advance { now, credit, effects };
             write_line(out, &call)?;
             out.flush()
         });

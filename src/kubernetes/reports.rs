@@ -11,14 +11,14 @@ use tokio::sync::Notify;
 use tokio::sync::mpsc::UnboundedSender;
 use tokio::time::Instant as Point;
 
-use super::answer::{Answer, ask};
+use super::answer::{HttpAnswer, ask};
 use super::clock::Clock;
 use super::permit::{Permit, Tenure};
 use super::requests::{self, RequestError};
 use super::tasks::Tasks;
 use crate::metrics;
 use crate::process::{
-    Action, Happening, Job, PolicyPatch, Reports, Series, Statement, WRITERS, Written,
+    Action, PendingEvent, PolicyPatch, ReportJob, Reports, Series, Statement, WRITERS, Written,
 };
 use crate::scheduler::{EffectId, Note, Reply};
 
@@ -41,14 +41,14 @@ pub(super) struct ReportWriter {
     replies: UnboundedSender<Reply>,
     /// The name of this process in events.
     instance: String,
-    state: Mutex<State>,
+    state: Mutex<WriterState>,
     news: Notify,
     /// Whether there are open bindings, which have priority.
     is_binding: Arc<AtomicBool>,
 }
 
 #[derive(Default)]
-struct State {
+struct WriterState {
     reports: Reports,
     series: Series,
     /// The number of the last event.
@@ -56,7 +56,7 @@ struct State {
     warned: Option<Point>,
 }
 
-impl State {
+impl WriterState {
     /// The number of a new event. The time makes it new among processes, the step among events.
     fn next_event(&mut self, wall: Timestamp) -> u64 {
         let time = u64::try_from(wall.as_nanosecond()).unwrap_or(0);
@@ -98,7 +98,7 @@ impl ReportWriter {
         let given_up = self.state().reports.add_condition(statement);
         if let Some(id) = given_up {
             metrics::report("condition", "superseded");
-            self.reply(id, &Answer::NotSent);
+            self.reply(id, &HttpAnswer::NotSent);
         }
         self.news.notify_one();
     }
@@ -113,7 +113,7 @@ impl ReportWriter {
             Action::Write(update) => Written::Series(update),
             Action::Create => Written::Event { note, name, at: wall },
         };
-        self.put(&mut state, Happening { what, attempts: 0 });
+        self.put(&mut state, PendingEvent { what, attempts: 0 });
     }
 
     pub(super) fn add_policy(&self, patch: PolicyPatch) {
@@ -136,9 +136,9 @@ impl ReportWriter {
             };
             let namespace = job.namespace().clone();
             let rest = match job {
-                Job::Condition(statement) => self.write_condition(statement).await,
-                Job::Policy(patch) => self.write_policy(&patch).await,
-                Job::Event(happening) => self.write_event(happening).await,
+                ReportJob::Condition(statement) => self.write_condition(statement).await,
+                ReportJob::Policy(patch) => self.write_policy(&patch).await,
+                ReportJob::Event(happening) => self.write_event(happening).await,
             };
             self.state().reports.written();
             if rest {
@@ -149,7 +149,7 @@ impl ReportWriter {
     }
 
     /// The next job. Wakes another writer if there is more to do.
-    fn take(&self) -> Option<Job> {
+    fn take(&self) -> Option<ReportJob> {
         let is_binding = self.is_binding.load(Ordering::Acquire);
         let mut state = self.state();
         let job = state.reports.next(is_binding);
@@ -190,7 +190,7 @@ impl ReportWriter {
 
     /// Returns whether the API server needs a pause. Events stay true, so they can be written late,
     /// as long as this process leads.
-    async fn write_event(&self, mut happening: Happening) -> bool {
+    async fn write_event(&self, mut happening: PendingEvent) -> bool {
         let written = match &happening.what {
             Written::Event { note, name, at } => requests::event(note, name, &self.instance, *at),
             Written::Series(update) => {
@@ -213,7 +213,7 @@ impl ReportWriter {
     }
 
     /// If the API server rejected the event or has deleted it, its series cannot continue.
-    fn note_absent(&self, written: &Written, answer: &Answer) {
+    fn note_absent(&self, written: &Written, answer: &HttpAnswer) {
         let absent = match written {
             Written::Event { name, .. } => (name, !matches!(answer.label(), "done" | "conflict")),
             Written::Series(update) => (&update.name, answer.label() == "gone"),
@@ -229,12 +229,12 @@ impl ReportWriter {
         written: Result<Request<Vec<u8>>, RequestError>,
         permit: &Permit,
         deadline: Point,
-    ) -> Answer {
+    ) -> HttpAnswer {
         let answer = match written {
             Ok(request) => ask(&self.client, request, Some(permit), deadline).await,
             Err(error) => {
                 tracing::error!(what, %error, "A report could not be encoded.");
-                Answer::NotSent
+                HttpAnswer::NotSent
             }
         };
         metrics::report(what, answer.label());
@@ -244,7 +244,7 @@ impl ReportWriter {
         answer
     }
 
-    fn warn(&self, what: &str, answer: &Answer) {
+    fn warn(&self, what: &str, answer: &HttpAnswer) {
         let now = Point::now();
         let mut state = self.state();
         if state.warned.is_none_or(|last| now - last >= WARN_EVERY) {
@@ -260,19 +260,19 @@ impl ReportWriter {
             let mut state = self.state();
             for update in state.series.due(self.clock.now()) {
                 let what = Written::Series(update);
-                self.put(&mut state, Happening { what, attempts: 0 });
+                self.put(&mut state, PendingEvent { what, attempts: 0 });
             }
         }
     }
 
-    fn put(&self, state: &mut State, happening: Happening) {
+    fn put(&self, state: &mut WriterState, happening: PendingEvent) {
         if state.reports.add_event(happening) {
             metrics::report("event", "dropped");
         }
         self.news.notify_one();
     }
 
-    fn reply(&self, id: EffectId, answer: &Answer) {
+    fn reply(&self, id: EffectId, answer: &HttpAnswer) {
         let outcome = answer.outcome();
         let pod = answer.pod();
         let message = answer.message();
@@ -280,7 +280,7 @@ impl ReportWriter {
         _ = self.replies.send(Reply { id, outcome, pod, message });
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn state(&self) -> MutexGuard<'_, WriterState> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

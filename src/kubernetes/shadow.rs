@@ -22,7 +22,7 @@ const DECISION_KEEPS: Duration = Duration::from_secs(30);
 pub(super) struct Shadow {
     /// The schedulers that are shadowed.
     names: Vec<Str>,
-    waiting: BTreeMap<Str, Waiting>,
+    waiting: BTreeMap<Str, ShadowedPod>,
     /// When each answer is due, and what it is.
     answers: BTreeMap<(Instant, EffectId), Outcome>,
     tally: Tally,
@@ -30,7 +30,7 @@ pub(super) struct Shadow {
 
 /// A pending pod.
 #[derive(Debug, Default)]
-struct Waiting {
+struct ShadowedPod {
     /// The last decision: a node, or none if no node fits.
     decided: Option<Option<Str>>,
 }
@@ -125,7 +125,7 @@ impl Shadow {
 
     fn decide(&mut self, pod: &PodKey, uid: &Str, node: Option<Str>) {
         if let Some(waiting) = self.waiting.get_mut(uid) {
-            tracing::debug!(%pod, node = %Shown(node.as_ref()), "A decision of the shadow mode.");
+            tracing::debug!(%pod, node = %LoggedNode(node.as_ref()), "A decision of the shadow mode.");
             waiting.decided = Some(node);
         }
     }
@@ -140,14 +140,14 @@ impl Shadow {
         *count += 1;
         metrics::shadowed(result);
         let ours = decided.flatten();
-        tracing::info!(%pod, result, %node, ours = %Shown(ours.as_ref()), "A pod was bound.");
+        tracing::info!(%pod, result, %node, ours = %LoggedNode(ours.as_ref()), "A pod was bound.");
     }
 }
 
 /// A node in the log, or none.
-struct Shown<'a>(Option<&'a Str>);
+struct LoggedNode<'a>(Option<&'a Str>);
 
-impl fmt::Display for Shown<'_> {
+impl fmt::Display for LoggedNode<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.0.map_or("none", |node| node))
     }

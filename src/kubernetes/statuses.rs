@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::analysis::policy_status::{Figures, Problem, figures, status};
+use crate::analysis::policy_status::{Figures, PolicyProblem, figures, status};
 use crate::api::policy::PolicyCondition;
 use crate::api::{ObjectMeta, PlacementPolicyStatus};
 use crate::model::{Instant, PodKey};
@@ -62,7 +62,7 @@ impl Statuses {
         for (meta, before) in all {
             let policy = key(meta);
             let own = found.get(&policy);
-            let problem = Problem::of(&view, &domains, &policy, own.is_some());
+            let problem = PolicyProblem::of(&view, &domains, &policy, own.is_some());
             let status = status(meta, before, own.unwrap_or(&none), problem.as_ref(), wall);
             if status != *before {
                 self.written.insert(policy.clone(), now);

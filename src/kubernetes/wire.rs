@@ -37,7 +37,7 @@ struct ListMeta {
 /// The fields that are read from an object that cannot be decoded.
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct Named {
+struct MetadataOnly {
     metadata: ObjectMeta,
 }
 
@@ -142,7 +142,7 @@ pub(super) fn stream_event(
 }
 
 fn named(raw: &RawValue) -> ObjectMeta {
-    from_json(raw.get()).map(|Named { metadata }| metadata).unwrap_or_default()
+    from_json(raw.get()).map(|MetadataOnly { metadata }| metadata).unwrap_or_default()
 }
 
 impl Unreadable {

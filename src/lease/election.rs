@@ -31,7 +31,7 @@ const CALL_TIMEOUT_MIN: Duration = Duration::from_secs(1);
 
 /// The settings of a candidate.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Settings {
+pub struct ElectionSettings {
     /// Unique among all processes, at any time.
     pub identity: Str,
     /// How long a standby waits after the last renewal before it takes the lease.
@@ -44,7 +44,7 @@ pub struct Settings {
 
 /// A request to the API server.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Request {
+pub enum LeaseRequest {
     /// A consistent read.
     Get,
     Create(Draft),
@@ -57,16 +57,16 @@ pub enum Request {
 
 /// A request and its number, which the answer repeats.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Call {
+pub struct LeaseCall {
     pub number: u64,
-    pub request: Request,
+    pub request: LeaseRequest,
     /// After this time, the answer is ignored.
     pub deadline: Instant,
 }
 
 /// The result of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Answer {
+pub enum LeaseAnswer {
     /// The lease, as read or written.
     Found(Lease),
     /// The lease does not exist.
@@ -79,8 +79,8 @@ pub enum Answer {
 
 /// What to do next.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Step {
-    Send(Call),
+pub enum ElectionStep {
+    Send(LeaseCall),
     /// Ask again at this time, or after an answer.
     Wait(Instant),
     /// This process was the leader and no longer is. It cannot become the leader again.
@@ -107,12 +107,12 @@ pub enum Step {
 /// ```
 #[derive(Debug)]
 pub struct Election {
-    settings: Settings,
-    role: Role,
+    settings: ElectionSettings,
+    role: ElectionRole,
     observed: Option<Observed>,
     open: Option<Open>,
     /// The next call of the same attempt.
-    follow_up: Option<(CallKind, Request)>,
+    follow_up: Option<(CallKind, LeaseRequest)>,
     /// When the next attempt starts.
     due: Instant,
     /// When the current attempt started.
@@ -132,7 +132,7 @@ struct Observed {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Role {
+enum ElectionRole {
     Standby,
     Leading {
         /// When the last successful renewal was sent.
@@ -170,10 +170,10 @@ enum CallKind {
 
 impl Election {
     /// A candidate that makes its first attempt at once.
-    pub fn new(settings: Settings) -> Self {
+    pub fn new(settings: ElectionSettings) -> Self {
         Self {
             settings,
-            role: Role::Standby,
+            role: ElectionRole::Standby,
             observed: None,
             open: None,
             follow_up: None,
@@ -185,56 +185,60 @@ impl Election {
     }
 
     /// What to do now.
-    pub fn next(&mut self, now: Instant, random: u64) -> Step {
+    pub fn next(&mut self, now: Instant, random: u64) -> ElectionStep {
         if let Some(open) = self.open.take_if(|open| now >= open.deadline) {
-            self.on_answer(now, open, Answer::Failed, random);
+            self.on_answer(now, open, LeaseAnswer::Failed, random);
         }
         self.give_up(now);
         match self.role {
-            Role::Lost => return Step::Lost,
-            Role::Ended { released } => return Step::Ended { released },
-            Role::Standby | Role::Leading { .. } | Role::Releasing { .. } => {}
+            ElectionRole::Lost => return ElectionStep::Lost,
+            ElectionRole::Ended { released } => return ElectionStep::Ended { released },
+            ElectionRole::Standby
+            | ElectionRole::Leading { .. }
+            | ElectionRole::Releasing { .. } => {}
         }
         if let Some(open) = self.open {
-            return Step::Wait(open.deadline);
+            return ElectionStep::Wait(open.deadline);
         }
         if let Some((kind, request)) = self.follow_up.take() {
             return self.send(now, kind, request);
         }
         if now < self.due {
-            return Step::Wait(self.due);
+            return ElectionStep::Wait(self.due);
         }
         self.attempt(now)
     }
 
     /// Handles the answer to a call. Late answers are ignored.
-    pub fn answered(&mut self, now: Instant, number: u64, answer: Answer, random: u64) {
+    pub fn answered(&mut self, now: Instant, number: u64, answer: LeaseAnswer, random: u64) {
         let Some(open) = self.open.filter(|open| open.number == number) else { return };
         self.open = None;
         let in_time = now < open.deadline;
-        self.on_answer(now, open, if in_time { answer } else { Answer::Failed }, random);
+        self.on_answer(now, open, if in_time { answer } else { LeaseAnswer::Failed }, random);
     }
 
     /// Asks the candidate to end. The caller must already have stopped everything that needs the
     /// lease.
     pub fn resign(&mut self, now: Instant) {
         let may_hold = match self.role {
-            Role::Leading { .. } => true,
-            Role::Standby => self.wrote,
-            Role::Releasing { .. } | Role::Lost | Role::Ended { .. } => return,
+            ElectionRole::Leading { .. } => true,
+            ElectionRole::Standby => self.wrote,
+            ElectionRole::Releasing { .. } | ElectionRole::Lost | ElectionRole::Ended { .. } => {
+                return;
+            }
         };
         if !may_hold {
-            self.role = Role::Ended { released: false };
+            self.role = ElectionRole::Ended { released: false };
             return;
         }
-        self.role = Role::Releasing { give_up: now.plus(self.settings.renew_deadline) };
-        self.follow_up = Some((CallKind::Get, Request::Get));
+        self.role = ElectionRole::Releasing { give_up: now.plus(self.settings.renew_deadline) };
+        self.follow_up = Some((CallKind::Get, LeaseRequest::Get));
     }
 
     /// The term in which this process can write, if it leads. It ends a renew deadline after the
     /// last successful renewal was sent.
     pub fn term(&self) -> Option<Term> {
-        let Role::Leading { renewed, .. } = self.role else { return None };
+        let ElectionRole::Leading { renewed, .. } = self.role else { return None };
         let epoch = self.observed.as_ref()?.record.epoch();
         Some(Term { epoch, not_after: renewed.plus(self.settings.renew_deadline) })
     }
@@ -247,30 +251,32 @@ impl Election {
     /// Gives up calls that take too long.
     fn give_up(&mut self, now: Instant) {
         match self.role {
-            Role::Leading { give_up, .. } if now >= give_up => self.role = Role::Lost,
-            Role::Releasing { give_up } if now >= give_up => {
-                self.role = Role::Ended { released: false };
+            ElectionRole::Leading { give_up, .. } if now >= give_up => {
+                self.role = ElectionRole::Lost
+            }
+            ElectionRole::Releasing { give_up } if now >= give_up => {
+                self.role = ElectionRole::Ended { released: false };
             }
             _ => {}
         }
     }
 
-    fn attempt(&mut self, now: Instant) -> Step {
+    fn attempt(&mut self, now: Instant) -> ElectionStep {
         self.started = now;
         match &self.observed {
             Some(observed) if self.is_leading() && observed.is_valid(now) => {
                 let request = self.update(observed, self.renewal(&observed.record));
                 self.send(now, CallKind::Renew, request)
             }
-            _ => self.send(now, CallKind::Get, Request::Get),
+            _ => self.send(now, CallKind::Get, LeaseRequest::Get),
         }
     }
 
-    fn send(&mut self, now: Instant, kind: CallKind, request: Request) -> Step {
+    fn send(&mut self, now: Instant, kind: CallKind, request: LeaseRequest) -> ElectionStep {
         self.calls += 1;
         let timeout = (self.settings.renew_deadline / 2).max(CALL_TIMEOUT_MIN);
         let deadline = match self.role {
-            Role::Leading { give_up, .. } | Role::Releasing { give_up } => {
+            ElectionRole::Leading { give_up, .. } | ElectionRole::Releasing { give_up } => {
                 now.plus(timeout).min(give_up)
             }
             _ => now.plus(timeout),
@@ -278,25 +284,25 @@ impl Election {
         let number = self.calls;
         self.open = Some(Open { number, kind, sent: now, deadline });
         self.wrote |= kind == CallKind::Write;
-        Step::Send(Call { number, request, deadline })
+        ElectionStep::Send(LeaseCall { number, request, deadline })
     }
 
-    fn on_answer(&mut self, now: Instant, open: Open, answer: Answer, random: u64) {
-        if let Role::Releasing { .. } = self.role {
+    fn on_answer(&mut self, now: Instant, open: Open, answer: LeaseAnswer, random: u64) {
+        if let ElectionRole::Releasing { .. } = self.role {
             return self.on_release_answer(open.kind, answer);
         }
         match (open.kind, answer) {
-            (CallKind::Get, Answer::Found(lease)) => {
+            (CallKind::Get, LeaseAnswer::Found(lease)) => {
                 self.observe(now, lease);
                 self.on_seen(now, random);
             }
-            (CallKind::Get, Answer::Missing) => self.on_missing(now, random),
-            (CallKind::Write | CallKind::Renew, Answer::Found(lease)) => {
+            (CallKind::Get, LeaseAnswer::Missing) => self.on_missing(now, random),
+            (CallKind::Write | CallKind::Renew, LeaseAnswer::Found(lease)) => {
                 self.observe(now, lease);
                 self.on_written(now, open.sent);
             }
             // Somebody else changed the lease, or the result is unknown: read it.
-            (CallKind::Renew, _) => self.follow_up = Some((CallKind::Get, Request::Get)),
+            (CallKind::Renew, _) => self.follow_up = Some((CallKind::Get, LeaseRequest::Get)),
             _ => self.try_later(now, random),
         }
     }
@@ -306,7 +312,7 @@ impl Election {
         let Some(observed) = &self.observed else { return };
         let ours = observed.record.is_held_by(&self.settings.identity);
         if self.is_leading() && !ours {
-            self.role = Role::Lost;
+            self.role = ElectionRole::Lost;
             return;
         }
         let held = !observed.record.holder.is_empty() && observed.is_valid(self.started);
@@ -326,7 +332,7 @@ impl Election {
         let observed = self.observed.as_ref();
         let record = observed.map(|observed| &observed.record);
         let draft = match (self.role, record) {
-            (Role::Leading { .. }, Some(record)) => {
+            (ElectionRole::Leading { .. }, Some(record)) => {
                 Draft { acquire_time: None, ..self.renewal(record) }
             }
             _ => self.acquisition(record),
@@ -338,21 +344,21 @@ impl Election {
         if held {
             return self.try_later(now, random);
         }
-        self.follow_up = Some((CallKind::Write, Request::Create(draft)));
+        self.follow_up = Some((CallKind::Write, LeaseRequest::Create(draft)));
     }
 
     /// The write succeeded. The term starts when the request was sent.
     fn on_written(&mut self, now: Instant, sent: Instant) {
         self.due = now.plus(self.settings.retry_period);
         let give_up = self.due.plus(self.settings.renew_deadline);
-        self.role = Role::Leading { renewed: sent, give_up };
+        self.role = ElectionRole::Leading { renewed: sent, give_up };
     }
 
     /// A release is a Get, and an Update if this process still holds the lease.
-    fn on_release_answer(&mut self, kind: CallKind, answer: Answer) {
-        let over = |released| Role::Ended { released };
+    fn on_release_answer(&mut self, kind: CallKind, answer: LeaseAnswer) {
+        let over = |released| ElectionRole::Ended { released };
         match (kind, answer) {
-            (CallKind::Get, Answer::Found(lease)) => {
+            (CallKind::Get, LeaseAnswer::Found(lease)) => {
                 if !lease.record.is_held_by(&self.settings.identity) {
                     self.role = over(false);
                     return;
@@ -365,14 +371,16 @@ impl Election {
                 };
                 let resource_version = lease.resource_version;
                 self.follow_up =
-                    Some((CallKind::Release, Request::Update { resource_version, draft }));
+                    Some((CallKind::Release, LeaseRequest::Update { resource_version, draft }));
             }
             (CallKind::Get, _) => self.role = over(false),
-            (CallKind::Release, Answer::Found(_)) => self.role = over(true),
-            (CallKind::Release, Answer::Missing | Answer::Failed) => self.role = over(false),
+            (CallKind::Release, LeaseAnswer::Found(_)) => self.role = over(true),
+            (CallKind::Release, LeaseAnswer::Missing | LeaseAnswer::Failed) => {
+                self.role = over(false)
+            }
             // A renewal was still under way when the process was asked to end.
-            (CallKind::Release, Answer::Conflict) | (CallKind::Write | CallKind::Renew, _) => {
-                self.follow_up = Some((CallKind::Get, Request::Get));
+            (CallKind::Release, LeaseAnswer::Conflict) | (CallKind::Write | CallKind::Renew, _) => {
+                self.follow_up = Some((CallKind::Get, LeaseRequest::Get));
             }
         }
     }
@@ -402,8 +410,8 @@ impl Election {
         self.observed = Some(Observed { resource_version, record, since });
     }
 
-    fn update(&self, observed: &Observed, draft: Draft) -> Request {
-        Request::Update { resource_version: observed.resource_version.clone(), draft }
+    fn update(&self, observed: &Observed, draft: Draft) -> LeaseRequest {
+        LeaseRequest::Update { resource_version: observed.resource_version.clone(), draft }
     }
 
     /// The content of a lease that the same holder renews.
@@ -429,7 +437,7 @@ impl Election {
     }
 
     fn is_leading(&self) -> bool {
-        matches!(self.role, Role::Leading { .. })
+        matches!(self.role, ElectionRole::Leading { .. })
     }
 }
 

@@ -4,7 +4,10 @@
 mod election;
 mod record;
 
-pub use election::{Answer, Call, Election, JITTER_PERCENT_MAX, Request, Settings, Step};
+pub use election::{
+    Election, ElectionSettings, ElectionStep, JITTER_PERCENT_MAX, LeaseAnswer, LeaseCall,
+    LeaseRequest,
+};
 pub use record::{Draft, Lease, LeaseEpoch, Record, Term};
 
 #[cfg(test)]

@@ -29,7 +29,7 @@ pub use node_selector::{
     NodeTerms, PreferredSchedulingTerm, PreferredTerms,
 };
 pub use plain::{plain, quoted, yaml_problem};
-pub use quantity::{Format, Quantity, QuantityError};
+pub use quantity::{Quantity, QuantityError, QuantityFormat};
 pub use resources::{
     CPU, DEFAULT_MEMORY_REQUEST, DEFAULT_MILLI_CPU_REQUEST, EPHEMERAL_STORAGE, MEMORY, PODS,
     Resources, is_extended_resource_name, is_scalar_resource_name,

@@ -54,11 +54,11 @@ pub struct PreferredSchedulingTerm {
 /// A compiled node selector. Invalid terms keep their error, which matters only if no other term
 /// matches.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct NodeTerms(Vec<Result<Term, NodeSelectorError>>);
+pub struct NodeTerms(Vec<Result<NodeTerm, NodeSelectorError>>);
 
 /// Compiled preferred terms.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct PreferredTerms(Vec<(i64, Term)>);
+pub struct PreferredTerms(Vec<(i64, NodeTerm)>);
 
 /// Why a term is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
@@ -76,7 +76,7 @@ pub enum NodeSelectorError {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Term {
+struct NodeTerm {
     labels: Vec<LabelCondition>,
     fields: Vec<FieldCondition>,
 }
@@ -130,10 +130,10 @@ impl NodeSelectorTerm {
         self.match_expressions.is_empty() && self.match_fields.is_empty()
     }
 
-    fn compile(&self) -> Result<Term, NodeSelectorError> {
+    fn compile(&self) -> Result<NodeTerm, NodeSelectorError> {
         let labels = self.match_expressions.iter().map(NodeSelectorRequirement::label_condition);
         let fields = self.match_fields.iter().map(NodeSelectorRequirement::field_condition);
-        Ok(Term {
+        Ok(NodeTerm {
             labels: labels.collect::<Result<_, _>>()?,
             fields: fields.collect::<Result<_, _>>()?,
         })
@@ -240,7 +240,7 @@ impl PreferredTerms {
     }
 }
 
-impl Term {
+impl NodeTerm {
     fn matches(&self, node_name: &str, labels: &Labels) -> bool {
         self.labels.iter().all(|condition| condition.matches(labels))
             && (node_name.is_empty()

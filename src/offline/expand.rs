@@ -60,7 +60,7 @@ pub fn missing_pods(objects: &mut Objects) -> Result<Vec<api::Pod>, ExpandError>
 #[derive(Default)]
 struct Existing {
     names: BTreeSet<PodKey>,
-    owned: FxHashMap<Owner, Owned>,
+    owned: FxHashMap<Owner, OwnedPods>,
 }
 
 /// The namespace, kind and name of an owner.
@@ -68,7 +68,7 @@ type Owner = (Str, Str, Str);
 
 /// The existing pods of one owner.
 #[derive(Default)]
-struct Owned {
+struct OwnedPods {
     /// The number of pods, except for those that are being deleted: their successors exist already.
     active: i32,
     succeeded: i32,
@@ -98,7 +98,7 @@ impl Existing {
         existing
     }
 
-    fn of(&self, meta: &ObjectMeta, owner: &OwnerReference) -> Option<&Owned> {
+    fn of(&self, meta: &ObjectMeta, owner: &OwnerReference) -> Option<&OwnedPods> {
         self.owned.get(&(meta.namespace.clone(), owner.kind.clone(), owner.name.clone()))
     }
 

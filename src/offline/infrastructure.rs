@@ -29,7 +29,7 @@ pub enum InfrastructureFileError {
 
 /// The content of a file.
 #[derive(Debug)]
-pub struct Declared {
+pub struct InfrastructureFile {
     /// The declaration, with the same fields as in the configuration.
     pub written: Value,
     pub topology: Topology,
@@ -46,7 +46,10 @@ pub fn read_topology(
 }
 
 /// Reads a file, which must match the nodes of the view.
-pub fn read_declared(path: &Path, view: &View<'_>) -> Result<Declared, InfrastructureFileError> {
+pub fn read_declared(
+    path: &Path,
+    view: &View<'_>,
+) -> Result<InfrastructureFile, InfrastructureFileError> {
     let text = std::fs::read_to_string(path)
         .map_err(|source| InfrastructureFileError::Read { path: path.to_owned(), source })?;
     let declared = parse(&text, path)?;
@@ -61,7 +64,7 @@ impl InfrastructureFileError {
     }
 }
 
-fn parse(text: &str, path: &Path) -> Result<Declared, InfrastructureFileError> {
+fn parse(text: &str, path: &Path) -> Result<InfrastructureFile, InfrastructureFileError> {
     let syntax =
         |problem: String| InfrastructureFileError::Syntax { path: path.to_owned(), problem };
     let file: Value = serde_saphyr::from_str(text).map_err(|error| syntax(yaml_problem(&error)))?;
@@ -85,7 +88,7 @@ fn parse(text: &str, path: &Path) -> Result<Declared, InfrastructureFileError> {
     })?;
     let topology = Topology::new(&declaration)
         .map_err(|source| InfrastructureFileError::declaration(path, source))?;
-    Ok(Declared { written, topology })
+    Ok(InfrastructureFile { written, topology })
 }
 
 #[cfg(test)]

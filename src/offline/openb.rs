@@ -73,7 +73,7 @@ struct PodRow {
 }
 
 /// One line of a file, by column.
-struct Row<'a> {
+struct CsvRow<'a> {
     columns: &'a HashMap<String, usize>,
     record: &'a StringRecord,
 }
@@ -126,7 +126,7 @@ fn open(path: &Path) -> Result<File, TraceError> {
 fn rows<T>(
     text: impl Read,
     needed: &[&'static str],
-    read: impl Fn(Row<'_>) -> Result<T, TableError>,
+    read: impl Fn(CsvRow<'_>) -> Result<T, TableError>,
 ) -> Result<Vec<T>, TableError> {
     let mut reader = csv::Reader::from_reader(text);
     let header = reader.headers()?.iter().enumerate();
@@ -136,12 +136,12 @@ fn rows<T>(
     }
     let mut rows = Vec::new();
     for record in reader.records() {
-        rows.push(read(Row { columns: &columns, record: &record? })?);
+        rows.push(read(CsvRow { columns: &columns, record: &record? })?);
     }
     Ok(rows)
 }
 
-impl Row<'_> {
+impl CsvRow<'_> {
     fn name(&self, column: &'static str) -> Result<String, TableError> {
         let name = self.text(column);
         if name.is_empty() {

@@ -49,7 +49,7 @@ pub struct LevelTotals {
 /// How the primaries are spread over the hosts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Primaries {
+pub struct PrimarySpread {
     pub total: u32,
     /// The most on one host.
     pub max: u32,
@@ -119,11 +119,11 @@ impl Totals {
 
     /// The primaries of all groups but those whose policy ignores them. A pod that is the primary
     /// of two groups counts once.
-    pub fn primaries(&self, view: &View<'_>) -> Primaries {
+    pub fn primaries(&self, view: &View<'_>) -> PrimarySpread {
         let by_host = view.snapshot().groups().primaries().iter();
         let total: u32 = by_host.clone().map(|(_, count)| *count).sum();
         let hosts = u32::try_from(self.for_primaries.len()).unwrap_or(u32::MAX);
-        Primaries {
+        PrimarySpread {
             total,
             max: by_host.map(|(_, count)| *count).max().unwrap_or(0),
             ideal: total.div_ceil(hosts.max(1)),
@@ -276,7 +276,7 @@ verified: {by: source, release: v1}
         assert!((pairs.p_any_lost - 7.0 / 15.0).abs() < 1e-12);
         assert!((pairs.scatter_width_mean - 10.0 / 6.0).abs() < 1e-12);
         assert_eq!(pairs.scatter_width_max, 3);
-        assert_eq!(totals.primaries(&view), Primaries { total: 4, max: 3, ideal: 1 });
+        assert_eq!(totals.primaries(&view), PrimarySpread { total: 4, max: 3, ideal: 1 });
     }
 
     #[test]
@@ -302,7 +302,7 @@ verified: {by: source, release: v1}
         let view = snapshot.view();
         let domains = FailureDomains::of(&view, &Topology::default());
         let totals = ClusterStanding::of(&view, &domains).totals;
-        assert_eq!(totals.primaries(&view), Primaries { total: 4, max: 4, ideal: 2 });
+        assert_eq!(totals.primaries(&view), PrimarySpread { total: 4, max: 4, ideal: 2 });
     }
 
     #[test]

@@ -26,14 +26,14 @@ const DOMAINS_MAX: usize = 10_000;
 #[derive(Clone, Debug, Default)]
 pub struct Infrastructure {
     /// The domains, with edges from what is required to what requires it.
-    graph: DiGraph<Part, ()>,
+    graph: DiGraph<Component, ()>,
     /// The vertices, those that are required before those that require them.
     order: Vec<Vertex>,
     hosts: Vec<HostRule>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
-struct Part {
+struct Component {
     name: Str,
     requires: Requires,
 }
@@ -145,7 +145,7 @@ impl Infrastructure {
         let mut graph = DiGraph::new();
         let mut vertices: FxHashMap<Str, Vertex> = FxHashMap::default();
         for (index, domain) in declaration.domains.iter().enumerate() {
-            let part = Part { name: domain.name.clone(), requires: domain.requires };
+            let part = Component { name: domain.name.clone(), requires: domain.requires };
             let before = vertices.insert(domain.name.clone(), graph.add_node(part));
             if domain.name.is_empty() || before.is_some() {
                 return Err(InfrastructureError::Name { index, name: domain.name.clone() });

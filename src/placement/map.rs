@@ -25,7 +25,7 @@ pub struct Map {
     pub levels: Vec<Str>,
     pub hosts: Vec<Host>,
     /// Power feeds, switches and other domains from a file of kind Infrastructure.
-    pub declared: Vec<Declared>,
+    pub declared: Vec<DomainOnMap>,
     /// By namespace and name.
     pub databases: Vec<Database>,
 }
@@ -40,7 +40,7 @@ pub struct Host {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Declared {
+pub struct DomainOnMap {
     pub name: Str,
     /// The indexes of the hosts that fail with it.
     pub hosts: Vec<usize>,
@@ -67,7 +67,7 @@ pub struct Database {
     pub is_down: bool,
     pub rule_is_guess: bool,
     /// The members on nodes, by name.
-    pub members: Vec<Placed>,
+    pub members: Vec<PlacedMember>,
     /// The names of the members that have no node.
     pub waiting: Vec<Str>,
     /// The domains that would stop it, by level. Levels with a single domain are left out.
@@ -76,7 +76,7 @@ pub struct Database {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Placed {
+pub struct PlacedMember {
     pub pod: Str,
     /// The index of its host.
     pub host: usize,
@@ -111,7 +111,7 @@ impl Map {
         }
         let declared = domains.declared.iter().map(|domain| {
             let hosts = domain.hosts.iter().filter_map(|node| places.get(&node).copied());
-            Declared { name: domain.name.clone(), hosts: hosts.collect() }
+            DomainOnMap { name: domain.name.clone(), hosts: hosts.collect() }
         });
         Self {
             schema: SCHEMA,
@@ -130,7 +130,7 @@ impl Database {
         let primaries: Vec<&Str> = group.pods.primaries().map(|one| &one.pod.uid).collect();
         let units = units(group.units.kind, &voters);
         let members = voters.iter().zip(units).filter_map(|(member, unit)| {
-            Some(Placed {
+            Some(PlacedMember {
                 pod: member.pod.key.name.clone(),
                 host: *places.get(&member.node)?,
                 unit,

@@ -14,7 +14,7 @@ mod standing;
 mod tests;
 mod units;
 
-pub use cluster::{ClusterStanding, LevelTotals, Primaries, Survey, Totals};
+pub use cluster::{ClusterStanding, LevelTotals, PrimarySpread, Survey, Totals};
 pub use completion::{Completion, MEMBERS_MAX, Room};
 pub use domains::{FailureDomains, HOST, Level, LevelDomains, RACK, REGION, Topology, ZONE};
 pub use infrastructure::{

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use rustc_hash::FxHashMap;
 
-use super::series::Update;
+use super::series::SeriesUpdate;
 use crate::api::PlacementPolicyStatus;
 use crate::api::policy::PolicyCondition;
 use crate::model::{Instant, PodKey, Str};
@@ -25,7 +25,7 @@ pub struct Backlog {
     /// The pods of the conditions, by uid.
     order: VecDeque<Str>,
     policies: BTreeMap<PodKey, PolicyPatch>,
-    events: VecDeque<Happening>,
+    events: VecDeque<PendingEvent>,
 }
 
 /// A condition to write.
@@ -52,7 +52,7 @@ pub struct PolicyPatch {
 
 /// An event to write.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Happening {
+pub struct PendingEvent {
     pub what: Written,
     /// How often it was tried.
     pub attempts: u32,
@@ -61,15 +61,15 @@ pub struct Happening {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Written {
     Event { note: Note, name: String, at: jiff::Timestamp },
-    Series(Update),
+    Series(SeriesUpdate),
 }
 
 /// One thing to write.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Job {
+pub enum ReportJob {
     Condition(Statement),
     Policy(PolicyPatch),
-    Event(Happening),
+    Event(PendingEvent),
 }
 
 impl Statement {
@@ -109,7 +109,7 @@ impl Backlog {
     }
 
     /// Adds an event. Returns whether another one had to make room.
-    pub fn add_event(&mut self, happening: Happening) -> bool {
+    pub fn add_event(&mut self, happening: PendingEvent) -> bool {
         self.events.push_back(happening);
         let full = self.events.len() > EVENTS_MAX;
         if full {
@@ -121,20 +121,20 @@ impl Backlog {
     }
 
     /// What to write next, in a namespace that may have another writer.
-    pub fn next(&mut self, may_write: impl Fn(&Str) -> bool) -> Option<Job> {
+    pub fn next(&mut self, may_write: impl Fn(&Str) -> bool) -> Option<ReportJob> {
         let conditions = &self.conditions;
         let position = self.order.iter().position(|uid| {
             conditions.get(uid).is_some_and(|statement| may_write(&statement.pod.namespace))
         });
         if let Some(uid) = position.and_then(|position| self.order.remove(position)) {
-            return self.conditions.remove(&uid).map(Job::Condition);
+            return self.conditions.remove(&uid).map(ReportJob::Condition);
         }
         let policy = self.policies.keys().find(|policy| may_write(&policy.namespace)).cloned();
         if let Some(patch) = policy.and_then(|policy| self.policies.remove(&policy)) {
-            return Some(Job::Policy(patch));
+            return Some(ReportJob::Policy(patch));
         }
         let position = self.events.iter().position(|event| may_write(event.what.namespace()))?;
-        self.events.remove(position).map(Job::Event)
+        self.events.remove(position).map(ReportJob::Event)
     }
 
     pub fn has_conditions(&self) -> bool {
@@ -160,7 +160,7 @@ impl Written {
     }
 }
 
-impl Job {
+impl ReportJob {
     pub fn namespace(&self) -> &Str {
         match self {
             Self::Condition(statement) => &statement.pod.namespace,
@@ -203,9 +203,9 @@ mod tests {
         true
     }
 
-    fn event(name: &str) -> Happening {
-        Happening {
-            what: Written::Series(Update {
+    fn event(name: &str) -> PendingEvent {
+        PendingEvent {
+            what: Written::Series(SeriesUpdate {
                 pod: PodKey::new("x", "a"),
                 name: name.to_owned(),
                 count: 2,
@@ -221,8 +221,8 @@ mod tests {
         assert_eq!(backlog.add_condition(statement(1, "a")), None);
         assert_eq!(backlog.add_condition(statement(2, "b")), None);
         assert_eq!(backlog.add_condition(statement(3, "a")), Some(EffectId(1)));
-        assert_eq!(backlog.next(anybody), Some(Job::Condition(statement(3, "a"))));
-        assert_eq!(backlog.next(anybody), Some(Job::Condition(statement(2, "b"))));
+        assert_eq!(backlog.next(anybody), Some(ReportJob::Condition(statement(3, "a"))));
+        assert_eq!(backlog.next(anybody), Some(ReportJob::Condition(statement(2, "b"))));
         assert_eq!(backlog.next(anybody), None);
     }
 
@@ -232,8 +232,8 @@ mod tests {
         assert!(!backlog.add_event(event("e")));
         backlog.add_condition(statement(1, "a"));
         assert!(!backlog.is_empty());
-        assert_eq!(backlog.next(anybody), Some(Job::Condition(statement(1, "a"))));
-        assert_eq!(backlog.next(anybody), Some(Job::Event(event("e"))));
+        assert_eq!(backlog.next(anybody), Some(ReportJob::Condition(statement(1, "a"))));
+        assert_eq!(backlog.next(anybody), Some(ReportJob::Event(event("e"))));
         assert!(backlog.is_empty());
     }
 
@@ -245,14 +245,14 @@ mod tests {
             assert_eq!(backlog.add_condition(statement(id, &id.to_string())), None);
         }
         assert_eq!(backlog.add_condition(statement(conditions, "new")), Some(EffectId(0)));
-        assert_eq!(backlog.next(anybody), Some(Job::Condition(statement(1, "1"))));
+        assert_eq!(backlog.next(anybody), Some(ReportJob::Condition(statement(1, "1"))));
 
         let mut backlog = Backlog::default();
         for n in 0..EVENTS_MAX {
             assert!(!backlog.add_event(event(&n.to_string())));
         }
         assert!(backlog.add_event(event("new")));
-        assert_eq!(backlog.next(anybody), Some(Job::Event(event("1"))));
+        assert_eq!(backlog.next(anybody), Some(ReportJob::Event(event("1"))));
     }
 
     #[test]
@@ -270,8 +270,8 @@ mod tests {
             backlog.add_event(of("bad", &number.to_string()));
         }
         assert_eq!(backlog.events(), EVENTS_MAX);
-        assert_eq!(backlog.next(anybody), Some(Job::Event(of("good", "first"))));
-        assert_eq!(backlog.next(anybody), Some(Job::Event(of("bad", "1"))));
+        assert_eq!(backlog.next(anybody), Some(ReportJob::Event(of("good", "first"))));
+        assert_eq!(backlog.next(anybody), Some(ReportJob::Event(of("bad", "1"))));
         assert_eq!(backlog.next(|namespace| &**namespace != "bad"), None);
     }
 }

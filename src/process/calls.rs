@@ -19,7 +19,7 @@ const GRACE: Duration = Duration::from_secs(1);
 
 /// Hands out slots to calls.
 #[derive(Debug)]
-pub struct Calls {
+pub struct CallSlots {
     /// None where all calls may start at once and take as long as they like.
     slots: Option<usize>,
     under_way: BTreeMap<EffectId, Sent>,
@@ -36,13 +36,13 @@ struct Sent {
     lost_at: Instant,
 }
 
-impl Default for Calls {
+impl Default for CallSlots {
     fn default() -> Self {
         Self::with_slots(Some(CALLS_MAX))
     }
 }
 
-impl Calls {
+impl CallSlots {
     fn with_slots(slots: Option<usize>) -> Self {
         let under_way = BTreeMap::new();
         Self { slots, under_way, waiting: VecDeque::new(), resting: VecDeque::new() }
@@ -147,7 +147,7 @@ mod tests {
     }
 
     /// The calls that are sent, and those that are answered without.
-    fn turn(calls: &mut Calls, now: Instant) -> (Vec<u64>, Vec<(u64, Outcome)>) {
+    fn turn(calls: &mut CallSlots, now: Instant) -> (Vec<u64>, Vec<(u64, Outcome)>) {
         let mut out = Vec::new();
         let replies = calls.turn(now, &mut out);
         let replies = replies.into_iter().map(|reply| (reply.id.0, reply.outcome));
@@ -156,7 +156,7 @@ mod tests {
 
     #[test]
     fn calls_wait_for_a_slot_but_not_beyond_their_time() {
-        let mut calls = Calls::with_slots(Some(1));
+        let mut calls = CallSlots::with_slots(Some(1));
         for (id, not_after) in [(1, 100), (2, 3), (3, 100)] {
             calls.add(effect(id, not_after));
         }
@@ -171,7 +171,7 @@ mod tests {
 
     #[test]
     fn a_call_whose_time_is_over_is_answered_while_all_slots_are_taken() {
-        let mut calls = Calls::with_slots(Some(1));
+        let mut calls = CallSlots::with_slots(Some(1));
         calls.add(effect(1, 100));
         calls.add(effect(2, 3));
         assert_eq!(turn(&mut calls, second(0)), (vec![1], vec![]));
@@ -182,7 +182,7 @@ mod tests {
 
     #[test]
     fn a_call_that_is_never_answered_gives_its_slot_back() {
-        let mut calls = Calls::with_slots(Some(1));
+        let mut calls = CallSlots::with_slots(Some(1));
         calls.add(effect(1, 4));
         turn(&mut calls, second(0));
         assert_eq!(calls.next_due(), Some(second(5)));
@@ -193,7 +193,7 @@ mod tests {
 
     #[test]
     fn while_nobody_is_there_the_same_is_not_tried_again_at_once() {
-        let mut calls = Calls::with_slots(Some(1));
+        let mut calls = CallSlots::with_slots(Some(1));
         calls.add(effect(1, 4));
         turn(&mut calls, second(0));
         let refused = Reply::new(EffectId(1), Outcome::NotSent);

@@ -7,7 +7,7 @@ use crate::api::Kind;
 use crate::model::{Instant, PodKey, Str};
 use crate::planted::{Bug, planted};
 use crate::scheduler::{Audit, Event};
-use crate::watch::{AuditStep, Auditor, Failure, Page, Request, Step, StreamEvent, Watch};
+use crate::watch::{AuditStep, Auditor, Failure, Page, Request, StreamEvent, Watch, WatchStep};
 
 /// How long a page of a list may take, and how long the API server may take to open a watch.
 const ANSWER_DEADLINE: Duration = Duration::from_secs(60);
@@ -182,8 +182,8 @@ impl Feed {
             self.watch.failed(now, &Failure::unreachable(), random());
         }
         match self.watch.next(now, random()) {
-            Step::Wait(until) | Step::Listen(until) => until,
-            Step::Send(request) => {
+            WatchStep::Wait(until) | WatchStep::Listen(until) => until,
+            WatchStep::Send(request) => {
                 let deadline = now.plus(ANSWER_DEADLINE);
                 let number = self.ask(Purpose::Watch, request, asks);
                 self.connection = Connection::Asking(number, deadline);

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::calls::Calls;
+use super::calls::CallSlots;
 use super::feed::Delivery;
 use crate::api::Kind;
 use crate::lease::{self, Term};
@@ -34,7 +34,7 @@ pub enum Standing {
 
 /// What comes after a turn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Step {
+pub enum ProcessStep {
     /// Turn again once something happens, or then at the latest.
     Wait(Instant),
     /// The lease is lost, and the process ends at once.
@@ -56,7 +56,7 @@ pub trait Tap {
 /// The scheduler, with all that decides what it is told and what it may do.
 pub struct Process {
     scheduler: Scheduler,
-    calls: Calls,
+    calls: CallSlots,
     tap: Option<Box<dyn Tap + Send>>,
     synced: BTreeSet<Kind>,
     /// The kinds that have caught up with the previous leader.
@@ -76,9 +76,9 @@ pub struct Process {
 
 impl Standing {
     /// What follows from a step of the election, in this term.
-    pub fn after(step: &lease::Step, term: Option<Term>) -> Self {
+    pub fn after(step: &lease::ElectionStep, term: Option<Term>) -> Self {
         match (step, term) {
-            (lease::Step::Lost, _) => Self::Lost,
+            (lease::ElectionStep::Lost, _) => Self::Lost,
             (_, Some(term)) => Self::Leading(term),
             (_, None) => Self::Standby,
         }
@@ -90,7 +90,7 @@ impl Process {
     /// leads.
     pub fn new(
         scheduler: Scheduler,
-        calls: Calls,
+        calls: CallSlots,
         elects: bool,
         tap: Option<Box<dyn Tap + Send>>,
         now: Instant,
@@ -179,9 +179,9 @@ impl Process {
     }
 
     /// Lets the scheduler decide, and adds to `out` what is to be carried out now.
-    pub fn turn(&mut self, now: Instant, out: &mut Vec<Effect>) -> Step {
+    pub fn turn(&mut self, now: Instant, out: &mut Vec<Effect>) -> ProcessStep {
         if self.standing == Some(Standing::Lost) {
-            return Step::Lost;
+            return ProcessStep::Lost;
         }
         self.take_term(now);
         self.send(now, out);
@@ -191,14 +191,14 @@ impl Process {
         let wake = self.advance(now, self.credit(now), out);
         self.send(now, out);
         if planted(Bug::WakeInThePast) {
-            return Step::Wait(Instant(0));
+            return ProcessStep::Wait(Instant(0));
         }
         let wakes = [wake, self.calls.next_due(), Some(now.plus(TURN_MAX))];
         let wake = wakes.into_iter().flatten().min().unwrap_or(now);
         let is_idle = wake <= now && out.is_empty();
         self.idle_turns = if is_idle { self.idle_turns.saturating_add(1) } else { 0 };
         let pause = if self.idle_turns < IDLE_TURNS_MAX { Duration::ZERO } else { IDLE_PAUSE };
-        Step::Wait(wake.max(now.plus(pause)))
+        ProcessStep::Wait(wake.max(now.plus(pause)))
     }
 
     /// Tells the scheduler of a term, once it knows all that happened before it, and of every
@@ -261,9 +261,9 @@ impl Process {
 
     /// Waits for answers. Then the reports of the last ones are written, and nothing else is sent:
     /// nobody would read the answer.
-    fn end(&mut self, now: Instant, until: Instant, out: &mut Vec<Effect>) -> Step {
+    fn end(&mut self, now: Instant, until: Instant, out: &mut Vec<Effect>) -> ProcessStep {
         if self.calls.open() > 0 && now < until {
-            return Step::Wait(until);
+            return ProcessStep::Wait(until);
         }
         let (effects, _) = self.decide(now, Credit { binds: 0 });
         let (reports, calls): (Vec<_>, Vec<_>) = effects.into_iter().partition(is_report);
@@ -272,7 +272,7 @@ impl Process {
             self.observe(now, Event::Reply(Reply::new(call.id, Outcome::NotSent)));
         }
         let settled = self.calls.open() == 0 && self.scheduler.in_doubt() == 0;
-        Step::Stopped { settled: settled || planted(Bug::ReleaseInDoubt) }
+        ProcessStep::Stopped { settled: settled || planted(Bug::ReleaseInDoubt) }
     }
 
     fn observe(&mut self, at: Instant, event: Event) {

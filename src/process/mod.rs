@@ -19,12 +19,12 @@ mod series;
 #[cfg(test)]
 mod tests;
 
-pub use backlog::{EVENTS_MAX, Happening, Job, PolicyPatch, Statement, Written};
-pub use calls::{CALLS_MAX, Calls};
+pub use backlog::{EVENTS_MAX, PendingEvent, PolicyPatch, ReportJob, Statement, Written};
+pub use calls::{CALLS_MAX, CallSlots};
 pub use feed::{Ask, Delivery, Feed, Heard, Purpose};
-pub use machine::{Process, Standing, Step, TURN_MAX, Tap};
+pub use machine::{Process, ProcessStep, Standing, TURN_MAX, Tap};
 pub use reports::{Reports, WRITERS};
-pub use series::{Action, Series, Update};
+pub use series::{Action, Series, SeriesUpdate};
 
 use std::time::Duration;
 

@@ -3,7 +3,7 @@
 
 use rustc_hash::FxHashMap;
 
-use super::backlog::{Backlog, EVENTS_MAX, Happening, Job, PolicyPatch, Statement};
+use super::backlog::{Backlog, EVENTS_MAX, PendingEvent, PolicyPatch, ReportJob, Statement};
 use crate::model::Str;
 use crate::scheduler::EffectId;
 
@@ -35,13 +35,13 @@ impl Reports {
     }
 
     /// Returns whether another event had to make room.
-    pub fn add_event(&mut self, happening: Happening) -> bool {
+    pub fn add_event(&mut self, happening: PendingEvent) -> bool {
         self.backlog.add_event(happening)
     }
 
     /// What a free writer writes next, while bindings are under way or not. It counts as busy until
     /// it has written.
-    pub fn next(&mut self, binding: bool) -> Option<Job> {
+    pub fn next(&mut self, binding: bool) -> Option<ReportJob> {
         if !self.has_free_writer(binding) {
             return None;
         }
@@ -94,7 +94,7 @@ impl Reports {
 mod tests {
     use jiff::Timestamp;
 
-    use super::super::{Update, Written};
+    use super::super::{SeriesUpdate, Written};
     use super::*;
     use crate::model::{Instant, PodKey};
     use crate::scheduler::{Condition, LeaseEpoch};
@@ -104,13 +104,13 @@ mod tests {
         for number in 0..events {
             // No namespace has all writers.
             let namespace = format!("shop-{}", number % 2);
-            let update = Update {
+            let update = SeriesUpdate {
                 pod: PodKey::new(namespace, "db-0"),
                 name: number.to_string(),
                 count: 2,
                 last: Timestamp::UNIX_EPOCH,
             };
-            reports.add_event(Happening { what: Written::Series(update), attempts: 0 });
+            reports.add_event(PendingEvent { what: Written::Series(update), attempts: 0 });
         }
         reports
     }
@@ -149,20 +149,20 @@ mod tests {
                 transition: true,
             },
         });
-        assert!(matches!(reports.next(true), Some(Job::Condition(_))));
+        assert!(matches!(reports.next(true), Some(ReportJob::Condition(_))));
     }
 
     #[test]
     fn one_namespace_never_has_all_writers() {
         let mut reports = Reports::default();
         for number in 0..WRITERS {
-            let update = Update {
+            let update = SeriesUpdate {
                 pod: PodKey::new("bad", "db-0"),
                 name: number.to_string(),
                 count: 2,
                 last: Timestamp::UNIX_EPOCH,
             };
-            reports.add_event(Happening { what: Written::Series(update), attempts: 0 });
+            reports.add_event(PendingEvent { what: Written::Series(update), attempts: 0 });
         }
         assert_eq!(writers(&mut reports, false), WRITERS_OF_NAMESPACE);
         reports.written();

@@ -21,7 +21,7 @@ const WRITE_EVERY: Duration = Duration::from_secs(60);
 /// The events that may happen again.
 #[derive(Debug, Default)]
 pub struct Series {
-    running: FxHashMap<Key, Run>,
+    running: FxHashMap<Key, OpenSeries>,
     /// The keys by age, so that the oldest can make room.
     order: VecDeque<Key>,
 }
@@ -35,7 +35,7 @@ struct Key {
 }
 
 #[derive(Debug)]
-struct Run {
+struct OpenSeries {
     pod: PodKey,
     name: String,
     count: u32,
@@ -49,14 +49,14 @@ struct Run {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
     Create,
-    Write(Update),
+    Write(SeriesUpdate),
     /// It has been counted, and is written later.
     Nothing,
 }
 
 /// A series to write.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Update {
+pub struct SeriesUpdate {
     pub pod: PodKey,
     pub name: String,
     pub count: u32,
@@ -92,7 +92,7 @@ impl Series {
     }
 
     /// The series that have grown and were not written for a while. Forgets those that ended.
-    pub fn due(&mut self, now: Instant) -> Vec<Update> {
+    pub fn due(&mut self, now: Instant) -> Vec<SeriesUpdate> {
         let mut due = Vec::new();
         for key in &self.order {
             let Some(run) = self.running.get_mut(key) else {
@@ -117,7 +117,7 @@ impl Series {
     }
 
     fn start(&mut self, key: Key, note: &Note, name: &str, now: Instant, wall: Timestamp) {
-        let run = Run {
+        let run = OpenSeries {
             pod: note.pod.clone(),
             name: name.to_owned(),
             count: 1,
@@ -137,11 +137,11 @@ impl Series {
     }
 }
 
-impl Run {
-    fn write(&mut self, now: Instant) -> Update {
+impl OpenSeries {
+    fn write(&mut self, now: Instant) -> SeriesUpdate {
         self.written = now;
         self.written_count = self.count;
-        Update {
+        SeriesUpdate {
             pod: self.pod.clone(),
             name: self.name.clone(),
             count: self.count,
@@ -205,7 +205,8 @@ mod tests {
             told(&mut series, &failed, second);
         }
         assert_eq!(series.due(at(69)), []);
-        let counts = |updates: Vec<Update>| updates.iter().map(|u| u.count).collect::<Vec<_>>();
+        let counts =
+            |updates: Vec<SeriesUpdate>| updates.iter().map(|u| u.count).collect::<Vec<_>>();
         assert_eq!(counts(series.due(at(70))), [4]);
         assert_eq!(series.due(at(140)), []);
         told(&mut series, &failed, 141);

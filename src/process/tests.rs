@@ -27,7 +27,7 @@ impl Daemon {
         let configuration = resolve(&SchedulerConfiguration::default(), &registry.catalog());
         let scheduler = Scheduler::new(&configuration.unwrap(), &registry, 0).unwrap();
         let now = second(1);
-        Self { process: Process::new(scheduler, Calls::default(), elects, None, now), now }
+        Self { process: Process::new(scheduler, CallSlots::default(), elects, None, now), now }
     }
 
     fn deliver(&mut self, kind: Kind, events: Vec<Event>, caught_up: bool) {
@@ -49,7 +49,7 @@ impl Daemon {
         }
     }
 
-    fn turn(&mut self) -> (Vec<Effect>, Step) {
+    fn turn(&mut self) -> (Vec<Effect>, ProcessStep) {
         let mut effects = Vec::new();
         let step = self.process.turn(self.now, &mut effects);
         effects.retain(|effect| matches!(effect.op, Op::Bind { .. }));
@@ -99,7 +99,7 @@ fn a_leader_decides_once_it_has_caught_up_with_the_one_before() {
     assert_eq!(daemon.turn().0.len(), 1);
     assert!(daemon.process.leads(daemon.now));
     daemon.process.stand(Standing::Lost);
-    assert_eq!(daemon.turn().1, Step::Lost);
+    assert_eq!(daemon.turn().1, ProcessStep::Lost);
 }
 
 #[test]
@@ -110,16 +110,16 @@ fn the_end_waits_for_answers_and_says_whether_a_binding_may_still_land() {
         daemon.deliver(Kind::StorageClass, Vec::new(), false);
         let bind = daemon.turn().0.remove(0);
         daemon.process.stop(daemon.now);
-        assert_eq!(daemon.turn().1, Step::Wait(second(6)), "the binding has no answer yet");
+        assert_eq!(daemon.turn().1, ProcessStep::Wait(second(6)), "the binding has no answer yet");
         match outcome {
             Some(outcome) => daemon.process.answer(daemon.now, Reply::new(bind.id, outcome)),
             None => daemon.now = second(6),
         }
         daemon.turn().1
     };
-    assert_eq!(stop(Some(Outcome::Applied(None))), Step::Stopped { settled: true });
-    assert_eq!(stop(Some(Outcome::Unknown)), Step::Stopped { settled: false });
-    assert_eq!(stop(None), Step::Stopped { settled: false });
+    assert_eq!(stop(Some(Outcome::Applied(None))), ProcessStep::Stopped { settled: true });
+    assert_eq!(stop(Some(Outcome::Unknown)), ProcessStep::Stopped { settled: false });
+    assert_eq!(stop(None), ProcessStep::Stopped { settled: false });
 }
 
 #[test]
@@ -129,7 +129,7 @@ fn a_process_that_is_to_stop_decides_nothing_more() {
     daemon.deliver(Kind::StorageClass, Vec::new(), false);
     daemon.process.stop(daemon.now);
     let (effects, step) = daemon.turn();
-    assert_eq!((effects.len(), step), (0, Step::Stopped { settled: true }));
+    assert_eq!((effects.len(), step), (0, ProcessStep::Stopped { settled: true }));
 }
 
 #[test]
@@ -137,6 +137,6 @@ fn a_process_with_nothing_to_do_sleeps() {
     let mut daemon = Daemon::new(false);
     daemon.list_all_but(Kind::Pod, false);
     daemon.deliver(Kind::Pod, Vec::new(), false);
-    let Step::Wait(until) = daemon.turn().1 else { panic!("it has ended") };
+    let ProcessStep::Wait(until) = daemon.turn().1 else { panic!("it has ended") };
     assert_eq!(until.since(daemon.now), Duration::from_secs(10));
 }

@@ -10,7 +10,7 @@ use crate::model::counted;
 #[serde(rename_all = "camelCase")]
 pub struct Check {
     pub name: &'static str,
-    pub state: State,
+    pub state: CheckState,
     pub text: String,
     /// What helps, or shows more.
     pub command: Option<String>,
@@ -18,7 +18,7 @@ pub struct Check {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub enum State {
+pub enum CheckState {
     Good,
     Problem,
     /// Nobody can tell, or it does not matter here.
@@ -26,9 +26,9 @@ pub enum State {
 }
 
 pub fn check_text(checks: &[Check], screen: &Screen) -> String {
-    let count = |state: State| checks.iter().filter(|check| check.state == state).count();
-    let headline = match count(State::Problem) {
-        0 if count(State::Unknown) > 0 => {
+    let count = |state: CheckState| checks.iter().filter(|check| check.state == state).count();
+    let headline = match count(CheckState::Problem) {
+        0 if count(CheckState::Unknown) > 0 => {
             "Found no problems, but could not check everything.".to_owned()
         }
         0 => "Found no problems.".to_owned(),
@@ -37,9 +37,9 @@ pub fn check_text(checks: &[Check], screen: &Screen) -> String {
     let mut text = screen.paint(Tone::Headline, &headline) + "\n\n";
     for check in checks {
         let (mark, tone) = match check.state {
-            State::Good => ("✓", Tone::Good),
-            State::Problem => ("✗", Tone::Danger),
-            State::Unknown => ("?", Tone::Faint),
+            CheckState::Good => ("✓", Tone::Good),
+            CheckState::Problem => ("✗", Tone::Danger),
+            CheckState::Unknown => ("?", Tone::Faint),
         };
         let line = screen.wrap("", &format!("{mark} {}: {}", check.name, check.text));
         text += &line.replacen(mark, &screen.paint(tone, mark), 1);

@@ -9,7 +9,7 @@ use crate::placement::map::Map;
 
 /// A pod that is on another host in the second placement.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub(super) struct Move {
+pub(super) struct MovedPod {
     /// The name of the pod with its namespace.
     pub name: String,
     /// The hosts before and after; null for none.
@@ -42,7 +42,7 @@ fn stops(map: &Map) -> usize {
 }
 
 /// The pods that are on another host, by name.
-pub(super) fn moves(before: &Map, after: &Map) -> Vec<Move> {
+pub(super) fn moves(before: &Map, after: &Map) -> Vec<MovedPod> {
     let mut hosts: BTreeMap<String, [Option<Str>; 2]> = BTreeMap::new();
     for (place, map) in [before, after].into_iter().enumerate() {
         for database in &map.databases {
@@ -54,5 +54,5 @@ pub(super) fn moves(before: &Map, after: &Map) -> Vec<Move> {
         }
     }
     let moved = hosts.into_iter().filter(|(_, [from, to])| from != to);
-    moved.map(|(name, [from, to])| Move { name, from, to }).collect()
+    moved.map(|(name, [from, to])| MovedPod { name, from, to }).collect()
 }

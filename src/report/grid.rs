@@ -24,13 +24,13 @@ const ANY_HOST: &str = "any of its hosts";
 const STOPS: &str = "stops without";
 
 /// The failure domains of one level, as columns.
-struct Columns<'a> {
-    headers: Vec<Header<'a>>,
+struct GridColumns<'a> {
+    headers: Vec<ColumnHeader<'a>>,
     /// The column of each host; none if the node lacks the label.
     of_host: Vec<Option<usize>>,
 }
 
-struct Header<'a> {
+struct ColumnHeader<'a> {
     /// What the line above says: the wider domain, or what all names start with.
     above: &'a str,
     name: &'a str,
@@ -52,15 +52,15 @@ pub fn grid(map: &Map, databases: &[&Database], screen: &Screen) -> String {
     let room = screen.columns.saturating_sub(other_columns + stops_columns);
     // The narrowest level that fits. Hosts only if no label defines a level.
     let levels = (0..map.levels.len()).rev();
-    let levels = levels.map(|level| Columns::of_level(map, level));
-    let mut levels: Vec<Columns<'_>> = levels.filter(|one| one.headers.len() > 1).collect();
+    let levels = levels.map(|level| GridColumns::of_level(map, level));
+    let mut levels: Vec<GridColumns<'_>> = levels.filter(|one| one.headers.len() > 1).collect();
     if levels.is_empty() {
-        levels.push(Columns::of_hosts(map));
+        levels.push(GridColumns::of_hosts(map));
     }
     let columns = levels.into_iter().find_map(|columns| columns.within(room));
     let mut text = String::new();
     let indent = " ".repeat(name_columns + 4);
-    let columns = columns.unwrap_or_else(Columns::none);
+    let columns = columns.unwrap_or_else(GridColumns::none);
     let [wider, names] = columns.lines();
     if !wider.trim().is_empty() {
         text += &format!("{indent}{}\n", screen.paint(Tone::Headline, wider.trim_end()));
@@ -147,7 +147,7 @@ fn hosts(map: &Map, level: &Str, domain: &Str) -> BTreeSet<usize> {
     inside.map(|(host, _)| host).collect()
 }
 
-impl<'a> Columns<'a> {
+impl<'a> GridColumns<'a> {
     fn none() -> Self {
         Self { headers: Vec::new(), of_host: Vec::new() }
     }
@@ -174,7 +174,7 @@ impl<'a> Columns<'a> {
         }
         let headers = names.into_iter().zip(dots).map(|(name, dots)| {
             let (above, name) = name.rsplit_once('/').unwrap_or(("", name));
-            Header { above, name, dots, width: 0 }
+            ColumnHeader { above, name, dots, width: 0 }
         });
         let mut columns = Self { headers: headers.collect(), of_host };
         columns.set_widths();
@@ -233,7 +233,7 @@ impl<'a> Columns<'a> {
 }
 
 /// How wide these columns are together.
-fn width(headers: &[Header<'_>]) -> usize {
+fn width(headers: &[ColumnHeader<'_>]) -> usize {
     headers.iter().map(|header| header.width + 2).sum::<usize>().saturating_sub(2)
 }
 

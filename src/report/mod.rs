@@ -16,7 +16,7 @@ mod screen;
 mod table;
 mod why;
 
-pub use check::{Check, State, check_text};
+pub use check::{Check, CheckState, check_text};
 pub use drain::drain_text;
 pub use fix::{Fix, fixes_text};
 pub use headline::headline;

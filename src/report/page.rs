@@ -10,7 +10,7 @@ use minijinja::{Environment, context};
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 
-use super::comparison::{self, Move};
+use super::comparison::{self, MovedPod};
 use crate::analysis::audit::Finding;
 use crate::placement::map::Map;
 
@@ -43,14 +43,14 @@ const SCRIPT: &str = concat!(
 
 /// What a page shows: one placement, or two to compare.
 #[derive(Clone, Debug, Serialize)]
-pub struct Page<'a> {
+pub struct HtmlPage<'a> {
     #[serde(skip)]
     headline: String,
     /// Where the data comes from, such as the name of a cluster and a date.
     #[serde(skip)]
     source: &'a str,
     placements: Vec<Placement<'a>>,
-    moves: Vec<Move>,
+    moves: Vec<MovedPod>,
     findings: &'a [Finding],
 }
 
@@ -65,7 +65,7 @@ pub struct Placement<'a> {
 #[error("failed to create the page: {0}")]
 pub struct PageError(#[from] minijinja::Error);
 
-impl<'a> Page<'a> {
+impl<'a> HtmlPage<'a> {
     pub fn new(headline: &str, source: &'a str, map: &'a Map, findings: &'a [Finding]) -> Self {
         Self {
             headline: headline.to_owned(),

@@ -8,7 +8,7 @@ use super::grid::grid;
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
 use super::table::table;
-use crate::analysis::explain::{Change, Explanation};
+use crate::analysis::explain::{Explanation, SuggestedChange};
 use crate::model::{all_of, any_of};
 use crate::placement::map::{Database, Map};
 
@@ -108,7 +108,7 @@ fn fits(pods: &[&Explanation]) -> String {
 }
 
 /// The command that helps, or else what to do.
-fn help(change: &Change, screen: &Screen) -> String {
+fn help(change: &SuggestedChange, screen: &Screen) -> String {
     let action = screen.wrap("  ", &format!("To repair it, {}:", change.change));
     match &change.command {
         Some(command) => format!("{action}  {command}\n"),

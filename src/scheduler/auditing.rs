@@ -9,12 +9,12 @@ use super::audited::{PRESENCE, differs, known};
 use super::event::{Audit, Event, Kind, ObjectChange};
 use crate::metrics;
 use crate::model::{Instant, PodKey, Str};
-use crate::watch::{Comparison, Finding};
+use crate::watch::{CacheComparison, CacheDifference};
 
 /// The audits that run, and what came of those before.
 #[derive(Debug, Default)]
 pub(super) struct Audits {
-    running: BTreeMap<Kind, Comparison>,
+    running: BTreeMap<Kind, CacheComparison>,
     results: AuditResults,
 }
 
@@ -55,7 +55,7 @@ impl Scheduler {
 
     pub(super) fn on_audit(&mut self, kind: Kind, audit: Audit, now: Instant) {
         match audit {
-            Audit::Begin => _ = self.audits.running.insert(kind, Comparison::default()),
+            Audit::Begin => _ = self.audits.running.insert(kind, CacheComparison::default()),
             Audit::Page { items, unreadable } => {
                 let Some(mut comparison) = self.audits.running.remove(&kind) else { return };
                 let items = items.into_iter().filter(|change| change.kind() == Some(kind));
@@ -68,8 +68,8 @@ impl Scheduler {
                 self.note_audit(kind, &findings);
                 for finding in findings {
                     let change = match finding {
-                        Finding::Differs { object, .. } => object,
-                        Finding::Gone { key } => {
+                        CacheDifference::Differs { object, .. } => object,
+                        CacheDifference::Gone { key } => {
                             ObjectChange::deletion(Some(kind), key, Str::default())
                         }
                     };
@@ -79,15 +79,15 @@ impl Scheduler {
         }
     }
 
-    fn note_audit(&mut self, kind: Kind, findings: &[Finding]) {
+    fn note_audit(&mut self, kind: Kind, findings: &[CacheDifference]) {
         let kind = kind.plural();
         metrics::cache_audited(kind);
         let results = &mut self.audits.results;
         results.completed += 1;
         for finding in findings {
             let (key, field) = match finding {
-                Finding::Differs { key, field, .. } => (key, *field),
-                Finding::Gone { key } => (key, PRESENCE),
+                CacheDifference::Differs { key, field, .. } => (key, *field),
+                CacheDifference::Gone { key } => (key, PRESENCE),
             };
             metrics::cache_difference(kind, field);
             tracing::error!(kind, object = %key, field, "The cache differed from the API server.");

@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::binder::{Calls, pause_after};
+use super::binder::{OpenCalls, pause_after};
 use super::effect::{CALL_DEADLINE, EffectId, Op, Outcome};
 use super::event::Reply;
 use crate::framework::{self, Protection};
@@ -35,7 +35,7 @@ pub(super) struct Evictions {
     /// The pods that need room, by uid, until all their victims are leaving.
     rounds: BTreeMap<Str, Round>,
     /// The victims, by uid, until they are deleted.
-    victims: BTreeMap<Str, Victim>,
+    victims: BTreeMap<Str, EvictedPod>,
     /// The pods that the API server does not let go, by uid, until then.
     refused: BTreeMap<Str, (Instant, Protection)>,
     /// Quorate is not allowed to evict any pod, as far as it knows until then.
@@ -54,31 +54,31 @@ pub(super) struct Round {
 }
 
 #[derive(Debug)]
-struct Victim {
+struct EvictedPod {
     pod: Arc<PodInfo>,
     /// The pods that need its room, by uid.
     wanted_by: BTreeSet<Str>,
     /// The text for the condition DisruptionTarget, and for the event.
     condition: Str,
     event: String,
-    state: State,
+    state: RoundState,
     /// The API server was asked to delete the pod.
     is_deletion_sent: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum State {
+enum RoundState {
     /// The nomination is not written yet.
     Planned,
     /// The next call is sent then, if the room is still needed.
-    Due(Instant, Step),
-    Calling(EffectId, Step),
+    Due(Instant, EvictionStep),
+    Calling(EffectId, EvictionStep),
     /// The pod is leaving. The watch may not show it yet.
     Leaving,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Step {
+enum EvictionStep {
     /// Write the condition DisruptionTarget.
     Mark,
     Delete,
@@ -86,13 +86,13 @@ enum Step {
 
 /// The end of a round.
 #[derive(Debug)]
-pub(super) struct Ended {
+pub(super) struct EndedRound {
     pub round: Round,
-    pub how: End,
+    pub how: RoundResult,
 }
 
 #[derive(Debug)]
-pub(super) enum End {
+pub(super) enum RoundResult {
     /// All victims are leaving.
     Evicted,
     /// The nomination was not written, so that nobody was evicted. The API server may give a
@@ -107,16 +107,16 @@ impl Evictions {
     pub(super) fn begin(&mut self, round: Round, victims: &[Arc<PodInfo>]) {
         for pod in victims {
             let victim = self.victims.entry(pod.uid.clone());
-            let victim = victim.or_insert_with(|| Victim::new(pod, &round));
+            let victim = victim.or_insert_with(|| EvictedPod::new(pod, &round));
             victim.wanted_by.insert(round.pod.uid.clone());
         }
         self.rounds.insert(round.pod.uid.clone(), round);
     }
 
     /// What the snapshot does not show yet.
-    pub(super) fn known(&self, now: Instant) -> framework::Evictions {
+    pub(super) fn known(&self, now: Instant) -> framework::KnownEvictions {
         let refused = self.refused.iter().filter(|(_, (until, _))| *until > now);
-        framework::Evictions {
+        framework::KnownEvictions {
             leaving: self.victims.keys().cloned().collect(),
             refused: refused
                 .map(|(uid, (_, reason))| (uid.clone(), reason.clone()))
@@ -136,7 +136,8 @@ impl Evictions {
 
     /// How many pods the API server may still delete although no call is open.
     pub(super) fn in_doubt(&self) -> usize {
-        let due = self.victims.values().filter(|victim| matches!(victim.state, State::Due(..)));
+        let due =
+            self.victims.values().filter(|victim| matches!(victim.state, RoundState::Due(..)));
         due.filter(|victim| victim.is_deletion_sent).count()
     }
 
@@ -152,20 +153,20 @@ impl Evictions {
     pub(super) fn note_leaving(
         &mut self,
         uid: &str,
-        calls: &mut Calls,
+        calls: &mut OpenCalls,
         now: Instant,
-    ) -> Vec<Ended> {
+    ) -> Vec<EndedRound> {
         let victim = self.victims.get_mut(uid).filter(|_| !planted(Bug::EvictTwice));
         let Some(victim) = victim else { return Vec::new() };
-        if victim.is_deletion_sent && victim.state != State::Leaving {
+        if victim.is_deletion_sent && victim.state != RoundState::Leaving {
             victim.report(calls, now);
         }
-        victim.state = State::Leaving;
+        victim.state = RoundState::Leaving;
         self.evicted()
     }
 
     /// A pod loses its node without being evicted. Returns the rounds that end with it.
-    pub(super) fn note_moved(&mut self, uid: &str) -> Vec<Ended> {
+    pub(super) fn note_moved(&mut self, uid: &str) -> Vec<EndedRound> {
         let Some(victim) = self.victims.get_mut(uid) else { return Vec::new() };
         victim.wanted_by.clear();
         if !victim.may_be_deleted() {
@@ -175,7 +176,7 @@ impl Evictions {
     }
 
     /// A pod is deleted. Returns the rounds that end with it.
-    pub(super) fn forget(&mut self, uid: &str) -> Vec<Ended> {
+    pub(super) fn forget(&mut self, uid: &str) -> Vec<EndedRound> {
         self.end(uid);
         self.refused.remove(uid);
         match self.victims.remove(uid) {
@@ -188,9 +189,9 @@ impl Evictions {
     pub(super) fn on_reply(
         &mut self,
         reply: &Reply,
-        calls: &mut Calls,
+        calls: &mut OpenCalls,
         now: Instant,
-    ) -> Vec<Ended> {
+    ) -> Vec<EndedRound> {
         let mut rounds = self.rounds.iter();
         let nominated = rounds.find(|(_, round)| round.nomination == Some(reply.id));
         let mut victims = self.victims.iter();
@@ -222,9 +223,9 @@ impl Evictions {
     }
 
     /// Sends the calls that are due.
-    pub(super) fn go_on(&mut self, calls: &mut Calls, now: Instant) {
+    pub(super) fn go_on(&mut self, calls: &mut OpenCalls, now: Instant) {
         for victim in self.victims.values_mut() {
-            if let State::Due(at, step) = victim.state
+            if let RoundState::Due(at, step) = victim.state
                 && at <= now
             {
                 victim.call(step, calls, now);
@@ -235,65 +236,67 @@ impl Evictions {
     /// When the next call is due.
     pub(super) fn next_due(&self) -> Option<Instant> {
         let due = self.victims.values().filter_map(|victim| match victim.state {
-            State::Due(at, _) => Some(at),
+            RoundState::Due(at, _) => Some(at),
             _ => None,
         });
         due.min()
     }
 
-    fn on_nominated(&mut self, uid: &Str, reply: &Reply, now: Instant) -> Option<Ended> {
+    fn on_nominated(&mut self, uid: &Str, reply: &Reply, now: Instant) -> Option<EndedRound> {
         let how = match &reply.outcome {
             Outcome::Applied(_) => {
                 self.rounds.get_mut(uid)?.nomination = None;
                 let victims = self.victims.values_mut();
                 let planned = victims
-                    .filter(|one| one.state == State::Planned && one.wanted_by.contains(uid));
-                planned.for_each(|victim| victim.state = State::Due(now, Step::Mark));
+                    .filter(|one| one.state == RoundState::Planned && one.wanted_by.contains(uid));
+                planned.for_each(|victim| victim.state = RoundState::Due(now, EvictionStep::Mark));
                 return None;
             }
             // The pod is deleted or has a node, or nothing can be written now.
             Outcome::Refused { code: 404 | 409 | 422 | 429, .. }
             | Outcome::NotSent
-            | Outcome::Unknown => End::NotNominated(None),
+            | Outcome::Unknown => RoundResult::NotNominated(None),
             Outcome::Refused { .. } => {
                 let reason = format!("failed to nominate a node: {}", reply.message);
-                End::NotNominated(Some(reason.into()))
+                RoundResult::NotNominated(Some(reason.into()))
             }
         };
-        Some(Ended { round: self.end(uid)?, how })
+        Some(EndedRound { round: self.end(uid)?, how })
     }
 
     fn on_called(
         &mut self,
         uid: &Str,
         reply: &Reply,
-        calls: &mut Calls,
+        calls: &mut OpenCalls,
         now: Instant,
-    ) -> Vec<Ended> {
+    ) -> Vec<EndedRound> {
         let Some(victim) = self.victims.get_mut(uid) else { return Vec::new() };
-        let State::Calling(_, step) = victim.state else { return Vec::new() };
+        let RoundState::Calling(_, step) = victim.state else { return Vec::new() };
         victim.state = match &reply.outcome {
-            Outcome::Applied(_) if step == Step::Mark => State::Due(now, Step::Delete),
+            Outcome::Applied(_) if step == EvictionStep::Mark => {
+                RoundState::Due(now, EvictionStep::Delete)
+            }
             Outcome::Applied(_) => {
                 victim.report(calls, now);
-                State::Leaving
+                RoundState::Leaving
             }
             // The pod is deleted. Another one may have its name.
-            Outcome::Refused { code: 404 | 409 | 422, .. } => State::Leaving,
+            Outcome::Refused { code: 404 | 409 | 422, .. } => RoundState::Leaving,
             Outcome::Refused { code: 429, retry_after } => {
-                State::Due(now.plus(pause_after(*retry_after)), step)
+                RoundState::Due(now.plus(pause_after(*retry_after)), step)
             }
-            Outcome::NotSent | Outcome::Unknown => State::Due(now.plus(RETRY_AFTER), step),
+            Outcome::NotSent | Outcome::Unknown => RoundState::Due(now.plus(RETRY_AFTER), step),
             Outcome::Refused { .. } => {
-                victim.state = State::Planned;
+                victim.state = RoundState::Planned;
                 let key = &victim.pod.key;
                 let reason: Str = format!("failed to evict {key}: {}", reply.message).into();
                 let preemptors = victim.wanted_by.clone();
                 self.refuse(uid, &reason, now);
                 self.spare(uid);
                 let ended = preemptors.iter().filter_map(|uid| self.end(uid));
-                let how = || End::Refused(reason.clone());
-                return ended.map(|round| Ended { round, how: how() }).collect();
+                let how = || RoundResult::Refused(reason.clone());
+                return ended.map(|round| EndedRound { round, how: how() }).collect();
             }
         };
         self.spare(uid);
@@ -303,7 +306,7 @@ impl Evictions {
     /// Forgets a victim that nobody wants to leave any more, unless it is leaving already.
     fn spare(&mut self, uid: &str) {
         let victim = self.victims.get(uid);
-        if victim.is_some_and(|one| one.wanted_by.is_empty() && one.state != State::Leaving) {
+        if victim.is_some_and(|one| one.wanted_by.is_empty() && one.state != RoundState::Leaving) {
             self.victims.remove(uid);
         }
     }
@@ -332,19 +335,19 @@ impl Evictions {
     }
 
     /// Ends the rounds whose victims are all leaving.
-    fn evicted(&mut self) -> Vec<Ended> {
-        let stay = self.victims.values().filter(|victim| victim.state != State::Leaving);
+    fn evicted(&mut self) -> Vec<EndedRound> {
+        let stay = self.victims.values().filter(|victim| victim.state != RoundState::Leaving);
         let waiting: BTreeSet<Str> = stay.flat_map(|victim| victim.wanted_by.clone()).collect();
         let rounds = self.rounds.iter();
         let over =
             rounds.filter(|(uid, round)| round.nomination.is_none() && !waiting.contains(*uid));
         let over: Vec<Str> = over.map(|(uid, _)| uid.clone()).collect();
         let ended = over.iter().filter_map(|uid| self.end(uid));
-        ended.map(|round| Ended { round, how: End::Evicted }).collect()
+        ended.map(|round| EndedRound { round, how: RoundResult::Evicted }).collect()
     }
 }
 
-impl Victim {
+impl EvictedPod {
     fn new(pod: &Arc<PodInfo>, round: &Round) -> Self {
         let profile = &round.pod.template.scheduler_name;
         Self {
@@ -352,37 +355,38 @@ impl Victim {
             wanted_by: BTreeSet::new(),
             condition: format!("{profile}: preempting to accommodate a higher priority pod").into(),
             event: format!("Preempted by pod {} on node {}", round.pod.uid, round.node),
-            state: State::Planned,
+            state: RoundState::Planned,
             is_deletion_sent: false,
         }
     }
 
     fn awaits(&self, id: EffectId) -> bool {
-        matches!(self.state, State::Calling(call, _) if call == id)
+        matches!(self.state, RoundState::Calling(call, _) if call == id)
     }
 
     fn may_be_deleted(&self) -> bool {
-        matches!(self.state, State::Leaving | State::Calling(_, Step::Delete))
+        matches!(self.state, RoundState::Leaving | RoundState::Calling(_, EvictionStep::Delete))
     }
 
-    fn call(&mut self, step: Step, calls: &mut Calls, now: Instant) {
-        let (pod, uid) = (self.pod.key.clone(), self.pod.uid.clone());
+    fn call(&mut self, step: EvictionStep, calls: &mut OpenCalls, now: Instant) {
+        let pod = self.pod.key.clone();
+        let uid = self.pod.uid.clone();
         let op = match step {
-            Step::Mark => Op::MarkVictim {
+            EvictionStep::Mark => Op::MarkVictim {
                 pod,
                 uid,
                 message: self.condition.clone(),
                 observed_generation: self.pod.generation,
             },
-            Step::Delete => {
+            EvictionStep::Delete => {
                 self.is_deletion_sent = true;
                 Op::DeletePod { pod, uid }
             }
         };
-        self.state = State::Calling(calls.send(&self.pod, op, CALL_DEADLINE, now), step);
+        self.state = RoundState::Calling(calls.send(&self.pod, op, CALL_DEADLINE, now), step);
     }
 
-    fn report(&self, calls: &mut Calls, now: Instant) {
+    fn report(&self, calls: &mut OpenCalls, now: Instant) {
         let text = &self.event;
         tracing::info!(pod = %self.pod.key, %text, "A pod was evicted.");
         calls.record(&self.pod, "Normal", "Preempted", "Preempting", text, now);

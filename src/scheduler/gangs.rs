@@ -39,7 +39,7 @@ struct Failed {
 }
 
 /// What came of a pod of a group.
-enum Fate {
+enum MemberResult {
     Placed(Decision),
     Refused(Diagnosis),
     /// The result was clear without it.
@@ -48,7 +48,7 @@ enum Fate {
 
 /// One try to place a group.
 struct Attempt {
-    fates: Vec<(QueuedPod, Fate)>,
+    fates: Vec<(QueuedPod, MemberResult)>,
     /// How many pods of the group have a node, those that had one before included.
     placed: usize,
     /// How many were not tried.
@@ -194,19 +194,22 @@ impl Scheduler {
             let is_clear = attempt.error.is_some()
                 || attempt.placed >= gang.min_count
                 || attempt.placed + attempt.remaining < gang.min_count;
-            let fate =
-                if is_clear { Fate::Untried } else { self.try_member(&member, &mut attempt) };
+            let fate = if is_clear {
+                MemberResult::Untried
+            } else {
+                self.try_member(&member, &mut attempt)
+            };
             attempt.fates.push((member, fate));
         }
         attempt
     }
 
-    fn try_member(&mut self, member: &QueuedPod, attempt: &mut Attempt) -> Fate {
+    fn try_member(&mut self, member: &QueuedPod, attempt: &mut Attempt) -> MemberResult {
         attempt.remaining -= 1;
         let uid = &member.pod.uid;
         let profile = &member.pod.template.scheduler_name;
         let Some(framework) = self.frameworks.get(profile) else {
-            return Fate::Untried;
+            return MemberResult::Untried;
         };
         let stopwatch = metrics::time_attempt();
         let view = self.cache.snapshot.view();
@@ -214,16 +217,16 @@ impl Scheduler {
             Verdict::Node(decision) => {
                 self.cache.assume(uid, &decision.node, &decision.claims);
                 attempt.placed += 1;
-                Fate::Placed(decision)
+                MemberResult::Placed(decision)
             }
             Verdict::Unschedulable(diagnosis) => {
                 stopwatch.end("unschedulable", profile);
-                Fate::Refused(diagnosis)
+                MemberResult::Refused(diagnosis)
             }
             Verdict::Failed(error) => {
                 stopwatch.end("error", profile);
                 attempt.error = Some((uid.clone(), error));
-                Fate::Untried
+                MemberResult::Untried
             }
         }
     }
@@ -233,7 +236,7 @@ impl Scheduler {
         for (member, fate) in attempt.fates {
             let profile = &member.pod.template.scheduler_name;
             match (fate, self.frameworks.get(profile).cloned()) {
-                (Fate::Placed(decision), Some(framework)) => {
+                (MemberResult::Placed(decision), Some(framework)) => {
                     self.bind(&member, framework, decision, load, now);
                 }
                 _ => self.queue.put_back(&member.pod.uid),
@@ -245,7 +248,7 @@ impl Scheduler {
     fn give_up_gang(&mut self, attempt: Attempt, gang: &Gang, now: Instant) {
         let Attempt { fates, placed, remaining, error } = attempt;
         for (member, fate) in fates.iter().rev() {
-            if matches!(fate, Fate::Placed(_)) {
+            if matches!(fate, MemberResult::Placed(_)) {
                 self.cache.forget(&member.pod.uid);
             }
         }
@@ -263,7 +266,7 @@ impl Scheduler {
                         self.fail(&member.pod, error, now);
                     }
                 }
-                (None, Fate::Refused(diagnosis)) => {
+                (None, MemberResult::Refused(diagnosis)) => {
                     let message = diagnosis.message();
                     self.refuse_member(member, UNSCHEDULABLE, &message, Some(diagnosis), now);
                 }

@@ -291,8 +291,11 @@ fn is_about_storage(change: &ObjectChange) -> bool {
 }
 
 fn storage<'a, T>(
-    event: fn(framework::Change<'a, T>) -> StorageEvent<'a>,
+    event: fn(framework::ChangedObject<'a, T>) -> StorageEvent<'a>,
     replaced: &'a Replaced<T>,
 ) -> ClusterEvent<'a> {
-    ClusterEvent::Storage(event(framework::Change::new(replaced.old.as_ref(), &replaced.new)))
+    ClusterEvent::Storage(event(framework::ChangedObject::new(
+        replaced.old.as_ref(),
+        &replaced.new,
+    )))
 }

@@ -33,7 +33,7 @@ use xxhash_rust::xxh3::Xxh3;
 
 pub use self::auditing::AuditResults;
 use self::auditing::Audits;
-use self::binder::{Binder, Binding, Load};
+use self::binder::{Binder, Load, OpenBinding};
 use self::cycle::{Decision, Verdict};
 pub use self::effect::{
     CALL_DEADLINE, Condition, Credit, Effect, EffectId, LeaseEpoch, Note, Op, Outcome,
@@ -281,7 +281,7 @@ impl Scheduler {
             // Others may have the room that was kept for it, even if the binding fails.
             self.wake_after_removal(pod, now);
         }
-        let binding = Binding::new(pod.clone(), framework, decision, queued.no_answer, now);
+        let binding = OpenBinding::new(pod.clone(), framework, decision, queued.no_answer, now);
         if load.room == 0 || load.full_of(pod).is_some() {
             return self.binder.start_later(binding);
         }

@@ -23,12 +23,12 @@ pub const COUNTS_FOR: Duration = Duration::from_millis(500);
 /// The pods of others with a node that is set aside, by uid.
 #[derive(Debug, Default)]
 pub(super) struct Nominations {
-    due: BTreeMap<Str, Check>,
+    due: BTreeMap<Str, NominationCheck>,
 }
 
 /// When to look at a nomination again.
 #[derive(Clone, Copy, Debug)]
-struct Check {
+struct NominationCheck {
     at: Instant,
     /// Pods were leaving the node the last time.
     had_victims: bool,
@@ -50,7 +50,7 @@ impl Scheduler {
         if pod.nominated_node.is_empty() || (is_ours && waits) || planted(Bug::TrustNominations) {
             self.nominations.due.remove(&pod.uid);
         } else if self.cache.snapshot.is_nominated(&pod.uid, &pod.nominated_node) {
-            let check = Check { at: now.plus(COUNTS_FOR), had_victims: false };
+            let check = NominationCheck { at: now.plus(COUNTS_FOR), had_victims: false };
             self.nominations.due.entry(pod.uid.clone()).or_insert(check);
         }
     }
@@ -65,13 +65,14 @@ impl Scheduler {
     /// Ends the nominations that nobody needs any more.
     pub(super) fn end_nominations(&mut self, now: Instant) {
         let due = self.nominations.due.iter().filter(|(_, check)| check.at <= now);
-        let due: Vec<(Str, Check)> = due.map(|(uid, check)| (uid.clone(), *check)).collect();
+        let due: Vec<(Str, NominationCheck)> =
+            due.map(|(uid, check)| (uid.clone(), *check)).collect();
         for (uid, check) in due {
             self.nominations.due.remove(&uid);
             let Some(pod) = self.cache.pod(&uid).cloned() else { continue };
             let has_victims = is_being_left(&self.cache.snapshot, &pod.nominated_node);
             if has_victims || check.had_victims {
-                let next = Check { at: now.plus(COUNTS_FOR), had_victims: has_victims };
+                let next = NominationCheck { at: now.plus(COUNTS_FOR), had_victims: has_victims };
                 self.nominations.due.insert(uid, next);
             } else if self.cache.end_nomination(&uid, &pod.nominated_node) {
                 self.wake_after_removal(&pod, now);

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::Scheduler;
-use super::evictions::{End, Ended, Round};
+use super::evictions::{EndedRound, Round, RoundResult};
 use super::report::Refusal;
 use crate::framework::{Candidate, Diagnosis, Framework, PostFiltered};
 use crate::metrics;
@@ -197,14 +197,14 @@ impl Scheduler {
     }
 
     /// Does what follows from the end of rounds.
-    pub(super) fn end_rounds(&mut self, ended: Vec<Ended>, now: Instant) {
-        for Ended { round, how } in ended {
+    pub(super) fn end_rounds(&mut self, ended: Vec<EndedRound>, now: Instant) {
+        for EndedRound { round, how } in ended {
             let pod = self.cache.pod(&round.pod.uid).cloned().unwrap_or(round.pod);
             let waits = self.queue.get(&pod.uid).is_some() && !self.binder.has(&pod.uid);
             match how {
                 _ if !waits => {}
-                End::Evicted => self.queue.note_evicted(&pod.uid),
-                End::NotNominated(reason) => {
+                RoundResult::Evicted => self.queue.note_evicted(&pod.uid),
+                RoundResult::NotNominated(reason) => {
                     if let Some(reason) = reason {
                         self.report_refusal(&pod, &round.message, &reason, now);
                     }
@@ -213,7 +213,7 @@ impl Scheduler {
                         self.wake_after_removal(&pod, now);
                     }
                 }
-                End::Refused(reason) => {
+                RoundResult::Refused(reason) => {
                     self.report_refusal(&pod, &round.message, &reason, now);
                     self.take_back_nomination(&pod, &round.node, now);
                     // The next attempt looks for other victims.

@@ -21,7 +21,7 @@ pub const SCHEMA: &str = "quorate.dev/recording/v2";
 
 /// The first line: how to build the scheduler.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Header {
+pub struct RecordingHeader {
     pub schema: String,
     /// The version of Quorate that recorded.
     pub version: String,
@@ -36,7 +36,7 @@ pub struct Header {
 /// Any other line: one call.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub enum Call<E = Event> {
+pub enum RecordedCall<E = Event> {
     Observe {
         at: Instant,
         event: E,
@@ -94,7 +94,7 @@ pub enum RecordingError {
     Empty,
 }
 
-impl Header {
+impl RecordingHeader {
     pub fn new(version: &str, seed: u64, config: Option<String>) -> Self {
         let schema = SCHEMA.to_owned();
         let version = version.to_owned();
@@ -128,9 +128,9 @@ impl Header {
 
 impl<R: BufRead> Reader<R> {
     /// Reads the header.
-    pub fn open(input: R) -> Result<(Header, Self), RecordingError> {
+    pub fn open(input: R) -> Result<(RecordingHeader, Self), RecordingError> {
         let mut reader = Self { input, line: 0, cut_short: false };
-        let header: Header = reader.next_line()?.ok_or(RecordingError::Empty)?;
+        let header: RecordingHeader = reader.next_line()?.ok_or(RecordingError::Empty)?;
         if header.schema != SCHEMA {
             let found = header.schema;
             return Err(RecordingError::Schema { found });
@@ -140,7 +140,7 @@ impl<R: BufRead> Reader<R> {
 
     /// The next call, or none at the end. A last line without its end is not a call: whoever wrote
     /// it was killed before it took effect.
-    pub fn next_call(&mut self) -> Result<Option<Call>, RecordingError> {
+    pub fn next_call(&mut self) -> Result<Option<RecordedCall>, RecordingError> {
         self.next_line()
     }
 
@@ -169,11 +169,11 @@ pub fn replay<R: BufRead>(
     let mut effects = Vec::new();
     while let Some(call) = reader.next_call()? {
         match call {
-            Call::Observe { at, event } => {
+            RecordedCall::Observe { at, event } => {
                 scheduler.observe(at, event);
                 replay.events += 1;
             }
-            Call::Advance { now, credit, effects: recorded } => {
+            RecordedCall::Advance { now, credit, effects: recorded } => {
                 scheduler.advance(now, credit, &mut effects);
                 replay.note_advance(&effects, recorded);
                 effects.clear();

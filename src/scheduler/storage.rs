@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::Scheduler;
-use super::binder::Binding;
+use super::binder::OpenBinding;
 use crate::framework::{ClusterEvent, StorageEvent};
 use crate::model::Instant;
 
@@ -24,7 +24,7 @@ impl Scheduler {
     }
 
     /// A binding has failed: others may have what was decided for its claims.
-    pub(super) fn free_claims(&mut self, binding: Option<&Binding>, now: Instant) {
+    pub(super) fn free_claims(&mut self, binding: Option<&OpenBinding>, now: Instant) {
         if binding.is_some_and(|binding| !binding.claims.is_empty()) {
             self.wake(&ClusterEvent::Storage(StorageEvent::Freed), now);
         }

@@ -1,7 +1,7 @@
 //! What the binder reports, applied to cache and queue.
 
 use super::Scheduler;
-use super::binder::{Binding, Load, Requeue, Update};
+use super::binder::{Load, OpenBinding, Requeue, Update};
 use super::event::{Change, Reply};
 use crate::api;
 use crate::framework::UNSUPPORTED_FIELDS;
@@ -76,7 +76,7 @@ impl Scheduler {
     }
 
     /// Frees the room of a pod that is not bound, and puts the pod back into the queue.
-    fn requeue(&mut self, binding: &Binding, requeue: Requeue, now: Instant) {
+    fn requeue(&mut self, binding: &OpenBinding, requeue: Requeue, now: Instant) {
         let uid = &binding.pod.uid;
         self.cache.forget(uid);
         // The pod would keep others away from its nominated node. This can be another node than

@@ -7,11 +7,11 @@ use crate::model::Instant;
 
 /// Entries sorted by time. Entries with the same time keep the order in which they were added.
 pub struct Agenda<T> {
-    entries: BinaryHeap<Reverse<Entry<T>>>,
+    entries: BinaryHeap<Reverse<AgendaEntry<T>>>,
     sequence: u64,
 }
 
-struct Entry<T> {
+struct AgendaEntry<T> {
     at: Instant,
     sequence: u64,
     what: T,
@@ -20,7 +20,7 @@ struct Entry<T> {
 impl<T> Agenda<T> {
     pub fn push(&mut self, at: Instant, what: T) {
         self.sequence += 1;
-        self.entries.push(Reverse(Entry { at, sequence: self.sequence, what }));
+        self.entries.push(Reverse(AgendaEntry { at, sequence: self.sequence, what }));
     }
 
     /// When the next entry is due.
@@ -47,21 +47,21 @@ impl<T> Default for Agenda<T> {
     }
 }
 
-impl<T> PartialEq for Entry<T> {
+impl<T> PartialEq for AgendaEntry<T> {
     fn eq(&self, other: &Self) -> bool {
         self.cmp(other).is_eq()
     }
 }
 
-impl<T> Eq for Entry<T> {}
+impl<T> Eq for AgendaEntry<T> {}
 
-impl<T> PartialOrd for Entry<T> {
+impl<T> PartialOrd for AgendaEntry<T> {
     fn partial_cmp(&self, other: &Self) -> Option<std::cmp::Ordering> {
         Some(self.cmp(other))
     }
 }
 
-impl<T> Ord for Entry<T> {
+impl<T> Ord for AgendaEntry<T> {
     fn cmp(&self, other: &Self) -> std::cmp::Ordering {
         (self.at, self.sequence).cmp(&(other.at, other.sequence))
     }

@@ -21,7 +21,7 @@ pub struct ApiServer {
 
 /// The result of a call.
 #[derive(Debug)]
-pub struct Answer {
+pub struct CallResult {
     pub outcome: Outcome,
     /// The pod in the answer.
     pub pod: Option<Box<api::Pod>>,
@@ -66,11 +66,11 @@ impl ApiServer {
     }
 
     /// Carries out a call of the scheduler.
-    pub fn call(&mut self, op: &Op) -> Answer {
+    pub fn call(&mut self, op: &Op) -> CallResult {
         if let Op::Write { write } = op {
             return match self.storage.apply(write) {
                 Ok((version, event)) => {
-                    Answer { outcome: Outcome::Applied(Some(version)), pod: None, event }
+                    CallResult { outcome: Outcome::Applied(Some(version)), pod: None, event }
                 }
                 Err(code) => refused(code),
             };
@@ -88,7 +88,7 @@ impl ApiServer {
         let pod = key.filter(|_| told).and_then(|key| self.pods.get(key)).cloned().map(Box::new);
         self.bound += usize::from(matches!(op, Op::Bind { .. }));
         let version = pod.as_ref().map(|pod| pod.metadata.resource_version.clone());
-        Answer { outcome: Outcome::Applied(version), pod, event }
+        CallResult { outcome: Outcome::Applied(version), pod, event }
     }
 
     fn write(&mut self, key: PodKey, mut pod: api::Pod) -> Event {
@@ -99,8 +99,8 @@ impl ApiServer {
     }
 }
 
-fn refused(code: u16) -> Answer {
-    Answer { outcome: Outcome::Refused { code, retry_after: None }, pod: None, event: None }
+fn refused(code: u16) -> CallResult {
+    CallResult { outcome: Outcome::Refused { code, retry_after: None }, pod: None, event: None }
 }
 
 #[cfg(test)]

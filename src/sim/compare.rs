@@ -9,7 +9,7 @@ use crate::placement::map::Map;
 /// The result of one strategy.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Comparison {
+pub struct StrategyResult {
     /// The strategy.
     pub profile: Placer,
     pub placed: usize,

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant as Clock};
 
-use super::shapes::{self, Shape};
+use super::shapes::{self, PodShape};
 use crate::api;
 use crate::config::EffectiveConfiguration;
 use crate::framework::{ProfileError, Registry};
@@ -13,7 +13,7 @@ use crate::scheduler::{Credit, Effect, Event, Op, Outcome, Reply, Scheduler};
 /// What to measure.
 #[derive(Clone, Copy, Debug)]
 pub struct Measured {
-    pub shape: Shape,
+    pub shape: PodShape,
     pub nodes: usize,
     /// The number of pods that are on nodes at the start.
     pub placed: usize,
@@ -126,11 +126,11 @@ impl CoreBench {
 }
 
 /// The node of a pod that is placed before the measurement. It respects the rules of the pod.
-fn home(shape: Shape, number: usize, nodes: &[api::Node]) -> crate::model::Str {
+fn home(shape: PodShape, number: usize, nodes: &[api::Node]) -> crate::model::Str {
     let group = number / shapes::GROUP_SIZE;
     let member = number % shapes::GROUP_SIZE;
     // Neighbours are in different zones. There are three zones.
-    let step = if shape == Shape::Affinity { 3 * member } else { member };
+    let step = if shape == PodShape::Affinity { 3 * member } else { member };
     let node = nodes.get((3 * group + step) % nodes.len().max(1));
     node.map(|node| node.metadata.name.clone()).unwrap_or_default()
 }

@@ -10,7 +10,7 @@ use crate::api::{self, Change, ObjectChange, Objects};
 use crate::groups;
 use crate::model::{CollectSorted, Str};
 use crate::placement::risk::Risk;
-use crate::placement::{ClusterStanding, FailureDomains, GroupStanding, Primaries, Topology};
+use crate::placement::{ClusterStanding, FailureDomains, GroupStanding, PrimarySpread, Topology};
 use crate::snapshot::Snapshot;
 
 /// The databases of a cluster.
@@ -21,17 +21,17 @@ pub struct Databases {
     /// lose any voter.
     pub quorums_lost_by_one_domain: usize,
     /// The groups, each with a domain that would stop it.
-    pub lost: Vec<Lost>,
+    pub lost: Vec<GroupLoss>,
     /// Groups that are not spread over a level as their rule requires.
-    pub degraded: Vec<Degraded>,
+    pub degraded: Vec<DegradedGroup>,
     pub risk: Risk,
-    pub primaries: Primaries,
+    pub primaries: PrimarySpread,
 }
 
 /// A group and a domain whose failure would stop it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Lost {
+pub struct GroupLoss {
     pub group: Str,
     pub level: Str,
     pub domain: Str,
@@ -40,7 +40,7 @@ pub struct Lost {
 /// A level over which a group is not spread as its rule requires.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Degraded {
+pub struct DegradedGroup {
     /// The namespace, the cluster and the part.
     pub group: Str,
     /// The node label.
@@ -55,11 +55,11 @@ impl Databases {
         let view = picture.view();
         let domains = FailureDomains::of(&view, topology);
         let standing = ClusterStanding::of(&view, &domains);
-        let lost: Vec<Lost> = standing.groups.iter().flat_map(Lost::of_group).collect();
+        let lost: Vec<GroupLoss> = standing.groups.iter().flat_map(GroupLoss::of_group).collect();
         Self {
             quorums_lost_by_one_domain: lost.len(),
             lost,
-            degraded: standing.groups.iter().flat_map(Degraded::of_group).collect(),
+            degraded: standing.groups.iter().flat_map(DegradedGroup::of_group).collect(),
             risk: standing.totals.risk(&view, seed),
             primaries: standing.totals.primaries(&view),
         }
@@ -82,7 +82,7 @@ impl Databases {
     }
 }
 
-impl Lost {
+impl GroupLoss {
     fn of_group(group: &GroupStanding<'_>) -> Vec<Self> {
         let name: Str = group.key.to_string().into();
         let lost = group.spread_levels().flat_map(|level| {
@@ -96,7 +96,7 @@ impl Lost {
     }
 }
 
-impl Degraded {
+impl DegradedGroup {
     fn of_group(group: &GroupStanding<'_>) -> Vec<Self> {
         let name: Str = group.key.to_string().into();
         let degraded = group.degraded().map(|level| Self {

@@ -59,7 +59,7 @@ pub fn place(
     if pods.len() > PODS_MAX || nodes > NODES_MAX {
         return Err(ExactError::TooLarge { pods: pods.len(), nodes });
     }
-    let mut search = Search::new(framework, picture, pods);
+    let mut search = ExactSearch::new(framework, picture, pods);
     search.from(0, 0)?;
     let best = search.best.map(|(_, _, nodes)| nodes).unwrap_or_default();
     for (pod, node) in pods.iter().zip(&best) {
@@ -80,7 +80,7 @@ struct GroupCost {
     least: [u32; LEVELS.len()],
 }
 
-struct Search<'a> {
+struct ExactSearch<'a> {
     framework: &'a Framework,
     picture: &'a mut Snapshot,
     pods: &'a [Arc<PodInfo>],
@@ -96,7 +96,7 @@ struct Search<'a> {
     steps: u32,
 }
 
-impl<'a> Search<'a> {
+impl<'a> ExactSearch<'a> {
     fn new(framework: &'a Framework, picture: &'a mut Snapshot, pods: &'a [Arc<PodInfo>]) -> Self {
         let domains = domains(picture);
         let mut voters: BTreeMap<GroupKey, (Membership, u32)> = BTreeMap::new();

@@ -27,7 +27,7 @@ pub enum Placer {
 }
 
 /// A configuration that can be used with several bases.
-pub struct Settings {
+pub struct PlacerSettings {
     written: SchedulerConfiguration,
     /// The path of the file; none for the shipped configuration.
     path: Option<PathBuf>,
@@ -74,7 +74,7 @@ impl FromStr for Placer {
     }
 }
 
-impl Settings {
+impl PlacerSettings {
     /// Reads a configuration, or uses the shipped one.
     pub fn read(file: Option<&Path>, registry: &Registry) -> Result<Self, SimulationError> {
         let catalog = registry.catalog();

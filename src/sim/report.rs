@@ -8,13 +8,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 use xxhash_rust::xxh3::Xxh3;
 
-pub use self::claims::{ClaimReport, Claims};
-use super::compare::Comparison;
+pub use self::claims::{ClaimReport, ClaimsReport};
+use super::compare::StrategyResult;
 use super::databases::Databases;
 use super::experiment::Run;
 use super::placer::Placer;
-use super::scaling::Step;
-use super::world::World;
+use super::scaling::ScalingStep;
+use super::world::SimulatedCluster;
 use crate::api;
 use crate::model::{CPU, CollectSorted, Instant, MEMORY, PodKey, Str};
 use crate::placement::map::Map;
@@ -59,7 +59,7 @@ pub struct SimulationReport {
     #[serde(flatten)]
     pub databases: Databases,
     /// The results of all strategies.
-    pub compare: Vec<Comparison>,
+    pub compare: Vec<StrategyResult>,
     /// The pods that were pending at the start, for all runs in order.
     pub pods: Vec<PodReport>,
     /// The claims that had no volume when they were created, for all runs in order.
@@ -90,12 +90,12 @@ pub struct RunReport {
     pub utilisation: BTreeMap<Str, Utilisation>,
     pub spread: Vec<Spread>,
     /// How many claims got a volume.
-    pub claims: Claims,
+    pub claims: ClaimsReport,
     pub decisions_hash: String,
     #[serde(flatten)]
     pub databases: Databases,
     /// The results of each scaling step.
-    pub steps: Vec<Step>,
+    pub steps: Vec<ScalingStep>,
     /// The nodes of the databases at the end.
     #[serde(skip)]
     pub map: Option<Map>,
@@ -136,19 +136,19 @@ pub struct Spread {
     pub workload: Str,
     pub placed: usize,
     /// The levels whose label a node of these pods has.
-    pub levels: BTreeMap<&'static str, Level>,
+    pub levels: BTreeMap<&'static str, LevelSpread>,
 }
 
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Level {
+pub struct LevelSpread {
     /// The number of domains with replicas.
     pub domains: usize,
     /// The largest number of replicas in one domain.
     pub max: usize,
 }
 
-impl Comparison {
+impl StrategyResult {
     /// Combines all runs.
     pub fn of_runs(profile: Placer, runs: &[RunReport]) -> Self {
         Self {
@@ -162,7 +162,7 @@ impl Comparison {
 }
 
 impl SimulationReport {
-    pub fn new(simulated: Simulated, runs: Vec<RunReport>, compare: Vec<Comparison>) -> Self {
+    pub fn new(simulated: Simulated, runs: Vec<RunReport>, compare: Vec<StrategyResult>) -> Self {
         let mut hash = Xxh3::new();
         runs.iter().for_each(|run| hash.update(run.decisions_hash.as_bytes()));
         let decisions_hash = match runs.as_slice() {
@@ -192,7 +192,7 @@ impl RunReport {
     /// Creates the report of a run. `waiting` has the pods that were pending at the start.
     pub fn new(
         run: &Run,
-        world: &World,
+        world: &SimulatedCluster,
         waiting: &[PodKey],
         sets: &[api::ReplicaSet],
         databases: Databases,
@@ -210,7 +210,7 @@ impl RunReport {
             virtual_seconds: world.now().since(Instant::default()).as_secs_f64(),
             utilisation: utilisation(snapshot),
             spread: spread(world, snapshot, waiting, &deployments(sets)),
-            claims: Claims::new(&claim_rows, &world.api.storage),
+            claims: ClaimsReport::new(&claim_rows, &world.api.storage),
             decisions_hash: world.scheduler.decisions_hash(),
             databases,
             steps: Vec::new(),
@@ -221,7 +221,7 @@ impl RunReport {
     }
 }
 
-fn pod_report(world: &World, pod: &api::Pod) -> Option<PodReport> {
+fn pod_report(world: &SimulatedCluster, pod: &api::Pod) -> Option<PodReport> {
     let node = pod.spec.node_name.clone();
     let refusals = match &*node {
         "" => world.scheduler.refusals(&pod.metadata.uid).to_vec(),
@@ -251,7 +251,7 @@ fn utilisation(snapshot: &Snapshot) -> BTreeMap<Str, Utilisation> {
 
 /// The spread of each workload with a pod that was pending, including its older pods.
 fn spread(
-    world: &World,
+    world: &SimulatedCluster,
     snapshot: &Snapshot,
     waiting: &[PodKey],
     deployments: &BTreeMap<PodKey, Str>,
@@ -275,7 +275,7 @@ fn spread(
                 *domains.entry((zone, node.labels.get(key)?)).or_default() += 1;
             }
             let max = domains.values().copied().max()?;
-            Some((*name, Level { domains: domains.len(), max }))
+            Some((*name, LevelSpread { domains: domains.len(), max }))
         });
         Spread { namespace, workload, placed: on.len(), levels: levels.collect_sorted() }
     });

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::databases::Databases;
 use super::error::SimulationError;
-use super::world::World;
+use super::world::SimulatedCluster;
 use crate::api::decode::Objects;
 use crate::api::{self, Object};
 use crate::model::{PodKey, Str};
@@ -34,7 +34,7 @@ pub enum PodManagementPolicy {
 /// The result of a step.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Step {
+pub struct ScalingStep {
     pub namespace: Str,
     pub stateful_set: Str,
     pub replicas: u16,
@@ -101,7 +101,11 @@ impl Scaled<'_> {
     }
 
     /// Runs all steps, each one until nothing changes any more.
-    pub fn run(&mut self, world: &mut World, count: impl Fn(&World) -> Databases) -> Vec<Step> {
+    pub fn run(
+        &mut self,
+        world: &mut SimulatedCluster,
+        count: impl Fn(&SimulatedCluster) -> Databases,
+    ) -> Vec<ScalingStep> {
         let steps = self.scaling.replicas.iter().enumerate();
         steps
             .map(|(step, replicas)| {
@@ -111,7 +115,7 @@ impl Scaled<'_> {
             .collect()
     }
 
-    fn scale(&mut self, replicas: usize, step: usize, world: &mut World) {
+    fn scale(&mut self, replicas: usize, step: usize, world: &mut SimulatedCluster) {
         let mut set = self.set.clone();
         set.spec.replicas = i32::try_from(replicas).ok();
         world.list(Event::upsert(set));
@@ -136,7 +140,7 @@ impl Scaled<'_> {
     }
 
     /// Deletes the claims of removed pods, if the retention policy of the StatefulSet says so.
-    fn let_claims_go(&self, replicas: usize, world: &mut World) {
+    fn let_claims_go(&self, replicas: usize, world: &mut SimulatedCluster) {
         let retention = self.set.spec.persistent_volume_claim_retention_policy.as_ref();
         if retention.is_none_or(|retention| &*retention.when_scaled != "Delete") {
             return;
@@ -149,7 +153,12 @@ impl Scaled<'_> {
         world.run(|_| ());
     }
 
-    fn report(&self, replicas: u16, world: &World, databases: &Databases) -> Step {
+    fn report(
+        &self,
+        replicas: u16,
+        world: &SimulatedCluster,
+        databases: &Databases,
+    ) -> ScalingStep {
         let snapshot = &world.scheduler.cache().snapshot;
         let there = self.pods.iter().filter_map(|pod| world.api.pod(&pod.key()));
         let pods = there.map(|pod| {
@@ -158,7 +167,7 @@ impl Scaled<'_> {
             StepPod { name: pod.metadata.name.clone(), node, zone: zone.unwrap_or_default() }
         });
         let pods: Vec<StepPod> = pods.collect();
-        Step {
+        ScalingStep {
             namespace: self.scaling.namespace.clone(),
             stateful_set: self.scaling.stateful_set.clone(),
             replicas,

@@ -8,7 +8,7 @@ use crate::model::{CPU, CollectSorted, LabelSelector, Labels, MEMORY, PODS, Quan
 
 /// The constraints of the pods, in addition to requests of 100m CPU and 500Mi memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Shape {
+pub enum PodShape {
     /// None.
     Basic,
     /// The pods of a group are on different hosts and spread evenly over zones.
@@ -48,7 +48,7 @@ pub fn nodes(count: usize, pods: usize) -> Vec<api::Node> {
 }
 
 /// Creates the pod with this number. Three consecutive pods form a group.
-pub fn pod(shape: Shape, number: usize) -> api::Pod {
+pub fn pod(shape: PodShape, number: usize) -> api::Pod {
     let group: Str = format!("group-{}", number / GROUP_SIZE).into();
     let name: Str = format!("pod-{number}").into();
     let selector = LabelSelector {
@@ -114,7 +114,7 @@ fn container() -> Container {
     }
 }
 
-fn affinity(shape: Shape, selector: &LabelSelector) -> Option<Affinity> {
+fn affinity(shape: PodShape, selector: &LabelSelector) -> Option<Affinity> {
     let of = |key: &str| {
         let term = PodAffinityTerm {
             label_selector: Some(selector.clone()),
@@ -124,16 +124,16 @@ fn affinity(shape: Shape, selector: &LabelSelector) -> Option<Affinity> {
         Some(PodAffinity { required: vec![term], preferred: Vec::new() })
     };
     match shape {
-        Shape::Group | Shape::Anti => {
+        PodShape::Group | PodShape::Anti => {
             Some(Affinity { pod_anti_affinity: of(HOST), ..Affinity::default() })
         }
-        Shape::Affinity => Some(Affinity { pod_affinity: of(ZONE), ..Affinity::default() }),
-        Shape::Basic | Shape::Spread => None,
+        PodShape::Affinity => Some(Affinity { pod_affinity: of(ZONE), ..Affinity::default() }),
+        PodShape::Basic | PodShape::Spread => None,
     }
 }
 
-fn spread(shape: Shape, selector: &LabelSelector) -> Vec<TopologySpreadConstraint> {
-    if !matches!(shape, Shape::Group | Shape::Spread) {
+fn spread(shape: PodShape, selector: &LabelSelector) -> Vec<TopologySpreadConstraint> {
+    if !matches!(shape, PodShape::Group | PodShape::Spread) {
         return Vec::new();
     }
     vec![TopologySpreadConstraint {

@@ -4,15 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
-use super::compare::Comparison;
+use super::compare::StrategyResult;
 use super::databases::{Databases, picture};
 use super::error::SimulationError;
 use super::exact::{self, ExactError};
 use super::experiment::{Experiment, Run, Trace};
-use super::placer::{Placer, Settings};
+use super::placer::{Placer, PlacerSettings};
 use super::report::{RefusedPolicy, RunReport, Simulated, SimulationReport};
 use super::scaling::{Scaled, Scaling};
-use super::world::{Delays, World};
+use super::world::{MessageDelays, SimulatedCluster};
 use crate::api::decode::Objects;
 use crate::api::{self, Object};
 use crate::config::{Base, EffectiveConfiguration};
@@ -32,7 +32,7 @@ use crate::snapshot::{PodInfo, Snapshot};
 pub struct Simulation {
     pub name: String,
     pub seed: u64,
-    settings: Settings,
+    settings: PlacerSettings,
     configuration: EffectiveConfiguration,
     topology: Topology,
     /// The strategies to compare, unless the command line has others.
@@ -49,7 +49,7 @@ type Cluster<'a> = (Objects, Vec<api::Pod>, Vec<Scaled<'a>>);
 
 /// The progress of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Progress {
+pub struct RunProgress {
     pub pods: usize,
     pub bound: usize,
     pub waiting: usize,
@@ -77,7 +77,7 @@ impl Simulation {
         }
         let name = path.canonicalize().unwrap_or_else(|_| path.to_owned());
         let name = name.file_name().map(|name| name.to_string_lossy().into_owned());
-        let settings = Settings::read(configuration.as_deref(), registry)?;
+        let settings = PlacerSettings::read(configuration.as_deref(), registry)?;
         let configuration = settings.as_written()?;
         Ok(Self {
             name: name.unwrap_or_default(),
@@ -112,7 +112,7 @@ impl Simulation {
         seed: u64,
         registry: &Registry,
     ) -> Result<Self, SimulationError> {
-        let settings = Settings::read(configuration, registry)?;
+        let settings = PlacerSettings::read(configuration, registry)?;
         let configuration = settings.as_written()?;
         Ok(Self {
             name,
@@ -146,7 +146,7 @@ impl Simulation {
     pub fn run(
         &self,
         registry: &Registry,
-        mut progress: impl FnMut(&Run, Progress),
+        mut progress: impl FnMut(&Run, RunProgress),
     ) -> Result<SimulationReport, SimulationError> {
         let mut run_all = |configuration: &EffectiveConfiguration| {
             let runs = self.runs.iter();
@@ -156,11 +156,11 @@ impl Simulation {
             .collect::<Result<Vec<_>, _>>()
         };
         let reports = run_all(&self.configuration)?;
-        let mut compare = vec![Comparison::of_runs(self.placer(), &reports)];
+        let mut compare = vec![StrategyResult::of_runs(self.placer(), &reports)];
         for placer in self.rivals() {
             compare.push(match placer {
                 Placer::Exact => self.exact(registry)?,
-                _ => Comparison::of_runs(placer, &run_all(&self.settings.with(placer)?)?),
+                _ => StrategyResult::of_runs(placer, &run_all(&self.settings.with(placer)?)?),
             });
         }
         compare.order_by_key(|row| row.profile);
@@ -183,7 +183,7 @@ impl Simulation {
     }
 
     /// The result of the strategy `exact`.
-    fn exact(&self, registry: &Registry) -> Result<Comparison, SimulationError> {
+    fn exact(&self, registry: &Registry) -> Result<StrategyResult, SimulationError> {
         if self.settings.declares_infrastructure() {
             return Err(ExactError::Infrastructure.into());
         }
@@ -205,7 +205,7 @@ impl Simulation {
             map.get_or_insert_with(|| self.map(&picture));
         }
         let databases = Databases::worst_of(&databases);
-        Ok(Comparison { profile: Placer::Exact, placed, pending, databases, map })
+        Ok(StrategyResult { profile: Placer::Exact, placed, pending, databases, map })
     }
 
     /// The strategies to compare. `database` is always one of them, unless there are none.
@@ -256,10 +256,10 @@ impl Simulation {
         run: &Run,
         configuration: &EffectiveConfiguration,
         registry: &Registry,
-        mut progress: impl FnMut(Progress),
+        mut progress: impl FnMut(RunProgress),
     ) -> Result<RunReport, SimulationError> {
         let scheduler = Scheduler::new(configuration, registry, self.seed)?;
-        let mut world = World::new(scheduler, Delays::default(), self.seed);
+        let mut world = SimulatedCluster::new(scheduler, MessageDelays::default(), self.seed);
         let (mut objects, pending, mut scaled) = self.cluster(run)?;
         let waiting: Vec<_> = pending.iter().map(Object::key).collect();
         for pod in objects.pods.drain(..) {
@@ -281,9 +281,9 @@ impl Simulation {
         world.run(|world| {
             let lengths = world.scheduler.queue_lengths();
             let waiting = lengths.active + lengths.backoff + lengths.unschedulable + lengths.gated;
-            progress(Progress { pods, bound: world.bound(), waiting });
+            progress(RunProgress { pods, bound: world.bound(), waiting });
         });
-        let count = |world: &World| self.count(&objects, world.api.pods());
+        let count = |world: &SimulatedCluster| self.count(&objects, world.api.pods());
         let steps = scaled.iter_mut().flat_map(|set| set.run(&mut world, count)).collect();
         let picture = picture(&objects, world.api.pods());
         let databases = Databases::of(&picture, &self.topology, self.seed);
@@ -341,9 +341,9 @@ fn read_trace(trace: &Trace, folder: &Path, objects: &mut Objects) -> Result<(),
     Ok(())
 }
 
-/// Shows the scheduler the initial objects, except for pods and for the storage that [`World`]
+/// Shows the scheduler the initial objects, except for pods and for the storage that [`SimulatedCluster`]
 /// manages.
-fn list_objects(world: &mut World, objects: &Objects) {
+fn list_objects(world: &mut SimulatedCluster, objects: &Objects) {
     for change in objects.changes() {
         let is_kept = matches!(
             change,

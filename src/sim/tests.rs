@@ -58,7 +58,8 @@ fn third_member(taint: &str) -> Objects {
     let [a, b, c] = nodes;
     objects.nodes = vec![a.build(), b.build(), c.taint(taint, "", "NoSchedule").build()];
     for (number, host) in ["a", "b"].iter().enumerate() {
-        let (name, pv) = (format!("db-{number}"), format!("pv-{number}"));
+        let name = format!("db-{number}");
+        let pv = format!("pv-{number}");
         let made = volume(&pv).reached_from(HOST, &[host]).of(&name, &name);
         objects.persistent_volumes.push(made.build());
         objects.persistent_volume_claims.push(claim(&name).class("local").bound_to(&pv).build());

@@ -18,7 +18,7 @@ use crate::scheduler::{Credit, Effect, Event, Kind, Op, Outcome, Reply, Schedule
 
 /// The shortest and the longest duration of messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Delays {
+pub struct MessageDelays {
     /// A call to the API server, or its answer.
     pub call: (Duration, Duration),
     /// A watch event. Events of one kind keep their order.
@@ -30,11 +30,11 @@ pub struct Delays {
 }
 
 /// A cluster with virtual time.
-pub struct World {
+pub struct SimulatedCluster {
     pub api: ApiServer,
     pub scheduler: Scheduler,
     now: Instant,
-    under_way: Agenda<Happening>,
+    under_way: Agenda<SimulatedEvent>,
     /// When the last watch event of each kind arrives.
     watch_busy_until: FxHashMap<Option<Kind>, Instant>,
     /// Claims whose volume is being created.
@@ -46,7 +46,7 @@ pub struct World {
     fruitless_tries: u32,
     /// The number of bound pods at that time.
     bound_before: usize,
-    delays: Delays,
+    delays: MessageDelays,
     rng: ChaCha8Rng,
 }
 
@@ -57,7 +57,7 @@ const BINDS_UNDER_WAY_MAX: u32 = 32;
 /// tried forever, which changes nothing in a quiet cluster.
 const FRUITLESS_TRIES_MAX: u32 = 8;
 
-enum Happening {
+enum SimulatedEvent {
     /// The scheduler receives a watch event.
     Seen(Box<Event>),
     /// The API server receives a call.
@@ -76,7 +76,7 @@ enum Happening {
     Polled,
 }
 
-impl Default for Delays {
+impl Default for MessageDelays {
     fn default() -> Self {
         let millis = Duration::from_millis;
         Self {
@@ -88,8 +88,8 @@ impl Default for Delays {
     }
 }
 
-impl World {
-    pub fn new(scheduler: Scheduler, delays: Delays, seed: u64) -> Self {
+impl SimulatedCluster {
+    pub fn new(scheduler: Scheduler, delays: MessageDelays, seed: u64) -> Self {
         Self {
             api: ApiServer::default(),
             scheduler,
@@ -130,19 +130,19 @@ impl World {
         let event = self.api.create(pod);
         if ephemeral && waits && event.is_some() {
             let at = self.now.plus(self.delay(self.delays.controller));
-            self.push(at, Happening::Ephemeral(key));
+            self.push(at, SimulatedEvent::Ephemeral(key));
         }
         event
     }
 
     /// Schedules the creation of a pod.
     pub fn create_at(&mut self, at: Instant, pod: api::Pod) {
-        self.push(at, Happening::Created(Box::new(pod)));
+        self.push(at, SimulatedEvent::Created(Box::new(pod)));
     }
 
     /// Schedules the deletion of a pod.
     pub fn delete_at(&mut self, at: Instant, key: PodKey) {
-        self.push(at, Happening::Deleted(key));
+        self.push(at, SimulatedEvent::Deleted(key));
     }
 
     /// The number of pods that were bound since the start.
@@ -152,7 +152,7 @@ impl World {
 
     /// Runs until nothing is under way and waiting would not change anything. Calls `progress` from
     /// time to time.
-    pub fn run(&mut self, mut progress: impl FnMut(&World)) {
+    pub fn run(&mut self, mut progress: impl FnMut(&SimulatedCluster)) {
         self.scheduler.observe(self.now, Event::Synced);
         let mut effects = Vec::new();
         loop {
@@ -198,25 +198,25 @@ impl World {
     fn happen(&mut self) {
         while let Some((_, what)) = self.under_way.pop_due(self.now) {
             match what {
-                Happening::Seen(event) => {
+                SimulatedEvent::Seen(event) => {
                     if matches!(*event, Event::Reply(_)) {
                         self.calls_under_way = self.calls_under_way.saturating_sub(1);
                     }
                     self.scheduler.observe(self.now, *event);
                 }
-                Happening::Called(effect) => self.answer(&effect),
-                Happening::Created(pod) => {
+                SimulatedEvent::Called(effect) => self.answer(&effect),
+                SimulatedEvent::Created(pod) => {
                     let event = self.create(*pod);
                     self.watched(event);
                 }
-                Happening::Deleted(key) => {
+                SimulatedEvent::Deleted(key) => {
                     let event = self.api.delete(&key);
                     self.watched(event);
                 }
-                Happening::Ephemeral(key) => self.create_ephemeral_claims(&key),
-                Happening::LookedAt(claim) => self.look_at(&claim),
-                Happening::Filled(order) => self.fill(&order),
-                Happening::Polled => self.publish_room(),
+                SimulatedEvent::Ephemeral(key) => self.create_ephemeral_claims(&key),
+                SimulatedEvent::LookedAt(claim) => self.look_at(&claim),
+                SimulatedEvent::Filled(order) => self.fill(&order),
+                SimulatedEvent::Polled => self.publish_room(),
             }
         }
     }
@@ -224,13 +224,13 @@ impl World {
     fn send(&mut self, effect: Effect) {
         self.calls_under_way += 1;
         let at = self.now.plus(self.delay(self.delays.call));
-        self.push(at, Happening::Called(Box::new(effect)));
+        self.push(at, SimulatedEvent::Called(Box::new(effect)));
     }
 
     fn answer(&mut self, effect: &Effect) {
         let back = self.now.plus(self.delay(self.delays.call));
         let answer = if self.now > effect.not_after {
-            super::api_server::Answer { outcome: Outcome::NotSent, pod: None, event: None }
+            super::api_server::CallResult { outcome: Outcome::NotSent, pod: None, event: None }
         } else {
             let victim = match &effect.op {
                 Op::DeletePod { pod, .. } => self.api.pod(pod).cloned(),
@@ -242,7 +242,7 @@ impl World {
         };
         self.watched(answer.event);
         let reply = Reply { pod: answer.pod, ..Reply::new(effect.id, answer.outcome) };
-        self.push(back, Happening::Seen(Box::new(Event::Reply(reply))));
+        self.push(back, SimulatedEvent::Seen(Box::new(Event::Reply(reply))));
     }
 
     /// The controller of a pod that was evicted creates it again.
@@ -268,7 +268,7 @@ impl World {
         let busy = self.watch_busy_until.entry(kind).or_default();
         *busy = at.max(*busy);
         let at = *busy;
-        self.push(at, Happening::Seen(Box::new(event)));
+        self.push(at, SimulatedEvent::Seen(Box::new(event)));
     }
 
     fn delay(&mut self, (least, most): (Duration, Duration)) -> Duration {
@@ -278,7 +278,7 @@ impl World {
         Duration::from_nanos(self.rng.random_range(least..=most.max(least)))
     }
 
-    fn push(&mut self, at: Instant, what: Happening) {
+    fn push(&mut self, at: Instant, what: SimulatedEvent) {
         self.under_way.push(at, what);
     }
 }

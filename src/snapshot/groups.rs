@@ -14,7 +14,7 @@ use std::sync::Arc;
 
 use rustc_hash::FxHashMap;
 
-use self::claims::Claims;
+use self::claims::MemberClaims;
 use self::controllers::Controllers;
 use self::group::is_by_ordinal;
 pub use self::group::{Group, Member, SizeSource};
@@ -27,7 +27,9 @@ use super::node_set::NodeIndex;
 use super::per_node::PerNode;
 use super::pod_info::PodInfo;
 use crate::api;
-use crate::groups::{Candidate, Catalogue, GroupKey, Membership, Primaries, ResourceKind, Source};
+use crate::groups::{
+    Catalogue, GroupKey, MemberCandidate, Membership, Primaries, ResourceKind, Source,
+};
 use crate::model::{Labels, PodKey, Str};
 
 /// All groups; none without a catalogue.
@@ -46,7 +48,7 @@ pub struct Groups {
     sets: BTreeMap<PodKey, Set>,
     /// Custom resources, which may say how large groups are to be.
     declarations: Declarations,
-    claims: Claims,
+    claims: MemberClaims,
     controllers: Controllers,
 }
 
@@ -56,7 +58,7 @@ impl Groups {
         let Some(catalogue) = &self.catalogue else {
             return Vec::new();
         };
-        catalogue.memberships(Candidate {
+        catalogue.memberships(MemberCandidate {
             namespace: &pod.key.namespace,
             namespace_labels,
             name: &pod.key.name,
@@ -345,7 +347,7 @@ impl Groups {
             uid: set.uid.clone(),
             controller: Some(true),
         };
-        catalogue.memberships(Candidate {
+        catalogue.memberships(MemberCandidate {
             namespace: &key.namespace,
             namespace_labels,
             name: pod,

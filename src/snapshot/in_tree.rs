@@ -19,7 +19,7 @@ const UNSPECIFIED: &str = "UNSPECIFIED";
 
 /// A kind of volume that a driver has taken over.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Plugin {
+pub enum InTreePlugin {
     AwsElasticBlockStore,
     GcePersistentDisk,
     AzureDisk,
@@ -30,14 +30,14 @@ pub enum Plugin {
 /// A volume of such a kind, as its driver sees it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct InTree {
-    pub plugin: Plugin,
+    pub plugin: InTreePlugin,
     /// How the driver calls it. None where it cannot be told, which fails whoever needs it.
     pub handle: Option<Str>,
     /// From which nodes the driver reaches a persistent volume.
     pub affinity: Option<NodeTerms>,
 }
 
-impl Plugin {
+impl InTreePlugin {
     pub const ALL: [Self; 5] = [
         Self::AwsElasticBlockStore,
         Self::GcePersistentDisk,
@@ -83,15 +83,15 @@ impl InTree {
     /// A disk in the spec of a pod.
     pub(super) fn of_disk(volume: &api::Volume) -> Option<Self> {
         let (plugin, handle) = if let Some(disk) = &volume.gce_persistent_disk {
-            (Plugin::GcePersistentDisk, Some(zonal_handle(UNSPECIFIED, &disk.pd_name)))
+            (InTreePlugin::GcePersistentDisk, Some(zonal_handle(UNSPECIFIED, &disk.pd_name)))
         } else if let Some(disk) = &volume.aws_elastic_block_store {
-            (Plugin::AwsElasticBlockStore, aws_handle(&disk.volume_id))
+            (InTreePlugin::AwsElasticBlockStore, aws_handle(&disk.volume_id))
         } else if let Some(disk) = &volume.azure_disk {
-            (Plugin::AzureDisk, azure_handle(disk))
+            (InTreePlugin::AzureDisk, azure_handle(disk))
         } else if let Some(disk) = &volume.cinder {
-            (Plugin::Cinder, Some(disk.volume_id.clone()))
+            (InTreePlugin::Cinder, Some(disk.volume_id.clone()))
         } else if let Some(disk) = &volume.portworx_volume {
-            (Plugin::Portworx, Some(disk.volume_id.clone()))
+            (InTreePlugin::Portworx, Some(disk.volume_id.clone()))
         } else {
             return None;
         };
@@ -103,15 +103,15 @@ impl InTree {
         let spec = &volume.spec;
         let (plugin, handle) = if let Some(disk) = &spec.gce_persistent_disk {
             let handle = gce_handle(&volume.metadata.labels, &disk.pd_name);
-            (Plugin::GcePersistentDisk, handle)
+            (InTreePlugin::GcePersistentDisk, handle)
         } else if let Some(disk) = &spec.aws_elastic_block_store {
-            (Plugin::AwsElasticBlockStore, aws_handle(&disk.volume_id))
+            (InTreePlugin::AwsElasticBlockStore, aws_handle(&disk.volume_id))
         } else if let Some(disk) = &spec.azure_disk {
-            (Plugin::AzureDisk, azure_handle(disk))
+            (InTreePlugin::AzureDisk, azure_handle(disk))
         } else if let Some(disk) = &spec.cinder {
-            (Plugin::Cinder, Some(disk.volume_id.clone()))
+            (InTreePlugin::Cinder, Some(disk.volume_id.clone()))
         } else if let Some(disk) = &spec.portworx_volume {
-            (Plugin::Portworx, Some(disk.volume_id.clone()))
+            (InTreePlugin::Portworx, Some(disk.volume_id.clone()))
         } else {
             return None;
         };

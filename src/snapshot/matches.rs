@@ -22,7 +22,7 @@ pub struct PodQuery {
 
 /// Matching pods on one node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Count {
+pub struct PodCount {
     /// All of them.
     pub pods: u32,
     /// Those of them that are being deleted.
@@ -30,7 +30,7 @@ pub struct Count {
 }
 
 /// Matching pods by node; nodes without any are left out.
-pub type NodeCounts = PerNode<Count>;
+pub type NodeCounts = PerNode<PodCount>;
 
 /// The questions asked of late, with their answers.
 ///
@@ -39,7 +39,7 @@ pub type NodeCounts = PerNode<Count>;
 #[derive(Debug, Default)]
 pub(super) struct MatchCounts {
     by_query: FxHashMap<Arc<PodQuery>, usize>,
-    answers: Vec<Option<Answer>>,
+    answers: Vec<Option<CachedQuery>>,
     free: Vec<usize>,
     /// Which questions a pod may bear on.
     index: PodIndex,
@@ -47,7 +47,7 @@ pub(super) struct MatchCounts {
 }
 
 #[derive(Debug)]
-struct Answer {
+struct CachedQuery {
     query: Arc<PodQuery>,
     counts: Arc<NodeCounts>,
     filing: Filing,
@@ -88,7 +88,7 @@ impl PodQuery {
     }
 }
 
-impl Count {
+impl PodCount {
     pub(super) fn of(pod: &PodInfo) -> Self {
         Self { pods: 1, terminating: u32::from(pod.terminating) }
     }
@@ -140,7 +140,7 @@ impl MatchCounts {
         let filing = self.index.insert(query.namespace(), query.equalities(), place);
         self.by_query.insert(query.clone(), place);
         self.answers[place] =
-            Some(Answer { query, counts: counts.clone(), filing, asked_last: self.asked });
+            Some(CachedQuery { query, counts: counts.clone(), filing, asked_last: self.asked });
         counts
     }
 
@@ -175,7 +175,7 @@ impl MatchCounts {
         self.retain(|answer| answer.asked_last >= limit);
     }
 
-    fn retain(&mut self, keep: impl Fn(&Answer) -> bool) {
+    fn retain(&mut self, keep: impl Fn(&CachedQuery) -> bool) {
         for (place, slot) in self.answers.iter_mut().enumerate() {
             if let Some(answer) = slot.take_if(|answer| !keep(answer)) {
                 self.index.remove(&answer.filing, place);

@@ -38,7 +38,7 @@ pub use apply::{Applied, Replaced};
 pub use budgets::{Budget, Budgets};
 pub use columns::{Columns, ResourceId};
 pub use groups::{Group, Groups, Member, SizeSource};
-pub use matches::{Count, NodeCounts, PodQuery};
+pub use matches::{NodeCounts, PodCount, PodQuery};
 pub use node_info::NodeInfo;
 pub use node_set::{NodeIndex, NodeSet};
 pub use node_table::{NodeTable, TaintGroup};
@@ -55,7 +55,7 @@ pub use view::{NodeRef, View};
 pub use volumes::{ClaimDecision, PodVolume, Volumes, VolumesView};
 
 use self::matches::MatchCounts;
-use self::pods::{Placed, PodSlots, Pods};
+use self::pods::{PlacedPod, PodSlots, Pods};
 use self::term_index::TermIndex;
 use crate::api;
 use crate::groups::Catalogue;
@@ -77,7 +77,7 @@ pub struct Snapshot {
     budgets: Budgets,
     pod_groups: PodGroups,
     pub volumes: Volumes,
-    topology: RefCell<Topology>,
+    topology: RefCell<TopologyCache>,
     /// Columns of domains that are named with the domains they lie in.
     paths: RefCell<FxHashMap<Vec<Str>, Arc<TopologyColumn>>>,
     matches: RefCell<MatchCounts>,
@@ -95,7 +95,7 @@ const TOPOLOGY_KEYS_MAX: usize = 64;
 
 /// What is known of topology, until a node's labels change.
 #[derive(Debug, Default)]
-struct Topology {
+struct TopologyCache {
     columns: FxHashMap<Str, Arc<TopologyColumn>>,
     /// The label keys of all nodes. Pods may name any others, which all have this one column.
     keys: Option<FxHashSet<Str>>,
@@ -153,7 +153,7 @@ impl Snapshot {
 
     /// Takes a pod off its node.
     pub fn remove_pod(&mut self, uid: &str) -> Option<Arc<PodInfo>> {
-        let (place, Placed { pod, node }) = self.pods.remove(uid)?;
+        let (place, PlacedPod { pod, node }) = self.pods.remove(uid)?;
         self.nodes.pods[node.index()].remove(&place);
         let exact = self.nodes.columns.subtract(node, &pod.template.usage);
         if !exact || self.nodes.inexact.contains(node) {
@@ -241,7 +241,7 @@ impl Snapshot {
         let namespaces = &self.namespaces;
         self.groups.set_catalogue(catalogue, |name| labels_of(namespaces, name));
         self.volumes.claims().for_each(|claim| self.groups.change_claim(None, Some(claim)));
-        for Placed { pod, node } in self.pods.iter() {
+        for PlacedPod { pod, node } in self.pods.iter() {
             self.groups.place(pod, *node, &labels_of(namespaces, &pod.key.namespace));
         }
         for pod in self.waiting.values().flat_map(BTreeMap::values) {
@@ -364,7 +364,7 @@ impl Snapshot {
         if self.nodes.columns.resources_len() == first {
             return;
         }
-        for Placed { pod, node } in self.pods.iter() {
+        for PlacedPod { pod, node } in self.pods.iter() {
             if !self.nodes.columns.add_from(first, *node, &pod.template.usage) {
                 self.nodes.inexact.insert(*node);
             }
@@ -388,7 +388,7 @@ impl Snapshot {
     }
 
     fn forget_topology(&mut self) {
-        *self.topology.get_mut() = Topology::default();
+        *self.topology.get_mut() = TopologyCache::default();
         self.paths.get_mut().clear();
     }
 
@@ -411,7 +411,7 @@ impl Snapshot {
 
     fn topology(&self, key: &Str) -> Arc<TopologyColumn> {
         let mut topology = self.topology.borrow_mut();
-        let Topology { columns, keys, nowhere } = &mut *topology;
+        let TopologyCache { columns, keys, nowhere } = &mut *topology;
         if let Some(column) = columns.get(key) {
             return column.clone();
         }
@@ -438,9 +438,9 @@ impl Snapshot {
     /// Counts from the smallest known set of pods among which all matching ones are.
     fn count_matching(&self, query: &PodQuery) -> NodeCounts {
         let mut found = Vec::new();
-        let mut count = |placed: &Placed| {
+        let mut count = |placed: &PlacedPod| {
             if query.matches(&placed.pod, &self.namespaces) {
-                found.push((placed.node, Count::of(&placed.pod)));
+                found.push((placed.node, PodCount::of(&placed.pod)));
             }
         };
         let carriers = query.equalities().map(|(key, value)| self.pods.labelled(key, value));
@@ -453,7 +453,7 @@ impl Snapshot {
             }
             None => self.pods.iter().for_each(&mut count),
         }
-        NodeCounts::gather(found, Count::add)
+        NodeCounts::gather(found, PodCount::add)
     }
 }
 

@@ -15,12 +15,12 @@ pub const GANG_PODS_MAX: usize = 512;
 #[derive(Debug, Default)]
 pub struct PodGroups {
     specs: BTreeMap<PodKey, PodGroupSpec>,
-    members: BTreeMap<PodKey, Members>,
+    members: BTreeMap<PodKey, PodGroupMembers>,
 }
 
 /// The pods of a group.
 #[derive(Debug, Default)]
-struct Members {
+struct PodGroupMembers {
     /// Those without a node, by uid.
     waiting: BTreeMap<Str, Arc<PodInfo>>,
     /// How many have a node.
@@ -148,7 +148,7 @@ impl PodGroups {
         self.members.get(key).map_or(0, |members| members.placed + members.waiting.len())
     }
 
-    fn change(&mut self, pod: &PodInfo, change: impl FnOnce(&mut Members)) {
+    fn change(&mut self, pod: &PodInfo, change: impl FnOnce(&mut PodGroupMembers)) {
         let Some(key) = pod.pod_group() else { return };
         let Some(members) = self.members.get_mut(&key) else { return };
         change(members);

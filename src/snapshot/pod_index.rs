@@ -11,7 +11,7 @@ use crate::model::{Labels, Str};
 /// far: `app=postgres` may stand in a thousand selectors, and `cluster=orders` in one.
 #[derive(Debug, Default)]
 pub(super) struct PodIndex {
-    namespaces: FxHashMap<Option<Str>, Entries>,
+    namespaces: FxHashMap<Option<Str>, IndexEntries>,
 }
 
 /// Where an entry is filed.
@@ -22,7 +22,7 @@ pub(super) struct Filing {
 }
 
 #[derive(Debug, Default)]
-struct Entries {
+struct IndexEntries {
     by_label: FxHashMap<(Str, Str), Vec<usize>>,
     unlabelled: Vec<usize>,
 }
@@ -79,7 +79,7 @@ impl PodIndex {
     }
 }
 
-impl Entries {
+impl IndexEntries {
     fn candidates<'a>(&'a self, labels: &'a Labels) -> impl Iterator<Item = usize> + 'a {
         // Without a single filed label there is nothing to look up.
         let labels = (!self.by_label.is_empty()).then(|| labels.iter());

@@ -12,7 +12,7 @@ use crate::model::Str;
 /// The pods that stand on nodes.
 #[derive(Debug, Default)]
 pub(super) struct Pods {
-    placed: Vec<Option<Placed>>,
+    placed: Vec<Option<PlacedPod>>,
     free: Vec<PodSlot>,
     by_uid: FxHashMap<Str, PodSlot>,
     /// The pods that carry a label or have an owner, by a hash, which is shorter. Who looks at the
@@ -22,7 +22,7 @@ pub(super) struct Pods {
 }
 
 #[derive(Debug)]
-pub(super) struct Placed {
+pub(super) struct PlacedPod {
     pub(super) pod: Arc<PodInfo>,
     pub(super) node: NodeIndex,
 }
@@ -42,11 +42,11 @@ pub(super) enum PodSlots {
 const FEW: usize = 3;
 
 impl Pods {
-    pub(super) fn get(&self, uid: &str) -> Option<&Placed> {
+    pub(super) fn get(&self, uid: &str) -> Option<&PlacedPod> {
         self.at(*self.by_uid.get(uid)?)
     }
 
-    pub(super) fn at(&self, place: PodSlot) -> Option<&Placed> {
+    pub(super) fn at(&self, place: PodSlot) -> Option<&PlacedPod> {
         self.placed.get(place.index())?.as_ref()
     }
 
@@ -55,7 +55,7 @@ impl Pods {
     }
 
     /// All of them, in no particular order.
-    pub(super) fn iter(&self) -> impl Iterator<Item = &Placed> {
+    pub(super) fn iter(&self) -> impl Iterator<Item = &PlacedPod> {
         self.placed.iter().flatten()
     }
 
@@ -87,11 +87,11 @@ impl Pods {
         }
         self.by_namespace.entry(pod.key.namespace.clone()).or_default().insert(place);
         self.by_uid.insert(pod.uid.clone(), place);
-        self.placed[place.index()] = Some(Placed { pod, node });
+        self.placed[place.index()] = Some(PlacedPod { pod, node });
         place
     }
 
-    pub(super) fn remove(&mut self, uid: &str) -> Option<(PodSlot, Placed)> {
+    pub(super) fn remove(&mut self, uid: &str) -> Option<(PodSlot, PlacedPod)> {
         let place = self.by_uid.remove(uid)?;
         let placed = self.placed.get_mut(place.index())?.take()?;
         self.free.push(place);

@@ -38,14 +38,14 @@ pub(super) struct TermIndex {
 #[derive(Debug, Default)]
 struct TermsOfKind {
     by_term: FxHashMap<AffinityTerm, usize>,
-    entries: Vec<Option<Entry>>,
+    entries: Vec<Option<IndexedTerm>>,
     free: Vec<usize>,
     /// Which terms may speak of a pod.
     index: PodIndex,
 }
 
 #[derive(Debug)]
-struct Entry {
+struct IndexedTerm {
     term: AffinityTerm,
     carriers: PerNode<Carriers>,
     filing: Filing,
@@ -144,7 +144,7 @@ impl TermsOfKind {
         let filing = self.index.insert(namespace, labels, place);
         self.by_term.insert(term.clone(), place);
         self.entries[place] =
-            Some(Entry { term: term.clone(), carriers: PerNode::default(), filing });
+            Some(IndexedTerm { term: term.clone(), carriers: PerNode::default(), filing });
         place
     }
 }

@@ -16,7 +16,7 @@ const RACK: &str = "topology.kubernetes.io/rack";
 
 /// Who creates the members of a database, and how the members are labelled.
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum Operator {
+enum DatabaseOperator {
     /// A StatefulSet that no preset knows.
     None,
     Zookeeper,
@@ -29,19 +29,19 @@ enum Operator {
     Cassandra,
 }
 
-const OPERATORS: [Operator; 7] = [
-    Operator::None,
-    Operator::Zookeeper,
-    Operator::RabbitMq,
-    Operator::MongoDb,
-    Operator::CloudNativePg,
-    Operator::Scylla,
-    Operator::Cassandra,
+const OPERATORS: [DatabaseOperator; 7] = [
+    DatabaseOperator::None,
+    DatabaseOperator::Zookeeper,
+    DatabaseOperator::RabbitMq,
+    DatabaseOperator::MongoDb,
+    DatabaseOperator::CloudNativePg,
+    DatabaseOperator::Scylla,
+    DatabaseOperator::Cassandra,
 ];
 
 /// One node, and what is left of its CPUs in thousandths.
 #[derive(Debug)]
-struct Host {
+struct RandomNode {
     name: String,
     zone: String,
     left: i64,
@@ -50,9 +50,9 @@ struct Host {
 
 /// The members of one StatefulSet, or those that an operator creates itself.
 #[derive(Debug)]
-struct Set {
+struct MemberSet {
     name: String,
-    operator: Operator,
+    operator: DatabaseOperator,
     labels: Map<String, Value>,
     owner: Option<Value>,
     members: usize,
@@ -66,9 +66,9 @@ struct Set {
 }
 
 /// A cluster in the making.
-struct Maker {
+struct ClusterGenerator {
     chance: ChaCha8Rng,
-    hosts: Vec<Host>,
+    hosts: Vec<RandomNode>,
     /// The label of the nodes from which volumes can be reached.
     reach: &'static str,
     items: Vec<Value>,
@@ -78,7 +78,7 @@ struct Maker {
 pub fn random_cluster(seed: u64) -> Value {
     let mut chance = ChaCha8Rng::seed_from_u64(seed);
     let reach = if chance.random_bool(0.75) { HOST } else { ZONE };
-    let mut maker = Maker { chance, hosts: Vec::new(), reach, items: Vec::new() };
+    let mut maker = ClusterGenerator { chance, hosts: Vec::new(), reach, items: Vec::new() };
     maker.add_nodes();
     for number in 0..maker.chance.random_range(1..=6) {
         maker.add_database(number);
@@ -86,7 +86,7 @@ pub fn random_cluster(seed: u64) -> Value {
     json!({ "apiVersion": "v1", "kind": "List", "items": maker.items })
 }
 
-impl Maker {
+impl ClusterGenerator {
     fn add_nodes(&mut self) {
         self.items.push(json!({
             "apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE},
@@ -133,7 +133,7 @@ impl Maker {
                 "status": {"allocatable": room, "capacity": room,
                     "conditions": [{"type": "Ready", "status": status}]},
             }));
-            self.hosts.push(Host { name, zone, left: cpu * 1000, tainted });
+            self.hosts.push(RandomNode { name, zone, left: cpu * 1000, tainted });
         }
     }
 
@@ -141,7 +141,7 @@ impl Maker {
         let operator = self.pick(&OPERATORS);
         let cluster = format!("d{number}");
         let racks = match operator {
-            Operator::Scylla | Operator::Cassandra => self.pick(&[2, 3, 3]),
+            DatabaseOperator::Scylla | DatabaseOperator::Cassandra => self.pick(&[2, 3, 3]),
             _ => 1,
         };
         let members = match racks {
@@ -154,7 +154,7 @@ impl Maker {
         for rack in 0..racks {
             let name = if racks > 1 { format!("{cluster}-r{rack}") } else { cluster.clone() };
             let labels = operator.labels(&cluster, rack);
-            let set = Set {
+            let set = MemberSet {
                 name,
                 operator,
                 labels,
@@ -170,13 +170,13 @@ impl Maker {
         }
     }
 
-    fn add_set(&mut self, set: &Set) {
-        if set.operator != Operator::CloudNativePg {
+    fn add_set(&mut self, set: &MemberSet) {
+        if set.operator != DatabaseOperator::CloudNativePg {
             self.items.push(set.stateful_set());
         }
         let mut taken: Vec<usize> = Vec::new();
         for number in 0..set.members {
-            let fits = |(place, host): &(usize, &Host)| {
+            let fits = |(place, host): &(usize, &RandomNode)| {
                 host.left >= set.cpu
                     && (set.tolerant || !host.tainted)
                     && !(set.affinity == Some("required") && taken.contains(place))
@@ -240,7 +240,7 @@ impl Maker {
     }
 }
 
-impl Set {
+impl MemberSet {
     fn stateful_set(&self) -> Value {
         let mut metadata = json!({
             "name": self.name, "namespace": NAMESPACE, "uid": self.name, "labels": self.labels,
@@ -289,14 +289,14 @@ impl Set {
 
     /// The name of a member. CloudNativePG counts its members from 1.
     fn member_name(&self, number: usize) -> String {
-        let first = usize::from(self.operator == Operator::CloudNativePg);
+        let first = usize::from(self.operator == DatabaseOperator::CloudNativePg);
         format!("{}-{}", self.name, number + first)
     }
 
     /// The name of a member's claim.
     fn claim(&self, number: usize) -> String {
         match self.operator {
-            Operator::CloudNativePg => self.member_name(number),
+            DatabaseOperator::CloudNativePg => self.member_name(number),
             _ => format!("data-{}", self.member_name(number)),
         }
     }
@@ -309,7 +309,7 @@ impl Set {
             "apiVersion": "apps/v1", "kind": "StatefulSet", "name": self.name, "uid": self.name,
             "controller": true,
         });
-        if let (Operator::CloudNativePg, Some(cluster)) = (self.operator, &self.owner) {
+        if let (DatabaseOperator::CloudNativePg, Some(cluster)) = (self.operator, &self.owner) {
             owner.clone_from(cluster);
             labels.insert("cnpg.io/instanceName".to_owned(), json!(name));
         }
@@ -331,7 +331,7 @@ impl Set {
     }
 }
 
-impl Operator {
+impl DatabaseOperator {
     /// The labels of the members of one rack.
     fn labels(self, cluster: &str, rack: usize) -> Map<String, Value> {
         let rack = format!("r{rack}");

@@ -50,11 +50,11 @@ pub enum AuditStep {
 pub struct Auditor {
     /// None for no audits.
     every: Option<Duration>,
-    phase: Phase,
+    phase: AuditPhase,
 }
 
 #[derive(Debug)]
-enum Phase {
+enum AuditPhase {
     /// The watch has not completed a list yet.
     Unsynced,
     Due(Instant),
@@ -76,7 +76,7 @@ enum Phase {
 
 impl Auditor {
     pub fn new(every: Option<Duration>) -> Self {
-        Self { every, phase: Phase::Unsynced }
+        Self { every, phase: AuditPhase::Unsynced }
     }
 
     /// What to do now. `reached` is the version of the watch; none before its first list.
@@ -89,37 +89,37 @@ impl Auditor {
             self.failed(now);
         }
         match &mut self.phase {
-            Phase::Unsynced => {
+            AuditPhase::Unsynced => {
                 let at = now.plus(every);
-                self.phase = Phase::Due(at);
+                self.phase = AuditPhase::Due(at);
                 AuditStep::Wait(at)
             }
-            Phase::Due(at) if now < *at => AuditStep::Wait(*at),
-            Phase::Due(_) => {
-                self.phase = Phase::Paging { token: None, lists: reached.lists };
+            AuditPhase::Due(at) if now < *at => AuditStep::Wait(*at),
+            AuditPhase::Due(_) => {
+                self.phase = AuditPhase::Paging { token: None, lists: reached.lists };
                 AuditStep::Begin
             }
-            Phase::Paging { token, lists } => {
+            AuditPhase::Paging { token, lists } => {
                 let continue_token = token.take();
                 let lists = *lists;
-                self.phase = Phase::Asked { lists };
+                self.phase = AuditPhase::Asked { lists };
                 AuditStep::List(Request::List { limit: Some(PAGE_LIMIT), continue_token })
             }
-            Phase::Reaching { version, .. } if !is_newer(version, reached.version) => {
-                self.phase = Phase::Due(now.plus(every));
+            AuditPhase::Reaching { version, .. } if !is_newer(version, reached.version) => {
+                self.phase = AuditPhase::Due(now.plus(every));
                 AuditStep::End
             }
-            Phase::Asked { .. } | Phase::Reaching { .. } => AuditStep::Hold,
+            AuditPhase::Asked { .. } | AuditPhase::Reaching { .. } => AuditStep::Hold,
         }
     }
 
     /// Handles a page. Returns what to report.
     pub fn page(&mut self, page: Page) -> Audit {
         let Page { items, unreadable, resource_version, continue_token } = page;
-        if let Phase::Asked { lists } = self.phase {
+        if let AuditPhase::Asked { lists } = self.phase {
             self.phase = match continue_token.is_empty() {
-                true => Phase::Reaching { version: resource_version, lists },
-                false => Phase::Paging { token: Some(continue_token), lists },
+                true => AuditPhase::Reaching { version: resource_version, lists },
+                false => AuditPhase::Paging { token: Some(continue_token), lists },
             };
         }
         Audit::Page { items, unreadable }
@@ -128,23 +128,23 @@ impl Auditor {
     /// A page did not arrive, so the audit has failed.
     pub fn failed(&mut self, now: Instant) {
         let wait = self.every.map_or(AUDIT_AGAIN, |every| every.min(AUDIT_AGAIN));
-        self.phase = Phase::Due(now.plus(wait));
+        self.phase = AuditPhase::Due(now.plus(wait));
     }
 
     /// How many lists were completed when the current audit started.
     fn began_at(&self) -> Option<u64> {
         match self.phase {
-            Phase::Unsynced | Phase::Due(_) => None,
-            Phase::Paging { lists, .. }
-            | Phase::Asked { lists }
-            | Phase::Reaching { lists, .. } => Some(lists),
+            AuditPhase::Unsynced | AuditPhase::Due(_) => None,
+            AuditPhase::Paging { lists, .. }
+            | AuditPhase::Asked { lists }
+            | AuditPhase::Reaching { lists, .. } => Some(lists),
         }
     }
 }
 
 /// Compares a list with the cache.
 #[derive(Debug, Default)]
-pub struct Comparison {
+pub struct CacheComparison {
     /// The objects that have changed since the audit started.
     touched: FxHashSet<PodKey>,
     listed: FxHashSet<PodKey>,
@@ -154,14 +154,14 @@ pub struct Comparison {
 
 /// A difference: the cache is wrong.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Finding {
+pub enum CacheDifference {
     /// The API server has this object; the cache has a different one or none.
     Differs { key: PodKey, object: ObjectChange, field: &'static str },
     /// The API server does not have this object.
     Gone { key: PodKey },
 }
 
-impl Comparison {
+impl CacheComparison {
     /// An object in the cache has just changed.
     pub fn touch(&mut self, key: &PodKey) {
         if planted(Bug::HastyAudit) || self.touched.contains(key) {
@@ -191,13 +191,14 @@ impl Comparison {
     }
 
     /// All differences, by name.
-    pub fn end(self, known: impl Iterator<Item = PodKey>) -> Vec<Finding> {
+    pub fn end(self, known: impl Iterator<Item = PodKey>) -> Vec<CacheDifference> {
         let untouched = known.filter(|key| !self.touched.contains(key));
         let mut gone: Vec<PodKey> = untouched.filter(|key| !self.listed.contains(key)).collect();
         gone.sort();
-        let gone = gone.into_iter().map(|key| Finding::Gone { key });
+        let gone = gone.into_iter().map(|key| CacheDifference::Gone { key });
         let differs = self.suspects.into_iter();
-        let differs = differs.map(|(key, (object, field))| Finding::Differs { key, object, field });
+        let differs =
+            differs.map(|(key, (object, field))| CacheDifference::Differs { key, object, field });
         gone.chain(differs).collect()
     }
 }
@@ -304,7 +305,7 @@ mod tests {
 
     /// The names that differ: the cache has `known`, and `wrong` of them have another content.
     fn found(known: &[&str], wrong: &[&str], before: &[&str], after: &[&str]) -> Vec<String> {
-        let mut comparison = Comparison::default();
+        let mut comparison = CacheComparison::default();
         before.iter().for_each(|name| comparison.touch(&key(name)));
         let differs = |node: &ObjectChange| {
             let key = node.key();
@@ -319,8 +320,8 @@ mod tests {
         after.iter().for_each(|name| comparison.touch(&key(name)));
         let findings = comparison.end(known.iter().map(|name| key(name)));
         let told = findings.into_iter().map(|finding| match finding {
-            Finding::Differs { key, field, .. } => format!("{} {field}", key.name),
-            Finding::Gone { key } => format!("{} gone", key.name),
+            CacheDifference::Differs { key, field, .. } => format!("{} {field}", key.name),
+            CacheDifference::Gone { key } => format!("{} gone", key.name),
         });
         told.collect()
     }

@@ -12,13 +12,13 @@ use crate::planted::{Bug, planted};
 pub(super) struct Ledger {
     /// None for a custom resource.
     kind: Option<Kind>,
-    known: FxHashMap<PodKey, Known>,
+    known: FxHashMap<PodKey, KnownObject>,
     /// The number of the current list, to find objects that it does not have.
     listing: u32,
 }
 
 #[derive(Debug)]
-struct Known {
+struct KnownObject {
     uid: Str,
     resource_version: Str,
     /// The last list that contained the object.
@@ -45,7 +45,7 @@ impl Ledger {
             tracing::error!(kind, "Ignoring an object without a name.");
             return;
         }
-        let new = Known {
+        let new = KnownObject {
             uid: meta.uid.clone(),
             resource_version: meta.resource_version.clone(),
             listing: self.listing,

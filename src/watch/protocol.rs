@@ -54,7 +54,7 @@ const BROKEN_STREAMS_MAX: u32 = 3;
 
 /// What to do next.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Step {
+pub enum WatchStep {
     /// Close the open connection, and send this request.
     Send(Request),
     /// Wait until this time.
@@ -75,7 +75,7 @@ pub enum Step {
 /// ```
 #[derive(Debug)]
 pub struct Watch {
-    phase: Phase,
+    phase: WatchPhase,
     ledger: Ledger,
     changes: Batch,
     /// The start of the next watch: the version of the last list, event or bookmark.
@@ -110,7 +110,7 @@ struct Goal {
 }
 
 #[derive(Debug)]
-enum Phase {
+enum WatchPhase {
     /// The next request is a list.
     Due { at: Instant },
     /// A page has been requested, or is the next request.
@@ -127,7 +127,7 @@ impl Watch {
     /// Starts with a list. The kind is none for a custom resource.
     pub fn new(kind: Option<Kind>) -> Self {
         Self {
-            phase: Phase::Due { at: Instant(0) },
+            phase: WatchPhase::Due { at: Instant(0) },
             ledger: Ledger::new(kind),
             changes: Batch::default(),
             version: Str::default(),
@@ -156,24 +156,24 @@ impl Watch {
     }
 
     /// What to do now.
-    pub fn next(&mut self, now: Instant, random: u64) -> Step {
+    pub fn next(&mut self, now: Instant, random: u64) -> WatchStep {
         match &mut self.phase {
-            Phase::Due { at } | Phase::Resume { at } if now < *at => Step::Wait(*at),
-            Phase::Due { .. } => self.list(now, random),
-            Phase::Resume { .. } => self.watch(now, random),
-            Phase::Paging { token } => Step::Send(Request::List {
+            WatchPhase::Due { at } | WatchPhase::Resume { at } if now < *at => WatchStep::Wait(*at),
+            WatchPhase::Due { .. } => self.list(now, random),
+            WatchPhase::Resume { .. } => self.watch(now, random),
+            WatchPhase::Paging { token } => WatchStep::Send(Request::List {
                 limit: (!self.whole).then_some(PAGE_LIMIT),
                 continue_token: token.clone(),
             }),
-            Phase::Streaming { active, .. } => {
+            WatchPhase::Streaming { active, .. } => {
                 let deadline = active.plus(SILENCE_MAX);
                 if now < deadline {
-                    return Step::Listen(deadline);
+                    return WatchStep::Listen(deadline);
                 }
                 self.failed(now, &Failure::unreachable(), random);
                 self.next(now, random)
             }
-            Phase::Watching { opened, active } => {
+            WatchPhase::Watching { opened, active } => {
                 let follows_silence =
                     self.heard.is_some_and(|heard| opened.since(heard) >= REOPEN_AFTER);
                 let silence = match follows_silence {
@@ -183,7 +183,7 @@ impl Watch {
                 let goal = self.goal.as_ref().map(|goal| goal.by);
                 let deadline = goal.map_or(silence, |by| by.min(silence));
                 if now < deadline {
-                    return Step::Listen(deadline);
+                    return WatchStep::Listen(deadline);
                 }
                 if goal.is_some_and(|by| by <= now) || follows_silence {
                     self.list(now, random)
@@ -196,7 +196,7 @@ impl Watch {
 
     /// A page arrived.
     pub fn page(&mut self, now: Instant, page: Page) {
-        if !matches!(self.phase, Phase::Paging { .. }) {
+        if !matches!(self.phase, WatchPhase::Paging { .. }) {
             return;
         }
         for object in page.items {
@@ -207,21 +207,21 @@ impl Watch {
         }
         if page.continue_token.is_empty() || planted(Bug::FirstPageIsAll) {
             self.listed(now, page.resource_version);
-            self.phase = Phase::Resume { at: now };
+            self.phase = WatchPhase::Resume { at: now };
         } else {
-            self.phase = Phase::Paging { token: Some(page.continue_token) };
+            self.phase = WatchPhase::Paging { token: Some(page.continue_token) };
         }
     }
 
     /// A line of the stream arrived.
     pub fn event(&mut self, now: Instant, event: StreamEvent, random: u64) {
         let in_list = match &mut self.phase {
-            Phase::Streaming { active, begun } => {
+            WatchPhase::Streaming { active, begun } => {
                 *active = now;
                 *begun = true;
                 true
             }
-            Phase::Watching { active, .. } => {
+            WatchPhase::Watching { active, .. } => {
                 *active = now;
                 false
             }
@@ -232,7 +232,7 @@ impl Watch {
             StreamEvent::Bookmark { resource_version, ends_list } => {
                 if in_list && ends_list {
                     self.listed(now, resource_version);
-                    self.phase = Phase::Watching { opened: now, active: now };
+                    self.phase = WatchPhase::Watching { opened: now, active: now };
                 } else if planted(Bug::IgnoreBookmark) {
                     return;
                 } else if !in_list && is_newer(&resource_version, &self.version) {
@@ -245,7 +245,7 @@ impl Watch {
             StreamEvent::Upsert(object) => self.upserted(object),
             StreamEvent::Deleted(object) => self.deleted(&object, in_list),
         }
-        if matches!(self.phase, Phase::Watching { .. }) {
+        if matches!(self.phase, WatchPhase::Watching { .. }) {
             self.heard = Some(now);
             self.note_progress(false);
         }
@@ -258,7 +258,9 @@ impl Watch {
 
     /// A line of the stream cannot be decoded.
     pub fn unreadable(&mut self, now: Instant) {
-        if let Phase::Streaming { active, .. } | Phase::Watching { active, .. } = &mut self.phase {
+        if let WatchPhase::Streaming { active, .. } | WatchPhase::Watching { active, .. } =
+            &mut self.phase
+        {
             *active = now;
         }
     }
@@ -266,8 +268,8 @@ impl Watch {
     /// The stream ended without an error.
     pub fn ended(&mut self, now: Instant, random: u64) {
         match self.phase {
-            Phase::Watching { opened, .. } if now.since(opened) >= WATCH_LIFE_MIN => {
-                self.phase = Phase::Resume { at: now };
+            WatchPhase::Watching { opened, .. } if now.since(opened) >= WATCH_LIFE_MIN => {
+                self.phase = WatchPhase::Resume { at: now };
             }
             _ => self.failed(now, &Failure::unreachable(), random),
         }
@@ -278,35 +280,35 @@ impl Watch {
         if (self.is_absence)(failure) {
             return self.not_known(now);
         }
-        if let Phase::Watching { opened, active } = self.phase
+        if let WatchPhase::Watching { opened, active } = self.phase
             && active.since(opened) >= STEADY_AFTER
         {
             self.backoff = Backoff::default();
         }
         let relist = match &self.phase {
-            Phase::Due { .. } => true,
-            Phase::Paging { .. } => {
+            WatchPhase::Due { .. } => true,
+            WatchPhase::Paging { .. } => {
                 self.whole |= failure.is_expired();
                 true
             }
-            Phase::Streaming { .. } if failure.is_invalid() => {
+            WatchPhase::Streaming { .. } if failure.is_invalid() => {
                 self.pages_only = true;
-                self.phase = Phase::Due { at: now };
+                self.phase = WatchPhase::Due { at: now };
                 return;
             }
-            Phase::Streaming { begun, .. } => {
+            WatchPhase::Streaming { begun, .. } => {
                 if *begun || failure.code >= 500 {
                     self.broken_streams = self.broken_streams.saturating_add(1);
                 }
                 true
             }
-            Phase::Resume { .. } | Phase::Watching { .. } => {
+            WatchPhase::Resume { .. } | WatchPhase::Watching { .. } => {
                 let expired = failure.is_expired() && !planted(Bug::ResumeExpired);
                 expired || failure.is_invalid() || self.is_stale(now, RELIST_AFTER)
             }
         };
         let at = now.plus(self.delay(now, failure, random));
-        self.phase = if relist { Phase::Due { at } } else { Phase::Resume { at } };
+        self.phase = if relist { WatchPhase::Due { at } } else { WatchPhase::Resume { at } };
     }
 
     /// The changes since the last call, oldest first.
@@ -343,7 +345,7 @@ impl Watch {
         self.goal = Some(Goal { version, by, listing: false });
         if self.absent {
             // The API server may have the kind by now.
-            self.phase = Phase::Due { at: now };
+            self.phase = WatchPhase::Due { at: now };
         }
         self.note_progress(false);
     }
@@ -363,22 +365,22 @@ impl Watch {
         self.heard
     }
 
-    fn list(&mut self, now: Instant, random: u64) -> Step {
+    fn list(&mut self, now: Instant, random: u64) -> WatchStep {
         self.ledger.begin_listing();
         if let Some(goal) = &mut self.goal {
             goal.listing = true;
         }
         if self.pages_only || self.whole || self.broken_streams >= BROKEN_STREAMS_MAX {
-            self.phase = Phase::Paging { token: None };
+            self.phase = WatchPhase::Paging { token: None };
             return self.next(now, random);
         }
-        self.phase = Phase::Streaming { active: now, begun: false };
-        Step::Send(Request::StreamingList { timeout_seconds: watch_timeout(random) })
+        self.phase = WatchPhase::Streaming { active: now, begun: false };
+        WatchStep::Send(Request::StreamingList { timeout_seconds: watch_timeout(random) })
     }
 
-    fn watch(&mut self, now: Instant, random: u64) -> Step {
-        self.phase = Phase::Watching { opened: now, active: now };
-        Step::Send(Request::Watch {
+    fn watch(&mut self, now: Instant, random: u64) -> WatchStep {
+        self.phase = WatchPhase::Watching { opened: now, active: now };
+        WatchStep::Send(Request::Watch {
             resource_version: self.version.clone(),
             timeout_seconds: watch_timeout(random),
         })
@@ -393,7 +395,7 @@ impl Watch {
         self.absent = true;
         // A goal needs the answer to a request that was sent after it was set.
         let pause = if self.goal.is_some() { Duration::ZERO } else { ABSENT_RETRY };
-        self.phase = Phase::Due { at: now.plus(pause) };
+        self.phase = WatchPhase::Due { at: now.plus(pause) };
     }
 
     /// The list is complete: objects that it does not have are deleted.

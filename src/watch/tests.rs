@@ -37,7 +37,7 @@ impl Rig {
         self
     }
 
-    fn next(&mut self) -> Step {
+    fn next(&mut self) -> WatchStep {
         self.watch.next(self.now, 0)
     }
 
@@ -109,16 +109,16 @@ fn end_of_list(version: &str) -> StreamEvent {
     StreamEvent::Bookmark { resource_version: version.into(), ends_list: true }
 }
 
-fn streaming() -> Step {
-    Step::Send(Request::StreamingList { timeout_seconds: 200 })
+fn streaming() -> WatchStep {
+    WatchStep::Send(Request::StreamingList { timeout_seconds: 200 })
 }
 
-fn watching(version: &str) -> Step {
-    Step::Send(Request::Watch { resource_version: version.into(), timeout_seconds: 200 })
+fn watching(version: &str) -> WatchStep {
+    WatchStep::Send(Request::Watch { resource_version: version.into(), timeout_seconds: 200 })
 }
 
-fn list(limit: Option<u32>, token: Option<&str>) -> Step {
-    Step::Send(Request::List { limit, continue_token: token.map(Into::into) })
+fn list(limit: Option<u32>, token: Option<&str>) -> WatchStep {
+    WatchStep::Send(Request::List { limit, continue_token: token.map(Into::into) })
 }
 
 fn milliseconds(n: u64) -> Instant {
@@ -129,7 +129,7 @@ fn milliseconds(n: u64) -> Instant {
 fn the_first_list_is_a_stream_that_continues_as_a_watch() {
     let mut rig = Rig::new();
     assert_eq!(rig.next(), streaming());
-    assert_eq!(rig.next(), Step::Listen(milliseconds(90_000)));
+    assert_eq!(rig.next(), WatchStep::Listen(milliseconds(90_000)));
     rig.event(upsert("b", "2", "70")).event(upsert("a", "1", "60"));
     assert!(!rig.watch.is_synced());
     assert_eq!(rig.watch.heard(), None);
@@ -137,7 +137,7 @@ fn the_first_list_is_a_stream_that_continues_as_a_watch() {
     rig.pass(10).event(end_of_list("100"));
     assert!(rig.watch.is_synced());
     assert_eq!(rig.watch.heard(), Some(milliseconds(10)));
-    assert_eq!(rig.next(), Step::Listen(milliseconds(75_010)));
+    assert_eq!(rig.next(), WatchStep::Listen(milliseconds(75_010)));
     rig.event(upsert("a", "1", "101"));
     assert_eq!(rig.changes(), ["+a 1 101"]);
 }
@@ -207,10 +207,10 @@ fn a_new_list_becomes_the_changes_that_lead_to_it() {
 
 #[test]
 fn after_an_expired_version_everything_is_listed_and_after_other_failures_the_watch_continues() {
-    let check = |code: u16, reason: &str, expected: Step| {
+    let check = |code: u16, reason: &str, expected: WatchStep| {
         let mut rig = Rig::synced(&[]);
         rig.failed(code, reason);
-        assert_eq!(rig.next(), Step::Wait(milliseconds(800)), "{code} {reason}");
+        assert_eq!(rig.next(), WatchStep::Wait(milliseconds(800)), "{code} {reason}");
         assert_eq!(rig.pass(800).next(), expected, "{code} {reason}");
 
         let mut rig = Rig::synced(&[]);
@@ -338,27 +338,27 @@ fn a_watch_that_ends_is_reopened_at_once_unless_it_was_short() {
     rig.pass(1000).ended();
     assert_eq!(rig.next(), watching("100"));
     rig.pass(999).ended();
-    assert_eq!(rig.next(), Step::Wait(milliseconds(1999 + 800)));
+    assert_eq!(rig.next(), WatchStep::Wait(milliseconds(1999 + 800)));
 }
 
 #[test]
 fn a_silent_watch_is_reopened_and_then_everything_is_listed() {
     let mut rig = Rig::synced(&[]);
-    assert_eq!(rig.pass(74_999).next(), Step::Listen(milliseconds(75_000)));
+    assert_eq!(rig.pass(74_999).next(), WatchStep::Listen(milliseconds(75_000)));
     assert_eq!(rig.pass(1).next(), watching("100"));
     assert_eq!(rig.watch.heard(), Some(milliseconds(0)));
-    assert_eq!(rig.next(), Step::Listen(milliseconds(80_000)));
+    assert_eq!(rig.next(), WatchStep::Listen(milliseconds(80_000)));
     assert_eq!(rig.pass(5_000).next(), streaming(), "before the state is stale");
 
     let mut rig = Rig::synced(&[]);
     rig.pass(75_000).next();
     rig.pass(1_000).event(bookmark("110"));
-    assert_eq!(rig.next(), Step::Listen(milliseconds(151_000)));
+    assert_eq!(rig.next(), WatchStep::Listen(milliseconds(151_000)));
 
     let mut rig = Rig::synced(&[]);
     rig.pass(60_000).event(bookmark("110"));
     assert_eq!(rig.watch.heard(), Some(milliseconds(60_000)));
-    assert_eq!(rig.next(), Step::Listen(milliseconds(135_000)));
+    assert_eq!(rig.next(), WatchStep::Listen(milliseconds(135_000)));
 }
 
 #[test]
@@ -375,8 +375,8 @@ fn a_silent_list_is_restarted() {
     let mut rig = Rig::new();
     rig.next();
     rig.pass(50_000).event(upsert("a", "1", "5"));
-    assert_eq!(rig.next(), Step::Listen(milliseconds(140_000)));
-    assert_eq!(rig.pass(90_000).next(), Step::Wait(milliseconds(140_800)));
+    assert_eq!(rig.next(), WatchStep::Listen(milliseconds(140_000)));
+    assert_eq!(rig.pass(90_000).next(), WatchStep::Wait(milliseconds(140_800)));
     assert_eq!(rig.pass(800).next(), streaming());
 }
 
@@ -390,7 +390,7 @@ fn the_delay_grows_with_each_failure_and_respects_retry_after() {
             failure.retry_after = retry_after.map(Duration::from_secs);
             rig.watch.failed(rig.now, &failure, 0);
             let due = rig.now.plus(Duration::from_millis(*expected));
-            assert_eq!(rig.next(), Step::Wait(due), "{code}");
+            assert_eq!(rig.next(), WatchStep::Wait(due), "{code}");
             rig.now = due;
         }
     };
@@ -403,7 +403,7 @@ fn the_delay_grows_with_each_failure_and_respects_retry_after() {
 #[test]
 fn two_watches_of_a_process_end_at_different_times() {
     let timeouts = |random: u64| match Watch::new(NODE).next(Instant(0), random) {
-        Step::Send(Request::StreamingList { timeout_seconds }) => timeout_seconds,
+        WatchStep::Send(Request::StreamingList { timeout_seconds }) => timeout_seconds,
         step => panic!("{step:?}"),
     };
     assert_eq!(timeouts(0), 200);
@@ -443,7 +443,7 @@ fn a_version_is_reached_by_an_event_a_bookmark_or_a_new_list() {
 fn if_a_watch_does_not_reach_a_version_soon_everything_is_listed() {
     let mut rig = Rig::synced(&[("a", "1", "50")]);
     rig.watch.reach(rig.now, Some("105".into()));
-    assert_eq!(rig.next(), Step::Listen(milliseconds(250)));
+    assert_eq!(rig.next(), WatchStep::Listen(milliseconds(250)));
     rig.pass(250);
     assert_eq!(rig.next(), streaming());
     // The same if the list fails first. A list that started earlier is not enough.
@@ -454,7 +454,7 @@ fn if_a_watch_does_not_reach_a_version_soon_everything_is_listed() {
     rig.event(upsert("a", "1", "50")).event(end_of_list("3"));
     assert!(rig.watch.has_reached(), "versions may have been reused");
     assert_eq!(rig.changes(), [""; 0]);
-    assert_eq!(rig.next(), Step::Listen(milliseconds(76_050)));
+    assert_eq!(rig.next(), WatchStep::Listen(milliseconds(76_050)));
 }
 
 #[test]
@@ -463,7 +463,7 @@ fn the_watch_after_an_earlier_list_can_reach_the_goal() {
     assert_eq!(rig.next(), streaming());
     rig.watch.reach(rig.now, Some("105".into()));
     rig.pass(1000).event(end_of_list("100"));
-    assert_eq!(rig.next(), Step::Listen(milliseconds(1250)));
+    assert_eq!(rig.next(), WatchStep::Listen(milliseconds(1250)));
     rig.event(bookmark("105"));
     assert!(rig.watch.has_reached());
 }
@@ -501,7 +501,7 @@ fn a_missing_kind_counts_as_synced_and_is_requested_again_later() {
     assert!(rig.watch.is_synced() && rig.watch.is_absent());
     assert_eq!((rig.watch.lists(), rig.watch.heard()), (0, Some(Instant(0))));
     assert_eq!(rig.watch.reached(), None, "there is nothing to compare with a list");
-    assert_eq!(rig.next(), Step::Wait(Instant(30_000_000_000)));
+    assert_eq!(rig.next(), WatchStep::Wait(Instant(30_000_000_000)));
     assert_eq!(rig.pass(30_000).next(), streaming());
     rig.event(upsert("a", "1", "5")).event(end_of_list("6"));
     assert!(!rig.watch.is_absent());
@@ -514,7 +514,7 @@ fn the_objects_of_a_deleted_kind_are_deleted() {
     rig.next();
     rig.event(upsert("a", "1", "5")).event(end_of_list("6")).changes();
     rig.pass(2_000).ended();
-    assert!(matches!(rig.next(), Step::Send(Request::Watch { .. })));
+    assert!(matches!(rig.next(), WatchStep::Send(Request::Watch { .. })));
     rig.failed(404, "NotFound");
     assert_eq!(rig.changes(), ["-a 1"]);
     assert!(rig.watch.is_absent());
@@ -546,7 +546,7 @@ fn a_goal_needs_the_answer_to_a_later_request() {
     assert_eq!(rig.next(), streaming());
     rig.failed(404, "NotFound");
     assert!(rig.watch.has_reached());
-    assert!(matches!(rig.next(), Step::Wait(_)));
+    assert!(matches!(rig.next(), WatchStep::Wait(_)));
     // The goal is set while a request is open: the request is repeated.
     rig.pass(30_000).next();
     rig.watch.reach(rig.now, None);
@@ -564,15 +564,15 @@ fn a_failure_after_a_working_watch_counts_as_the_first() {
         // Two failures in a row, less than two minutes ago.
         for _ in 0..2 {
             rig.failed(500, "InternalError");
-            let Step::Wait(until) = rig.next() else { panic!("no delay") };
+            let WatchStep::Wait(until) = rig.next() else { panic!("no delay") };
             rig.now = until;
-            assert!(matches!(rig.next(), Step::Send(_)));
+            assert!(matches!(rig.next(), WatchStep::Send(_)));
         }
         rig.pass(steady_ms).event(bookmark("101"));
         // Silence does not change this.
         rig.pass(10_000).failed(500, "InternalError");
         let expected = rig.now.plus(Duration::from_millis(delay_ms));
-        assert_eq!(rig.next(), Step::Wait(expected), "{steady_ms}");
+        assert_eq!(rig.next(), WatchStep::Wait(expected), "{steady_ms}");
     };
     check(29_999, 3200);
     check(30_000, 800);

@@ -9,8 +9,8 @@ use futures::{StreamExt, TryStreamExt};
 use http::{Method, Request};
 use kube::client::Body;
 use quorate::api;
-use quorate::faults::{ApiModel, Shown};
-use quorate::lease::{Answer, Draft, Request as LeaseRequest};
+use quorate::faults::{ApiModel, WatchedChange};
+use quorate::lease::{Draft, LeaseAnswer, LeaseRequest};
 use quorate::model::{PodKey, Str};
 use quorate::scheduler::{ANNOTATION, Condition, Op, Reasons};
 use rand::rngs::ChaCha8Rng;
@@ -372,18 +372,18 @@ impl Sequence {
         };
         let created = what == "create";
         // An update creates a lease that does not exist.
-        let missing = self.model.lease(&LeaseRequest::Get) == Answer::Missing;
+        let missing = self.model.lease(&LeaseRequest::Get) == LeaseAnswer::Missing;
         let answer = self.model.lease(&model);
         let expected = match &answer {
-            Answer::Found(_) if missing => Ok(201),
-            Answer::Found(_) => Ok(200),
-            Answer::Missing => Err((404, "NotFound")),
-            Answer::Conflict if created => Err((409, "AlreadyExists")),
-            Answer::Conflict => Err((409, "Conflict")),
-            Answer::Failed => Err((500, "")),
+            LeaseAnswer::Found(_) if missing => Ok(201),
+            LeaseAnswer::Found(_) => Ok(200),
+            LeaseAnswer::Missing => Err((404, "NotFound")),
+            LeaseAnswer::Conflict if created => Err((409, "AlreadyExists")),
+            LeaseAnswer::Conflict => Err((409, "Conflict")),
+            LeaseAnswer::Failed => Err((500, "")),
         };
         self.compare(format!("{what} lease"), &real, expected);
-        if let Answer::Found(lease) = answer {
+        if let LeaseAnswer::Found(lease) = answer {
             let spec = &real.body["spec"];
             assert_eq!(text(&spec["holderIdentity"]), &*lease.record.holder);
             assert_eq!(spec["leaseTransitions"], lease.record.transitions);
@@ -430,8 +430,8 @@ impl Sequence {
             other => panic!("{other:?}"),
         });
         let expected = expected.into_iter().map(|shown| match shown {
-            Shown::Upsert(pod) => (false, normal(&pod)),
-            Shown::Deleted(pod) => (true, normal(&pod)),
+            WatchedChange::Upsert(pod) => (false, normal(&pod)),
+            WatchedChange::Deleted(pod) => (true, normal(&pod)),
         });
         for (number, (real, model)) in shown.zip(expected).enumerate() {
             assert_eq!(real, model, "event {number} of {:#?}", self.log);

@@ -230,7 +230,7 @@ fn image_arguments_and_config_map_match() {
     assert_eq!(container["image"], image);
     assert_eq!(container["command"], Value::Null);
     let dockerfile = fs::read_to_string(folder().join("../Dockerfile")).unwrap();
-    assert!(dockerfile.contains("/target/release/quorate /quorate\n"), "{dockerfile}");
+    assert!(dockerfile.contains("/target/dist/quorate /quorate\n"), "{dockerfile}");
     assert!(dockerfile.contains("ENTRYPOINT [\"/quorate\"]\n"), "{dockerfile}");
     assert!(dockerfile.contains("USER 65532:65532\n"), "{dockerfile}");
 

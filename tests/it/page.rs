@@ -6,16 +6,18 @@ mod large;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use quorate::analysis::audit::{Acceptances, AuditReport, Finding, Loss, Question, Remedy, audit};
+use quorate::analysis::audit::{
+    Acceptances, AuditQuestion, AuditReport, Finding, Loss, Remedy, audit,
+};
 use quorate::api::Objects;
 use quorate::framework::Framework;
 use quorate::groups::{Catalogue, built_in};
 use quorate::offline::input::read_snapshot;
-use quorate::placement::map::{Database, Host, Map, Placed};
+use quorate::placement::map::{Database, Host, Map, PlacedMember};
 use quorate::placement::{FailureDomains, Topology};
 use quorate::plugins::registry;
-use quorate::report::page::{Page, Placement};
-use quorate::sim::placer::{Placer, Settings};
+use quorate::report::page::{HtmlPage, Placement};
+use quorate::sim::placer::{Placer, PlacerSettings};
 use quorate::snapshot::Snapshot;
 use quorate::testing::random_cluster;
 use serde_json::Value;
@@ -85,8 +87,8 @@ impl Cluster {
     /// What `quorate audit --if-lost` does.
     fn audit(&self, lost: &[Loss]) -> AuditReport {
         let registry = registry();
-        let settings = Settings::read(None, &registry).unwrap().with(Placer::Parity).unwrap();
-        let question = Question {
+        let settings = PlacerSettings::read(None, &registry).unwrap().with(Placer::Parity).unwrap();
+        let question = AuditQuestion {
             view: &self.snapshot.view(),
             framework: &Framework::new(&settings.profiles[0], &registry).unwrap(),
             topology: &self.topology,
@@ -108,7 +110,7 @@ fn folder() -> PathBuf {
     folder
 }
 
-fn write(name: &str, page: &Page<'_>) -> PathBuf {
+fn write(name: &str, page: &HtmlPage<'_>) -> PathBuf {
     let file = folder().join(format!("{name}.html"));
     std::fs::write(&file, page.render().unwrap()).unwrap();
     file
@@ -122,7 +124,7 @@ fn a_click_stops_the_databases_that_the_audit_names() {
     let mut stopped = 0;
     for (name, cluster) in cases.chain(random) {
         let map = cluster.map();
-        browser.open(&write(&name, &Page::new("Clicks", "", &map, &[])), "", WIDTHS[2]);
+        browser.open(&write(&name, &HtmlPage::new("Clicks", "", &map, &[])), "", WIDTHS[2]);
         let answers = browser.value(SWITCH_EACH);
         for answer in answers.as_array().unwrap() {
             let lost = texts(&answer[0]);
@@ -157,9 +159,10 @@ fn texts(value: &Value) -> Vec<String> {
 fn the_page_fits_three_widths() {
     let Some(mut browser) = Browser::start("widths") else { return };
     let cluster = Cluster::case(CASES[1]);
-    let (map, report) = (cluster.map(), cluster.audit(&[]));
+    let map = cluster.map();
+    let report = cluster.audit(&[]);
     assert!(!report.findings.is_empty());
-    let file = write("widths", &Page::new("Widths", "", &map, &report.findings));
+    let file = write("widths", &HtmlPage::new("Widths", "", &map, &report.findings));
     for width in WIDTHS {
         browser.open(&file, "", width);
         let hidden = browser
@@ -172,7 +175,7 @@ fn the_page_fits_three_widths() {
 fn the_keyboard_switches_domains_and_a_link_shows_the_same() {
     let Some(mut browser) = Browser::start("keyboard") else { return };
     let map = hosts_and_database("db", "orders");
-    let file = write("keyboard", &Page::new("Keyboard", "", &map, &[]));
+    let file = write("keyboard", &HtmlPage::new("Keyboard", "", &map, &[]));
     browser.open(&file, "", WIDTHS[2]);
     let focus = "document.activeElement.textContent";
     while browser.text(focus) != "Switch off zone a" {
@@ -194,7 +197,7 @@ fn the_keyboard_switches_domains_and_a_link_shows_the_same() {
 fn hosts_and_database(namespace: &str, name: &str) -> Map {
     let host =
         |name: &str, zone: &str| Host { name: name.into(), domains: vec![Some(zone.into())] };
-    let member = |unit: usize| Placed {
+    let member = |unit: usize| PlacedMember {
         pod: format!("{name}-{unit}").into(),
         host: unit,
         unit,
@@ -263,7 +266,7 @@ fn elements(browser: &mut Browser, finding: &Finding, name: &str) -> Value {
         },
         ..finding.clone()
     };
-    let file = write("names", &Page::new("Names", name, &map, &[finding]));
+    let file = write("names", &HtmlPage::new("Names", name, &map, &[finding]));
     browser.open(&file, "", WIDTHS[2]);
     browser.value("document.querySelectorAll('.switch')[0].click()");
     browser.value(
@@ -280,7 +283,7 @@ fn two_placements_show_which_pods_move() {
     after.databases[0].members[1].host = 2;
     let placements = [("today", &before), ("after the plan", &after)]
         .map(|(title, map)| Placement { title, map });
-    let file = write("placements", &Page::comparing("", placements));
+    let file = write("placements", &HtmlPage::comparing("", placements));
     browser.open(&file, "", WIDTHS[2]);
     let moved = "[...document.querySelectorAll('.moved')].map((one) => one.textContent).join()";
     assert_eq!(browser.text(moved), "orders, goes to b1");

@@ -3,6 +3,7 @@
 mod cycles;
 mod phrases;
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -28,6 +29,7 @@ const CORE: &[&str] = &[
     "cache",
     "queue",
     "scheduler",
+    "process",
     "analysis",
 ];
 
@@ -51,6 +53,10 @@ const OUTSIDE: &[&str] = &[
 
 /// Names without a meaning.
 const EMPTY_WORDS: &[&str] = &["util", "utils", "helper", "helpers", "manager", "misc", "common"];
+
+/// Kubernetes uses these names twice itself: for an object and what a watch sends, and for a field
+/// and its plugin.
+const SHARED_TYPE_NAMES: &[&str] = &["Event", "NodeAffinity"];
 
 /// Marks of unfinished work.
 const UNFINISHED: &[&str] = &["TODO", "FIXME", "XXX", "#[ignore", "todo!", "unimplemented!"];
@@ -163,7 +169,38 @@ fn files_have_a_description_and_a_meaningful_name() {
 }
 
 #[test]
+fn no_two_types_have_the_same_name() {
+    let sources = sources();
+    let mut known = BTreeMap::new();
+    let mut wrong = Vec::new();
+    for source in sources.iter().filter(|source| source.path.starts_with("src")) {
+        let names = source.code_lines().filter_map(|(_, line)| declared_type(line));
+        for name in names.filter(|name| !SHARED_TYPE_NAMES.contains(name)) {
+            if let Some(other) = known.insert(name, source.path.display()) {
+                wrong.push(format!("{}: {name} is also a type in {other}", source.path.display()));
+            }
+        }
+    }
+    report(&wrong);
+}
+
+#[test]
+fn no_let_builds_a_tuple_to_save_a_line() {
+    let mut wrong = Vec::new();
+    for source in sources() {
+        for (index, _) in source.lines.iter().enumerate().filter(|(_, line)| is_tuple_let(line)) {
+            wrong.push(format!("{}:{}: use one `let` for each", source.path.display(), index + 1));
+        }
+    }
+    report(&wrong);
+}
+
+#[test]
 fn broken_rules_are_found() {
+    assert_eq!(declared_type("pub(super) struct Plan<'a> {"), Some("Plan"));
+    assert_eq!(declared_type("impl Plan {"), None);
+    assert!(is_tuple_let("    let (a, b) = (x, y);"));
+    assert!(!is_tuple_let("    let (a, b) = split(x, y);"));
     assert_eq!(imports("use crate::cache::Cache;"), ["cache"]);
     assert_eq!(imports("use crate::{model::Str, queue};"), ["model", "queue"]);
     assert_eq!(imports("let x = crate::api::Pod::default();"), ["api"]);
@@ -276,6 +313,17 @@ fn functions(source: &Source) -> Vec<(usize, usize)> {
         found.push((index + 1, length + 1));
     }
     found
+}
+
+/// The name of the struct, enum or trait that a line declares outside of functions.
+fn declared_type(line: &str) -> Option<&str> {
+    let item = if line.starts_with("pub") { line.split_once(' ')?.1 } else { line };
+    let rest = ["struct ", "enum ", "trait "].iter().find_map(|word| item.strip_prefix(word))?;
+    rest.split(|c: char| !c.is_alphanumeric()).next()
+}
+
+fn is_tuple_let(line: &str) -> bool {
+    line.trim_start().starts_with("let (") && line.contains(") = (") && line.ends_with(");")
 }
 
 fn without_comment(line: &str) -> &str {

@@ -7,8 +7,8 @@ use crate::model::{Labels, PodKey, Selector, Str};
 use crate::snapshot::{PodInfo, View};
 
 /// All budgets, found by a label that their pods must have.
-pub(super) struct Budgets<'a> {
-    all: Vec<Budget<'a>>,
+pub(super) struct BudgetIndex<'a> {
+    all: Vec<AuditedBudget<'a>>,
     by_label: FxHashMap<(Str, Str, Str), Vec<usize>>,
     /// Those that demand no label, by namespace.
     general: FxHashMap<Str, Vec<usize>>,
@@ -17,14 +17,14 @@ pub(super) struct Budgets<'a> {
 }
 
 /// One budget.
-pub(super) struct Budget<'a> {
+pub(super) struct AuditedBudget<'a> {
     pub object: &'a PodDisruptionBudget,
     selector: Selector,
     /// How many pods on nodes it covers.
     pub covered: u32,
 }
 
-impl<'a> Budgets<'a> {
+impl<'a> BudgetIndex<'a> {
     pub(super) fn new(budgets: &'a [PodDisruptionBudget], view: &View<'_>) -> Self {
         let mut found = Self {
             all: Vec::new(),
@@ -47,7 +47,7 @@ impl<'a> Budgets<'a> {
                 }
                 None => found.general.entry(namespace).or_default().push(place),
             }
-            found.all.push(Budget { object, selector, covered: 0 });
+            found.all.push(AuditedBudget { object, selector, covered: 0 });
         }
         if !found.all.is_empty() {
             view.snapshot().pods().for_each(|(pod, _)| found.cover(pod));
@@ -78,12 +78,12 @@ impl<'a> Budgets<'a> {
         self.of_pod.get(uid).map_or(&[], |places| places)
     }
 
-    pub(super) fn get(&self, place: usize) -> &Budget<'a> {
+    pub(super) fn get(&self, place: usize) -> &AuditedBudget<'a> {
         &self.all[place]
     }
 }
 
-impl Budget<'_> {
+impl AuditedBudget<'_> {
     pub(super) fn key(&self) -> PodKey {
         api::Object::key(self.object)
     }
@@ -130,7 +130,8 @@ impl Budget<'_> {
         match self.object.status.failure() {
             Some(failure) => format!("{refusal}: {failure}"),
             None if self.is_waiting() => {
-                let (healthy, all) = (self.healthy(), self.pods());
+                let healthy = self.healthy();
+                let all = self.pods();
                 format!("{refusal} while only {healthy} of {all} pods are healthy")
             }
             None => refusal,

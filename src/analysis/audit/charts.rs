@@ -3,7 +3,7 @@
 
 use super::objects::Target;
 use crate::api::ObjectMeta;
-use crate::groups::{Preset, Remedy as Fields};
+use crate::groups::{Preset, PresetRemedy};
 use crate::model::{Labels, Str};
 
 /// The labels of objects that a program such as Helm manages.
@@ -26,7 +26,7 @@ impl Chart {
     /// The labels are those of a member.
     pub(super) fn of(
         preset: Option<&Preset>,
-        fields: &Fields,
+        fields: &PresetRemedy,
         target: &Target,
         labels: &Labels,
     ) -> Self {

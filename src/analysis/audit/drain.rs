@@ -7,8 +7,8 @@ use std::sync::Arc;
 use rustc_hash::FxHashMap;
 use serde::Serialize;
 
-use super::Question;
-use super::budgets::Budgets;
+use super::AuditQuestion;
+use super::budgets::BudgetIndex;
 use super::drains::{Drains, is_evicted, names_of, shared};
 use super::losses::LossError;
 use super::report::Drain;
@@ -51,8 +51,8 @@ pub struct DrainStep {
 
 /// A drain of several nodes. All are cordoned first.
 struct Course<'q, 'a> {
-    question: &'a Question<'a>,
-    budgets: &'a Budgets<'a>,
+    question: &'a AuditQuestion<'a>,
+    budgets: &'a BudgetIndex<'a>,
     drains: Drains<'a>,
     drained: NodeSet,
     /// Where evicted pods are now.
@@ -69,7 +69,7 @@ struct Course<'q, 'a> {
 }
 
 /// Plays a drain through. The names have to be those of nodes.
-pub fn drain(question: &Question<'_>, nodes: &[Str]) -> Result<DrainReport, LossError> {
+pub fn drain(question: &AuditQuestion<'_>, nodes: &[Str]) -> Result<DrainReport, LossError> {
     let view = question.view;
     let found = nodes.iter().map(|name| {
         let exists = |node: &NodeIndex| view.nodes().present().contains(*node);
@@ -82,7 +82,7 @@ pub fn drain(question: &Question<'_>, nodes: &[Str]) -> Result<DrainReport, Loss
     let domains = FailureDomains::of(view, question.topology);
     // The drain does not stop at a namespace.
     let standing = ClusterStanding::of_namespace(view, &domains, None);
-    let budgets = Budgets::new(question.budgets.unwrap_or_default(), view);
+    let budgets = BudgetIndex::new(question.budgets.unwrap_or_default(), view);
     let mut course = Course {
         question,
         budgets: &budgets,

@@ -9,12 +9,12 @@ use std::sync::Arc;
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::budgets::Budgets;
+use super::budgets::BudgetIndex;
 use super::findings::Findings;
 use super::pinned::is_pinned;
 use super::remedies::Remedies;
 use super::report::{Drain, Finding, FindingKind, Remedy, Severity};
-use super::{Question, words};
+use super::{AuditQuestion, words};
 use crate::api;
 use crate::groups::Primary;
 use crate::model::{CollectSorted, OrderBy, PodKey, Str};
@@ -35,8 +35,8 @@ pub(super) struct Blocked<'a> {
 
 /// Plays drains through.
 pub(super) struct Drains<'a> {
-    question: &'a Question<'a>,
-    budgets: &'a Budgets<'a>,
+    question: &'a AuditQuestion<'a>,
+    budgets: &'a BudgetIndex<'a>,
     /// The pods as they are declared, by namespace and name. Filled when the first one is needed.
     declared: FxHashMap<PodKey, &'a api::Pod>,
     /// The owners whose pods have no volumes and fit on two nodes or more: on one of them while the
@@ -48,7 +48,7 @@ pub(super) struct Drains<'a> {
 type Covered<'a> = BTreeMap<&'a [usize], Vec<&'a Arc<PodInfo>>>;
 
 impl<'a> Drains<'a> {
-    pub(super) fn new(question: &'a Question<'a>, budgets: &'a Budgets<'a>) -> Self {
+    pub(super) fn new(question: &'a AuditQuestion<'a>, budgets: &'a BudgetIndex<'a>) -> Self {
         let declared = FxHashMap::default();
         Self { question, budgets, declared, movable: FxHashSet::default() }
     }
@@ -227,7 +227,7 @@ pub(super) fn names_of(pods: &[&Arc<PodInfo>]) -> String {
 }
 
 /// Why pods with several budgets stay.
-pub(super) fn shared(budgets: &Budgets<'_>, places: &[usize], pods: Option<&str>) -> String {
+pub(super) fn shared(budgets: &BudgetIndex<'_>, places: &[usize], pods: Option<&str>) -> String {
     let pods = pods.unwrap_or("the same pods");
     let names = places.iter().map(|place| &budgets.get(*place).object.metadata.name);
     let names = words::names(names);
@@ -237,7 +237,7 @@ pub(super) fn shared(budgets: &Budgets<'_>, places: &[usize], pods: Option<&str>
 impl Blocked<'_> {
     fn remedy(
         &self,
-        budgets: &Budgets<'_>,
+        budgets: &BudgetIndex<'_>,
         group: Option<&GroupStanding<'_>>,
         remedies: &Remedies<'_>,
         (most, is_safe): (usize, bool),
@@ -253,7 +253,7 @@ impl Blocked<'_> {
 /// One finding for all nodes that the same budgets block.
 pub(super) fn add_findings(
     blocked: &[Blocked<'_>],
-    budgets: &Budgets<'_>,
+    budgets: &BudgetIndex<'_>,
     groups: &[GroupStanding<'_>],
     findings: &mut Findings<'_>,
 ) {

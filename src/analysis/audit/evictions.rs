@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::budgets::Budgets;
+use super::budgets::BudgetIndex;
 use super::findings::Findings;
 use super::report::{Finding, FindingKind, Severity};
 use super::words;
@@ -11,7 +11,7 @@ use crate::placement::GroupStanding;
 
 /// Finds the groups that evictions can stop.
 pub(super) fn add_findings(
-    budgets: &Budgets<'_>,
+    budgets: &BudgetIndex<'_>,
     groups: &[GroupStanding<'_>],
     findings: &mut Findings<'_>,
 ) {

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use super::pinned::pinned;
 use super::remedies::Remedies;
 use super::report::{Finding, FindingKind, PrimariesReport, Remedy, Severity};
-use super::{Question, shortfalls, words};
-use crate::analysis::policy_status::{Problem, policy_of};
+use super::{AuditQuestion, shortfalls, words};
+use crate::analysis::policy_status::{PolicyProblem, policy_of};
 use crate::model::{CollectSorted, OrderBy, PodKey, Str};
 use crate::placement::{
     DomainMembers, FailureDomains, GroupStanding, HOST, LevelDomains, LevelStanding, REGION,
@@ -32,7 +32,7 @@ struct Deadly<'a> {
 }
 
 impl<'a> Findings<'a> {
-    pub(super) fn new(question: &Question<'a>, domains: &'a FailureDomains) -> Self {
+    pub(super) fn new(question: &AuditQuestion<'a>, domains: &'a FailureDomains) -> Self {
         let view = question.view;
         let remedies = Remedies::new(question.presets, question.pods, view.snapshot());
         let mut findings = Self { remedies, view, domains, found: Vec::new() };
@@ -78,7 +78,8 @@ impl<'a> Findings<'a> {
         let known = policies.known(false).into_iter().chain(policies.known(true));
         for key in known.filter(is_asked) {
             let is_followed = followed.contains(&key);
-            let Some(problem) = Problem::of(self.view, self.domains, &key, is_followed) else {
+            let Some(problem) = PolicyProblem::of(self.view, self.domains, &key, is_followed)
+            else {
                 continue;
             };
             let policy = match key.namespace.is_empty() {

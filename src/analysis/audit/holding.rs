@@ -1,6 +1,6 @@
 //! Keeps new pods off some nodes while members move.
 
-use crate::groups::Remedy as Fields;
+use crate::groups::PresetRemedy;
 use crate::model::Str;
 
 /// The taint that keeps new pods off nodes where a cordon would do more.
@@ -22,7 +22,7 @@ pub struct HoldStep {
 impl Hold {
     /// Some operators move primaries off cordoned nodes. They also replace other members for it,
     /// which stay pending if all nodes that their volumes can reach are cordoned.
-    pub(super) fn of(fields: &Fields, nodes: &[Str]) -> Self {
+    pub(super) fn of(fields: &PresetRemedy, nodes: &[Str]) -> Self {
         let nodes = &nodes.iter().map(|node| &**node).collect::<Vec<_>>().join(" ");
         let reacts = fields.budget.as_ref().is_some_and(|budget| budget.moves_primary);
         let step = |text: String, command: String| HoldStep { text, command };

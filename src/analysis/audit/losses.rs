@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::str::FromStr;
 
-use super::Question;
+use super::AuditQuestion;
 use super::report::{DomainReport, IfLost, LostGroup, PairReport};
 use super::words;
 use crate::model::{CollectSorted, Str};
@@ -75,7 +75,7 @@ impl fmt::Display for Loss {
 
 /// What the losses that were asked about do, all at once.
 pub(super) fn if_lost(
-    question: &Question<'_>,
+    question: &AuditQuestion<'_>,
     domains: &FailureDomains,
     groups: &[GroupStanding<'_>],
     losses: &Losses,
@@ -122,7 +122,7 @@ pub(super) fn if_lost(
 
 /// The hosts of a domain of a level, else all nodes with the label.
 fn labelled(
-    question: &Question<'_>,
+    question: &AuditQuestion<'_>,
     domains: &FailureDomains,
     loss: &Loss,
     (key, value): (&Str, &Str),
@@ -185,7 +185,7 @@ type Declared = (BTreeMap<Str, DomainReport>, BTreeMap<String, PairReport>, usiz
 
 /// What the loss of each declared domain does, and of each two, and how many pairs were left out.
 pub(super) fn declared(
-    question: &Question<'_>,
+    question: &AuditQuestion<'_>,
     domains: &FailureDomains,
     losses: &Losses,
 ) -> Declared {

@@ -36,7 +36,7 @@ pub use losses::{Loss, LossError};
 pub use moves::{Steps, with_warning};
 pub use new_volumes::{data_loss, missing_volume};
 pub use pending::PendingMember;
-pub use placed::{Degraded, degraded};
+pub use placed::{StoppingLevel, degraded};
 pub use relocations::Relocations;
 pub use report::{
     AuditReport, ClusterLevel, DomainReport, Drain, Finding, FindingKind, GroupReport, IfLost,
@@ -45,7 +45,7 @@ pub use report::{
 pub use unknown::Unknown;
 pub use words::level as level_word;
 
-use self::budgets::Budgets;
+use self::budgets::BudgetIndex;
 use self::drains::Drains;
 use self::findings::Findings;
 use crate::api::{Pod, PodDisruptionBudget};
@@ -56,7 +56,7 @@ use crate::snapshot::View;
 
 /// What is asked, and of what.
 #[derive(Clone, Copy)]
-pub struct Question<'a> {
+pub struct AuditQuestion<'a> {
     pub view: &'a View<'a>,
     /// Whose filters say where evicted pods can go.
     pub framework: &'a Framework,
@@ -78,7 +78,7 @@ pub struct Question<'a> {
 }
 
 /// Looks at all groups of a view.
-pub fn audit(question: &Question<'_>) -> Result<AuditReport, LossError> {
+pub fn audit(question: &AuditQuestion<'_>) -> Result<AuditReport, LossError> {
     let view = question.view;
     let domains = FailureDomains::of(view, question.topology);
     let standing = ClusterStanding::of_namespace(view, &domains, question.namespace);
@@ -91,7 +91,7 @@ pub fn audit(question: &Question<'_>) -> Result<AuditReport, LossError> {
     findings.add_all(groups);
     findings.add_primaries(&primaries);
     findings.add_policies(groups, question.namespace);
-    let budgets = Budgets::new(question.budgets.unwrap_or_default(), view);
+    let budgets = BudgetIndex::new(question.budgets.unwrap_or_default(), view);
     if question.budgets.is_some() {
         evictions::add_findings(&budgets, groups, &mut findings);
     }
@@ -119,7 +119,7 @@ pub fn audit(question: &Question<'_>) -> Result<AuditReport, LossError> {
 
 /// What the audit reports about these groups alone.
 pub fn findings_about(
-    question: &Question<'_>,
+    question: &AuditQuestion<'_>,
     domains: &FailureDomains,
     groups: &[GroupStanding<'_>],
 ) -> Vec<Finding> {

@@ -4,7 +4,7 @@ use super::new_volumes::{data_loss, early_class, missing_volume};
 use super::objects::Target;
 use super::report::Remedy;
 use super::{pinned, words};
-use crate::groups::{Membership, PLACEHOLDERS, Preset, Remedy as Fields, VerifiedBy};
+use crate::groups::{Membership, PLACEHOLDERS, Preset, PresetRemedy, VerifiedBy};
 use crate::model::{OrderBy, PodKey, Str};
 use crate::placement::{FailureDomains, GroupStanding, LevelDomains};
 use crate::snapshot::{Domain, Member, NodeSet, View};
@@ -15,7 +15,7 @@ const COPIED: &str = "all members are ready again and the new one has copied its
 
 /// One member.
 #[derive(Debug)]
-pub(super) struct Move<'a> {
+pub(super) struct SuggestedMove<'a> {
     pub member: &'a Member,
     /// Its volume cannot be reached from anywhere else.
     pub is_pinned: bool,
@@ -34,9 +34,9 @@ pub(super) fn moves<'a>(
     domains: &FailureDomains,
     group: &'a GroupStanding<'_>,
     crowded: &[(&LevelDomains, Domain)],
-) -> Vec<Move<'a>> {
+) -> Vec<SuggestedMove<'a>> {
     let voters = group.voters();
-    let mut moves: Vec<Move<'a>> = Vec::new();
+    let mut moves: Vec<SuggestedMove<'a>> = Vec::new();
     for (level, domain) in crowded {
         let is_moved =
             |member: &Member| moves.iter().any(|moved| moved.member.pod.uid == member.pod.uid);
@@ -58,8 +58,8 @@ pub(super) fn moves<'a>(
             let Some(member) = here.pop() else { break };
             let full = group.full_for(domains, member);
             let outside = pinned::outside(group, level, *domain);
-            let moved = Move::pinned(member, group.size, full, outside);
-            leaving.push(Move { is_pinned: is_pinned(member), ..moved });
+            let moved = SuggestedMove::pinned(member, group.size, full, outside);
+            leaving.push(SuggestedMove { is_pinned: is_pinned(member), ..moved });
         }
         moves.extend(leaving);
     }
@@ -83,7 +83,7 @@ pub struct Steps {
     pub until: String,
 }
 
-impl<'a> Move<'a> {
+impl<'a> SuggestedMove<'a> {
     /// A member that gets a new volume. It goes to one of these nodes, if possible to one that is
     /// not full.
     pub(super) fn pinned(member: &'a Member, size: u32, full: NodeSet, nodes: NodeSet) -> Self {
@@ -94,13 +94,13 @@ impl<'a> Move<'a> {
     }
 }
 
-impl Move<'_> {
+impl SuggestedMove<'_> {
     /// The steps for this member; `other` stays where it is.
     pub(super) fn steps(
         &self,
         view: &View<'_>,
         preset: Option<&Preset>,
-        fields: &Fields,
+        fields: &PresetRemedy,
         target: &Target,
         other: Option<&Member>,
     ) -> Steps {
@@ -208,7 +208,7 @@ impl Move<'_> {
 /// something follows.
 pub(super) fn move_each(
     remedy: &mut Remedy,
-    moves: &[Move<'_>],
+    moves: &[SuggestedMove<'_>],
     steps: Vec<Steps>,
     restarts: bool,
     is_held: bool,
@@ -244,7 +244,7 @@ pub fn with_warning(text: String, warning: Option<&str>) -> String {
 }
 
 /// The names of the pods that move.
-pub(super) fn names(moves: &[Move<'_>]) -> String {
+pub(super) fn names(moves: &[SuggestedMove<'_>]) -> String {
     let names: Vec<Str> = moves.iter().map(|one| one.member.pod.key.name.clone()).collect();
     words::names(&names)
 }

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::field_change::FieldChange;
 use super::report::Remedy;
 use crate::api::ObjectMeta;
-use crate::groups::{Preset, Remedy as Fields};
+use crate::groups::{Preset, PresetRemedy};
 use crate::model::{PodKey, Str};
 use crate::placement::GroupStanding;
 use crate::snapshot::{Member, Snapshot};
@@ -36,7 +36,7 @@ impl Target {
         snapshot: &Snapshot,
         group: &GroupStanding<'_>,
         preset: Option<&Preset>,
-        fields: &Fields,
+        fields: &PresetRemedy,
         member: Option<&Member>,
     ) -> Self {
         let cluster = &group.key.cluster;
@@ -142,7 +142,7 @@ impl Target {
 /// The command that sets a field, or opens the object where no patch can do it.
 pub(super) fn command(
     target: &Target,
-    fields: &Fields,
+    fields: &PresetRemedy,
     field: &str,
     value: &Value,
     by_hand: bool,

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::moves::{Move, with_warning};
+use super::moves::{SuggestedMove, with_warning};
 use super::objects::Target;
 use super::remedies::Remedies;
 use super::report::Remedy;
@@ -40,8 +40,12 @@ impl<'a> PendingMember<'a> {
         let fields = group.definition.remedy.of(&self.member.pod.labels);
         let target = Target::of(self.view.snapshot(), group, preset, fields, Some(&self.member));
         let voters = group.voters();
-        let pinned =
-            Move::pinned(&self.member, group.size, self.full.clone(), group.eligible.clone());
+        let pinned = SuggestedMove::pinned(
+            &self.member,
+            group.size,
+            self.full.clone(),
+            group.eligible.clone(),
+        );
         let steps = pinned.steps(self.view, preset, fields, &target, voters.first().copied());
         let first = steps.first.map_or_else(String::new, |first| format!("{first}, then "));
         let text = with_warning(steps.text, steps.warning.as_deref());

@@ -10,7 +10,7 @@ use crate::snapshot::View;
 
 /// One level at which the domain of a member stops the database.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Degraded {
+pub struct StoppingLevel {
     /// The label of the nodes.
     pub level: Str,
     /// The group, the domain that stops it, and what would repair that.
@@ -24,7 +24,7 @@ pub fn degraded(
     domains: &FailureDomains,
     presets: &[Preset],
     uid: &str,
-) -> Vec<Degraded> {
+) -> Vec<StoppingLevel> {
     let placed = (view.snapshot().pod(uid), view.snapshot().node_of(uid));
     let (Some(pod), Some(node)) = placed else {
         return Vec::new();
@@ -38,7 +38,7 @@ pub fn degraded(
             let there = domain.and_then(|domain| level.members_in(domain));
             if let Some(there) = there.filter(|there| there.members > group.units.tolerance) {
                 let text = text(&group, level, there, &remedies);
-                found.push(Degraded { level: level.key.clone(), text });
+                found.push(StoppingLevel { level: level.key.clone(), text });
             }
         }
     }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::moves::Move;
+use super::moves::SuggestedMove;
 use super::objects::{Target, changed};
 use super::report::Remedy;
 use super::words;
@@ -19,7 +19,7 @@ const RACK: &str = "rack";
 pub(super) fn keep_apart(
     group: &GroupStanding<'_>,
     level: &LevelDomains,
-    moves: &[Move<'_>],
+    moves: &[SuggestedMove<'_>],
     field: &Str,
     target: &Target,
 ) -> Remedy {

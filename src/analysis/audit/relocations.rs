@@ -1,7 +1,7 @@
 //! How members get to other nodes, for a plan that names the nodes.
 
 use super::holding::Hold;
-use super::moves::{Move, Steps};
+use super::moves::{Steps, SuggestedMove};
 use super::objects::Target;
 use super::remedies::Remedies;
 use super::words;
@@ -34,8 +34,8 @@ impl<'a> Relocations<'a> {
         let fields = group.definition.remedy.of(&member.pod.labels);
         let target = Target::of(self.view.snapshot(), group, preset, fields, Some(member));
         let nodes = group.eligible.clone();
-        let one = Move::pinned(member, group.size, NodeSet::default(), nodes);
-        let one = Move { is_pinned: needs_new_volume, ..one };
+        let one = SuggestedMove::pinned(member, group.size, NodeSet::default(), nodes);
+        let one = SuggestedMove { is_pinned: needs_new_volume, ..one };
         one.steps(self.view, preset, fields, &target, other)
     }
 

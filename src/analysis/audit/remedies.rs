@@ -10,7 +10,7 @@ use super::objects::{Target, changed, command};
 use super::report::Remedy;
 use super::{racks, selectors, words};
 use crate::api;
-use crate::groups::{Preset, Remedy as Fields, Setting};
+use crate::groups::{Preset, PresetRemedy, Setting};
 use crate::model::{Labels, Selector, Str, compile_optional};
 use crate::placement::{FailureDomains, GroupStanding, LevelDomains, UnitKind};
 use crate::snapshot::{Domain, Member, NodeSet, Snapshot, View};
@@ -53,13 +53,13 @@ pub(super) struct Remedies<'a> {
 
 /// What a user changes for all members of a group, and the fields that the preset knows.
 pub(super) struct GroupObject<'a> {
-    pub fields: &'a Fields,
+    pub fields: &'a PresetRemedy,
     pub target: Target,
     pub chart: Chart,
 }
 
 /// How the pods of a group ask to be kept apart over a level.
-enum Declared {
+enum DeclaredSpread {
     Nothing,
     /// It takes other members into account.
     Works,
@@ -68,7 +68,7 @@ enum Declared {
 }
 
 /// What a user changes before members move.
-enum Change {
+enum SpecChange {
     Set(Remedy),
     /// The change restarts the members, which then go to different domains.
     Separates(Remedy),
@@ -130,14 +130,16 @@ impl<'a> Remedies<'a> {
         let racks = fields.racks.as_ref().filter(|_| group.units.kind == UnitKind::Racks);
         let racks = racks.map(|field| racks::keep_apart(group, level, &moves, field, &target));
         let change = match racks {
-            Some(_) => Change::Unknown,
+            Some(_) => SpecChange::Unknown,
             None => self.change(group, &level.key, first, fields, &target),
         };
-        let is_done = matches!(change, Change::Done);
+        let is_done = matches!(change, SpecChange::Done);
         let mut remedy = match change {
-            Change::Separates(remedy) if !moves.iter().any(|one| one.is_pinned) => return remedy,
-            Change::Set(remedy) | Change::Separates(remedy) => remedy,
-            Change::Done | Change::Unknown => Remedy::default(),
+            SpecChange::Separates(remedy) if !moves.iter().any(|one| one.is_pinned) => {
+                return remedy;
+            }
+            SpecChange::Set(remedy) | SpecChange::Separates(remedy) => remedy,
+            SpecChange::Done | SpecChange::Unknown => Remedy::default(),
         };
         if group.tolerance < group.units.tolerance {
             let names = moves::names(&moves);
@@ -186,21 +188,21 @@ impl<'a> Remedies<'a> {
         group: &GroupStanding<'_>,
         level: &str,
         member: &Member,
-        fields: &Fields,
+        fields: &PresetRemedy,
         target: &Target,
-    ) -> Change {
+    ) -> SpecChange {
         if self.has_leader && *member.pod.template.scheduler_name == *OURS {
-            return Change::Done;
+            return SpecChange::Done;
         }
         let declared = self.declared(group, level, member);
-        if let Declared::SelectsNone(selector) = declared {
+        if let DeclaredSpread::SelectsNone(selector) = declared {
             let spec = self.pods.get(&member.pod.uid).map(|pod| &pod.spec);
             let labels = shared_labels(group, member);
             let own = &member.pod.labels;
             let note = Chart::of(self.preset(group), fields, target, own).note(None);
             return match selectors::correct(spec, &selector, [own, &labels], target, &note) {
-                remedy if remedy.field.is_some() => Change::Separates(remedy),
-                remedy => Change::Set(remedy),
+                remedy if remedy.field.is_some() => SpecChange::Separates(remedy),
+                remedy => SpecChange::Set(remedy),
             };
         }
         let scheduler = self.scheduler_field(group, fields, target);
@@ -209,18 +211,20 @@ impl<'a> Remedies<'a> {
             let field = chart.field(&value, STATEFUL_SET_SCHEDULER);
             let text = format!("set {field} to {OURS} in the {target}{}", chart.note(Some(&value)));
             let command = command(target, fields, &field, &json!(OURS), false);
-            return Change::Set(changed(target, &field, text, command, Some(json!(OURS))));
+            return SpecChange::Set(changed(target, &field, text, command, Some(json!(OURS))));
         }
-        if matches!(declared, Declared::Works) {
-            return Change::Done;
+        if matches!(declared, DeclaredSpread::Works) {
+            return SpecChange::Done;
         }
         let own = Setting { field: STATEFUL_SET_SPREAD.into(), value: None, note: None };
         let own = Some(&own).filter(|_| self.preset(group).is_none() && target.is_stateful_set());
         // Without labels, a constraint would count all pods of the namespace.
         let has_labels = !shared_labels(group, member).is_empty();
         match fields.spread.as_ref().or(own).filter(|_| has_labels) {
-            Some(spread) => Change::Set(self.spread(group, level, member, fields, target, spread)),
-            None => Change::Unknown,
+            Some(spread) => {
+                SpecChange::Set(self.spread(group, level, member, fields, target, spread))
+            }
+            None => SpecChange::Unknown,
         }
     }
 
@@ -230,7 +234,7 @@ impl<'a> Remedies<'a> {
         group: &GroupStanding<'_>,
         level: &str,
         member: &Member,
-        fields: &Fields,
+        fields: &PresetRemedy,
         target: &Target,
         spread: &Setting,
     ) -> Remedy {
@@ -261,7 +265,7 @@ impl<'a> Remedies<'a> {
     }
 
     /// How a member's pods ask to be kept apart.
-    fn declared(&self, group: &GroupStanding<'_>, level: &str, member: &Member) -> Declared {
+    fn declared(&self, group: &GroupStanding<'_>, level: &str, member: &Member) -> DeclaredSpread {
         let terms = &member.pod.template.terms;
         let preferred = terms.preferred_anti_affinity.iter().map(|weighted| &weighted.term);
         let apart = terms.required_anti_affinity.iter().chain(preferred);
@@ -272,12 +276,12 @@ impl<'a> Remedies<'a> {
             let selector = compile_optional(constraint.label_selector.as_ref()).ok()?;
             Some((constraint.topology_key.clone(), selector))
         });
-        let mut found = Declared::Nothing;
+        let mut found = DeclaredSpread::Nothing;
         for (key, selector) in apart.chain(spread) {
             let mut others = group.pods.voters().filter(|other| other.pod.uid != member.pod.uid);
             if others.any(|other| selector.matches(&other.pod.labels)) {
                 if *key == *level {
-                    return Declared::Works;
+                    return DeclaredSpread::Works;
                 }
                 continue;
             }
@@ -286,7 +290,7 @@ impl<'a> Remedies<'a> {
             let mut requirements = selector.requirements().iter();
             let is_meant = requirements.any(|requirement| requirement.matches(labels));
             if selector.is_nothing() || (is_meant && !selector.matches(labels)) {
-                found = Declared::SelectsNone(selector);
+                found = DeclaredSpread::SelectsNone(selector);
             }
         }
         found
@@ -296,7 +300,7 @@ impl<'a> Remedies<'a> {
     fn scheduler_field(
         &self,
         group: &GroupStanding<'_>,
-        fields: &Fields,
+        fields: &PresetRemedy,
         target: &Target,
     ) -> Option<Str> {
         let preset = self.preset(group);

@@ -11,7 +11,8 @@ use crate::groups::{Mode, Primary, Rule, Source};
 use crate::model::{CollectSorted, OrderBy, Str};
 use crate::placement::risk::{Risk, together};
 use crate::placement::{
-    ClusterStanding, GroupStanding, HOST, LevelDomains, LevelStanding, Primaries, Unit, UnitKind,
+    ClusterStanding, GroupStanding, HOST, LevelDomains, LevelStanding, PrimarySpread, Unit,
+    UnitKind,
 };
 use crate::snapshot::{NodeIndex, SizeSource, View};
 
@@ -205,13 +206,13 @@ pub struct LevelReport {
     pub max_members: u32,
     /// Whether some placement survives the loss of any one domain.
     pub feasible: bool,
-    pub members: Vec<DomainMembers>,
+    pub members: Vec<DomainMembersReport>,
     pub lost_by: Vec<Str>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct DomainMembers {
+pub struct DomainMembersReport {
     pub domain: Str,
     pub members: u32,
 }
@@ -388,8 +389,10 @@ impl GroupReport {
 impl LevelReport {
     fn of(level: &LevelStanding) -> Self {
         let members = level.members.iter();
-        let members = members
-            .map(|there| DomainMembers { domain: there.name.clone(), members: there.members });
+        let members = members.map(|there| DomainMembersReport {
+            domain: there.name.clone(),
+            members: there.members,
+        });
         Self {
             key: level.key.clone(),
             mode: level.mode,
@@ -442,7 +445,7 @@ impl PrimaryReport {
 
 impl PrimariesReport {
     pub(super) fn of(view: &View<'_>, standing: &ClusterStanding<'_>) -> Self {
-        let Primaries { total, max, ideal } = standing.totals.primaries(view);
+        let PrimarySpread { total, max, ideal } = standing.totals.primaries(view);
         let mut worst = view.snapshot().groups().primaries().to_vec();
         worst.order_by_key(|(node, primaries)| (std::cmp::Reverse(*primaries), *node));
         let hosts = worst.into_iter().take(HOSTS_SHOWN_MAX).map(|(node, primaries)| {

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::budgets::Budget;
+use super::budgets::AuditedBudget;
 use super::charts::budget_note;
 use super::objects::{Target, changed, command};
 use super::remedies::{GroupObject, Remedies};
@@ -30,7 +30,7 @@ impl Remedies<'_> {
     /// many a node has now, and `is_safe` whether all databases can lose these at once.
     pub(super) fn spread_out(
         &self,
-        budget: &Budget<'_>,
+        budget: &AuditedBudget<'_>,
         allowed: usize,
         most: usize,
         is_safe: bool,
@@ -111,7 +111,7 @@ impl Remedies<'_> {
     /// What makes a budget allow evictions that allows none.
     pub(super) fn allow_eviction(
         &self,
-        budget: &Budget<'_>,
+        budget: &AuditedBudget<'_>,
         group: Option<&GroupStanding<'_>>,
     ) -> Remedy {
         let object = budget.object;

@@ -87,7 +87,7 @@ fn report_by(
     let registry = registry();
     let configuration = resolve(&SchedulerConfiguration::default(), &registry.catalog()).unwrap();
     let framework = Framework::new(&configuration.profiles[0], &registry).unwrap();
-    audit(&Question {
+    audit(&AuditQuestion {
         view: &view,
         framework: &framework,
         topology: &topology,

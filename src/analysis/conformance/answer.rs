@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 
-use super::case::{Expect, Rejection};
-use super::preemption::Preemption;
-use crate::framework::{Code, CycleError, Evictions, Framework, Keep, Refusals, Status};
+use super::case::{Expect, RecordedRejection};
+use super::preemption::ComparedPreemption;
+use crate::framework::{Code, CycleError, Framework, Keep, KnownEvictions, Refusals, Status};
 use crate::model::{CollectSorted, Str};
 use crate::snapshot::{NodeIndex, PodInfo, Snapshot, View};
 
@@ -14,7 +14,7 @@ pub type Verdict = (Str, Code, BTreeSet<Str>);
 
 /// What becomes of a pod. Nodes are positions among the recorded ones.
 #[derive(Debug, Default)]
-pub struct Answer {
+pub struct ComparedDecision {
     pre_enqueue: Option<Verdict>,
     pre_filter: Option<Verdict>,
     narrowed: Option<BTreeSet<Str>>,
@@ -29,7 +29,7 @@ pub struct Answer {
     host: Option<usize>,
     message: Option<String>,
     unschedulable_plugins: BTreeSet<Str>,
-    preemption: Option<Preemption>,
+    preemption: Option<ComparedPreemption>,
     /// Why there are no scores.
     score_error: Option<String>,
     /// Why the cycle ends without a decision.
@@ -54,7 +54,7 @@ const FILTER_ORDER: [&str; 14] = [
     "NodeDeclaredFeatures",
 ];
 
-impl Answer {
+impl ComparedDecision {
     /// The recorded answer.
     pub fn recorded(expect: &Expect) -> Self {
         let mut answer = Self {
@@ -67,7 +67,7 @@ impl Answer {
             unschedulable_plugins: expect.unschedulable_plugins.clone(),
             score_error: expect.score_error.clone(),
             error: expect.error.clone(),
-            preemption: expect.post_filter.as_ref().and_then(Preemption::recorded),
+            preemption: expect.post_filter.as_ref().and_then(ComparedPreemption::recorded),
             ..Self::default()
         };
         answer.record_refusals(expect);
@@ -177,9 +177,9 @@ impl Answer {
         if filtered.feasible.is_empty() {
             self.message = Some(filtered.diagnosis.message());
             self.unschedulable_plugins = filtered.diagnosis.unschedulable_plugins();
-            let evictions = Evictions::default();
+            let evictions = KnownEvictions::default();
             let result = framework.post_filter(pod, view, &filtered.diagnosis, &evictions, 0)?;
-            self.preemption = result.map(Preemption::ours);
+            self.preemption = result.map(ComparedPreemption::ours);
         }
         let prepared = framework.prepare_filters(pod, view)?;
         if let Some((plugin, status)) = &prepared.rejected {
@@ -262,7 +262,7 @@ impl Differences {
     }
 }
 
-fn rejection(rejection: &Rejection) -> Verdict {
+fn rejection(rejection: &RecordedRejection) -> Verdict {
     (rejection.plugin.clone(), rejection.code, rejection.reasons.clone())
 }
 

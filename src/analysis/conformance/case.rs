@@ -58,8 +58,8 @@ pub struct Pending {
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub struct Expect {
-    pub pre_enqueue: Option<Rejection>,
-    pub pre_filter: Option<Rejection>,
+    pub pre_enqueue: Option<RecordedRejection>,
+    pub pre_filter: Option<RecordedRejection>,
     pub narrowed: Option<BTreeSet<Str>>,
     pub refused: BTreeMap<Str, Vec<RefusedNodes>>,
     pub with_nominated: Vec<(usize, Str, Code, BTreeSet<Str>)>,
@@ -87,7 +87,7 @@ pub struct PostFilter {
     /// Missing if it depends on chance.
     pub message: Option<String>,
     #[serde(default)]
-    pub candidates: Vec<Candidate>,
+    pub candidates: Vec<RecordedCandidate>,
     /// The best candidates.
     #[serde(default)]
     pub nominated: BTreeSet<usize>,
@@ -98,7 +98,7 @@ pub struct PostFilter {
 /// A node on which preemption makes room.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct Candidate {
+pub struct RecordedCandidate {
     pub node: usize,
     /// Namespaces and names.
     pub victims: BTreeSet<Str>,
@@ -108,7 +108,7 @@ pub struct Candidate {
 
 /// A plugin rejects the whole pod.
 #[derive(Debug, Deserialize)]
-pub struct Rejection {
+pub struct RecordedRejection {
     /// Empty where several do together.
     #[serde(default)]
     pub plugin: Str,

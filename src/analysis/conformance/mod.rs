@@ -10,7 +10,7 @@ mod tests;
 
 use serde_json::Value;
 
-use self::answer::Answer;
+use self::answer::ComparedDecision;
 use self::case::{Case, Pending};
 pub use self::report::{
     ConformanceReport, Counts, DIFFERENCES_MAX, Difference, NotCompared, SCHEMA, SkippedBecause,
@@ -81,8 +81,8 @@ fn compare_answers(
     report: &mut ConformanceReport,
 ) {
     let pod = PodInfo::new(&pending.pod);
-    let recorded = Answer::recorded(&pending.expect);
-    let found = Answer::ours(framework, &pod, snapshot).differences(&recorded);
+    let recorded = ComparedDecision::recorded(&pending.expect);
+    let found = ComparedDecision::ours(framework, &pod, snapshot).differences(&recorded);
     report.compared += 1;
     report.count(&case.topic, !found.is_empty());
     if !found.is_empty() {

@@ -8,7 +8,7 @@ use crate::model::{CollectSorted, Str};
 
 /// On which nodes preemption makes room, and what it reports.
 #[derive(Debug, Default, PartialEq)]
-pub(super) struct Preemption {
+pub(super) struct ComparedPreemption {
     /// None if several nodes are equally good: the text names one of them.
     message: Option<String>,
     /// The victims and the number of broken budgets, by node.
@@ -18,7 +18,7 @@ pub(super) struct Preemption {
     clears_nomination: bool,
 }
 
-impl Preemption {
+impl ComparedPreemption {
     /// None if kube-scheduler did not get as far: another plugin failed first.
     pub(super) fn recorded(recorded: &PostFilter) -> Option<Self> {
         let candidates = recorded.candidates.iter();

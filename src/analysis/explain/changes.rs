@@ -3,8 +3,8 @@
 use super::edit::edit;
 use super::located::located;
 use super::side_effects::side_effects;
-use super::verdicts::{Verdict, sole};
-use super::{Change, Question, obstacles, room};
+use super::verdicts::{StageVerdict, sole};
+use super::{ExplainQuestion, SuggestedChange, obstacles, room};
 use crate::framework::{Advice, BlockedPod, Effort, Subject};
 use crate::model::{OrderBy, Str};
 use crate::snapshot::{NodeIndex, PodInfo};
@@ -13,18 +13,18 @@ use crate::snapshot::{NodeIndex, PodInfo};
 const CHANGES_MAX: usize = 10;
 
 pub(super) fn unblock(
-    question: &Question<'_>,
+    question: &ExplainQuestion<'_>,
     pod: &PodInfo,
-    verdicts: &[Verdict],
+    verdicts: &[StageVerdict],
     feasible: &[NodeIndex],
-) -> Vec<Change> {
+) -> Vec<SuggestedChange> {
     let fits_on = |pod: &PodInfo| {
         let filtered = question.framework.filter(pod, question.view);
         filtered.map_or(0, |filtered| filtered.feasible.len())
     };
     let movable_from = |node: NodeIndex| room::movable_from(question, pod, node);
     let volumes_at = located(question.view, pod).next().map(|one| one.place(question.view));
-    let mut found: Vec<(Effort, Change)> = obstacles::obstacles(question, pod, verdicts);
+    let mut found: Vec<(Effort, SuggestedChange)> = obstacles::obstacles(question, pod, verdicts);
     let is_named = !found.is_empty();
     let is_taken = obstacles::is_place_taken(question, pod, verdicts);
     for (position, verdict) in verdicts.iter().enumerate() {
@@ -63,7 +63,7 @@ pub(super) fn unblock(
             }
             let command = command.or_else(|| edit(question, pod, effort, patch.as_ref()));
             let plugin = verdict.plugin.clone();
-            Some((effort, Change { plugin, cause, change: text, command, nodes }))
+            Some((effort, SuggestedChange { plugin, cause, change: text, command, nodes }))
         }));
     }
     if found.is_empty() {
@@ -77,7 +77,7 @@ pub(super) fn unblock(
 }
 
 /// Where no single change is enough: the node that the fewest plugins refuse.
-fn closest(question: &Question<'_>, verdicts: &[Verdict]) -> Option<Change> {
+fn closest(question: &ExplainQuestion<'_>, verdicts: &[StageVerdict]) -> Option<SuggestedChange> {
     let refusing = |node: NodeIndex| {
         let refusing = verdicts.iter().filter(move |verdict| verdict.nodes.contains(node));
         refusing.map(|verdict| verdict.plugin.clone()).collect::<Vec<Str>>()
@@ -89,7 +89,7 @@ fn closest(question: &Question<'_>, verdicts: &[Verdict]) -> Option<Change> {
     let reasons = verdicts.iter().filter(|verdict| verdict.nodes.contains(best));
     let reasons = reasons.flat_map(|verdict| verdict.reasons_on(&[best].into_iter().collect()));
     let reasons: Vec<Str> = reasons.map(|(reason, _)| reason).collect();
-    Some(Change {
+    Some(SuggestedChange {
         plugin: plugins.join(" ").into(),
         cause: format!(
             "several things keep it off every node; on node {node}, which is the closest: {}",

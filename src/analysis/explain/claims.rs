@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::{Change, Question};
+use super::{ExplainQuestion, SuggestedChange};
 use crate::analysis::audit::{data_loss, with_warning};
 use crate::api::{self, DEFAULT_CLASS};
 use crate::framework::Subject;
@@ -16,7 +16,7 @@ const CLASSES_NAMED_MAX: usize = 4;
 const SIZE: &str = "10Gi";
 
 /// What is wrong with the first such claim of the pod.
-pub(super) fn unusable(question: &Question<'_>, pod: &PodInfo) -> Option<Change> {
+pub(super) fn unusable(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<SuggestedChange> {
     let volumes = question.view.volumes().shown();
     let mut problems = pod.named_claims().filter_map(|name| {
         let key = PodKey::new(pod.key.namespace.clone(), name.clone());
@@ -25,20 +25,20 @@ pub(super) fn unusable(question: &Question<'_>, pod: &PodInfo) -> Option<Change>
             None => Some(missing(&key, question)),
         }
     });
-    let Problem { cause, change, command } = problems.next()?;
+    let ClaimProblem { cause, change, command } = problems.next()?;
     let nodes = fits_without_claims(question, pod);
     let plugin = question.framework.plugin_about(Subject::Volumes).cloned().unwrap_or_default();
-    Some(Change { plugin, cause, change, command: Some(command), nodes })
+    Some(SuggestedChange { plugin, cause, change, command: Some(command), nodes })
 }
 
-struct Problem {
+struct ClaimProblem {
     cause: String,
     change: String,
     command: String,
 }
 
 /// A claim that does not exist. A StatefulSet would create it.
-fn missing(claim: &PodKey, question: &Question<'_>) -> Problem {
+fn missing(claim: &PodKey, question: &ExplainQuestion<'_>) -> ClaimProblem {
     let PodKey { namespace, name } = claim;
     let mut manifest = json!({
         "apiVersion": "v1",
@@ -53,7 +53,7 @@ fn missing(claim: &PodKey, question: &Question<'_>) -> Problem {
         manifest["spec"]["storageClassName"] = json!(class);
         what += &format!(" of class {class}");
     }
-    Problem {
+    ClaimProblem {
         cause: format!("its claim {name} does not exist"),
         change: format!("create the claim, here with {what}"),
         command: format!("echo '{manifest}' | kubectl create --filename -"),
@@ -61,14 +61,18 @@ fn missing(claim: &PodKey, question: &Question<'_>) -> Problem {
 }
 
 /// Why nothing binds a claim.
-fn problem(question: &Question<'_>, pod: &PodInfo, claim: &ClaimInfo) -> Option<Problem> {
+fn problem(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    claim: &ClaimInfo,
+) -> Option<ClaimProblem> {
     let volumes = question.view.volumes().shown();
     let PodKey { namespace, name } = &claim.key;
     let describe = format!("kubectl describe --namespace {namespace} pvc/{name}");
     if claim.terminating {
         let change =
             format!("delete pod {}, so that its controller creates both again", pod.key.name);
-        return Some(Problem {
+        return Some(ClaimProblem {
             cause: format!("its claim {name} is being deleted"),
             change: with_warning(change, data_loss(question.view, pod, None).as_deref()),
             command: format!("kubectl delete --namespace {namespace} pod/{}", pod.key.name),
@@ -76,7 +80,7 @@ fn problem(question: &Question<'_>, pod: &PodInfo, claim: &ClaimInfo) -> Option<
     }
     let is_missing = !claim.volume.is_empty() && volumes.volume(&claim.volume).is_none();
     if claim.lost || (claim.is_bound() && is_missing) {
-        return Some(Problem {
+        return Some(ClaimProblem {
             cause: format!("the PersistentVolume {} of claim {name} does not exist", claim.volume),
             change: "restore the volume; if its data is lost for good, delete pod and claim, so \
                      that a new volume is created"
@@ -95,28 +99,32 @@ fn problem(question: &Question<'_>, pod: &PodInfo, claim: &ClaimInfo) -> Option<
     let class = volumes.class(&claim.class);
     match class {
         Some(class) if class.waits_for_consumer => None,
-        Some(class) if !class.creates_volumes() => Some(Problem {
+        Some(class) if !class.creates_volumes() => Some(ClaimProblem {
             cause: format!("no PersistentVolume of class {} is free for claim {name}", class.name),
             change: "create such a volume".to_owned(),
             command: describe,
         }),
-        Some(class) => Some(Problem {
+        Some(class) => Some(ClaimProblem {
             cause: format!("{} has not created a volume for claim {name}", class.provisioner),
             change: "look at the events of the claim, which show why".to_owned(),
             command: describe,
         }),
-        None if claim.class.is_empty() && wants_no_class(question, &claim.key) => Some(Problem {
-            cause: format!("no PersistentVolume without a StorageClass is free for claim {name}"),
-            change: "create such a volume, or create the claim again with a class".to_owned(),
-            command: describe,
-        }),
+        None if claim.class.is_empty() && wants_no_class(question, &claim.key) => {
+            Some(ClaimProblem {
+                cause: format!(
+                    "no PersistentVolume without a StorageClass is free for claim {name}"
+                ),
+                change: "create such a volume, or create the claim again with a class".to_owned(),
+                command: describe,
+            })
+        }
         None if claim.class.is_empty() => Some(without_class(name, &classes)),
         None => Some(missing_class(claim, &classes)),
     }
 }
 
 /// All classes. Those that create a volume only for a scheduled pod come first.
-fn classes<'a>(question: &Question<'a>) -> Vec<&'a Str> {
+fn classes<'a>(question: &ExplainQuestion<'a>) -> Vec<&'a Str> {
     let volumes = question.view.volumes().shown();
     let mut classes: Vec<&Str> = volumes.class_names().collect();
     let is_early = |name: &Str| volumes.class(name).is_some_and(|one| !one.waits_for_consumer);
@@ -125,10 +133,10 @@ fn classes<'a>(question: &Question<'a>) -> Vec<&'a Str> {
 }
 
 /// The class may be misspelled, but nobody can change it in a claim.
-fn missing_class(claim: &ClaimInfo, classes: &[&Str]) -> Problem {
+fn missing_class(claim: &ClaimInfo, classes: &[&Str]) -> ClaimProblem {
     let class = &claim.class;
     let like = classes.first().map_or("", |class| &***class);
-    Problem {
+    ClaimProblem {
         cause: format!(
             "claim {} has the StorageClass {class}, which does not exist",
             claim.key.name
@@ -143,17 +151,17 @@ fn missing_class(claim: &ClaimInfo, classes: &[&Str]) -> Problem {
 }
 
 /// Whether the claim has an empty class, which is not the same as none.
-fn wants_no_class(question: &Question<'_>, key: &PodKey) -> bool {
+fn wants_no_class(question: &ExplainQuestion<'_>, key: &PodKey) -> bool {
     let mut claims = question.objects.persistent_volume_claims.iter();
     let claim = claims.find(|claim| api::Object::key(*claim) == *key);
     claim.is_some_and(|claim| claim.spec.storage_class_name.is_some())
 }
 
 /// A claim without a class gets the default one, even later.
-fn without_class(claim: &Str, classes: &[&Str]) -> Problem {
+fn without_class(claim: &Str, classes: &[&Str]) -> ClaimProblem {
     let first = classes.first().map_or("", |class| &***class);
     let [annotation, _] = DEFAULT_CLASS;
-    Problem {
+    ClaimProblem {
         cause: format!("claim {claim} has no StorageClass, and no class is the default"),
         change: format!("make {} the default", any_of(classes, CLASSES_NAMED_MAX)),
         command: format!("kubectl annotate --overwrite storageclass/{first} {annotation}=true"),
@@ -161,7 +169,7 @@ fn without_class(claim: &Str, classes: &[&Str]) -> Problem {
 }
 
 /// On how many nodes the pod would fit if it had no claims.
-fn fits_without_claims(question: &Question<'_>, pod: &PodInfo) -> usize {
+fn fits_without_claims(question: &ExplainQuestion<'_>, pod: &PodInfo) -> usize {
     let pod = PodInfo { volumes: Vec::new().into(), ..pod.clone() };
     let filtered = question.framework.filter(&pod, question.view);
     filtered.map_or(0, |filtered| filtered.feasible.len())

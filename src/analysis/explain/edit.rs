@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::Question;
+use super::ExplainQuestion;
 use crate::api::{OwnerReference, from_value};
 use crate::framework::Effort;
 use crate::model::{PodKey, Toleration};
@@ -15,7 +15,7 @@ pub(super) const TOLERATIONS: &str = "tolerations";
 /// The command for a change of the pod's spec, given as a JSON Merge Patch. Where no patch can make
 /// the change, the command opens the object in which a user makes it.
 pub(super) fn edit(
-    question: &Question<'_>,
+    question: &ExplainQuestion<'_>,
     pod: &PodInfo,
     effort: Effort,
     patch: Option<&Value>,
@@ -56,7 +56,7 @@ fn reference(owner: &OwnerReference) -> String {
 }
 
 /// Tolerations are the only rules that can be added to an existing pod.
-fn tolerate(question: &Question<'_>, pod: &PodInfo, all: &Value) -> Option<String> {
+fn tolerate(question: &ExplainQuestion<'_>, pod: &PodInfo, all: &Value) -> Option<String> {
     let all: Vec<Toleration> = from_value(all).ok()?;
     let old = &question.pod.spec.tolerations;
     let operations: Vec<Value> = match old.is_empty() {

@@ -19,7 +19,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 
 pub use self::uncreated::refusal;
-use self::verdicts::{Verdict, sole, verdicts};
+use self::verdicts::{StageVerdict, sole, verdicts};
 pub use self::zones::Zone;
 use crate::api::{self, Objects};
 use crate::config::EffectiveProfile;
@@ -36,7 +36,7 @@ const BEST_SHOWN_MAX: usize = 5;
 
 /// What is asked.
 #[derive(Clone, Copy)]
-pub struct Question<'a> {
+pub struct ExplainQuestion<'a> {
     pub framework: &'a Framework,
     pub profile: &'a EffectiveProfile,
     /// The cluster without the pod itself.
@@ -75,7 +75,7 @@ pub struct Explanation {
     /// The nodes with the best scores, the best first.
     pub best: Vec<Best>,
     /// The smallest changes with which it would fit somewhere; none where it fits.
-    pub unblock: Vec<Change>,
+    pub unblock: Vec<SuggestedChange>,
 }
 
 /// One plugin's verdict, asked of every node by itself.
@@ -108,7 +108,7 @@ pub struct Best {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Change {
+pub struct SuggestedChange {
     /// Whose refusals it ends.
     pub plugin: Str,
     /// Why the pod does not fit on these nodes.
@@ -121,7 +121,7 @@ pub struct Change {
 }
 
 /// Asks every stage about every node.
-pub fn explain(question: &Question<'_>) -> Result<Explanation, CycleError> {
+pub fn explain(question: &ExplainQuestion<'_>) -> Result<Explanation, CycleError> {
     let framework = question.framework;
     let view = question.view;
     let mut info = PodInfo::of_object(question.pod);
@@ -165,7 +165,7 @@ pub fn explain(question: &Question<'_>) -> Result<Explanation, CycleError> {
     })
 }
 
-fn stage(verdicts: &[Verdict], place: usize, view: &View<'_>) -> Stage {
+fn stage(verdicts: &[StageVerdict], place: usize, view: &View<'_>) -> Stage {
     let verdict = &verdicts[place];
     let reasons = verdict.reasons.iter();
     Stage {
@@ -179,7 +179,7 @@ fn stage(verdicts: &[Verdict], place: usize, view: &View<'_>) -> Stage {
 }
 
 fn best(
-    question: &Question<'_>,
+    question: &ExplainQuestion<'_>,
     pod: &PodInfo,
     feasible: &[NodeIndex],
 ) -> Result<Vec<Best>, CycleError> {

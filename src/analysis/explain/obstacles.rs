@@ -7,8 +7,8 @@ use serde_json::json;
 
 use super::edit::edit;
 use super::located::{Located, NODE, located};
-use super::verdicts::{Verdict, sole};
-use super::{Change, Question};
+use super::verdicts::{StageVerdict, sole};
+use super::{ExplainQuestion, SuggestedChange};
 use crate::analysis::audit::{PendingMember, Remedy, data_loss, with_warning};
 use crate::analysis::unserved::is_unserved;
 use crate::api::DEFAULT_SCHEDULER;
@@ -29,10 +29,10 @@ const SCHEDULER_NAME: &str = "schedulerName";
 
 /// Everything that is in the way. Each thing alone keeps the pod off some nodes.
 pub(super) fn obstacles(
-    question: &Question<'_>,
+    question: &ExplainQuestion<'_>,
     pod: &PodInfo,
-    verdicts: &[Verdict],
-) -> Vec<(Effort, Change)> {
+    verdicts: &[StageVerdict],
+) -> Vec<(Effort, SuggestedChange)> {
     // Another node does not help a pod whose volume is elsewhere.
     let can_move = !verdicts.iter().any(|verdict| verdict.subject == Subject::Volumes);
     let found = verdicts.iter().enumerate().filter_map(|(place, verdict)| {
@@ -46,24 +46,24 @@ pub(super) fn obstacles(
             Subject::NodeLabels => lost_node(question, pod, &nodes),
             _ => None,
         }?;
-        Some((effort, Change { plugin: verdict.plugin.clone(), ..change }))
+        Some((effort, SuggestedChange { plugin: verdict.plugin.clone(), ..change }))
     });
     found.collect()
 }
 
 /// The scheduler that the pod names, if none seems to run under that name.
 pub(super) fn absent_scheduler(
-    question: &Question<'_>,
+    question: &ExplainQuestion<'_>,
     pod: &PodInfo,
     nodes: usize,
-) -> Option<Change> {
+) -> Option<SuggestedChange> {
     let name = &pod.template.scheduler_name;
     let exists = !question.pod.metadata.uid.is_empty() && question.node.is_none();
     if !exists || !is_unserved(question.view, pod) {
         return None;
     }
     let patch = json!({"schedulerName": DEFAULT_SCHEDULER});
-    Some(Change {
+    Some(SuggestedChange {
         plugin: SCHEDULER_NAME.into(),
         cause: format!("no scheduler seems to run under the name {name}, its schedulerName"),
         change: format!("set schedulerName to {DEFAULT_SCHEDULER}, or start {name}"),
@@ -74,10 +74,10 @@ pub(super) fn absent_scheduler(
 
 /// The volume of the pod is where the pod cannot go.
 fn volume_elsewhere(
-    question: &Question<'_>,
+    question: &ExplainQuestion<'_>,
     pod: &PodInfo,
     nodes: &NodeSet,
-) -> Option<(Effort, Change)> {
+) -> Option<(Effort, SuggestedChange)> {
     let view = question.view;
     let mut volumes = located(view, pod);
     let volume = volumes.find(|volume| nodes.intersection(&volume.nodes).next().is_none())?;
@@ -120,11 +120,15 @@ fn volume_elsewhere(
 
 /// Whether another node would not help where the volume of the pod is, because pods are there that
 /// have to be kept apart from it.
-pub(super) fn is_place_taken(question: &Question<'_>, pod: &PodInfo, verdicts: &[Verdict]) -> bool {
+pub(super) fn is_place_taken(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    verdicts: &[StageVerdict],
+) -> bool {
     let Some(volume) = located(question.view, pod).next() else { return false };
     let is_refused = |node| {
         let is_about_pods =
-            |one: &&Verdict| matches!(one.subject, Subject::OtherPods | Subject::Spread);
+            |one: &&StageVerdict| matches!(one.subject, Subject::OtherPods | Subject::Spread);
         verdicts.iter().filter(is_about_pods).any(|one| one.nodes.contains(node))
     };
     let mut terms = pod.template.terms.required_anti_affinity.iter();
@@ -150,11 +154,11 @@ fn already_there(others: &[Placed<'_>], volume: &Located<'_>) -> String {
 
 /// Pods on these nodes and this one must not share a node.
 fn pods_that_keep_away(
-    question: &Question<'_>,
+    question: &ExplainQuestion<'_>,
     pod: &PodInfo,
     nodes: &NodeSet,
     can_move: bool,
-) -> Option<(Effort, Change)> {
+) -> Option<(Effort, SuggestedChange)> {
     let view = question.view;
     let is_member = |other: &PodInfo| view.memberships(other).iter().any(|one| one.voter);
     let by_node = nodes.iter().map(|node| conflicting(view, pod, &[node].into_iter().collect()));
@@ -183,7 +187,11 @@ fn pods_that_keep_away(
 }
 
 /// The pod selects a host that does not exist any more.
-fn lost_node(question: &Question<'_>, pod: &PodInfo, nodes: &NodeSet) -> Option<(Effort, Change)> {
+fn lost_node(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    nodes: &NodeSet,
+) -> Option<(Effort, SuggestedChange)> {
     let host = pod.spec.node_selector.iter().find(|(key, _)| &***key == HOST)?.1;
     if question.view.topology(&HOST.into()).find(host).is_some() {
         return None;
@@ -278,7 +286,12 @@ fn fewer_helpers(presets: &[Preset], pod: &PodInfo, nodes: usize) -> Option<(Str
 }
 
 /// A change whose plugin is added later.
-fn change_of(cause: String, change: String, commands: Vec<String>, nodes: usize) -> Change {
+fn change_of(
+    cause: String,
+    change: String,
+    commands: Vec<String>,
+    nodes: usize,
+) -> SuggestedChange {
     let command = Some(commands.join(" && ")).filter(|command| !command.is_empty());
-    Change { plugin: Str::default(), cause, change, command, nodes }
+    SuggestedChange { plugin: Str::default(), cause, change, command, nodes }
 }

@@ -1,7 +1,7 @@
 //! Pods with a lower priority that the scheduler evicts for a pending one.
 
-use super::{Change, Question};
-use crate::framework::{Diagnosis, Evictions, PREEMPTION, PostFiltered};
+use super::{ExplainQuestion, SuggestedChange};
+use crate::framework::{Diagnosis, KnownEvictions, PREEMPTION, PostFiltered};
 use crate::model::{PodKey, all_of};
 use crate::snapshot::PodInfo;
 
@@ -10,11 +10,11 @@ const PODS_NAMED_MAX: usize = 3;
 
 /// The evictions with which the scheduler makes room for the pod; none if it cannot.
 pub(super) fn evictions(
-    question: &Question<'_>,
+    question: &ExplainQuestion<'_>,
     pod: &PodInfo,
     diagnosis: &Diagnosis,
-) -> Option<Change> {
-    let nothing = Evictions::default();
+) -> Option<SuggestedChange> {
+    let nothing = KnownEvictions::default();
     let found =
         question.framework.post_filter(pod, question.view, diagnosis, &nothing, 0).ok()??;
     let PostFiltered::Found { candidates, .. } = found else { return None };
@@ -26,7 +26,7 @@ pub(super) fn evictions(
         _ => ("pods", "have", "leave", "these pods"),
     };
     let PodKey { namespace, name } = &pod.key;
-    Some(Change {
+    Some(SuggestedChange {
         plugin: PREEMPTION.into(),
         cause: format!(
             "it needs the room of {pods} {names}, which {have} a lower priority and {leave} node \

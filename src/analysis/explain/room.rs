@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::Question;
+use super::ExplainQuestion;
 use crate::api;
 use crate::model::{OrderBy, PodKey};
 use crate::snapshot::{NodeIndex, Overlay, PodInfo};
@@ -13,7 +13,7 @@ const PODS_TRIED_MAX: usize = 8;
 /// A pod that can leave this node, so that the waiting one fits there; the smallest one that is
 /// enough. Members of databases stay.
 pub(super) fn movable_from(
-    question: &Question<'_>,
+    question: &ExplainQuestion<'_>,
     pod: &PodInfo,
     node: NodeIndex,
 ) -> Option<PodKey> {
@@ -46,7 +46,12 @@ pub(super) fn movable_from(
 }
 
 /// Whether the waiting pod fits on the node once the other one has left.
-fn fits_without(question: &Question<'_>, pod: &PodInfo, node: NodeIndex, other: &PodInfo) -> bool {
+fn fits_without(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    node: NodeIndex,
+    other: &PodInfo,
+) -> bool {
     let removed = [other.uid.clone()].into();
     let view = question.view.with(Overlay { removed, ..Overlay::default() });
     let filtered = question.framework.filter(pod, &view);
@@ -55,7 +60,7 @@ fn fits_without(question: &Question<'_>, pod: &PodInfo, node: NodeIndex, other: 
 
 /// Whether the other pod starts on another node, while the waiting one takes its place.
 fn starts_elsewhere(
-    question: &Question<'_>,
+    question: &ExplainQuestion<'_>,
     pod: &PodInfo,
     node: NodeIndex,
     other: &PodInfo,

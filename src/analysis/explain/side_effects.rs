@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
-use super::Question;
+use super::ExplainQuestion;
 use super::edit::{TOLERATIONS, WITH_TEMPLATE};
 use crate::api::{from_value, to_value};
 use crate::framework::merged;
@@ -16,7 +16,7 @@ const PODS_TRIED_MAX: usize = 8;
 /// What a user should know before the change, to be read after it. None if the change must not be
 /// made, because a running pod would not start again.
 pub(super) fn side_effects(
-    question: &Question<'_>,
+    question: &ExplainQuestion<'_>,
     pod: &PodInfo,
     patch: &Value,
 ) -> Option<String> {
@@ -43,7 +43,7 @@ pub(super) fn side_effects(
 }
 
 /// The other pods of the controller that are on nodes.
-fn running(question: &Question<'_>, pod: &PodInfo) -> Vec<Arc<PodInfo>> {
+fn running(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Vec<Arc<PodInfo>> {
     let Some(owner) = &pod.template.owner else { return Vec::new() };
     let is_sibling = |other: &PodInfo| {
         let same = other.template.owner.as_ref().is_some_and(|one| one.uid == owner.uid);
@@ -54,7 +54,7 @@ fn running(question: &Question<'_>, pod: &PodInfo) -> Vec<Arc<PodInfo>> {
 }
 
 /// Whether a running pod fits on a node with the change; none if its object is not known.
-fn starts_again(question: &Question<'_>, other: &PodInfo, patch: &Value) -> Option<bool> {
+fn starts_again(question: &ExplainQuestion<'_>, other: &PodInfo, patch: &Value) -> Option<bool> {
     let mut pods = question.objects.pods.iter();
     let mut declared = pods.find(|one| one.metadata.uid == other.uid)?.created_again();
     let spec = to_value(&declared.spec).ok()?;

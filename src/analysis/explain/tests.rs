@@ -25,7 +25,7 @@ fn explain_in(snapshot: &Snapshot, pod: &api::Pod) -> Explanation {
     let framework = Framework::new(profile, &registry).unwrap();
     let overlay = Overlay { removed: [pod.metadata.uid.clone()].into(), ..Overlay::default() };
     let view = snapshot.view_with(overlay);
-    let question = Question {
+    let question = ExplainQuestion {
         has_volumes: true,
         framework: &framework,
         profile,

@@ -3,7 +3,7 @@
 use serde_json::{Map, Value, json};
 
 use super::edit::edit;
-use super::{Change, Question};
+use super::{ExplainQuestion, SuggestedChange};
 use crate::api::{Event, Pod};
 use crate::framework::Effort;
 use crate::model::{CollectSorted, PodKey, Quantity};
@@ -33,7 +33,11 @@ pub fn refusal<'a>(events: &'a [Event], pod: &Pod) -> Option<&'a str> {
 }
 
 /// What makes the API server accept the pod.
-pub(super) fn change(question: &Question<'_>, pod: &PodInfo, nodes: usize) -> Option<Change> {
+pub(super) fn change(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    nodes: usize,
+) -> Option<SuggestedChange> {
     // Pods that do not exist have their name instead of a uid.
     let exists = *pod.uid != *pod.key.to_string();
     let answer = refusal(&question.objects.events, question.pod).filter(|_| !exists)?;
@@ -48,7 +52,7 @@ pub(super) fn change(question: &Question<'_>, pod: &PodInfo, nodes: usize) -> Op
         });
     let (cause, change, command) = found;
     let command = Some(command).filter(|command| !command.is_empty());
-    Some(Change { plugin: FAILED_CREATE.into(), cause, change, command, nodes })
+    Some(SuggestedChange { plugin: FAILED_CREATE.into(), cause, change, command, nodes })
 }
 
 /// The cause, the change and the command.

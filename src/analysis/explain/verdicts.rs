@@ -13,7 +13,7 @@ const NOMINATED_REASON: &str = "node(s) are set aside for pods of equal or highe
 
 /// One stage and the nodes that it refuses.
 #[derive(Debug)]
-pub(super) struct Verdict {
+pub(super) struct StageVerdict {
     pub plugin: Str,
     pub subject: Subject,
     pub nodes: NodeSet,
@@ -27,7 +27,7 @@ pub(super) fn verdicts(
     pod: &PodInfo,
     view: &View<'_>,
     feasible: &[NodeIndex],
-) -> Result<Vec<Verdict>, CycleError> {
+) -> Result<Vec<StageVerdict>, CycleError> {
     let present = view.nodes().present();
     let mut found = Vec::new();
     let gate = framework.pre_enqueue(pod).map(|(plugin, status)| (plugin, status.message()));
@@ -35,8 +35,8 @@ pub(super) fn verdicts(
     let group = group.gate(pod).or_else(|| group.unsupported(pod));
     let gates = gate.into_iter().chain(group.map(|reason| (GANG_SCHEDULING.into(), reason)));
     for (plugin, reason) in gates {
-        let gate = Verdict::of_all(plugin, reason.into(), present);
-        found.push(Verdict { is_gate: true, ..gate });
+        let gate = StageVerdict::of_all(plugin, reason.into(), present);
+        found.push(StageVerdict { is_gate: true, ..gate });
     }
     let prepared = framework.prepare_filters(pod, view)?;
     for (plugin, refusals) in framework.each_filter(&prepared, present)? {
@@ -48,7 +48,7 @@ pub(super) fn verdicts(
         }
         if !nodes.is_empty() {
             let subject = framework.subject(&plugin);
-            found.push(Verdict { plugin, subject, nodes, reasons, is_gate: false });
+            found.push(StageVerdict { plugin, subject, nodes, reasons, is_gate: false });
         }
     }
     merge_cordons(&mut found, pod, view);
@@ -56,7 +56,7 @@ pub(super) fn verdicts(
         let names = || prepared.narrowed_by.iter().cloned().collect::<Vec<_>>().join(" ").into();
         let plugin = plugin.clone().unwrap_or_else(names);
         found.retain(|verdict| verdict.plugin != plugin);
-        found.push(Verdict::of_all(plugin, status.message().into(), present));
+        found.push(StageVerdict::of_all(plugin, status.message().into(), present));
     } else {
         let mut inside = present.clone();
         prepared.narrow(view, &mut inside);
@@ -69,18 +69,22 @@ pub(super) fn verdicts(
         if !outside.is_empty() {
             let names = prepared.narrowed_by.iter().cloned().collect::<Vec<_>>().join(" ");
             let reason = format!("node(s) didn't satisfy plugin(s) [{names}]");
-            found.push(Verdict::of_all(names.into(), reason.into(), &outside));
+            found.push(StageVerdict::of_all(names.into(), reason.into(), &outside));
         }
         feasible.iter().for_each(|node| passing.remove(*node));
         if !passing.is_empty() {
-            found.push(Verdict::of_all(NOMINATED_PODS.into(), NOMINATED_REASON.into(), &passing));
+            found.push(StageVerdict::of_all(
+                NOMINATED_PODS.into(),
+                NOMINATED_REASON.into(),
+                &passing,
+            ));
         }
     }
     Ok(found)
 }
 
 /// A cordoned node also has a taint. Both are one cause.
-fn merge_cordons(found: &mut Vec<Verdict>, pod: &PodInfo, view: &View<'_>) {
+fn merge_cordons(found: &mut Vec<StageVerdict>, pod: &PodInfo, view: &View<'_>) {
     let Some(cordoned) = found.iter().find(|one| one.subject == Subject::Cordon) else {
         return;
     };
@@ -99,7 +103,7 @@ fn merge_cordons(found: &mut Vec<Verdict>, pod: &PodInfo, view: &View<'_>) {
 }
 
 /// The nodes that only this stage refuses.
-pub(super) fn sole(verdicts: &[Verdict], place: usize, view: &View<'_>) -> NodeSet {
+pub(super) fn sole(verdicts: &[StageVerdict], place: usize, view: &View<'_>) -> NodeSet {
     let mut nodes = view.nodes().present().clone();
     nodes.intersect_with(&verdicts[place].nodes);
     let others = verdicts.iter().enumerate().filter(|(other, _)| *other != place);
@@ -107,7 +111,7 @@ pub(super) fn sole(verdicts: &[Verdict], place: usize, view: &View<'_>) -> NodeS
     nodes
 }
 
-impl Verdict {
+impl StageVerdict {
     /// What the plugin reports about these nodes.
     pub(super) fn reasons_on(&self, nodes: &NodeSet) -> BTreeMap<Str, NodeSet> {
         let reasons = self.reasons.iter().map(|(reason, refused)| {

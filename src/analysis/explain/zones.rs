@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::verdicts::Verdict;
+use super::verdicts::StageVerdict;
 use super::{Explanation, Reason};
 use crate::model::{OrderBy, Str};
 use crate::placement::ZONE;
@@ -26,7 +26,7 @@ impl Explanation {
     pub(super) fn zones(
         view: &View<'_>,
         pod: &PodInfo,
-        verdicts: &[Verdict],
+        verdicts: &[StageVerdict],
         feasible: &[NodeIndex],
     ) -> Vec<Zone> {
         let column = view.topology(&ZONE.into());

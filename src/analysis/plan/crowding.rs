@@ -21,7 +21,7 @@ struct CrowdedLevel<'d> {
 
 /// What is left to do for some databases. Less is better.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Need {
+pub(super) struct RemainingWork {
     /// How many members too many there are in all domains. 0 if no move can help any more.
     pub surplus: u32,
     /// The number of single failures that stop a database.
@@ -55,10 +55,10 @@ impl<'d> Crowding<'d> {
     }
 
     /// What is left to do so that no domain is crowded that need not be.
-    pub(super) fn need(&self) -> Need {
+    pub(super) fn need(&self) -> RemainingWork {
         let levels = self.levels.iter().map(CrowdedLevel::moves_min);
         let declared = self.declared.iter().map(|(_, surplus)| *surplus);
-        levels.chain(declared).fold(Need::default(), |need, surplus| Need {
+        levels.chain(declared).fold(RemainingWork::default(), |need, surplus| RemainingWork {
             surplus: need.surplus + surplus,
             moves_min: need.moves_min.max(surplus),
             stops: 0,
@@ -83,7 +83,7 @@ impl CrowdedLevel<'_> {
     }
 }
 
-impl Need {
+impl RemainingWork {
     /// What is left to do for this database and for others.
     pub(super) fn and(self, other: Self) -> Self {
         Self {

@@ -16,7 +16,7 @@ pub use self::report::{AtRisk, Failures, Move, Plan, Remaining};
 pub use self::steering::Schedulers;
 
 use self::planner::Planner;
-use self::report::Writer;
+use self::report::PlanWriter;
 use crate::api;
 use crate::groups::Preset;
 use crate::placement::{ClusterStanding, FailureDomains, Topology};
@@ -24,7 +24,7 @@ use crate::snapshot::{Snapshot, View};
 
 /// What is asked.
 #[derive(Clone, Copy)]
-pub struct Question<'a> {
+pub struct PlanQuestion<'a> {
     /// The cluster as it is.
     pub view: &'a View<'a>,
     pub schedulers: Schedulers<'a>,
@@ -39,7 +39,7 @@ pub struct Question<'a> {
 
 /// Plans the moves. `copy` is the same cluster a second time. The members move in it, so that it
 /// shows the cluster after the plan.
-pub fn plan(question: &Question<'_>, copy: &mut Snapshot) -> Plan {
+pub fn plan(question: &PlanQuestion<'_>, copy: &mut Snapshot) -> Plan {
     let domains = FailureDomains::of(question.view, question.topology);
     let today = ClusterStanding::of_namespace(question.view, &domains, question.namespace).groups;
     let mut planner = Planner::new(question, &domains, copy);
@@ -48,6 +48,6 @@ pub fn plan(question: &Question<'_>, copy: &mut Snapshot) -> Plan {
     let moves = planner.into_moves();
     let view = copy.view();
     let afterwards = ClusterStanding::of_namespace(&view, &domains, question.namespace).groups;
-    let writer = Writer { question, domains: &domains, today: &today };
+    let writer = PlanWriter { question, domains: &domains, today: &today };
     writer.plan(&moves, &view, &afterwards, &blocked)
 }

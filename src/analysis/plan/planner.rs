@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use petgraph::unionfind::UnionFind;
 use rustc_hash::FxHashMap;
 
-use super::Question;
+use super::PlanQuestion;
 use super::crowding::Crowding;
 use super::obstacles::Obstacle;
-use super::search::{Search, Step};
+use super::search::{MoveSearch, MoveStep};
 use super::trial::Trial;
 use crate::groups::GroupKey;
 use crate::model::{CollectSorted, OrderBy, Str};
@@ -40,7 +40,7 @@ pub(super) struct Moved {
 }
 
 pub(super) struct Planner<'s, 'a> {
-    question: &'s Question<'a>,
+    question: &'s PlanQuestion<'a>,
     domains: &'s FailureDomains,
     trial: Trial<'s>,
     moves: Vec<Moved>,
@@ -54,7 +54,7 @@ type Cost = (usize, usize, usize, usize);
 
 impl<'s, 'a> Planner<'s, 'a> {
     pub(super) fn new(
-        question: &'s Question<'a>,
+        question: &'s PlanQuestion<'a>,
         domains: &'s FailureDomains,
         copy: &'s mut Snapshot,
     ) -> Self {
@@ -136,10 +136,10 @@ impl<'s, 'a> Planner<'s, 'a> {
         (cost, in_trouble)
     }
 
-    fn search<'p>(&'p mut self, groups: &'p [GroupKey]) -> Search<'p, 's> {
+    fn search<'p>(&'p mut self, groups: &'p [GroupKey]) -> MoveSearch<'p, 's> {
         let nodes = self.question.view.nodes().present().len();
         let moved = self.moves.iter().filter(|one| one.groups == groups);
-        Search {
+        MoveSearch {
             moved: moved.map(|one| one.uid.clone()).collect(),
             is_primary_moved: false,
             tries_left: (TRIES_MAX / nodes.max(1)).max(TRIES_MIN),
@@ -176,7 +176,7 @@ impl<'s, 'a> Planner<'s, 'a> {
     }
 
     /// The nodes where a member is as useful as where the step puts it.
-    fn equally_good(&mut self, groups: &[GroupKey], step: &Step) -> BTreeSet<NodeIndex> {
+    fn equally_good(&mut self, groups: &[GroupKey], step: &MoveStep) -> BTreeSet<NodeIndex> {
         let choices = self.search(groups).choices(&step.uid, step.new_volumes);
         let planned = choices.iter().find(|choice| choice.nodes.contains(&step.to));
         let Some(need) = planned.map(|choice| choice.need) else { return BTreeSet::new() };
@@ -188,7 +188,7 @@ impl<'s, 'a> Planner<'s, 'a> {
     fn carry_out(
         &mut self,
         groups: &[GroupKey],
-        step: &Step,
+        step: &MoveStep,
         wanted: &BTreeSet<NodeIndex>,
     ) -> Option<NodeIndex> {
         let schedulers = &self.question.schedulers;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
-use super::Question;
+use super::PlanQuestion;
 use super::crowding::stopping;
 use super::obstacles::Obstacle;
 use super::planner::Moved;
@@ -95,8 +95,8 @@ pub struct Remaining {
 }
 
 /// Puts a plan into words.
-pub(super) struct Writer<'s, 'a> {
-    pub question: &'s Question<'a>,
+pub(super) struct PlanWriter<'s, 'a> {
+    pub question: &'s PlanQuestion<'a>,
     pub domains: &'s FailureDomains,
     pub today: &'s [GroupStanding<'a>],
 }
@@ -111,7 +111,7 @@ impl Failures {
     }
 }
 
-impl Writer<'_, '_> {
+impl PlanWriter<'_, '_> {
     pub(super) fn plan(
         &self,
         moves: &[Moved],
@@ -205,7 +205,7 @@ impl Writer<'_, '_> {
         if left.is_empty() {
             return Vec::new();
         }
-        let question = audit::Question {
+        let question = audit::AuditQuestion {
             view,
             framework: self.question.schedulers.kube_scheduler,
             topology: self.question.topology,

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::crowding::{Crowding, Need, stopping};
+use super::crowding::{Crowding, RemainingWork, stopping};
 use super::trial::Trial;
 use crate::framework::Framework;
 use crate::groups::GroupKey;
@@ -21,14 +21,14 @@ const DOMAINS_TRIED_MAX: usize = 16;
 
 /// One member moves to one node.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Step {
+pub(super) struct MoveStep {
     pub uid: Str,
     pub to: NodeIndex,
     pub new_volumes: bool,
 }
 
 /// Databases that share members, which therefore move together.
-pub(super) struct Search<'s, 'a> {
+pub(super) struct MoveSearch<'s, 'a> {
     pub trial: &'s mut Trial<'a>,
     pub domains: &'s FailureDomains,
     /// Whose filters say where a pod can go.
@@ -46,11 +46,11 @@ pub(super) struct Search<'s, 'a> {
 pub(super) struct Choice {
     pub nodes: Vec<NodeIndex>,
     /// What is left to do when the member is there.
-    pub need: Need,
+    pub need: RemainingWork,
     pub new_volumes: bool,
 }
 
-struct Candidate {
+struct MovableMember {
     uid: Str,
     is_primary: bool,
 }
@@ -58,10 +58,10 @@ struct Candidate {
 /// What two hosts have in common if it makes no difference which of them a member is on.
 type Surroundings = (Vec<Option<Domain>>, Vec<bool>);
 
-impl Search<'_, '_> {
+impl MoveSearch<'_, '_> {
     /// The fewest moves after which no domain is crowded. If this is impossible, the search takes
     /// the best next move again and again, as long as fewer failures then stop a database.
-    pub(super) fn steps(&mut self) -> Vec<Step> {
+    pub(super) fn steps(&mut self) -> Vec<MoveStep> {
         let moves_min = self.need().moves_min;
         for moves in moves_min..=moves_min + DETOUR_MAX {
             for new_volumes in [false, true] {
@@ -74,18 +74,18 @@ impl Search<'_, '_> {
     }
 
     /// What is left to do.
-    pub(super) fn need(&self) -> Need {
+    pub(super) fn need(&self) -> RemainingWork {
         let view = self.trial.view();
         let groups =
             self.groups.iter().filter_map(|key| GroupStanding::of(&view, self.domains, key));
-        groups.fold(Need::default(), |need, group| {
+        groups.fold(RemainingWork::default(), |need, group| {
             let stops = stopping(&group).len();
-            need.and(Need { stops, ..Crowding::of(&group, self.domains).need() })
+            need.and(RemainingWork { stops, ..Crowding::of(&group, self.domains).need() })
         })
     }
 
     /// At most so many moves that leave no domain crowded, if there are any.
-    fn within(&mut self, moves: u32, new_volumes: bool) -> Option<Vec<Step>> {
+    fn within(&mut self, moves: u32, new_volumes: bool) -> Option<Vec<MoveStep>> {
         let need = self.need();
         if need.surplus == 0 {
             return Some(Vec::new());
@@ -112,9 +112,9 @@ impl Search<'_, '_> {
     }
 
     /// Takes the best next move again and again.
-    fn downhill(&mut self) -> Vec<Step> {
+    fn downhill(&mut self) -> Vec<MoveStep> {
         let before = self.need();
-        let mut best: Option<(Need, Candidate, Choice)> = None;
+        let mut best: Option<(RemainingWork, MovableMember, Choice)> = None;
         for candidate in self.candidates() {
             let choices = self.choices(&candidate.uid, true);
             let Some(choice) = choices.into_iter().min_by_key(|one| (one.need, one.new_volumes))
@@ -135,15 +135,19 @@ impl Search<'_, '_> {
         [vec![step], more].concat()
     }
 
-    fn step(&self, candidate: &Candidate, choice: &Choice) -> Step {
-        Step { uid: candidate.uid.clone(), to: choice.nodes[0], new_volumes: choice.new_volumes }
+    fn step(&self, candidate: &MovableMember, choice: &Choice) -> MoveStep {
+        MoveStep {
+            uid: candidate.uid.clone(),
+            to: choice.nodes[0],
+            new_volumes: choice.new_volumes,
+        }
     }
 
     /// The result of `then` in a cluster in which the member has moved.
     fn after<T>(
         &mut self,
-        candidate: &Candidate,
-        step: &Step,
+        candidate: &MovableMember,
+        step: &MoveStep,
         then: impl FnOnce(&mut Self) -> Option<T>,
     ) -> Option<T> {
         let evicted = self.trial.evict(&step.uid, step.new_volumes)?;
@@ -161,7 +165,7 @@ impl Search<'_, '_> {
 
     /// The members in crowded domains that can move: replicas first, and those that were created
     /// last. Of equal members on one host, one is enough.
-    fn candidates(&self) -> Vec<Candidate> {
+    fn candidates(&self) -> Vec<MovableMember> {
         let view = self.trial.view();
         let mut found = Vec::new();
         let mut known = BTreeSet::new();
@@ -185,7 +189,7 @@ impl Search<'_, '_> {
                     view.memberships(&member.pod).into_iter().map(|one| one.key).collect();
                 let volumes = !member.pod.volumes.is_empty();
                 if known.insert((member.node, is_primary, rack, keys, volumes)) {
-                    found.push(Candidate { uid: uid.clone(), is_primary });
+                    found.push(MovableMember { uid: uid.clone(), is_primary });
                 }
             }
         }

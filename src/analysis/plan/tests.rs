@@ -44,7 +44,7 @@ fn plan_with(objects: &Objects, declaration: &str) -> Plan {
     let [database, parity] = frameworks();
     let declaration: Declaration = serde_saphyr::from_str(declaration).unwrap();
     let today = snapshot(objects);
-    let question = Question {
+    let question = PlanQuestion {
         view: &today.view(),
         schedulers: Schedulers { kube_scheduler: &parity, quorate: &[database] },
         topology: &Topology::new(&declaration).unwrap(),
@@ -156,7 +156,8 @@ fn a_volume_that_stays_behind_is_replaced() {
     let mut objects = cluster(&["a1", "b1", "c1"], &[]);
     objects.storage_classes.push(class("local", "disks.example.org").build());
     for (number, host) in ["a1", "b1", "b1"].iter().enumerate() {
-        let (name, pv) = (format!("data-zk-{number}"), format!("pv-{number}"));
+        let name = format!("data-zk-{number}");
+        let pv = format!("pv-{number}");
         let made = volume(&pv).class("local").reached_from("kubernetes.io/hostname", &[host]);
         objects.persistent_volumes.push(made.of(&name, &name).build());
         objects.persistent_volume_claims.push(claim(&name).class("local").bound_to(&pv).build());

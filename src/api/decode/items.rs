@@ -30,7 +30,7 @@ pub struct Seam(String);
 
 /// Some items of a list.
 #[derive(Debug, Default)]
-pub struct Part {
+pub struct ListPart {
     objects: Objects,
     /// The number of items, including those of unknown kinds.
     items: usize,
@@ -61,13 +61,13 @@ impl ItemList {
     }
 
     /// Decodes items with a comma after each one.
-    pub fn part(&self, text: &str) -> Option<Part> {
+    pub fn part(&self, text: &str) -> Option<ListPart> {
         let (part, after) = self.read(text)?;
         after.is_none().then_some(part)
     }
 
     /// Decodes the last items, and the text after them.
-    pub fn last_part(&self, text: &str) -> Option<Part> {
+    pub fn last_part(&self, text: &str) -> Option<ListPart> {
         let (part, after) = self.read(text)?;
         // Without its items, the document must still be a list.
         let rest = format!("{}{}", self.before, after?);
@@ -76,10 +76,10 @@ impl ItemList {
     }
 
     /// Decodes items until the end of the text, or until an item without a comma. Returns the rest.
-    fn read<'a>(&self, text: &'a str) -> Option<(Part, Option<&'a str>)> {
+    fn read<'a>(&self, text: &'a str) -> Option<(ListPart, Option<&'a str>)> {
         let item_kind = self.item_kind.as_ref();
         let item_kind = item_kind.map(|(group, kind)| ItemKind { group: Some(group), kind });
-        let mut part = Part::default();
+        let mut part = ListPart::default();
         let mut rest = after_space(text);
         loop {
             let place = TextLocation::of_document(1).item(ITEMS, part.items);
@@ -122,7 +122,7 @@ impl Seam {
     }
 }
 
-impl Part {
+impl ListPart {
     /// The objects of all parts; none if an object occurs twice.
     pub fn join(parts: impl IntoIterator<Item = Self>) -> Option<Objects> {
         let mut all = Self::default();

@@ -21,7 +21,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::value::RawValue;
 
 pub use error::{DecodeError, FieldProblem, ObjectName, TextLocation};
-pub use items::{ItemList, Part, Seam};
+pub use items::{ItemList, ListPart, Seam};
 pub use objects::Objects;
 use strict::Strictly;
 

@@ -23,7 +23,7 @@ use crate::model::{PodKey, Str};
 const DEFAULT_NAMESPACE: &str = "default";
 
 /// A kind that has a list in [`Objects`].
-trait Listed: Object + DeserializeOwned {
+trait ListedKind: Object + DeserializeOwned {
     fn list(objects: &mut Objects) -> &mut Vec<Self>;
 }
 
@@ -155,7 +155,7 @@ fn reader_of(group: Option<&str>, kind: &str) -> Option<Add> {
     READERS.iter().find(is_it).map(|(_, _, add)| *add)
 }
 
-fn add<T: Listed>(
+fn add<T: ListedKind>(
     objects: &mut Objects,
     text: &str,
     place: TextLocation,
@@ -238,7 +238,7 @@ macro_rules! define {
             $($(($kind::GROUP, $kind::KIND, add::<$kind>),)+)+
         ];
 
-        $($(impl Listed for $kind {
+        $($(impl ListedKind for $kind {
             fn list(objects: &mut Objects) -> &mut Vec<Self> {
                 &mut objects.$list
             }

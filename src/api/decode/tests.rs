@@ -466,8 +466,8 @@ fn in_parts(text: &str) -> Option<(Objects, usize)> {
     parts.reverse();
     let (last, others) = parts.split_last()?;
     let others = others.iter().map(|text| list.part(text));
-    let all: Option<Vec<Part>> = others.chain([list.last_part(last)]).collect();
-    Some((Part::join(all?)?, parts.len()))
+    let all: Option<Vec<ListPart>> = others.chain([list.last_part(last)]).collect();
+    Some((ListPart::join(all?)?, parts.len()))
 }
 
 #[test]

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::Broken;
-use crate::faults::history::{Object, Write};
+use crate::faults::history::{StoredObject, StoredWrite};
 use crate::faults::tenant::is_neighbour;
 use crate::model::{Instant, PodKey};
 
@@ -14,14 +14,15 @@ const MORE_MAX: Duration = Duration::from_secs(1);
 
 /// How long the pods of others wait for their binding.
 #[derive(Clone, Debug, Default)]
-pub struct Delays {
+pub struct BindingDelays {
     came: BTreeMap<PodKey, Instant>,
     took: BTreeMap<PodKey, Duration>,
 }
 
-impl Delays {
-    pub fn note(&mut self, write: &Write, now: Instant) {
-        let Some(Object::Pod(new)) = write.new.as_ref().filter(|new| is_neighbour(new)) else {
+impl BindingDelays {
+    pub fn note(&mut self, write: &StoredWrite, now: Instant) {
+        let Some(StoredObject::Pod(new)) = write.new.as_ref().filter(|new| is_neighbour(new))
+        else {
             return;
         };
         if write.old.is_none() {
@@ -55,9 +56,9 @@ impl Delays {
 mod tests {
     use super::*;
 
-    fn delays(waiting: &[&str], bound: &[(&str, u64)]) -> Delays {
+    fn delays(waiting: &[&str], bound: &[(&str, u64)]) -> BindingDelays {
         let key = |name: &str| PodKey::new("x", name);
-        Delays {
+        BindingDelays {
             came: waiting.iter().map(|name| (key(name), Instant(0))).collect(),
             took: bound.iter().map(|(name, ms)| (key(name), Duration::from_millis(*ms))).collect(),
         }

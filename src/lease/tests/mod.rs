@@ -5,15 +5,15 @@ mod rules;
 
 use std::time::Duration;
 
-use super::Settings;
+use super::ElectionSettings;
 
 const fn seconds(n: u64) -> Duration {
     Duration::from_secs(n)
 }
 
 /// The default values: 15, 10 and 2 seconds.
-fn settings(identity: &str) -> Settings {
-    Settings {
+fn settings(identity: &str) -> ElectionSettings {
+    ElectionSettings {
         identity: identity.into(),
         lease_duration: seconds(15),
         renew_deadline: seconds(10),

@@ -75,8 +75,8 @@ enum Happening {
 /// Messages under way. Events refer to them by index, so that events can be ordered.
 #[derive(Default)]
 struct Mail {
-    requests: Vec<Request>,
-    answers: Vec<Answer>,
+    requests: Vec<LeaseRequest>,
+    answers: Vec<LeaseAnswer>,
 }
 
 impl World {
@@ -177,18 +177,18 @@ impl World {
             let life = candidate.life;
             let local = candidate.local(now);
             match candidate.election.next(local, random) {
-                Step::Send(call) => {
+                ElectionStep::Send(call) => {
                     let Some(delay) = self.delay() else { continue };
                     mail.requests.push(call.request);
                     let request = mail.requests.len() - 1;
                     let number = call.number;
                     self.plan(delay, Happening::Arrive { who, life, number, request });
                 }
-                Step::Wait(until) => {
+                ElectionStep::Wait(until) => {
                     let delay = candidate.real(until.since(local).as_nanos());
                     return self.plan(delay, Happening::Wake { who, life });
                 }
-                Step::Lost | Step::Ended { .. } => return self.start_again(who),
+                ElectionStep::Lost | ElectionStep::Ended { .. } => return self.start_again(who),
             }
         }
     }
@@ -201,17 +201,17 @@ impl World {
     }
 
     /// The API server carries out a request.
-    fn serve(&mut self, request: Request) -> Answer {
+    fn serve(&mut self, request: LeaseRequest) -> LeaseAnswer {
         let draft = match (request, &self.lease) {
-            (Request::Get, Some(lease)) => return Answer::Found(lease.clone()),
-            (Request::Get | Request::Update { .. }, None) => return Answer::Missing,
-            (Request::Create(_), Some(_)) => return Answer::Conflict,
-            (Request::Update { resource_version, .. }, Some(lease))
+            (LeaseRequest::Get, Some(lease)) => return LeaseAnswer::Found(lease.clone()),
+            (LeaseRequest::Get | LeaseRequest::Update { .. }, None) => return LeaseAnswer::Missing,
+            (LeaseRequest::Create(_), Some(_)) => return LeaseAnswer::Conflict,
+            (LeaseRequest::Update { resource_version, .. }, Some(lease))
                 if lease.resource_version != resource_version =>
             {
-                return Answer::Conflict;
+                return LeaseAnswer::Conflict;
             }
-            (Request::Create(draft) | Request::Update { draft, .. }, _) => draft,
+            (LeaseRequest::Create(draft) | LeaseRequest::Update { draft, .. }, _) => draft,
         };
         self.version += 1;
         let time: crate::model::Str = self.now.to_string().into();
@@ -226,7 +226,7 @@ impl World {
             },
         };
         self.lease = Some(lease.clone());
-        Answer::Found(lease)
+        LeaseAnswer::Found(lease)
     }
 
     /// How long a message takes; none if it is lost.

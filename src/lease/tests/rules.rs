@@ -17,7 +17,7 @@ impl Rig {
         Self::with(settings("me"))
     }
 
-    fn with(settings: Settings) -> Self {
+    fn with(settings: ElectionSettings) -> Self {
         Self { election: Election::new(settings), now: Instant(0), number: 0 }
     }
 
@@ -25,7 +25,7 @@ impl Rig {
     fn leading() -> Self {
         let mut rig = Self::new();
         rig.expect("get");
-        rig.answer(Answer::Missing).expect("create me 15s 0 now");
+        rig.answer(LeaseAnswer::Missing).expect("create me 15s 0 now");
         rig.answer(found(1, "me", 15, 0, "t0")).expect("wait 2000");
         rig
     }
@@ -35,7 +35,7 @@ impl Rig {
         self
     }
 
-    fn answer(&mut self, answer: Answer) -> &mut Self {
+    fn answer(&mut self, answer: LeaseAnswer) -> &mut Self {
         self.election.answered(self.now, self.number, answer, 0);
         self
     }
@@ -55,13 +55,13 @@ impl Rig {
     fn expect_with(&mut self, expected: &str, random: u64) -> &mut Self {
         let step = self.election.next(self.now, random);
         let found = match step {
-            Step::Send(call) => {
+            ElectionStep::Send(call) => {
                 self.number = call.number;
                 written(&call.request)
             }
-            Step::Wait(at) => format!("wait {}", at.0 / 1_000_000),
-            Step::Lost => "lost".to_owned(),
-            Step::Ended { released } => format!("ended, released: {released}"),
+            ElectionStep::Wait(at) => format!("wait {}", at.0 / 1_000_000),
+            ElectionStep::Lost => "lost".to_owned(),
+            ElectionStep::Ended { released } => format!("ended, released: {released}"),
         };
         assert_eq!(found, expected);
         self
@@ -76,7 +76,7 @@ impl Rig {
     }
 }
 
-fn written(request: &Request) -> String {
+fn written(request: &LeaseRequest) -> String {
     let draft = |draft: &Draft| {
         let acquired = draft.acquire_time.as_deref().unwrap_or("now");
         let holder = &draft.holder;
@@ -84,17 +84,23 @@ fn written(request: &Request) -> String {
         format!("{holder} {duration}s {} {acquired}", draft.transitions)
     };
     match request {
-        Request::Get => "get".to_owned(),
-        Request::Create(written) => format!("create {}", draft(written)),
-        Request::Update { resource_version, draft: written } => {
+        LeaseRequest::Get => "get".to_owned(),
+        LeaseRequest::Create(written) => format!("create {}", draft(written)),
+        LeaseRequest::Update { resource_version, draft: written } => {
             format!("update at {resource_version}: {}", draft(written))
         }
     }
 }
 
 /// A lease that was renewed at this version.
-fn found(version: u64, holder: &str, duration: i32, transitions: i32, acquired: &str) -> Answer {
-    Answer::Found(Lease {
+fn found(
+    version: u64,
+    holder: &str,
+    duration: i32,
+    transitions: i32,
+    acquired: &str,
+) -> LeaseAnswer {
+    LeaseAnswer::Found(Lease {
         resource_version: version.to_string().into(),
         record: Record {
             holder: holder.into(),
@@ -113,7 +119,7 @@ fn a_missing_lease_is_created() {
 
 #[test]
 fn a_lease_is_taken_if_it_is_free_or_expired_or_has_our_name() {
-    let check = |lease: Answer, expected: &str| {
+    let check = |lease: LeaseAnswer, expected: &str| {
         let mut rig = Rig::new();
         rig.expect("get").answer(lease).expect(expected);
     };
@@ -158,23 +164,23 @@ fn a_renewal_by_another_restarts_the_wait() {
     rig.expect("wait 4900").pass(2000).expect("get").answer(found(6, "other", 3, 3, "t0"));
     rig.expect("wait 5900");
     // A new version with the same record is not a renewal: somebody changed a label.
-    let Answer::Found(mut lease) = found(6, "other", 3, 3, "t0") else { unreachable!() };
+    let LeaseAnswer::Found(mut lease) = found(6, "other", 3, 3, "t0") else { unreachable!() };
     lease.resource_version = "7".into();
-    rig.pass(1000).expect("get").answer(Answer::Found(lease));
+    rig.pass(1000).expect("get").answer(LeaseAnswer::Found(lease));
     rig.expect("update at 7: me 15s 4 now");
 }
 
 #[test]
 fn the_first_write_gets_the_lease() {
-    for answer in [Answer::Conflict, Answer::Failed] {
+    for answer in [LeaseAnswer::Conflict, LeaseAnswer::Failed] {
         let mut rig = Rig::new();
         rig.expect("get").answer(found(5, "", 1, 3, "t0")).expect("update at 5: me 15s 4 now");
         rig.answer(answer).expect_term(None);
         rig.pass(3000).expect("get").answer(found(6, "other", 15, 4, "t1")).expect("wait 5000");
     }
     let mut rig = Rig::new();
-    rig.expect("get").answer(Answer::Missing).expect("create me 15s 0 now");
-    rig.answer(Answer::Conflict).expect("wait 2000").expect_term(None);
+    rig.expect("get").answer(LeaseAnswer::Missing).expect("create me 15s 0 now");
+    rig.answer(LeaseAnswer::Conflict).expect("wait 2000").expect_term(None);
 }
 
 #[test]
@@ -189,7 +195,7 @@ fn the_leader_renews_without_reading() {
 
 #[test]
 fn after_a_failed_renewal_the_lease_is_read() {
-    for answer in [Answer::Conflict, Answer::Failed, Answer::Missing] {
+    for answer in [LeaseAnswer::Conflict, LeaseAnswer::Failed, LeaseAnswer::Missing] {
         let mut rig = Rig::leading();
         rig.pass(2000).expect("update at 1: me 15s 0 t0").answer(answer).expect("get");
         // The write had succeeded, or somebody changed a label.
@@ -204,8 +210,8 @@ fn a_leader_that_cannot_renew_stops_in_time() {
     let mut rig = Rig::leading();
     rig.pass(2000);
     for attempt in 0..5 {
-        rig.expect("update at 1: me 15s 0 t0").answer(Answer::Failed);
-        rig.expect("get").answer(Answer::Failed).expect_term(Some((0, 10_000)));
+        rig.expect("update at 1: me 15s 0 t0").answer(LeaseAnswer::Failed);
+        rig.expect("get").answer(LeaseAnswer::Failed).expect_term(Some((0, 10_000)));
         rig.expect(&format!("wait {}", 4000 + attempt * 2000)).pass(2000);
     }
     rig.expect("lost").expect_term(None);
@@ -221,7 +227,7 @@ fn a_leader_that_cannot_renew_stops_in_time() {
 fn a_leader_that_sees_another_holder_stops() {
     for other in [found(9, "other", 15, 1, "t1"), found(9, "", 1, 1, "t1")] {
         let mut rig = Rig::leading();
-        rig.pass(2000).expect("update at 1: me 15s 0 t0").answer(Answer::Conflict);
+        rig.pass(2000).expect("update at 1: me 15s 0 t0").answer(LeaseAnswer::Conflict);
         rig.expect("get").answer(other).expect("lost").expect_term(None);
     }
 }
@@ -262,13 +268,13 @@ fn answers_to_earlier_calls_are_ignored() {
 fn the_transitions_of_a_deleted_lease_continue() {
     // The leader creates it again and stays the leader.
     let mut rig = Rig::leading();
-    rig.pass(2000).expect("update at 1: me 15s 0 t0").answer(Answer::Missing).expect("get");
-    rig.answer(Answer::Missing).expect("create me 15s 0 now");
+    rig.pass(2000).expect("update at 1: me 15s 0 t0").answer(LeaseAnswer::Missing).expect("get");
+    rig.answer(LeaseAnswer::Missing).expect("create me 15s 0 now");
     // Others wait until the leader has noticed, or can no longer write.
     let mut rig = Rig::new();
     rig.expect("get").answer(found(5, "other", 3, 3, "t0"));
-    rig.pass(2000).expect("get").answer(Answer::Missing).expect("wait 3000");
-    rig.pass(1000).expect("get").answer(Answer::Missing).expect("create me 15s 4 now");
+    rig.pass(2000).expect("get").answer(LeaseAnswer::Missing).expect("wait 3000");
+    rig.pass(1000).expect("get").answer(LeaseAnswer::Missing).expect("create me 15s 4 now");
 }
 
 #[test]
@@ -282,25 +288,25 @@ fn a_leader_that_resigns_releases_the_lease() {
 
 #[test]
 fn a_release_depends_on_the_current_holder() {
-    let check = |answers: &[Answer], expected: &str| {
+    let check = |answers: &[LeaseAnswer], expected: &str| {
         let mut rig = Rig::leading();
         rig.resign();
         for answer in answers {
-            assert!(matches!(rig.election.next(rig.now, 0), Step::Send(_)));
+            assert!(matches!(rig.election.next(rig.now, 0), ElectionStep::Send(_)));
             rig.number += 1;
             rig.answer(answer.clone());
         }
         rig.expect(expected);
     };
     let ours = found(7, "me", 15, 0, "t0");
-    check(&[Answer::Missing], "ended, released: false");
-    check(&[Answer::Failed], "ended, released: false");
+    check(&[LeaseAnswer::Missing], "ended, released: false");
+    check(&[LeaseAnswer::Failed], "ended, released: false");
     check(&[found(7, "other", 15, 1, "t1")], "ended, released: false");
-    check(&[ours.clone(), Answer::Failed], "ended, released: false");
-    check(&[ours.clone(), Answer::Missing], "ended, released: false");
+    check(&[ours.clone(), LeaseAnswer::Failed], "ended, released: false");
+    check(&[ours.clone(), LeaseAnswer::Missing], "ended, released: false");
     // The last renewal came first.
     let later = found(8, "me", 15, 0, "t0");
-    check(&[ours.clone(), Answer::Conflict, later], "update at 8:  1s 0 now");
+    check(&[ours.clone(), LeaseAnswer::Conflict, later], "update at 8:  1s 0 now");
 }
 
 #[test]
@@ -323,7 +329,7 @@ fn a_candidate_that_ends_releases_a_lease_that_it_may_hold() {
     let mut rig = Rig::new();
     rig.expect("get").answer(found(5, "", 1, 3, "t0")).expect("update at 5: me 15s 4 now");
     rig.resign();
-    rig.expect("wait 5000").answer(Answer::Failed).expect("get");
+    rig.expect("wait 5000").answer(LeaseAnswer::Failed).expect("get");
     rig.answer(found(6, "me", 15, 4, "t1")).expect("update at 6:  1s 4 now");
 }
 
@@ -336,17 +342,17 @@ fn standbys_ask_at_different_times_and_leaders_on_time() {
         rig.expect(expected);
     }
     let mut rig = Rig::leading();
-    rig.pass(2000).expect("update at 1: me 15s 0 t0").answer(Answer::Conflict).expect("get");
-    rig.election.answered(rig.now, rig.number, Answer::Failed, 20);
+    rig.pass(2000).expect("update at 1: me 15s 0 t0").answer(LeaseAnswer::Conflict).expect("get");
+    rig.election.answered(rig.now, rig.number, LeaseAnswer::Failed, 20);
     rig.expect("wait 4000");
 }
 
 #[test]
 fn the_duration_in_a_lease_is_rounded_up() {
     let lease_duration = std::time::Duration::from_millis(10_500);
-    let mut rig = Rig::with(Settings { lease_duration, ..settings("me") });
-    rig.expect("get").answer(Answer::Missing).expect("create me 11s 0 now");
+    let mut rig = Rig::with(ElectionSettings { lease_duration, ..settings("me") });
+    rig.expect("get").answer(LeaseAnswer::Missing).expect("create me 11s 0 now");
     let lease_duration = seconds(1 << 40);
-    let mut rig = Rig::with(Settings { lease_duration, ..settings("me") });
-    rig.expect("get").answer(Answer::Missing).expect("create me 2147483647s 0 now");
+    let mut rig = Rig::with(ElectionSettings { lease_duration, ..settings("me") });
+    rig.expect("get").answer(LeaseAnswer::Missing).expect("create me 2147483647s 0 now");
 }

@@ -5,7 +5,7 @@ use std::fmt;
 use num_bigint::BigInt;
 
 use super::decimal::Decimal;
-use super::{Format, Quantity, Repr};
+use super::{Quantity, QuantityFormat, Repr};
 
 /// The suffix of 10^(3 × (index - 3)).
 const DECIMAL_SUFFIXES: [&str; 10] = ["n", "u", "m", "", "k", "M", "G", "T", "P", "E"];
@@ -19,10 +19,10 @@ pub(super) struct Lossless<'a>(pub(super) &'a Quantity);
 pub(super) fn canonical(quantity: &Quantity) -> String {
     let (number, exponent, format) = mantissa_and_exponent(quantity);
     match format {
-        Format::DecimalSI => number + decimal_suffix(exponent).unwrap_or_default(),
-        Format::DecimalExponent if exponent == 0 => number,
-        Format::DecimalExponent => format!("{number}e{exponent}"),
-        Format::BinarySI => number + binary_suffix(exponent).unwrap_or_default(),
+        QuantityFormat::DecimalSI => number + decimal_suffix(exponent).unwrap_or_default(),
+        QuantityFormat::DecimalExponent if exponent == 0 => number,
+        QuantityFormat::DecimalExponent => format!("{number}e{exponent}"),
+        QuantityFormat::BinarySI => number + binary_suffix(exponent).unwrap_or_default(),
     }
 }
 
@@ -33,10 +33,10 @@ impl fmt::Display for Lossless<'_> {
         }
         let (number, exponent, format) = mantissa_and_exponent(self.0);
         match format {
-            Format::DecimalSI if decimal_suffix(exponent).is_none() => {
+            QuantityFormat::DecimalSI if decimal_suffix(exponent).is_none() => {
                 write!(f, "{number}e{exponent}")
             }
-            Format::BinarySI if binary_suffix(exponent).is_none() => {
+            QuantityFormat::BinarySI if binary_suffix(exponent).is_none() => {
                 let amount = self.0.decimal();
                 write!(f, "{}e{}", amount.mantissa, amount.scale)
             }
@@ -47,26 +47,26 @@ impl fmt::Display for Lossless<'_> {
 
 /// The digits, the exponent and the notation for a value. The exponent counts powers of 1024 for
 /// BinarySI, and powers of ten for the others.
-fn mantissa_and_exponent(quantity: &Quantity) -> (String, i64, Format) {
+fn mantissa_and_exponent(quantity: &Quantity) -> (String, i64, QuantityFormat) {
     let amount = quantity.decimal();
     if amount.sign() == 0 {
-        return ("0".to_owned(), 0, Format::DecimalExponent);
+        return ("0".to_owned(), 0, QuantityFormat::DecimalExponent);
     }
-    if quantity.format() == Format::BinarySI {
+    if quantity.format() == QuantityFormat::BinarySI {
         // Values below 1Ki and fractions are written as decimals. Very long numbers need an
         // exponent.
         return match amount.integer() {
             Some(integer) if *integer.magnitude() >= 1024_u32.into() => in_1024s(integer),
-            Some(_) => in_thousands(&amount, Format::DecimalSI),
-            None if amount.scale > 0 => in_thousands(&amount, Format::DecimalExponent),
-            None => in_thousands(&amount, Format::DecimalSI),
+            Some(_) => in_thousands(&amount, QuantityFormat::DecimalSI),
+            None if amount.scale > 0 => in_thousands(&amount, QuantityFormat::DecimalExponent),
+            None => in_thousands(&amount, QuantityFormat::DecimalSI),
         };
     }
     in_thousands(&amount, quantity.format())
 }
 
 /// As few digits as possible with an exponent that is divisible by three.
-fn in_thousands(amount: &Decimal, format: Format) -> (String, i64, Format) {
+fn in_thousands(amount: &Decimal, format: QuantityFormat) -> (String, i64, QuantityFormat) {
     let written = amount.mantissa.to_string();
     let stripped = written.trim_end_matches('0');
     let zeros = written.len() - stripped.len();
@@ -80,14 +80,14 @@ fn in_thousands(amount: &Decimal, format: Format) -> (String, i64, Format) {
     (number, exponent - places, format)
 }
 
-fn in_1024s(mut number: BigInt) -> (String, i64, Format) {
+fn in_1024s(mut number: BigInt) -> (String, i64, QuantityFormat) {
     let mut exponent = 0;
     let base = BigInt::from(1024);
     while &number % &base == BigInt::default() {
         number /= &base;
         exponent += 1;
     }
-    (number.to_string(), exponent, Format::BinarySI)
+    (number.to_string(), exponent, QuantityFormat::BinarySI)
 }
 
 fn decimal_suffix(exponent: i64) -> Option<&'static str> {

@@ -32,7 +32,7 @@ pub struct Quantity(Repr);
 
 #[derive(Clone)]
 enum Repr {
-    Small { mantissa: i64, scale: i32, format: Format },
+    Small { mantissa: i64, scale: i32, format: QuantityFormat },
     Rare(Box<Rare>),
 }
 
@@ -40,13 +40,13 @@ enum Repr {
 #[derive(Clone)]
 struct Rare {
     amount: Decimal,
-    format: Format,
+    format: QuantityFormat,
     written: Option<Box<str>>,
 }
 
 /// The suffixes of a quantity.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub enum Format {
+pub enum QuantityFormat {
     #[default]
     DecimalSI,
     BinarySI,
@@ -72,11 +72,11 @@ impl Quantity {
     }
 
     pub fn from_units(units: i64) -> Self {
-        Self(Repr::Small { mantissa: units, scale: 0, format: Format::DecimalSI })
+        Self(Repr::Small { mantissa: units, scale: 0, format: QuantityFormat::DecimalSI })
     }
 
     pub fn from_milli(thousandths: i64) -> Self {
-        Self(Repr::Small { mantissa: thousandths, scale: -3, format: Format::DecimalSI })
+        Self(Repr::Small { mantissa: thousandths, scale: -3, format: QuantityFormat::DecimalSI })
     }
 
     /// The value in whole units, rounded away from zero.
@@ -94,7 +94,7 @@ impl Quantity {
         self.scaled(-9)
     }
 
-    pub fn format(&self) -> Format {
+    pub fn format(&self) -> QuantityFormat {
         match &self.0 {
             Repr::Small { format, .. } => *format,
             Repr::Rare(rare) => rare.format,
@@ -133,7 +133,7 @@ impl Quantity {
         Self::of(self.decimal().add(&other.decimal().negated()), format)
     }
 
-    fn of(amount: Decimal, format: Format) -> Self {
+    fn of(amount: Decimal, format: QuantityFormat) -> Self {
         match (i64::try_from(&amount.mantissa), i32::try_from(amount.scale)) {
             (Ok(mantissa), Ok(scale)) => Self(Repr::Small { mantissa, scale, format }),
             _ => Self(Repr::Rare(Box::new(Rare { amount, format, written: None }))),

@@ -3,7 +3,7 @@
 use num_bigint::BigInt;
 
 use super::decimal::Decimal;
-use super::{DIGITS_MAX, Format, Quantity, QuantityError, Repr};
+use super::{DIGITS_MAX, Quantity, QuantityError, QuantityFormat, Repr};
 
 /// This number of decimal digits always fits into 64 bits.
 const SMALL_DIGITS_MAX: usize = 18;
@@ -12,7 +12,7 @@ const NANO: i64 = -9;
 
 /// The parts of a text. `integer` has no leading zeros. `number` is everything before the suffix,
 /// including the sign and leading zeros.
-struct Parts<'a> {
+struct QuantityParts<'a> {
     negative: bool,
     number: &'a str,
     integer: &'a str,
@@ -22,7 +22,7 @@ struct Parts<'a> {
 
 enum Suffix {
     /// 10^exponent.
-    Decimal(i32, Format),
+    Decimal(i32, QuantityFormat),
     /// 2^exponent.
     Binary(u32),
 }
@@ -41,7 +41,7 @@ pub(super) fn parse(text: &str) -> Result<Quantity, QuantityError> {
     }
 }
 
-fn split(text: &str) -> Result<Parts<'_>, QuantityError> {
+fn split(text: &str) -> Result<QuantityParts<'_>, QuantityError> {
     let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
     let significant = unsigned.trim_start_matches('0');
     let (integer, rest) = split_digits(significant);
@@ -59,7 +59,7 @@ fn split(text: &str) -> Result<Parts<'_>, QuantityError> {
         "" => "0",
         _ => text.get(..text.len() - suffix.len()).unwrap_or_default(),
     };
-    Ok(Parts { negative: text.starts_with('-'), number, integer, fraction, suffix })
+    Ok(QuantityParts { negative: text.starts_with('-'), number, integer, fraction, suffix })
 }
 
 fn split_digits(text: &str) -> (&str, &str) {
@@ -69,16 +69,16 @@ fn split_digits(text: &str) -> (&str, &str) {
 
 fn interpret(suffix: &str) -> Option<Suffix> {
     Some(match suffix {
-        "" => Suffix::Decimal(0, Format::DecimalSI),
-        "n" => Suffix::Decimal(-9, Format::DecimalSI),
-        "u" => Suffix::Decimal(-6, Format::DecimalSI),
-        "m" => Suffix::Decimal(-3, Format::DecimalSI),
-        "k" => Suffix::Decimal(3, Format::DecimalSI),
-        "M" => Suffix::Decimal(6, Format::DecimalSI),
-        "G" => Suffix::Decimal(9, Format::DecimalSI),
-        "T" => Suffix::Decimal(12, Format::DecimalSI),
-        "P" => Suffix::Decimal(15, Format::DecimalSI),
-        "E" => Suffix::Decimal(18, Format::DecimalSI),
+        "" => Suffix::Decimal(0, QuantityFormat::DecimalSI),
+        "n" => Suffix::Decimal(-9, QuantityFormat::DecimalSI),
+        "u" => Suffix::Decimal(-6, QuantityFormat::DecimalSI),
+        "m" => Suffix::Decimal(-3, QuantityFormat::DecimalSI),
+        "k" => Suffix::Decimal(3, QuantityFormat::DecimalSI),
+        "M" => Suffix::Decimal(6, QuantityFormat::DecimalSI),
+        "G" => Suffix::Decimal(9, QuantityFormat::DecimalSI),
+        "T" => Suffix::Decimal(12, QuantityFormat::DecimalSI),
+        "P" => Suffix::Decimal(15, QuantityFormat::DecimalSI),
+        "E" => Suffix::Decimal(18, QuantityFormat::DecimalSI),
         "Ki" => Suffix::Binary(10),
         "Mi" => Suffix::Binary(20),
         "Gi" => Suffix::Binary(30),
@@ -88,16 +88,16 @@ fn interpret(suffix: &str) -> Option<Suffix> {
         _ => {
             let exponent: i64 = suffix.strip_prefix(['e', 'E'])?.parse().ok()?;
             // Like Kubernetes, keeps only the low 32 bits.
-            Suffix::Decimal(exponent as i32, Format::DecimalExponent)
+            Suffix::Decimal(exponent as i32, QuantityFormat::DecimalExponent)
         }
     })
 }
 
 fn decimal(
     text: &str,
-    parts: &Parts<'_>,
+    parts: &QuantityParts<'_>,
     exponent: i32,
-    format: Format,
+    format: QuantityFormat,
 ) -> Result<Quantity, QuantityError> {
     let places = i64::try_from(parts.fraction.len()).unwrap_or(i64::MAX);
     let scale = i64::from(exponent).saturating_sub(places);
@@ -113,7 +113,7 @@ fn decimal(
     Ok(Quantity::of(amount.rounded(NANO), format))
 }
 
-fn binary(text: &str, parts: &Parts<'_>, exponent: u32) -> Result<Quantity, QuantityError> {
+fn binary(text: &str, parts: &QuantityParts<'_>, exponent: u32) -> Result<Quantity, QuantityError> {
     // The estimate of Kubernetes for the number of digits that still fit after multiplying by
     // 2^exponent.
     let digits_max = 14_usize.saturating_sub(exponent as usize * 3 / 10);
@@ -121,7 +121,7 @@ fn binary(text: &str, parts: &Parts<'_>, exponent: u32) -> Result<Quantity, Quan
     if parts.fraction.is_empty() && digits <= digits_max {
         let unsigned = small_number(parts.integer, "");
         if let Some(product) = unsigned.checked_mul(1_i64 << exponent) {
-            let quantity = small(parts.negative, product, 0, Format::BinarySI);
+            let quantity = small(parts.negative, product, 0, QuantityFormat::BinarySI);
             let counts_as_canonical = unsigned % 8 != 0;
             return Ok(if counts_as_canonical {
                 remember(quantity, text, parts)
@@ -142,15 +142,18 @@ fn capped(amount: Decimal, negative: bool) -> Quantity {
     let magnitude = if negative { amount.clone().negated() } else { amount.clone() };
     let whole = |units: i64| Decimal { mantissa: BigInt::from(units), scale: 0 };
     if magnitude.compare(&whole(limit)).is_gt() {
-        return small(negative, limit, 0, Format::BinarySI);
+        return small(negative, limit, 0, QuantityFormat::BinarySI);
     }
     let below_one = magnitude.sign() > 0 && magnitude.compare(&whole(1)).is_lt();
-    Quantity::of(amount, if below_one { Format::DecimalSI } else { Format::BinarySI })
+    Quantity::of(
+        amount,
+        if below_one { QuantityFormat::DecimalSI } else { QuantityFormat::BinarySI },
+    )
 }
 
 /// A number with too many digits: its first digits, and one more digit if the rest is not zero, so
 /// that it is rounded correctly.
-fn long(parts: &Parts<'_>) -> Result<Quantity, QuantityError> {
+fn long(parts: &QuantityParts<'_>) -> Result<Quantity, QuantityError> {
     let whole = i64::try_from(parts.integer.len()).unwrap_or(i64::MAX);
     let all = parts.integer.bytes().chain(parts.fraction.bytes());
     // Leading zeros after the point do not count either.
@@ -181,13 +184,13 @@ fn leading_zeros(digits: &str) -> usize {
     digits.len() - digits.trim_start_matches('0').len()
 }
 
-fn small(negative: bool, unsigned: i64, scale: i32, format: Format) -> Quantity {
+fn small(negative: bool, unsigned: i64, scale: i32, format: QuantityFormat) -> Quantity {
     let mantissa = if negative { -unsigned } else { unsigned };
     Quantity(Repr::Small { mantissa, scale, format })
 }
 
 /// Keeps the text if printing the value would give another one.
-fn remember(quantity: Quantity, text: &str, parts: &Parts<'_>) -> Quantity {
+fn remember(quantity: Quantity, text: &str, parts: &QuantityParts<'_>) -> Quantity {
     let digits = text.strip_prefix('-').unwrap_or(text);
     let plain = !digits.starts_with(['+', '0']) && !parts.number.contains('.');
     let named_suffix = parts.suffix.bytes().all(|byte| byte.is_ascii_alphabetic());

@@ -46,20 +46,20 @@ fn quantities_are_parsed_and_printed_as_in_kubernetes() {
 
 #[test]
 fn amounts_end_at_a_billionth_and_binary_ones_at_64_bits() {
-    let check = |text: &str, canonical: &str, format: Format| {
+    let check = |text: &str, canonical: &str, format: QuantityFormat| {
         let quantity = quantity(text);
         assert_eq!(quantity.canonical(), canonical, "{text}");
         assert_eq!(quantity.format(), format, "{text}");
     };
-    check("0.1n", "1n", Format::DecimalSI);
-    check("-0.1n", "-1n", Format::DecimalSI);
-    check("1.0000000001", "1000000001n", Format::DecimalSI);
-    check("1e-400", "1e-9", Format::DecimalExponent);
-    check("8Ei", "9223372036854775807", Format::BinarySI);
-    check("-8Ei", "-9223372036854775807", Format::BinarySI);
-    check("0.0001Ki", "102400u", Format::DecimalSI);
-    check("9E", "9E", Format::DecimalSI);
-    check("1e4294967299", "1e3", Format::DecimalExponent);
+    check("0.1n", "1n", QuantityFormat::DecimalSI);
+    check("-0.1n", "-1n", QuantityFormat::DecimalSI);
+    check("1.0000000001", "1000000001n", QuantityFormat::DecimalSI);
+    check("1e-400", "1e-9", QuantityFormat::DecimalExponent);
+    check("8Ei", "9223372036854775807", QuantityFormat::BinarySI);
+    check("-8Ei", "-9223372036854775807", QuantityFormat::BinarySI);
+    check("0.0001Ki", "102400u", QuantityFormat::DecimalSI);
+    check("9E", "9E", QuantityFormat::DecimalSI);
+    check("1e4294967299", "1e3", QuantityFormat::DecimalExponent);
 }
 
 #[test]

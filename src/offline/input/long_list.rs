@@ -9,7 +9,7 @@ use std::thread;
 
 use super::{FILE_BYTES_MAX, unpacked};
 use crate::api::Objects;
-use crate::api::decode::{ItemList, Part, Seam};
+use crate::api::decode::{ItemList, ListPart, Seam};
 use crate::model::OrderBy;
 
 /// A part is small enough for the cache of a core.
@@ -19,7 +19,7 @@ const PART_BYTES: usize = 1 << 20;
 const PART_BYTES_MAX: usize = 64 << 20;
 
 /// A text that is split between the items of its list.
-struct Parts<'a> {
+struct SplitList<'a> {
     source: Box<dyn Read + Send + 'a>,
     seam: Seam,
     /// The text after the last part.
@@ -44,24 +44,24 @@ pub(super) fn read(path: &Path) -> Option<Objects> {
     let (list, items) = ItemList::begin(text)?;
     let seam = Seam::of(items)?;
     let rest = start.get(text.len() - items.len()..)?.to_vec();
-    let parts = Parts { source: Box::new(source), seam, rest, cut: Some(0) };
+    let parts = SplitList { source: Box::new(source), seam, rest, cut: Some(0) };
     decode_all(&list, &Mutex::new(parts))
 }
 
-fn decode_all(list: &ItemList, parts: &Mutex<Parts<'_>>) -> Option<Objects> {
+fn decode_all(list: &ItemList, parts: &Mutex<SplitList<'_>>) -> Option<Objects> {
     let threads = thread::available_parallelism().map_or(1, NonZero::get);
     let decoded: Option<Vec<_>> = thread::scope(|scope| {
         let threads: Vec<_> =
             (0..threads).map(|_| scope.spawn(|| decode_some(list, parts))).collect();
         threads.into_iter().map(|thread| thread.join().ok()?).collect()
     });
-    let mut decoded: Vec<(usize, Part)> = decoded?.into_iter().flatten().collect();
+    let mut decoded: Vec<(usize, ListPart)> = decoded?.into_iter().flatten().collect();
     decoded.order_by_key(|(number, _)| *number);
-    Part::join(decoded.into_iter().map(|(_, part)| part))
+    ListPart::join(decoded.into_iter().map(|(_, part)| part))
 }
 
 /// Decodes parts until there are no more. After an invalid part, all threads stop.
-fn decode_some(list: &ItemList, parts: &Mutex<Parts<'_>>) -> Option<Vec<(usize, Part)>> {
+fn decode_some(list: &ItemList, parts: &Mutex<SplitList<'_>>) -> Option<Vec<(usize, ListPart)>> {
     let parts = || parts.lock().unwrap_or_else(PoisonError::into_inner);
     let mut decoded = Vec::new();
     let mut bytes = Vec::new();
@@ -80,7 +80,7 @@ fn decode_some(list: &ItemList, parts: &Mutex<Parts<'_>>) -> Option<Vec<(usize, 
     }
 }
 
-impl Parts<'_> {
+impl SplitList<'_> {
     /// Reads the next part into `bytes`. Returns its number, and whether it is the last one.
     fn next(&mut self, bytes: &mut Vec<u8>) -> io::Result<Option<(usize, bool)>> {
         let Some(number) = self.cut.take() else { return Ok(None) };

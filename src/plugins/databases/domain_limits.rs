@@ -40,7 +40,7 @@ struct FullDomains {
     kept: bool,
     /// No domain of the level may have more members, or racks.
     limit: u32,
-    group: Rc<PodGroup>,
+    group: Rc<GroupOfPod>,
 }
 
 /// The position of a level among those of its group, from the widest on. A declared domain comes
@@ -52,7 +52,7 @@ struct Position {
 }
 
 /// A group of the pod, and its members without the pod.
-struct PodGroup {
+struct GroupOfPod {
     membership: Membership,
     units: Units,
 }
@@ -88,7 +88,8 @@ pub fn advice(blocked: &BlockedPod<'_>, memo: &TopologyMemo, kind: UnitKind) -> 
     let Some(widest) = kept.iter().find(refuses) else {
         return Vec::new();
     };
-    let (level, position) = (widest.level.clone(), widest.position);
+    let level = widest.level.clone();
+    let position = widest.position;
     let cause = widest.cause();
     let missing = Advice::new(Effort::Node, widest.missing_node(), 1);
     let mut advice = vec![missing.because(&cause)];
@@ -143,7 +144,7 @@ impl DomainLimits {
         usable.union_with(away);
         let demands = demands(pod.template.requests.iter(), view);
         let has_room = |node: &NodeIndex| demands.iter().all(|one| one.left(*node) >= one.request);
-        let groups = counted.map(|membership| PodGroup {
+        let groups = counted.map(|membership| GroupOfPod {
             units: Units::beside(&pod.uid, membership, &view.group_to_join(pod, membership)),
             membership: membership.clone(),
         });
@@ -205,7 +206,7 @@ fn left(levels: &[&FullDomains], nodes: &NodeSet) -> NodeSet {
     left
 }
 
-impl PodGroup {
+impl GroupOfPod {
     /// The full domains of all levels. `usable` are the nodes on which the pod could run at all.
     fn full_domains(
         self,
@@ -307,7 +308,7 @@ fn kept_for_racks(
 
 /// Declared domains, which may share hosts: each is looked at by itself.
 fn full_declared(
-    group: &Rc<PodGroup>,
+    group: &Rc<GroupOfPod>,
     domains: &FailureDomains,
     levels: &[(&LevelDomains, Mode)],
 ) -> Vec<FullDomains> {
@@ -372,7 +373,7 @@ impl FullDomains {
 
     /// Why the nodes with room do not take the pod.
     fn cause(&self) -> String {
-        let PodGroup { membership, units } = &*self.group;
+        let GroupOfPod { membership, units } = &*self.group;
         let members = match units.kind {
             UnitKind::Voters => "members",
             kind => kind.name(),
@@ -388,7 +389,7 @@ impl FullDomains {
 
     /// What a domain of the level may have.
     fn maximum(&self) -> String {
-        let PodGroup { membership, units } = &*self.group;
+        let GroupOfPod { membership, units } = &*self.group;
         let kind = units.kind.name();
         format!("{} of the {} {kind} of {}", self.limit, units.size, membership.key)
     }

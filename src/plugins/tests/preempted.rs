@@ -1,7 +1,7 @@
 //! What tests of preemption share: a whole profile that is asked about a pod.
 
 use crate::config::{Base, Profile, SchedulerConfiguration, resolve};
-use crate::framework::{Evictions, Framework, PostFiltered};
+use crate::framework::{Framework, KnownEvictions, PostFiltered};
 use crate::plugins::registry;
 use crate::snapshot::{PodInfo, Snapshot};
 use crate::testing::PodBuilder;
@@ -26,7 +26,7 @@ pub fn preempt(base: Base, pod: PodBuilder, snapshot: &Snapshot, leaving: &[&str
     let filtered = framework.filter(&pod, &view).unwrap();
     assert_eq!(filtered.feasible, []);
     let leaving = leaving.iter().map(|uid| (*uid).into()).collect();
-    let evictions = Evictions { leaving, ..Evictions::default() };
+    let evictions = KnownEvictions { leaving, ..KnownEvictions::default() };
     let result = framework.post_filter(&pod, &view, &filtered.diagnosis, &evictions, 0);
     let result = result.unwrap().unwrap();
     let message = result.message().to_owned();

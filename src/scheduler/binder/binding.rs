@@ -66,7 +66,7 @@ pub const SETTLE_PAUSE_MAX: Duration = Duration::from_secs(4);
 const TOO_LARGE: u16 = 413;
 
 /// A pod on its way to a node.
-pub struct Binding {
+pub struct OpenBinding {
     /// The pod as it was when its node was chosen.
     pub pod: Arc<PodInfo>,
     pub node: Str,
@@ -76,7 +76,7 @@ pub struct Binding {
     pub posted_version: Str,
     /// The version of a POST that got a 429. A copy of the POST may still be carried out.
     throttled_version: Option<Str>,
-    pub state: State,
+    pub state: BindingState,
     /// How long the answer to a POST may take.
     pub answer_within: Duration,
     /// How often in a row the binding has met another version of the pod.
@@ -99,7 +99,7 @@ pub struct Binding {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum State {
+pub enum BindingState {
     /// Nothing has been sent yet. It may wait for room.
     Reserved,
     /// The pod's claims are being made ready. They are checked again then at the latest.
@@ -118,7 +118,7 @@ pub enum State {
 
 /// What to do next.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Step {
+pub enum BindingStep {
     /// See what the pod's claims need.
     Prepare,
     /// Post as soon as there is room for the call, if pod and node are still as they were decided.
@@ -158,7 +158,7 @@ pub enum Requeue {
     No,
 }
 
-impl State {
+impl BindingState {
     /// Whether nobody knows if the pod is bound.
     pub fn is_in_doubt(&self) -> bool {
         match self {
@@ -180,17 +180,17 @@ impl State {
 }
 
 impl Again {
-    pub fn step(self) -> Step {
+    pub fn step(self) -> BindingStep {
         match self {
-            Self::Prepare => Step::Prepare,
-            Self::Post => Step::Post,
-            Self::Fence => Step::Fence,
-            Self::Check => Step::Check,
+            Self::Prepare => BindingStep::Prepare,
+            Self::Post => BindingStep::Post,
+            Self::Fence => BindingStep::Fence,
+            Self::Check => BindingStep::Check,
         }
     }
 }
 
-impl Binding {
+impl OpenBinding {
     /// A binding of which nothing has been sent. `no_answer` is how many bindings of the pod in a
     /// row got no answer.
     pub fn new(
@@ -207,7 +207,7 @@ impl Binding {
             framework,
             posted_version: Str::default(),
             throttled_version: None,
-            state: State::Reserved,
+            state: BindingState::Reserved,
             // The second time it is as long as most webhooks may take.
             answer_within: longer(CALL_DEADLINE, 2 * no_answer),
             conflicts: 0,
@@ -225,12 +225,12 @@ impl Binding {
     /// Whether the present state waits for the answer to this call.
     pub fn awaits(&self, id: EffectId) -> bool {
         match self.state {
-            State::Fencing(fence) => fence == id && !planted(Bug::LoseFenceReply),
-            State::Posting(call) | State::Checking(call) => call == id,
-            State::Reserved
-            | State::Preparing { .. }
-            | State::Confirming { .. }
-            | State::Waiting { .. } => false,
+            BindingState::Fencing(fence) => fence == id && !planted(Bug::LoseFenceReply),
+            BindingState::Posting(call) | BindingState::Checking(call) => call == id,
+            BindingState::Reserved
+            | BindingState::Preparing { .. }
+            | BindingState::Confirming { .. }
+            | BindingState::Waiting { .. } => false,
         }
     }
 
@@ -242,124 +242,132 @@ impl Binding {
     /// When it can be posted, if that is what it waits for.
     pub(super) fn post_due(&self) -> Option<Instant> {
         match self.state {
-            State::Reserved => Some(self.decided_at),
-            State::Waiting { until, then: Again::Post } => Some(until),
+            BindingState::Reserved => Some(self.decided_at),
+            BindingState::Waiting { until, then: Again::Post } => Some(until),
             _ => None,
         }
     }
 
     /// The step for which it is time now, except for a POST, which has to wait for room.
-    pub fn due(&self, claims_changed: bool, now: Instant) -> Option<Step> {
+    pub fn due(&self, claims_changed: bool, now: Instant) -> Option<BindingStep> {
         match self.state {
-            State::Preparing { until } => {
+            BindingState::Preparing { until } => {
                 let is_due = until <= now || claims_changed;
-                (is_due && self.writes.is_empty()).then_some(Step::Prepare)
+                (is_due && self.writes.is_empty()).then_some(BindingStep::Prepare)
             }
-            State::Confirming { since } => {
-                (since.plus(CONFIRM_DEADLINE) <= now).then_some(Step::Check)
+            BindingState::Confirming { since } => {
+                (since.plus(CONFIRM_DEADLINE) <= now).then_some(BindingStep::Check)
             }
-            State::Waiting { then: Again::Post, .. } => None,
-            State::Waiting { until, then } => (until <= now).then(|| then.step()),
-            State::Reserved | State::Posting(_) | State::Fencing(_) | State::Checking(_) => None,
+            BindingState::Waiting { then: Again::Post, .. } => None,
+            BindingState::Waiting { until, then } => (until <= now).then(|| then.step()),
+            BindingState::Reserved
+            | BindingState::Posting(_)
+            | BindingState::Fencing(_)
+            | BindingState::Checking(_) => None,
         }
     }
 
     /// What follows from the answer to the call of the present state. `pod` is the pod that the
     /// answer carried, if it is still this one and without a node.
-    pub fn on_reply(&mut self, outcome: &Outcome, message: &str, pod: Option<&PodInfo>) -> Step {
-        if matches!(self.state, State::Posting(_)) {
+    pub fn on_reply(
+        &mut self,
+        outcome: &Outcome,
+        message: &str,
+        pod: Option<&PodInfo>,
+    ) -> BindingStep {
+        if matches!(self.state, BindingState::Posting(_)) {
             self.failure = explain(outcome, message, self.answer_within).into();
         }
         let (step, failed) = match self.state {
-            State::Posting(_) => (self.after_post(outcome), false),
-            State::Fencing(_) => self.after_fence(outcome),
-            State::Checking(_) => self.after_check(outcome, pod),
-            State::Reserved
-            | State::Preparing { .. }
-            | State::Confirming { .. }
-            | State::Waiting { .. } => (Step::Confirm, false),
+            BindingState::Posting(_) => (self.after_post(outcome), false),
+            BindingState::Fencing(_) => self.after_fence(outcome),
+            BindingState::Checking(_) => self.after_check(outcome, pod),
+            BindingState::Reserved
+            | BindingState::Preparing { .. }
+            | BindingState::Confirming { .. }
+            | BindingState::Waiting { .. } => (BindingStep::Confirm, false),
         };
         self.failures = if failed { self.failures.saturating_add(1) } else { 0 };
         step
     }
 
-    fn after_post(&mut self, outcome: &Outcome) -> Step {
+    fn after_post(&mut self, outcome: &Outcome) -> BindingStep {
         match outcome {
-            Outcome::Applied(_) => Step::Confirm,
-            Outcome::NotSent => Step::RollBack(Requeue::AtOnce),
+            Outcome::Applied(_) => BindingStep::Confirm,
+            Outcome::NotSent => BindingStep::RollBack(Requeue::AtOnce),
             Outcome::Unknown if planted(Bug::ForgetOnTimeout) => {
-                Step::RollBack(Requeue::AfterBackoff)
+                BindingStep::RollBack(Requeue::AfterBackoff)
             }
-            Outcome::Unknown if planted(Bug::SkipFence) => Step::Check,
-            Outcome::Unknown => Step::Fence,
+            Outcome::Unknown if planted(Bug::SkipFence) => BindingStep::Check,
+            Outcome::Unknown => BindingStep::Fence,
             Outcome::Refused { code, retry_after } => match *code {
-                404 => Step::RollBack(Requeue::No),
-                409 => Step::Check,
+                404 => BindingStep::RollBack(Requeue::No),
+                409 => BindingStep::Check,
                 429 => {
                     self.throttled_version = Some(self.posted_version.clone());
-                    Step::Pause(pause_after(*retry_after), Again::Post)
+                    BindingStep::Pause(pause_after(*retry_after), Again::Post)
                 }
                 // The pod may have no room for an explanation.
                 TOO_LARGE if self.reasons.is_some() => {
                     self.reasons = None;
-                    Step::Post
+                    BindingStep::Post
                 }
-                TOO_LARGE => Step::RollBack(Requeue::OnceChanged),
-                _ => Step::RollBack(Requeue::AfterBackoff),
+                TOO_LARGE => BindingStep::RollBack(Requeue::OnceChanged),
+                _ => BindingStep::RollBack(Requeue::AfterBackoff),
             },
         }
     }
 
     /// A fence that was written proves that the pod is unbound and that no POST before it can land.
-    fn after_fence(&mut self, outcome: &Outcome) -> (Step, bool) {
+    fn after_fence(&mut self, outcome: &Outcome) -> (BindingStep, bool) {
         match outcome {
             Outcome::Applied(_) => {
                 self.throttled_version = None;
-                (Step::RollBack(Requeue::AfterBackoff), false)
+                (BindingStep::RollBack(Requeue::AfterBackoff), false)
             }
-            Outcome::Refused { code: 404, .. } => (Step::RollBack(Requeue::No), false),
+            Outcome::Refused { code: 404, .. } => (BindingStep::RollBack(Requeue::No), false),
             Outcome::Refused { code: 409, .. } if planted(Bug::RefusedFenceIsFailure) => {
-                (Step::RollBack(Requeue::AfterBackoff), false)
+                (BindingStep::RollBack(Requeue::AfterBackoff), false)
             }
-            Outcome::Refused { code: 409, .. } => (Step::Check, false),
+            Outcome::Refused { code: 409, .. } => (BindingStep::Check, false),
             other => (self.pause(other, Again::Fence), true),
         }
     }
 
-    fn after_check(&mut self, outcome: &Outcome, pod: Option<&PodInfo>) -> (Step, bool) {
+    fn after_check(&mut self, outcome: &Outcome, pod: Option<&PodInfo>) -> (BindingStep, bool) {
         match (outcome, pod) {
             (Outcome::Applied(_), Some(pod)) => (self.compare(pod), false),
-            (Outcome::Refused { code: 404, .. }, _) => (Step::RollBack(Requeue::No), false),
-            _ if planted(Bug::GiveUpLookup) => (Step::RollBack(Requeue::AfterBackoff), true),
+            (Outcome::Refused { code: 404, .. }, _) => (BindingStep::RollBack(Requeue::No), false),
+            _ if planted(Bug::GiveUpLookup) => (BindingStep::RollBack(Requeue::AfterBackoff), true),
             (other, _) => (self.pause(other, Again::Check), true),
         }
     }
 
     /// The pod as the API server has it now, unbound, beside the one that was posted.
-    fn compare(&mut self, now: &PodInfo) -> Step {
+    fn compare(&mut self, now: &PodInfo) -> BindingStep {
         if now.terminating {
-            return Step::RollBack(Requeue::No);
+            return BindingStep::RollBack(Requeue::No);
         }
         if planted(Bug::SkipFence) {
-            return Step::RollBack(Requeue::AfterBackoff);
+            return BindingStep::RollBack(Requeue::AfterBackoff);
         }
         if now.resource_version == self.posted_version {
             // Nothing stops a lost POST at this very version from landing later.
-            return Step::Fence;
+            return BindingStep::Fence;
         }
         // A POST that is still on its way carries an older version and cannot land.
         self.conflicts += 1;
         match self.conflicts {
-            0..=CONFLICTS_MAX => Step::Post,
-            _ => Step::RollBack(Requeue::AfterBackoff),
+            0..=CONFLICTS_MAX => BindingStep::Post,
+            _ => BindingStep::RollBack(Requeue::AfterBackoff),
         }
     }
 
-    fn pause(&self, outcome: &Outcome, then: Again) -> Step {
+    fn pause(&self, outcome: &Outcome, then: Again) -> BindingStep {
         if let Outcome::Refused { code: 429, retry_after } = outcome {
-            return Step::Pause(pause_after(*retry_after), then);
+            return BindingStep::Pause(pause_after(*retry_after), then);
         }
-        Step::Pause(longer(RETRY_AFTER_DEFAULT, self.failures).min(SETTLE_PAUSE_MAX), then)
+        BindingStep::Pause(longer(RETRY_AFTER_DEFAULT, self.failures).min(SETTLE_PAUSE_MAX), then)
     }
 }
 

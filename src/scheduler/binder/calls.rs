@@ -17,12 +17,12 @@ use crate::snapshot::PodInfo;
 
 /// Everything that the scheduler writes to the API server goes through here.
 #[derive(Debug)]
-pub struct Calls {
+pub struct OpenCalls {
     /// The schedulerNames of our profiles.
     pub(super) profiles: BTreeSet<Str>,
     outbox: Vec<Effect>,
     last_id: u64,
-    open: BTreeMap<EffectId, Call>,
+    open: BTreeMap<EffectId, OpenCall>,
     leadership: Leadership,
     /// Nothing is decided or bound before: the API server answered 429.
     pub(super) paused_until: Instant,
@@ -30,7 +30,7 @@ pub struct Calls {
 
 /// A call that has no answer yet.
 #[derive(Debug)]
-pub struct Call {
+pub struct OpenCall {
     /// The uid of the pod that it is about.
     pub pod: Str,
     /// What it writes about a claim or a volume.
@@ -40,7 +40,7 @@ pub struct Call {
     pub(super) sent: Instant,
 }
 
-impl Calls {
+impl OpenCalls {
     pub(super) fn new(profiles: BTreeSet<Str>) -> Self {
         Self {
             profiles,
@@ -78,7 +78,7 @@ impl Calls {
         };
         let origins = Origin::of(pod).filter(|_| counts).collect();
         let id = self.emit(op, answer_within, now);
-        self.open.insert(id, Call { pod: pod.uid.clone(), write, origins, sent: now });
+        self.open.insert(id, OpenCall { pod: pod.uid.clone(), write, origins, sent: now });
         id
     }
 
@@ -97,7 +97,7 @@ impl Calls {
     }
 
     /// Takes in an answer. Returns its call, unless nobody waits for that.
-    pub fn end(&mut self, reply: &Reply, now: Instant) -> Option<Call> {
+    pub fn end(&mut self, reply: &Reply, now: Instant) -> Option<OpenCall> {
         let call = self.open.remove(&reply.id)?;
         if let Outcome::Refused { code: 429, retry_after } = reply.outcome
             && !planted(Bug::IgnoreRetryAfter)
@@ -109,7 +109,7 @@ impl Calls {
     }
 
     /// The calls that have no answer yet.
-    pub(super) fn open(&self) -> impl Iterator<Item = &Call> {
+    pub(super) fn open(&self) -> impl Iterator<Item = &OpenCall> {
         self.open.values()
     }
 }

@@ -7,8 +7,10 @@
 
 use std::time::Duration;
 
-use super::binding::{Again, Binding, Requeue, State, Step, explain, pause_after};
-use super::calls::Calls;
+use super::binding::{
+    Again, BindingState, BindingStep, OpenBinding, Requeue, explain, pause_after,
+};
+use super::calls::OpenCalls;
 use crate::cache::Cache;
 use crate::framework::{Progress, Write};
 use crate::model::{Instant, Str};
@@ -57,11 +59,11 @@ fn may_land(write: &Write, volumes: &Volumes) -> bool {
     }
 }
 
-impl Binding {
+impl OpenBinding {
     /// Does what the pod's claims need next. Posts the binding if they are ready.
     pub(super) fn prepare(
         &mut self,
-        calls: &mut Calls,
+        calls: &mut OpenCalls,
         cache: &Cache,
         now: Instant,
     ) -> Option<Requeue> {
@@ -70,7 +72,7 @@ impl Binding {
         let snapshot = &cache.snapshot;
         self.claims.iter_mut().for_each(|decision| note_shown(decision, &snapshot.volumes));
         let progress = self.framework.pre_bind(&pod, &self.node, &self.claims, snapshot, waited);
-        let is_first = self.state == State::Reserved;
+        let is_first = self.state == BindingState::Reserved;
         let takes_time = matches!(progress, Progress::Do(_) | Progress::Wait(_));
         if is_first && takes_time && self.pod.nominated_node != self.node {
             // Autoscalers then leave the node alone, and a scheduler that restarts tries it first.
@@ -79,7 +81,7 @@ impl Binding {
         }
         let until = match progress {
             Progress::Done if is_first => return self.post(calls, cache, now),
-            Progress::Done => return self.step(Step::Post, calls, cache, now),
+            Progress::Done => return self.step(BindingStep::Post, calls, cache, now),
             Progress::Wait(pause) => now.plus(pause),
             Progress::Do(_) if now < calls.paused_until => calls.paused_until,
             Progress::Do(writes) => {
@@ -93,7 +95,7 @@ impl Binding {
                 return Some(Requeue::OnOtherNodes);
             }
         };
-        self.state = State::Preparing { until };
+        self.state = BindingState::Preparing { until };
         None
     }
 
@@ -102,7 +104,7 @@ impl Binding {
         &mut self,
         write: &Write,
         reply: &Reply,
-        calls: &mut Calls,
+        calls: &mut OpenCalls,
         now: Instant,
     ) -> Option<Requeue> {
         match &reply.outcome {
@@ -113,11 +115,11 @@ impl Binding {
             }
             Outcome::Refused { code: 429, retry_after } => {
                 let until = now.plus(pause_after(*retry_after));
-                self.state = State::Waiting { until, then: Again::Prepare };
+                self.state = BindingState::Waiting { until, then: Again::Prepare };
             }
             // The object has changed or is deleted, or nobody knows: see how it is now.
             Outcome::Refused { code: 404 | 409, .. } | Outcome::NotSent | Outcome::Unknown => {
-                self.state = State::Preparing { until: now.plus(CONFLICT_PAUSE) };
+                self.state = BindingState::Preparing { until: now.plus(CONFLICT_PAUSE) };
             }
             Outcome::Refused { .. } => {
                 let object = match write {

@@ -6,7 +6,7 @@ use std::time::Duration;
 use rustc_hash::FxHashMap;
 
 use super::Binder;
-use super::binding::State;
+use super::binding::BindingState;
 use crate::model::Instant;
 use crate::planted::{Bug, planted};
 use crate::queue::Origin;
@@ -110,7 +110,7 @@ impl Binder {
         for binding in self.bindings.values().filter(|binding| binding.state.is_in_doubt()) {
             load.in_doubt += 1;
             // Those that wait for an answer are counted already.
-            if matches!(binding.state, State::Waiting { .. }) {
+            if matches!(binding.state, BindingState::Waiting { .. }) {
                 load.count(Origin::of(&binding.pod), true);
             }
         }

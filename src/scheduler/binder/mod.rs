@@ -15,10 +15,10 @@ mod steps;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) use self::binding::pause_after;
-use self::binding::{Again, CONFIRM_DEADLINE, State, Step};
-pub use self::binding::{Binding, Requeue};
-use self::calls::Call;
-pub use self::calls::Calls;
+use self::binding::{Again, BindingState, BindingStep, CONFIRM_DEADLINE};
+pub use self::binding::{OpenBinding, Requeue};
+use self::calls::OpenCall;
+pub use self::calls::OpenCalls;
 use self::claims::LostWrites;
 pub use self::load::Load;
 use super::effect::Outcome;
@@ -30,9 +30,9 @@ use crate::snapshot::{PodInfo, Volumes};
 
 /// Sees pods onto their nodes.
 pub struct Binder {
-    pub calls: Calls,
+    pub calls: OpenCalls,
     /// Pods that have a node and that the watch does not show there yet, by uid.
-    bindings: BTreeMap<Str, Binding>,
+    bindings: BTreeMap<Str, OpenBinding>,
     lost_writes: LostWrites,
     /// Claims or volumes have changed since the last look at the bindings that wait for them.
     claims_changed: bool,
@@ -43,14 +43,14 @@ pub enum Update {
     /// Nobody knows whether the pod is bound. `no_answer` if that is because a POST got none.
     InDoubt { uid: Str, no_answer: bool },
     /// The pod is not bound and will not be: its room is free.
-    GivenUp { binding: Box<Binding>, requeue: Requeue },
+    GivenUp { binding: Box<OpenBinding>, requeue: Requeue },
 }
 
 impl Binder {
     /// A binder for the profiles with these schedulerNames.
     pub fn new(profiles: BTreeSet<Str>) -> Self {
         Self {
-            calls: Calls::new(profiles),
+            calls: OpenCalls::new(profiles),
             bindings: BTreeMap::new(),
             lost_writes: LostWrites::default(),
             claims_changed: false,
@@ -58,14 +58,14 @@ impl Binder {
     }
 
     /// Starts to bind a pod that the cache counts on its node.
-    pub fn start(&mut self, binding: Binding, cache: &Cache, now: Instant) -> Option<Update> {
+    pub fn start(&mut self, binding: OpenBinding, cache: &Cache, now: Instant) -> Option<Update> {
         let uid = binding.pod.uid.clone();
         self.bindings.insert(uid.clone(), binding);
-        self.step(&uid, Step::Prepare, cache, now)
+        self.step(&uid, BindingStep::Prepare, cache, now)
     }
 
     /// Starts to bind a pod as soon as there is room for its call.
-    pub fn start_later(&mut self, binding: Binding) {
+    pub fn start_later(&mut self, binding: OpenBinding) {
         self.bindings.insert(binding.pod.uid.clone(), binding);
     }
 
@@ -73,7 +73,7 @@ impl Binder {
     /// now.
     pub fn on_reply(
         &mut self,
-        call: &Call,
+        call: &OpenCall,
         reply: &Reply,
         pod: Option<&PodInfo>,
         cache: &Cache,
@@ -92,7 +92,7 @@ impl Binder {
         }
         let binding = self.bindings.get_mut(uid).filter(|binding| binding.awaits(reply.id))?;
         let step = binding.on_reply(&reply.outcome, &reply.message, pod);
-        let is_in_doubt = step == Step::Fence;
+        let is_in_doubt = step == BindingStep::Fence;
         let no_answer = is_in_doubt && reply.outcome == Outcome::Unknown;
         if no_answer {
             metrics::bind_unknown();
@@ -104,7 +104,7 @@ impl Binder {
 
     /// The bindings that go on now: their pause is over, their claims may be ready, or the watch
     /// has not shown them for too long. [`Self::due_posts`] has those that are posted again.
-    pub fn due(&mut self, now: Instant) -> Vec<(Str, Step)> {
+    pub fn due(&mut self, now: Instant) -> Vec<(Str, BindingStep)> {
         let claims_changed = std::mem::take(&mut self.claims_changed);
         let due = self.bindings.iter().filter_map(|(uid, binding)| {
             let step = binding.due(claims_changed, now)?;
@@ -127,7 +127,13 @@ impl Binder {
     }
 
     /// Carries out one step of a binding.
-    pub fn step(&mut self, uid: &Str, step: Step, cache: &Cache, now: Instant) -> Option<Update> {
+    pub fn step(
+        &mut self,
+        uid: &Str,
+        step: BindingStep,
+        cache: &Cache,
+        now: Instant,
+    ) -> Option<Update> {
         let binding = self.bindings.get_mut(uid)?;
         let requeue = binding.step(step, &mut self.calls, cache, now)?;
         self.give_up(uid, requeue, cache, now)
@@ -152,7 +158,7 @@ impl Binder {
         // A pod that has to change first gets another version.
         let needs_no_fence = matches!(requeue, Requeue::No | Requeue::OnceChanged);
         if !needs_no_fence && binding.copy_may_land(cache) {
-            binding.step(Step::Fence, &mut self.calls, cache, now);
+            binding.step(BindingStep::Fence, &mut self.calls, cache, now);
             return Some(Update::InDoubt { uid: uid.clone(), no_answer: false });
         }
         let binding = self.bindings.remove(uid)?;
@@ -163,7 +169,7 @@ impl Binder {
     }
 
     /// Ends the binding of a pod that the watch shows on a node.
-    pub fn land(&mut self, pod: &PodInfo, now: Instant) -> Option<Binding> {
+    pub fn land(&mut self, pod: &PodInfo, now: Instant) -> Option<OpenBinding> {
         let mut binding = self.bindings.remove(&pod.uid)?;
         if binding.node == pod.node_name {
             binding.report_scheduled(&mut self.calls, now);
@@ -174,12 +180,12 @@ impl Binder {
     /// Gives up a binding whose claims are not ready yet, so that another pod can have the room.
     pub fn give_way(&mut self, uid: &Str, cache: &Cache, now: Instant) -> Option<Update> {
         let binding = self.bindings.get(uid)?;
-        let is_preparing = matches!(binding.state, State::Preparing { .. });
+        let is_preparing = matches!(binding.state, BindingState::Preparing { .. });
         is_preparing.then(|| self.give_up(uid, Requeue::AfterBackoff, cache, now))?
     }
 
     /// Ends the binding of a pod that was deleted.
-    pub fn remove(&mut self, uid: &str) -> Option<Binding> {
+    pub fn remove(&mut self, uid: &str) -> Option<OpenBinding> {
         self.bindings.remove(uid)
     }
 
@@ -220,13 +226,13 @@ impl Binder {
         let next_room = self.next_room(load, now);
         let wakes = self.bindings.values().filter_map(|binding| match binding.state {
             // Without room, or while a write has no answer, the next answer moves things on.
-            State::Reserved | State::Waiting { then: Again::Post, .. } => {
+            BindingState::Reserved | BindingState::Waiting { then: Again::Post, .. } => {
                 let has_room = load.full_of(&binding.pod).is_none();
                 Some(binding.post_due()?.max(next_room.filter(|_| has_room)?))
             }
-            State::Preparing { .. } if !binding.writes.is_empty() => None,
-            State::Waiting { until, .. } | State::Preparing { until } => Some(until),
-            State::Confirming { since } => Some(since.plus(CONFIRM_DEADLINE)),
+            BindingState::Preparing { .. } if !binding.writes.is_empty() => None,
+            BindingState::Waiting { until, .. } | BindingState::Preparing { until } => Some(until),
+            BindingState::Confirming { since } => Some(since.plus(CONFIRM_DEADLINE)),
             _ => None,
         });
         wakes.min()

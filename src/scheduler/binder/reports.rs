@@ -1,14 +1,14 @@
 //! What users read about pods that are placed or not: events, and the condition PodScheduled.
 
-use super::binding::{Again, Binding, Step};
-use super::calls::Calls;
+use super::binding::{Again, BindingStep, OpenBinding};
+use super::calls::OpenCalls;
 use crate::metrics;
 use crate::model::{Instant, Str};
 use crate::scheduler::effect::{CALL_DEADLINE, Condition, EffectId, Note, Op, Outcome};
 use crate::scheduler::report::{SCHEDULED, cut};
 use crate::snapshot::PodInfo;
 
-impl Calls {
+impl OpenCalls {
     /// Writes an event about a pod.
     pub fn record(
         &mut self,
@@ -61,23 +61,24 @@ impl Calls {
     }
 }
 
-impl Binding {
+impl OpenBinding {
     /// Reports what the answer to a call means.
     pub(super) fn report_step(
         &mut self,
-        step: &Step,
+        step: &BindingStep,
         outcome: &Outcome,
-        calls: &mut Calls,
+        calls: &mut OpenCalls,
         now: Instant,
     ) {
-        if *step == Step::Confirm {
+        if *step == BindingStep::Confirm {
             return self.report_scheduled(calls, now);
         }
         let pod = &self.pod;
         let node = &self.node;
         tracing::info!(pod = %pod.key, %node, ?step, ?outcome, "A binding is not confirmed yet.");
         // Nobody knows whether the pod is bound, and the first try to find out has failed.
-        if matches!(step, Step::Pause(_, Again::Fence | Again::Check)) && self.failures == 1 {
+        if matches!(step, BindingStep::Pause(_, Again::Fence | Again::Check)) && self.failures == 1
+        {
             let failure = &self.failure;
             let text = format!(
                 "the outcome of the binding to {node} is unknown and is being checked: {failure}"
@@ -88,7 +89,7 @@ impl Binding {
 
     /// Reports that the pod is bound to the node that was chosen. The answer to the POST, a look-up
     /// and the watch may all show it, and the first one counts.
-    pub(super) fn report_scheduled(&mut self, calls: &mut Calls, now: Instant) {
+    pub(super) fn report_scheduled(&mut self, calls: &mut OpenCalls, now: Instant) {
         if self.is_reported {
             return;
         }
@@ -100,7 +101,7 @@ impl Binding {
     }
 
     /// Reports that the pod's claims cannot be made ready on the node.
-    pub(super) fn report_claims(&self, reason: &str, calls: &mut Calls, now: Instant) {
+    pub(super) fn report_claims(&self, reason: &str, calls: &mut OpenCalls, now: Instant) {
         let pod = &self.pod;
         let node = &self.node;
         let message = format!("running PreBind: {reason}");
@@ -109,7 +110,7 @@ impl Binding {
     }
 
     /// Reports why the last POST failed, if there was one.
-    pub(super) fn report_failure(&self, calls: &mut Calls, now: Instant) {
+    pub(super) fn report_failure(&self, calls: &mut OpenCalls, now: Instant) {
         if self.failure.is_empty() {
             return;
         }

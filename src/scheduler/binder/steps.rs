@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::binding::{Again, Binding, Requeue, State, Step, longer};
-use super::calls::Calls;
+use super::binding::{Again, BindingState, BindingStep, OpenBinding, Requeue, longer};
+use super::calls::OpenCalls;
 use crate::cache::Cache;
 use crate::framework::Progress;
 use crate::model::Instant;
@@ -13,28 +13,28 @@ use crate::scheduler::effect::{CALL_DEADLINE, Op};
 use crate::scheduler::reasons::OTHER_ANNOTATIONS_MAX;
 use crate::snapshot::{Overlay, PodInfo};
 
-impl Binding {
+impl OpenBinding {
     /// Carries out one step. If that ends the binding, returns when the pod is tried again.
     pub(super) fn step(
         &mut self,
-        step: Step,
-        calls: &mut Calls,
+        step: BindingStep,
+        calls: &mut OpenCalls,
         cache: &Cache,
         now: Instant,
     ) -> Option<Requeue> {
         match step {
-            Step::Prepare => return self.prepare(calls, cache, now),
-            Step::Post => {
+            BindingStep::Prepare => return self.prepare(calls, cache, now),
+            BindingStep::Post => {
                 let until = now.max(calls.paused_until);
-                self.state = State::Waiting { until, then: Again::Post };
+                self.state = BindingState::Waiting { until, then: Again::Post };
             }
-            Step::Fence => self.fence(calls, cache, now),
-            Step::Check => self.check(calls, cache, now),
-            Step::Confirm => self.state = State::Confirming { since: now },
-            Step::Pause(pause, then) => {
-                self.state = State::Waiting { until: now.plus(pause), then };
+            BindingStep::Fence => self.fence(calls, cache, now),
+            BindingStep::Check => self.check(calls, cache, now),
+            BindingStep::Confirm => self.state = BindingState::Confirming { since: now },
+            BindingStep::Pause(pause, then) => {
+                self.state = BindingState::Waiting { until: now.plus(pause), then };
             }
-            Step::RollBack(requeue) => return Some(requeue),
+            BindingStep::RollBack(requeue) => return Some(requeue),
         }
         None
     }
@@ -48,7 +48,7 @@ impl Binding {
     /// Sends the binding of a pod for which a node is reserved.
     pub(super) fn post(
         &mut self,
-        calls: &mut Calls,
+        calls: &mut OpenCalls,
         cache: &Cache,
         now: Instant,
     ) -> Option<Requeue> {
@@ -73,7 +73,7 @@ impl Binding {
         {
             (*uid, *resource_version) = ("".into(), "".into());
         }
-        self.state = State::Posting(calls.send(&pod, op, self.answer_within, now));
+        self.state = BindingState::Posting(calls.send(&pod, op, self.answer_within, now));
         None
     }
 
@@ -81,11 +81,11 @@ impl Binding {
     /// ready yet come first.
     pub(super) fn post_again(
         &mut self,
-        calls: &mut Calls,
+        calls: &mut OpenCalls,
         cache: &Cache,
         now: Instant,
     ) -> Option<Requeue> {
-        if self.state == State::Reserved {
+        if self.state == BindingState::Reserved {
             return self.recheck_place(cache).or_else(|| self.prepare(calls, cache, now));
         }
         self.recheck_place(cache)
@@ -126,7 +126,7 @@ impl Binding {
 
     /// Patches `status.nominatedNodeName` at the version that the lost POST carried. The value has
     /// to change, because a patch that changes nothing makes no new version.
-    fn fence(&mut self, calls: &mut Calls, cache: &Cache, now: Instant) {
+    fn fence(&mut self, calls: &mut OpenCalls, cache: &Cache, now: Instant) {
         let pod = self.pod_now(cache).clone();
         let is_same = (pod.nominated_node == self.node) != planted(Bug::FenceUnchanged);
         let op = Op::Fence {
@@ -137,13 +137,13 @@ impl Binding {
         };
         // An admission webhook may delay this write, too.
         let answer_within = longer(CALL_DEADLINE, self.failures);
-        self.state = State::Fencing(calls.send(&pod, op, answer_within, now));
+        self.state = BindingState::Fencing(calls.send(&pod, op, answer_within, now));
     }
 
     /// Looks up the pod.
-    fn check(&mut self, calls: &mut Calls, cache: &Cache, now: Instant) {
+    fn check(&mut self, calls: &mut OpenCalls, cache: &Cache, now: Instant) {
         let pod = self.pod_now(cache).clone();
         let op = Op::GetPod { pod: pod.key.clone() };
-        self.state = State::Checking(calls.send(&pod, op, CALL_DEADLINE, now));
+        self.state = BindingState::Checking(calls.send(&pod, op, CALL_DEADLINE, now));
     }
 }

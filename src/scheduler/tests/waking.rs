@@ -83,7 +83,8 @@ fn a_pod_without_a_node_frees_no_room() {
 fn events_have_the_names_of_kube_scheduler() {
     let plain = || node("n1").allocatable(&[("cpu", "1")]);
     let check = |old: api::Node, new: api::Node, expected: &str| {
-        let (old, new) = (NodeInfo::new(&old), NodeInfo::new(&new));
+        let old = NodeInfo::new(&old);
+        let new = NodeInfo::new(&new);
         assert_eq!(ClusterEvent::NodeUpdated { old: &old, new: &new }.label(), expected);
     };
     check(plain().unschedulable().build(), plain().build(), "NodeUpdateNodeTaint");
@@ -92,7 +93,8 @@ fn events_have_the_names_of_kube_scheduler() {
     check(plain().build(), plain().labels(&[("a", "b")]).build(), "NodeUpdateNodeLabel");
 
     let check = |old: api::Pod, new: api::Pod, expected: &str| {
-        let (old, new) = (PodInfo::new(&old), PodInfo::new(&new));
+        let old = PodInfo::new(&old);
+        let new = PodInfo::new(&new);
         let events = [
             ClusterEvent::WaitingPodUpdated { old: &old, new: &new },
             ClusterEvent::PodUpdated { old: &old, new: &new },

@@ -6,12 +6,12 @@ use serde::Serialize;
 
 use crate::api;
 use crate::model::{CollectSorted, Str};
-use crate::sim::volumes::{Fate, Storage};
+use crate::sim::volumes::{ClaimFate, Storage};
 
 /// The number of these claims that have a volume now.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Claims {
+pub struct ClaimsReport {
     pub bound: usize,
     /// How many of these volumes a provisioner created.
     pub provisioned: usize,
@@ -37,7 +37,7 @@ pub struct ClaimReport {
     pub reason: String,
 }
 
-impl Claims {
+impl ClaimsReport {
     pub(super) fn new(rows: &[ClaimReport], storage: &Storage) -> Self {
         let count = |counts: fn(&ClaimReport) -> bool| rows.iter().filter(|r| counts(r)).count();
         Self {
@@ -56,15 +56,16 @@ impl Claims {
 
 impl ClaimReport {
     pub(super) fn rows(storage: &Storage) -> Vec<Self> {
-        let rows = storage.fates().map(|Fate { claim, class, volume, provisioned, reason }| Self {
-            reached_from: storage.volume(&volume).map(reached_from).unwrap_or_default(),
-            namespace: claim.namespace,
-            name: claim.name,
-            class,
-            volume,
-            provisioned,
-            reason,
-        });
+        let rows =
+            storage.fates().map(|ClaimFate { claim, class, volume, provisioned, reason }| Self {
+                reached_from: storage.volume(&volume).map(reached_from).unwrap_or_default(),
+                namespace: claim.namespace,
+                name: claim.name,
+                class,
+                volume,
+                provisioned,
+                reason,
+            });
         rows.collect()
     }
 }

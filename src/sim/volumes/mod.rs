@@ -20,7 +20,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub use self::provisioner::Order;
-use self::provisioner::Trouble;
+use self::provisioner::ProvisioningFailure;
 use self::room::DriverPools;
 use crate::api::decode::Objects;
 use crate::api::{self, Object};
@@ -41,14 +41,14 @@ pub struct Storage {
     available: FxHashMap<Str, BTreeMap<(Quantity, Str), VolumeInfo>>,
     classes: Vec<api::StorageClass>,
     /// The nodes by name.
-    nodes: BTreeMap<Str, Node>,
+    nodes: BTreeMap<Str, StorageNode>,
     room: DriverPools,
     revision: u64,
     /// Claims that had no volume when they were created.
     newcomers: BTreeSet<PodKey>,
     /// Claims for which a provisioner created a volume.
     provisioned: BTreeSet<PodKey>,
-    troubles: FxHashMap<PodKey, Trouble>,
+    troubles: FxHashMap<PodKey, ProvisioningFailure>,
     failures: usize,
     /// The names of deleted claims. A new claim with such a name is another one.
     deleted: BTreeSet<PodKey>,
@@ -56,7 +56,7 @@ pub struct Storage {
 
 /// What a provisioner knows about a node.
 #[derive(Debug, Default)]
-struct Node {
+struct StorageNode {
     labels: Labels,
     /// The drivers on the node, with their topology keys.
     drivers: BTreeMap<Str, Vec<Str>>,
@@ -64,7 +64,7 @@ struct Node {
 
 /// A claim that had no volume when it was created.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Fate {
+pub struct ClaimFate {
     pub claim: PodKey,
     pub class: Str,
     /// Empty if it is pending.
@@ -175,12 +175,12 @@ impl Storage {
     }
 
     /// The claims that had no volume when they were created.
-    pub fn fates(&self) -> impl Iterator<Item = Fate> {
+    pub fn fates(&self) -> impl Iterator<Item = ClaimFate> {
         let claims = self.newcomers.iter().filter_map(|key| self.claims.get(key));
         claims.map(|claim| {
             let claim = ClaimInfo::new(claim);
             let reason = if claim.is_bound() { String::new() } else { self.reason(&claim) };
-            Fate {
+            ClaimFate {
                 provisioned: self.provisioned.contains(&claim.key),
                 class: claim.class,
                 volume: claim.volume,
@@ -268,12 +268,12 @@ impl Storage {
     }
 }
 
-fn nodes(objects: &Objects) -> BTreeMap<Str, Node> {
+fn nodes(objects: &Objects) -> BTreeMap<Str, StorageNode> {
     let named = objects.nodes.iter().map(|node| {
         let labels = node.metadata.labels.clone();
-        (node.metadata.name.clone(), Node { labels, drivers: BTreeMap::new() })
+        (node.metadata.name.clone(), StorageNode { labels, drivers: BTreeMap::new() })
     });
-    let mut nodes: BTreeMap<Str, Node> = named.collect_sorted();
+    let mut nodes: BTreeMap<Str, StorageNode> = named.collect_sorted();
     for installed in &objects.csi_nodes {
         if let Some(node) = nodes.get_mut(&installed.metadata.name) {
             let drivers = installed.spec.drivers.iter();

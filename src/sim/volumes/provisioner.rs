@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::room::NoRoom;
-use super::{Node, Storage};
+use super::{Storage, StorageNode};
 use crate::api::storage::{
     ClaimRef, PersistentVolumeSpec, PersistentVolumeStatus, VolumeNodeAffinity,
 };
@@ -33,7 +33,7 @@ pub struct Order {
 
 /// Why a volume cannot be created.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub(super) enum Trouble {
+pub(super) enum ProvisioningFailure {
     #[error("node {0:?} not found")]
     NoNode(Str),
     #[error("driver {driver:?} is not on node {node:?}, or the node lacks its topology labels")]
@@ -82,7 +82,7 @@ impl Storage {
         let driver = self.class(&claim.class).map(|class| class.provisioner).unwrap_or_default();
         let size = claim.size.as_ref().map_or(0, Quantity::value);
         let node = order.node.clone().unwrap_or_default();
-        self.fail(order, Trouble::NoRoom { driver, size, node })
+        self.fail(order, ProvisioningFailure::NoRoom { driver, size, node })
     }
 
     /// Chooses the topology of a volume, and reserves its storage.
@@ -91,23 +91,31 @@ impl Storage {
         order: &Order,
         claim: &ClaimInfo,
         class: &ClassInfo,
-    ) -> Result<Segment, Trouble> {
+    ) -> Result<Segment, ProvisioningFailure> {
         let driver = &class.provisioner;
         let places = match &order.node {
             Some(name) => {
-                let node = self.nodes.get(name).ok_or_else(|| Trouble::NoNode(name.clone()))?;
+                let node = self
+                    .nodes
+                    .get(name)
+                    .ok_or_else(|| ProvisioningFailure::NoNode(name.clone()))?;
                 let segment = self.keys(node, class).and_then(|keys| segment(node, keys));
-                let unknown = || Trouble::NoTopology { driver: driver.clone(), node: name.clone() };
+                let unknown = || ProvisioningFailure::NoTopology {
+                    driver: driver.clone(),
+                    node: name.clone(),
+                };
                 vec![(segment.ok_or_else(unknown)?, node.labels.clone(), name.clone())]
             }
             None => self.places(claim, class),
         };
         let size = claim.size.as_ref().map_or(0, Quantity::value);
-        let mut trouble = Trouble::Nowhere(driver.clone());
+        let mut trouble = ProvisioningFailure::Nowhere(driver.clone());
         for (segment, labels, node) in places {
             match self.room.take(&volume_name(&claim.uid), &class.name, &labels, size) {
                 Ok(()) => return Ok(segment),
-                Err(NoRoom) => trouble = Trouble::NoRoom { driver: driver.clone(), size, node },
+                Err(NoRoom) => {
+                    trouble = ProvisioningFailure::NoRoom { driver: driver.clone(), size, node }
+                }
             }
         }
         Err(trouble)
@@ -115,7 +123,7 @@ impl Storage {
 
     /// The topology keys of the driver on a node. If no node has the driver, they come from
     /// `allowedTopologies` of the class.
-    fn keys(&self, node: &Node, class: &ClassInfo) -> Option<Vec<Str>> {
+    fn keys(&self, node: &StorageNode, class: &ClassInfo) -> Option<Vec<Str>> {
         let driver = &class.provisioner;
         if self.nodes.values().any(|node| node.drivers.contains_key(driver)) {
             return node.drivers.get(driver).cloned();
@@ -149,9 +157,10 @@ impl Storage {
     }
 
     /// Without enough storage, the claim loses its selected node, unless it has changed.
-    fn fail(&mut self, order: &Order, trouble: Trouble) -> Vec<Event> {
+    fn fail(&mut self, order: &Order, trouble: ProvisioningFailure) -> Vec<Event> {
         self.failures += 1;
-        let is_given_back = matches!(trouble, Trouble::NoRoom { .. } | Trouble::NoNode(_));
+        let is_given_back =
+            matches!(trouble, ProvisioningFailure::NoRoom { .. } | ProvisioningFailure::NoNode(_));
         self.troubles.insert(order.claim.clone(), trouble);
         let claim = self.claims.get(&order.claim).filter(|_| is_given_back);
         let selected = |claim: &&api::PersistentVolumeClaim| {
@@ -167,7 +176,7 @@ impl Storage {
 }
 
 /// The labels of the node with these keys; none if one is missing.
-fn segment(node: &Node, keys: Vec<Str>) -> Option<Segment> {
+fn segment(node: &StorageNode, keys: Vec<Str>) -> Option<Segment> {
     let pairs = keys.into_iter().map(|key| {
         let value = node.labels.get(&key)?.clone();
         Some((key, value))

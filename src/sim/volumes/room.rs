@@ -14,13 +14,13 @@ use crate::snapshot::volumes::CapacityInfo;
 /// A pool for each CSIStorageCapacity object. Its first value is the real size.
 #[derive(Debug, Default)]
 pub(super) struct DriverPools {
-    pools: BTreeMap<PodKey, Pool>,
+    pools: BTreeMap<PodKey, StoragePool>,
     /// The pool and the size of each volume.
     taken: FxHashMap<Str, (PodKey, i64)>,
 }
 
 #[derive(Debug)]
-struct Pool {
+struct StoragePool {
     published: api::CsiStorageCapacity,
     info: CapacityInfo,
     /// The free storage in bytes. Unlimited if the object has no capacity.
@@ -34,7 +34,7 @@ impl DriverPools {
     pub(super) fn add(&mut self, published: api::CsiStorageCapacity) {
         let info = CapacityInfo::new(&published);
         let left = published.capacity.as_ref().map(Quantity::value);
-        self.pools.insert(published.key(), Pool { published, info, left });
+        self.pools.insert(published.key(), StoragePool { published, info, left });
     }
 
     pub(super) fn published(&self) -> impl Iterator<Item = &api::CsiStorageCapacity> {
@@ -76,7 +76,7 @@ impl DriverPools {
     }
 }
 
-impl Pool {
+impl StoragePool {
     fn has(&self, size: i64) -> bool {
         let small_enough = |most: &Quantity| most.value() >= size;
         self.left.is_none_or(|left| left >= size)
@@ -91,7 +91,7 @@ impl Pool {
 impl Storage {
     /// Whether the published values are outdated.
     pub fn room_is_outdated(&self) -> bool {
-        self.room.pools.values().any(Pool::is_outdated)
+        self.room.pools.values().any(StoragePool::is_outdated)
     }
 
     /// Publishes the free storage, with an error of this many bytes.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Happening, World};
+use super::{SimulatedCluster, SimulatedEvent};
 use crate::api::decode::Objects;
 use crate::api::{self, Object};
 use crate::model::{Instant, PodKey};
@@ -14,7 +14,7 @@ use crate::sim::volumes::{Order, Storage};
 /// external-provisioner.
 const POLL: Duration = Duration::from_secs(60);
 
-impl World {
+impl SimulatedCluster {
     /// Adds claims and volumes before the scheduler starts.
     pub fn list_storage(&mut self, objects: &Objects) {
         self.api.storage = Storage::new(objects);
@@ -43,7 +43,7 @@ impl World {
 
     fn will_look_at(&mut self, claim: PodKey) {
         let at = self.now.plus(self.delay(self.delays.controller));
-        self.push(at, Happening::LookedAt(claim));
+        self.push(at, SimulatedEvent::LookedAt(claim));
     }
 
     pub(super) fn create_ephemeral_claims(&mut self, pod: &PodKey) {
@@ -71,7 +71,7 @@ impl World {
     fn take_order(&mut self, order: Order) {
         if self.making.insert(order.claim.clone()) {
             let at = self.now.plus(self.delay(self.delays.provisioning));
-            self.push(at, Happening::Filled(Box::new(order)));
+            self.push(at, SimulatedEvent::Filled(Box::new(order)));
         }
     }
 
@@ -108,7 +108,7 @@ impl World {
             self.polls = true;
             let since = self.now.since(Instant::default()).as_secs() / POLL.as_secs();
             let next = Duration::from_secs((since + 1) * POLL.as_secs());
-            self.push(Instant::default().plus(next), Happening::Polled);
+            self.push(Instant::default().plus(next), SimulatedEvent::Polled);
         }
     }
 

@@ -10,7 +10,7 @@ use crate::snapshot::volumes::ClaimInfo;
 
 /// The names of the claims that presets know by their labels, group by group.
 #[derive(Debug, Default)]
-pub(super) struct Claims(BTreeMap<ClaimSet, BTreeSet<Str>>);
+pub(super) struct MemberClaims(BTreeMap<ClaimSet, BTreeSet<Str>>);
 
 impl Groups {
     /// Takes in a claim that came, changed or was deleted.

@@ -17,12 +17,12 @@ pub(super) struct Assumed {
     /// The pods that have decided to take a volume.
     by_volume: FxHashMap<Str, BTreeSet<Str>>,
     /// What is taken of each capacity object.
-    ledger: FxHashMap<PodKey, Vec<Entry>>,
+    ledger: FxHashMap<PodKey, Vec<AssumedCapacity>>,
 }
 
 /// Room that a volume takes which is not made yet, or not yet seen to be made.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Entry {
+struct AssumedCapacity {
     pod: Str,
     claim: PodKey,
     size: i64,
@@ -53,7 +53,7 @@ impl Assumed {
                     let pod = pod.clone();
                     let claim = claim.clone();
                     let size = *size;
-                    let entry = Entry { pod, claim, size, resource_version, until: None };
+                    let entry = AssumedCapacity { pod, claim, size, resource_version, until: None };
                     self.ledger.entry(capacity.clone()).or_default().push(entry);
                 }
                 ClaimDecision::Provision { capacity: None, .. } => {}
@@ -181,7 +181,7 @@ impl Assumed {
         (freed, next)
     }
 
-    fn retain_entries(&mut self, keep: impl Fn(&Entry) -> bool) {
+    fn retain_entries(&mut self, keep: impl Fn(&AssumedCapacity) -> bool) {
         self.ledger.retain(|_, entries| {
             entries.retain(&keep);
             !entries.is_empty()

@@ -7,7 +7,7 @@ use rustc_hash::FxHashMap;
 
 use super::{AttachmentInfo, ClaimInfo, PodInfo, VolumeInfo, VolumeSource};
 use crate::model::{PodKey, Str};
-use crate::snapshot::in_tree::{InTree, Plugin};
+use crate::snapshot::in_tree::{InTree, InTreePlugin};
 use crate::snapshot::pod_volumes::PodVolume;
 
 /// A volume as a driver counts it.
@@ -81,7 +81,8 @@ impl VolumeId {
     pub(super) fn of_unbound(claim: &ClaimInfo, provisioner: &Str) -> Option<Self> {
         // No driver's handle can look like this one: it is no text that an API object may hold.
         let handle = format!("\0{}", claim.key).into();
-        let taken_over = Plugin::ALL.into_iter().find(|plugin| plugin.name() == &**provisioner);
+        let taken_over =
+            InTreePlugin::ALL.into_iter().find(|plugin| plugin.name() == &**provisioner);
         match (taken_over, &**provisioner) {
             (Some(plugin), _) => {
                 Some(Self { driver: plugin.driver().into(), handle, in_tree: true })

@@ -28,7 +28,7 @@ use self::disks::Disks;
 pub use self::storage::{AttachmentInfo, CapacityInfo, ClassInfo, DriverInfo, NodeDrivers};
 pub use self::view::VolumesView;
 pub use self::volume::{BOUND_BY_CONTROLLER, VolumeInfo, VolumeSource};
-pub use super::in_tree::{InTree, Plugin};
+pub use super::in_tree::{InTree, InTreePlugin};
 pub use super::pod_volumes::{Disk, Exclusive, PodVolume};
 use super::{NodeIndex, PodInfo};
 use crate::model::{Instant, PodKey, Quantity, Str};

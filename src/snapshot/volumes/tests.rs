@@ -171,7 +171,8 @@ fn room_counts_once_for_a_claim_and_until_somebody_newer_knows_of_it() {
         volumes.taken(room)
     };
     let now = |snapshot: &Snapshot| taken(snapshot, Overlay::default());
-    let (p, q): (Str, Str) = ("p".into(), "q".into());
+    let p: Str = "p".into();
+    let q: Str = "q".into();
     snapshot.assume_claims(&p, &[provision("a", 5)]);
     snapshot.assume_claims(&q, &[provision("a", 5), provision("b", 7)]);
     assert_eq!(now(&snapshot), 12, "the claim that both pods share is made once");

@@ -10,8 +10,8 @@ use quorate::framework::Registry;
 use quorate::model::{Instant, PodKey};
 use quorate::plugins::registry;
 use quorate::scheduler::{Change, Event, ObjectChange, Scheduler};
-use quorate::sim::world::{Delays, World};
-use quorate::watch::{Step, StreamEvent, Watch};
+use quorate::sim::world::{MessageDelays, SimulatedCluster};
+use quorate::watch::{StreamEvent, Watch, WatchStep};
 use serde::Deserialize;
 use serde_json::Value;
 use serde_json::value::RawValue;
@@ -42,14 +42,14 @@ struct Feed {
 
 /// A cluster as the API server shows it.
 struct Shown {
-    world: World,
+    world: SimulatedCluster,
     pods: Vec<api::Pod>,
 }
 
 impl Feed {
     fn new(kind: Kind) -> Self {
         let mut watch = Watch::new(Some(kind));
-        assert!(matches!(watch.next(Instant(0), 0), Step::Send(_)));
+        assert!(matches!(watch.next(Instant(0), 0), WatchStep::Send(_)));
         Self { kind, watch }
     }
 
@@ -92,7 +92,7 @@ pub fn check_with(
 ) -> Result<(), String> {
     let scheduler = Scheduler::new(configuration, registry, 0).unwrap();
     let run = catch_unwind(AssertUnwindSafe(|| {
-        let mut world = World::new(scheduler, Delays::default(), 0);
+        let mut world = SimulatedCluster::new(scheduler, MessageDelays::default(), 0);
         list_cluster(&mut world, case);
         list_vanishing(&mut world, input.vanishing);
         let lines = lines(input);
@@ -111,7 +111,7 @@ pub fn check_with(
 }
 
 /// The usual cluster with its pods, without what is measured.
-fn list_cluster(world: &mut World, case: &Case) {
+fn list_cluster(world: &mut SimulatedCluster, case: &Case) {
     static USUAL: OnceLock<(Vec<api::Node>, Vec<api::Pod>)> = OnceLock::new();
     let usual = || {
         let mut objects = cluster(None, NODES);
@@ -144,7 +144,7 @@ fn read_cluster(objects: Vec<Value>) -> (Vec<api::Node>, Vec<api::Pod>) {
     (nodes, pods)
 }
 
-fn list_vanishing(world: &mut World, count: usize) {
+fn list_vanishing(world: &mut SimulatedCluster, count: usize) {
     let nodes: Vec<api::Node> = (0..count)
         .map(|number| serde_json::from_value(node(&format!("v{number}"))).unwrap())
         .collect();
@@ -174,7 +174,7 @@ fn lines(input: &Input) -> Vec<(String, Vec<u8>)> {
     lines
 }
 
-fn show(mut world: World, lines: &[(String, Vec<u8>)]) -> Shown {
+fn show(mut world: SimulatedCluster, lines: &[(String, Vec<u8>)]) -> Shown {
     let read = |kind: Kind| {
         let mut feed = Feed::new(kind);
         let of_kind = lines.iter().filter(|(name, _)| name == kind.name());
@@ -204,7 +204,7 @@ impl Shown {
     }
 }
 
-fn check_world(case: &Case, input: &Input, world: &World) -> Result<(), String> {
+fn check_world(case: &Case, input: &Input, world: &SimulatedCluster) -> Result<(), String> {
     if case.name == "a pod with the uid of another" {
         return Ok(());
     }

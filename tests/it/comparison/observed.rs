@@ -212,8 +212,8 @@ pub fn may_fit_now(found: &[Difference], kube_scheduler: &Facts) -> bool {
         let mut found = found.iter().filter(|one| one.fact.contains(event));
         found.any(|one| one.quorate.as_i64() > one.kube_scheduler.as_i64())
     };
-    let (by_deletion, by_volume) =
-        (woken_by("event=\"AssignedPodUpdate\""), woken_by("PersistentVolume"));
+    let by_deletion = woken_by("event=\"AssignedPodUpdate\"");
+    let by_volume = woken_by("PersistentVolume");
     kube_scheduler.values().any(|value| {
         let text = value.to_string();
         let after_evictions = text.split_once("preemption: ").map_or("", |(_, text)| text);

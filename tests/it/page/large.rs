@@ -1,7 +1,7 @@
 //! The page of a large cluster answers at once.
 
-use quorate::placement::map::{Database, Host, Map, Placed, StoppingDomains};
-use quorate::report::page::Page;
+use quorate::placement::map::{Database, Host, Map, PlacedMember, StoppingDomains};
+use quorate::report::page::HtmlPage;
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 
@@ -30,7 +30,7 @@ const CLICKS: &str = "Math.min(...[...document.querySelectorAll('.card .switch')
 #[test]
 fn a_large_cluster_is_drawn_and_answers_at_once() {
     let Some(mut browser) = Browser::start("large") else { return };
-    let file = write("large", &Page::new("Large", "", &large(), &[]));
+    let file = write("large", &HtmlPage::new("Large", "", &large(), &[]));
     browser.open(&file, "", 1600);
     let paint = "performance.getEntriesByName('first-contentful-paint')[0].startTime";
     let drawn = browser.value("performance.getEntriesByType('navigation')[0].domComplete");
@@ -75,7 +75,7 @@ fn database(number: usize, places: [usize; MEMBERS], hosts: &[Host]) -> Database
         twice.map(|pair| StoppingDomains { level: key.into(), domains: vec![pair[0].clone()] })
     };
     let levels = [(0, "topology.kubernetes.io/zone"), (1, "topology.kubernetes.io/rack")];
-    let members = places.iter().enumerate().map(|(unit, host)| Placed {
+    let members = places.iter().enumerate().map(|(unit, host)| PlacedMember {
         pod: format!("db-{number}-{unit}").into(),
         host: *host,
         unit,

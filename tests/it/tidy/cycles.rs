@@ -26,7 +26,8 @@ fn the_files_of_a_module_have_no_circular_imports() {
             let used = modules.iter().position(|module| *module == used);
             // The common code of a folder is in its mod.rs.
             let is_relative = |used: &usize| {
-                let (one, other) = (&modules[user], &modules[*used]);
+                let one = &modules[user];
+                let other = &modules[*used];
                 one.starts_with(other) || other.starts_with(one)
             };
             if let Some(used) = used.filter(|used| !is_relative(used)) {

@@ -6,7 +6,7 @@ use super::*;
 use crate::model::PodKey;
 use crate::scheduler::{Event, ObjectChange, Scheduler};
 use crate::sim::databases::Databases;
-use crate::sim::world::{Delays, World};
+use crate::sim::world::{MessageDelays, SimulatedCluster};
 
 /// The databases that have their quorum.
 fn running(objects: &Objects) -> BTreeSet<String> {
@@ -21,7 +21,7 @@ fn running(objects: &Objects) -> BTreeSet<String> {
 /// The node that the pod gets.
 fn scheduled(objects: &Objects, key: &PodKey) -> Str {
     let scheduler = Scheduler::new(&configuration(), &registry(), 0).unwrap();
-    let mut world = World::new(scheduler, Delays::default(), 0);
+    let mut world = SimulatedCluster::new(scheduler, MessageDelays::default(), 0);
     objects.pods.iter().for_each(|pod| world.list_pod(pod.clone()));
     for change in objects.changes() {
         let is_kept = matches!(

@@ -26,7 +26,7 @@ pub struct Guests<'a> {
 }
 
 /// Where the waiting pods would go, one after the other.
-pub struct Plan<'a> {
+pub struct GuestPlan<'a> {
     hosts: BTreeMap<NodeIndex, Vec<&'a Guest<'a>>>,
     pub placed: usize,
 }
@@ -64,13 +64,16 @@ impl<'a> Guests<'a> {
     }
 
     /// The nodes where the pod does not fit beside those that the plan puts there.
-    pub fn contested<'b>(&'b self, plan: &'b Plan<'b>) -> impl Iterator<Item = NodeIndex> + 'b {
+    pub fn contested<'b>(
+        &'b self,
+        plan: &'b GuestPlan<'b>,
+    ) -> impl Iterator<Item = NodeIndex> + 'b {
         let hosts = plan.hosts.iter();
         hosts.filter(|(node, beside)| self.own.room(**node, beside) == 0).map(|(node, _)| *node)
     }
 
     /// Places them after the pod has gone to `taken`, each on the node with the most room.
-    pub fn plan(&self, taken: Option<NodeIndex>) -> Plan<'_> {
+    pub fn plan(&self, taken: Option<NodeIndex>) -> GuestPlan<'_> {
         let mut hosts: BTreeMap<NodeIndex, Vec<&Guest<'_>>> = BTreeMap::new();
         if let Some(node) = taken {
             hosts.entry(node).or_default().push(&self.own);
@@ -86,7 +89,7 @@ impl<'a> Guests<'a> {
                 placed += 1;
             }
         }
-        Plan { hosts, placed }
+        GuestPlan { hosts, placed }
     }
 }
 

@@ -22,7 +22,8 @@ impl Default for DefaultPreemptionArgs {
 impl DefaultPreemptionArgs {
     pub fn validate(&self) -> Result<(), ArgsError> {
         let invalid = |field: &str, value: i32, expected: &str| {
-            let (field, expected) = (field.to_owned(), expected.to_owned());
+            let field = field.to_owned();
+            let expected = expected.to_owned();
             Err(ArgsError::Invalid { field, value: value.to_string(), expected })
         };
         let percentage = self.min_candidate_nodes_percentage;

@@ -26,7 +26,7 @@ pub(super) fn potential_nodes(diagnosis: &Diagnosis) -> NodeSet {
 }
 
 /// Looks at nodes, and notes why those do not help that do not.
-pub(super) struct Search<'a> {
+pub(super) struct CandidateSearch<'a> {
     attempt: &'a FailedAttempt<'a>,
     /// After so many candidates the search ends, if one of them breaks no budget.
     wanted: usize,
@@ -37,7 +37,7 @@ pub(super) struct Search<'a> {
     failure: Option<CycleError>,
 }
 
-impl<'a> Search<'a> {
+impl<'a> CandidateSearch<'a> {
     pub(super) fn new(attempt: &'a FailedAttempt<'a>, wanted: usize) -> Self {
         Self {
             attempt,

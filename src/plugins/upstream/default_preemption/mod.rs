@@ -10,7 +10,7 @@ mod victims;
 use std::sync::Arc;
 
 pub use self::args::DefaultPreemptionArgs;
-use self::candidates::{Search, potential_nodes, sort};
+use self::candidates::{CandidateSearch, potential_nodes, sort};
 use crate::config::{Base, Point};
 use crate::framework::{
     Code, CycleError, FailedAttempt, Instance, PREEMPTION, PostFilterPlugin, PostFiltered,
@@ -49,7 +49,7 @@ impl PostFilterPlugin for DefaultPreemption {
             return Ok(PostFiltered::NotEligible { message: WAITS.to_owned(), waits: true });
         }
         let mut left = potential_nodes(attempt.diagnosis);
-        let mut search = Search::new(attempt, self.0.candidates(left.len()));
+        let mut search = CandidateSearch::new(attempt, self.0.candidates(left.len()));
         // Nodes that keep the members of a database apart come first.
         while !left.is_empty() {
             let best = attempt.best_of(&left)?;

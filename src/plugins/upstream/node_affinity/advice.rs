@@ -14,7 +14,7 @@ const VALUES_NAMED_MAX: usize = 4;
 const KUBERNETES: &str = "kubernetes.io/";
 
 /// A label that the pod requires of its node.
-struct Demand {
+struct RequiredLabel {
     key: Str,
     /// One of them is enough.
     values: Vec<Str>,
@@ -31,7 +31,7 @@ enum Place {
 
 pub(super) fn advice(blocked: &BlockedPod<'_>) -> Vec<Advice> {
     let demands = demands(blocked.object);
-    let missing: Vec<&Demand> = demands.iter().filter(|one| !one.is_met(blocked)).collect();
+    let missing: Vec<&RequiredLabel> = demands.iter().filter(|one| !one.is_met(blocked)).collect();
     let mut advice = match missing.as_slice() {
         [] => demands.iter().map(|demand| demand.exclude(blocked)).collect(),
         [only] => only.correct(blocked),
@@ -59,18 +59,19 @@ pub(super) fn advice(blocked: &BlockedPod<'_>) -> Vec<Advice> {
 }
 
 /// The labels in the node selector, and in a node affinity with a single term.
-fn demands(pod: &Pod) -> Vec<Demand> {
-    let selector = pod.spec.node_selector.iter().map(|(key, value)| Demand {
+fn demands(pod: &Pod) -> Vec<RequiredLabel> {
+    let selector = pod.spec.node_selector.iter().map(|(key, value)| RequiredLabel {
         key: key.clone(),
         values: vec![value.clone()],
         place: Place::NodeSelector,
     });
     let affinity = term(pod).into_iter().flat_map(|term| term.match_expressions.iter().enumerate());
-    let affinity = affinity.filter(|(_, one)| &*one.operator == "In").map(|(place, one)| Demand {
-        key: one.key.clone(),
-        values: one.values.clone(),
-        place: Place::Affinity(place),
-    });
+    let affinity =
+        affinity.filter(|(_, one)| &*one.operator == "In").map(|(place, one)| RequiredLabel {
+            key: one.key.clone(),
+            values: one.values.clone(),
+            place: Place::Affinity(place),
+        });
     selector.chain(affinity).take(LABELS_TRIED_MAX).collect()
 }
 
@@ -83,7 +84,7 @@ fn term(pod: &Pod) -> Option<&NodeSelectorTerm> {
 }
 
 /// Advice for several labels that no node has.
-fn remove(blocked: &BlockedPod<'_>, demands: &[&Demand]) -> Advice {
+fn remove(blocked: &BlockedPod<'_>, demands: &[&RequiredLabel]) -> Advice {
     let labels: Vec<String> = demands.iter().map(|demand| demand.label()).collect();
     let labels = labels.join(" and ");
     let text = format!("remove {labels} from the rules of the pod");
@@ -92,7 +93,7 @@ fn remove(blocked: &BlockedPod<'_>, demands: &[&Demand]) -> Advice {
     blocked.change_pod(Effort::PodField, text, change).because(cause)
 }
 
-impl Demand {
+impl RequiredLabel {
     fn label(&self) -> String {
         format!("{}={}", self.key, any_of(&self.values, VALUES_NAMED_MAX))
     }

@@ -19,34 +19,34 @@ pub struct NodeAffinityArgs {
 #[serde(default, deny_unknown_fields)]
 struct AddedAffinity {
     #[serde(rename = "requiredDuringSchedulingIgnoredDuringExecution")]
-    required: Option<Selector>,
+    required: Option<SelectorArgs>,
     #[serde(rename = "preferredDuringSchedulingIgnoredDuringExecution")]
     preferred: Option<Vec<Preferred>>,
 }
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-struct Selector {
-    node_selector_terms: Vec<Term>,
+struct SelectorArgs {
+    node_selector_terms: Vec<TermArgs>,
 }
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Preferred {
     weight: i32,
-    preference: Term,
+    preference: TermArgs,
 }
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
-struct Term {
-    match_expressions: Vec<Requirement>,
-    match_fields: Vec<Requirement>,
+struct TermArgs {
+    match_expressions: Vec<RequirementArgs>,
+    match_fields: Vec<RequirementArgs>,
 }
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Requirement {
+struct RequirementArgs {
     key: Str,
     operator: Str,
     #[serde(default)]
@@ -89,10 +89,11 @@ impl From<Preferred> for PreferredSchedulingTerm {
     }
 }
 
-impl From<Term> for NodeSelectorTerm {
-    fn from(term: Term) -> Self {
-        let requirements =
-            |list: Vec<Requirement>| list.into_iter().map(NodeSelectorRequirement::from).collect();
+impl From<TermArgs> for NodeSelectorTerm {
+    fn from(term: TermArgs) -> Self {
+        let requirements = |list: Vec<RequirementArgs>| {
+            list.into_iter().map(NodeSelectorRequirement::from).collect()
+        };
         Self {
             match_expressions: requirements(term.match_expressions),
             match_fields: requirements(term.match_fields),
@@ -100,8 +101,8 @@ impl From<Term> for NodeSelectorTerm {
     }
 }
 
-impl From<Requirement> for NodeSelectorRequirement {
-    fn from(requirement: Requirement) -> Self {
+impl From<RequirementArgs> for NodeSelectorRequirement {
+    fn from(requirement: RequirementArgs) -> Self {
         Self { key: requirement.key, operator: requirement.operator, values: requirement.values }
     }
 }

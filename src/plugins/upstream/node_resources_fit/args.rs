@@ -4,7 +4,7 @@ use serde::Deserialize;
 
 use super::NodeResourcesFit;
 use super::filtering::Ignored;
-use super::scoring::{Rule, Strategy};
+use super::scoring::{ScoringRule, Strategy};
 use crate::framework::ArgsError;
 use crate::model::{Str, is_label_key};
 use crate::plugins::upstream::scored_resources::{ResourceArgs, specs};
@@ -75,12 +75,12 @@ impl StrategyArgs {
     fn compile(self) -> Result<Strategy, ArgsError> {
         let ratio = self.requested_to_capacity_ratio;
         let rule = match (&*self.kind, &ratio) {
-            ("LeastAllocated", None) => Rule::LeastAllocated,
-            ("MostAllocated", None) => Rule::MostAllocated,
+            ("LeastAllocated", None) => ScoringRule::LeastAllocated,
+            ("MostAllocated", None) => ScoringRule::MostAllocated,
             ("RequestedToCapacityRatio", Some(ratio)) => {
                 let points = ratio.shape.as_deref().unwrap_or_default();
                 validate_shape(points, &format!("{RATIO}.shape"))?;
-                Rule::RequestedToCapacityRatio(Shape::new(points))
+                ScoringRule::RequestedToCapacityRatio(Shape::new(points))
             }
             ("RequestedToCapacityRatio", None) => {
                 return Err(invalid(RATIO, "null", "a shape, as the type asks for one"));

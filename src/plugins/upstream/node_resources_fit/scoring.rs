@@ -16,13 +16,13 @@ const EXACT: i64 = 1 << EXACT_BITS;
 /// How nodes are scored.
 #[derive(Clone, Debug)]
 pub struct Strategy {
-    pub rule: Rule,
+    pub rule: ScoringRule,
     pub resources: Vec<ResourceSpec>,
 }
 
 /// How much a resource gives, by what is taken of it.
 #[derive(Clone, Debug)]
-pub enum Rule {
+pub enum ScoringRule {
     /// More, the more is left.
     LeastAllocated,
     /// More, the more is taken.
@@ -34,7 +34,7 @@ pub enum Rule {
 /// The score of one pod.
 #[derive(Debug)]
 pub struct AllocationScore<'a> {
-    pub rule: &'a Rule,
+    pub rule: &'a ScoringRule,
     pub resources: Vec<ScoredResource<'a>>,
     pub nodes: &'a [NodeIndex],
 }
@@ -45,9 +45,9 @@ impl Score for AllocationScore<'_> {
         let blocks = scores.chunks_mut(BLOCK_NODES);
         for (scores, nodes) in blocks.zip(self.nodes.chunks(BLOCK_NODES)) {
             let usual = match self.rule {
-                Rule::LeastAllocated => self.score_block(nodes, &mut buffer, scores, left),
-                Rule::MostAllocated => self.score_block(nodes, &mut buffer, scores, smaller),
-                Rule::RequestedToCapacityRatio(_) => None,
+                ScoringRule::LeastAllocated => self.score_block(nodes, &mut buffer, scores, left),
+                ScoringRule::MostAllocated => self.score_block(nodes, &mut buffer, scores, smaller),
+                ScoringRule::RequestedToCapacityRatio(_) => None,
             };
             if usual.is_none() {
                 let scores = scores.iter_mut().zip(nodes);
@@ -109,7 +109,7 @@ impl AllocationScore<'_> {
     }
 }
 
-impl Rule {
+impl ScoringRule {
     /// What a resource gives; none where it does not count.
     fn share(&self, requested: i64, capacity: i64) -> Option<f64> {
         let part = match self {

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::config::{Base, Point};
 use crate::framework::{
-    Advice, BlockedPod, Change, ClusterEvent, Effort, Filter, Hint, Instance, Prepared,
+    Advice, BlockedPod, ChangedObject, ClusterEvent, Effort, Filter, Hint, Instance, Prepared,
     ReadyFilter, Refusals, Registration, SetPlugin, Status, StorageEvent, decode_args,
 };
 use crate::model::{PodKey, Str};
@@ -219,7 +219,7 @@ fn uncountable(pod: &PodInfo, view: &View<'_>) -> Option<Status> {
 }
 
 /// Whether a node takes more volumes of some driver than before, or was not known of.
-fn takes_more(change: &Change<'_, NodeDrivers>) -> bool {
+fn takes_more(change: &ChangedObject<'_, NodeDrivers>) -> bool {
     let Some(old) = change.old else {
         return true;
     };

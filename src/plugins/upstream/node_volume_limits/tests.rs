@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::{NodeVolumeLimits, REASON};
 use crate::api;
-use crate::framework::{Change, ClusterEvent, Hint, SetPlugin, Status, StorageEvent};
+use crate::framework::{ChangedObject, ClusterEvent, Hint, SetPlugin, Status, StorageEvent};
 use crate::plugins::fixture::{cluster, filter, store};
 use crate::snapshot::volumes::{AttachmentInfo, DriverInfo, NodeDrivers};
 use crate::snapshot::{NodeInfo, PodInfo, Snapshot};
@@ -113,7 +113,7 @@ fn more_room_wakes_the_pod() {
     let check = |old: Option<&[(&str, Option<i32>)]>, new: &[(&str, Option<i32>)], hint: Hint| {
         let old = old.map(|drivers| NodeDrivers::new(&csi_node("n", drivers)));
         let new = NodeDrivers::new(&csi_node("n", new));
-        let change = Change { old: old.as_ref(), new: &new };
+        let change = ChangedObject { old: old.as_ref(), new: &new };
         let event = ClusterEvent::Storage(StorageEvent::NodeDrivers(change));
         assert_eq!(NodeVolumeLimits.hint(&waiting, &event), hint);
     };

@@ -14,11 +14,11 @@ pub struct SpreadScore<'a> {
     nodes: &'a [NodeIndex],
     /// For each node whether it is left aside because it lacks a key; empty if none does.
     ignored: Vec<bool>,
-    terms: Vec<Term>,
+    terms: Vec<ConstraintScore>,
 }
 
 /// What one constraint adds to the score of a node.
-struct Term {
+struct ConstraintScore {
     column: Arc<TopologyColumn>,
     /// By domain, or by node for the hostname constraint: each node counts by itself there.
     values: Vec<f64>,
@@ -51,8 +51,13 @@ impl<'a> SpreadScore<'a> {
         if nodes.iter().any(|node| !complete.contains(*node)) {
             ignored = nodes.iter().map(|node| !complete.contains(*node)).collect();
         }
-        let count =
-            Count { pod, view, nodes, complete, inclusion: Inclusion::of(pod, view, constraints) };
+        let count = SpreadCounter {
+            pod,
+            view,
+            nodes,
+            complete,
+            inclusion: Inclusion::of(pod, view, constraints),
+        };
         let terms = constraints
             .iter()
             .zip(columns)
@@ -98,7 +103,7 @@ impl Score for SpreadScore<'_> {
 }
 
 /// What all constraints of a pod are counted with.
-struct Count<'a, 'v> {
+struct SpreadCounter<'a, 'v> {
     pod: &'a PodInfo,
     view: &'a View<'v>,
     nodes: &'a [NodeIndex],
@@ -107,8 +112,8 @@ struct Count<'a, 'v> {
     inclusion: Inclusion,
 }
 
-impl Count<'_, '_> {
-    fn term(&self, constraint: &Constraint, column: Arc<TopologyColumn>) -> Term {
+impl SpreadCounter<'_, '_> {
+    fn term(&self, constraint: &Constraint, column: Arc<TopologyColumn>) -> ConstraintScore {
         let by_node = &*constraint.topology_key == HOSTNAME;
         let (counts, size) =
             if by_node { self.by_node(constraint) } else { self.by_domain(constraint, &column) };
@@ -116,7 +121,7 @@ impl Count<'_, '_> {
         let weight = libm::log((size + 2) as f64);
         let base = f64::from(constraint.max_skew.wrapping_sub(1));
         let values = counts.into_iter().map(|count| f64::from(count) * weight + base);
-        Term { values: values.collect(), column, by_node }
+        ConstraintScore { values: values.collect(), column, by_node }
     }
 
     /// The matching pods of every node, whatever the policies say, and the number of nodes.
@@ -169,7 +174,7 @@ impl<'a> Slots<'a> {
     }
 }
 
-impl Term {
+impl ConstraintScore {
     fn add(&self, sum: f64, node: NodeIndex) -> f64 {
         let Some(domain) = self.column.domain(node) else {
             return sum;

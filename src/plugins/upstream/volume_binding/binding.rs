@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::claims::{self, is_reached};
-use super::plan::Plan;
+use super::plan::VolumePlan;
 use crate::framework::{Progress, Status, Write};
 use crate::model::{PodKey, Quantity, Str};
 use crate::planted::{Bug, planted};
@@ -25,14 +25,14 @@ use crate::snapshot::{ClaimDecision, NodeInfo, PodInfo, Snapshot};
 const POLL: Duration = Duration::from_secs(1);
 
 /// How far one claim is.
-enum Step {
+enum ClaimProgress {
     Bound,
     Write(Write),
     Wait,
 }
 
 /// What a plan says about the claims.
-pub(super) fn decisions(plan: &Plan<'_>, node: &Str) -> Vec<ClaimDecision> {
+pub(super) fn decisions(plan: &VolumePlan<'_>, node: &Str) -> Vec<ClaimDecision> {
     let bindings = plan.bindings.iter().map(|(claim, volume)| ClaimDecision::Bind {
         claim: claim.key.clone(),
         volume: volume.name.clone(),
@@ -66,9 +66,9 @@ pub(super) fn progress(
     for claim in claims::names(pod) {
         let decision = decisions.iter().find(|decision| *decision.claim() == claim);
         match step(&claim, decision, node, snapshot) {
-            Ok(Step::Bound) => {}
-            Ok(Step::Write(write)) => writes.push(write),
-            Ok(Step::Wait) => waits = true,
+            Ok(ClaimProgress::Bound) => {}
+            Ok(ClaimProgress::Write(write)) => writes.push(write),
+            Ok(ClaimProgress::Wait) => waits = true,
             Err(reason) => return failed(reason),
         }
     }
@@ -89,17 +89,17 @@ fn step(
     decision: Option<&ClaimDecision>,
     node: &NodeInfo,
     snapshot: &Snapshot,
-) -> Result<Step, String> {
+) -> Result<ClaimProgress, String> {
     let Some(claim) = snapshot.volumes.claim(key) else {
         return Err(format!("persistentvolumeclaim {:?} not found", key.name));
     };
     if !claim.volume.is_empty() {
         // A volume that is not shown yet may be on its way.
         let Some(volume) = snapshot.volumes.volume(&claim.volume) else {
-            return Ok(Step::Wait);
+            return Ok(ClaimProgress::Wait);
         };
         check_reached(volume, node, snapshot)?;
-        return Ok(if claim.is_bound() { Step::Bound } else { Step::Wait });
+        return Ok(if claim.is_bound() { ClaimProgress::Bound } else { ClaimProgress::Wait });
     }
     match decision {
         None => Err(format!("persistentvolumeclaim {:?} is not bound any more", key.name)),
@@ -114,7 +114,7 @@ fn step(
         Some(ClaimDecision::Provision { resource_version, written, capacity, .. }) => {
             let has_changed = claim.resource_version != *resource_version;
             let step = select(claim, &node.name, has_changed, *written)?;
-            if matches!(step, Step::Write(_)) && capacity.is_some() {
+            if matches!(step, ClaimProgress::Write(_)) && capacity.is_some() {
                 check_capacity(claim, node, snapshot)?;
             }
             Ok(step)
@@ -128,16 +128,16 @@ fn bind(
     volume: &VolumeInfo,
     has_changed: bool,
     written: bool,
-) -> Result<Step, String> {
+) -> Result<ClaimProgress, String> {
     let is_for_claim = volume.is_for(claim);
     if is_for_claim && volume.claim.as_ref().is_some_and(|reference| !reference.uid.is_empty()) {
-        return Ok(Step::Wait);
+        return Ok(ClaimProgress::Wait);
     }
     let is_taken = volume.claim.is_some() && !is_for_claim;
     if has_changed && (written || is_taken) {
         return Err(format!("ClaimRef got reset for pv {:?}", volume.name));
     }
-    Ok(Step::Write(Write::BindVolume {
+    Ok(ClaimProgress::Write(Write::BindVolume {
         volume: volume.name.clone(),
         uid: volume.uid.clone(),
         resource_version: volume.resource_version.clone(),
@@ -149,9 +149,14 @@ fn bind(
 
 /// The claim gets the node's name, and the provisioner does the rest. It takes the name away again
 /// where it cannot serve the node.
-fn select(claim: &ClaimInfo, node: &Str, has_changed: bool, written: bool) -> Result<Step, String> {
+fn select(
+    claim: &ClaimInfo,
+    node: &Str,
+    has_changed: bool,
+    written: bool,
+) -> Result<ClaimProgress, String> {
     if claim.selected_node.as_ref() == Some(node) {
-        return Ok(Step::Wait);
+        return Ok(ClaimProgress::Wait);
     }
     let name = &claim.key.name;
     match claim.selected_node {
@@ -161,7 +166,7 @@ fn select(claim: &ClaimInfo, node: &Str, has_changed: bool, written: bool) -> Re
         }
         _ => {}
     }
-    Ok(Step::Write(Write::SelectNode {
+    Ok(ClaimProgress::Write(Write::SelectNode {
         claim: claim.key.clone(),
         uid: claim.uid.clone(),
         resource_version: claim.resource_version.clone(),

@@ -18,7 +18,7 @@ use std::time::Duration;
 
 use self::args::VolumeBindingArgs;
 use self::claims::PodClaims;
-use self::plan::Planner;
+use self::plan::VolumePlanner;
 use self::scoring::StorageScore;
 use self::siblings::Siblings;
 use super::shape::Shape;
@@ -67,7 +67,7 @@ pub struct VolumeBinding {
 }
 
 struct ClaimFilter<'a> {
-    planner: Planner<'a>,
+    planner: VolumePlanner<'a>,
     siblings: Siblings,
     table: &'a NodeTable,
 }
@@ -83,7 +83,7 @@ impl SetPlugin for VolumeBinding {
             Ok(None) => Prepared::Skip,
             Ok(Some(claims)) => {
                 let siblings = Siblings::of(pod, view);
-                let planner = Planner::new(pod, claims, &siblings, view);
+                let planner = VolumePlanner::new(pod, claims, &siblings, view);
                 Prepared::filter(ClaimFilter { planner, siblings, table: view.nodes() })
             }
         }
@@ -98,7 +98,7 @@ impl SetPlugin for VolumeBinding {
         match PodClaims::of(pod, view.volumes()) {
             // Volumes that are there make no difference between the nodes that reach them.
             Ok(Some(claims)) if !claims.late.is_empty() => Prepared::score(StorageScore {
-                planner: Planner::new(pod, claims, &Siblings::of(pod, view), view),
+                planner: VolumePlanner::new(pod, claims, &Siblings::of(pod, view), view),
                 shape: &self.shape,
                 volumes: view.volumes(),
                 table: view.nodes(),
@@ -144,7 +144,7 @@ impl ReservePlugin for VolumeBinding {
             return Ok(Vec::new());
         };
         let node = view.nodes().info(node);
-        let plan = Planner::new(pod, claims, &Siblings::of(pod, view), view).plan(node)?;
+        let plan = VolumePlanner::new(pod, claims, &Siblings::of(pod, view), view).plan(node)?;
         Ok(binding::decisions(&plan, &node.name))
     }
 }

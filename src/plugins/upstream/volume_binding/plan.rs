@@ -12,7 +12,7 @@ use crate::snapshot::volumes::{CapacityInfo, ClaimInfo, VolumeInfo};
 use crate::snapshot::{NodeInfo, PodInfo, View, VolumesView};
 
 /// Plans for one pod, for any node.
-pub(super) struct Planner<'a> {
+pub(super) struct VolumePlanner<'a> {
     volumes: VolumesView<'a>,
     bound: Vec<&'a Arc<ClaimInfo>>,
     /// Claims whose volume is to be made for a node already, with the node unless it is lost.
@@ -25,7 +25,7 @@ pub(super) struct Planner<'a> {
 
 /// What is done for the claims of a pod on a node.
 #[derive(Debug, Default)]
-pub(super) struct Plan<'a> {
+pub(super) struct VolumePlan<'a> {
     /// Claims that get a volume that is there.
     pub(super) bindings: Vec<(&'a Arc<ClaimInfo>, &'a Arc<VolumeInfo>)>,
     /// Claims for which one is made, with the room it takes.
@@ -54,7 +54,7 @@ struct PublishedCapacity<'a> {
     by_label: ByLabel,
 }
 
-impl<'a> Planner<'a> {
+impl<'a> VolumePlanner<'a> {
     pub(super) fn new(
         pod: &PodInfo,
         claims: PodClaims<'a>,
@@ -87,9 +87,9 @@ impl<'a> Planner<'a> {
     }
 
     /// What is done if the pod goes to this node.
-    pub(super) fn plan(&self, node: &NodeInfo) -> Result<Plan<'a>, Status> {
+    pub(super) fn plan(&self, node: &NodeInfo) -> Result<VolumePlan<'a>, Status> {
         let bound = self.check_bound(node)?;
-        let mut plan = Plan::default();
+        let mut plan = VolumePlan::default();
         let late = self.plan_late(node, bound.is_none(), &mut plan)?;
         let reasons = [
             (bound == Some(REASON_NODE_CONFLICT)).then_some(REASON_NODE_CONFLICT),
@@ -121,7 +121,7 @@ impl<'a> Planner<'a> {
         &self,
         node: &NodeInfo,
         reaches_bound: bool,
-        plan: &mut Plan<'a>,
+        plan: &mut VolumePlan<'a>,
     ) -> Result<Option<&'static str>, Status> {
         // A node that is split from the pod's other volumes is given up for one that reaches them.
         let holds = |at: &&Str| !(reaches_bound && self.split.contains(at));
@@ -204,7 +204,7 @@ impl<'a> Candidates<'a> {
     fn find(
         &self,
         node: &NodeInfo,
-        plan: &Plan<'a>,
+        plan: &VolumePlan<'a>,
     ) -> Result<Option<&'a Arc<VolumeInfo>>, Status> {
         if let Some(error) = &self.error {
             return Err(Status::error(error.clone()));

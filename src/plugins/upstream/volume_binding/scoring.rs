@@ -1,13 +1,13 @@
 //! Scores nodes by how much of their storage would be used.
 
-use super::plan::{Plan, Planner};
+use super::plan::{VolumePlan, VolumePlanner};
 use crate::framework::Score;
 use crate::model::{Quantity, Str};
 use crate::plugins::upstream::shape::Shape;
 use crate::snapshot::{NodeIndex, NodeTable, VolumesView};
 
 pub(super) struct StorageScore<'a> {
-    pub(super) planner: Planner<'a>,
+    pub(super) planner: VolumePlanner<'a>,
     pub(super) shape: &'a Shape,
     pub(super) volumes: VolumesView<'a>,
     pub(super) table: &'a NodeTable,
@@ -34,7 +34,7 @@ impl Score for StorageScore<'_> {
 
 impl StorageScore<'_> {
     /// Volumes that are there count alone; where there are none, those that are made.
-    fn by_class<'p>(&self, plan: &Plan<'p>) -> Vec<OfClass<'p>> {
+    fn by_class<'p>(&self, plan: &VolumePlan<'p>) -> Vec<OfClass<'p>> {
         let mut classes: Vec<OfClass<'p>> = Vec::new();
         if plan.bindings.is_empty() {
             for (claim, capacity) in &plan.provisions {

@@ -1,7 +1,7 @@
 //! What may help a pod whose claims have refused nodes.
 
 use super::claims;
-use crate::framework::{Change, ClusterEvent, StorageEvent};
+use crate::framework::{ChangedObject, ClusterEvent, StorageEvent};
 use crate::snapshot::volumes::ClaimInfo;
 use crate::snapshot::{PodInfo, View};
 
@@ -37,7 +37,7 @@ fn is_tied(pod: &PodInfo, node: &str, view: &View<'_>) -> bool {
 /// Whether a claim tied whoever uses it to another node than it does now. If that is a sibling, a
 /// node that was left to it may be free. Which pods use a claim is not known here; that it is of
 /// the pod's namespace has to do.
-fn may_untie_sibling(pod: &PodInfo, change: &Change<'_, ClaimInfo>) -> bool {
+fn may_untie_sibling(pod: &PodInfo, change: &ChangedObject<'_, ClaimInfo>) -> bool {
     let ties = |claim: &ClaimInfo| (claim.selected_node.clone(), claim.volume.clone(), claim.lost);
     let is_tied = |claim: &ClaimInfo| claim.selected_node.is_some() || !claim.volume.is_empty();
     pod.template.owner.is_some()

@@ -1,7 +1,7 @@
 //! Tests of VolumeZone.
 
 use super::{REASON, VolumeZone};
-use crate::framework::{Change, ClusterEvent, Hint, SetPlugin, Status, StorageEvent};
+use crate::framework::{ChangedObject, ClusterEvent, Hint, SetPlugin, Status, StorageEvent};
 use crate::plugins::fixture::{cluster, filter, store};
 use crate::snapshot::volumes::{ClaimInfo, ClassInfo, VolumeInfo};
 use crate::snapshot::{PodInfo, Snapshot};
@@ -78,15 +78,15 @@ fn what_may_give_a_volume_or_another_zone_wakes_the_pod() {
     let early = class("e", "x").immediate();
     let late = ClassInfo::new(&late.build());
     let early = ClassInfo::new(&early.build());
-    check(StorageEvent::Class(Change { old: None, new: &late }), Hint::Queue);
-    check(StorageEvent::Class(Change { old: None, new: &early }), Hint::Skip);
-    check(StorageEvent::Class(Change { old: Some(&late), new: &late }), Hint::Skip);
+    check(StorageEvent::Class(ChangedObject { old: None, new: &late }), Hint::Queue);
+    check(StorageEvent::Class(ChangedObject { old: None, new: &early }), Hint::Skip);
+    check(StorageEvent::Class(ChangedObject { old: Some(&late), new: &late }), Hint::Skip);
     let [own, other] = ["data", "other"].map(|name| ClaimInfo::new(&claim(name).build()));
-    check(StorageEvent::Claim(Change { old: Some(&own), new: &own }), Hint::Queue);
-    check(StorageEvent::Claim(Change { old: None, new: &other }), Hint::Skip);
+    check(StorageEvent::Claim(ChangedObject { old: Some(&own), new: &own }), Hint::Queue);
+    check(StorageEvent::Claim(ChangedObject { old: None, new: &other }), Hint::Skip);
     let moved = VolumeInfo::new(&volume("v").labels(&[(ZONE, "b")]).build());
     let plain = VolumeInfo::new(&volume("v").build());
-    check(StorageEvent::Volume(Change { old: None, new: &plain }), Hint::Queue);
-    check(StorageEvent::Volume(Change { old: Some(&plain), new: &moved }), Hint::Queue);
-    check(StorageEvent::Volume(Change { old: Some(&plain), new: &plain }), Hint::Skip);
+    check(StorageEvent::Volume(ChangedObject { old: None, new: &plain }), Hint::Queue);
+    check(StorageEvent::Volume(ChangedObject { old: Some(&plain), new: &moved }), Hint::Queue);
+    check(StorageEvent::Volume(ChangedObject { old: Some(&plain), new: &plain }), Hint::Skip);
 }

@@ -6,7 +6,7 @@ use super::super::{
 use super::{HOST, local, plugin};
 use crate::api;
 use crate::api::storage::{TopologySelectorRequirement, TopologySelectorTerm};
-use crate::framework::{Change, ClusterEvent, Hint, SetPlugin, Status, StorageEvent};
+use crate::framework::{ChangedObject, ClusterEvent, Hint, SetPlugin, Status, StorageEvent};
 use crate::model::PodKey;
 use crate::plugins::fixture::{cluster, filter, store};
 use crate::snapshot::volumes::{CapacityInfo, ClaimInfo, ClassInfo, DriverInfo, NodeDrivers};
@@ -261,19 +261,25 @@ fn what_may_give_the_pod_a_volume_wakes_it() {
         assert_eq!(plugin().hint(&waiting, &ClusterEvent::Storage(event)), expected);
     };
     let [own, other] = ["data", "other"].map(|name| ClaimInfo::new(&claim(name).build()));
-    check(StorageEvent::Claim(Change { old: Some(&own), new: &own }), Hint::Queue);
-    check(StorageEvent::Claim(Change { old: None, new: &other }), Hint::Skip);
+    check(StorageEvent::Claim(ChangedObject { old: Some(&own), new: &own }), Hint::Queue);
+    check(StorageEvent::Claim(ChangedObject { old: None, new: &other }), Hint::Skip);
     let room = |amount| CapacityInfo::new(&capacity("c", "made", (HOST, "n1"), amount));
     let little = room(Some("1Gi"));
     let much = room(Some("2Gi"));
-    check(StorageEvent::Capacity(Change { old: None, new: &little }), Hint::Queue);
-    check(StorageEvent::Capacity(Change { old: Some(&little), new: &much }), Hint::Queue);
-    check(StorageEvent::Capacity(Change { old: Some(&much), new: &little }), Hint::Skip);
-    check(StorageEvent::Capacity(Change { old: Some(&room(None)), new: &little }), Hint::Queue);
+    check(StorageEvent::Capacity(ChangedObject { old: None, new: &little }), Hint::Queue);
+    check(StorageEvent::Capacity(ChangedObject { old: Some(&little), new: &much }), Hint::Queue);
+    check(StorageEvent::Capacity(ChangedObject { old: Some(&much), new: &little }), Hint::Skip);
+    check(
+        StorageEvent::Capacity(ChangedObject { old: Some(&room(None)), new: &little }),
+        Hint::Queue,
+    );
     let drivers = NodeDrivers::new(&csi_node("n1", &[]));
     check(StorageEvent::Freed, Hint::Queue);
-    check(StorageEvent::NodeDrivers(Change { old: None, new: &drivers }), Hint::Queue);
-    check(StorageEvent::NodeDrivers(Change { old: Some(&drivers), new: &drivers }), Hint::Skip);
+    check(StorageEvent::NodeDrivers(ChangedObject { old: None, new: &drivers }), Hint::Queue);
+    check(
+        StorageEvent::NodeDrivers(ChangedObject { old: Some(&drivers), new: &drivers }),
+        Hint::Skip,
+    );
 }
 
 #[test]
@@ -283,7 +289,7 @@ fn a_claim_that_ties_a_sibling_to_its_node_no_longer_wakes_the_pod() {
     let check = |waiting: &PodInfo, old: ClaimBuilder, new: ClaimBuilder, expected: Hint| {
         let old = ClaimInfo::new(&old.build());
         let new = ClaimInfo::new(&new.build());
-        let event = StorageEvent::Claim(Change { old: Some(&old), new: &new });
+        let event = StorageEvent::Claim(ChangedObject { old: Some(&old), new: &new });
         assert_eq!(plugin().hint(waiting, &ClusterEvent::Storage(event)), expected);
     };
     let sibling = || claim("data-db-0");
