@@ -242,7 +242,8 @@ impl World<'_> {
     /// The clock runs at another rate, and may have jumped, as after a machine was suspended.
     fn turn_clock(&mut self) {
         let seat = self.some_seat(Fault::Clock);
-        let ((least, most), alone) = (self.plan.clock_rates(), self.plan.seats == 1);
+        let (least, most) = self.plan.clock_rates();
+        let alone = self.plan.seats == 1;
         let dice = self.fault_dice(Fault::Clock);
         let permille = dice.range(least, most);
         // No time has passed for the others; such a clock is wrong for an election.

@@ -125,7 +125,8 @@ impl Shadow {
 
     fn decide(&mut self, pod: &PodKey, uid: &Str, node: Option<Str>) {
         if let Some(waiting) = self.waiting.get_mut(uid) {
-            tracing::debug!(%pod, node = %LoggedNode(node.as_ref()), "A decision of the shadow mode.");
+            let logged = LoggedNode(node.as_ref());
+            tracing::debug!(%pod, node = %logged, "A decision of the shadow mode.");
             waiting.decided = Some(node);
         }
     }

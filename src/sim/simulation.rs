@@ -341,8 +341,8 @@ fn read_trace(trace: &Trace, folder: &Path, objects: &mut Objects) -> Result<(),
     Ok(())
 }
 
-/// Shows the scheduler the initial objects, except for pods and for the storage that [`SimulatedCluster`]
-/// manages.
+/// Shows the scheduler the initial objects, except for pods and for the storage that
+/// [`SimulatedCluster`] manages.
 fn list_objects(world: &mut SimulatedCluster, objects: &Objects) {
     for change in objects.changes() {
         let is_kept = matches!(

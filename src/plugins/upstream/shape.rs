@@ -35,7 +35,8 @@ impl Shape {
                 None => points.last().map_or(0, |(_, score)| *score),
                 Some(0) => points[0].1,
                 Some(right) => {
-                    let ((start, low), (end, high)) = (points[right - 1], points[right]);
+                    let (start, low) = points[right - 1];
+                    let (end, high) = points[right];
                     low + (high - low) * (utilization - start) / (end - start)
                 }
             }
