@@ -112,7 +112,7 @@ impl Framework {
 
 fn add_weighted(totals: &mut [i64], scores: &[i64], weight: i64) {
     for index in 0..totals.len().min(scores.len()) {
-        // Both are checked to be small and not negative. With 32 bits, the product is faster.
+        // Both fit in a `u32`, which is faster to multiply.
         totals[index] += i64::from(weight as u32) * i64::from(scores[index] as u32);
     }
 }

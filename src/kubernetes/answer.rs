@@ -4,18 +4,16 @@ use std::error::Error as StdError;
 use std::io;
 use std::time::Duration;
 
-use futures::future::BoxFuture;
 use http::{HeaderMap, Request, Response, header};
 use kube::Client;
 use kube::client::Body;
 use kube::core::Status;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use serde_json::Value;
 use tokio::time::Instant as Point;
 
 use super::permit::Permit;
-use super::requests::{Written, cut};
+use super::requests::cut;
 use crate::api;
 use crate::api::decode::from_json;
 use crate::model::Str;
@@ -81,18 +79,6 @@ pub(super) async fn ask(
     }
     let unsent = permit.is_some_and(Permit::revoke) || error.as_ref().is_some_and(never_left);
     if unsent { HttpAnswer::NotSent } else { HttpAnswer::Unknown }
-}
-
-/// Sends a request that changes nothing, and returns the object in the answer. Use this to read a
-/// few fields: each type of k8s-openapi that is decoded makes the build slower.
-pub(super) fn ask_json(client: &Client, request: Written) -> BoxFuture<'_, kube::Result<Value>> {
-    let request = request.map_err(|error| kube::Error::Service(Box::new(error)));
-    Box::pin(async { client.request(request?).await })
-}
-
-/// The items of a list in an answer; none if the list is missing.
-pub(super) fn items(list: &Value) -> std::slice::Iter<'_, Value> {
-    list.as_array().map(|items| items.iter()).unwrap_or_default()
 }
 
 /// Decodes a body as a text, like all other JSON, so that the decoder is compiled once.

@@ -5,8 +5,7 @@ use std::collections::BTreeSet;
 use kube::Client;
 use serde_json::Value;
 
-use super::answer::{ask_json, items};
-use super::requests;
+use super::untyped::{ask_list, items};
 use crate::analysis::audit::FieldChange;
 use crate::groups::ResourceKind;
 use crate::model::Str;
@@ -69,14 +68,12 @@ pub(super) async fn path_of(
 
 /// Each `APIGroup` of the API server.
 async fn groups(client: &Client) -> Result<Vec<Value>, kube::Error> {
-    let list = ask_json(client, requests::read(GROUPS)).await?;
-    Ok(items(&list["groups"]).cloned().collect())
+    ask_list(client, GROUPS, "groups").await
 }
 
 /// Each `APIResource` of a version, such as `apps/v1`.
 async fn resources(client: &Client, version: &str) -> Result<Vec<Value>, kube::Error> {
-    let list = ask_json(client, requests::read(&format!("{GROUPS}/{version}"))).await?;
-    Ok(items(&list["resources"]).cloned().collect())
+    ask_list(client, &format!("{GROUPS}/{version}"), "resources").await
 }
 
 /// The versions of a group, such as `apps/v1`. The preferred one comes first.

@@ -4,10 +4,10 @@ use http::Method;
 use kube::Client;
 use serde::Serialize;
 
-use super::answer::ask_json;
 use super::discovery;
 use super::listing::{Access, ListError, with_client};
 use super::requests;
+use super::untyped::ask_json;
 use crate::analysis::audit::{FieldChange, Operation};
 
 /// The media type of a JSON Patch.

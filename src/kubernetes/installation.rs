@@ -8,8 +8,8 @@ use kube::{Client, Error};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::answer::{ask_json, items};
 use super::listing::{Access, ListError, with_client};
+use super::untyped::{ask_json, ask_list, items};
 use super::{requests, reviews};
 
 /// The pods of Quorate in all namespaces.
@@ -70,11 +70,11 @@ struct Permission {
 pub fn read_installation(access: &Access<'_>) -> Result<Installation, ListError> {
     with_client(access, async |client| {
         let failed = |what: &'static str| move |source| ListError::of(what, source);
-        let read = |path| ask_json(client, requests::read(path));
-        let version = read("/version").await.map_err(failed("/version"))?;
+        let version =
+            ask_json(client, requests::read("/version")).await.map_err(failed("/version"))?;
         let version = text(&version["gitVersion"]).unwrap_or_default();
-        let pods = read(OUR_PODS).await.map_err(failed("pods"))?;
-        let pods: Vec<SchedulerPod> = items(&pods["items"]).map(SchedulerPod::of).collect();
+        let pods = ask_list(client, OUR_PODS, "items").await.map_err(failed("pods"))?;
+        let pods: Vec<SchedulerPod> = pods.iter().map(SchedulerPod::of).collect();
         let leader = leader(client).await.map_err(failed("leases"))?;
         let missing_permissions = match pods.first() {
             Some(pod) => missing(client, pod).await.map_err(failed("subjectaccessreviews"))?,
@@ -86,11 +86,11 @@ pub fn read_installation(access: &Access<'_>) -> Result<Installation, ListError>
 
 /// The holder of the Lease. None if there is no Lease, or if the user may not read it.
 async fn leader(client: &Client) -> Result<Option<Leader>, Error> {
-    let leases = match ask_json(client, requests::read(OUR_LEASES)).await {
+    let leases = match ask_list(client, OUR_LEASES, "items").await {
         Err(Error::Api(status)) if status.code == FORBIDDEN => return Ok(None),
         leases => leases?,
     };
-    Ok(items(&leases["items"]).find_map(|lease| {
+    Ok(leases.iter().find_map(|lease| {
         let spec = &lease["spec"];
         let name = text(&spec["holderIdentity"]).filter(|name| !name.is_empty())?;
         let seconds = spec["leaseDurationSeconds"].as_i64().unwrap_or(0);

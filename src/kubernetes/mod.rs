@@ -30,6 +30,7 @@ mod reviews;
 mod shadow;
 mod statuses;
 mod tasks;
+mod untyped;
 mod wire;
 
 pub use certificate::CertificateFiles;

@@ -4,8 +4,8 @@ use http::Method;
 use kube::{Client, Error};
 use serde_json::{Value, json};
 
-use super::answer::ask_json;
 use super::requests::{self, JSON};
+use super::untyped::ask_json;
 
 const TOKEN_REVIEWS: &str = "/apis/authentication.k8s.io/v1/tokenreviews";
 const ACCESS_REVIEWS: &str = "/apis/authorization.k8s.io/v1/subjectaccessreviews";
@@ -14,7 +14,8 @@ const SELF_ACCESS_REVIEWS: &str = "/apis/authorization.k8s.io/v1/selfsubjectacce
 /// The `UserInfo` of a token; none if the token is not valid.
 pub(super) async fn user_of(client: &Client, token: &str) -> Result<Option<Value>, Error> {
     let status = review(client, TOKEN_REVIEWS, json!({"token": token})).await?;
-    Ok(status.get("user").filter(|_| status["authenticated"] == true).cloned())
+    let is_valid = status["authenticated"] == true && status["user"].is_object();
+    Ok(is_valid.then(|| status["user"].clone()))
 }
 
 /// Whether a user may do what the `SubjectAccessReviewSpec` describes.

@@ -56,7 +56,7 @@ impl UnitKind {
         match self {
             Self::Voters => members.len(),
             Self::Racks => racks.collect_sorted::<BTreeSet<_>>().len(),
-            Self::Hosts => hosts.collect::<BTreeSet<_>>().len(),
+            Self::Hosts => hosts.collect_sorted::<BTreeSet<_>>().len(),
         }
     }
 

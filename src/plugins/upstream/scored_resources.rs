@@ -162,7 +162,7 @@ impl ScoredResource<'_> {
         if nodes[BLOCK_NODES - 1].index() != first + BLOCK_NODES - 1 {
             return None;
         }
-        // An index has 32 bits, and the processor compares twice as many such numbers at once.
+        // An index fits in a `u32`, which is faster to compare than a `usize`.
         let distance = |lane: usize| nodes[lane].index().wrapping_sub(first + lane) as u32;
         let apart = (0..BLOCK_NODES).fold(0, |apart, lane| apart | distance(lane));
         let lanes = |column| <[i64]>::get(column, first..)?.first_chunk();

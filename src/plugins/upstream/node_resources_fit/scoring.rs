@@ -83,8 +83,8 @@ impl AllocationScore<'_> {
         if weights == 0.0 {
             return None;
         }
-        // Multiplying is faster than dividing. The sums are whole numbers, so adding a half does
-        // not change the result, and keeps rounding errors from changing it.
+        // Multiplying is faster than dividing. The inverse is rounded, so a result could be just
+        // too low. The sums are whole numbers, so adding a half prevents this.
         let inverse = 1.0 / weights;
         for lane in 0..scores.len().min(BLOCK_NODES) {
             scores[lane] = floor_to_integer((sums[lane] + 0.5) * inverse);
