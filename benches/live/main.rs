@@ -1,8 +1,8 @@
 //! Compares Quorate, kube-scheduler and a client without scheduling on the same real API server:
 //! pods per second, CPU and memory.
 //!
-//! `cargo bench --bench live` runs the benchmark. `cargo bench --bench live -- --nodes 50 --pods 60
-//! --group-pods 30 --rounds 1` is a quick check that it works. docs/performance.md describes the
+//! `cargo bench --profile dist --bench live` runs the benchmark. For a quick check that it works,
+//! add `-- --nodes 50 --pods 60 --group-pods 30 --rounds 1`. docs/performance.md describes the
 //! method.
 
 // A benchmark can panic.
