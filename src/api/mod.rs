@@ -32,7 +32,7 @@ pub use disruption::PodDisruptionBudget;
 pub use event::Event;
 pub use kinds::{Kind, Need, ObjectChange, Watched};
 pub use meta::{Object, ObjectMeta, OwnerReference};
-pub use node::{ContainerImage, Node, NodeSpec, NodeStatus};
+pub use node::{ContainerImage, Node, NodeCondition, NodeSpec, NodeStatus};
 pub use pod::{
     Affinity, Container, ContainerPort, ContainerStatus, DEFAULT_SCHEDULER, NodeAffinity, Pod,
     PodAffinity, PodAffinityTerm, PodCondition, PodSpec, PodStatus, SchedulingGate,

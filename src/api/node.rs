@@ -38,6 +38,18 @@ pub struct NodeStatus {
     pub images: Vec<ContainerImage>,
     #[serde(deserialize_with = "null_as_default", skip_serializing_if = "Vec::is_empty")]
     pub declared_features: Vec<Str>,
+    #[serde(deserialize_with = "null_as_default", skip_serializing_if = "Vec::is_empty")]
+    pub conditions: Vec<NodeCondition>,
+}
+
+/// A condition without its times, so that a heartbeat is no change.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct NodeCondition {
+    #[serde(rename = "type", deserialize_with = "null_as_default")]
+    pub type_: Str,
+    #[serde(deserialize_with = "null_as_default")]
+    pub status: Str,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -6,6 +6,7 @@ use serde::Serialize;
 
 use super::domains::FailureDomains;
 use super::risk::{GroupHosts, Losses, PairRisk, Risk};
+use super::serving::State;
 use super::standing::GroupStanding;
 use crate::groups::{self, GroupKey};
 use crate::model::Str;
@@ -77,10 +78,19 @@ impl<'a> ClusterStanding<'a> {
         domains: &FailureDomains,
         namespace: Option<&str>,
     ) -> Self {
+        Self::in_state(view, domains, namespace, State::Now)
+    }
+
+    pub(crate) fn in_state(
+        view: &View<'a>,
+        domains: &FailureDomains,
+        namespace: Option<&str>,
+        state: State,
+    ) -> Self {
         let is_asked =
             |key: &&GroupKey| namespace.is_none_or(|namespace| *key.namespace == *namespace);
         let keys = view.snapshot().groups().iter().map(|(key, _)| key).filter(is_asked);
-        let groups = keys.filter_map(|key| GroupStanding::of(view, domains, key));
+        let groups = keys.filter_map(|key| GroupStanding::in_state(view, domains, key, state));
         let groups: Vec<GroupStanding<'a>> = groups.collect();
         let mut totals = Totals::default();
         groups.iter().for_each(|group| totals.add(group, domains));
@@ -103,7 +113,9 @@ impl Totals {
             return;
         }
         self.groups += 1;
-        for level in group.spread_levels() {
+        for level in
+            group.levels.iter().filter(|level| level.domains > 1 || !level.lost_by.is_empty())
+        {
             self.levels.entry(level.key.clone()).or_default().add(&level.lost_by);
         }
         for level in group.degraded() {

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use super::{ClusterStanding, FailureDomains, GroupStanding, HOST, LevelStanding, UnitKind};
+use super::{ClusterStanding, FailureDomains, GroupStanding, HOST, LevelStanding, State, UnitKind};
 use crate::model::Str;
 use crate::snapshot::{Member, NodeIndex, View};
 
@@ -99,7 +99,16 @@ pub const DECLARED: &str = "declared";
 impl Map {
     /// The map with the databases of this namespace; none for all.
     pub fn of(view: &View<'_>, domains: &FailureDomains, namespace: Option<&str>) -> Self {
-        let standing = ClusterStanding::of_namespace(view, domains, namespace);
+        Self::in_state(view, domains, namespace, State::Now)
+    }
+
+    pub(crate) fn in_state(
+        view: &View<'_>,
+        domains: &FailureDomains,
+        namespace: Option<&str>,
+        state: State,
+    ) -> Self {
+        let standing = ClusterStanding::in_state(view, domains, namespace, state);
         let nodes = view.nodes();
         let levels: Vec<_> = domains.levels.iter().filter(|level| &*level.key != HOST).collect();
         let mut places = BTreeMap::new();
@@ -186,7 +195,7 @@ fn stops_without(group: &GroupStanding<'_>) -> Vec<StoppingDomains> {
         level: level.key.clone(),
         domains: level.lost_by.clone(),
     };
-    let levels = group.spread_levels().map(of_level);
+    let levels = group.stopping_levels().map(of_level);
     let declared =
         StoppingDomains { level: DECLARED.into(), domains: group.lost_by_declared.clone() };
     let all = levels.chain(Some(declared).filter(|_| group.is_tolerant()));

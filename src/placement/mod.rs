@@ -4,11 +4,14 @@
 mod cluster;
 mod completion;
 mod domains;
+mod gaps;
+mod health;
 mod infrastructure;
 pub mod map;
 mod memo;
 mod quota;
 pub mod risk;
+mod serving;
 mod standing;
 #[cfg(test)]
 mod tests;
@@ -17,10 +20,13 @@ mod units;
 pub use cluster::{ClusterStanding, LevelTotals, PrimarySpread, Survey, Totals};
 pub use completion::{Completion, MEMBERS_MAX, Room};
 pub use domains::{FailureDomains, HOST, Level, LevelDomains, RACK, REGION, Topology, ZONE};
+pub use gaps::Gap;
+pub use health::{DownReason, Health};
 pub use infrastructure::{
     Declaration, DeclaredDomain, Infrastructure, InfrastructureError, Requires,
 };
 pub use memo::TopologyMemo;
 pub use quota::Quota;
+pub use serving::{Availability, Serves, State, UnmetRequirement};
 pub use standing::{DomainMembers, GroupStanding, LevelStanding, levels_of};
 pub use units::{Unit, UnitKind, Units};

@@ -5,8 +5,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::domains::{FailureDomains, LevelDomains};
+use super::gaps::Gap;
 use super::quota::Quota;
 use super::risk::GroupHosts;
+use super::serving::{Availability, State};
 use super::units::Units;
 use crate::groups::{Definition, GroupKey, Mode, Rule};
 use crate::model::{CollectSorted, OrderBy, Str, Taint};
@@ -35,6 +37,9 @@ pub struct GroupStanding<'a> {
     pub levels: Vec<LevelStanding>,
     /// The declared domains whose loss stops the group.
     pub lost_by_declared: Vec<Str>,
+    pub availability: Availability,
+    /// What is not known about the group.
+    pub gaps: Vec<Gap>,
 }
 
 /// One group at one level.
@@ -64,6 +69,16 @@ pub struct DomainMembers {
 impl<'a> GroupStanding<'a> {
     /// Looks at one group; none if it has neither members nor a size, or only helps another.
     pub fn of(view: &View<'a>, domains: &FailureDomains, key: &GroupKey) -> Option<Self> {
+        Self::in_state(view, domains, key, State::Now)
+    }
+
+    /// With [`State::Placement`], every member that has a node counts as healthy.
+    pub(crate) fn in_state(
+        view: &View<'a>,
+        domains: &FailureDomains,
+        key: &GroupKey,
+        state: State,
+    ) -> Option<Self> {
         if view.snapshot().groups().is_helper(key) {
             return None;
         }
@@ -73,16 +88,31 @@ impl<'a> GroupStanding<'a> {
         let (size, size_source) = group.size(&definition);
         let units = Units::of(&group, &definition);
         let rule = group.rule(&definition, units.size);
-        let tolerance = units.tolerance.saturating_sub(units.missing(&group, &definition));
+
+        let (availability, gaps) = match state {
+            State::Now => (
+                Availability::now(view, &group, &definition, &units),
+                Gap::all(view, domains, key, &group, &definition),
+            ),
+            State::Placement => (Availability::of_placement(&units), Vec::new()),
+        };
+        let tolerance = units.tolerance.saturating_sub(match state {
+            State::Now => availability.lost,
+            State::Placement => units.missing(&group, &definition),
+        });
+        // A group must not drop out of the figures of risk when its last member goes down.
+        let exposed = if availability.lost > units.tolerance { &units } else { &availability.up };
+
         let levels = levels_of(&definition, domains).into_iter().map(|(level, mode)| {
             let count = level.count(&eligible);
             let quota = Quota::new(units.size, units.tolerance, count);
             let quota = quota.at_most(definition.max_members);
-            LevelStanding::of(level, mode, quota, count, &units, tolerance)
+            LevelStanding::of(level, mode, quota, count, &units, lost_by(level, exposed, tolerance))
         });
         let levels = levels.collect();
         let declared = domains.declared.iter();
-        let stopping = declared.filter(|domain| units.on(&domain.hosts).len() > tolerance as usize);
+        let stopping =
+            declared.filter(|domain| exposed.on(&domain.hosts).len() > tolerance as usize);
         Some(Self {
             key: key.clone(),
             size,
@@ -93,6 +123,8 @@ impl<'a> GroupStanding<'a> {
             levels,
             lost_by_declared: stopping.map(|domain| domain.name.clone()).collect(),
             units,
+            availability,
+            gaps,
             eligible,
             definition,
             pods: group,
@@ -112,25 +144,9 @@ impl GroupStanding<'_> {
         self.units.size.saturating_sub(self.units.tolerance)
     }
 
-    /// Whether the group lacks so many voters or racks that it has no quorum.
-    pub fn is_down(&self) -> bool {
-        self.units.placed() < self.needed()
-    }
-
     /// Whether the loss of these members stops the group even when it has all others.
     pub fn is_lost_with(&self, members: &[&Member]) -> bool {
         self.units.kind.count(members) > self.units.tolerance as usize
-    }
-
-    /// Whether the group stops if these pods leave their nodes now. Members that are not ready, or
-    /// that are leaving already, cannot help the others.
-    pub fn stops_without(&self, leaving: &BTreeSet<Str>) -> bool {
-        let is_lost = |member: &&Member| {
-            let pod = &member.pod;
-            pod.terminating || pod.unready || leaving.contains(&pod.uid)
-        };
-        let lost: Vec<&Member> = self.pods.voters().filter(is_lost).collect();
-        self.units.kind.count(&lost) > self.tolerance as usize
     }
 
     /// The nodes where this member would be one too many for a failure domain, if it went there
@@ -158,7 +174,7 @@ impl GroupStanding<'_> {
 
     /// What risk figures are made of.
     pub fn hosts(&self) -> GroupHosts {
-        GroupHosts { units: self.units.by_host(), tolerance: self.tolerance }
+        GroupHosts { units: self.availability.up.by_host(), tolerance: self.tolerance }
     }
 
     /// The voters, by the names of their pods.
@@ -172,6 +188,11 @@ impl GroupStanding<'_> {
     /// there depends on the placement.
     pub fn spread_levels(&self) -> impl Iterator<Item = &LevelStanding> {
         self.levels.iter().filter(|level| self.is_tolerant() && level.domains > 1)
+    }
+
+    /// The levels at which one domain would stop a tolerant group, also if it can use no other.
+    pub(crate) fn stopping_levels(&self) -> impl Iterator<Item = &LevelStanding> {
+        self.levels.iter().filter(|level| self.is_tolerant() && !level.lost_by.is_empty())
     }
 
     /// The levels that were given up, because the rule asks for the impossible there or because
@@ -190,7 +211,7 @@ impl LevelStanding {
         quota: Quota,
         domains: u32,
         units: &Units,
-        tolerance: u32,
+        lost_by: Vec<Str>,
     ) -> Self {
         let found = units.by_domain(level);
         let by_domain = found.chunk_by(|(one, _), (other, _)| one == other);
@@ -200,16 +221,13 @@ impl LevelStanding {
             members: u32::try_from(there.len()).unwrap_or(u32::MAX),
         });
         let members: Vec<DomainMembers> = members.collect();
-        // Everything is lost with the only domain of a level, which says nothing of a placement.
-        let lost_by = members.iter().filter(|_| level.column.len() > 1);
-        let lost_by = lost_by.filter(|there| there.members > tolerance);
         Self {
             key: level.key.clone(),
             mode,
             quota,
             domains,
             members_max: members.iter().map(|there| there.members).max().unwrap_or(0),
-            lost_by: lost_by.map(|there| there.name.clone()).collect(),
+            lost_by,
             members,
         }
     }
@@ -218,6 +236,20 @@ impl LevelStanding {
     pub fn members_in(&self, domain: Domain) -> Option<&DomainMembers> {
         self.members.iter().find(|there| there.domain == domain)
     }
+}
+
+/// The domains of a level that have more than `tolerance` of these units.
+fn lost_by(level: &LevelDomains, units: &Units, tolerance: u32) -> Vec<Str> {
+    // Everything is lost with the only domain of a level, which says nothing of a placement.
+    if level.column.len() < 2 {
+        return Vec::new();
+    }
+    units
+        .by_domain(level)
+        .chunk_by(|(left, _), (right, _)| left == right)
+        .filter(|inside| inside.len() > tolerance as usize)
+        .map(|inside| level.name(inside[0].0))
+        .collect()
 }
 
 /// The levels that a group is spread over, the widest first, with what happens where one cannot

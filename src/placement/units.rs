@@ -60,6 +60,15 @@ impl UnitKind {
         }
     }
 
+    /// What sentences call one of them.
+    pub(crate) fn singular(self) -> &'static str {
+        match self {
+            Self::Voters => "member",
+            Self::Racks => "rack",
+            Self::Hosts => "host",
+        }
+    }
+
     /// What people call them.
     pub fn name(self) -> &'static str {
         match self {
@@ -100,15 +109,41 @@ impl Units {
             UnitKind::Voters => absent,
             UnitKind::Hosts => absent.saturating_add(members),
             UnitKind::Racks => {
-                let rack = definition.rack.as_ref();
-                let waiting = group.waiting.values().filter_map(|pod| pod.labels.get(rack?));
-                let waiting: BTreeSet<&Str> = waiting.collect_sorted();
-                let there = group.voters().filter_map(|member| member.membership.rack.as_ref());
-                let there: BTreeSet<&Str> = there.collect_sorted();
-                let incomplete = number(waiting.intersection(&there).count());
+                let incomplete = number(self.incomplete_racks(group, definition).len());
                 absent.saturating_add(incomplete).max(members.min(1))
             }
         }
+    }
+
+    /// The racks that have a member on a node, and another one that waits for a node.
+    pub(super) fn incomplete_racks(
+        &self,
+        group: &Group,
+        definition: &Definition,
+    ) -> BTreeSet<Unit> {
+        let Some(key) = definition.rack.as_ref().filter(|_| self.kind == UnitKind::Racks) else {
+            return BTreeSet::new();
+        };
+        let waiting: BTreeSet<&Str> =
+            group.waiting.values().filter_map(|pod| pod.labels.get(key)).collect_sorted();
+        self.of_voters(group)
+            .filter(|(member, _)| member.membership.rack.iter().any(|rack| waiting.contains(rack)))
+            .map(|(_, unit)| unit)
+            .collect_sorted()
+    }
+
+    /// Each voter with its unit. `group` is the one that [`Units::of`] was given.
+    pub(super) fn of_voters<'g>(
+        &self,
+        group: &'g Group,
+    ) -> impl Iterator<Item = (&'g Member, Unit)> {
+        group.voters().zip(self.placed.iter().map(|(_, unit)| *unit))
+    }
+
+    /// What is left without these units.
+    pub(super) fn without(&self, lost: &BTreeSet<Unit>) -> Self {
+        let placed = self.placed.iter().copied().filter(|(_, unit)| !lost.contains(unit));
+        Self { placed: placed.collect(), ..*self }
     }
 
     /// Those of a group to which a pod is to come. It does not count where it stands now.
@@ -229,6 +264,6 @@ fn tolerance(group: &Group, definition: &Definition, size: u32) -> u32 {
     group.rule(definition, size).tolerance(size)
 }
 
-fn number(count: usize) -> u32 {
+pub(super) fn number(count: usize) -> u32 {
     u32::try_from(count).unwrap_or(u32::MAX)
 }

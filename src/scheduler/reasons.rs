@@ -11,7 +11,7 @@ use crate::config::{EffectiveConfiguration, FieldPath, decode};
 use crate::framework::{ArgsError, BriefColumn, ProfileError};
 use crate::groups::Membership;
 use crate::model::{CollectSorted, Str};
-use crate::placement::{FailureDomains, GroupStanding, Topology, TopologyMemo, UnitKind};
+use crate::placement::{FailureDomains, GroupStanding, State, Topology, TopologyMemo, UnitKind};
 use crate::snapshot::{NodeIndex, Overlay, PodInfo, View};
 
 /// The annotation of a binding, and then of its pod.
@@ -174,7 +174,8 @@ fn group(
 ) -> GroupReasons {
     let key = &membership.key;
     let mut reasons = GroupReasons { group: key.to_string(), rack: None, levels: Vec::new() };
-    let standing = GroupStanding::of(placed, domains, key).filter(|_| membership.voter);
+    let standing = GroupStanding::in_state(placed, domains, key, State::Placement)
+        .filter(|_| membership.voter);
     let Some(standing) = standing else {
         return reasons;
     };

@@ -10,7 +10,9 @@ use crate::api::{self, Change, ObjectChange, Objects};
 use crate::groups;
 use crate::model::{CollectSorted, Str};
 use crate::placement::risk::Risk;
-use crate::placement::{ClusterStanding, FailureDomains, GroupStanding, PrimarySpread, Topology};
+use crate::placement::{
+    ClusterStanding, FailureDomains, GroupStanding, PrimarySpread, State, Topology,
+};
 use crate::snapshot::Snapshot;
 
 /// The databases of a cluster.
@@ -54,7 +56,7 @@ impl Databases {
     pub fn of(picture: &Snapshot, topology: &Topology, seed: u64) -> Self {
         let view = picture.view();
         let domains = FailureDomains::of(&view, topology);
-        let standing = ClusterStanding::of(&view, &domains);
+        let standing = ClusterStanding::in_state(&view, &domains, None, State::Placement);
         let lost: Vec<GroupLoss> = standing.groups.iter().flat_map(GroupLoss::of_group).collect();
         Self {
             quorums_lost_by_one_domain: lost.len(),
@@ -85,7 +87,7 @@ impl Databases {
 impl GroupLoss {
     fn of_group(group: &GroupStanding<'_>) -> Vec<Self> {
         let name: Str = group.key.to_string().into();
-        let lost = group.spread_levels().flat_map(|level| {
+        let lost = group.stopping_levels().flat_map(|level| {
             level.lost_by.iter().map(|domain| Self {
                 group: name.clone(),
                 level: level.key.clone(),

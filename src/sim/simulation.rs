@@ -24,7 +24,7 @@ use crate::offline::expand::missing_pods;
 use crate::offline::input::{read_isolated, read_snapshot};
 use crate::offline::openb::{self};
 use crate::placement::map::Map;
-use crate::placement::{FailureDomains, Topology};
+use crate::placement::{FailureDomains, State, Topology};
 use crate::scheduler::{Event, ObjectChange, Scheduler, topology};
 use crate::snapshot::{PodInfo, Snapshot};
 
@@ -300,7 +300,7 @@ impl Simulation {
 
     fn map(&self, picture: &Snapshot) -> Map {
         let view = picture.view();
-        Map::of(&view, &FailureDomains::of(&view, &self.topology), None)
+        Map::in_state(&view, &FailureDomains::of(&view, &self.topology), None, State::Placement)
     }
 
     /// The cluster of a run, its new pods, and its scaling steps.

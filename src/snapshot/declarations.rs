@@ -41,6 +41,10 @@ impl Declarations {
         is_gone
     }
 
+    pub(super) fn contains(&self, key: &PodKey, kind: &ResourceKind) -> bool {
+        self.0.get(key).into_iter().flatten().any(|object| kind.is_of(object))
+    }
+
     /// Whether an object has something in the field at this path.
     pub(super) fn has_field(&self, key: &PodKey, group: &str, kind: &str, path: &str) -> bool {
         let namesakes = self.0.get(key).into_iter().flatten();

@@ -86,6 +86,10 @@ impl Groups {
         self.declarations.has_field(key, group, kind, path)
     }
 
+    pub(crate) fn has_custom_resource(&self, key: &PodKey, kind: &ResourceKind) -> bool {
+        self.declarations.contains(key, kind)
+    }
+
     pub fn get(&self, key: &GroupKey) -> Option<&Group> {
         self.by_key.get(key)
     }

@@ -16,6 +16,8 @@ pub struct NodeInfo {
     pub labels: Labels,
     pub taints: Arc<[Taint]>,
     pub unschedulable: bool,
+    /// Its condition Ready is False or Unknown.
+    pub unready: bool,
     pub allocatable: Resources,
     pub pods_allocatable: i64,
     /// Name and size in bytes of every image on the node.
@@ -32,6 +34,11 @@ impl NodeInfo {
             labels: node.metadata.labels.clone(),
             taints: node.spec.taints.clone().into(),
             unschedulable: node.spec.unschedulable,
+            unready: node
+                .status
+                .conditions
+                .iter()
+                .any(|condition| &*condition.type_ == "Ready" && &*condition.status != "True"),
             allocatable: Resources::from_amounts(allocatable),
             pods_allocatable: pods,
             images: images(&node.status.images),
@@ -41,7 +48,7 @@ impl NodeInfo {
 
     /// Whether nothing is known to run on the node.
     pub fn is_not_ready(&self) -> bool {
-        self.taints.iter().any(|taint| NOT_READY.contains(&&*taint.key))
+        self.unready || self.taints.iter().any(|taint| NOT_READY.contains(&&*taint.key))
     }
 
     /// Whether new pods are kept off the node by hand.

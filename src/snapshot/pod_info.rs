@@ -27,6 +27,10 @@ pub struct PodInfo {
     pub preempted: bool,
     /// Its kubelet reports that it is not ready.
     pub unready: bool,
+    /// Its kubelet reports that it is ready. Without a report, a pod is neither ready nor unready.
+    pub ready: bool,
+    /// Its phase is Pending: not all its containers have started.
+    pub starting: bool,
     /// When it started, in seconds. A pod that has not started yet counts as the newest of all.
     pub started: u32,
     /// Succeeded and Failed pods hold nothing any more.
@@ -99,7 +103,9 @@ impl PodInfo {
             nominated_node: pod.status.nominated_node_name.clone(),
             terminating: pod.metadata.deletion_timestamp.is_some(),
             preempted: is_preempted(pod),
-            unready: pod.condition("Ready").is_some_and(|condition| &*condition.status == "False"),
+            unready: is_unready(pod),
+            ready: pod.condition("Ready").is_some_and(|condition| &*condition.status == "True"),
+            starting: &*pod.status.phase == "Pending",
             started: pod.status.start_time.map_or(u32::MAX, seconds),
             terminal: pod.is_terminal(),
             template: Arc::new(Template::of(pod)),
@@ -190,6 +196,14 @@ fn annotation_bytes(pod: &api::Pod) -> u32 {
 
 fn seconds(time: jiff::Timestamp) -> u32 {
     u32::try_from(time.as_second()).unwrap_or(0)
+}
+
+/// The condition Ready decides. Without it, the conditions that lead up to it do.
+fn is_unready(pod: &api::Pod) -> bool {
+    ["Ready", "ContainersReady", "Initialized"]
+        .into_iter()
+        .find_map(|type_| pod.condition(type_))
+        .is_some_and(|condition| &*condition.status != "True")
 }
 
 fn is_preempted(pod: &api::Pod) -> bool {

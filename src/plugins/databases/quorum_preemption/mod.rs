@@ -86,6 +86,7 @@ impl VictimPlugin for QuorumPreemption {
         Hint::queue_if(match event {
             ClusterEvent::PodPlaced(_) | ClusterEvent::PolicyChanged => true,
             ClusterEvent::PodUpdated { old, new } => old.unready && !new.unready,
+            ClusterEvent::NodeUpdated { old, new } => old.is_not_ready() && !new.is_not_ready(),
             _ => false,
         })
     }

@@ -1,0 +1,99 @@
+//! Facts that Quorate lacks to judge a database. A database with a gap is never shown as safe.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use super::domains::FailureDomains;
+use super::standing::levels_of;
+use crate::api::OwnerReference;
+use crate::groups::{Definition, GroupKey, ResourceKind};
+use crate::model::{CollectSorted, PodKey, Str, all_of};
+use crate::snapshot::{Group, NodeIndex, View};
+
+/// How many names a sentence lists before it only counts the rest.
+const NAMES_MAX: usize = 4;
+
+/// Something that is not known about a database.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Gap {
+    /// Members are bound to these nodes, which the cluster or the dump does not have.
+    Nodes(BTreeSet<Str>),
+    /// These nodes of members lack a label that other nodes have.
+    Label { key: Str, nodes: BTreeSet<Str> },
+    /// The object that declares the size of the database, and perhaps its rule, is missing.
+    CustomResource { resource: Str, sets_rule: bool },
+}
+
+impl Gap {
+    pub(super) fn all(
+        view: &View<'_>,
+        domains: &FailureDomains,
+        key: &GroupKey,
+        group: &Group,
+        definition: &Definition,
+    ) -> Vec<Self> {
+        let present = view.nodes().present();
+        let nodes_where = |is_affected: &dyn Fn(NodeIndex) -> bool| {
+            let names: BTreeSet<Str> = group
+                .voters()
+                .filter(|member| is_affected(member.node))
+                .map(|member| view.nodes().name(member.node).clone())
+                .collect_sorted();
+            (!names.is_empty()).then_some(names)
+        };
+
+        let mut gaps = Vec::new();
+        gaps.extend(nodes_where(&|node| !present.contains(node)).map(Self::Nodes));
+        for (level, _) in levels_of(definition, domains) {
+            let nodes = nodes_where(&|node| present.contains(node) && level.domain(node).is_none());
+            gaps.extend(nodes.map(|nodes| Self::Label { key: level.key.clone(), nodes }));
+        }
+        gaps.extend(missing_owner(view, key, group, definition));
+        gaps
+    }
+}
+
+impl fmt::Display for Gap {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let names = |names: &BTreeSet<Str>| all_of(names, NAMES_MAX);
+        match self {
+            Self::Nodes(nodes) if nodes.len() == 1 => write!(f, "node {} is missing", names(nodes)),
+            Self::Nodes(nodes) => write!(f, "nodes {} are missing", names(nodes)),
+            Self::Label { key, nodes } if nodes.len() == 1 => {
+                write!(f, "node {} has no label {key}", names(nodes))
+            }
+            Self::Label { key, nodes } => write!(f, "nodes {} have no label {key}", names(nodes)),
+            Self::CustomResource { resource, .. } => {
+                write!(f, "the custom resource that owns the pods ({resource}) is missing")
+            }
+        }
+    }
+}
+
+/// The custom resource that owns the members, if Quorate would read it and does not have it.
+fn missing_owner(
+    view: &View<'_>,
+    key: &GroupKey,
+    group: &Group,
+    definition: &Definition,
+) -> Option<Gap> {
+    let kind = &definition.size_from.as_ref()?.resource;
+    let sets_rule = definition.synchronous.is_some() || !definition.switched_rules.is_empty();
+    if definition.desired_size.is_some() && !sets_rule {
+        return None;
+    }
+
+    let groups = view.snapshot().groups();
+    let is_missing = group
+        .voters()
+        .flat_map(|member| groups.owners(&member.pod))
+        .filter(|owner| is_of_kind(owner, kind))
+        .map(|owner| PodKey::new(key.namespace.clone(), owner.name.clone()))
+        .any(|owner| !groups.has_custom_resource(&owner, kind));
+    is_missing.then(|| Gap::CustomResource { resource: kind.to_string().into(), sets_rule })
+}
+
+fn is_of_kind(owner: &OwnerReference, kind: &ResourceKind) -> bool {
+    owner.kind == kind.kind && owner.api_version.split('/').next() == Some(&*kind.group)
+}

@@ -1,0 +1,195 @@
+//! Whether a database serves without some of its pods.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use super::gaps::Gap;
+use super::health::{DownReason, Health};
+use super::standing::GroupStanding;
+use super::units::{Unit, UnitKind, Units, number};
+use crate::groups::Definition;
+use crate::model::{CollectSorted, Str, counted};
+use crate::snapshot::{Group, View};
+
+/// The state of a database that a question is about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum State {
+    /// Members that are down count as lost.
+    Now,
+    /// All members are healthy. A sick member still occupies its failure domain.
+    Placement,
+}
+
+/// Whether a database takes writes for all its data, after any automatic failover.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Serves {
+    Yes,
+    No(UnmetRequirement),
+    Unknown(Gap),
+}
+
+/// A database has fewer working units than it needs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct UnmetRequirement {
+    pub kind: UnitKind,
+    pub working: u32,
+    pub needed: u32,
+    pub size: u32,
+}
+
+/// Which voters, racks or hosts of a group work. A rack or a host works only if all its members do.
+#[derive(Clone, Debug)]
+pub struct Availability {
+    /// The voters that have a node and are down, by uid.
+    pub(crate) down: BTreeMap<Str, DownReason>,
+    /// The units that work.
+    pub(crate) up: Units,
+    /// The number of units that are missing or down.
+    pub(crate) lost: u32,
+    /// The units that have a member on a node, and do not work.
+    broken: BTreeSet<Unit>,
+    /// The broken units that may work after all, because only their node is missing.
+    doubtful: BTreeSet<Unit>,
+}
+
+impl Serves {
+    pub fn is_yes(&self) -> bool {
+        *self == Self::Yes
+    }
+
+    pub fn is_no(&self) -> bool {
+        matches!(self, Self::No(_))
+    }
+}
+
+impl fmt::Display for Serves {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Yes => f.write_str("it has the members that it needs"),
+            Self::No(UnmetRequirement { kind, working, needed, size }) => {
+                let all = counted(*size as usize, kind.singular());
+                write!(f, "it needs {needed} of {all} and has {working}")
+            }
+            Self::Unknown(gap) => gap.fmt(f),
+        }
+    }
+}
+
+impl Availability {
+    /// Only the units without a node are lost.
+    pub(super) fn of_placement(units: &Units) -> Self {
+        Self {
+            down: BTreeMap::new(),
+            up: units.clone(),
+            lost: units.size.saturating_sub(units.placed()),
+            broken: BTreeSet::new(),
+            doubtful: BTreeSet::new(),
+        }
+    }
+
+    pub(super) fn now(
+        view: &View<'_>,
+        group: &Group,
+        definition: &Definition,
+        units: &Units,
+    ) -> Self {
+        let mut broken = units.incomplete_racks(group, definition);
+        let missing = match units.kind {
+            UnitKind::Voters | UnitKind::Racks => {
+                units.missing(group, definition).saturating_sub(number(broken.len()))
+            }
+            // A missing member and the host that it would be on are the same loss.
+            UnitKind::Hosts => {
+                let voters = number(group.voters().count());
+                let members = group.size(definition).0.saturating_sub(voters);
+                members.max(units.size.saturating_sub(units.placed()))
+            }
+        };
+
+        let mut down = BTreeMap::new();
+        let mut doubtful = BTreeSet::new();
+        for (member, unit) in units.of_voters(group) {
+            let Health::Down(reason) = Health::of(view, &member.pod, member.node) else { continue };
+            down.insert(member.pod.uid.clone(), reason);
+            if reason == DownReason::NodeMissing {
+                doubtful.insert(unit);
+            } else {
+                broken.insert(unit);
+            }
+        }
+        doubtful.retain(|unit| !broken.contains(unit));
+        broken.extend(&doubtful);
+
+        // Members that leave because the database shrinks are no loss.
+        let leaving = number(group.voters().filter(|member| member.pod.terminating).count());
+        let surplus = units.placed().saturating_sub(units.size).min(leaving);
+        let lost = missing.saturating_add(number(broken.len())).saturating_sub(surplus);
+        Self { down, up: units.without(&broken), lost, broken, doubtful }
+    }
+}
+
+impl GroupStanding<'_> {
+    /// Whether the database serves without the pods with these uids.
+    pub fn serves_without(&self, state: State, uids: &BTreeSet<Str>) -> Serves {
+        let leaving = self.units_of(uids);
+        let (lost, doubtful) = match state {
+            State::Now => {
+                let doubtful = self.availability.doubtful.difference(&leaving).count();
+                (self.lost_with(&leaving), number(doubtful))
+            }
+            State::Placement => {
+                let waiting = self.pods.waiting.keys().filter(|uid| uids.contains(*uid));
+                (number(leaving.len() + waiting.count()), 0)
+            }
+        };
+
+        let Units { kind, size, tolerance, .. } = self.units;
+        let working = size.saturating_sub(lost);
+        if lost > tolerance {
+            let unmet = UnmetRequirement { kind, working, needed: self.needed(), size };
+            return self
+                .gaps
+                .iter()
+                .find(|gap| matches!(gap, Gap::Nodes(_)))
+                .filter(|_| lost.saturating_sub(doubtful) <= tolerance)
+                .map_or(Serves::No(unmet), |gap| Serves::Unknown(gap.clone()));
+        }
+
+        // A custom resource can make the rule stricter, with synchronous replicas or a consensus
+        // mode. Without it, Quorate assumes that a majority is enough.
+        self.gaps
+            .iter()
+            .find(|gap| matches!(gap, Gap::CustomResource { sets_rule: true, .. }))
+            .filter(|_| working <= size / 2)
+            .map_or(Serves::Yes, |gap| Serves::Unknown(gap.clone()))
+    }
+
+    /// Whether the database serves now.
+    pub fn serves(&self) -> Serves {
+        self.serves_without(State::Now, &BTreeSet::new())
+    }
+
+    /// Whether so many voters or racks are missing or down that the group has no quorum.
+    pub fn is_down(&self) -> bool {
+        self.availability.lost > self.units.tolerance
+    }
+
+    /// Whether the group has no quorum if these pods leave their nodes now.
+    pub fn stops_without(&self, leaving: &BTreeSet<Str>) -> bool {
+        self.lost_with(&self.units_of(leaving)) > self.units.tolerance
+    }
+
+    fn units_of(&self, uids: &BTreeSet<Str>) -> BTreeSet<Unit> {
+        self.units
+            .of_voters(&self.pods)
+            .filter(|(member, _)| uids.contains(&member.pod.uid))
+            .map(|(_, unit)| unit)
+            .collect_sorted()
+    }
+
+    /// The number of lost units if these fail too.
+    fn lost_with(&self, units: &BTreeSet<Unit>) -> u32 {
+        let Availability { lost, broken, .. } = &self.availability;
+        lost.saturating_add(number(units.difference(broken).count()))
+    }
+}
