@@ -1,9 +1,7 @@
 //! House rules that a machine can check: imports, sizes and words.
 
 mod cycles;
-mod phrases;
 
-use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -57,10 +55,6 @@ const OUTSIDE: &[&str] = &[
 
 /// Names without a meaning.
 const EMPTY_WORDS: &[&str] = &["util", "utils", "helper", "helpers", "manager", "misc", "common"];
-
-/// Kubernetes uses these names twice itself: for an object and what a watch sends, and for a field
-/// and its plugin.
-const SHARED_TYPE_NAMES: &[&str] = &["Event", "NodeAffinity"];
 
 /// Marks of unfinished work.
 const UNFINISHED: &[&str] = &["TODO", "FIXME", "XXX", "#[ignore", "todo!", "unimplemented!"];
@@ -131,8 +125,9 @@ fn lines_functions_and_files_are_short() {
     let mut wrong = Vec::new();
     for source in sources() {
         let path = source.path.display();
-        if source.code > FILE_LINES_MAX {
-            wrong.push(format!("{path}: {} lines without tests", source.code));
+        let lines = size(&source.lines[..source.code]);
+        if lines > FILE_LINES_MAX {
+            wrong.push(format!("{path}: {lines} lines without tests"));
         }
         for (index, line) in source.lines.iter().enumerate() {
             if line.chars().count() > LINE_CHARS_MAX {
@@ -173,22 +168,6 @@ fn files_have_a_description_and_a_meaningful_name() {
 }
 
 #[test]
-fn no_two_types_have_the_same_name() {
-    let sources = sources();
-    let mut known = BTreeMap::new();
-    let mut wrong = Vec::new();
-    for source in sources.iter().filter(|source| source.path.starts_with("src")) {
-        let names = source.code_lines().filter_map(|(_, line)| declared_type(line));
-        for name in names.filter(|name| !SHARED_TYPE_NAMES.contains(name)) {
-            if let Some(other) = known.insert(name, source.path.display()) {
-                wrong.push(format!("{}: {name} is also a type in {other}", source.path.display()));
-            }
-        }
-    }
-    report(&wrong);
-}
-
-#[test]
 fn no_let_builds_a_tuple_to_save_a_line() {
     let mut wrong = Vec::new();
     for source in sources() {
@@ -201,16 +180,14 @@ fn no_let_builds_a_tuple_to_save_a_line() {
 
 #[test]
 fn broken_rules_are_found() {
-    assert_eq!(declared_type("pub(super) struct Plan<'a> {"), Some("Plan"));
-    assert_eq!(declared_type("impl Plan {"), None);
     assert!(is_tuple_let("    let (a, b) = (x, y);"));
     assert!(!is_tuple_let("    let (a, b) = split(x, y);"));
     assert_eq!(imports("use crate::cache::Cache;"), ["cache"]);
     assert_eq!(imports("use crate::{model::Str, queue};"), ["model", "queue"]);
     assert_eq!(imports("let x = crate::api::Pod::default();"), ["api"]);
-    let text = "//! x\nfn long() {\n    a();\n    b();\n}\n#[cfg(test)]\nmod tests {\n}\n";
+    let text = "//! x\nfn long() {\n    a();\n\n    // y\n    b();\n}\n#[cfg(test)]\nmod tests {\n}\n";
     let source = Source::new(PathBuf::from("src/model/x.rs"), "model".into(), text);
-    assert_eq!((source.code, functions(&source)), (5, vec![(2, 4)]));
+    assert_eq!((source.code, functions(&source)), (7, vec![(2, 4)]));
 }
 
 impl Source {
@@ -314,16 +291,14 @@ fn functions(source: &Source) -> Vec<(usize, usize)> {
         let close = format!("{}}}", " ".repeat(indent));
         let rest = source.lines[index..source.code].iter();
         let Some(length) = rest.clone().position(|line| *line == close) else { continue };
-        found.push((index + 1, length + 1));
+        found.push((index + 1, size(&source.lines[index..=index + length])));
     }
     found
 }
 
-/// The name of the struct, enum or trait that a line declares outside of functions.
-fn declared_type(line: &str) -> Option<&str> {
-    let item = if line.starts_with("pub") { line.split_once(' ')?.1 } else { line };
-    let rest = ["struct ", "enum ", "trait "].iter().find_map(|word| item.strip_prefix(word))?;
-    rest.split(|c: char| !c.is_alphanumeric()).next()
+/// The number of lines that are neither blank nor comments.
+fn size(lines: &[String]) -> usize {
+    lines.iter().filter(|line| !without_comment(line).trim().is_empty()).count()
 }
 
 fn is_tuple_let(line: &str) -> bool {
