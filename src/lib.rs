@@ -26,6 +26,7 @@ pub mod report;
 pub mod scheduler;
 pub mod sim;
 pub mod snapshot;
+pub mod steps;
 pub mod telemetry;
 pub mod testing;
 pub mod watch;

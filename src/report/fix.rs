@@ -1,8 +1,8 @@
 //! The text of `quorate fix`: what is wrong, the changes, and what the API server says about them.
 
 use super::invocation::Invocation;
-use super::plan::sentence;
 use super::screen::{Screen, Tone};
+use super::steps::sentence;
 use crate::analysis::audit::{Finding, Operation};
 
 /// For the text and the commands of a numbered step.

@@ -1,5 +1,7 @@
 //! How the user calls this program, so that commands in the output work when copied.
 
+use crate::steps::{Command, quote};
+
 /// What commands of this program start with in results, which do not know how the user calls it.
 const OWN: &str = "quorate ";
 
@@ -24,6 +26,27 @@ impl Invocation {
         [self.program.clone()].into_iter().chain(quoted).collect::<Vec<_>>().join(" ")
     }
 
+    /// The flags that point kubectl at the same cluster, with their values.
+    pub(crate) fn connection(&self) -> Vec<String> {
+        self.cluster
+            .chunks(2)
+            .filter(|flag| matches!(flag[0].as_str(), "--context" | "--kubeconfig"))
+            .flatten()
+            .cloned()
+            .collect()
+    }
+
+    /// The command of a step, for the same cluster.
+    pub(crate) fn line(&self, command: &Command) -> String {
+        if let Some(arguments) = command.own_arguments() {
+            return self.command(arguments);
+        }
+
+        let mut command = command.clone();
+        command.connect(&self.connection());
+        command.to_string()
+    }
+
     /// A command of a result, so that it works when copied.
     pub fn complete(&self, command: &str) -> String {
         match command.strip_prefix(OWN) {
@@ -38,15 +61,6 @@ impl Invocation {
     }
 }
 
-/// An argument as a shell reads it.
-fn quote(argument: &str) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./=:,@%+".contains(c);
-    match !argument.is_empty() && argument.chars().all(is_plain) {
-        true => argument.to_owned(),
-        false => format!("'{}'", argument.replace('\'', r"'\''")),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -55,7 +69,7 @@ mod tests {
     fn a_command_reads_the_same_cluster() {
         let dump = ["--snapshot".to_owned(), "my dump's.json".to_owned()];
         let invocation = Invocation::new("kubectl quorate", dump.to_vec());
-        let expected = r"kubectl quorate fix shop/db --snapshot 'my dump'\''s.json'";
+        let expected = r#"kubectl quorate fix shop/db --snapshot "my dump's.json""#;
         assert_eq!(invocation.command(["fix", "shop/db"]), expected);
         assert_eq!(invocation.complete("quorate fix shop/db"), expected);
         assert_eq!(invocation.complete("kubectl get pods"), "kubectl get pods");

@@ -13,6 +13,7 @@ pub mod page;
 mod plan;
 mod sarif;
 mod screen;
+mod steps;
 mod table;
 mod why;
 

@@ -7,6 +7,7 @@ use super::grid::grid;
 use super::headline::headline;
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
+use super::steps::sentence;
 use crate::analysis::plan::{Move, Plan, Remaining};
 use crate::model::{CollectSorted, any_of};
 use crate::placement::map::{Database, Map};
@@ -153,19 +154,5 @@ impl PlanText<'_> {
     fn commands<'c>(&self, commands: impl IntoIterator<Item = &'c String>) -> String {
         let commands = commands.into_iter().map(|command| self.invocation.complete(command));
         commands.map(|command| format!("{INDENT}{command}\n")).collect()
-    }
-}
-
-/// With a capital letter and a full stop. JSON at the end gets none, so that it can be copied, and
-/// the names of pods stay as they are.
-pub(super) fn sentence(text: &str) -> String {
-    let stop = if text.ends_with(']') { "" } else { "." };
-    let word = text.split(' ').next().unwrap_or_default();
-    let is_name = word.contains(['-', '.']) || word.contains(|c: char| c.is_ascii_digit());
-    let mut letters = text.chars();
-    match letters.next() {
-        Some(first) if !is_name => format!("{}{}{stop}", first.to_uppercase(), letters.as_str()),
-        Some(_) => format!("{text}{stop}"),
-        None => String::new(),
     }
 }

@@ -15,6 +15,7 @@ const FOR_ALL: &[&str] = &["metrics", "planted", "telemetry"];
 /// The modules without I/O, clocks and random numbers.
 const CORE: &[&str] = &[
     "model",
+    "steps",
     "api",
     "watch",
     "lease",
@@ -185,7 +186,8 @@ fn broken_rules_are_found() {
     assert_eq!(imports("use crate::cache::Cache;"), ["cache"]);
     assert_eq!(imports("use crate::{model::Str, queue};"), ["model", "queue"]);
     assert_eq!(imports("let x = crate::api::Pod::default();"), ["api"]);
-    let text = "//! x\nfn long() {\n    a();\n\n    // y\n    b();\n}\n#[cfg(test)]\nmod tests {\n}\n";
+    let text =
+        "//! x\nfn long() {\n    a();\n\n    // y\n    b();\n}\n#[cfg(test)]\nmod tests {\n}\n";
     let source = Source::new(PathBuf::from("src/model/x.rs"), "model".into(), text);
     assert_eq!((source.code, functions(&source)), (7, vec![(2, 4)]));
 }

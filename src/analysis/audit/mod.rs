@@ -19,6 +19,7 @@ mod placed;
 mod racks;
 mod relocations;
 mod remedies;
+mod remedy;
 mod report;
 mod selectors;
 mod shortfalls;

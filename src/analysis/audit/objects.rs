@@ -168,7 +168,7 @@ pub(super) fn changed(
         commands: command.into_iter().collect(),
         resource: Some(target.to_string()),
         field: Some(field.clone()),
-        starts: Vec::new(),
+        ..Remedy::default()
     }
 }
 

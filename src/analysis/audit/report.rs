@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use super::field_change::FieldChange;
+pub use super::remedy::Remedy;
 use super::unknown::Unknown;
 use super::words;
 use crate::groups::{Mode, Primary, Rule, Source};
@@ -140,26 +140,6 @@ pub struct Drain {
     /// The PodDisruptionBudget with its namespace, or those that select the same pod.
     pub blocked_by: String,
     pub because: String,
-}
-
-/// What to do about a finding.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "camelCase")]
-pub struct Remedy {
-    /// What to do, in a sentence.
-    pub text: String,
-    /// Commands that do it, one line each, with the names of this cluster.
-    pub commands: Vec<String>,
-    /// The object to change, by kind and name.
-    pub resource: Option<String>,
-    /// The path of the field to change in that object.
-    pub field: Option<Str>,
-    /// The number of commands before the second step, before the third one, and so on.
-    #[serde(skip)]
-    pub starts: Vec<usize>,
-    /// The new values, if they are known. `quorate fix` makes a patch of them.
-    #[serde(skip)]
-    pub change: Option<FieldChange>,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -301,13 +281,6 @@ pub struct LostGroup {
     /// What the numbers count: `member`, `rack` or `host`.
     #[serde(skip)]
     pub unit: &'static str,
-}
-
-impl From<String> for Remedy {
-    /// Advice that is only a sentence.
-    fn from(text: String) -> Self {
-        Self { text, ..Self::default() }
-    }
 }
 
 impl Finding {

@@ -1,0 +1,71 @@
+//! Prints steps: what to do, and then the commands as one list that stops at the first failure.
+
+use super::invocation::Invocation;
+use super::screen::Screen;
+use crate::steps::{Action, Step};
+
+/// Prints steps for one screen and one cluster.
+#[derive(Clone, Copy)]
+pub(super) struct StepsText<'a> {
+    pub invocation: &'a Invocation,
+    pub screen: &'a Screen,
+    pub indent: &'a str,
+}
+
+impl StepsText<'_> {
+    /// Numbered sentences with their commands. A manual step ends a list of commands.
+    pub(super) fn numbered(&self, steps: &[Step]) -> String {
+        let inner = format!("{}   ", self.indent);
+        let mut numbers = 1..;
+        let mut text = String::new();
+
+        for run in steps.chunk_by(|step, next| !step.is_manual() && !next.is_manual()) {
+            for (step, number) in run.iter().zip(&mut numbers) {
+                let prefix = format!("{}{number}. ", self.indent);
+                let wrapped = self.screen.wrap(&" ".repeat(prefix.len()), &sentence(&step.text));
+                text += &format!("{prefix}{}", wrapped.trim_start());
+            }
+            text += &StepsText { indent: &inner, ..*self }.commands(run);
+        }
+        text
+    }
+
+    /// The commands alone, one on each line. If one fails, the shell skips the rest and takes back
+    /// what would be left behind.
+    pub(super) fn commands(&self, steps: &[Step]) -> String {
+        let indent = self.indent;
+        let line = |command| self.invocation.line(command);
+        let commands: Vec<String> =
+            steps.iter().flat_map(|step| &step.commands).map(line).collect();
+        let undo: Vec<String> = steps.iter().flat_map(|step| &step.undo).map(line).collect();
+
+        let mut text = commands.join(&format!(" &&\n{indent}"));
+        if !undo.is_empty() {
+            text += &format!(" ||\n{indent}{{ {}; false; }}", undo.join("; "));
+        }
+        if !text.is_empty() {
+            text = format!("{indent}{text}\n");
+        }
+
+        for step in steps {
+            if let Action::Manual { hints } = &step.action {
+                text.extend(hints.iter().map(|hint| format!("{indent}# {}\n", line(hint))));
+            }
+        }
+        text
+    }
+}
+
+/// With a capital letter and a full stop. JSON at the end gets none, so that it can be copied, and
+/// the names of pods stay as they are.
+pub(super) fn sentence(text: &str) -> String {
+    let stop = if text.ends_with(']') { "" } else { "." };
+    let word = text.split(' ').next().unwrap_or_default();
+    let is_name = word.contains(['-', '.']) || word.contains(|c: char| c.is_ascii_digit());
+    let mut letters = text.chars();
+    match letters.next() {
+        Some(first) if !is_name => format!("{}{}{stop}", first.to_uppercase(), letters.as_str()),
+        Some(_) => format!("{text}{stop}"),
+        None => String::new(),
+    }
+}

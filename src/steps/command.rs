@@ -1,0 +1,163 @@
+//! A command line, built from arguments.
+
+use std::fmt;
+
+use serde::{Serialize, Serializer};
+
+use super::text::{printable, quote};
+
+const KUBECTL: &str = "kubectl";
+const QUORATE: &str = "quorate";
+
+/// A command that users copy. It is displayed and serialized as one quoted line.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Command {
+    program: &'static str,
+    arguments: Vec<Argument>,
+    /// The flags that select the cluster.
+    connection: Vec<String>,
+    stdin: Option<String>,
+    /// Runs if this command fails.
+    fallback: Option<Box<Command>>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Argument {
+    text: String,
+    /// It names an object, and must not be read as a flag.
+    is_operand: bool,
+}
+
+impl Command {
+    /// `kubectl` with the words of a subcommand, such as `rollout status`.
+    pub(crate) fn kubectl(subcommand: &'static str) -> Self {
+        Self::new(KUBECTL).args(subcommand.split_whitespace())
+    }
+
+    /// A subcommand of this program.
+    pub(crate) fn quorate(subcommand: &'static str) -> Self {
+        Self::new(QUORATE).args(subcommand.split_whitespace())
+    }
+
+    pub(crate) fn new(program: &'static str) -> Self {
+        Self { program, arguments: Vec::new(), connection: Vec::new(), stdin: None, fallback: None }
+    }
+
+    /// Adds words that may be flags. Text from the cluster goes into [`Self::operand`].
+    pub(crate) fn args(mut self, words: impl IntoIterator<Item = impl fmt::Display>) -> Self {
+        let argument = |text: String| Argument { text, is_operand: false };
+        self.arguments.extend(words.into_iter().map(|word| argument(word.to_string())));
+        self
+    }
+
+    pub(crate) fn flag(self, name: &'static str, value: impl fmt::Display) -> Self {
+        self.args([name]).args([value])
+    }
+
+    pub(crate) fn namespace(self, namespace: &str) -> Self {
+        self.flag("--namespace", namespace)
+    }
+
+    /// Adds a word that is no flag, even if it starts with a dash.
+    pub(crate) fn operand(mut self, word: impl fmt::Display) -> Self {
+        self.arguments.push(Argument { text: word.to_string(), is_operand: true });
+        self
+    }
+
+    pub(crate) fn operands(self, words: impl IntoIterator<Item = impl fmt::Display>) -> Self {
+        words.into_iter().fold(self, Self::operand)
+    }
+
+    /// Adds `kind/name`.
+    pub(crate) fn object(self, kind: &str, name: &str) -> Self {
+        self.operand(format_args!("{kind}/{name}"))
+    }
+
+    pub(crate) fn stdin(self, text: impl fmt::Display) -> Self {
+        Self { stdin: Some(text.to_string()), ..self }
+    }
+
+    pub(crate) fn or_else(self, fallback: Self) -> Self {
+        Self { fallback: Some(Box::new(fallback)), ..self }
+    }
+
+    /// The arguments, if this is a command of Quorate.
+    pub(crate) fn own_arguments(&self) -> Option<Vec<&str>> {
+        (self.program == QUORATE).then(|| self.words())
+    }
+
+    pub(crate) fn connect(&mut self, flags: &[String]) {
+        self.connection = flags.to_vec();
+        if let Some(fallback) = &mut self.fallback {
+            fallback.connect(flags);
+        }
+    }
+
+    /// The arguments. If an operand looks like a flag, all operands follow `--`.
+    fn words(&self) -> Vec<&str> {
+        let all = self.arguments.iter();
+        if !all.clone().any(|word| word.is_operand && word.text.starts_with('-')) {
+            return all.map(|word| word.text.as_str()).collect();
+        }
+
+        let others = all.clone().filter(|word| !word.is_operand).map(|word| word.text.as_str());
+        let operands = all.filter(|word| word.is_operand).map(|word| word.text.as_str());
+        others.chain(["--"]).chain(operands).collect()
+    }
+}
+
+impl fmt::Display for Command {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut words = self.words();
+        let end_of_flags = words.iter().position(|word| *word == "--").unwrap_or(words.len());
+        words.splice(end_of_flags..end_of_flags, self.connection.iter().map(String::as_str));
+        words.insert(0, self.program);
+        let mut line = words.into_iter().map(quote).collect::<Vec<_>>().join(" ");
+
+        if let Some(stdin) = &self.stdin {
+            // The `echo` of some shells interprets backslashes.
+            let print = if printable(stdin).contains('\\') { "printf %s" } else { "echo" };
+            line = format!("{print} {} | {line}", quote(stdin));
+        }
+
+        match &self.fallback {
+            Some(fallback) => write!(f, "{{ {line} || {fallback}; }}"),
+            None => f.write_str(&line),
+        }
+    }
+}
+
+impl Serialize for Command {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_shell_passes_each_argument_on_unchanged() {
+        for text in ["$(echo x)", "`echo x`", "it's", "a \"b\" \\n", "*", "~", "a;b", "!x", "", "#"]
+        {
+            let line = Command::new("printf").args(["[%s]"]).operand(text).to_string();
+            let output = std::process::Command::new("sh").args(["-c", &line]).output().unwrap();
+            assert_eq!(String::from_utf8(output.stdout).unwrap(), format!("[{text}]"), "{line}");
+        }
+    }
+
+    #[test]
+    fn a_name_is_never_a_flag() {
+        let mut command = Command::kubectl("delete").operand("--all").namespace("shop");
+        command.connect(&["--context".into(), "my cluster".into()]);
+        let expected = "kubectl delete --namespace shop --context 'my cluster' -- --all";
+        assert_eq!(command.to_string(), expected);
+    }
+
+    #[test]
+    fn a_command_has_no_control_characters() {
+        let line = Command::kubectl("get").operand("a\n\u{1b}[2J\0").stdin("\r").to_string();
+        assert!(!line.contains(char::is_control), "{line:?}");
+    }
+}

@@ -1,0 +1,107 @@
+//! The steps and commands that much advice has in common.
+
+use serde_json::json;
+
+use super::{Action, Command, Step, url_segment};
+use crate::model::{PodKey, Str};
+
+/// How long a command waits. A member may have to copy its data in this time.
+pub(crate) const WAIT_MAX: &str = "60m";
+
+/// The taint that keeps new pods off nodes where a cordon would do more.
+const CLOSED: &str = "quorate.dev/closed:NoSchedule";
+
+impl Step {
+    pub(crate) fn manual(text: impl Into<String>) -> Self {
+        Self::new(Action::Manual { hints: Vec::new() }, text)
+    }
+
+    pub(crate) fn inspect(text: impl Into<String>, command: Command) -> Self {
+        Self::new(Action::Inspect, text).with([command])
+    }
+
+    /// Creates or changes an object without restarting a pod.
+    pub(crate) fn patch(text: impl Into<String>, command: Command) -> Self {
+        Self::new(Action::Patch { restarts: Vec::new(), spec: None }, text).with([command])
+    }
+
+    /// Waits for something other than a pod that an earlier step has evicted.
+    pub(crate) fn wait(text: impl Into<String>) -> Self {
+        Self::new(Action::Wait { ready: Vec::new() }, text)
+    }
+
+    /// Evicts a pod, and waits until it has left its node `from`, if it has one.
+    pub(crate) fn evict(pod: &PodKey, from: Option<&str>, to: Option<Str>) -> Self {
+        let action = Action::Evict { namespace: pod.namespace.clone(), pod: pod.name.clone(), to };
+        Self::new(action, format!("evict pod {}", pod.name))
+            .with([Command::evict(pod)])
+            .with(from.map(|node| Command::wait_until_gone(pod, node)))
+    }
+
+    /// The steps that cordon nodes and uncordon them.
+    pub(crate) fn cordon(nodes: &[Str]) -> [Self; 2] {
+        let names = nodes.join(" ");
+        Self::closing(
+            nodes,
+            (format!("cordon {names}"), Command::kubectl("cordon").operands(nodes)),
+            (format!("uncordon {names}"), Command::kubectl("uncordon").operands(nodes)),
+        )
+    }
+
+    /// The steps that taint nodes and remove the taint.
+    pub(crate) fn taint(nodes: &[Str]) -> [Self; 2] {
+        let command = Command::kubectl("taint nodes").operands(nodes);
+        Self::closing(
+            nodes,
+            (format!("taint {}", nodes.join(" ")), command.clone().operand(CLOSED)),
+            ("remove the taint".to_owned(), command.operand(format_args!("{CLOSED}-"))),
+        )
+    }
+
+    fn closing(nodes: &[Str], close: (String, Command), open: (String, Command)) -> [Self; 2] {
+        let undo = Some(open.1.clone());
+        let step = |(text, command): (String, Command), remove: bool| {
+            Self::new(Action::Taint { nodes: nodes.to_vec(), remove }, text).with([command])
+        };
+        [Self { undo, ..step(close, false) }, step(open, true)]
+    }
+}
+
+impl Command {
+    /// Asks the Eviction API, for which kubectl has no subcommand. Fails if a budget refuses.
+    pub(crate) fn evict(pod: &PodKey) -> Self {
+        Self::eviction(pod, "")
+    }
+
+    /// Fails if a budget would refuse the eviction, and changes nothing.
+    pub(crate) fn try_eviction(pod: &PodKey) -> Self {
+        Self::eviction(pod, "?dryRun=All")
+    }
+
+    fn eviction(pod: &PodKey, query: &str) -> Self {
+        let [namespace, name] = [&pod.namespace, &pod.name].map(|text| url_segment(text));
+        let path = format!("/api/v1/namespaces/{namespace}/pods/{name}/eviction{query}");
+        let body =
+            json!({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod.name}});
+        Self::kubectl("create").flag("--raw", path).flag("-f", "-").stdin(body)
+    }
+
+    /// Waits for `create`, `condition=Ready` or another condition of `kubectl wait`.
+    pub(crate) fn wait_for(pod: &PodKey, condition: &str) -> Self {
+        Self::kubectl("wait")
+            .namespace(&pod.namespace)
+            .object("pod", &pod.name)
+            .flag("--for", condition)
+            .flag("--timeout", WAIT_MAX)
+    }
+
+    /// Selects by node, because a successor with the same name may exist already.
+    pub(crate) fn wait_until_gone(pod: &PodKey, node: &str) -> Self {
+        Self::kubectl("wait")
+            .namespace(&pod.namespace)
+            .operand("pod")
+            .flag("--field-selector", format!("metadata.name={},spec.nodeName={node}", pod.name))
+            .flag("--for", "delete")
+            .flag("--timeout", WAIT_MAX)
+    }
+}

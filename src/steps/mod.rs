@@ -1,0 +1,111 @@
+//! Advice as values: typed steps, and the commands that carry them out.
+//!
+//! `analysis/safety` replays the [`Action`] of each step before anybody sees it.
+
+mod command;
+mod constructors;
+mod text;
+
+use serde::Serialize;
+use serde_json::Value;
+
+pub use self::command::Command;
+pub(crate) use self::constructors::WAIT_MAX;
+pub(crate) use self::text::{printable, quote, url_segment};
+use crate::model::Str;
+
+/// One thing to do.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Step {
+    #[serde(flatten)]
+    pub action: Action,
+    /// What to do, as a sentence without its capital letter and its full stop.
+    pub text: String,
+    /// Each command runs only if the one before it has succeeded.
+    pub commands: Vec<Command>,
+    /// What takes the step back if a later command fails.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub undo: Option<Command>,
+}
+
+/// What a step does to the cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(tag = "kind", rename_all = "camelCase")]
+#[non_exhaustive]
+pub enum Action {
+    /// A pod leaves through the Eviction API, and its controller creates it again.
+    Evict {
+        namespace: Str,
+        pod: Str,
+        /// The node that the new pod is expected on.
+        to: Option<Str>,
+    },
+    /// An object is created or changed.
+    Patch {
+        /// The uids of the pods that restart because of it, one at a time.
+        #[serde(skip)]
+        restarts: Vec<Str>,
+        /// What changes in the spec of these pods, as a JSON Merge Patch, if it is known.
+        #[serde(skip)]
+        spec: Option<Value>,
+    },
+    /// New pods are kept off nodes by a cordon or a taint, or are allowed there again.
+    Taint { nodes: Vec<Str>, remove: bool },
+    /// Nothing happens until a condition holds.
+    Wait {
+        /// The uids of the pods whose successors are ready afterwards.
+        #[serde(skip)]
+        ready: Vec<Str>,
+    },
+    /// A member gives up its volumes, and copies the data from the other members.
+    ReplaceVolume { namespace: Str, pod: Str, to: Option<Str> },
+    /// A program runs in a pod.
+    Exec,
+    /// The commands only show something.
+    Inspect,
+    /// A person has to decide or act. Later steps wait for that.
+    Manual {
+        /// What the person may use for it. These are printed as comments.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        hints: Vec<Command>,
+    },
+}
+
+impl Step {
+    pub(crate) fn new(action: Action, text: impl Into<String>) -> Self {
+        Self { action, text: text.into(), commands: Vec::new(), undo: None }
+    }
+
+    pub(crate) fn with(mut self, commands: impl IntoIterator<Item = Command>) -> Self {
+        self.commands.extend(commands);
+        self
+    }
+
+    pub(crate) fn is_manual(&self) -> bool {
+        matches!(self.action, Action::Manual { .. })
+    }
+}
+
+/// Points all commands at one cluster. `flags` are `--context` and `--kubeconfig` with their values.
+pub(crate) fn connect(steps: &mut [Step], flags: &[String]) {
+    for step in steps {
+        let hints = match &mut step.action {
+            Action::Manual { hints } => hints.as_mut_slice(),
+            _ => &mut [],
+        };
+        for command in step.commands.iter_mut().chain(&mut step.undo).chain(hints) {
+            command.connect(flags);
+        }
+    }
+}
+
+/// The commands of all steps, one line each.
+pub(crate) fn lines(steps: &[Step]) -> Vec<String> {
+    steps.iter().flat_map(|step| &step.commands).map(Command::to_string).collect()
+}
+
+/// All steps in one sentence.
+pub(crate) fn summary(steps: &[Step]) -> String {
+    steps.iter().map(|step| step.text.as_str()).collect::<Vec<_>>().join("; then ")
+}
