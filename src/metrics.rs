@@ -12,7 +12,9 @@ use prometheus::{
     exponential_buckets,
 };
 
-pub use self::exposure::{ClusterFigures, LevelFigures, degraded_placement, exposure};
+pub use self::exposure::{
+    ClusterFigures, LevelFigures, degraded_placement, exposure, group_health,
+};
 
 /// The process's metrics.
 static METRICS: LazyLock<Metrics> = LazyLock::new(Metrics::new);

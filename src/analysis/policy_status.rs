@@ -27,6 +27,12 @@ pub struct Figures {
     groups: u32,
     members: u32,
     lost_by_one_domain: u32,
+    /// The other groups that are not known to be safe.
+    unproven: u32,
+    /// Why the first group that is down does not serve.
+    down: Option<String>,
+    /// What is not known about the first group with a gap.
+    unknown: Option<String>,
     degraded: Vec<DegradedLevel>,
     worst: Vec<GroupAtRisk>,
 }
@@ -178,8 +184,7 @@ pub fn status(
     problem: Option<&PolicyProblem>,
     now: jiff::Timestamp,
 ) -> PlacementPolicyStatus {
-    let condition = |type_: &str, holds: bool, reason: &str, message: String| {
-        let status = if holds { "True" } else { "False" };
+    let condition = |type_: &str, status: &str, reason: &str, message: String| {
         let old = before.conditions.iter().find(|old| &*old.type_ == type_);
         let since = old.filter(|old| &*old.status == status).and_then(|o| o.last_transition_time);
         PolicyCondition {
@@ -192,27 +197,31 @@ pub fn status(
         }
     };
     let ready = match problem {
-        None => condition("Ready", true, "InEffect", "the policy is in effect".to_owned()),
-        Some(problem) => condition("Ready", false, problem.reason(), problem.to_string()),
+        None => condition("Ready", "True", "InEffect", "the policy is in effect".to_owned()),
+        Some(problem) => condition("Ready", "False", problem.reason(), problem.to_string()),
     };
-    let degraded = match figures.degraded.first() {
-        None => {
-            condition("Degraded", false, "Spread", "all groups are spread as required".to_owned())
+    let degraded = match (figures.degraded.first(), &figures.unknown) {
+        (None, Some(gap)) => condition("Degraded", "Unknown", "Incomplete", gap.clone()),
+        (None, None) => {
+            condition("Degraded", "False", "Spread", "all groups are spread as required".to_owned())
         }
-        Some(DegradedLevel { group, level }) => {
+        (Some(DegradedLevel { group, level }), _) => {
             let message = format!("{group} is not spread over {level}; status.degraded lists all");
-            condition("Degraded", true, "NotSpread", message)
+            condition("Degraded", "True", "NotSpread", message)
         }
     };
+    let down = figures.down.clone().map(|why| condition("Unavailable", "True", "NoQuorum", why));
+
+    let at_risk = figures.lost_by_one_domain.saturating_add(figures.unproven);
     PlacementPolicyStatus {
         observed_generation: meta.generation,
         groups: figures.groups,
         members: figures.members,
-        tolerant: figures.groups.saturating_sub(figures.lost_by_one_domain),
-        at_risk: figures.lost_by_one_domain,
+        tolerant: figures.groups.saturating_sub(at_risk),
+        at_risk,
         degraded: figures.degraded.clone(),
         worst: figures.worst.iter().map(|risk| risk.group.clone()).collect(),
-        conditions: vec![ready, degraded],
+        conditions: [ready, degraded].into_iter().chain(down).collect(),
     }
 }
 
@@ -228,9 +237,20 @@ impl Figures {
             let level = level.key.clone();
             DegradedLevel { group, level }
         }));
+
+        let serves = standing.serves();
+        if serves.is_no() {
+            self.down.get_or_insert_with(|| format!("{name} has no quorum: {serves}"));
+        }
+        if let Some(gap) = standing.gaps.first() {
+            self.unknown.get_or_insert_with(|| format!("{name}: {gap}"));
+        }
+
         if let Some(risk) = GroupAtRisk::of(standing, name) {
             self.lost_by_one_domain = self.lost_by_one_domain.saturating_add(1);
             self.worst.push(risk);
+        } else if serves.is_no() || !standing.gaps.is_empty() {
+            self.unproven = self.unproven.saturating_add(1);
         }
     }
 }
@@ -243,7 +263,7 @@ impl GroupAtRisk {
         let all = levels.chain([(&declared, &standing.lost_by_declared)]);
         let (rank, (level, lost_by)) = all.enumerate().find(|(_, (_, lost))| !lost.is_empty())?;
         Some(Self {
-            untolerant: standing.tolerance == 0,
+            untolerant: !standing.is_tolerant(),
             rank,
             lost_by: lost_by.len(),
             group: WorstGroup {

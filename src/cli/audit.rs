@@ -10,7 +10,7 @@ use clap::ValueEnum;
 use super::cluster::{Cluster, ScopeArgs, snapshot, warn};
 use super::terminal::screen;
 use super::{FOUND, print, print_json};
-use crate::analysis::audit::{Acceptances, AuditQuestion, AuditReport, Loss, audit};
+use crate::analysis::audit::{Acceptances, AuditQuestion, AuditReport, Gate, Loss, audit};
 use crate::framework::Framework;
 use crate::groups::built_in;
 use crate::model::{Str, yaml_problem};
@@ -19,7 +19,7 @@ use crate::placement::FailureDomains;
 use crate::placement::map::Map;
 use crate::plugins::registry;
 use crate::report::page::HtmlPage;
-use crate::report::{Overview, headline, junit, sarif};
+use crate::report::{Overview, headline_now, junit, junit_failing_on, sarif};
 use crate::sim::placer::{Placer, PlacerSettings};
 
 #[derive(Debug, clap::Args)]
@@ -36,6 +36,9 @@ pub struct AuditArgs {
     /// reason, such as `shop/queue: moves in March`.
     #[arg(long, value_name = "FILE")]
     accept: Option<PathBuf>,
+    /// What makes the exit code 1. Separate several with commas. The default is `risk`.
+    #[arg(long, value_enum, value_delimiter = ',', value_name = "WHAT")]
+    fail_on: Vec<Gate>,
     /// The seed for sampled results.
     #[arg(long, default_value_t = 0)]
     seed: u64,
@@ -87,11 +90,13 @@ pub fn run(args: &AuditArgs) -> anyhow::Result<ExitCode> {
     match args.output {
         AuditFormat::Json => print_json(report)?,
         AuditFormat::Html => {
-            let page = HtmlPage::new(&headline(map), &source, map, &report.findings);
-            print(&page.render()?)?;
+            let page =
+                HtmlPage::new(&headline_now(map, &report.health), &source, map, &report.findings);
+            print(&page.with_health(&report.health).render()?)?;
         }
         AuditFormat::Sarif => print_json(&sarif(report, &source))?,
-        AuditFormat::Junit => print(&junit(report)?)?,
+        AuditFormat::Junit if args.fail_on.is_empty() => print(&junit(report)?)?,
+        AuditFormat::Junit => print(&junit_failing_on(report, &args.fail_on)?)?,
         AuditFormat::Text => {
             let overview = Overview {
                 map,
@@ -103,10 +108,11 @@ pub fn run(args: &AuditArgs) -> anyhow::Result<ExitCode> {
             print(&overview.text())?;
         }
     }
-    Ok(match report.is_any_lost_by_one_domain() {
-        true => ExitCode::from(FOUND),
-        false => ExitCode::SUCCESS,
-    })
+
+    let gates = if args.fail_on.is_empty() { &[Gate::Risk] } else { args.fail_on.as_slice() };
+    let fails =
+        report.findings.iter().any(|finding| gates.iter().any(|gate| gate.fails(report, finding)));
+    Ok(if fails { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
 }
 
 /// Reads failure domains such as `zone=a`.
@@ -130,9 +136,10 @@ pub fn ask<T>(
     accepted: BTreeMap<String, Str>,
     answer: impl FnOnce(&AuditQuestion<'_>) -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
-    let Cluster { objects, has_budgets, .. } = scope.read()?;
+    let Cluster { objects, has_budgets, forbidden, .. } = scope.read()?;
     let presets = built_in()?;
-    let snapshot = snapshot(&objects, &presets)?;
+    let mut snapshot = snapshot(&objects, &presets)?;
+    snapshot.forbidden = forbidden;
     let view = snapshot.view();
     let topology = read_topology(scope.infrastructure.as_deref(), &view)?;
     // After an eviction, the pod can go to all nodes that kube-scheduler would accept.

@@ -14,14 +14,17 @@ use crate::api::Kind;
 use crate::api::Objects;
 use crate::groups::{Catalogue, Preset, PresetError};
 #[cfg(feature = "kubernetes")]
-use crate::kubernetes::{Access, list_cluster, list_failed_creations};
+use crate::kubernetes::{Access, LeftOut, list_cluster, list_failed_creations};
+use crate::model::Str;
 use crate::offline::input::read_snapshot;
 use crate::report::Invocation;
 use crate::snapshot::Snapshot;
 
 /// What a dump should have.
-const DUMPED: &str =
-    "nodes,pods,namespaces,statefulsets,replicasets,pdb,pv,pvc,storageclasses,events";
+const DUMPED: &str = "nodes,pods,namespaces,statefulsets,replicasets,pdb,pv,pvc,storageclasses,\
+                      csidrivers,csistoragecapacities,events";
+/// kubectl refuses a whole command if one of its kinds is not installed.
+const DUMPED_IF_INSTALLED: &str = "placementpolicies,clusterplacementpolicies";
 
 /// The phase of a claim that has a volume.
 const BOUND: &str = "Bound";
@@ -67,6 +70,8 @@ pub struct Cluster {
     pub has_budgets: bool,
     /// Whether claims and volumes are among them. A dump can also lack them.
     pub has_volumes: bool,
+    /// The kinds that the user may not list.
+    pub forbidden: Vec<Str>,
 }
 
 impl ScopeArgs {
@@ -85,13 +90,17 @@ impl ScopeArgs {
         let objects = &cluster.objects;
         let source = self.cluster.source();
         if self.cluster.snapshot.is_some() {
+            let advice = format!(
+                "Create it with: kubectl get {DUMPED} -A -o json (add {DUMPED_IF_INSTALLED} and \
+                 the custom resources of your databases, if they are installed)"
+            );
             if objects.nodes.is_empty() {
-                bail!("{source} has no nodes. Create it with: kubectl get {DUMPED} -A -o json");
+                bail!("{source} has no nodes. {advice}");
             }
             // A StatefulSet without pods is a database that is down.
             let has_databases = !objects.pods.is_empty() || !objects.stateful_sets.is_empty();
             if !has_databases && objects.custom_resources.is_empty() {
-                bail!("{source} has no pods. Create it with: kubectl get {DUMPED} -A -o json");
+                bail!("{source} has no pods. {advice}");
             }
             if let Some(missing) = missing_storage(objects) {
                 warn(format_args!("{source} has no {missing}, so the result ignores volumes"));
@@ -152,6 +161,7 @@ impl ClusterArgs {
                 objects: read_snapshot(dump)?,
                 has_budgets: true,
                 has_volumes: true,
+                forbidden: Vec::new(),
             });
         }
         self.list()
@@ -164,9 +174,7 @@ impl ClusterArgs {
         if !self.is_dump() {
             let events = list_failed_creations(&self.access());
             let events = events.context("failed to read the events of the running cluster")?;
-            for left_out in events.left_out {
-                warn(format_args!("ignored {}: {}", left_out.path, left_out.reason));
-            }
+            warn_of(&events.left_out);
             cluster.objects.events = events.objects.events;
         }
         Ok(cluster)
@@ -185,10 +193,14 @@ impl ClusterArgs {
             |kind: Kind| listed.left_out.iter().all(|left_out| *left_out.path != *kind.path());
         let has_budgets = has(Kind::PodDisruptionBudget);
         let has_volumes = has(Kind::PersistentVolumeClaim) && has(Kind::PersistentVolume);
-        for left_out in listed.left_out {
-            warn(format_args!("ignored {}: {}", left_out.path, left_out.reason));
-        }
-        Ok(Cluster { objects: listed.objects, has_budgets, has_volumes })
+        warn_of(&listed.left_out);
+        let forbidden = listed
+            .left_out
+            .iter()
+            .filter(|kind| kind.is_forbidden())
+            .map(LeftOut::resource)
+            .collect();
+        Ok(Cluster { objects: listed.objects, has_budgets, has_volumes, forbidden })
     }
 
     /// How to reach the API server.
@@ -200,6 +212,19 @@ impl ClusterArgs {
     #[cfg(not(feature = "kubernetes"))]
     fn list(&self) -> anyhow::Result<Cluster> {
         anyhow::bail!("expected --snapshot: this build cannot connect to a cluster")
+    }
+}
+
+/// One line for the kinds that are not installed, and one for those that the user may not list.
+#[cfg(feature = "kubernetes")]
+fn warn_of(left_out: &[LeftOut]) {
+    let (forbidden, absent): (Vec<_>, Vec<_>) =
+        left_out.iter().partition(|kind| kind.is_forbidden());
+    for kinds in [absent, forbidden] {
+        if let Some(first) = kinds.first() {
+            let names: Vec<&str> = kinds.iter().map(|kind| kind.plural()).collect();
+            warn(format_args!("skipped {}: {}", names.join(", "), first.reason));
+        }
     }
 }
 

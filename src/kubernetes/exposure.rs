@@ -99,5 +99,6 @@ fn export(totals: &Totals, view: &View<'_>) {
         };
         (&**level, figures)
     });
+    metrics::group_health(totals.down, totals.unknown);
     metrics::exposure(&cluster, levels);
 }

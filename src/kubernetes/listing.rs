@@ -13,7 +13,7 @@ use super::client::ConnectError;
 use super::discovery::{self, GROUPS, Served};
 use super::wire;
 use crate::api::{DecodeError, Format, Kind, Need, Objects, decode};
-use crate::groups::built_in_catalogue;
+use crate::groups::{ResourceKind, built_in_catalogue};
 use crate::model::Str;
 use crate::watch::Request;
 
@@ -26,6 +26,10 @@ const ANSWER_DEADLINE: Duration = Duration::from_secs(60);
 /// Answers that allow to skip an optional kind.
 const FORBIDDEN: u16 = 403;
 const NOT_FOUND: u16 = 404;
+
+/// Why a kind is left out.
+const NOT_ALLOWED: &str = "you may not list them (forbidden)";
+const NOT_INSTALLED: &str = "not installed";
 
 /// The API server no longer has the version of the list: the list took too long.
 const EXPIRED: u16 = 410;
@@ -63,6 +67,25 @@ pub enum ListError {
     Late { path: Str },
     #[error("{path}: {source}")]
     Decode { path: Str, source: Box<DecodeError> },
+}
+
+impl LeftOut {
+    /// Whether there may be objects that the user cannot see.
+    pub(crate) fn is_forbidden(&self) -> bool {
+        self.reason == NOT_ALLOWED
+    }
+
+    pub(crate) fn plural(&self) -> &str {
+        self.path.rsplit('/').next().unwrap_or_default()
+    }
+
+    /// The name that kubectl and RBAC errors use, such as `statefulsets.apps`.
+    pub(crate) fn resource(&self) -> Str {
+        match self.path.strip_prefix("/apis/").and_then(|rest| rest.split_once('/')) {
+            Some((group, _)) => format!("{}.{group}", self.plural()).into(),
+            None => self.plural().into(),
+        }
+    }
 }
 
 impl ListError {
@@ -138,12 +161,33 @@ async fn list_all(client: &Client) -> Result<ListedCluster, ListError> {
         if !(kind.is_gated() && objects.as_ref().is_err_and(ListError::is_refusal)) {
             listed.take_in(&path, objects, may_be_left_out)?;
         }
+
+        // The API server checks permissions first, so it also forbids kinds that it does not have.
+        if let Some(refused) = listed.left_out.last_mut().filter(|last| *last.path == *path)
+            && kind.is_optional()
+            && refused.is_forbidden()
+            && is_absent(client, *kind).await
+        {
+            refused.reason = NOT_INSTALLED.to_owned();
+        }
     }
     let declaring = listed.unless_left_out(GROUPS, find_declaring(client).await, true)?;
     for Served { path, .. } in declaring.unwrap_or_default() {
         listed.take_in(&path, list(client, &path).await, true)?;
     }
     Ok(listed)
+}
+
+/// Whether discovery shows that a kind is not installed.
+async fn is_absent(client: &Client, kind: Kind) -> bool {
+    let kinds = [ResourceKind {
+        group: kind.group().into(),
+        kind: kind.name().into(),
+        plural: kind.plural().into(),
+    }]
+    .into();
+    let found = tokio::time::timeout(ANSWER_DEADLINE, discovery::find(client, &kinds)).await;
+    matches!(found, Ok(Ok(served)) if served.is_empty())
 }
 
 /// The custom resources that declare the size of databases. Kinds that are not installed are
@@ -176,10 +220,12 @@ impl ListedCluster {
         match found {
             Err(error) if may_be_left_out && error.is_refusal() => {
                 let reason = match error {
-                    ListError::List { source, .. } => source.to_string(),
-                    other => other.to_string(),
+                    ListError::List { source, .. } if is_answer(&source, &[NOT_FOUND]) => {
+                        NOT_INSTALLED
+                    }
+                    _ => NOT_ALLOWED,
                 };
-                self.left_out.push(LeftOut { path: path.into(), reason });
+                self.left_out.push(LeftOut { path: path.into(), reason: reason.to_owned() });
                 Ok(None)
             }
             found => found.map(Some),

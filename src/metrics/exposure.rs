@@ -9,6 +9,8 @@ use super::{Family, METRICS, Registered};
 pub(super) struct Exposure {
     degraded_placements: IntCounterVec,
     groups: GaugeVec,
+    groups_down: GaugeVec,
+    groups_unknown: GaugeVec,
     groups_lost_by_one_domain: GaugeVec,
     groups_degraded: GaugeVec,
     quorums_lost_max: GaugeVec,
@@ -29,6 +31,16 @@ const GROUPS: Family = Family {
     name: "quorate_groups",
     labels: &[],
     help: "Replica groups that can lose at least one voter.",
+};
+const GROUPS_DOWN: Family = Family {
+    name: "quorate_groups_down",
+    labels: &[],
+    help: "Replica groups that have no quorum now.",
+};
+const GROUPS_UNKNOWN: Family = Family {
+    name: "quorate_groups_unknown",
+    labels: &[],
+    help: "Replica groups that cannot be judged, for example because a node lacks its zone.",
 };
 const GROUPS_LOST_BY_ONE_DOMAIN: Family = Family {
     name: "quorate_groups_hanging_on_one_domain",
@@ -81,6 +93,8 @@ impl Exposure {
         Self {
             degraded_placements: all.counters(DEGRADED_PLACEMENTS),
             groups: all.gauges(GROUPS),
+            groups_down: all.gauges(GROUPS_DOWN),
+            groups_unknown: all.gauges(GROUPS_UNKNOWN),
             groups_lost_by_one_domain: all.gauges(GROUPS_LOST_BY_ONE_DOMAIN),
             groups_degraded: all.gauges(GROUPS_DEGRADED),
             quorums_lost_max: all.gauges(QUORUMS_LOST_MAX),
@@ -117,6 +131,12 @@ pub struct ClusterFigures {
 /// A member was placed in a domain whose failure would stop its group.
 pub fn degraded_placement(level: &str) {
     METRICS.exposure.degraded_placements.with_label_values(&[level]).inc();
+}
+
+/// Sets the numbers of groups that do not serve, and of those that cannot be judged.
+pub fn group_health(down: usize, unknown: usize) {
+    METRICS.exposure.groups_down.with_label_values::<&str>(&[]).set(down as f64);
+    METRICS.exposure.groups_unknown.with_label_values::<&str>(&[]).set(unknown as f64);
 }
 
 /// The groups have been counted. Levels that no longer exist are removed.

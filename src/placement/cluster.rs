@@ -31,6 +31,10 @@ pub struct Totals {
     pub groups: usize,
     /// Levels that offer some group several domains, and the declared domains.
     pub levels: BTreeMap<Str, LevelTotals>,
+    /// Groups that do not serve now.
+    pub(crate) down: usize,
+    /// Groups about which something is not known.
+    pub(crate) unknown: usize,
     hosts: Vec<GroupHosts>,
     /// The nodes that can hold primaries.
     for_primaries: NodeSet,
@@ -109,6 +113,8 @@ impl Totals {
         if is_balanced && group.pods.primaries().next().is_some() {
             self.for_primaries.union_with(&group.eligible);
         }
+        self.down += usize::from(group.serves().is_no());
+        self.unknown += usize::from(!group.gaps.is_empty());
         if !group.is_tolerant() {
             return;
         }
@@ -124,7 +130,8 @@ impl Totals {
         if !domains.declared.is_empty() {
             self.levels.entry(DECLARED.into()).or_default().add(&group.lost_by_declared);
         }
-        if group.tolerance > 0 {
+        // A member that crashes must not make the figures of risk look better.
+        if group.tolerance > 0 || !(group.is_down() || group.availability.down.is_empty()) {
             self.hosts.push(group.hosts());
         }
     }

@@ -13,6 +13,12 @@ use crate::snapshot::{Group, NodeIndex, View};
 /// How many names a sentence lists before it only counts the rest.
 const NAMES_MAX: usize = 4;
 
+/// The kinds that can change the members, the size or the rule of any database.
+const DEFINING_KINDS: [&str; 3] =
+    ["statefulsets.apps", "placementpolicies.quorate.dev", "clusterplacementpolicies.quorate.dev"];
+/// The kinds that show where the data is.
+const STORAGE_KINDS: [&str; 2] = ["persistentvolumeclaims", "persistentvolumes"];
+
 /// Something that is not known about a database.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
@@ -23,6 +29,8 @@ pub enum Gap {
     Label { key: Str, nodes: BTreeSet<Str> },
     /// The object that declares the size of the database, and perhaps its rule, is missing.
     CustomResource { resource: Str, sets_rule: bool },
+    /// The user may not list these kinds.
+    Forbidden(BTreeSet<Str>),
 }
 
 impl Gap {
@@ -50,6 +58,7 @@ impl Gap {
             gaps.extend(nodes.map(|nodes| Self::Label { key: level.key.clone(), nodes }));
         }
         gaps.extend(missing_owner(view, key, group, definition));
+        gaps.extend(forbidden_kinds(view, group, definition));
         gaps
     }
 }
@@ -64,6 +73,7 @@ impl fmt::Display for Gap {
                 write!(f, "node {} has no label {key}", names(nodes))
             }
             Self::Label { key, nodes } => write!(f, "nodes {} have no label {key}", names(nodes)),
+            Self::Forbidden(kinds) => write!(f, "you may not list {}", names(kinds)),
             Self::CustomResource { resource, .. } => {
                 write!(f, "the custom resource that owns the pods ({resource}) is missing")
             }
@@ -92,6 +102,19 @@ fn missing_owner(
         .map(|owner| PodKey::new(key.namespace.clone(), owner.name.clone()))
         .any(|owner| !groups.has_custom_resource(&owner, kind));
     is_missing.then(|| Gap::CustomResource { resource: kind.to_string().into(), sets_rule })
+}
+
+/// The kinds that matter to a group and that the user may not list.
+fn forbidden_kinds(view: &View<'_>, group: &Group, definition: &Definition) -> Option<Gap> {
+    let matters = |kind: &str| {
+        DEFINING_KINDS.contains(&kind)
+            || (STORAGE_KINDS.contains(&kind)
+                && group.voters().any(|member| member.pod.has_claims()))
+            || definition.size_from.iter().any(|field| field.resource.to_string() == kind)
+    };
+    let kinds: BTreeSet<Str> =
+        view.snapshot().forbidden.iter().filter(|kind| matters(kind)).cloned().collect_sorted();
+    (!kinds.is_empty()).then_some(Gap::Forbidden(kinds))
 }
 
 fn is_of_kind(owner: &OwnerReference, kind: &ResourceKind) -> bool {

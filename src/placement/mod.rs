@@ -8,6 +8,7 @@ mod gaps;
 mod health;
 mod infrastructure;
 pub mod map;
+mod map_health;
 mod memo;
 mod quota;
 pub mod risk;
@@ -25,6 +26,8 @@ pub use health::{DownReason, Health};
 pub use infrastructure::{
     Declaration, DeclaredDomain, Infrastructure, InfrastructureError, Requires,
 };
+pub(crate) use map_health::Rating;
+pub use map_health::{DatabaseHealth, DownMember, MapHealth};
 pub use memo::TopologyMemo;
 pub use quota::Quota;
 pub use serving::{Availability, Serves, State, UnmetRequirement};

@@ -9,7 +9,7 @@ use super::standing::GroupStanding;
 use super::units::{Unit, UnitKind, Units, number};
 use crate::groups::Definition;
 use crate::model::{CollectSorted, Str, counted};
-use crate::snapshot::{Group, View};
+use crate::snapshot::{Group, Member, View};
 
 /// The state of a database that a question is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -146,12 +146,13 @@ impl GroupStanding<'_> {
         let Units { kind, size, tolerance, .. } = self.units;
         let working = size.saturating_sub(lost);
         if lost > tolerance {
+            // Missing nodes alone do not prove an outage, because the dump may be incomplete.
             let unmet = UnmetRequirement { kind, working, needed: self.needed(), size };
             return self
                 .gaps
                 .iter()
                 .find(|gap| matches!(gap, Gap::Nodes(_)))
-                .filter(|_| lost.saturating_sub(doubtful) <= tolerance)
+                .filter(|_| self.is_down() && lost.saturating_sub(doubtful) <= tolerance)
                 .map_or(Serves::No(unmet), |gap| Serves::Unknown(gap.clone()));
         }
 
@@ -177,6 +178,14 @@ impl GroupStanding<'_> {
     /// Whether the group has no quorum if these pods leave their nodes now.
     pub fn stops_without(&self, leaving: &BTreeSet<Str>) -> bool {
         self.lost_with(&self.units_of(leaving)) > self.units.tolerance
+    }
+
+    /// The voters on nodes that are down, or whose rack or host counts as lost.
+    pub(super) fn lost_voters(&self) -> impl Iterator<Item = &Member> {
+        self.units
+            .of_voters(&self.pods)
+            .filter(|(_, unit)| self.availability.broken.contains(unit))
+            .map(|(member, _)| member)
     }
 
     fn units_of(&self, uids: &BTreeSet<Str>) -> BTreeSet<Unit> {

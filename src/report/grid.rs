@@ -7,8 +7,9 @@ use rustc_hash::FxHashMap;
 use super::headline::word;
 use super::screen::{Screen, Tone};
 use crate::model::{CollectSorted, Str};
-use crate::placement::HOST;
 use crate::placement::map::{Database, Map};
+use crate::placement::{HOST, MapHealth, Rating};
+use crate::steps::printable;
 
 /// A longer name is cut off in the map.
 const NAME_COLUMNS_MAX: usize = 32;
@@ -18,22 +19,43 @@ const STOPS_COLUMNS_MIN: usize = 16;
 const DOTS_MAX: usize = 3;
 /// The header of the column for members that wait.
 const WAITING: &str = "no node";
+/// The header of the column for members whose node is missing or lacks the label.
+const NO_DOMAIN: &str = "?";
+/// A member that is down.
+const DOWN: &str = "×";
 /// What the last column shows if each host with a member would stop the database.
 const ANY_HOST: &str = "any of its hosts";
 /// The header of the last column.
 const STOPS: &str = "stops without";
 
 /// The failure domains of one level, as columns.
+#[derive(Default)]
 struct GridColumns<'a> {
     headers: Vec<ColumnHeader<'a>>,
-    /// The column of each host; none if the node lacks the label.
-    of_host: Vec<Option<usize>>,
+    /// The members of each row, by column.
+    rows: Vec<BTreeMap<usize, GridCell>>,
+}
+
+/// The members of one database in one domain.
+#[derive(Clone, Copy, Default)]
+struct GridCell {
+    up: usize,
+    down: usize,
+}
+
+/// What the columns are filled with.
+#[derive(Clone, Copy)]
+struct GridRows<'a> {
+    map: &'a Map,
+    health: &'a MapHealth,
+    databases: &'a [&'a Database],
 }
 
 struct ColumnHeader<'a> {
     /// What the line above says: the wider domain, or what all names start with.
     above: &'a str,
     name: &'a str,
+    is_down: bool,
     /// The most dots that a database has here.
     dots: usize,
     width: usize,
@@ -41,26 +63,26 @@ struct ColumnHeader<'a> {
 
 /// The map of these databases.
 pub fn grid(map: &Map, databases: &[&Database], screen: &Screen) -> String {
-    let name_columns = databases.iter().map(|database| database.name.chars().count()).max();
+    grid_now(map, &MapHealth::default(), databases, screen)
+}
+
+/// The map of these databases, with what is down or not known.
+pub fn grid_now(map: &Map, health: &MapHealth, databases: &[&Database], screen: &Screen) -> String {
+    let name_columns =
+        databases.iter().map(|database| printable(&database.name).chars().count()).max();
     let name_columns = name_columns.unwrap_or(0).min(NAME_COLUMNS_MAX);
-    let stops: Vec<String> = databases.iter().map(|database| stops(map, database)).collect();
+    let stops: Vec<String> =
+        databases.iter().map(|database| stops(map, health, database)).collect();
     let stops_columns = stops.iter().map(|stops| stops.chars().count()).max().unwrap_or(0);
     let stops_columns = stops_columns.clamp(STOPS.len(), STOPS_COLUMNS_MIN);
     let waits = databases.iter().any(|database| !database.waiting.is_empty());
     let waiting_columns = if waits { WAITING.len() + 2 } else { 0 };
     let other_columns = name_columns + waiting_columns + 6;
     let room = screen.columns.saturating_sub(other_columns + stops_columns);
-    // The narrowest level that fits. Hosts only if no label defines a level.
-    let levels = (0..map.levels.len()).rev();
-    let levels = levels.map(|level| GridColumns::of_level(map, level));
-    let mut levels: Vec<GridColumns<'_>> = levels.filter(|one| one.headers.len() > 1).collect();
-    if levels.is_empty() {
-        levels.push(GridColumns::of_hosts(map));
-    }
-    let columns = levels.into_iter().find_map(|columns| columns.within(room));
+    let columns = GridRows { map, health, databases }.columns(room);
+
     let mut text = String::new();
     let indent = " ".repeat(name_columns + 4);
-    let columns = columns.unwrap_or_else(GridColumns::none);
     let [wider, names] = columns.lines();
     if !wider.trim().is_empty() {
         text += &format!("{indent}{}\n", screen.paint(Tone::Headline, wider.trim_end()));
@@ -68,8 +90,8 @@ pub fn grid(map: &Map, databases: &[&Database], screen: &Screen) -> String {
     let waiting = if waits { format!("  {WAITING}") } else { String::new() };
     let header = format!("{names}{waiting}  {STOPS}");
     text += &format!("{indent}{}\n", screen.paint(Tone::Faint, &header));
-    for (database, stops) in databases.iter().zip(stops) {
-        let (mark, tone) = mark(database);
+    for (row, (database, stops)) in databases.iter().zip(stops).enumerate() {
+        let (mark, tone) = mark(health.rating(map, database));
         let name = cut(&database.name, name_columns);
         let left = screen.columns.saturating_sub(other_columns + width(&columns.headers));
         let waiting = match waits {
@@ -80,31 +102,42 @@ pub fn grid(map: &Map, databases: &[&Database], screen: &Screen) -> String {
         };
         let line = format!(
             "{name:name_columns$}  {}{waiting}  {}",
-            columns.row(database),
+            columns.row(row),
             screen.paint(tone, &cut(&stops, left)),
         );
         text += &format!("{} {}\n", screen.paint(tone, mark), line.trim_end());
+    }
+    if columns.rows.iter().flat_map(BTreeMap::values).any(|cell| cell.down > 0) {
+        text +=
+            &format!("{indent}{}\n", screen.paint(Tone::Faint, &format!("{DOWN} member is down")));
     }
     text
 }
 
 /// How a database stands, at a glance.
-fn mark(database: &Database) -> (&'static str, Tone) {
-    match () {
-        () if database.is_down || database.is_at_risk() => ("✗", Tone::Danger),
-        () if !database.is_tolerant || database.rule_is_guess => ("!", Tone::Warning),
-        () => ("✓", Tone::Good),
+fn mark(rating: Rating) -> (&'static str, Tone) {
+    match rating {
+        Rating::Down | Rating::AtRisk => ("✗", Tone::Danger),
+        Rating::Fragile | Rating::Unknown | Rating::Guessed => ("!", Tone::Warning),
+        Rating::Safe => ("✓", Tone::Good),
     }
 }
 
 /// What the last column shows: the smallest failure domains that would stop a database.
-fn stops(map: &Map, database: &Database) -> String {
-    match () {
-        () if database.is_down => "has no quorum now".to_owned(),
-        () if !database.is_tolerant => ANY_HOST.to_owned(),
-        () if database.is_at_risk() => {
+fn stops(map: &Map, health: &MapHealth, database: &Database) -> String {
+    match health.rating(map, database) {
+        Rating::Down => "has no quorum now".to_owned(),
+        Rating::Fragile if map.hosts.len() == 1 => "the only host".to_owned(),
+        Rating::Fragile => ANY_HOST.to_owned(),
+        Rating::AtRisk => {
+            let down = &health.database(&database.name).down;
             let domains = smallest(map, database);
-            let own: BTreeSet<usize> = database.members.iter().map(|member| member.host).collect();
+            let own: BTreeSet<usize> = database
+                .members
+                .iter()
+                .filter(|member| !down.contains_key(&member.pod))
+                .map(|member| member.host)
+                .collect();
             let are_hosts = domains.iter().all(|domain| domain.starts_with(word(HOST)));
             match domains.split_first() {
                 Some((first, [])) => first.clone(),
@@ -113,8 +146,9 @@ fn stops(map: &Map, database: &Database) -> String {
                 None => String::new(),
             }
         }
-        () if database.rule_is_guess => "rule is a guess".to_owned(),
-        () => String::new(),
+        Rating::Unknown => "not known".to_owned(),
+        Rating::Guessed => "rule is a guess".to_owned(),
+        Rating::Safe => String::new(),
     }
 }
 
@@ -147,43 +181,94 @@ fn hosts(map: &Map, level: &Str, domain: &Str) -> BTreeSet<usize> {
     inside.map(|(host, _)| host).collect()
 }
 
-impl<'a> GridColumns<'a> {
-    fn none() -> Self {
-        Self { headers: Vec::new(), of_host: Vec::new() }
-    }
-
-    fn of_level(map: &'a Map, level: usize) -> Self {
-        let domains = map.hosts.iter().map(|host| host.domains[level].as_deref());
-        Self::of(map, domains.collect())
-    }
-
-    fn of_hosts(map: &'a Map) -> Self {
-        Self::of(map, map.hosts.iter().map(|host| Some(&*host.name)).collect())
-    }
-
-    /// One column for each domain, in the order of their names.
-    fn of(map: &Map, domains: Vec<Option<&'a str>>) -> Self {
-        let names: BTreeSet<&str> = domains.iter().copied().flatten().collect_sorted();
-        let places: FxHashMap<&str, usize> = names.iter().copied().zip(0..).collect();
-        let of_host: Vec<_> = domains.iter().map(|name| Some(places[(*name)?])).collect();
-        let mut dots = vec![1; names.len()];
-        for database in &map.databases {
-            for (column, members) in count(&of_host, database) {
-                dots[column] = dots[column].max(members.min(DOTS_MAX));
+impl<'a> GridRows<'a> {
+    /// The narrowest level that fits. Hosts only if no label defines a level.
+    fn columns(self, room: usize) -> GridColumns<'a> {
+        let hosts = &self.map.hosts;
+        let mut levels = Vec::new();
+        for level in (0..self.map.levels.len()).rev() {
+            let domains: Vec<_> = hosts.iter().map(|host| host.domains[level].as_deref()).collect();
+            if domains.iter().flatten().min() != domains.iter().flatten().max() {
+                levels.push(self.fill(&domains, &self.health.down_domains(self.map, level)));
             }
         }
-        let headers = names.into_iter().zip(dots).map(|(name, dots)| {
-            let (above, name) = name.rsplit_once('/').unwrap_or(("", name));
-            ColumnHeader { above, name, dots, width: 0 }
+        if levels.is_empty() {
+            let names: Vec<_> = hosts.iter().map(|host| Some(&*host.name)).collect();
+            let down = self.health.down_hosts.iter().map(|name| &**name).collect_sorted();
+            levels.push(self.fill(&names, &down));
+        }
+        levels.into_iter().find_map(|columns| columns.within(room)).unwrap_or_default()
+    }
+
+    /// One column for each domain, in the order of their names. `domains` has that of each host.
+    fn fill(self, domains: &[Option<&'a str>], down: &BTreeSet<&str>) -> GridColumns<'a> {
+        let names: BTreeSet<&str> = domains.iter().copied().flatten().collect_sorted();
+        let places: FxHashMap<&str, usize> = names.iter().copied().zip(0..).collect();
+        let last = names.len();
+        let cells = |database: &Database| {
+            let down = &self.health.database(&database.name).down;
+            let mut cells: BTreeMap<usize, GridCell> = BTreeMap::new();
+            for member in &database.members {
+                let domain = domains.get(member.host).copied().flatten();
+                let cell = cells.entry(domain.map_or(last, |name| places[name])).or_default();
+                if down.contains_key(&member.pod) {
+                    cell.down += 1;
+                } else {
+                    cell.up += 1;
+                }
+            }
+            // The map has no host for members whose node is missing.
+            let drawn: usize = cells.values().map(|cell| cell.down).sum();
+            if drawn < down.len() {
+                cells.entry(last).or_default().down += down.len() - drawn;
+            }
+            cells
+        };
+
+        let mut dots = vec![1; last + 1];
+        for (column, cell) in self.map.databases.iter().flat_map(cells) {
+            dots[column] = dots[column].max(cell.width());
+        }
+        let rows: Vec<_> = self.databases.iter().map(|database| cells(database)).collect();
+        let no_domain = rows.iter().any(|row| row.contains_key(&last)).then_some(NO_DOMAIN);
+        let headers = names.into_iter().chain(no_domain).zip(dots).map(|(path, dots)| {
+            let (above, name) = path.rsplit_once('/').unwrap_or(("", path));
+            ColumnHeader { above, name, is_down: down.contains(path), dots, width: 0 }
         });
-        let mut columns = Self { headers: headers.collect(), of_host };
+
+        let mut columns = GridColumns { headers: headers.collect(), rows };
         columns.set_widths();
         columns
     }
+}
 
+impl GridCell {
+    /// `●●×`, or `3+2×` if there are too many for dots.
+    fn text(self) -> String {
+        match self {
+            Self { up, down: 0 } => dots("●", up),
+            Self { up, down } if up + down <= DOTS_MAX => "●".repeat(up) + &DOWN.repeat(down),
+            Self { up: 0, down } => format!("{down}{DOWN}"),
+            Self { up, down } => format!("{up}+{down}{DOWN}"),
+        }
+    }
+
+    fn width(self) -> usize {
+        self.text().chars().count().max(self.up.min(DOTS_MAX))
+    }
+}
+
+impl ColumnHeader<'_> {
+    fn text(&self) -> String {
+        let name = printable(self.name);
+        if self.is_down { format!("{name} (down)") } else { name.into_owned() }
+    }
+}
+
+impl GridColumns<'_> {
     fn set_widths(&mut self) {
         for header in &mut self.headers {
-            header.width = header.name.chars().count().max(header.dots);
+            header.width = header.text().chars().count().max(header.dots);
         }
         // The line above may need more room than its columns.
         for group in self.headers.chunk_by_mut(|one, other| one.above == other.above) {
@@ -203,11 +288,17 @@ impl<'a> GridColumns<'a> {
     /// Moves what all names start with into the line above: `node-1` and `node-2` become `1` and
     /// `2`.
     fn shorten(&mut self) {
-        let names: Vec<&str> = self.headers.iter().map(|header| header.name).collect();
+        let names: Vec<&str> = self
+            .headers
+            .iter()
+            .map(|header| header.name)
+            .filter(|name| *name != NO_DOMAIN)
+            .collect();
         let prefix = common_prefix(&names);
         if self.headers.iter().all(|header| header.above.is_empty()) {
             for header in &mut self.headers {
-                (header.above, header.name) = (prefix, &header.name[prefix.len()..]);
+                (header.above, header.name) =
+                    (prefix, header.name.strip_prefix(prefix).unwrap_or(header.name));
             }
             self.set_widths();
         }
@@ -216,16 +307,16 @@ impl<'a> GridColumns<'a> {
     /// The two lines of the header.
     fn lines(&self) -> [String; 2] {
         let groups = self.headers.chunk_by(|one, other| one.above == other.above);
-        let above = groups.map(|group| format!("{:width$}", group[0].above, width = width(group)));
+        let above = groups
+            .map(|group| format!("{:width$}", printable(group[0].above), width = width(group)));
         let names =
-            self.headers.iter().map(|one| format!("{:width$}", one.name, width = one.width));
+            self.headers.iter().map(|one| format!("{:width$}", one.text(), width = one.width));
         [above.collect::<Vec<_>>().join("  "), names.collect::<Vec<_>>().join("  ")]
     }
 
-    fn row(&self, database: &Database) -> String {
-        let members = count(&self.of_host, database);
+    fn row(&self, row: usize) -> String {
         let cells = self.headers.iter().enumerate().map(|(column, header)| {
-            let cell = dots("●", members.get(&column).copied().unwrap_or(0));
+            let cell = self.rows[row].get(&column).copied().unwrap_or_default().text();
             format!("{cell:width$}", width = header.width)
         });
         cells.collect::<Vec<_>>().join("  ")
@@ -255,19 +346,11 @@ fn dots(dot: &str, members: usize) -> String {
     }
 }
 
-/// The number of members in each column.
-fn count(of_host: &[Option<usize>], database: &Database) -> BTreeMap<usize, usize> {
-    let mut members = BTreeMap::new();
-    for column in database.members.iter().filter_map(|member| *of_host.get(member.host)?) {
-        *members.entry(column).or_default() += 1;
-    }
-    members
-}
-
 /// A text that is not wider than this.
 fn cut(text: &str, columns: usize) -> String {
+    let text = printable(text);
     match text.chars().count() > columns {
         true => text.chars().take(columns.saturating_sub(1)).chain(['…']).collect(),
-        false => text.to_owned(),
+        false => text.into_owned(),
     }
 }

@@ -1,50 +1,71 @@
 //! The answer in one sentence: how many databases a single failure would stop.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::analysis::audit::level_word;
 use crate::model::{CollectSorted, Str, any_of};
-use crate::placement::HOST;
-use crate::placement::map::{DECLARED, Database, Map};
+use crate::placement::map::{DECLARED, Map};
+use crate::placement::{HOST, MapHealth, Rating};
 
 /// For example `2 of 6 databases would stop if a single host or rack failed.`
 pub fn headline(map: &Map) -> String {
+    headline_now(map, &MapHealth::default())
+}
+
+/// The headline of a map in which something may be down or not known.
+pub(crate) fn headline_now(map: &Map, health: &MapHealth) -> String {
+    // A database has the rating of its worst part.
+    let mut ratings: BTreeMap<(&Str, &Str), Rating> = BTreeMap::new();
+    for part in &map.databases {
+        let worst = ratings.entry((&part.namespace, &part.cluster)).or_insert(Rating::Safe);
+        *worst = health.rating(map, part).min(*worst);
+    }
+    let [down, at_risk, fragile, unknown] =
+        [Rating::Down, Rating::AtRisk, Rating::Fragile, Rating::Unknown]
+            .map(|wanted| ratings.values().filter(|rating| **rating == wanted).count());
+
     let within = within(map.namespace.as_deref());
-    let all = having(map, |_| true).len();
-    let down = having(map, |database| database.is_down).len();
+    let all = ratings.len();
     // So many databases, as the subject of a sentence.
     let some = |count: usize| match all {
         1 => format!("The only database{within}"),
         _ => format!("{count} of {all} databases{within}"),
     };
-    match down {
-        _ if all == 0 => format!("Found no databases{within}."),
-        0 => risk(map, some, "No"),
-        1 if all == 1 => format!("{} has no quorum now.", some(1)),
-        _ if down == all => format!("All {all} databases{within} have no quorum now."),
-        1 => format!("{} has no quorum now. {}", some(1), risk(map, some, "No other")),
-        _ => format!("{} have no quorum now. {}", some(down), risk(map, some, "No other")),
+    if all == 0 {
+        return format!("Found no databases{within}.");
     }
+    if all > 1 && down == all {
+        return format!("All {all} databases{within} have no quorum now.");
+    }
+
+    let mut sentences = Vec::new();
+    if down > 0 {
+        let have = if down == 1 { "has" } else { "have" };
+        sentences.push(format!("{} {have} no quorum now.", some(down)));
+    }
+    sentences.extend(risk(map, at_risk, fragile, some));
+    if unknown > 0 {
+        sentences.push(format!("{} may be at risk: not everything is known.", some(unknown)));
+    }
+    if down < all && at_risk + fragile + unknown == 0 {
+        let no = if down == 0 { "No" } else { "No other" };
+        let failure = failure(levels(map));
+        sentences.push(format!("{no} database{within} would stop if a single {failure} failed."));
+    }
+    sentences.join(" ")
 }
 
-/// What a single failure would do to the databases that work. `none` starts the sentence if it
-/// would stop none of them.
-fn risk(map: &Map, some: impl Fn(usize) -> String, none: &str) -> String {
-    let at_risk = having(map, Database::is_at_risk);
-    let fragile = having(map, |database| !database.is_tolerant && !database.is_down);
-    let fragile = fragile.difference(&at_risk).count();
-    let stopping = map.databases.iter().filter(|database| database.is_at_risk());
-    let stopping = stopping.flat_map(|database| &database.stops_without);
-    let stopping: BTreeSet<&str> = stopping.map(|one| word(&one.level)).collect_sorted();
-    let failure = |levels: Vec<&str>| match levels.len() {
-        0 => "failure domain".to_owned(),
-        all => any_of(levels, all),
-    };
-    match (at_risk.len(), fragile) {
-        (0, 0) => {
-            let within = within(map.namespace.as_deref());
-            let failure = failure(levels(map));
-            format!("{none} database{within} would stop if a single {failure} failed.")
+/// What a single failure would do to the databases that work; none if it would stop none.
+fn risk(
+    map: &Map,
+    at_risk: usize,
+    fragile: usize,
+    some: impl Fn(usize) -> String,
+) -> Option<String> {
+    Some(match (at_risk, fragile) {
+        (0, 0) => return None,
+        (0, _) if map.hosts.len() == 1 => {
+            format!("{} would stop if the only host failed.", some(fragile))
         }
         (0, 1) => {
             format!("{} would stop if one of its hosts failed: it can lose no member.", some(1))
@@ -53,7 +74,14 @@ fn risk(map: &Map, some: impl Fn(usize) -> String, none: &str) -> String {
             "{} would stop if one of their hosts failed: they can lose no member.",
             some(fragile)
         ),
-        (at_risk, _) => {
+        _ => {
+            let stopping: BTreeSet<&str> = map
+                .databases
+                .iter()
+                .filter(|database| database.is_at_risk())
+                .flat_map(|database| &database.stops_without)
+                .map(|domains| word(&domains.level))
+                .collect_sorted();
             let named = levels(map).into_iter().filter(|level| stopping.contains(level));
             let more = match fragile {
                 0 => String::new(),
@@ -62,18 +90,20 @@ fn risk(map: &Map, some: impl Fn(usize) -> String, none: &str) -> String {
             let failure = failure(named.collect());
             format!("{} would stop if a single {failure} failed.{more}", some(at_risk))
         }
+    })
+}
+
+/// `host, rack or zone`
+fn failure(levels: Vec<&str>) -> String {
+    match levels.len() {
+        0 => "failure domain".to_owned(),
+        all => any_of(levels, all),
     }
 }
 
 /// Limits a statement about databases to a namespace.
 pub(super) fn within(namespace: Option<&str>) -> String {
     namespace.map_or_else(String::new, |name| format!(" in namespace {name}"))
-}
-
-/// The databases that have such a part, by namespace and name.
-fn having(map: &Map, is_such: impl Fn(&Database) -> bool) -> BTreeSet<(&Str, &Str)> {
-    let found = map.databases.iter().filter(|database| is_such(database));
-    found.map(|one| (&one.namespace, &one.cluster)).collect_sorted()
 }
 
 /// The levels of a cluster that have several domains, the narrowest first.

@@ -1,5 +1,6 @@
 //! Renders results for people. The analysis decides what is true; this module decides how it reads.
 
+mod caveats;
 mod check;
 mod comparison;
 mod drain;
@@ -21,8 +22,10 @@ pub use check::{Check, CheckState, check_text};
 pub use drain::drain_text;
 pub use fix::{Fix, fixes_text};
 pub use headline::headline;
+pub(crate) use headline::headline_now;
 pub use invocation::Invocation;
 pub use junit::junit;
+pub(crate) use junit::junit_failing_on;
 pub use overview::{Overview, if_lost_text};
 pub use plan::PlanText;
 pub use sarif::sarif;

@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::grid::grid;
-use super::headline::{headline, within};
+use super::caveats::{caveats, gaps_text};
+use super::grid::grid_now;
+use super::headline::{headline_now, within};
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
 use crate::analysis::audit::{AuditReport, Finding, IfLost, LostGroup, Severity, Unknown};
@@ -31,8 +32,9 @@ pub struct Overview<'a> {
 impl Overview<'_> {
     pub fn text(&self) -> String {
         let screen = self.screen;
-        let headline = screen.wrap("", &headline(self.map));
+        let headline = screen.wrap("", &headline_now(self.map, &self.report.health));
         let mut text = screen.paint(Tone::Headline, headline.trim_end()) + "\n";
+        text += &caveats(self.map, &self.report.health, screen);
         text += &unknown(&self.report.unknown, screen);
         if let Some(if_lost) = &self.report.if_lost {
             text += &format!("\n{}", if_lost_text(if_lost, self.map.namespace.as_deref(), screen));
@@ -52,13 +54,10 @@ impl Overview<'_> {
         if databases.is_empty() {
             return String::new();
         }
-        databases.order_by_key(|database| {
-            let is_doubtful = !database.is_tolerant || database.rule_is_guess;
-            (!database.is_down, !database.is_at_risk(), !is_doubtful)
-        });
+        databases.order_by_key(|database| self.report.health.rating(self.map, database));
         let shown = if self.is_verbose { databases.len() } else { DATABASES_SHOWN_MAX };
         let shown = &databases[..shown.min(databases.len())];
-        let text = format!("\n{}", grid(self.map, shown, self.screen));
+        let text = format!("\n{}", grid_now(self.map, &self.report.health, shown, self.screen));
         text + &self.more(databases.len() - shown.len(), "database")
     }
 
@@ -171,22 +170,28 @@ pub fn if_lost_text(if_lost: &IfLost, namespace: Option<&str>, screen: &Screen) 
         .iter()
         .map(|one| one.group.splitn(3, '/').take(2).collect())
         .collect_sorted();
-    let databases = match databases.len() {
-        0 => "no database".to_owned(),
-        several => counted(several, "database"),
-    };
     let within = within(namespace);
-    let answer =
-        format!("If {}{hosts} failed, {databases}{within} would stop.", lost.join(" and "));
+    let other = if if_lost.down.is_empty() { "" } else { "other " };
+    let result = match databases.len() {
+        0 if if_lost.unknown.is_empty() => format!("no {other}database{within} would stop"),
+        0 => format!("it is not known whether a database{within} would stop"),
+        several => format!("{}{within} would stop", counted(several, &format!("{other}database"))),
+    };
+    let down = match if_lost.down.as_slice() {
+        [] => String::new(),
+        [only] => format!("{only} has no quorum now. "),
+        several => format!("{} have no quorum now. ", all_of(several, NAMES_SHOWN_MAX)),
+    };
+
+    let answer = format!("{down}If {}{hosts} failed, {result}.", lost.join(" and "));
     let mut text = screen.wrap("", &answer);
     for group in &if_lost.groups {
-        let LostGroup { lost, placed, unit, can_lose, .. } = group;
-        let left = counted(placed.saturating_sub(*lost) as usize, unit);
-        let needed = placed.saturating_sub(*can_lose);
+        let LostGroup { left, needed, unit, .. } = group;
+        let left = counted(*left as usize, unit);
         let line = format!("{} would have {left} left, and needs {needed}.", group.group);
         text += &screen.wrap("  ", &line);
     }
-    text
+    text + &gaps_text(if_lost.unknown.iter(), screen)
 }
 
 /// `host=a1` as `host a1`.

@@ -12,6 +12,7 @@ use sha2::{Digest, Sha256};
 
 use super::comparison::{self, MovedPod};
 use crate::analysis::audit::Finding;
+use crate::placement::MapHealth;
 use crate::placement::map::Map;
 
 /// The name of the template. Its ending switches on that values are escaped.
@@ -52,6 +53,7 @@ pub struct HtmlPage<'a> {
     placements: Vec<Placement<'a>>,
     moves: Vec<MovedPod>,
     findings: &'a [Finding],
+    health: Option<&'a MapHealth>,
 }
 
 #[derive(Clone, Copy, Debug, Serialize)]
@@ -73,6 +75,7 @@ impl<'a> HtmlPage<'a> {
             placements: vec![Placement { title: "", map }],
             moves: Vec::new(),
             findings,
+            health: None,
         }
     }
 
@@ -87,7 +90,14 @@ impl<'a> HtmlPage<'a> {
             placements: placements.to_vec(),
             moves,
             findings: &[],
+            health: None,
         }
+    }
+
+    /// Also shows what is down, and what is not known.
+    #[must_use]
+    pub fn with_health(self, health: &'a MapHealth) -> Self {
+        Self { health: Some(health), ..self }
     }
 
     pub fn render(&self) -> Result<String, PageError> {

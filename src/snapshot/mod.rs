@@ -77,6 +77,8 @@ pub struct Snapshot {
     budgets: Budgets,
     pod_groups: PodGroups,
     pub volumes: Volumes,
+    /// The kinds that the API server has refused to list, such as `statefulsets.apps`.
+    pub(crate) forbidden: Vec<Str>,
     topology: RefCell<TopologyCache>,
     /// Columns of domains that are named with the domains they lie in.
     paths: RefCell<FxHashMap<Vec<Str>, Arc<TopologyColumn>>>,

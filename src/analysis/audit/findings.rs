@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use super::pinned::pinned;
 use super::remedies::Remedies;
 use super::report::{Finding, FindingKind, PrimariesReport, Remedy, Severity};
-use super::{AuditQuestion, shortfalls, words};
+use super::{AuditQuestion, incomplete, outages, returning, shortfalls, words};
 use crate::analysis::policy_status::{PolicyProblem, policy_of};
 use crate::model::{CollectSorted, OrderBy, PodKey, Str};
 use crate::placement::{
-    DomainMembers, FailureDomains, GroupStanding, HOST, LevelDomains, LevelStanding, REGION,
+    DomainMembers, FailureDomains, GroupStanding, HOST, LevelDomains, LevelStanding, REGION, State,
     Topology,
 };
 use crate::snapshot::{NodeSet, View};
@@ -59,12 +59,21 @@ impl<'a> Findings<'a> {
 
     pub(super) fn add_all(&mut self, groups: &[GroupStanding<'_>]) {
         for group in groups {
-            self.found.extend(shortfalls::missing(group, self.view.snapshot()));
+            let placement = (group.availability.lost > 0)
+                .then(|| {
+                    GroupStanding::in_state(self.view, self.domains, &group.key, State::Placement)
+                })
+                .flatten();
+            let placement = placement.as_ref().unwrap_or(group);
+
+            self.found.extend(outages::finding(self.view, group, placement));
+            self.found.extend(group.gaps.iter().map(|gap| incomplete::of_group(group, gap)));
             self.found.extend(shortfalls::too_few_hosts(group, &self.remedies));
             self.found.extend(shortfalls::untolerant(group, &self.remedies));
             if group.is_tolerant() {
                 self.add_levels(group);
-                self.add_declared(group);
+                self.add_declared(placement);
+                self.found.extend(returning::finding(self.view, self.domains, group));
             }
         }
     }
@@ -150,6 +159,7 @@ impl<'a> Findings<'a> {
             );
             self.found.push(unknown_level(text));
         }
+        self.found.extend(incomplete::of_cluster(self.view));
         self.add_all_at_once();
     }
 

@@ -1,6 +1,6 @@
 //! Losses: of declared domains, of two of them at once, and of what somebody names.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::str::FromStr;
 
@@ -9,7 +9,9 @@ use super::report::{DomainReport, IfLost, LostGroup, PairReport};
 use super::words;
 use crate::model::{CollectSorted, Str};
 use crate::placement::risk::Losses;
-use crate::placement::{FailureDomains, GroupStanding, HOST, LevelDomains, RACK, REGION, ZONE};
+use crate::placement::{
+    FailureDomains, Gap, GroupStanding, HOST, LevelDomains, RACK, REGION, Serves, State, ZONE,
+};
 use crate::snapshot::{Domain, NodeSet};
 
 /// Two declared domains at once are looked at for so many domains, in the order of the
@@ -78,7 +80,6 @@ pub(super) fn if_lost(
     question: &AuditQuestion<'_>,
     domains: &FailureDomains,
     groups: &[GroupStanding<'_>],
-    losses: &Losses,
 ) -> Result<Option<IfLost>, LossError> {
     if question.lost.is_empty() {
         return Ok(None);
@@ -103,21 +104,59 @@ pub(super) fn if_lost(
         }
     }
     hosts.union_with(&question.topology.infrastructure.killed_by(question.view, &declared));
-    let groups = losses.with(hosts.iter()).into_iter().map(|lost| {
-        let group = &groups[lost.group];
-        LostGroup {
-            group: group.key.to_string(),
-            placed: group.units.placed(),
-            lost: lost.units,
-            can_lose: group.tolerance,
-            unit: words::unit(group),
-        }
-    });
-    Ok(Some(IfLost {
-        lost: question.lost.iter().map(ToString::to_string).collect(),
+    Ok(Some(outcome(question.lost, &hosts, groups)))
+}
+
+/// Asks each group whether it serves without its members on these hosts.
+fn outcome(lost: &[Loss], hosts: &NodeSet, groups: &[GroupStanding<'_>]) -> IfLost {
+    let mut outcome = IfLost {
+        lost: lost.iter().map(ToString::to_string).collect(),
         hosts: hosts.len(),
-        groups: groups.collect(),
-    }))
+        groups: Vec::new(),
+        down: Vec::new(),
+        unknown: BTreeMap::new(),
+    };
+
+    for group in groups {
+        let name = group.key.to_string();
+        let uids: BTreeSet<Str> = group
+            .pods
+            .voters()
+            .filter(|member| hosts.contains(member.node))
+            .map(|member| member.pod.uid.clone())
+            .collect_sorted();
+        match group.serves_without(State::Now, &uids) {
+            Serves::No(_) if group.serves().is_no() => outcome.down.push(name),
+            Serves::No(unmet) => outcome.groups.push(LostGroup {
+                group: name,
+                placed: group.units.placed(),
+                lost: u32::try_from(group.availability.up.on(hosts).len()).unwrap_or(u32::MAX),
+                can_lose: group.tolerance,
+                left: unmet.working,
+                needed: unmet.needed,
+                unit: words::unit(group),
+            }),
+            Serves::Unknown(gap) => _ = outcome.unknown.insert(name, gap.to_string()),
+            Serves::Yes => {
+                let gap = group.gaps.iter().find(|gap| matters(gap, lost, !uids.is_empty()));
+                outcome.unknown.extend(gap.map(|gap| (name, gap.to_string())));
+            }
+        }
+    }
+    outcome
+}
+
+/// Whether a group that seems to survive the losses may stop because of what is not known.
+fn matters(gap: &Gap, lost: &[Loss], loses_members: bool) -> bool {
+    match gap {
+        // These members count as lost already.
+        Gap::Nodes(_) => false,
+        Gap::Label { key: missing, .. } => lost.iter().any(|loss| match loss {
+            Loss::Labelled { key, .. } => key == missing,
+            Loss::Declared(_) => true,
+        }),
+        Gap::CustomResource { .. } | Gap::Forbidden(_) => loses_members,
+    }
 }
 
 /// The hosts of a domain of a level, else all nodes with the label.

@@ -8,11 +8,14 @@ mod drains;
 mod evictions;
 mod field_change;
 mod findings;
+mod gates;
 mod holding;
+mod incomplete;
 mod losses;
 mod moves;
 mod new_volumes;
 mod objects;
+mod outages;
 mod pending;
 mod pinned;
 mod placed;
@@ -21,6 +24,7 @@ mod relocations;
 mod remedies;
 mod remedy;
 mod report;
+mod returning;
 mod selectors;
 mod shortfalls;
 mod sizes;
@@ -32,6 +36,7 @@ mod words;
 pub use accepted::Acceptances;
 pub use drain::{DrainReport, DrainStep, DrainedNode, drain};
 pub use field_change::{FieldChange, Operation};
+pub(crate) use gates::Gate;
 pub use holding::Hold;
 pub use losses::{Loss, LossError};
 pub use moves::{Steps, with_warning};
@@ -52,7 +57,8 @@ use self::findings::Findings;
 use crate::api::{Pod, PodDisruptionBudget};
 use crate::framework::Framework;
 use crate::groups::Preset;
-use crate::placement::{ClusterStanding, FailureDomains, GroupStanding, Topology};
+use crate::model::OrderBy;
+use crate::placement::{ClusterStanding, FailureDomains, GroupStanding, MapHealth, Topology};
 use crate::snapshot::View;
 
 /// What is asked, and of what.
@@ -85,7 +91,7 @@ pub fn audit(question: &AuditQuestion<'_>) -> Result<AuditReport, LossError> {
     let standing = ClusterStanding::of_namespace(view, &domains, question.namespace);
     let groups = &standing.groups;
     let losses = standing.losses();
-    let if_lost = losses::if_lost(question, &domains, groups, &losses)?;
+    let if_lost = losses::if_lost(question, &domains, groups)?;
     let (declared, pairs, pairs_left_out) = losses::declared(question, &domains, &losses);
     let primaries = PrimariesReport::of(view, &standing);
     let mut findings = Findings::new(question, &domains);
@@ -99,6 +105,13 @@ pub fn audit(question: &AuditQuestion<'_>) -> Result<AuditReport, LossError> {
     let blocked = Drains::new(question, &budgets).blocked();
     drains::add_findings(&blocked, &budgets, groups, &mut findings);
     let mut findings = findings.ranked();
+    let health = MapHealth::of(view, groups);
+    // A database that is down matters more than one that could stop.
+    findings.order_by_key(|finding| {
+        let is_outage =
+            matches!(finding.kind, FindingKind::MembersMissing | FindingKind::MembersDown);
+        !(is_outage && finding.group.iter().any(|group| health.is_down(group)))
+    });
     let accepted = question.accepted.take(view.snapshot(), groups, &mut findings);
     Ok(AuditReport {
         schema: report::SCHEMA,
@@ -115,6 +128,7 @@ pub fn audit(question: &AuditQuestion<'_>) -> Result<AuditReport, LossError> {
         primaries,
         unknown: Unknown::of(view, question.namespace),
         if_lost,
+        health,
     })
 }
 

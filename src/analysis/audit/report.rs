@@ -11,8 +11,8 @@ use crate::groups::{Mode, Primary, Rule, Source};
 use crate::model::{CollectSorted, OrderBy, Str};
 use crate::placement::risk::{Risk, together};
 use crate::placement::{
-    ClusterStanding, GroupStanding, HOST, LevelDomains, LevelStanding, PrimarySpread, Unit,
-    UnitKind,
+    ClusterStanding, DatabaseHealth, GroupStanding, HOST, LevelDomains, LevelStanding, MapHealth,
+    PrimarySpread, Unit, UnitKind,
 };
 use crate::snapshot::{NodeIndex, SizeSource, View};
 
@@ -51,6 +51,9 @@ pub struct AuditReport {
     pub unknown: Unknown,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub if_lost: Option<IfLost>,
+    /// What the map needs of `groups`.
+    #[serde(skip)]
+    pub health: MapHealth,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -64,6 +67,10 @@ pub struct Summary {
     pub guessed: usize,
     /// The groups whose quorum one domain takes, at a level with several domains.
     pub lost_by_one_domain: usize,
+    /// The groups that have no quorum now.
+    pub down: usize,
+    /// The groups about which something is not known.
+    pub unknown: usize,
     /// How many findings of each severity.
     pub findings: BTreeMap<Severity, usize>,
 }
@@ -106,6 +113,8 @@ pub enum FindingKind {
     PrimariesPileUp,
     OneDomainOnly,
     UnknownLevel,
+    MembersDown,
+    Incomplete,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -171,6 +180,8 @@ pub struct GroupReport {
     pub lost_by_declared: Vec<Str>,
     pub lost_by_pairs: HostPairs,
     pub primary: Option<PrimaryReport>,
+    #[serde(flatten)]
+    pub health: DatabaseHealth,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -268,6 +279,10 @@ pub struct IfLost {
     pub lost: Vec<String>,
     pub hosts: usize,
     pub groups: Vec<LostGroup>,
+    /// The groups that have no quorum even without the loss.
+    pub down: Vec<String>,
+    /// The groups that may stop, with what is not known about them.
+    pub unknown: BTreeMap<String, String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -278,6 +293,9 @@ pub struct LostGroup {
     pub lost: u32,
     /// How many the group could lose before.
     pub can_lose: u32,
+    /// How many would still work, and how many the group needs.
+    pub left: u32,
+    pub needed: u32,
     /// What the numbers count: `member`, `rack` or `host`.
     #[serde(skip)]
     pub unit: &'static str,
@@ -324,6 +342,8 @@ impl Summary {
             groups: groups.len(),
             guessed: groups.iter().filter(|group| words::is_guess(group)).count(),
             lost_by_one_domain: taken.len(),
+            down: groups.iter().filter(|group| group.serves().is_no()).count(),
+            unknown: groups.iter().filter(|group| !group.gaps.is_empty()).count(),
             findings: of_severity,
         }
     }
@@ -355,6 +375,7 @@ impl GroupReport {
             lost_by_declared: group.lost_by_declared.clone(),
             lost_by_pairs: HostPairs::of(view, group),
             primary: PrimaryReport::of(view, group),
+            health: DatabaseHealth::of(view, group),
         }
     }
 }
@@ -382,7 +403,7 @@ impl LevelReport {
 impl HostPairs {
     fn of(view: &View<'_>, group: &GroupStanding<'_>) -> Self {
         let tolerance = group.tolerance as usize;
-        let mut hosts: Vec<(NodeIndex, Vec<Unit>)> = group.units.by_host().into_iter().collect();
+        let mut hosts: Vec<(NodeIndex, Vec<Unit>)> = group.hosts().units.into_iter().collect();
         hosts.retain(|(_, units)| units.len() <= tolerance);
         // With the most first, a pair that could do no harm ends a row.
         hosts.order_by_key(|(node, units)| (std::cmp::Reverse(units.len()), *node));

@@ -42,7 +42,7 @@ pub(super) fn units(group: &GroupStanding<'_>, count: u32) -> String {
 /// of the nodes.
 pub(super) fn needed(group: &GroupStanding<'_>) -> String {
     let needed = group.needed();
-    let there = group.units.placed();
+    let there = group.availability.up.placed();
     match group.units.kind {
         UnitKind::Voters => units(group, needed),
         UnitKind::Hosts => format!("members on {}", units(group, needed)),
@@ -55,11 +55,7 @@ pub(super) fn needed(group: &GroupStanding<'_>) -> String {
 
 /// One of what a group is counted by.
 pub(super) fn unit(group: &GroupStanding<'_>) -> &'static str {
-    match group.units.kind {
-        UnitKind::Voters => "member",
-        UnitKind::Racks => "rack",
-        UnitKind::Hosts => "host",
-    }
+    group.units.kind.singular()
 }
 
 /// How many of them the group is meant to have.

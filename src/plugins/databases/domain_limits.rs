@@ -7,6 +7,7 @@ use std::rc::Rc;
 
 use serde_json::json;
 
+use super::reach::reaching_claims_of;
 use crate::framework::{
     Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Prepared, ReadyFilter, Refusals, Status,
 };
@@ -36,11 +37,20 @@ struct FullDomains {
     /// What people call the level.
     level: Str,
     names: Vec<Str>,
-    /// Whether they are not full, but kept for racks that have no member yet.
-    kept: bool,
+    why: Closure,
     /// No domain of the level may have more members, or racks.
     limit: u32,
     group: Rc<GroupOfPod>,
+}
+
+/// Why nodes may not take the pod.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Closure {
+    Full,
+    /// Their domains are kept for racks that have no member yet.
+    Reserved,
+    /// They lack the label of the level, so they could be in any domain.
+    Unlabelled,
 }
 
 /// The position of a level among those of its group, from the widest on. A declared domain comes
@@ -148,8 +158,14 @@ impl DomainLimits {
             units: Units::beside(&pod.uid, membership, &view.group_to_join(pod, membership)),
             membership: membership.clone(),
         });
-        let mut levels: Vec<FullDomains> =
-            groups.flat_map(|group| group.full_domains(&domains, &usable, &has_room)).collect();
+        let mut levels: Vec<FullDomains> = groups
+            .flat_map(|group| group.full_domains(view, &domains, &usable, &has_room))
+            .collect();
+        // To keep a member from a volume that only unlabelled nodes reach would protect nothing.
+        for level in levels.iter_mut().filter(|level| level.required && level.is_unlabelled()) {
+            let reaching = reaching_claims_of(pod, view.nodes().present().clone(), view);
+            level.required = !reaching.is_subset(&level.nodes);
+        }
         levels.order_by_key(|level| level.position);
         Self { levels }
     }
@@ -170,7 +186,8 @@ impl DomainLimits {
 
     /// The levels that are kept if the pod has to go to one of these nodes.
     fn kept(&self, nodes: &NodeSet) -> Vec<&FullDomains> {
-        let mut kept: Vec<&FullDomains> = self.levels.iter().collect();
+        let (unlabelled, mut kept): (Vec<_>, Vec<_>) =
+            self.levels.iter().partition(|level| level.is_unlabelled() && !level.required);
         while left(&kept, nodes).is_empty() {
             // Where even the required ones leave nothing, all others are beside the point.
             match kept.iter().position(|level| !level.required) {
@@ -178,7 +195,9 @@ impl DomainLimits {
                 None => break,
             }
         }
-        kept
+        unlabelled
+            .into_iter()
+            .fold(kept, |kept, level| avoiding(level, &kept, nodes).unwrap_or(kept))
     }
 }
 
@@ -200,6 +219,26 @@ impl Filter for DomainLimits {
     }
 }
 
+/// The limits that also refuse nodes without a label; none if that leaves no node. Only limits of
+/// the same level are given up for it, so a missing rack label never crowds a zone or a host.
+fn avoiding<'a>(
+    unlabelled: &'a FullDomains,
+    kept: &[&'a FullDomains],
+    nodes: &NodeSet,
+) -> Option<Vec<&'a FullDomains>> {
+    let yields = |limit: &&FullDomains| {
+        limit.level == unlabelled.level
+            && &*limit.level != HOST
+            && !limit.required
+            && !limit.is_unlabelled()
+    };
+    let mut limits = [kept, &[unlabelled]].concat();
+    while left(&limits, nodes).is_empty() {
+        limits.remove(limits.iter().position(yields)?);
+    }
+    Some(limits)
+}
+
 fn left(levels: &[&FullDomains], nodes: &NodeSet) -> NodeSet {
     let mut left = nodes.clone();
     levels.iter().for_each(|level| left.difference_with(&level.nodes));
@@ -210,6 +249,7 @@ impl GroupOfPod {
     /// The full domains of all levels. `usable` are the nodes on which the pod could run at all.
     fn full_domains(
         self,
+        view: &View<'_>,
         domains: &FailureDomains,
         usable: &NodeSet,
         has_room: &dyn Fn(&NodeIndex) -> bool,
@@ -233,16 +273,16 @@ impl GroupOfPod {
                 .filter(|there| units.overfill(there.iter().map(|(_, unit)| *unit), limit));
             let overfilled: Vec<Domain> = overfilled.map(|there| there[0].0).collect();
             let kept = kept_for_racks(units, level, &found, usable, has_room);
-            let of = |domains: &[Domain], kept: bool| {
+            let of = |domains: &[Domain], why: Closure| {
                 let mut nodes = NodeSet::default();
                 domains.iter().for_each(|domain| level.column.add_nodes(*domain, &mut nodes));
                 FullDomains {
                     position: Position { level: number, is_level: true },
-                    required: mode == Mode::Required && !kept,
+                    required: mode == Mode::Required && why != Closure::Reserved,
                     nodes,
                     level: level.key.clone(),
                     names: domains.iter().map(|domain| level.name(*domain)).collect(),
-                    kept,
+                    why,
                     limit,
                     group: group.clone(),
                 }
@@ -254,8 +294,18 @@ impl GroupOfPod {
             });
             let stopping: Vec<Domain> = stopping.map(|there| there[0].0).collect();
             // What comes first is given up first.
-            let all = [of(&kept, true), of(&overfilled, false), of(&stopping, false)];
+            let all = [
+                of(&kept, Closure::Reserved),
+                of(&overfilled, Closure::Full),
+                of(&stopping, Closure::Full),
+            ];
             full.extend(all.into_iter().filter(|domains| !domains.nodes.is_empty()));
+
+            if !view.nodes().present().is_subset(level.column.holders()) {
+                let mut nodes = view.nodes().present().clone();
+                nodes.difference_with(level.column.holders());
+                full.push(FullDomains { nodes, ..of(&[], Closure::Unlabelled) });
+            }
         }
         full
     }
@@ -323,7 +373,7 @@ fn full_declared(
         nodes: domain.hosts.clone(),
         level: "declared domain".into(),
         names: vec![domain.name.clone()],
-        kept: false,
+        why: Closure::Full,
         limit,
         group: group.clone(),
     });
@@ -341,7 +391,15 @@ fn first_no_wider(levels: &[(&LevelDomains, Mode)], hosts: &NodeSet) -> usize {
 }
 
 impl FullDomains {
+    fn is_unlabelled(&self) -> bool {
+        self.why == Closure::Unlabelled
+    }
+
     fn reason(&self) -> String {
+        if self.is_unlabelled() {
+            let group = &self.group.membership.key;
+            return format!("node(s) without the label {}, by which {group} is spread", self.level);
+        }
         let shown: Vec<&str> = self.names.iter().take(NAMED_MAX).map(|name| &**name).collect();
         let more = match self.names.len().saturating_sub(NAMED_MAX) {
             0 => String::new(),
@@ -349,7 +407,7 @@ impl FullDomains {
         };
         let level = self.level_name();
         let shown = shown.join(", ");
-        if self.kept {
+        if self.why == Closure::Reserved {
             let group = &self.group.membership.key;
             return format!(
                 "node(s) in a {level} that is reserved for a rack of {group} without members: \
@@ -366,6 +424,7 @@ impl FullDomains {
     /// Which node would take the pod.
     fn missing_node(&self) -> String {
         match &*self.level {
+            _ if self.is_unlabelled() => format!("give the nodes the label {}", self.level),
             HOST => "add a node".to_owned(),
             _ => format!("add a node in another {}", self.level_name()),
         }
@@ -373,6 +432,9 @@ impl FullDomains {
 
     /// Why the nodes with room do not take the pod.
     fn cause(&self) -> String {
+        if self.is_unlabelled() {
+            return format!("the nodes with room have no label {}", self.level);
+        }
         let GroupOfPod { membership, units } = &*self.group;
         let members = match units.kind {
             UnitKind::Voters => "members",

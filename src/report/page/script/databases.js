@@ -4,20 +4,28 @@ const DATABASES_FIRST = 30;
 const UNITS = { voters: "member", racks: "rack", hosts: "host" };
 
 /** The state of a database. Lower ranks come first. */
-function standing({ canLose, unit, isDown, isTolerant, stopsWithout }, lost) {
+function standing(database, lost, hosts) {
+  const { canLose, unit, isDown, mayServe, isTolerant, stopsWithout, unknown } = database;
+  const warning = (text) => ({ rank: 4, sign: "!", kind: "risky", text });
+  const doubt = unknown.length > 0 && warning(`not known: ${unknown.join("; ")}`);
   const units = (count) => counted(count, UNITS[unit]);
+  if (isDown && mayServe) return doubt;
   if (isDown) return { rank: 1, sign: "✗", kind: "stopped", text: "is down" };
   if (lost > canLose) {
     const text = `would stop: it loses ${units(lost)} and can lose ${canLose}`;
     return { rank: 0, sign: "✗", kind: "stopped", text };
   }
   if (lost > 0) {
+    if (doubt) return doubt;
     return { rank: 2, sign: "✓", kind: "runs", text: `loses ${units(lost)} and keeps running` };
   }
-  if (!isTolerant) return { rank: 4, sign: "!", kind: "risky", text: "can never lose a member" };
+  if (!isTolerant) return warning("can never lose a member");
   if (stopsWithout.length > 0) {
     return { rank: 3, sign: "!", kind: "risky", text: `stops if ${cause(stopsWithout)} fails` };
   }
+  if (hosts.length === 1) return warning("stops if the only host fails");
+  if (doubt) return doubt;
+  if (canLose === 0 || database.ruleIsGuess) return warning(`can lose ${units(canLose)}`);
   return { rank: 5, sign: "✓", kind: "runs", text: `can lose ${units(canLose)}` };
 }
 
@@ -37,7 +45,7 @@ class DatabaseList {
 
   show(placement, filter, outcome) {
     const rows = placement.map.databases.map((database, index) => {
-      return { database, index, ...standing(database, outcome.lost[index]) };
+      return { database, index, ...standing(database, outcome.lost[index], placement.map.hosts) };
     });
     const shown = rows.filter(({ index }) => filter.database(index));
     const worst = ({ database }) => -database.stopsWithout.length;
@@ -60,9 +68,11 @@ class DatabaseList {
 }
 
 /** The members with their hosts. */
-function membersOf({ map }, { members, waiting }) {
-  const placed = members.map(({ pod, host, isPrimary }) => {
-    return element("li", null, `${pod} on ${map.hosts[host].name}${isPrimary ? ", primary" : ""}`);
+function membersOf({ map }, { members, stranded, waiting }) {
+  const placed = [...members, ...stranded].map(({ pod, host, isPrimary, down }) => {
+    const place = host === undefined ? pod : `${pod} on ${map.hosts[host].name}`;
+    const parts = [place, isPrimary && "primary", down && `down: ${down}`];
+    return element("li", null, parts.filter(Boolean).join(", "));
   });
   const without = waiting.map((pod) => element("li", null, `${pod} has no host`));
   return element("ul", { className: "places" }, ...placed, ...without);

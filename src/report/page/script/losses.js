@@ -7,7 +7,8 @@ function outcomeOf(placement, domains) {
   const lost = placement.map.databases.map(() => 0);
   const units = new Map();
   for (const host of failed) {
-    for (const { database, unit } of placement.members[host]) {
+    for (const { database, unit, isLost } of placement.members[host]) {
+      if (isLost) continue;
       if (!units.has(database)) units.set(database, new Set());
       units.get(database).add(unit);
     }

@@ -2,7 +2,7 @@
 
 const part = (id) => document.getElementById(id);
 const data = JSON.parse(part("data").textContent);
-const placements = data.placements.map(readPlacement);
+const placements = data.placements.map((placement) => readPlacement(placement, data.health));
 const databases = new DatabaseList(part("databases"));
 let state = readState(placements);
 let filter = null;

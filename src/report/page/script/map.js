@@ -22,7 +22,8 @@ class ClusterMap {
     const { around } = this.placement;
     const open = all.filter((host) => {
       if (this.filter.isActive) return this.filter.host(host) || this.membersOn(host).length > 0;
-      return around[host].at(-1).stops.length > 0;
+      const hasDown = this.membersOn(host).some(({ down }) => down);
+      return hasDown || around[host].at(-1).stops.length > 0;
     });
     return new Set(open.length <= HOSTS_OPEN_MAX ? open : []);
   }
@@ -61,7 +62,7 @@ class ClusterMap {
     parts.sort((one, other) => byName(one.domain, other.domain));
     const isOpen = ({ domain, hosts }) => {
       const matters = domain?.stops.length > 0 || hosts.some((host) => this.open.has(host));
-      return narrower.length > 0 || matters;
+      return narrower.length > 0 || matters || hosts.some((host) => map.hosts[host].isDown);
     };
     const draw = ({ domain, hosts }) => this.domain(domain, hosts, narrower, prefix);
     return this.folded(narrower.length > 0 ? "areas" : "cards", parts, isOpen, draw, word);
@@ -124,8 +125,9 @@ class ClusterMap {
   /** The members that have no host. */
   waiting() {
     const { databases } = this.placement.map;
-    const shown = databases.flatMap(({ waiting }, database) => {
-      return this.filter.database(database) ? waiting.map((pod) => ({ database, pod })) : [];
+    const shown = databases.flatMap(({ waiting, stranded }, database) => {
+      const members = [...waiting.map((pod) => ({ pod })), ...stranded];
+      return this.filter.database(database) ? members.map((pod) => ({ ...pod, database })) : [];
     });
     if (shown.length === 0) return [];
     const part = element("section", { className: "card" });

@@ -28,6 +28,11 @@ class Parts {
     const label = spoken(`Switch off ${domain.word} `);
     const properties = { type: "button", className: "switch", title: domain.title };
     const button = element("button", properties, label, element("span", null, name));
+    const { hosts } = this.placement.map;
+    if (domain.hosts.length > 0 && domain.hosts.every((host) => hosts[host].isDown)) {
+      part.classList.add("outage");
+      button.lastChild.append(" ", element("strong", null, "down"));
+    }
     button.addEventListener("click", () => this.onSwitch(domain.key));
     const added = { button, part, domain };
     this.switches.push(added);
@@ -36,14 +41,16 @@ class Parts {
   }
 
   /** A member of a database. Without a host it waits for one. */
-  member(database, { pod, isPrimary = false }, host) {
+  member(database, { pod, down, isPrimary = false }, host) {
     const { labels, map } = this.placement;
     const { namespace, name } = map.databases[database];
     const notes = [isPrimary && "primary", this.moves.get(`${namespace}/${pod}`)].filter(Boolean);
+    if (down) notes.push(`down: ${down}`);
     const item = element("li", { className: "member", title: [name, pod, ...notes].join(", ") });
     item.append(labels[database], ...notes.map((note) => spoken(`, ${note}`)));
     item.dataset.database = database;
     item.classList.toggle("primary", isPrimary);
+    item.classList.toggle("down", Boolean(down));
     item.classList.toggle("moved", this.moves.has(`${namespace}/${pod}`));
     item.classList.toggle("waiting", host === undefined);
     item.classList.toggle("risky", host !== undefined && isRisky(this.placement, database, host));

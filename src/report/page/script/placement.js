@@ -1,7 +1,8 @@
 // One placement: the hosts of a cluster, its failure domains, and the members of its databases.
 
 /** Adds to a map what the page looks up. */
-function readPlacement({ title, map }) {
+function readPlacement({ title, map }, health) {
+  addHealth(map, health ?? { downHosts: [], databases: {} });
   const { hosts, levels, databases } = map;
   const members = hosts.map(() => []);
   databases.forEach((database, index) => {
@@ -25,6 +26,27 @@ function readPlacement({ title, map }) {
     /** The places of the databases by their names. */
     places: new Map(databases.map(({ name }, index) => [name, index])),
   };
+}
+
+/** Notes at hosts, databases and members what is down or not known. */
+function addHealth({ hosts, databases }, health) {
+  const downHosts = new Set(health.downHosts);
+  hosts.forEach((host) => (host.isDown = downHosts.has(host.name)));
+
+  const byName = new Map(Object.entries(health.databases));
+  for (const database of databases) {
+    const { serves, down = {}, countedAsLost, unknown = [] } = byName.get(database.name) ?? {};
+    const reasons = new Map(Object.entries(down));
+    const lost = new Set(countedAsLost);
+    for (const member of database.members) {
+      member.down = DOWN_REASONS[reasons.get(member.pod)?.reason];
+      member.isLost = lost.has(member.pod);
+      reasons.delete(member.pod);
+    }
+    // The others are on nodes that the map does not have.
+    const stranded = [...reasons].map(([pod, { node }]) => ({ pod, down: `${node} is missing` }));
+    Object.assign(database, { unknown, stranded, mayServe: serves === null });
+  }
 }
 
 function readDomains({ hosts, levels, declared, databases }) {
@@ -51,7 +73,8 @@ function readDomains({ hosts, levels, declared, databases }) {
     });
   });
   declared.forEach(({ name, hosts }, place) => add("domain", name, { title: name, hosts, place }));
-  databases.forEach(({ stopsWithout }, database) => {
+  databases.forEach(({ isDown, stopsWithout }, database) => {
+    if (isDown) return;
     for (const { level, domains: names } of stopsWithout) {
       names.forEach((name) => domains.get(`${levelWord(level)}=${name}`)?.stops.push(database));
     }

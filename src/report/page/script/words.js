@@ -11,6 +11,11 @@ const LEVELS = new Map([
   ["topology.kubernetes.io/region", "region"],
   [DECLARED, "domain"],
 ]);
+const DOWN_REASONS = {
+  nodeNotReady: "its node is not ready",
+  terminating: "being deleted",
+  notReady: "not ready",
+};
 
 /** The word for a level. */
 function levelWord(level) {
@@ -41,9 +46,19 @@ function answer(domains, outcome, databases) {
   if (domains.length === 0) return "Switch off a part of the cluster to see which databases stop.";
   const cause = `If ${names(domains.map(({ title }) => title))} failed,`;
   const stopped = databases.filter((_, index) => outcome.stops(index)).map(({ name }) => name);
-  if (stopped.length === 0) return `${cause} no database would stop.`;
-  if (stopped.length === 1) return `${cause} ${stopped[0]} would stop.`;
-  return `${cause} ${counted(stopped.length, "database")} would stop: ${names(stopped)}.`;
+  const down = databases.filter(({ isDown, mayServe }) => isDown && !mayServe);
+  const unknown = databases.filter(({ unknown, isDown, mayServe }, index) => {
+    return unknown.length > 0 && (!isDown || mayServe) && !outcome.stops(index);
+  });
+  const note = (title, those) => {
+    return those.length > 0 ? ` ${title}: ${names(those.map(({ name }) => name))}.` : "";
+  };
+  const notes = note("Down already", down) + note("Not known", unknown);
+  if (stopped.length === 0) {
+    return notes ? `${notes} ${cause} no other would stop.` : `${cause} no database would stop.`;
+  }
+  if (stopped.length === 1) return `${cause} ${stopped[0]} would stop.${notes}`;
+  return `${cause} ${counted(stopped.length, "database")} would stop: ${names(stopped)}.${notes}`;
 }
 
 function capital(text) {

@@ -1,0 +1,36 @@
+//! Findings about facts that the audit lacks, with the way to supply them.
+
+use super::report::{Finding, FindingKind, Severity};
+use crate::model::CollectSorted;
+use crate::placement::{Gap, GroupStanding};
+use crate::snapshot::View;
+
+pub(super) fn of_group(group: &GroupStanding<'_>, gap: &Gap) -> Finding {
+    Finding {
+        text: format!("Quorate cannot tell all failures that stop the database: {gap}"),
+        remedy: remedy(gap).into(),
+        ..Finding::about(group, Severity::Low, FindingKind::Incomplete)
+    }
+}
+
+/// Without a kind, whole databases and findings can be missing from the result.
+pub(super) fn of_cluster(view: &View<'_>) -> Option<Finding> {
+    let kinds = &view.snapshot().forbidden;
+    let gap = Gap::Forbidden(kinds.iter().cloned().collect_sorted());
+    (!kinds.is_empty()).then(|| Finding {
+        text: format!("the result is incomplete: {gap}"),
+        remedy: remedy(&gap).into(),
+        ..Finding::about_cluster(Severity::Low, FindingKind::Incomplete)
+    })
+}
+
+fn remedy(gap: &Gap) -> String {
+    match gap {
+        Gap::Nodes(_) => "if this is a dump, create it again with all nodes".to_owned(),
+        Gap::Label { key, .. } => format!("give all nodes the label {key}"),
+        Gap::CustomResource { resource, .. } => {
+            format!("add {resource} to the dump, or get the permission to list them")
+        }
+        Gap::Forbidden(_) => "get the permission to list them in all namespaces".to_owned(),
+    }
+}

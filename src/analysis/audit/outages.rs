@@ -1,0 +1,160 @@
+//! Findings about members that are missing or down now.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::report::{Finding, FindingKind, Remedy, Severity};
+use super::words;
+use crate::model::{CollectSorted, Str};
+use crate::placement::{DownReason, GroupStanding, Serves};
+use crate::snapshot::{Member, View};
+use crate::steps::{Command, Step};
+
+/// The voters that are down, by reason.
+type DownVoters<'a> = BTreeMap<DownReason, Vec<&'a Member>>;
+
+/// What is wrong with a group that has fewer working members than it should. `placement` is the
+/// same group if all its members on nodes were healthy.
+pub(super) fn finding(
+    view: &View<'_>,
+    group: &GroupStanding<'_>,
+    placement: &GroupStanding<'_>,
+) -> Option<Finding> {
+    let mut down = DownVoters::new();
+    for member in group.voters() {
+        if let Some(reason) = group.availability.down.get(&member.pod.uid) {
+            down.entry(*reason).or_default().push(member);
+        }
+    }
+    let is_short = group.placed < group.size;
+    if !is_short && (down.is_empty() || group.availability.lost == 0) {
+        return None;
+    }
+
+    let have = if group.placed == 1 { "has" } else { "have" };
+    let placed =
+        is_short.then(|| format!("{} of {} members {have} a node", group.placed, group.size));
+    let facts: Vec<String> = placed
+        .into_iter()
+        .chain(down.iter().map(|(reason, members)| describe(view, *reason, members)))
+        .collect();
+    let steps: Vec<Step> = is_short
+        .then(|| find_missing(view, group))
+        .into_iter()
+        .chain(down.iter().map(|(reason, members)| advice(view, *reason, members)))
+        .collect();
+
+    let (severity, meaning) = consequence(group);
+    let kind = if is_short { FindingKind::MembersMissing } else { FindingKind::MembersDown };
+    let is_at_risk = |group: &GroupStanding<'_>| !group.is_down() && !stopping(group).is_empty();
+    Some(Finding {
+        text: format!("{}: {meaning}", facts.join("; ")),
+        remedy: Remedy::from(steps),
+        // A crash on top of a missing member must not turn a failing CI job into a passing one.
+        takes_quorum: is_at_risk(group) || (is_short && is_at_risk(placement)),
+        ..Finding::about(group, severity, kind)
+    })
+}
+
+/// The domains whose failure would stop a group now.
+fn stopping(group: &GroupStanding<'_>) -> Vec<Str> {
+    group
+        .stopping_levels()
+        .flat_map(|level| level.lost_by.iter().map(|name| words::domain(&level.key, name)))
+        .chain(group.lost_by_declared.iter().filter(|_| group.is_tolerant()).cloned())
+        .collect()
+}
+
+fn consequence(group: &GroupStanding<'_>) -> (Severity, String) {
+    let lost_by = stopping(group);
+    if group.is_down() {
+        let does = if matches!(group.serves(), Serves::Unknown(_)) { "may" } else { "does" };
+        let needed = words::needed(group);
+        (Severity::Critical, format!("the database {does} not work, because it needs {needed}"))
+    } else if group.tolerance == 0 {
+        // Where there is only one host no other placement helps.
+        let severity = if lost_by.is_empty() { Severity::Medium } else { Severity::Critical };
+        (severity, "the database stops if one more is lost".to_owned())
+    } else if lost_by.is_empty() {
+        let more = words::units(group, group.tolerance);
+        (Severity::Medium, format!("until all members are back, the database can lose {more}"))
+    } else {
+        let names = words::any_of(&lost_by);
+        let rule = words::rule(group);
+        (
+            Severity::High,
+            format!("until all members are back, the database stops if {names} fails ({rule})"),
+        )
+    }
+}
+
+/// `db-0 and db-1 are not ready`
+fn describe(view: &View<'_>, reason: DownReason, members: &[&Member]) -> String {
+    let are = if members.len() == 1 { "is" } else { "are" };
+    let clause = format!("{} {are} {reason}", pod_names(members));
+    match reason {
+        DownReason::NodeNotReady | DownReason::NodeMissing => {
+            format!("{clause} ({})", node_names(view, members))
+        }
+        DownReason::Terminating | DownReason::NotReady => clause,
+    }
+}
+
+/// Most members come back by themselves, so these steps change nothing.
+fn advice(view: &View<'_>, reason: DownReason, members: &[&Member]) -> Step {
+    let pods = pod_names(members);
+    let nodes = node_names(view, members);
+    let first = &members[0].pod.key;
+    match reason {
+        DownReason::NodeNotReady => Step::inspect(
+            format!("wait for {nodes} to come back, or see what else helps"),
+            Command::quorate("why").operand(first),
+        ),
+        DownReason::NodeMissing => {
+            Step::wait(format!("wait until Kubernetes replaces {pods}, or add {nodes} to the dump"))
+        }
+        DownReason::Terminating => Step::wait(format!("wait until Kubernetes replaces {pods}")),
+        DownReason::NotReady => Step::inspect(
+            format!("wait for {pods} to become ready, or find out what is wrong"),
+            Command::kubectl("describe").namespace(&first.namespace).object("pod", &first.name),
+        ),
+    }
+}
+
+fn pod_names(members: &[&Member]) -> String {
+    words::names(members.iter().map(|member| &member.pod.key.name))
+}
+
+fn node_names(view: &View<'_>, members: &[&Member]) -> String {
+    let names: BTreeSet<&Str> =
+        members.iter().map(|member| view.nodes().name(member.node)).collect_sorted();
+    words::names(names)
+}
+
+/// What shows why members are missing: they wait for a node, or nobody has created them.
+fn find_missing(view: &View<'_>, group: &GroupStanding<'_>) -> Step {
+    let mut waiting: Vec<&Str> = group.pods.waiting.values().map(|pod| &pod.key.name).collect();
+    waiting.sort();
+    let namespace = &group.key.namespace;
+    let why = Command::quorate("why");
+    let (has, command) = match waiting.as_slice() {
+        [] => return find_uncreated(view, group),
+        [only] => ("has", why.operand(format_args!("{namespace}/{only}"))),
+        _ => ("have", why.namespace(namespace)),
+    };
+    Step::inspect(format!("first find out why {} {has} no node", words::names(waiting)), command)
+}
+
+fn find_uncreated(view: &View<'_>, group: &GroupStanding<'_>) -> Step {
+    let placed: BTreeSet<&str> =
+        group.pods.members.values().map(|member| &*member.pod.key.name).collect_sorted();
+    let mut replicas = view.snapshot().groups().replicas_of(&group.key);
+    let Some(missing) = replicas.find(|replica| !placed.contains(&*replica.name)) else {
+        return Step::manual("find out in the log of the operator why members are missing");
+    };
+
+    let set = missing.name.rsplit_once('-').map_or(&*missing.name, |(set, _)| set);
+    Step::inspect(
+        format!("first find out why StatefulSet {set} has not created {}", missing.name),
+        Command::kubectl("describe").namespace(&group.key.namespace).object("statefulset", set),
+    )
+}

@@ -1,0 +1,64 @@
+//! Judges the placement of members that have no node by where their volumes are.
+
+use std::collections::BTreeMap;
+
+use super::report::{Finding, FindingKind, Severity};
+use super::words;
+use crate::model::PodKey;
+use crate::placement::{FailureDomains, GroupStanding, LevelDomains, UnitKind};
+use crate::snapshot::{Domain, PodInfo, View};
+use crate::steps::{Command, Step};
+
+/// Reports the narrowest domain that has too many members once the pending ones are back.
+pub(super) fn finding(
+    view: &View<'_>,
+    domains: &FailureDomains,
+    group: &GroupStanding<'_>,
+) -> Option<Finding> {
+    if group.units.kind != UnitKind::Voters || group.pods.waiting.is_empty() {
+        return None;
+    }
+
+    let tolerance = group.units.tolerance;
+    let mut levels = group.levels.iter().rev().filter(|level| level.members_max <= tolerance);
+    let (level, domain, members) = levels.find_map(|standing| {
+        let level = domains.level(&standing.key).filter(|level| level.column.len() > 1)?;
+        let mut counts = BTreeMap::new();
+        for domain in group.pods.waiting.values().filter_map(|pod| home(view, pod, level)) {
+            let placed = || standing.members_in(domain).map_or(0, |inside| inside.members);
+            *counts.entry(domain).or_insert_with(placed) += 1;
+        }
+        let (domain, members) = counts.into_iter().find(|(_, members)| *members > tolerance)?;
+        Some((level, level.name(domain), members))
+    })?;
+
+    let plan = Command::quorate("plan").namespace(&group.key.namespace);
+    Some(Finding {
+        text: format!(
+            "when all members are back at their volumes, {} has {}, and its failure stops the \
+             database",
+            words::domain(&level.key, &domain),
+            words::share(group, members),
+        ),
+        remedy: Step::inspect("when all members are ready, see which moves help", plan).into(),
+        domains: vec![domain],
+        ..Finding::about(group, Severity::Medium, FindingKind::QuorumInDomain)
+    })
+}
+
+/// The domain of a level that a volume ties the pod to.
+fn home(view: &View<'_>, pod: &PodInfo, level: &LevelDomains) -> Option<Domain> {
+    let volumes = view.volumes().shown();
+    pod.named_claims().find_map(|name| {
+        let claim = volumes.claim(&PodKey::new(pod.key.namespace.clone(), name.clone()))?;
+        let (key, values) = volumes.volume(&claim.volume)?.affinity.as_ref()?.demanded_label()?;
+        let column = view.topology(key);
+        let mut domains = values
+            .iter()
+            .filter_map(|value| column.find(value))
+            .flat_map(|domain| column.nodes(domain))
+            .map(|node| level.domain(*node));
+        let first = domains.next()?;
+        first.filter(|_| domains.all(|domain| domain == first))
+    })
+}

@@ -1,0 +1,139 @@
+//! What is down or not known in a [`Map`], and the rating of each database that follows from it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::Serialize;
+
+use super::map::{Database, Map};
+use super::{DownReason, Gap, GroupStanding, Serves};
+use crate::model::{CollectSorted, Str};
+use crate::snapshot::View;
+
+/// The health of the hosts and databases of a map. The default is that all is well.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct MapHealth {
+    pub(crate) down_hosts: BTreeSet<Str>,
+    /// By name, without those that are well.
+    pub(crate) databases: BTreeMap<String, DatabaseHealth>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct DatabaseHealth {
+    /// Whether it serves now; none if that is not known.
+    pub serves: Option<bool>,
+    /// The voters that have a node and are down, by name.
+    pub down: BTreeMap<Str, DownMember>,
+    /// The voters whose failure would change nothing, because they or their racks are down.
+    pub counted_as_lost: BTreeSet<Str>,
+    /// What is not known, a clause each.
+    pub unknown: Vec<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct DownMember {
+    pub node: Str,
+    pub reason: DownReason,
+}
+
+/// How a database stands, the worst first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Rating {
+    Down,
+    /// One failure domain would stop it.
+    AtRisk,
+    /// It can lose no member, or the cluster has only one host.
+    Fragile,
+    Unknown,
+    /// It is safe if its rule is guessed right.
+    Guessed,
+    Safe,
+}
+
+static WELL: DatabaseHealth = DatabaseHealth {
+    serves: Some(true),
+    down: BTreeMap::new(),
+    counted_as_lost: BTreeSet::new(),
+    unknown: Vec::new(),
+};
+
+impl MapHealth {
+    pub fn of(view: &View<'_>, groups: &[GroupStanding<'_>]) -> Self {
+        let nodes = view.nodes();
+        let down_hosts = nodes
+            .present()
+            .iter()
+            .filter(|node| nodes.info(*node).is_not_ready())
+            .map(|node| nodes.name(node).clone())
+            .collect_sorted();
+        let databases = groups
+            .iter()
+            .map(|group| (group.key.to_string(), DatabaseHealth::of(view, group)))
+            .filter(|(_, health)| *health != WELL)
+            .collect_sorted();
+        Self { down_hosts, databases }
+    }
+
+    pub(crate) fn database(&self, name: &str) -> &DatabaseHealth {
+        self.databases.get(name).unwrap_or(&WELL)
+    }
+
+    pub(crate) fn is_down(&self, database: &str) -> bool {
+        self.database(database).serves == Some(false)
+    }
+
+    pub(crate) fn rating(&self, map: &Map, database: &Database) -> Rating {
+        let health = self.database(&database.name);
+        if database.is_down {
+            if health.serves.is_some() { Rating::Down } else { Rating::Unknown }
+        } else if database.is_at_risk() {
+            Rating::AtRisk
+        } else if database.can_lose == 0 || map.hosts.len() == 1 {
+            Rating::Fragile
+        } else if !health.unknown.is_empty() {
+            Rating::Unknown
+        } else if database.rule_is_guess {
+            Rating::Guessed
+        } else {
+            Rating::Safe
+        }
+    }
+
+    /// The domains of a level of the map in which all hosts are down.
+    pub(crate) fn down_domains<'m>(&self, map: &'m Map, level: usize) -> BTreeSet<&'m str> {
+        let domains = |is_down: bool| -> BTreeSet<&'m str> {
+            map.hosts
+                .iter()
+                .filter(|host| self.down_hosts.contains(&host.name) == is_down)
+                .filter_map(|host| host.domains[level].as_deref())
+                .collect_sorted()
+        };
+        &domains(true) - &domains(false)
+    }
+}
+
+impl DatabaseHealth {
+    pub(crate) fn of(view: &View<'_>, group: &GroupStanding<'_>) -> Self {
+        let down = group.pods.voters().filter_map(|member| {
+            let reason = *group.availability.down.get(&member.pod.uid)?;
+            let node = view.nodes().name(member.node).clone();
+            Some((member.pod.key.name.clone(), DownMember { node, reason }))
+        });
+        Self {
+            serves: match group.serves() {
+                Serves::Yes => Some(true),
+                Serves::No(_) => Some(false),
+                Serves::Unknown(_) => None,
+            },
+            down: down.collect_sorted(),
+            counted_as_lost: group
+                .lost_voters()
+                .map(|member| member.pod.key.name.clone())
+                .collect_sorted(),
+            unknown: group.gaps.iter().map(Gap::to_string).collect(),
+        }
+    }
+}
