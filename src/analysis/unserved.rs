@@ -1,35 +1,82 @@
 //! Pods that name a scheduler that does not run.
+//!
+//! A scheduler leaves a trace on each new pod at once: a node, a nomination or a condition. So it
+//! seems absent if a pod has none, and neither has any newer pod with the same `schedulerName`.
+//! Older pods show only that it ran in the past.
 
 use std::collections::BTreeMap;
 
 use crate::api::{self, DEFAULT_SCHEDULER};
-use crate::model::{CollectSorted, PodKey, Str};
+use crate::model::{PodKey, Str};
 use crate::snapshot::{PodInfo, View};
 
-/// Whether no scheduler seems to serve the name that a pending pod has. A scheduler that cannot
-/// place a pod writes so into its status, and others have placed some pods.
+/// The label by which the pods of a scheduler are recognized.
+const APPLICATION: &str = "app.kubernetes.io/name";
+
+/// Whether no scheduler seems to serve the name that a pending pod has.
 pub fn is_unserved(view: &View<'_>, pod: &PodInfo) -> bool {
     let name = &pod.template.scheduler_name;
-    let is_default = name.is_empty() || &**name == DEFAULT_SCHEDULER;
-    let mut others = view.snapshot().pods();
-    !is_default
-        && pod.unscheduled.is_none()
-        && !others.any(|(other, _)| other.template.scheduler_name == *name)
+    expects_scheduler(pod)
+        && !has_trace(view, pod)
+        && !signs_of_life(view).any(|(other, time)| other == name && time >= pod.created)
 }
 
 /// The pending pods that no scheduler serves, by the name that they have in `schedulerName`.
 pub fn unserved(view: &View<'_>, pods: &[api::Pod]) -> BTreeMap<Str, Vec<PodKey>> {
-    let mut by_name: BTreeMap<Str, Vec<PodInfo>> = BTreeMap::new();
-    for pod in pods.iter().filter(|pod| pod.spec.node_name.is_empty()) {
-        let pod = PodInfo::of_object(pod);
-        if !pod.terminal {
-            by_name.entry(pod.template.scheduler_name.clone()).or_default().push(pod);
+    let (handled, waiting): (Vec<PodInfo>, Vec<PodInfo>) = pods
+        .iter()
+        .filter(|pod| pod.spec.node_name.is_empty())
+        .map(PodInfo::of_object)
+        .filter(expects_scheduler)
+        .partition(|pod| has_trace(view, pod));
+
+    let mut last_seen: BTreeMap<&Str, u32> = BTreeMap::new();
+    let handled = handled.iter().map(|pod| (&pod.template.scheduler_name, pod.created));
+    for (name, time) in signs_of_life(view).chain(handled) {
+        let last = last_seen.entry(name).or_default();
+        *last = time.max(*last);
+    }
+
+    let mut by_name: BTreeMap<Str, Vec<PodKey>> = BTreeMap::new();
+    for pod in waiting {
+        let name = &pod.template.scheduler_name;
+        if last_seen.get(name).is_none_or(|time| *time < pod.created) {
+            by_name.entry(name.clone()).or_default().push(pod.key);
         }
     }
-    by_name.retain(|_, pods| pods.iter().all(|pod| pod.unscheduled.is_none()));
-    by_name.retain(|_, pods| is_unserved(view, &pods[0]));
-    let keys = |pods: Vec<PodInfo>| pods.into_iter().map(|pod| pod.key).collect();
-    by_name.into_iter().map(|(name, pods)| (name, keys(pods))).collect_sorted()
+    by_name
+}
+
+/// Whether it is the turn of a scheduler other than kube-scheduler.
+fn expects_scheduler(pod: &PodInfo) -> bool {
+    !matches!(&*pod.template.scheduler_name, "" | DEFAULT_SCHEDULER)
+        && pod.node_name.is_empty()
+        && !pod.terminal
+        && !pod.terminating
+        && pod.spec.scheduling_gates.is_empty()
+}
+
+/// Whether a scheduler has refused a pending pod, or is preparing its node or its volumes.
+fn has_trace(view: &View<'_>, pod: &PodInfo) -> bool {
+    let is_provisioning = |name: &Str| {
+        let key = PodKey { namespace: pod.key.namespace.clone(), name: name.clone() };
+        let claim = view.snapshot().volumes().claim(&key);
+        claim.is_some_and(|claim| claim.selected_node.is_some() && !claim.bind_completed)
+    };
+
+    // The API server writes the condition of a gated pod, and it outlasts the gates.
+    pod.unscheduled.as_ref().is_some_and(|condition| &*condition.0 != "SchedulingGated")
+        || !pod.nominated_node.is_empty()
+        || pod.named_claims().any(is_provisioning)
+}
+
+/// Names of schedulers, each with a time at which it ran. One with a ready pod runs now.
+fn signs_of_life<'a>(view: &'a View<'_>) -> impl Iterator<Item = (&'a Str, u32)> {
+    view.snapshot().pods().flat_map(|(pod, _)| {
+        let running = pod.labels.get(APPLICATION).filter(|_| !pod.unready && !pod.terminating);
+        let placed = (&pod.template.scheduler_name, pod.created);
+        running.map(|name| (name, u32::MAX)).into_iter().chain([placed])
+    })
 }
 
 #[cfg(test)]

@@ -17,6 +17,8 @@ pub struct PodInfo {
     pub uid: Str,
     pub resource_version: Str,
     pub generation: i64,
+    /// When it was created, in seconds; 0 if that is not known.
+    pub created: u32,
     pub labels: Labels,
     /// The node that the pod is bound to; empty while it is not.
     pub node_name: Str,
@@ -98,6 +100,7 @@ impl PodInfo {
             uid: pod.metadata.uid.clone(),
             resource_version: pod.metadata.resource_version.clone(),
             generation: pod.metadata.generation,
+            created: pod.metadata.creation_timestamp.map_or(0, seconds),
             labels: pod.metadata.labels.clone(),
             node_name: pod.spec.node_name.clone(),
             nominated_node: pod.status.nominated_node_name.clone(),
