@@ -27,9 +27,9 @@ fn line(error: &anyhow::Error) -> String {
     }
     let mut line = String::new();
     for c in text.chars() {
-        match c.is_control() {
-            true => line.extend(c.escape_debug()),
-            false => line.push(c),
+        match c {
+            '"' | '\'' | '\\' => line.push(c),
+            _ => line.extend(c.escape_debug()),
         }
     }
     line

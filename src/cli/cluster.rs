@@ -19,6 +19,7 @@ use crate::model::Str;
 use crate::offline::input::read_snapshot;
 use crate::report::Invocation;
 use crate::snapshot::Snapshot;
+use crate::steps::printable;
 
 /// What a dump should have.
 const DUMPED: &str = "nodes,pods,namespaces,statefulsets,replicasets,pdb,pv,pvc,storageclasses,\
@@ -258,5 +259,5 @@ fn flag(name: &str, value: impl ToString) -> [String; 2] {
 
 pub(super) fn warn(what: Arguments<'_>) {
     // Standard error may be closed.
-    _ = writeln!(io::stderr(), "quorate: {what}");
+    _ = writeln!(io::stderr(), "quorate: {}", printable(&what.to_string()));
 }

@@ -7,7 +7,7 @@ use clap::CommandFactory;
 use clap_complete::{Shell, generate};
 use clap_mangen::Man;
 
-use super::{Cli, print};
+use super::{Cli, print_verbatim};
 
 /// The name of the program in these files.
 const PROGRAM: &str = "quorate";
@@ -22,7 +22,7 @@ pub struct CompletionArgs {
 pub fn run(args: &CompletionArgs) -> anyhow::Result<ExitCode> {
     let mut script = Vec::new();
     generate(args.shell, &mut Cli::command(), PROGRAM, &mut script);
-    print(&String::from_utf8(script)?)?;
+    print_verbatim(&String::from_utf8(script)?)?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -38,6 +38,6 @@ pub fn man() -> anyhow::Result<ExitCode> {
         man.render_synopsis_section(&mut page)?;
         man.render_options_section(&mut page)?;
     }
-    print(&String::from_utf8(page)?)?;
+    print_verbatim(&String::from_utf8(page)?)?;
     Ok(ExitCode::SUCCESS)
 }

@@ -185,8 +185,13 @@ fn print_json(value: &impl serde::Serialize) -> anyhow::Result<()> {
     print(&(serde_json::to_string_pretty(value)? + "\n"))
 }
 
-/// Writes to standard output. A closed pipe is not an error.
+/// Writes to standard output, with control characters escaped.
 fn print(text: &str) -> anyhow::Result<()> {
+    print_verbatim(&terminal::screen().guard(text))
+}
+
+/// Writes text that contains nothing from users. A closed pipe is not an error.
+fn print_verbatim(text: &str) -> anyhow::Result<()> {
     use std::io::{ErrorKind, Write, stdout};
     match stdout().lock().write_all(text.as_bytes()) {
         Err(error) if error.kind() == ErrorKind::BrokenPipe => Ok(()),

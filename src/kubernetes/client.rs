@@ -8,12 +8,14 @@ use http::header::USER_AGENT;
 use hyper_util::client::legacy::Builder;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
-use kube::client::ConfigExt;
+use kube::client::{ClientBuilder, ConfigExt};
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use kube::{Client, Config};
+use tower::util::MapErrLayer;
 use tower::{BoxError, ServiceBuilder};
 
 use super::permit::GuardedBody;
+use super::redaction::{Redaction, without_content};
 
 /// The user agent of all requests.
 const AGENT: &str = concat!("quorate/", env!("CARGO_PKG_VERSION"));
@@ -44,10 +46,19 @@ impl Clients {
         config.default_retry = false;
         let agent = HeaderValue::from_static(AGENT);
         config.headers.push((USER_AGENT, agent));
-        let reading = Client::try_from(config.clone()).map_err(ConnectError::Client)?;
-        let writing = || writing(&config).map_err(ConnectError::Client);
+        let reading = reading(config.clone())?;
+        let failed = |error| ConnectError::Client(Redaction::new(&config).of_setup(error));
+        let writing = || writing(&config).map_err(failed);
         Ok(Self { reading, binding: writing()?, reporting: writing()?, electing: writing()? })
     }
+}
+
+/// The default client of kube, with errors that contain no secrets.
+pub(super) fn reading(config: Config) -> Result<Client, ConnectError> {
+    let redaction = Redaction::new(&config);
+    let builder = ClientBuilder::try_from(config)
+        .map_err(|error| ConnectError::Client(redaction.of_setup(error)))?;
+    Ok(builder.with_layer(&MapErrLayer::new(move |error| redaction.of_request(error))).build())
 }
 
 /// A client of kube with two changes: the body of a write needs a permit, and there are no
@@ -58,7 +69,9 @@ fn writing(config: &Config) -> Result<Client, kube::Error> {
     connector.set_connect_timeout(config.connect_timeout);
     let connector = config.rustls_https_connector_with_connector(connector)?;
     let client = Builder::new(TokioExecutor::new()).build(connector);
+    let redaction = Redaction::new(config);
     let service = ServiceBuilder::new()
+        .map_err(move |error| redaction.of_request(error))
         .layer(config.base_uri_layer())
         .option_layer(config.auth_layer()?)
         .layer(config.extra_headers_layer()?)
@@ -74,7 +87,7 @@ async fn read_config(kubeconfig: Option<&Path>) -> Result<Config, ConnectError> 
         Some(path) => (path.to_owned(), Kubeconfig::read_from(path).map(Some)),
         None => ("KUBECONFIG".into(), Kubeconfig::from_env()),
     };
-    let failed = |source| ConnectError::Kubeconfig { path, source };
+    let failed = |source| ConnectError::Kubeconfig { path, source: without_content(source) };
     let Some(kubeconfig) = (match read {
         Ok(kubeconfig) => kubeconfig,
         Err(source) => return Err(failed(source)),

@@ -9,6 +9,7 @@ use super::untyped::{ask_list, items};
 use crate::analysis::audit::FieldChange;
 use crate::groups::ResourceKind;
 use crate::model::Str;
+use crate::steps::url_segment;
 
 /// The path that lists the API groups.
 pub(super) const GROUPS: &str = "/apis";
@@ -39,7 +40,7 @@ pub(super) async fn find(
                 |kind: &ResourceKind| served.iter().any(|one| one["name"] == *kind.plural);
             found.extend(missing.extract_if(.., |kind| is_served(kind)).map(|kind| Served {
                 kind: kind.clone(),
-                path: format!("/apis/{version}/{}", kind.plural).into(),
+                path: format!("{}/{}", version_path(version), url_segment(&kind.plural)).into(),
             }));
         }
     }
@@ -58,8 +59,8 @@ pub(super) async fn path_of(
         let of_kind = served.iter().filter(|one| one["kind"] == *change.kind);
         let mut names = of_kind.filter_map(|one| one["name"].as_str());
         if let Some(plural) = names.find(|name| !name.contains('/')) {
-            let FieldChange { namespace, name, .. } = change;
-            let path = format!("/apis/{version}/namespaces/{namespace}/{plural}/{name}");
+            let rest = [&*change.namespace, plural, &*change.name].map(url_segment).join("/");
+            let path = format!("{}/namespaces/{rest}", version_path(version));
             return Ok(Some(path));
         }
     }
@@ -73,7 +74,12 @@ async fn groups(client: &Client) -> Result<Vec<Value>, kube::Error> {
 
 /// Each `APIResource` of a version, such as `apps/v1`.
 async fn resources(client: &Client, version: &str) -> Result<Vec<Value>, kube::Error> {
-    ask_list(client, &format!("{GROUPS}/{version}"), "resources").await
+    ask_list(client, &version_path(version), "resources").await
+}
+
+fn version_path(version: &str) -> String {
+    let segments: Vec<String> = version.splitn(2, '/').map(url_segment).collect();
+    format!("{GROUPS}/{}", segments.join("/"))
 }
 
 /// The versions of a group, such as `apps/v1`. The preferred one comes first.

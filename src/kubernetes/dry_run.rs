@@ -33,6 +33,12 @@ pub fn try_change(access: &Access<'_>, change: &FieldChange) -> Result<Tried, Li
 
 async fn tried(client: &Client, change: &FieldChange) -> Result<Tried, kube::Error> {
     let rejected = |patch, why| Ok(Tried { patch, rejected: Some(why) });
+
+    // The API server decodes a path before it splits it, so encoding does not help with these.
+    if matches!(&*change.name, "" | "." | "..") || change.name.contains(['/', '%']) {
+        return rejected(Vec::new(), format!("no object can have the name {:?}", &*change.name));
+    }
+
     let Some(path) = discovery::path_of(client, change).await? else {
         let FieldChange { kind, group, .. } = change;
         return rejected(Vec::new(), format!("it has no kind {kind} in the API group {group:?}"));

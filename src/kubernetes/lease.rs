@@ -9,6 +9,7 @@ use super::answer::{HttpAnswer, decode};
 use super::requests::{self, JSON, Written};
 use crate::lease::{Draft, Lease, LeaseAnswer, LeaseRequest, Record};
 use crate::model::Str;
+use crate::steps::url_segment;
 
 /// The name of the Lease.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,8 +26,9 @@ pub(super) fn write(
     last: Option<&Object>,
     now: Timestamp,
 ) -> Written {
-    let folder = format!("/apis/coordination.k8s.io/v1/namespaces/{}/leases", place.namespace);
-    let path = format!("{folder}/{}", place.name);
+    let namespace = url_segment(&place.namespace);
+    let folder = format!("/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases");
+    let path = format!("{folder}/{}", url_segment(&place.name));
     let fresh = || ObjectMeta {
         name: Some(place.name.to_string()),
         namespace: Some(place.namespace.to_string()),

@@ -9,8 +9,9 @@ use kube::config::{KubeConfigOptions, Kubeconfig, KubeconfigError};
 use kube::{Client, Config};
 use serde::Deserialize;
 
-use super::client::ConnectError;
+use super::client::{ConnectError, reading};
 use super::discovery::{self, GROUPS, Served};
+use super::redaction::without_content;
 use super::wire;
 use crate::api::{DecodeError, Format, Kind, Need, Objects, decode};
 use crate::groups::{ResourceKind, built_in_catalogue};
@@ -98,7 +99,7 @@ impl ListError {
             KubeconfigError::ReadConfig(error, path) if error.kind() == ErrorKind::NotFound => {
                 Self::NoKubeconfig(path)
             }
-            source => Self::Kubeconfig(source),
+            source => Self::Kubeconfig(without_content(source)),
         }
     }
 
@@ -262,7 +263,7 @@ async fn connect(access: &Access<'_>) -> Result<Client, ListError> {
         // Outside a pod, the user can only add the missing file.
         Err(missing) => Config::incluster().map_err(|_| ListError::kubeconfig(missing))?,
     };
-    Ok(Client::try_from(config).map_err(ConnectError::Client)?)
+    Ok(reading(config)?)
 }
 
 /// Lists a kind. If the version expires between two pages, the list starts again, because the other

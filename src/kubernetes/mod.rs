@@ -24,6 +24,7 @@ mod pages;
 mod permit;
 mod readers;
 mod recorder;
+mod redaction;
 mod reports;
 mod requests;
 mod reviews;

@@ -1,13 +1,17 @@
 //! Writes the recording: each call of the scheduler, before its effects are carried out.
 
-use std::fs::File;
+use std::fs::{File, Permissions};
 use std::io::{self, BufWriter, Write};
+use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::Path;
 
 use crate::model::Instant;
 use crate::process::Tap;
-use crate::scheduler::recording::{RecordedCall, RecordingHeader, effects_hash};
+use crate::scheduler::recording::{RecordedCall, RecordingHeader, effects_hash, redacted};
 use crate::scheduler::{Credit, Effect, Event};
+
+/// Only the owner can read and write a recording.
+const MODE: u32 = 0o600;
 
 /// Writes lines until an error occurs. Then scheduling continues without a recording.
 pub(super) struct Recorder {
@@ -18,7 +22,7 @@ pub(super) struct Recorder {
 impl Recorder {
     /// Starts a new recording and replaces an existing file.
     pub(super) fn create(path: &Path, header: &RecordingHeader) -> io::Result<Self> {
-        let mut out = BufWriter::new(File::create(path)?);
+        let mut out = BufWriter::new(create_private(path)?);
         write_line(&mut out, header)?;
         out.flush()?;
         Ok(Self { out: Some(out) })
@@ -35,7 +39,7 @@ impl Recorder {
 
 impl Tap for Recorder {
     fn observe(&mut self, at: Instant, event: &Event) {
-        self.write(|out| write_line(out, &RecordedCall::Observe { at, event }));
+        self.write(|out| write_line(out, &RecordedCall::Observe { at, event: redacted(event)? }));
     }
 
     /// When this returns, the operating system has all lines, so that they survive the end of the
@@ -48,6 +52,16 @@ impl Tap for Recorder {
             out.flush()
         });
     }
+}
+
+fn create_private(path: &Path) -> io::Result<File> {
+    let file = File::options().write(true).create(true).truncate(true).mode(MODE).open(path)?;
+
+    // An existing file has kept its mode. That of a device or a pipe is not ours to change.
+    if file.metadata()?.is_file() {
+        file.set_permissions(Permissions::from_mode(MODE))?;
+    }
+    Ok(file)
 }
 
 fn write_line(out: &mut impl Write, line: &impl serde::Serialize) -> io::Result<()> {

@@ -15,6 +15,7 @@ use crate::process::PolicyPatch;
 use crate::scheduler::{ANNOTATION, Condition, Note, Reasons};
 use crate::snapshot::volumes::{BOUND_BY_CONTROLLER, SELECTED_NODE};
 use crate::snapshot::{DISRUPTION_TARGET, PREEMPTION_BY_SCHEDULER};
+use crate::steps::url_segment;
 
 pub(super) const JSON: &str = "application/json";
 const MERGE_PATCH: &str = "application/merge-patch+json";
@@ -90,7 +91,7 @@ pub(super) fn claim(change: &Write) -> Written {
                 "uid": uid, "resourceVersion": resource_version,
                 "annotations": {SELECTED_NODE: node},
             }});
-            let PodKey { namespace, name } = claim;
+            let [namespace, name] = segments(claim);
             let path = format!("/api/v1/namespaces/{namespace}/persistentvolumeclaims/{name}");
             write(Method::PATCH, &path, MERGE_PATCH, &patch)
         }
@@ -105,7 +106,7 @@ pub(super) fn claim(change: &Write) -> Written {
             if *by_controller {
                 patch["metadata"]["annotations"] = json!({BOUND_BY_CONTROLLER: "yes"});
             }
-            let path = format!("/api/v1/persistentvolumes/{volume}");
+            let path = format!("/api/v1/persistentvolumes/{}", url_segment(volume));
             write(Method::PATCH, &path, MERGE_PATCH, &patch)
         }
     }
@@ -168,8 +169,9 @@ pub(super) fn delete(pod: &PodKey, uid: &str) -> Written {
 
 /// Writes the whole status of a policy.
 pub(super) fn policy_status(patch: &PolicyPatch) -> Written {
-    let PolicyPatch { policy: PodKey { namespace, name }, uid, status, warning: _ } = patch;
-    let path = match &**namespace {
+    let PolicyPatch { policy, uid, status, warning: _ } = patch;
+    let [namespace, name] = segments(policy);
+    let path = match &*namespace {
         "" => format!("clusterplacementpolicies/{name}"),
         namespace => format!("namespaces/{namespace}/placementpolicies/{name}"),
     };
@@ -253,7 +255,7 @@ pub(super) fn series(pod: &PodKey, name: &str, count: u32, last: Timestamp) -> W
     let patch = json!({
         "series": {"count": count, "lastObservedTime": MicroTime(last)},
     });
-    let path = format!("{}/{name}", events_path(pod));
+    let path = format!("{}/{}", events_path(pod), url_segment(name));
     write(Method::PATCH, &path, MERGE_PATCH, &patch)
 }
 
@@ -264,12 +266,17 @@ pub(super) fn event_name(pod: &PodKey, number: u64) -> String {
     format!("{}{number}", pod.trim_end_matches(['.', '-']))
 }
 
+fn segments(key: &PodKey) -> [String; 2] {
+    [url_segment(&key.namespace), url_segment(&key.name)]
+}
+
 fn pod_path(pod: &PodKey) -> String {
-    format!("/api/v1/namespaces/{}/pods/{}", pod.namespace, pod.name)
+    let [namespace, name] = segments(pod);
+    format!("/api/v1/namespaces/{namespace}/pods/{name}")
 }
 
 fn events_path(pod: &PodKey) -> String {
-    format!("/apis/events.k8s.io/v1/namespaces/{}/events", pod.namespace)
+    format!("/apis/events.k8s.io/v1/namespaces/{}/events", url_segment(&pod.namespace))
 }
 
 pub(super) fn read(path: &str) -> Written {

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 use crate::analysis::audit::{AuditReport, Finding, FindingKind, Severity};
 use crate::model::CollectSorted;
+use crate::steps::url_segment;
 
 const SCHEMA: &str = "https://json.schemastore.org/sarif-2.1.0.json";
 const VERSION: &str = "2.1.0";
@@ -49,7 +50,7 @@ fn result(finding: &Finding, accepted: Option<&str>, source: &str) -> Value {
         "level": level,
         "message": {"text": format!("{name}: {}.{remedy}", finding.text)},
         "locations": [{
-            "physicalLocation": {"artifactLocation": {"uri": source}},
+            "physicalLocation": {"artifactLocation": {"uri": uri(source)}},
             "logicalLocations": [{"fullyQualifiedName": name, "kind": "resource"}],
         }],
     });
@@ -57,4 +58,13 @@ fn result(finding: &Finding, accepted: Option<&str>, source: &str) -> Value {
         result["suppressions"] = json!([{"kind": "external", "justification": reason}]);
     }
     result
+}
+
+/// A path or the name of a context as a URI reference without a scheme.
+fn uri(source: &str) -> String {
+    let encode = |segment: &str| match segment {
+        "." | ".." => segment.to_owned(),
+        _ => url_segment(segment),
+    };
+    source.split('/').map(encode).collect::<Vec<_>>().join("/")
 }

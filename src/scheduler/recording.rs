@@ -4,12 +4,17 @@
 //! `observe` with its event, an `advance` with a hash of the effects that it gave back. Nothing
 //! else reaches the core, so the same calls give the same effects again.
 
+#[cfg(feature = "kubernetes")]
+mod annotations;
+
 use std::io::{self, BufRead};
 
 use serde::de::Error;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::Xxh3;
 
+#[cfg(feature = "kubernetes")]
+pub(crate) use self::annotations::redacted;
 use super::{Credit, Effect, Event, Scheduler, topology};
 use crate::api::decode::from_json;
 use crate::config::{self, ConfigError, EffectiveConfiguration, SchedulerConfiguration};

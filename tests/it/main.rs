@@ -52,6 +52,8 @@ mod remedies;
 #[path = "../../examples/chaos/scenarios/mod.rs"]
 mod scenarios;
 #[cfg(feature = "kubernetes")]
+mod secrets;
+#[cfg(feature = "kubernetes")]
 mod shadow;
 mod simulations;
 #[cfg(feature = "kubernetes")]
@@ -59,6 +61,7 @@ mod stateful_sets;
 #[cfg(feature = "kubernetes")]
 mod storage;
 mod tidy;
+mod user_text;
 mod verdicts;
 #[cfg(feature = "kubernetes")]
 mod volumes;

@@ -10,7 +10,7 @@ pub const BIND_COMPLETED: &str = "pv.kubernetes.io/bind-completed";
 /// Says on a claim for which node its volume is to be made.
 pub const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
 /// Names the class in the place of the field, in objects of old.
-const BETA_CLASS: &str = "volume.beta.kubernetes.io/storage-class";
+pub(super) const BETA_CLASS: &str = "volume.beta.kubernetes.io/storage-class";
 const FILESYSTEM: &str = "Filesystem";
 const STORAGE: &str = "storage";
 

@@ -34,6 +34,16 @@ use super::{NodeIndex, PodInfo};
 use crate::model::{Instant, PodKey, Quantity, Str};
 use crate::planted::{Bug, planted};
 
+/// The annotations that this module reads, and that recordings therefore keep.
+#[cfg(feature = "kubernetes")]
+pub(crate) const ANNOTATIONS: &[&str] = &[
+    BIND_COMPLETED,
+    BOUND_BY_CONTROLLER,
+    SELECTED_NODE,
+    claim::BETA_CLASS,
+    storage::MIGRATED_PLUGINS,
+];
+
 /// Storage, as far as placement depends on it.
 #[derive(Debug, Default)]
 pub struct Volumes {

@@ -11,7 +11,7 @@ const LATE: &str = "WaitForFirstConsumer";
 /// The provisioner of classes whose volumes users create.
 const BY_HAND: &str = "kubernetes.io/no-provisioner";
 /// The annotation in which a node names the kinds of volumes that drivers have taken over there.
-const MIGRATED_PLUGINS: &str = "storage.alpha.kubernetes.io/migrated-plugins";
+pub(super) const MIGRATED_PLUGINS: &str = "storage.alpha.kubernetes.io/migrated-plugins";
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct ClassInfo {

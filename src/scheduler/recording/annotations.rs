@@ -1,0 +1,48 @@
+//! Keeps the annotations that Quorate does not read out of recordings. They can contain secrets:
+//! `kubectl apply` stores the whole manifest in one, with all environment variables.
+
+use serde_json::{Map, Value};
+
+use crate::api::{ACCEPT, DEFAULT_CLASS};
+use crate::scheduler::Event;
+use crate::scheduler::reasons::OTHER_ANNOTATIONS_MAX;
+use crate::snapshot::volumes;
+
+/// Stands in for annotations that are so large that a binding leaves out its reasons.
+const PADDING: &str = "quorate.dev/padding";
+
+/// An event as it is recorded. It leads to the same decisions as the whole event.
+pub(crate) fn redacted(event: &Event) -> serde_json::Result<Value> {
+    let mut event = serde_json::to_value(event)?;
+    visit(&mut event);
+    Ok(event)
+}
+
+/// Finds annotations at any depth, because templates of pods and claims have them too.
+fn visit(value: &mut Value) {
+    match value {
+        Value::Array(items) => items.iter_mut().for_each(visit),
+        Value::Object(fields) => {
+            if let Some(Value::Object(annotations)) = fields.get_mut("annotations") {
+                retain_read(annotations);
+            }
+            fields.values_mut().for_each(visit);
+        }
+        _ => {}
+    }
+}
+
+fn retain_read(annotations: &mut Map<String, Value>) {
+    let bytes: usize =
+        annotations.iter().map(|(key, value)| key.len() + value.as_str().map_or(0, str::len)).sum();
+    annotations.retain(|key, _| is_read(key));
+
+    let limit = OTHER_ANNOTATIONS_MAX as usize;
+    if bytes > limit {
+        annotations.insert(PADDING.to_owned(), " ".repeat(limit).into());
+    }
+}
+
+fn is_read(key: &str) -> bool {
+    key == ACCEPT || DEFAULT_CLASS.contains(&key) || volumes::ANNOTATIONS.contains(&key)
+}

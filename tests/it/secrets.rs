@@ -1,0 +1,138 @@
+//! Errors, logs and recordings contain no secrets.
+
+use std::fs::{self, Permissions};
+use std::net::TcpListener;
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use crate::command::quorate;
+use crate::control_plane::{ADMIN, Process, Signal, borrow, node, pod, programs};
+
+const SECRET: &str = "invented-password";
+const SOON: Duration = Duration::from_secs(60);
+
+fn file(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("secrets-{name}"))
+}
+
+/// A port that never answers, with its address.
+fn listen() -> (TcpListener, String) {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    (listener, address)
+}
+
+/// A kubeconfig whose credential plugin is a shell script with the secret in `$0` and `$KEY`.
+fn kubeconfig(address: &str, script: &str) -> Value {
+    json!({
+        "current-context": "c",
+        "contexts": [{"name": "c", "context": {"cluster": "c", "user": "c"}}],
+        "clusters": [{"name": "c", "cluster": {"server": format!("http://{address}")}}],
+        "users": [{"name": "c", "user": {"exec": {
+            "apiVersion": "client.authentication.k8s.io/v1", "interactiveMode": "Never",
+            "command": "sh", "args": ["-c", script, SECRET],
+            "env": [{"name": "KEY", "value": SECRET}],
+        }}}],
+    })
+}
+
+/// Both a command that reads and the daemon report the failure, without the secret.
+fn check(name: &str, kubeconfig: &Value, expected: &str) {
+    let path = file(name);
+    fs::write(&path, format!("{kubeconfig:#}")).unwrap();
+    for arguments in [&["audit"][..], &["run", "--http-port=0", "--log-level=trace"]] {
+        let mut command = programs::quorate();
+        command.args(arguments).arg("--kubeconfig").arg(&path);
+        command.env_remove("HTTPS_PROXY").env_remove("https_proxy");
+        let mut process = Process::start("quorate", command, path.with_extension(arguments[0]));
+
+        process.wait_for_line(expected, SOON);
+        let log = process.lines().join("\n");
+        assert!(!log.contains(SECRET), "{log}");
+    }
+}
+
+#[test]
+fn a_failed_login_names_only_the_plugin() {
+    let (_server, address) = listen();
+    let fails = kubeconfig(&address, "echo $KEY; echo $KEY >&2; exit 3");
+    check("fails", &fails, "plugin sh failed (exit status: 3)");
+    check("garbles", &kubeconfig(&address, "echo status: [$KEY"), "no valid credential");
+}
+
+#[test]
+fn a_failed_renewal_names_only_the_plugin() {
+    let plane = borrow();
+    let admin = fs::read_to_string(plane.kubeconfig(ADMIN)).unwrap();
+    let admin: Value = serde_saphyr::from_str(&admin).unwrap();
+    let expired = json!({"status": {"token": "t", "expirationTimestamp": "2020-01-01T00:00:00Z"}});
+    let credential = plane.file("credential.json");
+    fs::write(&credential, expired.to_string()).unwrap();
+    let mut config = kubeconfig("", &format!("cat '{}'", credential.display()));
+    config["clusters"][0]["cluster"] = admin["clusters"][0]["cluster"].clone();
+    let path = plane.file("renewal.json");
+    fs::write(&path, config.to_string()).unwrap();
+
+    let flag = format!("--kubeconfig={}", path.display());
+    let mut daemon = plane.start_quorate(&["run", "--http-port=0", &flag]);
+    daemon.wait_for_line("Unauthorized", SOON);
+    fs::remove_file(credential).unwrap();
+
+    daemon.wait_for_line("plugin sh failed", SOON);
+    assert!(!daemon.lines().concat().contains(SECRET));
+}
+
+#[test]
+fn a_proxy_is_named_without_its_password() {
+    let (_server, address) = listen();
+    let mut config = kubeconfig(&address, "true");
+    for scheme in ["http://", "ftp://", ""] {
+        let proxy = format!("{scheme}me:{SECRET}@{address}");
+        config["clusters"][0]["cluster"]["proxy-url"] = proxy.into();
+        check("proxy", &config, &format!("proxy {scheme}{address}"));
+    }
+}
+
+#[test]
+fn an_invalid_kubeconfig_is_not_quoted() {
+    let config = json!({"users": [{"name": "c", "user": {"exec": {"env": SECRET}}}]});
+    check("invalid", &config, "invalid at line");
+}
+
+#[test]
+fn a_recording_is_private_has_no_foreign_annotations_and_replays() {
+    let plane = borrow();
+    let cluster = plane.cluster();
+    let recording = plane.file("private.recording");
+    fs::write(&recording, "older").unwrap();
+    fs::set_permissions(&recording, Permissions::from_mode(0o644)).unwrap();
+
+    let metadata = json!({"name": "db", "labels": {"app": "db"}, "annotations": {"note": SECRET}});
+    let spec = json!({"containers": [{"name": "main", "image": "none"}]});
+    let set = json!({"metadata": metadata, "spec": {
+        "selector": {"matchLabels": {"app": "db"}},
+        "template": {"metadata": metadata, "spec": spec},
+    }});
+    cluster.post("/apis/apps/v1/namespaces/default/statefulsets", &set).unwrap();
+    cluster.create(&node("n1").build());
+
+    let path = recording.to_str().unwrap();
+    let admin = format!("--kubeconfig={}", plane.kubeconfig(ADMIN).display());
+    let mut daemon = plane.start_quorate(&["run", "--http-port=0", &admin, "--record", path]);
+    // The size of the second one changes its binding.
+    for (name, copies) in [("small", 1), ("large", 10_000)] {
+        let mut pod = pod("default", name).scheduler("quorate").build();
+        pod.metadata.annotations = Some([("note".to_owned(), SECRET.repeat(copies))].into());
+        cluster.create(&pod);
+        cluster.wait_until_bound("default", name, SOON);
+    }
+    daemon.end(Signal::Term);
+
+    assert!(!fs::read_to_string(&recording).unwrap().contains(SECRET));
+    assert_eq!(fs::metadata(&recording).unwrap().permissions().mode() & 0o777, 0o600);
+    let replay = quorate(&["replay", path]);
+    assert!(replay.status.success(), "{replay:?}");
+}

@@ -1,0 +1,74 @@
+//! Text that users write into objects cannot control a terminal, or add lines to the output.
+
+#[cfg(feature = "kubernetes")]
+mod live;
+
+use std::fs;
+use std::path::Path;
+
+use serde_json::Value;
+
+use crate::command::quorate;
+
+const ESCAPES: &str = include_str!("../data/inputs/escapes.json");
+/// Clears the screen in two ways, reverses the text and starts a line, as the inside of a JSON text.
+const CONTROLS: &str = r"\u001b[2J\u009b2J\u202e\r\nanother line";
+
+fn write(name: &str, text: &str) -> String {
+    let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
+    fs::write(&file, text).unwrap();
+    file.display().to_string()
+}
+
+/// Runs all commands on a dump. Some of them must show the text, and all must escape it.
+fn check(name: &str, dump: &str) {
+    let file = write(name, dump);
+    let commands = [
+        "audit -v",
+        "audit -o json",
+        "why",
+        "why -v shop/ledger-0",
+        "check",
+        "plan",
+        "fix shop/ledger",
+        "what-if drain a1",
+        "what-if lose zone=a",
+        "simulate",
+    ];
+    let mut is_shown = false;
+    for command in commands {
+        let arguments: Vec<&str> = command.split(' ').chain(["--snapshot", &file]).collect();
+        let output = quorate(&arguments);
+        let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+
+        let is_raw = |c: char| (c.is_control() && c != '\n') || c == '\u{202e}';
+        assert!(!text.contains(is_raw), "{name}, {command}: {text:?}");
+        let adds_line = text.lines().any(|line| line.trim_start().starts_with("another line"));
+        assert!(!adds_line, "{name}, {command}:\n{text}");
+        is_shown |= text.contains(r"\u000aanother");
+    }
+    assert!(is_shown, "{name}");
+}
+
+#[test]
+fn control_characters_in_free_text_are_escaped() {
+    check("escapes.json", ESCAPES);
+}
+
+#[test]
+fn control_characters_in_names_are_escaped() {
+    for name in ["ledger", "ledger-1", "shop", "a2", "a", "b", "StatefulSet"] {
+        let dump = ESCAPES.replace(&format!("\"{name}\""), &format!("\"{name}{CONTROLS}\""));
+        assert_ne!(dump, ESCAPES, "{name}");
+        check(&format!("escapes-{name}.json"), &dump);
+    }
+}
+
+#[test]
+fn sarif_has_the_path_of_the_dump_as_a_uri() {
+    let output = quorate(&["-o", "sarif", "--snapshot", &write("my dump #1.json", ESCAPES)]);
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let location = &report["runs"][0]["results"][0]["locations"][0]["physicalLocation"];
+    let uri = location["artifactLocation"]["uri"].as_str().unwrap();
+    assert!(uri.ends_with("/my%20dump%20%231.json"), "{uri}");
+}
