@@ -58,16 +58,12 @@ fn expects_scheduler(pod: &PodInfo) -> bool {
 
 /// Whether a scheduler has refused a pending pod, or is preparing its node or its volumes.
 fn has_trace(view: &View<'_>, pod: &PodInfo) -> bool {
-    let is_provisioning = |name: &Str| {
-        let key = PodKey { namespace: pod.key.namespace.clone(), name: name.clone() };
-        let claim = view.snapshot().volumes().claim(&key);
-        claim.is_some_and(|claim| claim.selected_node.is_some() && !claim.bind_completed)
-    };
+    let mut claims = view.snapshot().volumes.claims_of(pod).flatten();
 
     // The API server writes the condition of a gated pod, and it outlasts the gates.
     pod.unscheduled.as_ref().is_some_and(|condition| &*condition.0 != "SchedulingGated")
         || !pod.nominated_node.is_empty()
-        || pod.named_claims().any(is_provisioning)
+        || claims.any(|claim| claim.selected_node.is_some() && !claim.bind_completed)
 }
 
 /// Names of schedulers, each with a time at which it ran. One with a ready pod runs now.

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use super::print;
 
 /// PlacementPolicy and ClusterPlacementPolicy.
-const CRDS: [&str; 2] = [
+pub(super) const CRDS: [&str; 2] = [
     include_str!("../../deploy/chart/crds/placementpolicies.yaml"),
     include_str!("../../deploy/chart/crds/clusterplacementpolicies.yaml"),
 ];

@@ -1,5 +1,7 @@
 //! Finds out how Quorate is installed in a cluster. Only reads.
 
+mod objects;
+
 use std::collections::BTreeSet;
 
 use futures::StreamExt;
@@ -8,15 +10,16 @@ use kube::{Client, Error};
 use serde::Serialize;
 use serde_json::{Value, json};
 
+pub(crate) use self::objects::{InstalledObjects, SchedulerDeployment};
 use super::listing::{Access, ListError, with_client};
 use super::untyped::{ask_json, ask_list, items};
 use super::{requests, reviews};
 
 /// The pods of Quorate in all namespaces.
 const OUR_PODS: &str = "/api/v1/pods?labelSelector=app.kubernetes.io%2Fname%3Dquorate";
-/// The Leases of Quorate in all namespaces.
-const OUR_LEASES: &str =
-    "/apis/coordination.k8s.io/v1/leases?fieldSelector=metadata.name%3Dquorate";
+/// All Leases but those of nodes. The name of ours can be configured.
+const LEASES: &str =
+    "/apis/coordination.k8s.io/v1/leases?fieldSelector=metadata.namespace%21%3Dkube-node-lease";
 /// The permissions that the scheduler needs.
 const ROLES: &str = include_str!("../../deploy/rbac.yaml");
 /// The kind of the role for the whole cluster.
@@ -24,6 +27,7 @@ const CLUSTER_ROLE: &str = "ClusterRole";
 /// How many permissions are asked about at the same time.
 const REVIEWS_AT_ONCE: usize = 8;
 const FORBIDDEN: u16 = 403;
+const NOT_FOUND: u16 = 404;
 
 /// What runs in a cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -68,6 +72,13 @@ struct Permission {
 }
 
 pub fn read_installation(access: &Access<'_>) -> Result<Installation, ListError> {
+    inspect_installation(access).map(|(installation, _)| installation)
+}
+
+/// What runs, and the objects that say what should run.
+pub(crate) fn inspect_installation(
+    access: &Access<'_>,
+) -> Result<(Installation, InstalledObjects), ListError> {
     with_client(access, async |client| {
         let failed = |what: &'static str| move |source| ListError::of(what, source);
         let version =
@@ -75,29 +86,45 @@ pub fn read_installation(access: &Access<'_>) -> Result<Installation, ListError>
         let version = text(&version["gitVersion"]).unwrap_or_default();
         let pods = ask_list(client, OUR_PODS, "items").await.map_err(failed("pods"))?;
         let pods: Vec<SchedulerPod> = pods.iter().map(SchedulerPod::of).collect();
-        let leader = leader(client).await.map_err(failed("leases"))?;
+
+        let mut objects = InstalledObjects::read(client).await?;
+        let leases = list_if_allowed(client, LEASES).await?;
+        objects.may_list_leases = leases.is_some();
+        let leader = leases
+            .iter()
+            .flatten()
+            .filter_map(|lease| leader(lease, &pods))
+            .max_by_key(|leader| leader.is_active);
+
         let missing_permissions = match pods.first() {
             Some(pod) => missing(client, pod).await.map_err(failed("subjectaccessreviews"))?,
             None => None,
         };
-        Ok(Installation { version, pods, leader, missing_permissions })
+        Ok((Installation { version, pods, leader, missing_permissions }, objects))
     })
 }
 
-/// The holder of the Lease. None if there is no Lease, or if the user may not read it.
-async fn leader(client: &Client) -> Result<Option<Leader>, Error> {
-    let leases = match ask_list(client, OUR_LEASES, "items").await {
-        Err(Error::Api(status)) if status.code == FORBIDDEN => return Ok(None),
-        leases => leases?,
-    };
-    Ok(leases.iter().find_map(|lease| {
-        let spec = &lease["spec"];
-        let name = text(&spec["holderIdentity"]).filter(|name| !name.is_empty())?;
-        let seconds = spec["leaseDurationSeconds"].as_i64().unwrap_or(0);
-        let renewed: Timestamp = spec["renewTime"].as_str()?.parse().ok()?;
-        let age_seconds = Timestamp::now().as_second() - renewed.as_second();
-        Some(Leader { name, is_active: age_seconds <= seconds })
-    }))
+/// None if the user may not list the kind; empty if the API server does not have it.
+async fn list_if_allowed(client: &Client, path: &str) -> Result<Option<Vec<Value>>, ListError> {
+    match ask_list(client, path, "items").await {
+        Err(Error::Api(status)) if status.code == FORBIDDEN => Ok(None),
+        Err(Error::Api(status)) if status.code == NOT_FOUND => Ok(Some(Vec::new())),
+        list => list.map(Some).map_err(|source| ListError::of(path, source)),
+    }
+}
+
+/// The holder of a Lease that is named after Quorate, or that one of its pods holds.
+fn leader(lease: &Value, pods: &[SchedulerPod]) -> Option<Leader> {
+    let spec = &lease["spec"];
+    let name = text(&spec["holderIdentity"]).filter(|name| !name.is_empty())?;
+    let host = name.split('_').next()?;
+    let is_ours = lease["metadata"]["name"].as_str()?.contains("quorate")
+        || pods.iter().any(|pod| pod.name == host);
+
+    let seconds = spec["leaseDurationSeconds"].as_i64().unwrap_or(0);
+    let renewed: Timestamp = spec["renewTime"].as_str()?.parse().ok()?;
+    let age_seconds = Timestamp::now().as_second() - renewed.as_second();
+    is_ours.then_some(Leader { name, is_active: age_seconds <= seconds })
 }
 
 impl SchedulerPod {

@@ -38,5 +38,6 @@ pub use certificate::CertificateFiles;
 pub use daemon::{Candidacy, DaemonError, Https, Options, RecordingOptions, run};
 pub use dry_run::{Tried, try_change};
 pub use installation::{Installation, Leader, SchedulerPod, read_installation};
+pub(crate) use installation::{InstalledObjects, SchedulerDeployment, inspect_installation};
 pub use lease::lease_answer;
 pub use listing::{Access, LeftOut, ListError, ListedCluster, list_cluster, list_failed_creations};

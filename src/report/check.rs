@@ -2,8 +2,11 @@
 
 use serde::Serialize;
 
+use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
+use super::steps::StepsText;
 use crate::model::counted;
+use crate::steps::{self, Step, printable};
 
 /// One thing that has to be right.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -25,8 +28,63 @@ pub enum CheckState {
     Unknown,
 }
 
+/// A check, and what to do about it.
+#[derive(Debug, Serialize)]
+pub(crate) struct AdvisedCheck {
+    #[serde(flatten)]
+    pub(crate) check: Check,
+    steps: Vec<Step>,
+}
+
+impl AdvisedCheck {
+    pub(crate) fn good(name: &'static str, text: impl Into<String>) -> Self {
+        Self::new(name, CheckState::Good, text.into())
+    }
+
+    pub(crate) fn unknown(name: &'static str, text: impl Into<String>) -> Self {
+        Self::new(name, CheckState::Unknown, text.into())
+    }
+
+    /// `step` has the command that helps, or shows more.
+    pub(crate) fn problem(name: &'static str, text: impl Into<String>, step: Step) -> Self {
+        Self::new(name, CheckState::Problem, text.into()).then(step)
+    }
+
+    pub(crate) fn then(mut self, step: Step) -> Self {
+        self.steps.push(step);
+        self
+    }
+
+    /// Points the commands at the checked cluster, and repeats the first one in `command`.
+    pub(crate) fn connect(&mut self, invocation: &Invocation) {
+        steps::connect(&mut self.steps, &invocation.connection());
+        self.check.command = steps::lines(&self.steps).into_iter().next();
+    }
+
+    fn new(name: &'static str, state: CheckState, text: String) -> Self {
+        Self { check: Check { name, state, text, command: None }, steps: Vec::new() }
+    }
+}
+
 pub fn check_text(checks: &[Check], screen: &Screen) -> String {
-    let count = |state: CheckState| checks.iter().filter(|check| check.state == state).count();
+    let line = |command: &str| format!("  {}\n", printable(command));
+    let advice = |check: &Check| check.command.as_deref().map(line).unwrap_or_default();
+    render(&checks.iter().map(|check| (check, advice(check))).collect::<Vec<_>>(), screen)
+}
+
+pub(crate) fn advised_text(
+    checks: &[AdvisedCheck],
+    invocation: &Invocation,
+    screen: &Screen,
+) -> String {
+    let steps = StepsText { invocation, screen, indent: "  " };
+    let checks = checks.iter().map(|advised| (&advised.check, steps.numbered(&advised.steps)));
+    render(&checks.collect::<Vec<_>>(), screen)
+}
+
+/// Each check comes with the lines of its advice.
+fn render(checks: &[(&Check, String)], screen: &Screen) -> String {
+    let count = |state: CheckState| checks.iter().filter(|(check, _)| check.state == state).count();
     let headline = match count(CheckState::Problem) {
         0 if count(CheckState::Unknown) > 0 => {
             "Found no problems, but could not check everything.".to_owned()
@@ -35,7 +93,7 @@ pub fn check_text(checks: &[Check], screen: &Screen) -> String {
         problems => format!("Found {}.", counted(problems, "problem")),
     };
     let mut text = screen.paint(Tone::Headline, &headline) + "\n\n";
-    for check in checks {
+    for (check, advice) in checks {
         let (mark, tone) = match check.state {
             CheckState::Good => ("✓", Tone::Good),
             CheckState::Problem => ("✗", Tone::Danger),
@@ -43,7 +101,7 @@ pub fn check_text(checks: &[Check], screen: &Screen) -> String {
         };
         let line = screen.wrap("", &format!("{mark} {}: {}", check.name, check.text));
         text += &line.replacen(mark, &screen.paint(tone, mark), 1);
-        check.command.iter().for_each(|command| text += &format!("  {command}\n"));
+        text += advice;
     }
     text
 }

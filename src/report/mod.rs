@@ -18,6 +18,7 @@ mod steps;
 mod table;
 mod why;
 
+pub(crate) use check::{AdvisedCheck, advised_text};
 pub use check::{Check, CheckState, check_text};
 pub use drain::drain_text;
 pub use fix::{Fix, fixes_text};

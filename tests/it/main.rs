@@ -17,6 +17,7 @@ mod cases;
 mod chaos;
 #[cfg(feature = "kubernetes")]
 mod chart;
+mod check;
 mod check_config;
 mod command;
 #[cfg(feature = "kubernetes")]

@@ -1,0 +1,210 @@
+//! The checks that need a running cluster: whether the scheduler runs, and who depends on it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use jiff::{SignedDuration, Timestamp};
+
+use super::{NAMES_SHOWN_MAX, definitions, start_scheduler};
+use crate::api::{Object, Pod};
+use crate::config::SCHEDULER_NAME;
+use crate::kubernetes::{
+    Access, Installation, InstalledObjects, Leader, ListError, SchedulerDeployment, SchedulerPod,
+    inspect_installation,
+};
+use crate::model::{PodKey, Str, all_of};
+use crate::report::AdvisedCheck;
+use crate::steps::{Command, Step};
+
+const SCHEDULER: &str = "scheduler";
+const SELECTOR: &str = "app.kubernetes.io/name=quorate";
+/// A leader has looked at a new pod within this time, even if it has just taken over.
+const REACTION_MAX: SignedDuration = SignedDuration::from_secs(60);
+
+pub(super) struct Installed<'a> {
+    running: Installation,
+    objects: InstalledObjects,
+    /// The pods that name Quorate as their scheduler.
+    users: Vec<&'a Pod>,
+}
+
+impl<'a> Installed<'a> {
+    pub(super) fn read(access: &Access<'_>, pods: &'a [Pod]) -> Result<Self, ListError> {
+        let (running, objects) = inspect_installation(access)?;
+        let assigned = objects.admission.iter().flatten().map(|policy| &*policy.scheduler_name);
+        let names: BTreeSet<&str> = assigned.chain([SCHEDULER_NAME]).collect();
+        let users = pods
+            .iter()
+            .filter(|pod| !pod.is_terminal() && names.contains(&*pod.spec.scheduler_name))
+            .collect();
+        Ok(Self { running, objects, users })
+    }
+
+    pub(super) fn checks(&self) -> Vec<AdvisedCheck> {
+        let deployments = self.objects.deployments.iter().flatten();
+        let mut checks: Vec<_> = deployments.filter_map(|found| self.deployment(found)).collect();
+        checks.extend(self.running.pods.iter().map(replica));
+
+        if let Some(pod) = self.running.pods.first() {
+            checks.extend([self.leader(pod), self.permissions()]);
+        } else if checks.is_empty() {
+            checks.extend(self.without_pods());
+        }
+
+        checks.insert(0, AdvisedCheck::good("API server", &*self.running.version));
+        checks.extend(definitions::check(self.objects.definitions.as_deref()));
+        checks
+    }
+
+    /// Leaves out the pods that a working leader has had no time for.
+    pub(super) fn overdue(
+        &self,
+        mut unserved: BTreeMap<Str, Vec<PodKey>>,
+    ) -> BTreeMap<Str, Vec<PodKey>> {
+        if self.active_leader().is_none() {
+            return unserved;
+        }
+
+        let now = Timestamp::now();
+        let is_recent = |time| now.duration_since(time) < REACTION_MAX;
+        let new: BTreeSet<PodKey> = self
+            .users
+            .iter()
+            .filter(|pod| pod.metadata.creation_timestamp.is_some_and(is_recent))
+            .map(|pod| pod.key())
+            .collect();
+        unserved.retain(|_, pods| pods.iter().any(|pod| !new.contains(pod)));
+        unserved
+    }
+
+    fn active_leader(&self) -> Option<&Leader> {
+        self.running.leader.as_ref().filter(|leader| leader.is_active)
+    }
+
+    /// What is wrong with a Deployment, apart from the state of its pods.
+    fn deployment(&self, deployment: &SchedulerDeployment) -> Option<AdvisedCheck> {
+        let SchedulerDeployment { namespace, name, replicas, failure } = deployment;
+        let kubectl = |verb| Command::kubectl(verb).namespace(namespace);
+
+        if *replicas == 0 {
+            // The Lease of a replica that was killed stays valid for some seconds.
+            let prefix = format!("{name}-");
+            if self.active_leader().is_some_and(|leader| !leader.name.starts_with(&prefix)) {
+                return None;
+            }
+            let text = format!("Deployment {namespace}/{name} is scaled to zero");
+            let scale = kubectl("scale").object("deployment", name).flag("--replicas", 2);
+            return Some(AdvisedCheck::problem(SCHEDULER, text, Step::patch("start it", scale)));
+        }
+
+        let problem = match failure {
+            Some(failure) => format!("cannot create pods: {failure}"),
+            None if self.running.pods.is_empty() && self.active_leader().is_none() => {
+                "has no pods".to_owned()
+            }
+            None => return None,
+        };
+        let describe = kubectl("describe deployments,replicasets").flag("--selector", SELECTOR);
+        let text = format!("Deployment {namespace}/{name} {problem}");
+        Some(AdvisedCheck::problem(SCHEDULER, text, Step::inspect("read its events", describe)))
+    }
+
+    /// Quorate runs elsewhere, is gone, or was never installed.
+    fn without_pods(&self) -> Vec<AdvisedCheck> {
+        if let Some(Leader { name, .. }) = self.active_leader() {
+            let outside = AdvisedCheck::good(SCHEDULER, "runs outside the cluster");
+            return vec![outside, AdvisedCheck::good("leader", name)];
+        }
+        if !self.objects.may_list_leases {
+            let text =
+                "it has no pods, and you may not list Leases to see whether it runs elsewhere";
+            return vec![AdvisedCheck::unknown(SCHEDULER, text)];
+        }
+
+        [self.abandoned_pods()].into_iter().chain(self.abandoned_admission()).collect()
+    }
+
+    fn abandoned_pods(&self) -> AdvisedCheck {
+        let Some(first) = self.users.first() else {
+            let text = match self.objects.deployments {
+                Some(_) => "not installed. Commands that only read work without it.",
+                None => "it has no pods, and you may not list Deployments to see why",
+            };
+            return AdvisedCheck::unknown(SCHEDULER, text);
+        };
+
+        let pods = all_of(self.users.iter().map(|pod| pod.key()), NAMES_SHOWN_MAX);
+        let text = format!(
+            "it has no pods and holds no Lease, but these pods name it, and may stay pending when \
+             they are created again: {pods}"
+        );
+        let list = Command::kubectl("get pods --all-namespaces")
+            .flag("--field-selector", format!("spec.schedulerName={}", first.spec.scheduler_name));
+        AdvisedCheck::problem(SCHEDULER, text, Step::inspect("list the pods", list))
+            .then(start_scheduler())
+    }
+
+    fn abandoned_admission(&self) -> Option<AdvisedCheck> {
+        let Some(policies) = &self.objects.admission else {
+            return Some(AdvisedCheck::unknown("admission", "you may not list admission policies"));
+        };
+        if policies.is_empty() {
+            return None;
+        }
+
+        let names = || policies.iter().map(|policy| &policy.name);
+        let text = format!(
+            "these admission policies send new pods to Quorate, which does not run: {}",
+            all_of(names(), NAMES_SHOWN_MAX)
+        );
+        let delete = Command::kubectl("delete mutatingadmissionpolicies").operands(names());
+        let step = Step::patch("install Quorate, or delete them, which restarts no pod", delete);
+        Some(AdvisedCheck::problem("admission", text, step))
+    }
+
+    fn leader(&self, pod: &SchedulerPod) -> AdvisedCheck {
+        let problem = match &self.running.leader {
+            Some(leader) if leader.is_active => return AdvisedCheck::good("leader", &*leader.name),
+            Some(leader) => {
+                format!("{} has not renewed the Lease: no replica schedules", leader.name)
+            }
+            None if self.objects.may_list_leases => "no replica holds the Lease".to_owned(),
+            None => return AdvisedCheck::unknown("leader", "you may not list Leases"),
+        };
+        AdvisedCheck::problem("leader", problem, read_log(pod))
+    }
+
+    fn permissions(&self) -> AdvisedCheck {
+        let Some(missing) = &self.running.missing_permissions else {
+            return AdvisedCheck::unknown("permissions", "you may not check them");
+        };
+        if missing.is_empty() {
+            return AdvisedCheck::good("permissions", "the ServiceAccount has all that it needs");
+        }
+
+        let missing: Vec<&str> = missing.iter().map(String::as_str).collect();
+        let text = format!("the ServiceAccount may not {}", missing.join(", "));
+        let describe = Command::kubectl("describe clusterroles,clusterrolebindings")
+            .flag("--selector", SELECTOR);
+        AdvisedCheck::problem("permissions", text, Step::inspect("look at its roles", describe))
+            .then(Step::manual("install the chart or the manifests of this version again"))
+    }
+}
+
+fn replica(pod: &SchedulerPod) -> AdvisedCheck {
+    let name = format!("{}/{} ({})", pod.namespace, pod.name, pod.image);
+    match &pod.problem {
+        Some(problem) => {
+            let describe =
+                Command::kubectl("describe").namespace(&pod.namespace).operands(["pod", &pod.name]);
+            let text = format!("{name} does not run: {problem}");
+            AdvisedCheck::problem(SCHEDULER, text, Step::inspect("read its events", describe))
+        }
+        None if pod.is_ready => AdvisedCheck::good(SCHEDULER, format!("{name} is ready")),
+        None => AdvisedCheck::problem(SCHEDULER, format!("{name} is not ready"), read_log(pod)),
+    }
+}
+
+fn read_log(pod: &SchedulerPod) -> Step {
+    let logs = Command::kubectl("logs").namespace(&pod.namespace).operand(&pod.name);
+    Step::inspect("read the log", logs)
+}

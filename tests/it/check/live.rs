@@ -1,0 +1,86 @@
+//! `quorate check` on a real API server.
+
+use std::process::{Command, Output};
+use std::time::Duration;
+
+use k8s_openapi::api::apps::v1::Deployment;
+use serde_json::{Value, json};
+
+use crate::command::quorate;
+use crate::control_plane::programs::Programs;
+use crate::control_plane::{ADMIN, ControlPlane, Signal, borrow, node, pod};
+
+pub const SOON: Duration = Duration::from_secs(60);
+
+/// Runs a line in a shell, in the repository. `kubectl` and `helm` reach this control plane.
+pub fn try_shell(plane: &ControlPlane, line: &str) -> Output {
+    let programs = r#"kubectl() { "$0" kubectl "$@"; }; helm() { "$0" helm "$@"; }"#;
+    Command::new("sh")
+        .args(["-c", &format!("{programs}; {line}")])
+        .arg(Programs::get().command("kubectl").get_program())
+        .env("KUBECONFIG", plane.kubeconfig(ADMIN))
+        .env("HOME", plane.file("home"))
+        .current_dir(env!("CARGO_MANIFEST_DIR"))
+        .output()
+        .unwrap()
+}
+
+/// The output of a line that must succeed.
+pub fn shell(plane: &ControlPlane, line: &str) -> String {
+    let output = try_shell(plane, line);
+    assert!(output.status.success(), "{line}: {output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+pub fn problems(plane: &ControlPlane) -> Vec<Value> {
+    let path = plane.kubeconfig(ADMIN);
+    let config: Value = serde_saphyr::from_str(&std::fs::read_to_string(&path).unwrap()).unwrap();
+    let context = config["current-context"].as_str().unwrap();
+    super::problems(&["--kubeconfig", path.to_str().unwrap(), "--context", context])
+}
+
+/// Expects a problem with this text, and runs its command.
+pub fn follow(plane: &ControlPlane, text: &str) {
+    let problems = problems(plane);
+    let found = problems.iter().find(|check| check["text"].as_str().unwrap().contains(text));
+    let command =
+        found.unwrap_or_else(|| panic!("{text}: {problems:?}"))["command"].as_str().unwrap();
+    assert!(command.contains("--context") && command.contains("--kubeconfig"), "{command}");
+    shell(plane, command);
+}
+
+#[test]
+fn a_deployment_without_pods_is_a_problem() {
+    let plane = borrow();
+    let cluster = plane.cluster();
+    cluster.create_namespace("quorate-system");
+    cluster.apply(
+        &include_str!("../../../deploy/deployment.yaml").replace("replicas: 2", "replicas: 0"),
+    );
+    follow(&plane, "scaled to zero");
+    follow(&plane, "has no pods");
+
+    let failure = json!({"type": "ReplicaFailure", "status": "True", "message": "exceeded quota"});
+    let status = json!({"status": {"conditions": [failure]}});
+    cluster.patch_status::<Deployment>("quorate-system", "quorate", &status);
+    follow(&plane, "cannot create pods: exceeded quota");
+}
+
+#[test]
+fn pods_and_admission_policies_need_a_scheduler_inside_or_outside_the_cluster() {
+    let plane = borrow();
+    let cluster = plane.cluster();
+    cluster.apply(&String::from_utf8(quorate(&["presets", "admission"]).stdout).unwrap());
+    cluster.create(&node("n1").build());
+    cluster.create(&pod("default", "db-0").scheduler("quorate").build());
+
+    let admin = format!("--kubeconfig={}", plane.kubeconfig(ADMIN).display());
+    let mut daemon = plane.start_quorate(&["run", "--http-port=0", &admin]);
+    cluster.wait_until_bound("default", "db-0", SOON);
+    assert_eq!(problems(&plane), Vec::<Value>::new());
+
+    daemon.end(Signal::Term);
+    follow(&plane, "default/db-0");
+    follow(&plane, "admission policies");
+    assert_eq!(problems(&plane).len(), 1);
+}
