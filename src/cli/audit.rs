@@ -19,7 +19,7 @@ use crate::placement::FailureDomains;
 use crate::placement::map::Map;
 use crate::plugins::registry;
 use crate::report::page::HtmlPage;
-use crate::report::{Overview, headline_now, junit, junit_failing_on, sarif};
+use crate::report::{Overview, audit_v1, headline_now, junit, junit_failing_on, sarif};
 use crate::sim::placer::{Placer, PlacerSettings};
 
 #[derive(Debug, clap::Args)]
@@ -55,6 +55,8 @@ enum AuditFormat {
     Text,
     /// JSON with a documented schema.
     Json,
+    /// JSON with the older schema quorate.dev/audit/v1.
+    JsonV1,
     /// The map as a page for browsers.
     Html,
     /// SARIF, for code scanning.
@@ -89,6 +91,7 @@ pub fn run(args: &AuditArgs) -> anyhow::Result<ExitCode> {
     let source = args.scope.cluster.source();
     match args.output {
         AuditFormat::Json => print_json(report)?,
+        AuditFormat::JsonV1 => print_json(&audit_v1(report)?)?,
         AuditFormat::Html => {
             let page =
                 HtmlPage::new(&headline_now(map, &report.health), &source, map, &report.findings);

@@ -4,6 +4,7 @@ mod advice;
 mod attempt;
 mod builtin;
 mod cluster_event;
+mod deprecated;
 mod diagnosis;
 mod filtering;
 #[expect(clippy::module_inception, reason = "the module has the name of its main type")]
@@ -25,6 +26,10 @@ pub use advice::{Advice, BlockedPod, Effort};
 pub use attempt::CycleError;
 pub use builtin::{GANG_SCHEDULING, NOMINATED_PODS, PREEMPTION, UNSUPPORTED_FIELDS};
 pub use cluster_event::{ChangedObject, ClusterEvent, Hint, StorageEvent};
+#[allow(deprecated, reason = "older plugins import them from here")]
+pub use deprecated::{
+    BINDING_REJECTED, Change, NodePlugin, POD_CONDITIONS_MAX, RESTING_NODES, Ready,
+};
 pub use diagnosis::Diagnosis;
 pub use filtering::{Filtered, PreparedFilters};
 pub use framework::{Framework, ProfileError};

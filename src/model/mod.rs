@@ -29,6 +29,8 @@ pub use node_selector::{
     NodeTerms, PreferredSchedulingTerm, PreferredTerms,
 };
 pub use plain::{plain, quoted, yaml_problem};
+#[doc(hidden)] // Its name in the first release.
+pub use quantity::QuantityFormat as Format;
 pub use quantity::{Quantity, QuantityError, QuantityFormat};
 pub use resources::{
     CPU, DEFAULT_MEMORY_REQUEST, DEFAULT_MILLI_CPU_REQUEST, EPHEMERAL_STORAGE, MEMORY, PODS,

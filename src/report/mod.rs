@@ -1,5 +1,6 @@
 //! Renders results for people. The analysis decides what is true; this module decides how it reads.
 
+mod audit_v1;
 mod caveats;
 mod check;
 mod comparison;
@@ -18,6 +19,7 @@ mod steps;
 mod table;
 mod why;
 
+pub(crate) use audit_v1::audit_v1;
 pub(crate) use check::{AdvisedCheck, advised_text};
 pub use check::{Check, CheckState, check_text};
 pub use drain::drain_text;

@@ -6,6 +6,7 @@
 
 #[cfg(feature = "kubernetes")]
 mod annotations;
+mod v1;
 
 use std::io::{self, BufRead};
 
@@ -60,6 +61,7 @@ pub struct Reader<R> {
     input: R,
     line: u64,
     cut_short: bool,
+    is_v1: bool,
 }
 
 /// What came of running a recording again.
@@ -134,9 +136,10 @@ impl RecordingHeader {
 impl<R: BufRead> Reader<R> {
     /// Reads the header.
     pub fn open(input: R) -> Result<(RecordingHeader, Self), RecordingError> {
-        let mut reader = Self { input, line: 0, cut_short: false };
+        let mut reader = Self { input, line: 0, cut_short: false, is_v1: false };
         let header: RecordingHeader = reader.next_line()?.ok_or(RecordingError::Empty)?;
-        if header.schema != SCHEMA {
+        reader.is_v1 = header.schema == v1::SCHEMA;
+        if header.schema != SCHEMA && !reader.is_v1 {
             let found = header.schema;
             return Err(RecordingError::Schema { found });
         }
@@ -146,7 +149,12 @@ impl<R: BufRead> Reader<R> {
     /// The next call, or none at the end. A last line without its end is not a call: whoever wrote
     /// it was killed before it took effect.
     pub fn next_call(&mut self) -> Result<Option<RecordedCall>, RecordingError> {
-        self.next_line()
+        if !self.is_v1 {
+            return self.next_line();
+        }
+
+        let call = self.next_line()?.map(v1::upgrade).transpose();
+        call.map_err(|source| RecordingError::Line { line: self.line, source })
     }
 
     fn next_line<T: for<'de> Deserialize<'de>>(&mut self) -> Result<Option<T>, RecordingError> {
@@ -180,7 +188,8 @@ pub fn replay<R: BufRead>(
             }
             RecordedCall::Advance { now, credit, effects: recorded } => {
                 scheduler.advance(now, credit, &mut effects);
-                replay.note_advance(&effects, recorded);
+                let hash = if reader.is_v1 { v1::effects_hash } else { effects_hash };
+                replay.note_advance(&effects, recorded, hash(&effects).unwrap_or_default());
                 effects.clear();
             }
         }
@@ -192,20 +201,23 @@ pub fn replay<R: BufRead>(
 
 /// A hash of effects in their order, ids and deadlines included.
 pub fn effects_hash(effects: &[Effect]) -> Result<String, serde_json::Error> {
+    hash_lines(effects.iter())
+}
+
+fn hash_lines(effects: impl Iterator<Item = impl Serialize>) -> Result<String, serde_json::Error> {
     let mut hash = Xxh3::new();
     for effect in effects {
-        hash.update(&serde_json::to_vec(effect)?);
+        hash.update(&serde_json::to_vec(&effect)?);
         hash.update(b"\n");
     }
     Ok(format!("{:016x}", hash.digest()))
 }
 
 impl Replay {
-    fn note_advance(&mut self, effects: &[Effect], recorded: String) {
+    fn note_advance(&mut self, effects: &[Effect], recorded: String, replayed: String) {
         let index = self.advances;
         self.advances += 1;
         self.effects += effects.len() as u64;
-        let replayed = effects_hash(effects).unwrap_or_default();
         if self.divergence.is_none() && recorded != replayed {
             self.divergence = Some(Divergence { index, recorded, replayed });
         }

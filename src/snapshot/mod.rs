@@ -38,6 +38,8 @@ pub use apply::{Applied, Replaced};
 pub use budgets::{Budget, Budgets};
 pub use columns::{Columns, ResourceId};
 pub use groups::{Group, Groups, Member, SizeSource};
+#[doc(hidden)] // Its name in the first release.
+pub use matches::PodCount as Count;
 pub use matches::{NodeCounts, PodCount, PodQuery};
 pub use node_info::NodeInfo;
 pub use node_set::{NodeIndex, NodeSet};

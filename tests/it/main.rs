@@ -22,6 +22,9 @@ mod check_config;
 mod command;
 #[cfg(feature = "kubernetes")]
 mod comparison;
+#[cfg(feature = "kubernetes")]
+#[path = "../compatibility/mod.rs"]
+mod compatibility;
 mod contract;
 #[cfg(feature = "kubernetes")]
 mod control_plane;

@@ -11,7 +11,7 @@ use serde_json::Value;
 use crate::command::quorate;
 
 const ESCAPES: &str = include_str!("../data/inputs/escapes.json");
-/// Clears the screen in two ways, reverses the text and starts a line, as the inside of a JSON text.
+/// Clears the screen in two ways, reverses the text and starts a line. Written as in JSON.
 const CONTROLS: &str = r"\u001b[2J\u009b2J\u202e\r\nanother line";
 
 fn write(name: &str, text: &str) -> String {

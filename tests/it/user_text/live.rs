@@ -23,7 +23,8 @@ fn no_name_of_an_owner_turns_the_dry_run_into_a_write() {
     cluster.wait_until_served(CLUSTERS);
     let objects = include_str!("../../data/inputs/live-objects.json");
     let admin = format!("--kubeconfig={}", plane.kubeconfig(ADMIN).display());
-    let ready = json!({"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}});
+    let ready = json!({"status": {"phase": "Running",
+        "conditions": [{"type": "Ready", "status": "True"}]}});
 
     for owner in ["orders", "orders#", "orders?x=", "a b", "..", "x/../orders", "%6Frders"] {
         apply_list(&cluster, &objects.replace("orders#", owner));

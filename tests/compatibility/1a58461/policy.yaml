@@ -1,0 +1,10 @@
+apiVersion: quorate.dev/v1alpha1
+kind: PlacementPolicy
+metadata: { name: ledger, namespace: default }
+spec:
+  selector:
+    matchLabels: { app: ledger }
+  rule: nMinusOne
+  levels:
+    - { key: topology.kubernetes.io/zone, mode: Required }
+    - { key: kubernetes.io/hostname }

@@ -1,0 +1,89 @@
+//! Installs each release on a real API server, and upgrades it as `docs/upgrading.md` says.
+
+use k8s_openapi::api::core::v1::Pod;
+use serde_json::Value;
+
+use super::{fields, path, read};
+use crate::check::live::{SOON, follow, problems, shell, try_shell};
+use crate::command::quorate;
+use crate::control_plane::{ControlPlane, Options, free_port, get, node, pod, wait_for};
+
+const POLICIES: &str = "/apis/quorate.dev/v1alpha1/namespaces/default/placementpolicies";
+
+/// Runs a command in the files of a release, and creates its policy.
+fn install(release: &str, command: &str) -> ControlPlane {
+    let plane = ControlPlane::start(Options::default());
+    let folder = plane.file("release");
+    std::fs::create_dir(&folder).unwrap();
+    let archive = path(release, "installation.tar.gz");
+    shell(&plane, &format!("cd '{}' && tar -xzf '{archive}' && {command}", folder.display()));
+
+    plane.cluster().wait_until_served(POLICIES);
+    plane.cluster().apply(&read(release, "policy.yaml"));
+    plane
+}
+
+/// Runs the documented command that has these words.
+fn upgrade(plane: &ControlPlane, words: &str) {
+    let mut lines = include_str!("../../docs/upgrading.md").lines();
+    shell(plane, lines.find(|line| line.starts_with("    ") && line.contains(words)).unwrap());
+}
+
+/// This version schedules with the upgraded roles, and the configuration and policy of the release.
+fn check_upgraded(plane: &ControlPlane, release: &str) {
+    let cluster = plane.cluster();
+    cluster.apply(&read(release, "policy.yaml"));
+    cluster.create(&node("n1").label("topology.kubernetes.io/zone", "a").build());
+    cluster.create::<Pod>(
+        &pod("default", "ledger-0").label("app", "ledger").scheduler("quorate").build(),
+    );
+
+    let reference = plane.file("release/config/quorate.yaml");
+    assert!(quorate(&["check-config", reference.to_str().unwrap()]).status.success());
+    let port = free_port();
+    let config = format!("--config={}", plane.file("release/deploy/quorate.yaml").display());
+    let _daemon = plane.start_quorate(&["run", &config, &format!("--http-port={port}")]);
+
+    cluster.wait_until_bound("default", "ledger-0", SOON);
+    for route in read(release, "routes.txt").lines() {
+        wait_for(route, SOON, || get(port, route).filter(|(code, _)| *code == 200));
+    }
+    assert_eq!(problems(plane), Vec::<Value>::new());
+}
+
+#[test]
+fn the_first_release_upgrades_with_its_overlay() {
+    let plane = install("1a58461", "kubectl apply -k deploy/");
+    follow(&plane, "placementpolicies.quorate.dev is outdated");
+    assert!(problems(&plane).iter().all(|check| check["name"] != "CRDs"));
+    assert_eq!(shell(&plane, "kubectl apply -f deploy/crds/").lines().count(), 2);
+
+    let plain = try_shell(&plane, "kubectl apply --dry-run=server -k deploy/");
+    assert!(String::from_utf8_lossy(&plain.stderr).contains("field is immutable"), "{plain:?}");
+    upgrade(&plane, "overlays/1a58461");
+    check_upgraded(&plane, "1a58461");
+}
+
+#[test]
+fn the_second_release_upgrades_with_kubectl() {
+    let plane = install("81d88c8", "kubectl apply -k deploy/");
+    upgrade(&plane, "-k deploy/");
+    check_upgraded(&plane, "81d88c8");
+}
+
+#[test]
+fn the_released_chart_upgrades_with_all_its_values() {
+    let plane = install(
+        "81d88c8",
+        "helm install quorate deploy/chart --namespace quorate-system --create-namespace \
+         --values deploy/chart/values.yaml --set image.repository=registry.example/quorate",
+    );
+    upgrade(&plane, "chart/crds/");
+    upgrade(&plane, "helm upgrade");
+    check_upgraded(&plane, "81d88c8");
+
+    let released = std::fs::read_to_string(plane.file("release/deploy/chart/values.yaml")).unwrap();
+    let [released, current] = [&released, include_str!("../../deploy/chart/values.yaml")]
+        .map(|values| fields(&serde_saphyr::from_str(values).unwrap(), ""));
+    assert_eq!(released.difference(&current).next(), None);
+}

@@ -1,0 +1,114 @@
+//! What was written against a release keeps working.
+//!
+//! Each release has a folder, which never changes. `installation.tar.gz` is its `deploy/` and
+//! `config/quorate.yaml`, and `custom_plugin.rs.in` its example without the first comment. The
+//! lists of 81d88c8 come from its program, those of 1a58461 from its source. The recordings are
+//! synthetic; the program of 81d88c8 replays its own without a difference.
+
+mod installations;
+mod plugins;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use clap::CommandFactory;
+use serde_json::Value;
+
+use crate::command::quorate;
+
+const RELEASES: [&str; 2] = ["1a58461", "81d88c8"];
+
+fn path(release: &str, file: &str) -> String {
+    format!("{}/tests/compatibility/{release}/{file}", env!("CARGO_MANIFEST_DIR"))
+}
+
+fn read(release: &str, file: &str) -> String {
+    std::fs::read_to_string(path(release, file)).unwrap()
+}
+
+fn json(line: &str) -> Value {
+    let output = quorate(&line.split(' ').collect::<Vec<_>>());
+    serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{line}: {output:?}"))
+}
+
+/// The paths of all fields, such as `.groups[].size`.
+fn fields(value: &Value, path: &str) -> BTreeSet<String> {
+    match value {
+        Value::Array(items) => {
+            items.iter().flat_map(|item| fields(item, &format!("{path}[]"))).collect()
+        }
+        Value::Object(object) => object
+            .iter()
+            .map(|(name, value)| (format!("{path}.{name}"), value))
+            .flat_map(|(path, value)| fields(value, &path).into_iter().chain([path]))
+            .collect(),
+        _ => BTreeSet::new(),
+    }
+}
+
+#[test]
+fn all_commands_and_flags_exist() {
+    let mut program = quorate::cli::Cli::command();
+    program.build();
+    for line in RELEASES.map(|release| read(release, "flags.txt")).concat().lines() {
+        let (flags, names): (Vec<_>, Vec<_>) =
+            line.split(' ').partition(|word| word.starts_with('-'));
+        let command =
+            names.iter().fold(&program, |outer, name| outer.find_subcommand(name).expect(line));
+
+        let mut known = BTreeSet::new();
+        for argument in command.get_arguments() {
+            let long = argument.get_all_aliases().into_iter().flatten().chain(argument.get_long());
+            known.extend(long.map(|name| format!("--{name}")));
+            known.extend(argument.get_short().map(|letter| format!("-{letter}")));
+        }
+        for flag in flags {
+            assert!(known.contains(flag), "{names:?} lacks {flag}");
+        }
+    }
+}
+
+#[test]
+fn all_json_fields_exist() {
+    let lists = RELEASES.map(|release| read(release, "fields.yaml")).concat();
+    let commands: BTreeMap<String, BTreeMap<String, String>> =
+        serde_saphyr::from_str(&lists).unwrap();
+    let mut missing = Vec::new();
+    for (command, objects) in &commands {
+        let found = fields(&json(command), "");
+        for (object, names) in objects {
+            let paths =
+                names.split(' ').map(|name| format!("{}.{name}", object.trim_end_matches('.')));
+            missing.extend(paths.filter(|path| !found.contains(path)).map(|path| (command, path)));
+        }
+    }
+    assert!(missing.is_empty(), "{missing:?}");
+}
+
+#[test]
+fn the_first_schema_of_the_audit_has_its_types_and_names() {
+    let [old, new] =
+        ["json-v1", "json"].map(|format| json(&format!("--snapshot simulations/demo -o {format}")));
+    assert_eq!(old["schema"], "quorate.dev/audit/v1");
+    assert_eq!(
+        old["findings"][0]["remedy"].as_str().unwrap(),
+        new["findings"][0]["remedy"]["text"]
+    );
+    assert_eq!(old["groups"][0]["tolerance"].as_u64().unwrap(), new["groups"][0]["canLose"]);
+    assert!(old["groups"].as_array().unwrap().iter().any(|group| group["rule"] == "nMinusOne"));
+}
+
+#[test]
+fn all_metrics_exist() {
+    for name in RELEASES.map(|release| read(release, "metrics.txt")).concat().lines() {
+        assert!(quorate::metrics::families().iter().any(|family| family.name == name), "{name}");
+    }
+}
+
+#[test]
+fn recordings_replay_to_the_same_calls() {
+    for release in RELEASES {
+        let report =
+            json(&format!("replay tests/compatibility/{release}/recording.jsonl --output json"));
+        assert!(report["effects"] == 2 && report["divergence"].is_null(), "{release}: {report}");
+    }
+}
