@@ -38,18 +38,21 @@ const (
 // provisioners of drivers.
 func newControllersCommand() *cobra.Command {
 	var kubeconfig string
+	var failures bool
 	command := &cobra.Command{
 		Use:  "controllers",
 		Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
-			return runControllers(command.Context(), kubeconfig)
+			return runControllers(command.Context(), kubeconfig, failures)
 		},
 	}
 	command.Flags().StringVar(&kubeconfig, "kubeconfig", "", "how to reach kube-apiserver")
+	command.Flags().BoolVar(&failures, "failures", false,
+		"let nodes and pods fail, and run the controllers that react to it")
 	return command
 }
 
-func runControllers(ctx context.Context, kubeconfig string) error {
+func runControllers(ctx context.Context, kubeconfig string, failures bool) error {
 	config, client, err := connect(kubeconfig)
 	if err != nil {
 		return err
@@ -99,8 +102,19 @@ func runControllers(ctx context.Context, kubeconfig string) error {
 		return err
 	}
 	standIns := newStandIns(client, factory)
+	var failureLoops []func(context.Context)
+	if failures {
+		if failureLoops, err = newFailureControllers(ctx, standIns); err != nil {
+			return err
+		}
+	} else {
+		standIns.runPodsAtOnce()
+	}
 	factory.StartWithContext(ctx)
 	var group wait.Group
+	for _, loop := range failureLoops {
+		group.StartWithContext(ctx, loop)
+	}
 	group.StartWithContext(ctx, binder.Run)
 	group.StartWithContext(ctx, func(ctx context.Context) { sets.Run(ctx, workers) })
 	group.StartWithContext(ctx, func(ctx context.Context) { replicas.Run(ctx, workers) })

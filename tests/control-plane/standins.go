@@ -55,14 +55,22 @@ type standIns struct {
 func newStandIns(client kubernetes.Interface, factory informers.SharedInformerFactory) *standIns {
 	claims := workqueue.NewTypedDelayingQueue[cache.ObjectName]()
 	s := &standIns{client: client, factory: factory, claims: claims}
-	onChange := func(react func(object any)) cache.ResourceEventHandler {
-		return cache.ResourceEventHandlerFuncs{
-			AddFunc:    react,
-			UpdateFunc: func(_, object any) { react(object) },
-		}
+	_, _ = factory.Core().V1().PersistentVolumeClaims().Informer().AddEventHandler(onChange(func(object any) {
+		s.claims.Add(cache.MetaObjectToName(object.(*v1.PersistentVolumeClaim)))
+	}))
+	return s
+}
+
+func onChange(react func(object any)) cache.ResourceEventHandler {
+	return cache.ResourceEventHandlerFuncs{
+		AddFunc:    react,
+		UpdateFunc: func(_, object any) { react(object) },
 	}
-	core := factory.Core().V1()
-	_, _ = core.Pods().Informer().AddEventHandler(onChange(func(object any) {
+}
+
+// runPodsAtOnce starts every bound pod and removes every deleted one, whatever the state of its node.
+func (s *standIns) runPodsAtOnce() {
+	_, _ = s.factory.Core().V1().Pods().Informer().AddEventHandler(onChange(func(object any) {
 		pod := object.(*v1.Pod)
 		switch {
 		case pod.Spec.NodeName == "":
@@ -72,10 +80,6 @@ func newStandIns(client kubernetes.Interface, factory informers.SharedInformerFa
 			go s.start(pod)
 		}
 	}))
-	_, _ = core.PersistentVolumeClaims().Informer().AddEventHandler(onChange(func(object any) {
-		s.claims.Add(cache.MetaObjectToName(object.(*v1.PersistentVolumeClaim)))
-	}))
-	return s
 }
 
 // start does what a kubelet does that can run the pod.

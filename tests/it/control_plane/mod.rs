@@ -221,7 +221,13 @@ impl ControlPlane {
     /// provisioner `stand-in.quorate.dev`. `standins.go` describes the parameters of its classes.
     /// They run until the returned process is dropped.
     pub fn start_controllers(&self) -> Process {
+        self.start_controllers_with(&[])
+    }
+
+    /// Starts the controllers with flags, such as `--failures`.
+    pub fn start_controllers_with(&self, flags: &[&str]) -> Process {
         let mut command = Programs::get().command("controllers");
+        command.args(flags);
         command.arg(format!("--kubeconfig={}", self.kubeconfig(CONTROLLERS).display()));
         let log = self.workspace.new_log("controllers");
         let mut process = Process::start("controllers", command, log);
