@@ -29,6 +29,9 @@ pub struct PodDisruptionBudgetSpec {
     pub max_unavailable: Option<CountOrPercent>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub selector: Option<LabelSelector>,
+    /// `IfHealthyBudget`, which is the default, or `AlwaysAllow`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unhealthy_pod_eviction_policy: Option<Str>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -39,6 +42,10 @@ pub struct PodDisruptionBudgetStatus {
     pub expected_pods: Option<u32>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub current_healthy: Option<u32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub desired_healthy: Option<u32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub observed_generation: Option<i64>,
     /// How many pods may be evicted now.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub disruptions_allowed: Option<u32>,
@@ -68,9 +75,25 @@ impl CountOrPercent {
             Self::Count(count) => Some(u32::try_from(*count).unwrap_or(0)),
             Self::Percent(text) => {
                 let percent: u64 = text.strip_suffix('%')?.parse().ok()?;
-                u32::try_from((u64::from(pods) * percent).div_ceil(100)).ok()
+                u32::try_from(u64::from(pods).checked_mul(percent)?.div_ceil(100)).ok()
             }
         }
+    }
+}
+
+impl PodDisruptionBudget {
+    /// Whether the controller has written the status. Generated manifests have one with zeros.
+    pub(crate) fn has_status(&self) -> bool {
+        self.status.observed_generation > Some(0) || self.status.expected_pods > Some(0)
+    }
+
+    /// Whether the controller has not processed the latest spec. The API server then evicts no
+    /// healthy pod.
+    pub(crate) fn is_stale(&self) -> bool {
+        // A new budget has a status with zeros, and without a generation.
+        let initial = (self.status.expected_pods == Some(0)).then_some(0);
+        let observed = self.status.observed_generation.or(initial);
+        observed.is_some_and(|observed| observed < self.metadata.generation)
     }
 }
 
@@ -87,9 +110,14 @@ impl PodDisruptionBudgetSpec {
     /// How many of these healthy pods can be evicted at once. None if the budget has no valid
     /// value.
     pub fn allowed(&self, pods: u32) -> Option<u32> {
+        self.desired_healthy(pods).map(|desired| pods.saturating_sub(desired))
+    }
+
+    /// How many of these pods must stay healthy. None if the budget has no valid value.
+    pub(crate) fn desired_healthy(&self, pods: u32) -> Option<u32> {
         match (&self.max_unavailable, &self.min_available) {
-            (Some(most), _) => most.of(pods).map(|most| most.min(pods)),
-            (None, Some(least)) => least.of(pods).map(|least| pods.saturating_sub(least)),
+            (Some(most), _) => most.of(pods).map(|most| pods.saturating_sub(most)),
+            (None, Some(least)) => least.of(pods),
             (None, None) => None,
         }
     }

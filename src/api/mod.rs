@@ -28,6 +28,7 @@ pub use change::Change;
 pub use claim::PersistentVolumeClaim;
 pub use custom::{ACCEPT, CustomResource, LabelValues};
 pub use decode::{DecodeError, FieldProblem, Format, Objects, decode, from_value, to_value};
+pub(crate) use disruption::CountOrPercent;
 pub use disruption::PodDisruptionBudget;
 pub use event::Event;
 pub use kinds::{Kind, Need, ObjectChange, Watched};

@@ -1,5 +1,7 @@
 //! The volumes of pods, with the fields that scheduling needs.
 
+use std::collections::BTreeMap;
+
 use serde::de::IgnoredAny;
 use serde::ser::SerializeMap;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -68,6 +70,23 @@ pub struct CsiVolume {
     pub driver: Str,
     #[serde(deserialize_with = "null_as_default", skip_serializing_if = "str_is_empty")]
     pub volume_handle: Str,
+    #[serde(deserialize_with = "null_as_default", skip_serializing_if = "BTreeMap::is_empty")]
+    pub volume_attributes: BTreeMap<Str, serde_json::Value>,
+}
+
+impl CsiVolume {
+    /// The only attribute that Quorate reads.
+    pub(crate) const COPIES: &str = "numberOfReplicas";
+
+    /// The number of copies with which Longhorn has created the volume.
+    pub(crate) fn longhorn_copies(&self) -> Option<u32> {
+        let copies = self
+            .volume_attributes
+            .get(Self::COPIES)
+            .filter(|_| &*self.driver == "driver.longhorn.io")?;
+        // 0 stands for the default of the installation.
+        copies.as_str()?.parse().ok().filter(|copies| *copies > 0)
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

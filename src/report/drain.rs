@@ -1,41 +1,18 @@
 //! The text of `quorate what-if drain`.
 
 use super::screen::{Screen, Tone};
-use crate::analysis::audit::{DrainReport, DrainStep};
-use crate::model::all_of;
+use crate::analysis::audit::{DrainReport, DrainStep, DrainedNode};
+use crate::model::{all_of, counted};
+use crate::steps::printable;
 
 /// The number of pods that a line names.
 const NAMES_SHOWN_MAX: usize = 5;
 
 pub fn drain_text(report: &DrainReport, screen: &Screen) -> String {
-    let nodes: Vec<&str> = report.nodes.iter().map(|one| &*one.node).collect();
-    let is_blocked = report.nodes.iter().any(|one| !one.blocked.is_empty());
-    let completes = if is_blocked { "would not complete" } else { "would complete" };
-    let stopped = match (report.stops.len(), report.interrupted.len()) {
-        (0, 0) => "No database would stop.".to_owned(),
-        (0, _) => String::new(),
-        (stops, _) => format!("{} would stop.", all_of(&report.stops, stops)),
-    };
-    let interrupted = match report.interrupted.len() {
-        0 => String::new(),
-        several => format!(
-            "{} would be down until the evicted pods run on other nodes.",
-            all_of(&report.interrupted, several)
-        ),
-    };
-    let steps = report.nodes.iter().flat_map(|node| &node.steps);
-    let pending = match steps.map(|step| step.pending.len()).sum() {
-        0 => String::new(),
-        1 => "1 pod would stay Pending.".to_owned(),
-        pods => format!("{pods} pods would stay Pending."),
-    };
-    let first = format!("kubectl drain {} {completes}.", nodes.join(" "));
-    let sentences = [first, stopped, interrupted, pending];
-    let sentences: Vec<String> = sentences.into_iter().filter(|one| !one.is_empty()).collect();
-    let headline = sentences.join(" ");
+    let headline = headline(report);
     let mut text = screen.paint(Tone::Headline, screen.wrap("", &headline).trim_end()) + "\n";
     for node in &report.nodes {
-        text += &format!("\n{}:\n", node.node);
+        text += &format!("\n{}:\n", printable(&node.node));
         if node.steps.is_empty() && node.blocked.is_empty() {
             text += "  No pod has to leave.\n";
         }
@@ -58,12 +35,62 @@ pub fn drain_text(report: &DrainReport, screen: &Screen) -> String {
                 text += &screen.wrap("  ", &pending_text(step));
             }
         }
+        if is_stuck(node) {
+            let stuck = "The node is not ready. Its evicted pods stay Terminating, and kubectl \
+                         waits, until it returns, is deleted, or gets the out-of-service taint.";
+            text += &screen.wrap("  ", stuck);
+        }
         for blocked in &node.blocked {
             let because = screen.wrap("  ", &format!("Blocked: {}.", blocked.because));
             text += &because.replacen("Blocked", &screen.paint(Tone::Danger, "Blocked"), 1);
         }
     }
     text
+}
+
+fn headline(report: &DrainReport) -> String {
+    let nodes: Vec<&str> = report.nodes.iter().map(|node| &*node.node).collect();
+    let outcome = if report.nodes.iter().any(|node| !node.blocked.is_empty()) {
+        "would not complete"
+    } else if report.nodes.iter().any(is_stuck) {
+        "would evict pods, and then wait for a node that is not ready"
+    } else if report.may_block.is_empty() {
+        "would complete"
+    } else {
+        "may not complete"
+    };
+    let mut sentences = vec![format!("kubectl drain {} {outcome}.", nodes.join(" "))];
+    sentences.extend(report.may_block.iter().map(|reason| format!("{reason}.")));
+    sentences.extend(databases(report));
+
+    let steps = report.nodes.iter().flat_map(|node| &node.steps);
+    let pending: usize = steps.map(|step| step.pending.len()).sum();
+    if pending > 0 {
+        sentences.push(format!("{} would stay Pending.", counted(pending, "pod")));
+    }
+    sentences.join(" ")
+}
+
+/// Sentences about what happens to the databases.
+fn databases(report: &DrainReport) -> Vec<String> {
+    let down = &report.already_down;
+    let outcomes = [
+        (&report.stops - down, "would stop"),
+        (&report.interrupted - down, "would be down until the evicted pods run on other nodes"),
+        (down.clone(), if down.len() == 1 { "is already down" } else { "are already down" }),
+    ];
+    let sentences: Vec<String> = outcomes
+        .iter()
+        .filter(|(names, _)| !names.is_empty())
+        .map(|(names, outcome)| format!("{} {outcome}.", all_of(names, names.len())))
+        .chain(report.may_stop.iter().map(|(name, reason)| format!("{name} may stop: {reason}.")))
+        .collect();
+    if sentences.is_empty() { vec!["No database would stop.".to_owned()] } else { sentences }
+}
+
+/// Whether evicted pods wait for a kubelet that does not answer.
+fn is_stuck(node: &DrainedNode) -> bool {
+    node.not_ready && !node.steps.is_empty()
 }
 
 /// The pods of a step that fit on no other node.

@@ -1,43 +1,46 @@
 //! PodDisruptionBudgets: whether the eviction of some pods breaks one.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::collections::BTreeMap;
+use std::sync::{Arc, OnceLock};
 
-use super::PodInfo;
-use crate::api::{Change, PodDisruptionBudget};
-use crate::model::{PodKey, Selector, Str};
+use super::pod_index::PodIndex;
+use super::{Allowance, PodInfo, View};
+use crate::api::{Change, ObjectMeta, PodDisruptionBudget};
+use crate::model::{CollectSorted, PodKey, Selector, Str};
 
 /// All budgets.
 #[derive(Debug, Default)]
-pub struct Budgets(BTreeMap<PodKey, Budget>);
+pub struct Budgets {
+    by_key: BTreeMap<PodKey, Budget>,
+    /// The keys, and their positions by the labels of pods. Built on first use.
+    index: OnceLock<(Vec<PodKey>, PodIndex)>,
+}
 
 /// One budget.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Budget {
-    /// None for a budget that covers no pod in the eyes of kube-scheduler: it has no selector, or
-    /// an empty one.
+    /// None for a budget that selects no pod.
     selector: Option<Selector>,
-    /// How many pods can be evicted now.
-    allowed: u32,
-    /// The names of pods whose eviction the API server has already counted.
-    disrupted: BTreeSet<Str>,
+    /// Of its metadata, only the namespace and the generation are kept.
+    object: PodDisruptionBudget,
 }
 
 impl Budgets {
     pub(super) fn apply(&mut self, change: Change<PodDisruptionBudget>) {
         let key = change.key();
         match change {
-            Change::Upsert(budget) => _ = self.0.insert(key, Budget::new(&budget)),
-            Change::Delete { .. } => _ = self.0.remove(&key),
+            Change::Upsert(budget) => _ = self.by_key.insert(key, Budget::new(&budget)),
+            Change::Delete { .. } => _ = self.by_key.remove(&key),
         }
+        self.index.take();
     }
 
     pub fn get(&self, key: &PodKey) -> Option<&Budget> {
-        self.0.get(key)
+        self.by_key.get(key)
     }
 
     pub fn keys(&self) -> impl Iterator<Item = &PodKey> {
-        self.0.keys()
+        self.by_key.keys()
     }
 
     /// Whether the eviction of each pod breaks a budget, if the pods before it are evicted too.
@@ -50,7 +53,7 @@ impl Budgets {
                 if budget.covers(pod) {
                     let count = evicted.entry(key).or_default();
                     *count += 1;
-                    is_broken |= *count > budget.allowed;
+                    is_broken |= *count > budget.object.status.disruptions_allowed.unwrap_or(0);
                 }
             }
             is_broken
@@ -58,27 +61,75 @@ impl Budgets {
         pods.iter().map(breaks_one).collect()
     }
 
+    /// The budget for which the Eviction API would refuse this pod in the view. It refuses a pod
+    /// with several budgets whatever they allow; the first of them is returned.
+    pub fn refusing(&self, view: &View<'_>, pod: &PodInfo) -> Option<PodKey> {
+        let has_node = !pod.node_name.is_empty()
+            || view.snapshot().node_of(&pod.uid).is_some()
+            || view.changes().any(|(other, _, comes)| comes && other.uid == pod.uid);
+        if !has_node || Allowance::is_exempt(pod) {
+            return None;
+        }
+
+        let budgets = self.selecting(pod);
+        let (key, budget) = budgets.first_key_value()?;
+        let mut allowance =
+            Allowance::new(&budget.object, budget.selector.as_ref()?, view.snapshot());
+        for (other, _, comes) in view.changes().filter(|(other, ..)| budget.selects(other)) {
+            if comes {
+                allowance.add(other);
+            } else {
+                allowance.remove(other);
+            }
+        }
+        (budgets.len() > 1 || !allowance.admits(pod)).then(|| PodKey::clone(key))
+    }
+
+    fn selecting(&self, pod: &PodInfo) -> BTreeMap<&PodKey, &Budget> {
+        let (keys, index) = self.index.get_or_init(|| {
+            let mut index = PodIndex::default();
+            for (position, (key, budget)) in self.by_key.iter().enumerate() {
+                let labels = budget.selector.iter().flat_map(Selector::equalities);
+                index.insert(Some(&key.namespace), labels, position);
+            }
+            (self.keys().cloned().collect(), index)
+        });
+        index
+            .candidates(&pod.key.namespace, &pod.labels)
+            .filter_map(|position| self.by_key.get_key_value(keys.get(position)?))
+            .filter(|(_, budget)| budget.selects(pod))
+            .collect_sorted()
+    }
+
     fn of_namespace(&self, namespace: &Str) -> impl Iterator<Item = (&PodKey, &Budget)> {
         let from = PodKey::new(namespace.clone(), Str::default());
-        self.0.range(from..).take_while(move |(key, _)| key.namespace == *namespace)
+        self.by_key.range(from..).take_while(move |(key, _)| key.namespace == *namespace)
     }
 }
 
 impl Budget {
     pub fn new(budget: &PodDisruptionBudget) -> Self {
         let selector = budget.spec.selector.as_ref().and_then(|selector| selector.compile().ok());
-        Self {
-            selector: selector.filter(|selector| !selector.is_everything()),
-            allowed: budget.status.disruptions_allowed.unwrap_or(0),
-            disrupted: budget.status.disrupted_pods.keys().cloned().collect(),
-        }
+        let metadata = ObjectMeta {
+            namespace: budget.metadata.namespace.clone(),
+            generation: budget.metadata.generation,
+            ..ObjectMeta::default()
+        };
+        Self { selector, object: PodDisruptionBudget { metadata, ..budget.clone() } }
     }
 
-    /// Whether the eviction of a pod in the same namespace counts.
+    fn selects(&self, pod: &PodInfo) -> bool {
+        pod.key.namespace == self.object.metadata.namespace
+            && self.selector.as_ref().is_some_and(|selector| selector.matches(&pod.labels))
+    }
+
+    /// Whether preemption counts the eviction of a pod. Unlike the Eviction API, kube-scheduler
+    /// ignores empty selectors and pods without labels.
     fn covers(&self, pod: &PodInfo) -> bool {
         !pod.labels.is_empty()
-            && self.selector.as_ref().is_some_and(|selector| selector.matches(&pod.labels))
-            && !self.disrupted.contains(&pod.key.name)
+            && !self.selector.as_ref().is_some_and(Selector::is_everything)
+            && self.selects(pod)
+            && !self.object.status.disrupted_pods.contains_key(&pod.key.name)
     }
 }
 

@@ -1,6 +1,7 @@
 //! The picture of a cluster that decisions are made on: nodes as columns, pods as compact records,
 //! and counters that are corrected with every change instead of being counted anew.
 
+mod allowance;
 mod apply;
 mod budgets;
 mod columns;
@@ -34,6 +35,7 @@ use std::sync::Arc;
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
+pub(crate) use allowance::Allowance;
 pub use apply::{Applied, Replaced};
 pub use budgets::{Budget, Budgets};
 pub use columns::{Columns, ResourceId};
@@ -439,12 +441,17 @@ impl Snapshot {
         self.matches.borrow_mut().get(query, || self.count_matching(query))
     }
 
-    /// Counts from the smallest known set of pods among which all matching ones are.
     fn count_matching(&self, query: &PodQuery) -> NodeCounts {
         let mut found = Vec::new();
-        let mut count = |placed: &PlacedPod| {
+        self.visit_matching(query, |placed| found.push((placed.node, PodCount::of(&placed.pod))));
+        NodeCounts::gather(found, PodCount::add)
+    }
+
+    /// Searches the smallest known set of pods among which all matching ones are.
+    fn visit_matching<'a>(&'a self, query: &PodQuery, mut visit: impl FnMut(&'a PlacedPod)) {
+        let check = |placed: &'a PlacedPod| {
             if query.matches(&placed.pod, &self.namespaces) {
-                found.push((placed.node, PodCount::of(&placed.pod)));
+                visit(placed);
             }
         };
         let carriers = query.equalities().map(|(key, value)| self.pods.labelled(key, value));
@@ -453,11 +460,10 @@ impl Snapshot {
         match smallest {
             Some(None) => {}
             Some(Some(places)) => {
-                places.iter().filter_map(|place| self.pods.at(place)).for_each(count);
+                places.iter().filter_map(|place| self.pods.at(place)).for_each(check);
             }
-            None => self.pods.iter().for_each(&mut count),
+            None => self.pods.iter().for_each(check),
         }
-        NodeCounts::gather(found, PodCount::add)
     }
 }
 

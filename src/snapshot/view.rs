@@ -9,8 +9,8 @@ use super::node_info::NodeInfo;
 use super::term_index::weighted;
 use super::{
     AffinityTerm, Carriers, Columns, Group, HostPort, Member, Namespaces, NodeCounts, NodeIndex,
-    NodeTable, Overlay, Owners, PodInfo, PodQuery, Snapshot, TermKind, TopologyColumn, VolumesView,
-    manager,
+    NodeSet, NodeTable, Overlay, Owners, PodInfo, PodQuery, Snapshot, TermKind, TopologyColumn,
+    VolumesView, manager,
 };
 use crate::api::requests::Usage;
 use crate::groups::{GroupKey, Membership};
@@ -23,6 +23,8 @@ pub struct View<'a> {
     overlay: Overlay,
     /// The overlay's pods with their nodes; those that come count up, those that go count down.
     changes: Vec<(Arc<PodInfo>, NodeIndex, bool)>,
+    /// The nodes that are supposed to be cordoned.
+    cordons: NodeSet,
 }
 
 /// One node of a view.
@@ -40,7 +42,7 @@ impl<'a> View<'a> {
         });
         let come = overlay.added.iter().map(|(pod, node)| (pod.clone(), *node, true));
         let changes = gone.chain(come).collect();
-        Self { snapshot, overlay, changes }
+        Self { snapshot, overlay, changes, cordons: NodeSet::default() }
     }
 
     pub fn snapshot(&self) -> &'a Snapshot {
@@ -121,7 +123,18 @@ impl<'a> View<'a> {
         overlay.added.extend(more.added);
         overlay.removed.extend(more.removed);
         overlay.claims.extend(more.claims);
-        View::new(self.snapshot, overlay)
+        View::new(self.snapshot, overlay).cordoning(&self.cordons)
+    }
+
+    /// This view after `kubectl cordon` of these nodes, which also taints them.
+    pub(crate) fn cordoning(mut self, nodes: &NodeSet) -> Self {
+        self.cordons.union_with(nodes);
+        self
+    }
+
+    /// The nodes of `cordoning`. The node table does not show their cordons.
+    pub(crate) fn cordons(&self) -> &NodeSet {
+        &self.cordons
     }
 
     /// What changes if these pods leave their node. The pods that stay and have one of their host

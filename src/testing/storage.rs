@@ -124,7 +124,11 @@ impl VolumeBuilder {
 
     /// Sets the CSI driver and its handle.
     pub fn csi(self, driver: &str, handle: &str) -> Self {
-        let csi = CsiVolume { driver: driver.into(), volume_handle: handle.into() };
+        let csi = CsiVolume {
+            driver: driver.into(),
+            volume_handle: handle.into(),
+            ..CsiVolume::default()
+        };
         self.with(|volume| volume.spec.csi = Some(csi))
     }
 

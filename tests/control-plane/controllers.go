@@ -38,17 +38,22 @@ const (
 // provisioners of drivers.
 func newControllersCommand() *cobra.Command {
 	var kubeconfig string
-	var failures bool
+	var failures, onlyBudgets bool
 	command := &cobra.Command{
 		Use:  "controllers",
 		Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
+			if onlyBudgets {
+				return runDisruptionController(command.Context(), kubeconfig)
+			}
 			return runControllers(command.Context(), kubeconfig, failures)
 		},
 	}
 	command.Flags().StringVar(&kubeconfig, "kubeconfig", "", "how to reach kube-apiserver")
 	command.Flags().BoolVar(&failures, "failures", false,
 		"let nodes and pods fail, and run the controllers that react to it")
+	command.Flags().BoolVar(&onlyBudgets, "only-budgets", false,
+		"only write the status of PodDisruptionBudgets, and leave all pods as they are")
 	return command
 }
 
@@ -126,6 +131,22 @@ func runControllers(ctx context.Context, kubeconfig string, failures bool) error
 	group.StartWithContext(ctx, standIns.run)
 	fmt.Println("The controllers run.")
 	group.Wait()
+	return nil
+}
+
+func runDisruptionController(ctx context.Context, kubeconfig string) error {
+	config, client, err := connect(kubeconfig)
+	if err != nil {
+		return err
+	}
+	factory := informers.NewSharedInformerFactory(client, 0)
+	disruptions, err := newDisruptionController(ctx, config, client, factory)
+	if err != nil {
+		return err
+	}
+	factory.StartWithContext(ctx)
+	fmt.Println("The controllers run.")
+	disruptions.Run(ctx, workers)
 	return nil
 }
 

@@ -34,8 +34,11 @@ mod declared;
 #[cfg(feature = "kubernetes")]
 mod deploy;
 mod docs;
+mod drains;
 #[cfg(feature = "kubernetes")]
 mod end_to_end;
+#[cfg(feature = "kubernetes")]
+mod evictions;
 mod first_consumers;
 #[cfg(feature = "kubernetes")]
 mod leader_election;

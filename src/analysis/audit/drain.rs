@@ -7,17 +7,24 @@ use std::sync::Arc;
 use rustc_hash::FxHashMap;
 use serde::Serialize;
 
-use super::AuditQuestion;
 use super::budgets::BudgetIndex;
-use super::drains::{Drains, is_evicted, names_of, shared};
+use super::drains::{
+    GroupsByPod, groups_by_pod, is_evicted, is_moved_away, keys_of, names_of, shared,
+};
+use super::longhorn::{self, LonghornCopies};
 use super::losses::LossError;
 use super::report::Drain;
+use super::rescheduling::Rescheduling;
+use super::{AuditQuestion, words};
 use crate::model::{OrderBy, Str};
-use crate::placement::{ClusterStanding, FailureDomains, GroupStanding};
-use crate::snapshot::{Member, NodeIndex, NodeSet, Overlay, PodInfo};
+use crate::placement::{ClusterStanding, FailureDomains, Health, Serves, State};
+use crate::snapshot::{Allowance, NodeIndex, NodeInfo, NodeSet, Overlay, PodInfo};
+
+/// `blockedBy` of pods that `kubectl drain` deletes only with `--force`.
+const NO_CONTROLLER: &str = "no controller";
 
 /// The nodes in the order in which they are drained.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct DrainReport {
     pub nodes: Vec<DrainedNode>,
@@ -25,6 +32,12 @@ pub struct DrainReport {
     pub stops: BTreeSet<String>,
     /// The databases that can never lose a member, and are down until it runs elsewhere.
     pub interrupted: BTreeSet<String>,
+    /// The databases that lose a member, and do not serve even before the drain.
+    pub already_down: BTreeSet<String>,
+    /// The databases that may stop, each with the reason for the doubt.
+    pub may_stop: BTreeMap<String, String>,
+    /// What may block the drain, but cannot be checked.
+    pub may_block: Vec<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -34,6 +47,8 @@ pub struct DrainedNode {
     pub steps: Vec<DrainStep>,
     /// What keeps the drain from completing.
     pub blocked: Vec<Drain>,
+    /// The node is not ready, so its evicted pods stay Terminating.
+    pub not_ready: bool,
 }
 
 /// Pods that leave at the same time.
@@ -53,19 +68,21 @@ pub struct DrainStep {
 struct Course<'q, 'a> {
     question: &'a AuditQuestion<'a>,
     budgets: &'a BudgetIndex<'a>,
-    drains: Drains<'a>,
+    rescheduling: Rescheduling<'a>,
+    copies: LonghornCopies<'a>,
     drained: NodeSet,
     /// Where evicted pods are now.
     moved: Overlay,
-    /// How many pods of each budget wait for a node.
-    waiting: FxHashMap<usize, u32>,
+    /// The counters of the budgets that were asked, by their places.
+    allowances: FxHashMap<usize, Allowance>,
+    /// The evicted members that have no budget, by uid.
+    unprotected: BTreeSet<Str>,
     /// The members that wait for a node, by uid.
     gone: BTreeSet<Str>,
     /// The members that can leave only because they are no longer the primary, by uid.
     replaced: BTreeSet<Str>,
-    groups: &'q [GroupStanding<'a>],
-    stops: BTreeSet<String>,
-    interrupted: BTreeSet<String>,
+    groups: GroupsByPod<'q, 'a>,
+    report: DrainReport,
 }
 
 /// Plays a drain through. The names have to be those of nodes.
@@ -86,70 +103,106 @@ pub fn drain(question: &AuditQuestion<'_>, nodes: &[Str]) -> Result<DrainReport,
     let mut course = Course {
         question,
         budgets: &budgets,
-        drains: Drains::new(question, &budgets),
+        rescheduling: Rescheduling::new(question),
+        copies: LonghornCopies::of(view),
         drained: found.iter().copied().collect(),
         moved: Overlay::default(),
-        waiting: FxHashMap::default(),
+        allowances: FxHashMap::default(),
+        unprotected: BTreeSet::new(),
         gone: BTreeSet::new(),
         replaced: BTreeSet::new(),
-        groups: &standing.groups,
-        stops: BTreeSet::new(),
-        interrupted: BTreeSet::new(),
+        groups: groups_by_pod(&standing.groups),
+        report: DrainReport::default(),
     };
-    let nodes = found.into_iter().map(|node| course.empty(node)).collect();
-    Ok(DrainReport { nodes, stops: course.stops, interrupted: course.interrupted })
+    let mut seen = BTreeSet::new();
+    let nodes = found.into_iter().filter(|node| seen.insert(*node));
+    let nodes = nodes.map(|node| course.empty(node)).collect();
+
+    let mut report = DrainReport { nodes, ..course.report };
+    report
+        .may_stop
+        .retain(|group, _| !report.stops.contains(group) && !report.interrupted.contains(group));
+    if question.budgets.is_none() {
+        report.may_block.push("The PodDisruptionBudgets could not be listed".to_owned());
+    }
+    if seen
+        .iter()
+        .flat_map(|node| view.pods_on(*node))
+        .any(|pod| longhorn::is_instance_manager(pod))
+    {
+        report.may_block.extend(course.copies.warning(seen.len()));
+    }
+    Ok(report)
 }
 
-impl<'a> Course<'_, 'a> {
+impl Course<'_, '_> {
     /// Evicts the pods of a node, as many at a time as their budgets allow.
     fn empty(&mut self, node: NodeIndex) -> DrainedNode {
+        let info = self.question.view.nodes().info(node);
         let pods = self.question.view.pods_on(node).filter(|pod| is_evicted(pod));
         let mut left: Vec<Arc<PodInfo>> = pods.cloned().collect();
-        left.order_by(|one, other| one.key.cmp(&other.key));
+        // Unhealthy pods go first, because they take nothing from their budgets.
+        left.order_by(|left, right| (!left.unready, &left.key).cmp(&(!right.unready, &right.key)));
+        let unmanaged = without_controller(&info.name, &left);
+
         let mut steps = Vec::new();
         loop {
             let leaving: Vec<_> = left.extract_if(.., |pod| self.evict(node, pod)).collect();
             if leaving.is_empty() {
                 break;
             }
-            steps.push(self.step(&leaving));
+            steps.push(self.step(node, &leaving));
         }
-        let name = self.question.view.nodes().name(node).clone();
-        DrainedNode { blocked: self.blocked(&name, &left), node: name, steps }
+
+        let mut blocked = self.blocked(node, &left);
+        blocked.extend(unmanaged);
+        DrainedNode { node: info.name.clone(), steps, blocked, not_ready: info.is_not_ready() }
     }
 
     /// Whether the budgets of a pod let it go.
     fn evict(&mut self, node: NodeIndex, pod: &PodInfo) -> bool {
         let places = self.budgets.of_pod(&pod.uid);
-        let [place] = places else { return places.is_empty() };
-        let waiting = self.waiting.entry(*place).or_default();
-        let allowed = self.budgets.get(*place).allowed_now().unwrap_or(u32::MAX);
-        let is_allowed = *waiting < allowed;
-        let is_evicted = is_allowed || self.drains.is_moved_away(pod, node);
-        *waiting += u32::from(is_evicted);
-        if is_evicted && !is_allowed {
+        let [place] = places else { return places.is_empty() || Allowance::is_exempt(pod) };
+        let budget = self.budgets.get(*place);
+        let allowance = self.allowances.entry(*place).or_insert(budget.allowance);
+
+        if !allowance.admits(pod) {
+            if longhorn::manages(budget.object, pod) {
+                return self.copies.refusal(node, None).is_none();
+            }
+            if !is_moved_away(self.question.view, pod, node, &self.gone) {
+                return false;
+            }
             self.replaced.insert(pod.uid.clone());
         }
-        is_evicted
+        allowance.remove(pod);
+        true
     }
 
-    /// Places the evicted pods on other nodes.
-    fn step(&mut self, leaving: &[Arc<PodInfo>]) -> DrainStep {
+    /// Places the evicted pods on other nodes. A pod that was not healthy stays so.
+    fn step(&mut self, node: NodeIndex, leaving: &[Arc<PodInfo>]) -> DrainStep {
         let is_member = |pod: &PodInfo| !self.question.view.memberships(pod).is_empty();
         let (members, others): (Vec<_>, Vec<_>) = leaving.iter().partition(|pod| is_member(pod));
-        self.gone.extend(members.iter().map(|pod| pod.uid.clone()));
-        self.note_stops();
+        let uids = members.iter().map(|pod| pod.uid.clone());
+        self.gone.extend(uids.clone());
+        self.unprotected.extend(uids.filter(|uid| self.budgets.of_pod(uid).is_empty()));
+        for member in &members {
+            self.note_stops(node, member);
+        }
+
         let mut pending = Vec::new();
-        for pod in leaving {
-            if !self.drains.starts_elsewhere(&self.drained, pod, &mut self.moved) {
+        let info = self.question.view.nodes().info(node);
+        for pod in leaving.iter().filter(|pod| is_created_again(pod, info)) {
+            if !self.rescheduling.starts_elsewhere(&self.drained, pod, &mut self.moved) {
                 pending.push(pod.key.to_string());
                 continue;
             }
             self.gone.remove(&pod.uid);
             for place in self.budgets.of_pod(&pod.uid) {
-                self.waiting.entry(*place).and_modify(|waiting| *waiting -= 1);
+                self.allowances.entry(*place).and_modify(|allowance| allowance.add(pod));
             }
         }
+
         let replaced = members.iter().filter(|pod| self.replaced.contains(&pod.uid));
         DrainStep {
             replaced_primaries: replaced.map(|pod| pod.key.to_string()).collect(),
@@ -159,40 +212,90 @@ impl<'a> Course<'_, 'a> {
         }
     }
 
-    /// Finds the databases that have lost too many members.
-    fn note_stops(&mut self) {
-        for group in self.groups {
-            let gone = group.voters().into_iter().filter(|one| self.gone.contains(&one.pod.uid));
-            let gone: Vec<&Member> = gone.collect();
-            if group.units.kind.count(&gone) > group.tolerance as usize {
-                let found =
-                    if group.is_tolerant() { &mut self.stops } else { &mut self.interrupted };
-                found.insert(group.key.to_string());
+    /// Checks whether the databases of an evicted member still serve.
+    fn note_stops(&mut self, node: NodeIndex, member: &PodInfo) {
+        let report = &mut self.report;
+        for group in self.groups.get(&member.uid).into_iter().flatten() {
+            let name = group.key.to_string();
+            if group.serves().is_no() {
+                report.already_down.insert(name.clone());
+            }
+            if Health::of(self.question.view, member, node).is_down() {
+                continue;
+            }
+
+            match group.serves_without(State::Now, &self.gone) {
+                Serves::No(_) if group.is_tolerant() => _ = report.stops.insert(name),
+                Serves::No(_) => _ = report.interrupted.insert(name),
+                Serves::Unknown(gap) => _ = report.may_stop.insert(name, gap.to_string()),
+                Serves::Yes if group.serves_without(State::Now, &self.unprotected).is_no() => {
+                    let reason = "without a PodDisruptionBudget, kubectl empties the next node \
+                                  before the evicted members are ready again";
+                    report.may_stop.insert(name, reason.to_owned());
+                }
+                Serves::Yes => {}
             }
         }
     }
 
     /// Why pods stay on their node, one reason for all pods of the same budgets.
-    fn blocked(&self, node: &Str, pods: &[Arc<PodInfo>]) -> Vec<Drain> {
+    fn blocked(&self, node: NodeIndex, pods: &[Arc<PodInfo>]) -> Vec<Drain> {
         let mut by_budget: BTreeMap<&[usize], Vec<&Arc<PodInfo>>> = BTreeMap::new();
         for pod in pods {
             by_budget.entry(self.budgets.of_pod(&pod.uid)).or_default().push(pod);
         }
-        let blocked = by_budget.into_iter().map(|(places, pods)| {
-            let names = places.iter().map(|place| self.budgets.get(*place).key().to_string());
-            let blocked_by = names.collect::<Vec<String>>().join(" and ");
-            let stay = names_of(&pods);
-            let because = match places {
-                [only] if self.waiting.get(only).is_some_and(|waiting| *waiting > 0) => format!(
-                    "PodDisruptionBudget {} allows no eviction of {stay} while pods that were \
-                     evicted stay Pending",
-                    self.budgets.get(*only).object.metadata.name
-                ),
-                [only] => self.budgets.get(*only).refusal(Some(&stay)),
-                _ => shared(self.budgets, places, Some(&stay)),
-            };
-            Drain { node: node.clone(), blocked_by, because }
+        let blocked = by_budget.into_iter().map(|(places, pods)| Drain {
+            node: self.question.view.nodes().name(node).clone(),
+            blocked_by: keys_of(self.budgets, places),
+            because: self.reason(node, places, &pods),
         });
         blocked.collect()
     }
+
+    fn reason(&self, node: NodeIndex, places: &[usize], pods: &[&Arc<PodInfo>]) -> String {
+        let names = names_of(pods);
+        let [place] = places else { return shared(self.budgets, places, Some(&names)) };
+        let budget = self.budgets.get(*place);
+
+        if pods.iter().all(|pod| longhorn::manages(budget.object, pod))
+            && let Some(refusal) = self.copies.refusal(node, None)
+        {
+            refusal
+        } else if self
+            .allowances
+            .get(place)
+            .is_some_and(|now| now.healthy < budget.allowance.healthy)
+        {
+            format!(
+                "PodDisruptionBudget {} allows no eviction of {names} while pods that were \
+                 evicted stay Pending",
+                budget.object.metadata.name
+            )
+        } else {
+            budget.refusal(Some(&names))
+        }
+    }
+}
+
+/// Whether a controller creates a pod for another node after the eviction.
+fn is_created_again(pod: &PodInfo, node: &NodeInfo) -> bool {
+    if pod.is_of("ReplicaSet") {
+        // It replaces a pod as soon as the deletion starts. Others wait until the pod is gone.
+        return !pod.terminating;
+    }
+    pod.template.owner.is_some() && !node.is_not_ready() && !longhorn::is_instance_manager(pod)
+}
+
+/// `kubectl drain` evicts nothing from a node that has pods without a controller.
+fn without_controller(node: &Str, pods: &[Arc<PodInfo>]) -> Option<Drain> {
+    let unmanaged = pods.iter().filter(|pod| pod.template.owner.is_none());
+    let names: Vec<Str> = unmanaged.map(|pod| pod.key.to_string().into()).collect();
+    (!names.is_empty()).then(|| Drain {
+        node: node.clone(),
+        blocked_by: NO_CONTROLLER.to_owned(),
+        because: format!(
+            "no controller would create {} again, so kubectl drains this node only with --force",
+            words::names(&names)
+        ),
+    })
 }

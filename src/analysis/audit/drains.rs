@@ -7,41 +7,44 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashMap;
 
-use super::budgets::BudgetIndex;
+use super::budgets::{AuditedBudget, BudgetIndex};
 use super::findings::Findings;
-use super::pinned::is_pinned;
+use super::longhorn::{self, LonghornCopies};
 use super::remedies::Remedies;
 use super::report::{Drain, Finding, FindingKind, Remedy, Severity};
+use super::rescheduling::{PendingCause, Rescheduling};
 use super::{AuditQuestion, words};
-use crate::api;
 use crate::groups::Primary;
-use crate::model::{CollectSorted, OrderBy, PodKey, Str};
-use crate::placement::GroupStanding;
-use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo};
+use crate::model::{CollectSorted, OrderBy, Str, counted};
+use crate::placement::{GroupStanding, Health, State};
+use crate::snapshot::{Allowance, NodeIndex, Overlay, PodInfo, View};
 
 /// Pods that a drain cannot evict.
 pub(super) struct Blocked<'a> {
     pub drain: Drain,
-    /// The reason without the names of the pods, which differ from node to node.
-    reason: String,
-    /// The places of their budgets.
-    budgets: Vec<usize>,
     pods: Vec<&'a Arc<PodInfo>>,
-    /// How many of them can be evicted at once.
-    allowed: usize,
+    obstacle: DrainObstacle<'a>,
+}
+
+/// What keeps pods on their node.
+enum DrainObstacle<'a> {
+    /// The places of several budgets that select the same pods.
+    Overlap(&'a [usize]),
+    Refusal(&'a AuditedBudget<'a>),
+    /// The evicted pods stay Pending and use up the budget.
+    Pending(&'a AuditedBudget<'a>, PendingCause),
+    /// Longhorn keeps its budget, for this reason.
+    LastCopy(String),
 }
 
 /// Plays drains through.
 pub(super) struct Drains<'a> {
     question: &'a AuditQuestion<'a>,
     budgets: &'a BudgetIndex<'a>,
-    /// The pods as they are declared, by namespace and name. Filled when the first one is needed.
-    declared: FxHashMap<PodKey, &'a api::Pod>,
-    /// The owners whose pods have no volumes and fit on two nodes or more: on one of them while the
-    /// other one is drained.
-    movable: FxHashSet<Str>,
+    rescheduling: Rescheduling<'a>,
+    copies: LonghornCopies<'a>,
 }
 
 /// The pods of one node, by their budgets.
@@ -49,8 +52,12 @@ type Covered<'a> = BTreeMap<&'a [usize], Vec<&'a Arc<PodInfo>>>;
 
 impl<'a> Drains<'a> {
     pub(super) fn new(question: &'a AuditQuestion<'a>, budgets: &'a BudgetIndex<'a>) -> Self {
-        let declared = FxHashMap::default();
-        Self { question, budgets, declared, movable: FxHashSet::default() }
+        Self {
+            question,
+            budgets,
+            rescheduling: Rescheduling::new(question),
+            copies: LonghornCopies::of(question.view),
+        }
     }
 
     /// All that blocks a drain, by node and budget.
@@ -59,7 +66,7 @@ impl<'a> Drains<'a> {
         for (pod, node) in self.question.view.snapshot().pods() {
             let budgets = self.budgets.of_pod(&pod.uid);
             let exists = self.question.view.nodes().present().contains(node);
-            if !budgets.is_empty() && exists && is_evicted(pod) {
+            if !budgets.is_empty() && exists && is_evicted(pod) && !Allowance::is_exempt(pod) {
                 by_node.entry(node).or_default().entry(budgets).or_default().push(pod);
             }
         }
@@ -67,7 +74,13 @@ impl<'a> Drains<'a> {
         for (node, covered) in by_node {
             for (budgets, mut pods) in covered {
                 pods.order_by(|one, other| one.key.cmp(&other.key));
-                found.extend(self.obstacle(node, budgets, pods));
+                let Some(obstacle) = self.obstacle(node, budgets, &mut pods) else { continue };
+                let drain = Drain {
+                    node: self.question.view.nodes().name(node).clone(),
+                    blocked_by: keys_of(self.budgets, budgets),
+                    because: obstacle.reason(self.budgets, Some(&names_of(&pods))),
+                };
+                found.push(Blocked { drain, pods, obstacle });
             }
         }
         found.order_by(|one, other| {
@@ -79,79 +92,46 @@ impl<'a> Drains<'a> {
         found
     }
 
-    /// What keeps some of these pods, which have the same budgets, on their node.
+    /// What keeps some of these pods, which have the same budgets, on their node. Removes the
+    /// others from the list.
     fn obstacle(
         &mut self,
         node: NodeIndex,
-        budgets: &'a [usize],
-        mut pods: Vec<&'a Arc<PodInfo>>,
-    ) -> Option<Blocked<'a>> {
-        let all = self.budgets;
-        let [place] = budgets else {
-            let reason = |pods: Option<&str>| shared(all, budgets, pods);
-            return Some(self.blocked_by(node, budgets, pods, 0, reason));
-        };
-        let budget = all.get(*place);
-        let allowed = budget.allowed_now()? as usize;
-        if allowed == 0 {
-            pods.retain(|pod| !self.is_moved_away(pod, node));
-            let reason = |pods: Option<&str>| budget.refusal(pods);
-            return (!pods.is_empty()).then(|| self.blocked_by(node, budgets, pods, 0, reason));
+        places: &'a [usize],
+        pods: &mut Vec<&'a Arc<PodInfo>>,
+    ) -> Option<DrainObstacle<'a>> {
+        let budget = self.budgets.get(*places.first()?);
+        let other_namespace =
+            self.question.namespace.filter(|asked| **asked != *budget.object.metadata.namespace);
+        if places.len() == 1 && pods.iter().all(|pod| longhorn::manages(budget.object, pod)) {
+            pods.retain(|pod| !budget.allowance.admits(pod));
+            let refusal = self.copies.refusal(node, other_namespace);
+            return refusal.filter(|_| !pods.is_empty()).map(DrainObstacle::LastCopy);
         }
-        if pods.len() <= allowed {
+        if other_namespace.is_some() {
             return None;
         }
-        let stuck = self.without_place(node, &pods, allowed);
+        if places.len() > 1 {
+            return Some(DrainObstacle::Overlap(places));
+        }
+
+        let allowed = budget.allowance.disruptions() as usize;
+        if allowed == 0 {
+            let view = self.question.view;
+            pods.retain(|pod| {
+                !budget.allowance.admits(pod) && !is_moved_away(view, pod, node, &BTreeSet::new())
+            });
+            return (!pods.is_empty()).then_some(DrainObstacle::Refusal(budget));
+        }
+
+        pods.retain(|pod| Allowance::is_healthy(pod));
+        let stuck = self.without_place(node, pods, allowed);
         if stuck.len() <= allowed {
             return None;
         }
-        let mut others = self.question.view.nodes().present().clone();
-        others.remove(node);
-        let is_pinned = stuck.iter().all(|pod| is_pinned(self.question.view, pod, &others));
-        let why = if is_pinned { ", because of their volumes" } else { "" };
-        let name = &budget.object.metadata.name;
-        let count = if allowed == 1 { "1 pod".to_owned() } else { format!("{allowed} pods") };
-        let reason = |pods: Option<&str>| {
-            let pods = pods.unwrap_or("each node has several that");
-            format!(
-                "PodDisruptionBudget {name} allows only {count} to be down, but {pods} cannot \
-                 start on another node{why}"
-            )
-        };
-        Some(self.blocked_by(node, budgets, stuck, allowed, reason))
-    }
-
-    fn blocked_by(
-        &self,
-        node: NodeIndex,
-        budgets: &[usize],
-        pods: Vec<&'a Arc<PodInfo>>,
-        allowed: usize,
-        reason: impl Fn(Option<&str>) -> String,
-    ) -> Blocked<'a> {
-        let names = budgets.iter().map(|place| self.budgets.get(*place).key().to_string());
-        let blocked_by = names.collect::<Vec<String>>().join(" and ");
-        let because = reason(Some(&names_of(&pods)));
-        let drain = Drain { node: self.name(node).clone(), blocked_by, because };
-        let reason = reason(None);
-        Blocked { drain, reason, budgets: budgets.to_vec(), pods, allowed }
-    }
-
-    fn name(&self, node: NodeIndex) -> &'a Str {
-        self.question.view.nodes().name(node)
-    }
-
-    /// Whether the operator makes a member on another node the primary as soon as this one is
-    /// cordoned. The budget of the primary then covers that member.
-    pub(super) fn is_moved_away(&self, pod: &PodInfo, node: NodeIndex) -> bool {
-        let view = self.question.view;
-        view.memberships(pod).iter().any(|membership| {
-            let fields = membership.definition.remedy.of(&pod.labels);
-            let is_moved = fields.budget.as_ref().is_some_and(|budget| budget.moves_primary);
-            is_moved
-                && membership.primary == Primary::Live
-                && view.group(&membership.key).voters().any(|member| member.node != node)
-        })
+        let cause = self.rescheduling.cause(node, pods, &stuck);
+        *pods = stuck;
+        Some(DrainObstacle::Pending(budget, cause))
     }
 
     /// The pods that do not start on another node, or the first of them if they are few.
@@ -168,52 +148,33 @@ impl<'a> Drains<'a> {
             if stuck.len() + (pods.len() - place) <= allowed {
                 break;
             }
-            if !self.starts_elsewhere(&drained, pod, &mut moved) {
+            if !self.rescheduling.starts_elsewhere(&drained, pod, &mut moved) {
                 stuck.push(*pod);
             }
         }
         stuck
     }
+}
 
-    /// Whether a pod starts on another node. It then takes its room there.
-    pub(super) fn starts_elsewhere(
-        &mut self,
-        drained: &NodeSet,
-        pod: &PodInfo,
-        moved: &mut Overlay,
-    ) -> bool {
-        let owner = pod.template.owner.as_ref().filter(|_| pod.volumes.is_empty());
-        let owner = owner.map(|owner| &owner.uid).filter(|uid| !uid.is_empty());
-        if owner.is_some_and(|owner| self.movable.contains(owner)) {
-            return true;
-        }
-        let Some(info) = self.created_again(pod) else { return true };
-        moved.removed.insert(pod.uid.clone());
-        let view = self.question.view.with(moved.clone());
-        let filtered = self.question.framework.filter(&info, &view);
-        let feasible = filtered.map(|filtered| filtered.feasible).unwrap_or_default();
-        let mut others = feasible.into_iter().filter(|other| !drained.contains(*other));
-        let Some(other) = others.next() else { return false };
-        // With one node drained, the other one is free.
-        let is_movable = drained.len() == 1 && others.next().is_some();
-        if let Some(owner) = owner.filter(|_| is_movable) {
-            self.movable.insert(owner.clone());
-        }
-        moved.added.push((Arc::new(info), other));
-        true
-    }
-
-    /// The pod that its controller creates after the eviction; none if it is not known how the pod
-    /// was declared.
-    fn created_again(&mut self, pod: &PodInfo) -> Option<PodInfo> {
-        if self.declared.is_empty() {
-            let pods = self.question.pods.iter();
-            self.declared = pods.map(|pod| (api::Object::key(pod), pod)).collect();
-        }
-        let declared = self.declared.get(&pod.key)?.created_again();
-        let volumes = self.question.view.volumes().shown();
-        Some(volumes.with_known_claims(PodInfo::of_object(&declared)))
-    }
+/// Whether the operator makes a member on another node the primary as soon as the node of this one
+/// is cordoned. The budget of the primary then covers that member, which must be up and not `gone`.
+pub(super) fn is_moved_away(
+    view: &View<'_>,
+    pod: &PodInfo,
+    node: NodeIndex,
+    gone: &BTreeSet<Str>,
+) -> bool {
+    view.memberships(pod).iter().any(|membership| {
+        let fields = membership.definition.remedy.of(&pod.labels);
+        let is_moved = fields.budget.as_ref().is_some_and(|budget| budget.moves_primary);
+        is_moved
+            && membership.primary == Primary::Live
+            && view.group(&membership.key).voters().any(|member| {
+                member.node != node
+                    && !gone.contains(&member.pod.uid)
+                    && !Health::of(view, &member.pod, member.node).is_down()
+            })
+    })
 }
 
 /// Whether a drain evicts a pod. It leaves those of DaemonSets and of the kubelet alone.
@@ -226,6 +187,12 @@ pub(super) fn names_of(pods: &[&Arc<PodInfo>]) -> String {
     words::names(pods.iter().map(|pod| &pod.key.name))
 }
 
+pub(super) fn keys_of(budgets: &BudgetIndex<'_>, places: &[usize]) -> String {
+    let keys: Vec<String> =
+        places.iter().map(|place| budgets.get(*place).key().to_string()).collect();
+    keys.join(" and ")
+}
+
 /// Why pods with several budgets stay.
 pub(super) fn shared(budgets: &BudgetIndex<'_>, places: &[usize], pods: Option<&str>) -> String {
     let pods = pods.unwrap_or("the same pods");
@@ -234,20 +201,62 @@ pub(super) fn shared(budgets: &BudgetIndex<'_>, places: &[usize], pods: Option<&
     format!("several PodDisruptionBudgets select {pods} ({names}), which prevents any eviction")
 }
 
-impl Blocked<'_> {
+impl DrainObstacle<'_> {
+    /// The reason for these pods, or without names for several nodes.
+    fn reason(&self, budgets: &BudgetIndex<'_>, pods: Option<&str>) -> String {
+        match self {
+            Self::Overlap(places) => shared(budgets, places, pods),
+            Self::Refusal(budget) => budget.refusal(pods),
+            Self::Pending(budget, cause) => format!(
+                "PodDisruptionBudget {} allows only {} to be down, but {} cannot start on another \
+                 node{}",
+                budget.object.metadata.name,
+                counted(budget.allowance.disruptions() as usize, "pod"),
+                pods.unwrap_or("each node has several that"),
+                cause.clause(),
+            ),
+            Self::LastCopy(reason) => reason.clone(),
+        }
+    }
+
     fn remedy(
         &self,
-        budgets: &BudgetIndex<'_>,
         group: Option<&GroupStanding<'_>>,
         remedies: &Remedies<'_>,
         (most, is_safe): (usize, bool),
     ) -> Remedy {
-        match self.budgets.as_slice() {
-            [only] if self.allowed == 0 => remedies.allow_eviction(budgets.get(*only), group),
-            [only] => remedies.spread_out(budgets.get(*only), self.allowed, most, is_safe),
-            _ => "keep only one of these PodDisruptionBudgets".to_owned().into(),
+        match self {
+            Self::Overlap(_) => "keep only one of these PodDisruptionBudgets".to_owned().into(),
+            Self::Refusal(budget) if budget.object.is_stale() && !budget.is_uncountable() => {
+                "wait, or check that kube-controller-manager runs".to_owned().into()
+            }
+            Self::Refusal(budget) => remedies.allow_eviction(budget, group),
+            Self::Pending(_, PendingCause::CordonIgnored(keys)) => format!(
+                "set nodeTaintsPolicy: Honor in the topology spread constraint over {keys} (if an \
+                 operator manages the pods, in the custom resource). This restarts the pods, so \
+                 do it only while all are ready"
+            )
+            .into(),
+            Self::Pending(budget, _) => {
+                let allowed = budget.allowance.disruptions() as usize;
+                remedies.spread_out(budget, allowed, most, is_safe)
+            }
+            Self::LastCopy(_) => longhorn::REMEDY.to_owned().into(),
         }
     }
+}
+
+/// The groups of each member, by its uid.
+pub(super) type GroupsByPod<'g, 'a> = FxHashMap<&'g Str, Vec<&'g GroupStanding<'a>>>;
+
+pub(super) fn groups_by_pod<'g, 'a>(groups: &'g [GroupStanding<'a>]) -> GroupsByPod<'g, 'a> {
+    let mut by_pod = GroupsByPod::default();
+    for group in groups {
+        for uid in group.pods.members.keys() {
+            by_pod.entry(uid).or_default().push(group);
+        }
+    }
+    by_pod
 }
 
 /// One finding for all nodes that the same budgets block.
@@ -257,42 +266,45 @@ pub(super) fn add_findings(
     groups: &[GroupStanding<'_>],
     findings: &mut Findings<'_>,
 ) {
+    if blocked.is_empty() {
+        return;
+    }
+
     let mut by_budget: BTreeMap<&str, Vec<&Blocked<'_>>> = BTreeMap::new();
     for one in blocked {
         by_budget.entry(&one.drain.blocked_by).or_default().push(one);
     }
-    // Each pod of a database leads to its group.
-    let uids: BTreeSet<&Str> =
-        blocked.iter().flat_map(|one| &one.pods).map(|pod| &pod.uid).collect_sorted();
-    let mut group_of: FxHashMap<&Str, &GroupStanding<'_>> = FxHashMap::default();
-    for group in groups.iter().filter(|_| !uids.is_empty()) {
-        let members = group.pods.members.keys().filter(|uid| uids.contains(uid));
-        members.for_each(|uid| _ = group_of.entry(uid).or_insert(group));
-    }
+    let by_pod = groups_by_pod(groups);
+    let groups_of = |uid: &Str| by_pod.get(uid).into_iter().flatten().copied();
+
     for several in by_budget.into_values() {
         let [first, others @ ..] = several.as_slice() else { continue };
         let Drain { node, because, .. } = &first.drain;
         let nodes = several.iter().map(|one| &one.drain.node);
-        let text = match others.is_empty() {
-            true => format!("node {node} cannot be drained: {because}"),
-            false => {
-                let nodes = words::names(nodes.clone());
-                format!("nodes {nodes} cannot be drained: {}", first.reason)
-            }
+        let mut text = if others.is_empty() {
+            format!("node {node} cannot be drained: {because}")
+        } else {
+            let nodes = words::names(nodes.clone());
+            format!("nodes {nodes} cannot be drained: {}", first.obstacle.reason(budgets, None))
         };
-        let group = first.pods.iter().find_map(|pod| group_of.get(&pod.uid)).copied();
+        let group = first.pods.iter().find_map(|pod| groups_of(&pod.uid).next());
+        let is_named = group.is_some() || matches!(first.obstacle, DrainObstacle::LastCopy(_));
+        if let Some(pod) = first.pods.first().filter(|_| !is_named) {
+            text += &format!(" (namespace {})", pod.key.namespace);
+        }
+
         // Whether each database survives the loss of what the budget keeps on one node.
-        let is_safe = several.iter().all(|one| {
-            let pods: BTreeSet<Str> = one.pods.iter().map(|pod| pod.uid.clone()).collect();
-            let is_of = |group: &&GroupStanding<'_>| {
-                pods.iter().any(|uid| group.pods.members.contains_key(uid))
-            };
-            !groups.iter().filter(is_of).any(|group| group.stops_without(&pods))
+        let is_safe = several.iter().all(|blocked| {
+            let uids: BTreeSet<Str> =
+                blocked.pods.iter().map(|pod| pod.uid.clone()).collect_sorted();
+            uids.iter()
+                .flat_map(groups_of)
+                .all(|group| group.serves_without(State::Now, &uids).is_yes())
         });
         let most = several.iter().map(|one| one.pods.len()).max().unwrap_or(0);
         findings.add(Finding {
             text,
-            remedy: first.remedy(budgets, group, findings.remedies(), (most, is_safe)),
+            remedy: first.obstacle.remedy(group, findings.remedies(), (most, is_safe)),
             domains: nodes.cloned().collect(),
             group: group.map(|group| group.key.to_string()),
             ..Finding::about_cluster(Severity::Medium, FindingKind::DrainBlocked)

@@ -3,6 +3,7 @@
 
 use serde_json::{Map, Value};
 
+use crate::api::volume::CsiVolume;
 use crate::api::{ACCEPT, DEFAULT_CLASS};
 use crate::scheduler::Event;
 use crate::scheduler::reasons::OTHER_ANNOTATIONS_MAX;
@@ -25,6 +26,10 @@ fn visit(value: &mut Value) {
         Value::Object(fields) => {
             if let Some(Value::Object(annotations)) = fields.get_mut("annotations") {
                 retain_read(annotations);
+            }
+            // The attributes of a volume can have mount options with credentials.
+            if let Some(Value::Object(attributes)) = fields.get_mut("volumeAttributes") {
+                attributes.retain(|key, _| key == CsiVolume::COPIES);
             }
             fields.values_mut().for_each(visit);
         }

@@ -229,7 +229,7 @@ fn volume(
             volume_mode: spec.volume_mode.clone(),
             volume_attributes_class_name: spec.volume_attributes_class_name.clone(),
             node_affinity: is_bounded.then_some(VolumeNodeAffinity { required: Some(required) }),
-            csi: Some(CsiVolume { driver, volume_handle: name }),
+            csi: Some(CsiVolume { driver, volume_handle: name, ..CsiVolume::default() }),
             ..PersistentVolumeSpec::default()
         },
         status: PersistentVolumeStatus { phase: "Pending".into() },

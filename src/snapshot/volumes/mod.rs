@@ -76,6 +76,11 @@ impl Volumes {
         self.volumes.get(name)
     }
 
+    /// All volumes, in no particular order.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &VolumeInfo> {
+        self.volumes.values().map(|volume| &**volume)
+    }
+
     pub fn class(&self, name: &str) -> Option<&Arc<ClassInfo>> {
         self.classes.get(name)
     }

@@ -36,6 +36,8 @@ pub struct VolumeInfo {
     /// From which nodes it can be reached; from all of them where it does not say.
     pub affinity: Option<NodeTerms>,
     pub source: VolumeSource,
+    /// The number of copies with which Longhorn has created it.
+    pub longhorn_copies: Option<u32>,
 }
 
 /// Who serves a volume.
@@ -73,6 +75,7 @@ impl VolumeInfo {
             available: &*volume.status.phase == "Available",
             affinity: affinity.map(|terms| terms.compile()),
             source: VolumeSource::of(volume),
+            longhorn_copies: spec.csi.as_ref().and_then(|csi| csi.longhorn_copies()),
         }
     }
 

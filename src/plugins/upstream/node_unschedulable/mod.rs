@@ -3,6 +3,8 @@
 #[cfg(test)]
 mod tests;
 
+use std::borrow::Cow;
+
 use crate::config::{Base, Point};
 use crate::framework::{
     Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Instance, Prepared, ReadyFilter,
@@ -31,7 +33,7 @@ pub const REGISTRATION: Registration = Registration {
 pub struct NodeUnschedulable;
 
 /// Refuses the nodes of this set.
-struct Cordoned<'a>(&'a NodeSet);
+struct Cordoned<'a>(Cow<'a, NodeSet>);
 
 impl SetPlugin for NodeUnschedulable {
     fn prepare_filter<'a>(
@@ -39,7 +41,10 @@ impl SetPlugin for NodeUnschedulable {
         pod: &'a PodInfo,
         view: &'a View<'a>,
     ) -> Prepared<ReadyFilter<'a>> {
-        let cordoned = view.nodes().unschedulable();
+        let mut cordoned = Cow::Borrowed(view.nodes().unschedulable());
+        if !view.cordons().is_empty() {
+            cordoned.to_mut().union_with(view.cordons());
+        }
         if cordoned.is_empty() || tolerates(pod) {
             return Prepared::Skip;
         }
@@ -80,11 +85,11 @@ impl SetPlugin for NodeUnschedulable {
 
 impl Filter for Cordoned<'_> {
     fn filter(&self, nodes: &NodeSet, refusals: &mut Refusals) {
-        refusals.refuse_all(nodes.intersection(self.0), Status::unresolvable(REASON));
+        refusals.refuse_all(nodes.intersection(&self.0), Status::unresolvable(REASON));
     }
 }
 
-fn tolerates(pod: &PodInfo) -> bool {
+pub(super) fn tolerates(pod: &PodInfo) -> bool {
     let taint = Taint { key: CORDONED.into(), value: "".into(), effect: NO_SCHEDULE.into() };
     let mut tolerations = pod.spec.tolerations.iter();
     tolerations.any(|toleration| toleration.tolerates(&taint))

@@ -2,6 +2,7 @@
 
 use super::constraints::Constraint;
 use crate::plugins::eligibility::{nodes_with_untolerated_taints, nodes_without_affinity};
+use crate::plugins::upstream::node_unschedulable;
 use crate::snapshot::{NodeSet, PodInfo, View};
 
 /// The nodes that the inclusion policies leave out for one pod. Each is worked out only where a
@@ -17,12 +18,14 @@ pub struct Inclusion {
 impl Inclusion {
     pub fn of(pod: &PodInfo, view: &View<'_>, constraints: &[Constraint]) -> Self {
         let asks = |honors: fn(&Constraint) -> bool| constraints.iter().any(honors);
+        let cordons = Some(view.cordons())
+            .filter(|nodes| !nodes.is_empty() && !node_unschedulable::tolerates(pod));
         Self {
             unwanted: asks(|constraint| constraint.honors_affinity)
                 .then(|| nodes_without_affinity(pod, view))
                 .flatten(),
             tainted: asks(|constraint| constraint.honors_taints)
-                .then(|| union(nodes_with_untolerated_taints(pod, view)))
+                .then(|| union(nodes_with_untolerated_taints(pod, view).chain(cordons)))
                 .filter(|nodes| !nodes.is_empty()),
         }
     }

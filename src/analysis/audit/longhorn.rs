@@ -1,0 +1,101 @@
+//! The PodDisruptionBudgets that Longhorn removes itself.
+//!
+//! Longhorn protects the instance manager of each node with a budget that allows no eviction. It
+//! deletes the budget when the node is cordoned and its volumes are detached. With the default
+//! `node-drain-policy`, it keeps the budget while the node has the last copy of a volume.
+
+use std::collections::BTreeMap;
+
+use super::words;
+use crate::api::PodDisruptionBudget;
+use crate::model::{OrderBy, Str};
+use crate::snapshot::volumes::VolumeInfo;
+use crate::snapshot::{NodeIndex, PodInfo, View};
+
+const COMPONENT: &str = "longhorn.io/component";
+const INSTANCE_MANAGER: &str = "instance-manager";
+
+pub(super) const REMEDY: &str = "give these volumes a copy on another node (not possible with \
+    dataLocality strict-local). If the node returns with its disks, you can instead set \
+    Longhorn's node-drain-policy to allow-if-replica-is-stopped. Keep the PodDisruptionBudget: it \
+    protects the data";
+
+/// What the PersistentVolumes show about the copies of Longhorn's volumes.
+#[derive(Default)]
+pub(super) struct LonghornCopies<'a> {
+    /// The volumes whose only copy is on a node.
+    last: BTreeMap<NodeIndex, Vec<&'a VolumeInfo>>,
+    /// The other volumes. Their copies can be on any node.
+    unlocated: Vec<&'a VolumeInfo>,
+}
+
+impl<'a> LonghornCopies<'a> {
+    pub(super) fn of(view: &View<'a>) -> Self {
+        let all = view.snapshot().volumes.iter();
+        let mut volumes: Vec<_> = all.filter(|volume| volume.longhorn_copies.is_some()).collect();
+        volumes.order_by(|left, right| left.name.cmp(&right.name));
+
+        let mut copies = Self::default();
+        for volume in volumes {
+            match only_node(view, volume).filter(|_| volume.longhorn_copies == Some(1)) {
+                Some(node) => copies.last.entry(node).or_default().push(volume),
+                None => copies.unlocated.push(volume),
+            }
+        }
+        copies
+    }
+
+    /// Why Longhorn keeps the budget of a node. With a namespace, only its volumes count.
+    pub(super) fn refusal(&self, node: NodeIndex, namespace: Option<&str>) -> Option<String> {
+        let volumes = self.last.get(&node)?.iter().copied().filter(|volume| {
+            namespace.is_none() || volume.claim.as_ref().map(|claim| &*claim.namespace) == namespace
+        });
+        Some(format!(
+            "the node has the last copy of {}, so Longhorn keeps its PodDisruptionBudget \
+             (assuming the default node-drain-policy)",
+            names(volumes)?
+        ))
+    }
+
+    /// Names the volumes that may have all their copies on this many nodes.
+    pub(super) fn warning(&self, nodes: usize) -> Option<String> {
+        let volumes =
+            self.unlocated.iter().copied().filter(|volume| {
+                volume.longhorn_copies.is_some_and(|copies| copies as usize <= nodes)
+            });
+        Some(format!(
+            "Longhorn blocks the drain of a node with the last copy of a volume, and it is not \
+             known which nodes have the copies of {}",
+            names(volumes)?
+        ))
+    }
+}
+
+pub(super) fn is_instance_manager(pod: &PodInfo) -> bool {
+    pod.labels.get(COMPONENT).is_some_and(|component| &**component == INSTANCE_MANAGER)
+}
+
+/// Whether Longhorn has created the budget for this pod. It names both after the InstanceManager.
+pub(super) fn manages(budget: &PodDisruptionBudget, pod: &PodInfo) -> bool {
+    is_instance_manager(pod) && budget.metadata.name.starts_with(INSTANCE_MANAGER)
+}
+
+fn only_node(view: &View<'_>, volume: &VolumeInfo) -> Option<NodeIndex> {
+    let (key, values) = volume.affinity.as_ref()?.demanded_label()?;
+    let column = view.topology(key);
+    let domains = values.iter().filter_map(|value| column.find(value));
+    let mut nodes = domains.flat_map(|domain| column.nodes(domain));
+    nodes.next().copied().filter(|_| nodes.next().is_none())
+}
+
+/// Names volumes by their claims; none if there is no volume.
+fn names<'a>(volumes: impl Iterator<Item = &'a VolumeInfo>) -> Option<String> {
+    let names: Vec<Str> = volumes
+        .map(|volume| match &volume.claim {
+            Some(claim) => format!("{}/{}", claim.namespace, claim.name).into(),
+            None => volume.name.clone(),
+        })
+        .collect();
+    let noun = if names.len() == 1 { "volume" } else { "volumes" };
+    (!names.is_empty()).then(|| format!("{noun} {}", words::names(&names)))
+}

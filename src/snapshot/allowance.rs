@@ -1,0 +1,143 @@
+//! The rules of the Eviction API: which pods one PodDisruptionBudget lets go.
+
+use std::collections::BTreeMap;
+
+use super::{NamespaceScope, PodInfo, PodQuery, Snapshot};
+use crate::api::{CountOrPercent, PodDisruptionBudget};
+use crate::model::{PodKey, Selector, Str};
+
+/// The counters of a budget, as the disruption controller keeps them.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Allowance {
+    /// How many pods there should be. 0 if the controller cannot count them.
+    pub expected: u32,
+    pub healthy: u32,
+    desired: u32,
+    /// Evictions that the API server has granted, but that `healthy` does not show yet.
+    granted: u32,
+    /// The controller has failed, or has not processed the latest spec.
+    is_frozen: bool,
+    always_evicts_unhealthy: bool,
+}
+
+impl Allowance {
+    /// Reads the status of the budget, or computes it if there is none. Budgets and pods are
+    /// listed at different times, so the one that shows fewer healthy pods counts.
+    pub(crate) fn new(
+        budget: &PodDisruptionBudget,
+        selector: &Selector,
+        snapshot: &Snapshot,
+    ) -> Self {
+        let PodDisruptionBudget { metadata, spec, status } = budget;
+        let placed = snapshot.selected(&metadata.namespace, selector);
+        let counted = count(placed.iter().filter(|pod| Self::is_healthy(pod)));
+        let is_frozen = status.failure().is_some() || budget.is_stale();
+        let reported = |value: Option<u32>| value.filter(|_| is_frozen || budget.has_status());
+
+        let expected = reported(status.expected_pods).unwrap_or_else(|| {
+            let waiting = snapshot
+                .waiting_in(&metadata.namespace)
+                .filter(|pod| selector.matches(&pod.labels));
+            let pods = placed.iter().copied().chain(waiting);
+            match (&spec.max_unavailable, &spec.min_available) {
+                (None, None) => 0,
+                (None, Some(CountOrPercent::Count(_))) => count(pods),
+                _ => scale(pods, snapshot),
+            }
+        });
+        let desired = if is_frozen {
+            status.desired_healthy.unwrap_or(0)
+        } else {
+            spec.desired_healthy(expected).unwrap_or(expected)
+        };
+        let healthy = reported(status.current_healthy).unwrap_or(counted).min(counted);
+        let granted = reported(status.disruptions_allowed)
+            .map_or(0, |allowed| healthy.saturating_sub(desired).saturating_sub(allowed));
+
+        let always_evicts_unhealthy =
+            spec.unhealthy_pod_eviction_policy.as_deref() == Some("AlwaysAllow");
+        Self { expected, healthy, desired, granted, is_frozen, always_evicts_unhealthy }
+    }
+
+    /// Whether the API server evicts a pod on a node without looking at any budget.
+    pub(crate) fn is_exempt(pod: &PodInfo) -> bool {
+        // A pod that only an overlay has placed is assumed to run there.
+        pod.terminal || pod.terminating || (pod.starting && !pod.node_name.is_empty())
+    }
+
+    /// Whether a pod on a node counts as healthy. One without conditions, as in a manifest, does.
+    pub(crate) fn is_healthy(pod: &PodInfo) -> bool {
+        !Self::is_exempt(pod) && !pod.unready
+    }
+
+    /// How many healthy pods can be evicted now.
+    pub(crate) fn disruptions(&self) -> u32 {
+        if self.is_frozen || self.expected == 0 {
+            return 0;
+        }
+        self.healthy.saturating_sub(self.desired).saturating_sub(self.granted)
+    }
+
+    /// Whether the API server evicts a pod that has only this budget.
+    pub(crate) fn admits(&self, pod: &PodInfo) -> bool {
+        let is_met = self.desired > 0 && self.healthy >= self.desired;
+        Self::is_exempt(pod)
+            || (pod.unready && (self.always_evicts_unhealthy || is_met))
+            || self.disruptions() > 0
+    }
+
+    /// Counts a pod that arrives on a node.
+    pub(crate) fn add(&mut self, pod: &PodInfo) {
+        self.healthy = self.healthy.saturating_add(Self::is_healthy(pod).into());
+    }
+
+    /// Counts a pod that leaves its node.
+    pub(crate) fn remove(&mut self, pod: &PodInfo) {
+        self.healthy = self.healthy.saturating_sub(Self::is_healthy(pod).into());
+    }
+}
+
+impl Snapshot {
+    /// The pods on nodes that a selector matches in a namespace.
+    pub(crate) fn selected(&self, namespace: &Str, selector: &Selector) -> Vec<&PodInfo> {
+        let scope = NamespaceScope::of_names([namespace.clone()].into());
+        let mut pods = Vec::new();
+        self.visit_matching(&PodQuery::new(scope, selector.clone()), |placed| {
+            pods.push(&*placed.pod)
+        });
+        pods
+    }
+
+    fn waiting_in<'a>(&'a self, namespace: &'a Str) -> impl Iterator<Item = &'a PodInfo> {
+        self.waiting
+            .range((namespace.clone(), Str::default())..)
+            .take_while(move |((other, _), _)| other == namespace)
+            .flat_map(|(_, pods)| pods.values().map(|pod| &**pod))
+    }
+}
+
+/// The sum of the replicas of the pods' controllers. If the snapshot does not have the replicas of
+/// a controller, its pods are counted.
+fn scale<'a>(pods: impl Iterator<Item = &'a PodInfo>, snapshot: &Snapshot) -> u32 {
+    let mut by_owner: BTreeMap<(&Str, &Str), u32> = BTreeMap::new();
+    for pod in pods {
+        let Some(owner) = &pod.template.owner else { continue };
+        let replicas = by_owner.entry((&owner.kind, &owner.name)).or_default();
+        match &*owner.kind {
+            // These have no scale subresource, so the disruption controller fails.
+            "DaemonSet" | "Job" | "Node" => return 0,
+            // Its replacement exists already.
+            "ReplicaSet" if pod.terminating => {}
+            "StatefulSet" => {
+                let set = PodKey::new(pod.key.namespace.clone(), owner.name.clone());
+                *replicas = snapshot.groups().replicas(&set).unwrap_or(replicas.saturating_add(1));
+            }
+            _ => *replicas += 1,
+        }
+    }
+    by_owner.into_values().fold(0, u32::saturating_add)
+}
+
+fn count(items: impl Iterator) -> u32 {
+    u32::try_from(items.count()).unwrap_or(u32::MAX)
+}
