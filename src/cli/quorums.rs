@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use comfy_table::Table;
 
 use super::new_table;
-use crate::model::{CollectSorted, Str};
+use crate::model::{CollectSorted, Str, plain};
 use crate::sim::compare::StrategyResult;
 use crate::sim::report::SimulationReport;
 
@@ -68,10 +68,10 @@ fn groups_table(rows: &[StrategyResult], groups: &BTreeSet<&Str>) -> Table {
     for group in groups.iter().take(GROUPS_SHOWN_MAX) {
         let cells = rows.iter().map(|row| {
             let lost = row.databases.lost.iter().filter(|lost| lost.group == **group);
-            let domains: Vec<&str> = lost.map(|lost| &*lost.domain).collect();
+            let domains: Vec<String> = lost.map(|lost| plain(&lost.domain)).collect();
             if domains.is_empty() { "-".to_owned() } else { domains.join(", ") }
         });
-        table.add_row(std::iter::once(group.to_string()).chain(cells));
+        table.add_row(std::iter::once(plain(group)).chain(cells));
     }
     table
 }
@@ -82,7 +82,8 @@ fn infeasible(report: &SimulationReport) -> String {
     let lines: Vec<String> = all
         .map(|degraded| {
             let level = degraded.level.rsplit('/').next().unwrap_or(&degraded.level);
-            format!("  {}: the cluster has too few domains of the level {level}\n", degraded.group)
+            let [group, level] = [&*degraded.group, level].map(plain);
+            format!("  {group}: the cluster has too few domains of the level {level}\n")
         })
         .collect();
     if lines.is_empty() {

@@ -18,6 +18,7 @@ use crate::report::page::{HtmlPage, Placement};
 use crate::sim::placer::Placer;
 use crate::sim::report::{PodReport, RunReport, SimulationReport};
 use crate::sim::simulation::Simulation;
+use crate::steps::printable;
 
 /// How many pending pods, and how many pending claims, the text shows for each run.
 const PENDING_SHOWN_MAX: usize = 10;
@@ -192,7 +193,7 @@ fn runs_table(runs: &[RunReport]) -> Table {
             used.map_or("-".to_owned(), |used| format!("{:.2} %", used.percent))
         };
         table.add_row([
-            run.name.clone(),
+            plain(&run.name),
             run.nodes.to_string(),
             run.placed.to_string(),
             run.pending.to_string(),
@@ -238,7 +239,7 @@ fn claims_text(run: &RunReport) -> String {
     let mut table = new_table(&["pending claim", "class", "reason"], 1..1);
     for claim in waiting.take(PENDING_SHOWN_MAX) {
         let name = format!("{}/{}", claim.namespace, claim.name);
-        table.add_row([name, claim.class.to_string(), claim.reason.clone()]);
+        table.add_row([&*name, &*claim.class, &*claim.reason].map(printable));
     }
     if claims.pending > 0 {
         text += &format!("\n{}\n{}", table.trim_fmt(), more_text(claims.pending));
@@ -274,6 +275,6 @@ fn pending_text(run: &RunReport) -> String {
         }
     }
     let more = more_text(waiting.len());
-    let title = format!("Pending pods, and why no node fits ({})", run.name);
+    let title = format!("Pending pods, and why no node fits ({})", plain(&run.name));
     format!("\n{title}:\n\n{}\n{more}", table.trim_fmt())
 }
