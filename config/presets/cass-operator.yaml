@@ -26,6 +26,7 @@ parts:
     spread: {field: spec.podTemplateSpec.spec.topologySpreadConstraints}
     racks: "spec.racks[].nodeAffinityLabels"
     replicas: spec.size
+    resizes: true
     budget: {writtenBack: true}
     replace:
       by: source
@@ -35,6 +36,8 @@ parts:
         "metadata": {"generateName": "replace-", "namespace": "$namespace"}, "spec": {"datacenter":
         {"name": "$object", "namespace": "$namespace"}, "jobs": [{"name": "replace", "command":
         "replacenode", "args": {"pod_name": "$pod"}}]}}' | kubectl create -f -
+      caughtUp:
+        why: a node serves clients, and is ready, only after it has streamed its data
 scheduler:
   field: spec.podTemplateSpec.spec.schedulerName
   note: of the CassandraDatacenter; a K8ssandraCluster has no such field

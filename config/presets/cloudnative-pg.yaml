@@ -26,6 +26,7 @@ parts:
   remedy:
     spread: {field: spec.topologySpreadConstraints}
     replicas: spec.instances
+    resizes: true
     budget: {writtenBack: true, movesPrimary: true, setting: {field: spec.enablePDB, value: false}}
     replace:
       by: recorded
@@ -33,6 +34,8 @@ parts:
       wait: >-
         kubectl wait --namespace $namespace cluster.postgresql.cnpg.io/$object --for
         jsonpath='{.status.readyInstances}'=$size --timeout 60m
+      caughtUp:
+        why: a new instance starts only after a Job has copied the primary with pg_basebackup
 scheduler:
   field: spec.schedulerName
   note: a Pooler has its own, spec.template.spec.schedulerName

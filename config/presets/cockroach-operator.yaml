@@ -19,6 +19,7 @@ parts:
   remedy:
     spread: {field: spec.topologySpreadConstraints}
     replicas: spec.nodes
+    resizes: true
 scheduler: {none: true}
 defaultPlacement: none in the resource; the example sets preferred anti-affinity on hostname
 customResource:

@@ -15,6 +15,7 @@ parts:
   remedy:
     spread: {field: spec.topologySpreadConstraints}
     replicas: spec.replicas
+    resizes: true
 scheduler: {none: true}
 defaultPlacement: none
 customResource: {group: dragonflydb.io, kind: Dragonfly, plural: dragonflies, size: spec.replicas}

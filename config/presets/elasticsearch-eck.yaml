@@ -16,6 +16,7 @@ parts:
   remedy:
     spread: {field: "spec.nodeSets[].podTemplate.spec.topologySpreadConstraints"}
     replicas: "spec.nodeSets[].count"
+    resizes: true
     budget:
       writtenBack: true
       how: >-
@@ -43,6 +44,7 @@ parts:
   remedy:
     spread: {field: "spec.nodeSets[].podTemplate.spec.topologySpreadConstraints"}
     replicas: "spec.nodeSets[].count"
+    resizes: true
     budget:
       writtenBack: true
       how: >-
@@ -71,6 +73,7 @@ parts:
   remedy:
     spread: {field: "spec.nodeSets[].podTemplate.spec.topologySpreadConstraints"}
     replicas: "spec.nodeSets[].count"
+    resizes: true
     budget:
       writtenBack: true
       how: >-
@@ -100,6 +103,7 @@ parts:
   remedy:
     spread: {field: "spec.nodeSets[].podTemplate.spec.topologySpreadConstraints"}
     replicas: "spec.nodeSets[].count"
+    resizes: true
     budget:
       writtenBack: true
       how: >-

@@ -23,6 +23,7 @@ parts:
     edit: [spec.processes]
     spread: {field: spec.processes.general.podTemplate.spec.affinity}
     replicas: spec.processCounts.storage
+    resizes: true
     replace:
       by: source
       renamed: true

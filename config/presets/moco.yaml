@@ -15,8 +15,13 @@ parts:
   remedy:
     spread: {field: spec.podTemplate.spec.topologySpreadConstraints}
     replicas: spec.replicas
+    resizes: true
     budget: {writtenBack: true}
-    replace: {by: recorded, commands: ['kubectl delete --namespace $namespace pod/$pod $claims']}
+    replace:
+      by: recorded
+      commands: ['kubectl delete --namespace $namespace pod/$pod $claims']
+      caughtUp:
+        why: the readiness probe fails while a replica clones or is delayed
 scheduler: {field: spec.podTemplate.spec.schedulerName}
 defaultPlacement: preferred anti-affinity on hostname, weight 100
 customResource:

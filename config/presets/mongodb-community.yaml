@@ -12,6 +12,7 @@ parts:
   remedy:
     spread: {field: spec.statefulSet.spec.template.spec.topologySpreadConstraints}
     replicas: spec.members
+    resizes: true
 scheduler:
   field: spec.statefulSet.spec.template.spec.schedulerName
   note: >-

@@ -16,6 +16,7 @@ parts:
     schedulerName: spec.podSpec.podTemplate.spec.schedulerName
     spread: {field: spec.podSpec.podTemplate.spec.topologySpreadConstraints}
     replicas: spec.members
+    resizes: true
 scheduler:
   fields:
   - spec.podSpec.podTemplate.spec.schedulerName

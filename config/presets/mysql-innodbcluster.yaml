@@ -17,6 +17,7 @@ parts:
   remedy:
     spread: {field: spec.podSpec.topologySpreadConstraints}
     replicas: spec.instances
+    resizes: true
 scheduler:
   field: spec.podSpec.schedulerName
   note: podSpec is free-form and merged into the pod template; read replicas have their own podSpec

@@ -20,8 +20,17 @@ parts:
   remedy:
     spread: {field: "spec.instances[].topologySpreadConstraints"}
     replicas: "spec.instances[].replicas"
+    resizes: true
     budget: {writtenBack: true, setting: {field: "spec.instances[].minAvailable", value: 1}}
-    replace: {by: recorded, commands: ['kubectl delete --namespace $namespace pod/$pod $claims']}
+    replace:
+      by: recorded
+      commands: ['kubectl delete --namespace $namespace pod/$pod $claims']
+      caughtUp:
+        command: >-
+          kubectl exec --namespace $namespace $pod --container database -- psql --username postgres
+          --command "select 1 / (not pg_is_in_recovery() or exists (select from pg_stat_wal_receiver where
+          status = 'streaming' and latest_end_lsn - pg_last_wal_replay_lsn() < 16777216))::int"
+        why: the query fails on a replica that does not stream, or that is 16 MiB behind
 scheduler: {none: true}
 defaultPlacement: >-
   topology spread on hostname and zone, maxSkew 1, ScheduleAnyway; the example resource adds

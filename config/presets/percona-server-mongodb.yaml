@@ -27,6 +27,7 @@ parts:
   remedy:
     spread: {field: "spec.replsets[].topologySpreadConstraints"}
     replicas: "spec.replsets[].size"
+    resizes: true
     budget:
       writtenBack: true
       setting: {field: "spec.replsets[].podDisruptionBudget", value: {maxUnavailable: 1}}
@@ -49,6 +50,7 @@ parts:
   remedy:
     spread: {field: spec.sharding.configsvrReplSet.topologySpreadConstraints}
     replicas: spec.sharding.configsvrReplSet.size
+    resizes: true
     budget:
       writtenBack: true
       setting:

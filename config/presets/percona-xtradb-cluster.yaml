@@ -17,10 +17,15 @@ parts:
     schedulerName: spec.pxc.schedulerName
     spread: {field: spec.pxc.topologySpreadConstraints}
     replicas: spec.pxc.size
+    resizes: true
     budget:
       writtenBack: true
       setting: {field: spec.pxc.podDisruptionBudget, value: {maxUnavailable: 1}}
-    replace: {by: source, commands: ['kubectl delete --namespace $namespace pod/$pod $claims']}
+    replace:
+      by: source
+      commands: ['kubectl delete --namespace $namespace pod/$pod $claims']
+      caughtUp:
+        why: the readiness probe passes only on a member that is synced, or a donor
 scheduler:
   fields: [spec.pxc.schedulerName, spec.haproxy.schedulerName, spec.proxysql.schedulerName]
 defaultPlacement: required anti-affinity on hostname (antiAffinityTopologyKey; none disables it)

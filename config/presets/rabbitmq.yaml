@@ -32,6 +32,10 @@ parts:
         kubectl exec --namespace $namespace $other -- rabbitmq-queues grow
         rabbit@$pod.$object-nodes.$namespace all
       copied: the new member has replicas of all quorum queues
+      caughtUp:
+        command: >-
+          kubectl exec --namespace $namespace $pod -- rabbitmq-upgrade await_online_quorum_plus_one
+        why: from RabbitMQ 3.13 on, a replica of a quorum queue counts only when it has caught up
 scheduler: {field: spec.override.statefulSet.spec.template.spec.schedulerName}
 defaultPlacement: topology spread on zone, ScheduleAnyway; nothing on hostname
 customResource:

@@ -24,10 +24,13 @@ parts:
     spread: {field: "spec.datacenter.racks[].placement.podAntiAffinity"}
     racks: "spec.datacenter.racks[].placement.nodeAffinity"
     replicas: "spec.datacenter.racks[].members"
+    resizes: true
     budget: {writtenBack: true}
     replace:
       by: source
       commands: ['kubectl label --namespace $namespace service/$pod scylla/replace=""']
+      caughtUp:
+        why: the readiness probe passes only when the node is up and normal, after streaming
 scheduler: {none: true, note: one StatefulSet for each rack}
 defaultPlacement: none
 customResource:

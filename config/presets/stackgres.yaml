@@ -17,6 +17,7 @@ parts:
   remedy:
     spread: {field: spec.pods.scheduling.topologySpreadConstraints}
     replicas: spec.instances
+    resizes: true
 scheduler:
   none: true
   note: >-

@@ -16,6 +16,7 @@ parts:
     schedulerName: spec.pd.schedulerName
     spread: {field: spec.pd.affinity.podAntiAffinity}
     replicas: spec.pd.replicas
+    resizes: true
 - name: tikv
   match:
     matchLabels:
@@ -35,6 +36,7 @@ parts:
     schedulerName: spec.tikv.schedulerName
     spread: {field: spec.tikv.affinity.podAntiAffinity}
     replicas: spec.tikv.replicas
+    resizes: true
 scheduler:
   fields: [spec.schedulerName, spec.pd.schedulerName, spec.tikv.schedulerName]
   note: a change of the field restarts the pods one after the other

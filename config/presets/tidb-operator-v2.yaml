@@ -17,6 +17,7 @@ parts:
     object: {group: core.pingcap.com, kind: PDGroup, name: pingcap.com/group}
     spread: {field: spec.template.spec.overlay.pod.spec.topologySpreadConstraints}
     replicas: spec.replicas
+    resizes: true
 - name: tikv
   match:
     matchLabels: {pingcap.com/managed-by: tidb-operator, pingcap.com/component: tikv}
@@ -34,6 +35,7 @@ parts:
     object: {group: core.pingcap.com, kind: TiKVGroup, name: pingcap.com/group}
     spread: {field: spec.template.spec.overlay.pod.spec.topologySpreadConstraints}
     replicas: spec.replicas
+    resizes: true
 scheduler:
   field: spec.template.spec.overlay.pod.spec.schedulerName
   note: the same path in PDGroup, TiKVGroup and the other groups. The pods have no StatefulSet

@@ -16,12 +16,21 @@ parts:
     default. So any instance can lead.
   remedy:
     replicas: spec.numberOfInstances
+    resizes: true
     budget:
       writtenBack: true
       movesPrimary: true
       how: >-
         set pdb_master_label_selector: false in the configuration of the operator
-    replace: {by: recorded, commands: ['kubectl delete --namespace $namespace pod/$pod $claims']}
+    replace:
+      by: recorded
+      commands: ['kubectl delete --namespace $namespace pod/$pod $claims']
+      caughtUp:
+        command: >-
+          kubectl exec --namespace $namespace $pod --container postgres -- psql --username postgres
+          --command "select 1 / (not pg_is_in_recovery() or exists (select from pg_stat_wal_receiver where
+          status = 'streaming' and latest_end_lsn - pg_last_wal_replay_lsn() < 16777216))::int"
+        why: the query fails on a replica that does not stream, or that is 16 MiB behind
 scheduler:
   field: spec.schedulerName
   onlyNew: true

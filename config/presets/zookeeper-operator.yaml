@@ -13,6 +13,7 @@ parts:
   remedy:
     spread: {field: spec.pod.topologySpreadConstraints}
     replicas: spec.replicas
+    resizes: true
 scheduler: {none: true}
 defaultPlacement: preferred anti-affinity on hostname, weight 20
 customResource: {group: zookeeper.pravega.io, kind: ZookeeperCluster, size: spec.replicas}

@@ -5,4 +5,5 @@ pub mod conformance;
 pub mod explain;
 pub mod plan;
 pub mod policy_status;
+pub(crate) mod safety;
 pub mod unserved;

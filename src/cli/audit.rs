@@ -75,10 +75,11 @@ pub fn run(args: &AuditArgs) -> anyhow::Result<ExitCode> {
     let lost = losses(&args.if_lost).context("--if-lost")?;
     let named = args.accept.as_deref().map(read_accepted).transpose()?.unwrap_or_default();
     let accepted: Vec<String> = named.keys().cloned().collect();
-    let audited = ask(&args.scope, named, |question| {
+    let mut audited = ask(&args.scope, named, |question| {
         let report = audit(&AuditQuestion { lost: &lost, seed: args.seed, ..*question });
         Ok(Audited { report: report.context("--if-lost")?, map: map(question) })
     })?;
+    audited.report.connect(&args.scope.invocation().connection());
     let Audited { map, report } = &audited;
     let is_known = |name: &String| {
         let mut databases = map.databases.iter();

@@ -1,16 +1,19 @@
 //! `quorate fix`: the changes that protect a database, tried by the API server. Changes nothing.
 
+use std::collections::BTreeMap;
 use std::process::ExitCode;
 
 use anyhow::bail;
 use serde::Serialize;
 
-use super::audit::{Audited, examine};
+use super::audit::ask;
 use super::cluster::ScopeArgs;
 use super::suggestion::suggestion;
 use super::terminal::screen;
 use super::{FOUND, Output, print, print_json};
-use crate::analysis::audit::{Finding, Operation};
+use crate::analysis::audit::{AuditQuestion, Finding, Operation, audit_for};
+use crate::placement::FailureDomains;
+use crate::placement::map::Map;
 use crate::report::{Fix, fixes_text};
 
 /// The name of the JSON schema.
@@ -48,12 +51,13 @@ struct CheckedFix<'a> {
 }
 
 pub fn run(args: &FixArgs) -> anyhow::Result<ExitCode> {
-    let audited = examine(&args.scope, &[])?;
-    let database = find(&audited, &args.database)?;
-    let belongs = |finding: &&Finding| finding.group.as_ref().is_some_and(|one| database.has(one));
-    let own = audited.report.findings.iter().filter(belongs);
+    let (database, mut findings) =
+        ask(&args.scope, BTreeMap::new(), |question| examine(question, &args.database))?;
+    let connection = args.scope.invocation().connection();
+    findings.iter_mut().for_each(|finding| finding.remedy.connect(&connection));
+
     let mut changes = Vec::new();
-    for finding in different(own) {
+    for finding in different(findings.iter()) {
         let mut change = CheckedFix { finding, patch: Vec::new(), accepted: None, rejected: None };
         change.ask(&args.scope)?;
         changes.push(change);
@@ -75,6 +79,18 @@ pub fn run(args: &FixArgs) -> anyhow::Result<ExitCode> {
     }
     let is_rejected = answer.changes.iter().any(|change| change.accepted == Some(false));
     Ok(if is_rejected { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
+}
+
+/// The findings about one database.
+fn examine(
+    question: &AuditQuestion<'_>,
+    name: &str,
+) -> anyhow::Result<(DatabaseFindings, Vec<Finding>)> {
+    let domains = FailureDomains::of(question.view, question.topology);
+    let database = find(&Map::of(question.view, &domains, question.namespace), name)?;
+    let mut findings = audit_for(question, Some(&database.name))?.findings;
+    findings.retain(|finding| finding.group.as_ref().is_some_and(|group| database.has(group)));
+    Ok((database, findings))
 }
 
 /// The first finding for each change.
@@ -125,8 +141,8 @@ impl DatabaseFindings {
     }
 }
 
-fn find(audited: &Audited, name: &str) -> anyhow::Result<DatabaseFindings> {
-    let databases = audited.map.databases.iter();
+fn find(map: &Map, name: &str) -> anyhow::Result<DatabaseFindings> {
+    let databases = map.databases.iter();
     let mut found: Vec<String> = databases
         .filter_map(|one| {
             let short = format!("{}/{}", one.namespace, one.cluster);
@@ -141,7 +157,7 @@ fn find(audited: &Audited, name: &str) -> anyhow::Result<DatabaseFindings> {
     match found.as_slice() {
         [only] => Ok(DatabaseFindings { name: only.clone() }),
         [] => {
-            let databases = audited.map.databases.iter();
+            let databases = map.databases.iter();
             let names = databases.map(|one| format!("{}/{}", one.namespace, one.cluster));
             bail!("found no database {name:?}{}", suggestion(name, names))
         }

@@ -61,7 +61,8 @@ pub fn run(args: &PlanArgs) -> anyhow::Result<ExitCode> {
         pods: &objects.pods,
         namespace,
     };
-    let plan = plan(&question, &mut copy);
+    let mut plan = plan(&question, &mut copy);
+    plan.connect(&args.scope.invocation().connection());
     let map = |view| Map::of(view, &FailureDomains::of(view, &topology), namespace);
     let before = map(&view);
     let after = map(&copy.view());

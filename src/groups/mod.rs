@@ -33,7 +33,9 @@ pub use preset::{
     DeclaringResource, OwnerKind, PartSize, Preset, PresetError, PresetPart, SchedulerField,
 };
 pub use presets::{built_in, built_in_catalogue, file};
-pub use remedy::{OwnedBudget, PLACEHOLDERS, PresetRemedy, RemedyObject, Replacement, Setting};
+pub use remedy::{
+    CaughtUp, OwnedBudget, PLACEHOLDERS, PresetRemedy, RemedyObject, Replacement, Setting,
+};
 pub use rule::{Rule, RuleError};
 
 pub use crate::api::{

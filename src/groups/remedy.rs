@@ -36,6 +36,9 @@ pub struct PresetRemedy {
     /// The number of members.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replicas: Option<Str>,
+    /// When that number changes, the operator adds or removes the members and moves their data.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub resizes: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub budget: Option<OwnedBudget>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -116,6 +119,20 @@ pub struct Replacement {
     /// What is true when the new member has its data, to be read after `when`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub copied: Option<Str>,
+    /// Without it, a person has to replace the volume.
+    #[serde(default, rename = "caughtUp", skip_serializing_if = "Option::is_none")]
+    pub caught_up: Option<CaughtUp>,
+}
+
+/// The proof that a member has a complete copy of its data.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct CaughtUp {
+    /// Runs for each member, and fails if data is missing. Without it, a ready pod is the proof.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub command: Option<Str>,
+    /// Why this is a proof.
+    pub why: Str,
 }
 
 impl PresetRemedy {
@@ -163,8 +180,14 @@ impl PresetRemedy {
             return Some(("replace".into(), "commands or how"));
         }
         let wrong = |command: &&Str| command.contains('\n') || has_unknown_placeholder(command);
-        let command =
-            replace.commands.iter().chain(&replace.wait).chain(&replace.afterwards).find(wrong)?;
+        let proof = replace.caught_up.iter().flat_map(|proof| &proof.command);
+        let command = replace
+            .commands
+            .iter()
+            .chain(&replace.wait)
+            .chain(&replace.afterwards)
+            .chain(proof)
+            .find(wrong)?;
         Some((command.clone(), "one line, with the placeholders of docs/preset-files.md"))
     }
 }

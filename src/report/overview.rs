@@ -7,9 +7,11 @@ use super::grid::grid_now;
 use super::headline::{headline_now, within};
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
+use super::steps::StepsText;
 use crate::analysis::audit::{AuditReport, Finding, IfLost, LostGroup, Severity, Unknown};
 use crate::model::{CollectSorted, OrderBy, all_of, counted};
 use crate::placement::map::{Database, Map};
+use crate::steps::{Action, Command, Step};
 
 /// The number of databases in the map. `--verbose` shows all.
 const DATABASES_SHOWN_MAX: usize = 20;
@@ -87,20 +89,18 @@ impl Overview<'_> {
         let text = self.screen.wrap("", &format!("{severity}: {subject}{}.", finding.text));
         let text = text.replacen(&severity, &self.screen.paint(tone, &severity), 1);
         let remedy = &finding.remedy;
-        // A command that opens an object does not show what to change there. `quorate fix` does.
-        let is_enough = |command: &str| {
-            let fits = command.len() + 2 <= self.screen.columns;
-            Invocation::is_own(command) || (fits && !command.starts_with("kubectl edit"))
+        let steps = StepsText { invocation: self.invocation, screen: self.screen, indent: "  " };
+        // `quorate fix` has room for sequences and long commands.
+        let is_short = |step: &Step| match &step.action {
+            Action::Manual { hints } => hints.is_empty(),
+            Action::Inspect | Action::Wait { .. } => true,
+            _ => false,
         };
-        let command = match (remedy.commands.as_slice(), &finding.group) {
-            ([only], _) if is_enough(only) => Some(self.invocation.complete(only)),
-            ([], _) | (_, None) => None,
-            (_, Some(group)) => Some(self.invocation.command(["fix", group])),
-        };
-        let help = match command {
-            Some(command) => format!("  {command}\n"),
-            None if remedy.text.is_empty() => String::new(),
-            None => self.screen.wrap("  ", &format!("To repair it: {}.", remedy.text)),
+        let help = match &finding.group {
+            Some(group) if !remedy.steps.iter().all(is_short) => {
+                format!("  {}\n", self.invocation.line(&Command::quorate("fix").operand(group)))
+            }
+            _ => steps.remedy(&remedy.steps),
         };
         text + &help
     }

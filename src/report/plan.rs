@@ -7,7 +7,7 @@ use super::grid::grid;
 use super::headline::headline;
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
-use super::steps::sentence;
+use super::steps::{StepsText, sentence};
 use crate::analysis::plan::{Move, Plan, Remaining};
 use crate::model::{CollectSorted, any_of};
 use crate::placement::map::{Database, Map};
@@ -32,17 +32,11 @@ impl PlanText<'_> {
     pub fn text(&self) -> String {
         let mut text = self.headline();
         text += &self.maps();
-        if self.plan.moves.len() > 1 {
-            text += "\nMove one member at a time, in this order:\n";
+        let by_database = self.plan.moves.chunk_by(|moved, next| moved.database == next.database);
+        if by_database.clone().count() > 1 {
+            text += "\nRepair the databases in this order. If a command fails, plan again.\n";
         }
-        let mut number = 0;
-        for moves in self.plan.moves.chunk_by(|one, next| one.database == next.database) {
-            text += &format!("\n{}", self.reason(&moves[0].database));
-            for one in moves {
-                number += 1;
-                text += &self.step(number, one);
-            }
-        }
+        text.extend(by_database.map(|moves| self.moves(moves)));
         if !self.plan.remaining.is_empty() {
             text += "\nThe plan does not repair these:\n";
             self.plan.remaining.iter().for_each(|one| text += &self.remaining(one));
@@ -59,7 +53,7 @@ impl PlanText<'_> {
                 "There is nothing to move.".to_owned()
             }
             (0, _) => "No move would change this.".to_owned(),
-            (_, _) if moves == 0 => "No move would change this.".to_owned(),
+            (_, _) if moves == 0 => "No safe move would change this.".to_owned(),
             (_, left) => {
                 let moves = if moves == 1 { "this move" } else { &format!("these {moves} moves") };
                 let is_fragile = self.today.databases.iter().any(|one| !one.is_tolerant);
@@ -102,37 +96,16 @@ impl PlanText<'_> {
         self.screen.wrap("", &format!("{name}{}", reason.unwrap_or_default()))
     }
 
-    fn step(&self, number: usize, one: &Move) -> String {
-        let screen = self.screen;
-        let Move { pod, from, to, .. } = one;
-        let volume = if one.pinned { " Its volume cannot be used there." } else { "" };
-        let move_text = format!("{number}. Move {pod} from {from} to {to}.{volume}");
-        let mut text = screen.wrap("", &move_text);
-        if one.unknown_volumes {
-            return text + &screen.wrap(INDENT, &sentence(&one.text));
+    /// The moves of one database, as one sequence.
+    fn moves(&self, moves: &[Move]) -> String {
+        let mut text = format!("\n{}", self.reason(&moves[0].database));
+        for Move { pod, from, to, pinned, .. } in moves {
+            let volume = if *pinned { " Its volume cannot be used there." } else { "" };
+            text += &self.screen.wrap("", &format!("Move {pod} from {from} to {to}.{volume}"));
         }
-        if one.pinned {
-            text += &screen.wrap(INDENT, &sentence(&one.text));
-        }
-        if !one.cordoned.is_empty() {
-            let why = "Its scheduler prefers other nodes. Keep new pods off them until the member \
-                       is ready. Other pods that restart in the meantime may have to wait.";
-            text += &screen.wrap(INDENT, why);
-        }
-        // The last command allows new pods on the nodes again.
-        let is_last = |place: usize| !one.cordoned.is_empty() && place + 1 == one.commands.len();
-        let (last, others): (Vec<_>, Vec<_>) =
-            one.commands.iter().enumerate().partition(|(place, _)| is_last(*place));
-        text += &self.commands(others.into_iter().map(|(_, command)| command));
-        if !one.waits || one.pinned {
-            let then = match one.cordoned.is_empty() {
-                true if number == self.plan.moves.len() => "the plan is complete",
-                true => "continue",
-                false => "allow new pods on the nodes again",
-            };
-            text += &screen.wrap(INDENT, &format!("When {}, {then}.", one.until));
-        }
-        text + &self.commands(last.into_iter().map(|(_, command)| command))
+
+        let steps: Vec<_> = moves.iter().flat_map(|moved| moved.steps.clone()).collect();
+        text + &self.steps("").numbered(&steps)
     }
 
     fn remaining(&self, one: &Remaining) -> String {
@@ -144,15 +117,10 @@ impl PlanText<'_> {
             text += &screen.wrap(INDENT, &stops);
         }
         text += &screen.wrap(INDENT, &sentence(&one.because));
-        if !one.remedy.is_empty() {
-            text += &screen.wrap(INDENT, &format!("To repair it: {}.", one.remedy));
-        }
-        text + &self.commands(&one.commands)
+        text + &self.steps(INDENT).remedy(&one.steps)
     }
 
-    /// Commands stay on one line each, so that they can be copied.
-    fn commands<'c>(&self, commands: impl IntoIterator<Item = &'c String>) -> String {
-        let commands = commands.into_iter().map(|command| self.invocation.complete(command));
-        commands.map(|command| format!("{INDENT}{command}\n")).collect()
+    fn steps(&self, indent: &'static str) -> StepsText<'_> {
+        StepsText { invocation: self.invocation, screen: self.screen, indent }
     }
 }

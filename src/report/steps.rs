@@ -13,6 +13,18 @@ pub(super) struct StepsText<'a> {
 }
 
 impl StepsText<'_> {
+    /// What repairs a problem. Several steps have numbers.
+    pub(super) fn remedy(&self, steps: &[Step]) -> String {
+        match steps {
+            [] => String::new(),
+            [only] => {
+                let text = format!("To repair it: {}.", only.text);
+                self.screen.wrap(self.indent, &text) + &self.commands(steps)
+            }
+            _ => format!("{}To repair it:\n{}", self.indent, self.numbered(steps)),
+        }
+    }
+
     /// Numbered sentences with their commands. A manual step ends a list of commands.
     pub(super) fn numbered(&self, steps: &[Step]) -> String {
         let inner = format!("{}   ", self.indent);

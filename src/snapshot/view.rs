@@ -7,6 +7,7 @@ use std::sync::Arc;
 use super::columns::{ResourceId, patched};
 use super::node_info::NodeInfo;
 use super::term_index::weighted;
+use super::volumes::ClaimInfo;
 use super::{
     AffinityTerm, Carriers, Columns, Group, HostPort, Member, Namespaces, NodeCounts, NodeIndex,
     NodeSet, NodeTable, Overlay, Owners, PodInfo, PodQuery, Snapshot, TermKind, TopologyColumn,
@@ -25,6 +26,8 @@ pub struct View<'a> {
     changes: Vec<(Arc<PodInfo>, NodeIndex, bool)>,
     /// The nodes that are supposed to be cordoned.
     cordons: NodeSet,
+    /// Claims that are supposed to be new, in place of those of the snapshot.
+    new_claims: Vec<Arc<ClaimInfo>>,
 }
 
 /// One node of a view.
@@ -42,7 +45,7 @@ impl<'a> View<'a> {
         });
         let come = overlay.added.iter().map(|(pod, node)| (pod.clone(), *node, true));
         let changes = gone.chain(come).collect();
-        Self { snapshot, overlay, changes, cordons: NodeSet::default() }
+        Self { snapshot, overlay, changes, cordons: NodeSet::default(), new_claims: Vec::new() }
     }
 
     pub fn snapshot(&self) -> &'a Snapshot {
@@ -67,7 +70,12 @@ impl<'a> View<'a> {
 
     /// Claims and volumes.
     pub fn volumes(&self) -> VolumesView<'_> {
-        VolumesView::new(&self.snapshot.volumes, &self.overlay.removed, &self.overlay.claims)
+        VolumesView::new(
+            &self.snapshot.volumes,
+            &self.overlay.removed,
+            &self.overlay.claims,
+            &self.new_claims,
+        )
     }
 
     /// The domains of the last key, each named with those of the other keys that it lies in.
@@ -123,7 +131,8 @@ impl<'a> View<'a> {
         overlay.added.extend(more.added);
         overlay.removed.extend(more.removed);
         overlay.claims.extend(more.claims);
-        View::new(self.snapshot, overlay).cordoning(&self.cordons)
+        View { new_claims: self.new_claims.clone(), ..View::new(self.snapshot, overlay) }
+            .cordoning(&self.cordons)
     }
 
     /// This view after `kubectl cordon` of these nodes, which also taints them.
@@ -135,6 +144,25 @@ impl<'a> View<'a> {
     /// The nodes of `cordoning`. The node table does not show their cordons.
     pub(crate) fn cordons(&self) -> &NodeSet {
         &self.cordons
+    }
+
+    /// The pod and this view after its claims were deleted and created again. The pod loses the
+    /// claims whose new volume would not follow it, because they could be anywhere.
+    pub(crate) fn with_new_volumes(mut self, pod: PodInfo) -> (PodInfo, Self) {
+        let volumes = &self.snapshot.volumes;
+        self.new_claims = volumes
+            .claims_of(&pod)
+            .flatten()
+            .filter(|claim| {
+                volumes.class(&claim.class).is_some_and(|class| class.waits_for_consumer)
+            })
+            .map(|claim| Arc::new(claim.created_again()))
+            .collect();
+
+        let is_new = |name: &Str| self.new_claims.iter().any(|claim| claim.key.name == *name);
+        let kept =
+            pod.volumes.iter().filter(|volume| volume.claim().is_none_or(|(name, _)| is_new(name)));
+        (PodInfo { volumes: kept.cloned().collect(), ..pod }, self)
     }
 
     /// What changes if these pods leave their node. The pods that stay and have one of their host

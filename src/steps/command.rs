@@ -73,6 +73,12 @@ impl Command {
         self.operand(format_args!("{kind}/{name}"))
     }
 
+    /// Adds an object of any API group, such as `cluster.postgresql.cnpg.io orders`.
+    pub(crate) fn resource(self, group: &str, kind: &str, name: &str) -> Self {
+        let dot = if group.is_empty() { "" } else { "." };
+        self.operand(format_args!("{}{dot}{group}", kind.to_lowercase())).operand(name)
+    }
+
     pub(crate) fn stdin(self, text: impl fmt::Display) -> Self {
         Self { stdin: Some(text.to_string()), ..self }
     }

@@ -1,5 +1,7 @@
 //! The steps and commands that much advice has in common.
 
+use std::fmt::Display;
+
 use serde_json::json;
 
 use super::{Action, Command, Step, url_segment};
@@ -7,6 +9,9 @@ use crate::model::{PodKey, Str};
 
 /// How long a command waits. A member may have to copy its data in this time.
 pub(crate) const WAIT_MAX: &str = "60m";
+
+/// How long a command waits for what should be true already.
+pub(crate) const CHECK_MAX: &str = "15s";
 
 /// The taint that keeps new pods off nodes where a cordon would do more.
 const CLOSED: &str = "quorate.dev/closed:NoSchedule";
@@ -93,6 +98,25 @@ impl Command {
             .object("pod", &pod.name)
             .flag("--for", condition)
             .flag("--timeout", WAIT_MAX)
+    }
+
+    /// Fails unless a condition of `kubectl wait` holds, now or in a moment.
+    pub(crate) fn check(object: &PodKey, kind: &str, condition: &str) -> Self {
+        Self::kubectl("wait")
+            .namespace(&object.namespace)
+            .object(kind, &object.name)
+            .flag("--for", condition)
+            .flag("--timeout", CHECK_MAX)
+    }
+
+    /// Fails unless all these pods are ready. kubectl looks at one after the other, so after a
+    /// long wait the first could be down again.
+    pub(crate) fn are_ready(namespace: &str, pods: impl IntoIterator<Item = impl Display>) -> Self {
+        Self::kubectl("wait")
+            .namespace(namespace)
+            .operands(pods.into_iter().map(|name| format!("pod/{name}")))
+            .flag("--for", "condition=Ready")
+            .flag("--timeout", CHECK_MAX)
     }
 
     /// Selects by node, because a successor with the same name may exist already.

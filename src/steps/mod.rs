@@ -10,7 +10,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 pub use self::command::Command;
-pub(crate) use self::constructors::WAIT_MAX;
+pub(crate) use self::constructors::{CHECK_MAX, WAIT_MAX};
 pub(crate) use self::text::{printable, quote, url_segment};
 use crate::model::Str;
 
@@ -98,6 +98,16 @@ pub(crate) fn connect(steps: &mut [Step], flags: &[String]) {
             command.connect(flags);
         }
     }
+}
+
+/// Leaves steps to a person, who gets their commands as hints.
+pub(crate) fn by_hand(text: impl Into<String>, steps: &[Step]) -> Step {
+    let commands = |step: &Step| match &step.action {
+        Action::Manual { hints } => hints.clone(),
+        _ => step.commands.clone(),
+    };
+    let hints = steps.iter().flat_map(commands).collect();
+    Step::new(Action::Manual { hints }, text)
 }
 
 /// The commands of all steps, one line each.

@@ -5,21 +5,32 @@ use std::collections::BTreeSet;
 use super::pinned::pinned;
 use super::remedies::Remedies;
 use super::report::{Finding, FindingKind, PrimariesReport, Remedy, Severity};
+use super::separation::Separation;
 use super::{AuditQuestion, incomplete, outages, returning, shortfalls, words};
 use crate::analysis::policy_status::{PolicyProblem, policy_of};
+use crate::analysis::safety::Replay;
 use crate::model::{CollectSorted, OrderBy, PodKey, Str};
 use crate::placement::{
     DomainMembers, FailureDomains, GroupStanding, HOST, LevelDomains, LevelStanding, REGION, State,
     Topology,
 };
 use crate::snapshot::{NodeSet, View};
+use crate::steps::{Command, Step};
 
 /// Primaries pile up on a host that has so many and twice its share.
 const PRIMARIES_MIN: u32 = 3;
 
+/// Moves are tried for this many databases. Each try runs all filters on all nodes.
+const SEPARATIONS_MAX: usize = 100;
+
 /// Collects findings.
 pub(super) struct Findings<'a> {
     remedies: Remedies<'a>,
+    replay: Replay<'a>,
+    /// For how many databases moves were tried.
+    separations: usize,
+    /// If set, they are tried for the groups whose names start with it.
+    pub(super) focus: Option<String>,
     view: &'a View<'a>,
     domains: &'a FailureDomains,
     found: Vec<Finding>,
@@ -35,7 +46,16 @@ impl<'a> Findings<'a> {
     pub(super) fn new(question: &AuditQuestion<'a>, domains: &'a FailureDomains) -> Self {
         let view = question.view;
         let remedies = Remedies::new(question.presets, question.pods, view.snapshot());
-        let mut findings = Self { remedies, view, domains, found: Vec::new() };
+        let replay = Replay::new(view, question.framework, question.pods).with_domains(domains);
+        let mut findings = Self {
+            remedies,
+            replay,
+            separations: 0,
+            focus: None,
+            view,
+            domains,
+            found: Vec::new(),
+        };
         findings.add_cluster(question.topology);
         findings
     }
@@ -247,8 +267,7 @@ impl<'a> Findings<'a> {
             false => format!("; it also stops if {} fails", words::any_of(&also)),
         };
         let severity = Severity::of_failure(&first.level.key);
-        let crowded = deadly.iter().rev().map(|one| (one.level, one.there.domain));
-        let crowded: Vec<_> = crowded.collect();
+        let remedy = self.separation(group, others.last().unwrap_or(first).level);
         self.add(Finding {
             text: format!(
                 "the database stops if {} fails, which has {} ({}){also}{}",
@@ -257,11 +276,24 @@ impl<'a> Findings<'a> {
                 words::rule(group),
                 self.held(group, deadly),
             ),
-            remedy: self.remedies.apart(self.view, self.domains, group, &crowded),
+            remedy,
             takes_quorum: true,
             domains: deadly.iter().map(|one| one.there.name.clone()).collect(),
             ..Finding::about(group, severity, FindingKind::QuorumInDomain)
         });
+    }
+
+    fn separation(&mut self, group: &GroupStanding<'_>, level: &LevelDomains) -> Remedy {
+        self.separations += 1;
+        let is_tried = match &self.focus {
+            Some(database) => group.key.to_string().starts_with(database),
+            None => self.separations <= SEPARATIONS_MAX,
+        };
+        if !is_tried {
+            let fix = Command::quorate("fix").operand(&group.key);
+            return Step::inspect("get the steps for this database", fix).into();
+        }
+        Separation { remedies: &self.remedies, replay: &self.replay, group, level }.remedy()
     }
 
     /// What keeps members together, if it is their volumes.

@@ -3,13 +3,13 @@
 mod accepted;
 mod budgets;
 mod charts;
+mod destination;
 mod drain;
 mod drains;
 mod evictions;
 mod field_change;
 mod findings;
 mod gates;
-mod holding;
 mod incomplete;
 mod longhorn;
 mod losses;
@@ -20,6 +20,7 @@ mod outages;
 mod pending;
 mod pinned;
 mod placed;
+mod procedure;
 mod racks;
 mod relocations;
 mod remedies;
@@ -27,7 +28,9 @@ mod remedy;
 mod report;
 mod rescheduling;
 mod returning;
+mod rules;
 mod selectors;
+mod separation;
 mod shortfalls;
 mod sizes;
 #[cfg(test)]
@@ -36,16 +39,17 @@ mod unknown;
 mod words;
 
 pub use accepted::Acceptances;
+pub(crate) use destination::{CLOSED_MAX, Obstacle};
 pub use drain::{DrainReport, DrainStep, DrainedNode, drain};
 pub use field_change::{FieldChange, Operation};
 pub(crate) use gates::Gate;
-pub use holding::Hold;
 pub use losses::{Loss, LossError};
-pub use moves::{Steps, with_warning};
+pub(crate) use moves::Relocation;
+pub use moves::with_warning;
 pub use new_volumes::{data_loss, missing_volume};
 pub use pending::PendingMember;
 pub use placed::{StoppingLevel, degraded};
-pub use relocations::Relocations;
+pub use relocations::{Hold, Relocations, Steps};
 pub use report::{
     AuditReport, ClusterLevel, DomainReport, Drain, Finding, FindingKind, GroupReport, IfLost,
     LevelReport, LostGroup, PairReport, PrimariesReport, Remedy, Severity, Summary,
@@ -88,6 +92,14 @@ pub struct AuditQuestion<'a> {
 
 /// Looks at all groups of a view.
 pub fn audit(question: &AuditQuestion<'_>) -> Result<AuditReport, LossError> {
+    audit_for(question, None)
+}
+
+/// With a `focus`, moves are tried only for the groups whose names start with it.
+pub(crate) fn audit_for(
+    question: &AuditQuestion<'_>,
+    focus: Option<&str>,
+) -> Result<AuditReport, LossError> {
     let view = question.view;
     let domains = FailureDomains::of(view, question.topology);
     let standing = ClusterStanding::of_namespace(view, &domains, question.namespace);
@@ -97,6 +109,7 @@ pub fn audit(question: &AuditQuestion<'_>) -> Result<AuditReport, LossError> {
     let (declared, pairs, pairs_left_out) = losses::declared(question, &domains, &losses);
     let primaries = PrimariesReport::of(view, &standing);
     let mut findings = Findings::new(question, &domains);
+    findings.focus = focus.map(str::to_owned);
     findings.add_all(groups);
     findings.add_primaries(&primaries);
     findings.add_policies(groups, question.namespace);

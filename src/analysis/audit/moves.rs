@@ -1,238 +1,311 @@
-//! Members that have to go elsewhere, and how each gets there.
+//! The steps that move one member to another node.
 
-use super::new_volumes::{data_loss, early_class, missing_volume};
+use std::collections::BTreeSet;
+
+use super::new_volumes;
 use super::objects::Target;
-use super::report::Remedy;
-use super::{pinned, words};
-use crate::groups::{Membership, PLACEHOLDERS, Preset, PresetRemedy, VerifiedBy};
-use crate::model::{OrderBy, PodKey, Str};
-use crate::placement::{FailureDomains, GroupStanding, LevelDomains};
-use crate::snapshot::{Domain, Member, NodeSet, View};
+use super::procedure::Placeholders;
+use crate::analysis::safety::is_lost;
+use crate::groups::{Preset, PresetRemedy, Replacement, VerifiedBy};
+use crate::model::Str;
+use crate::placement::{GroupStanding, Health};
+use crate::snapshot::{Member, View};
+use crate::steps::{Action, Command, Step, WAIT_MAX, by_hand};
 
 /// When the next member can move.
 const READY: &str = "all members are ready again";
 const COPIED: &str = "all members are ready again and the new one has copied its data";
 
-/// One member.
-#[derive(Debug)]
-pub(super) struct SuggestedMove<'a> {
+/// How presets say that pod and claims have to go. It is carried out with an eviction.
+const DELETE_POD_AND_CLAIMS: &str = "kubectl delete --namespace $namespace pod/$pod $claims";
+
+/// What to say instead of commands if a dump lacks the volumes of a member.
+const UNKNOWN_VOLUMES: &str = "the dump does not show whether its volumes can be used there. Add \
+                               PersistentVolumeClaims and PersistentVolumes to get the commands";
+
+/// A member that goes to another node.
+pub(crate) struct Relocation<'a> {
+    pub view: &'a View<'a>,
+    pub group: &'a GroupStanding<'a>,
+    pub preset: Option<&'a Preset>,
     pub member: &'a Member,
-    /// Its volume cannot be reached from anywhere else.
-    pub is_pinned: bool,
-    /// The nodes where it would be one member too many.
-    pub full: NodeSet,
-    /// The nodes that it can go to.
-    pub nodes: NodeSet,
-    /// How many members its group should have.
-    pub size: u32,
+    pub to: Option<Str>,
+    pub new_volumes: bool,
+    /// The nodes that take no new pods until it has its node.
+    pub closed: Vec<Str>,
 }
 
-/// The members that have to leave these domains, the widest first, so that none can stop the group:
-/// replicas before primaries, and those without a pinned volume before others.
-pub(super) fn moves<'a>(
-    view: &View<'_>,
-    domains: &FailureDomains,
-    group: &'a GroupStanding<'_>,
-    crowded: &[(&LevelDomains, Domain)],
-) -> Vec<SuggestedMove<'a>> {
-    let voters = group.voters();
-    let mut moves: Vec<SuggestedMove<'a>> = Vec::new();
-    for (level, domain) in crowded {
-        let is_moved =
-            |member: &Member| moves.iter().any(|moved| moved.member.pod.uid == member.pod.uid);
-        let here = voters
-            .iter()
-            .copied()
-            .filter(|member| level.domain(member.node) == Some(*domain) && !is_moved(member));
-        let mut here: Vec<&Member> = here.collect();
-        let pinned = pinned::pinned(view, group, level, *domain, &here);
-        let is_pinned =
-            |member: &Member| pinned.iter().any(|other| other.pod.uid == member.pod.uid);
-        // The last one goes first.
-        here.order_by_key(|member| {
-            let Membership { primary, rack, .. } = &member.membership;
-            (!primary.is_one(), rack, !is_pinned(member))
-        });
-        let mut leaving = Vec::new();
-        while group.is_lost_with(&here) {
-            let Some(member) = here.pop() else { break };
-            let full = group.full_for(domains, member);
-            let outside = pinned::outside(group, level, *domain);
-            let moved = SuggestedMove::pinned(member, group.size, full, outside);
-            leaving.push(SuggestedMove { is_pinned: is_pinned(member), ..moved });
+impl Relocation<'_> {
+    /// The whole move, as the safety check replays it. Users get [`Self::advice`].
+    pub(crate) fn steps(&self) -> Vec<Step> {
+        let [close, open] = self.hold();
+        let pod = &self.member.pod;
+        let mut steps = vec![self.precondition()];
+
+        if self.new_volumes {
+            steps.extend(new_volumes::retain(self.view, pod));
         }
-        moves.extend(leaving);
+        steps.extend(close);
+        steps.push(self.departure());
+        if let Some(open) = open {
+            steps.extend([self.wait("has a node", "condition=PodScheduled"), open]);
+        }
+        let action = Action::Wait { ready: vec![pod.uid.clone()] };
+        steps.push(Step { action, ..self.wait("is ready", "condition=Ready") });
+        steps.extend(self.catch_up());
+        steps
     }
-    moves
-}
 
-/// What a user does to move one member.
-#[derive(Debug)]
-pub struct Steps {
-    /// What has to be there first; none if nothing is missing.
-    pub first: Option<String>,
-    pub text: String,
-    /// What the commands destroy, in whole sentences but for the last full stop.
-    pub warning: Option<String>,
-    pub commands: Vec<String>,
-    /// The commands that wait until the member is back; none where its pod gets another name.
-    pub awaited: Vec<String>,
-    /// The commands for when it is back.
-    pub afterwards: Vec<String>,
-    /// What has to be true before the next member moves, to be read after `when`.
-    pub until: String,
-}
+    /// The steps, with everything left to a person that commands cannot do safely.
+    pub(crate) fn advice(&self) -> Vec<Step> {
+        let name = &self.member.pod.key.name;
+        if self.has_unknown_volumes() {
+            return vec![Step::manual(format!("move {name} to another node; {UNKNOWN_VOLUMES}"))];
+        }
 
-impl<'a> SuggestedMove<'a> {
-    /// A member that gets a new volume. It goes to one of these nodes, if possible to one that is
-    /// not full.
-    pub(super) fn pinned(member: &'a Member, size: u32, full: NodeSet, nodes: NodeSet) -> Self {
-        let mut better = nodes.clone();
-        better.difference_with(&full);
-        let nodes = if better.is_empty() { nodes } else { better };
-        Self { member, is_pinned: true, full, nodes, size }
+        let mut steps = self.steps();
+        let Some(reason) = self.why_manual() else { return steps };
+        let is_preparation =
+            |step: &&Step| matches!(step.action, Action::Wait { .. } | Action::Patch { .. });
+        let rest = steps.split_off(steps.iter().take_while(is_preparation).count());
+
+        let mut text = format!("{}. {reason}", self.text());
+        if !self.closed.is_empty() {
+            text += &format!(". Keep new pods off {} until it has a node", self.closed.join(" "));
+        }
+        text += &format!(". Continue only when {}", self.until());
+        let has_procedure = !self.departure().commands.is_empty();
+        steps.push(by_hand(text, if has_procedure { &rest } else { &[] }));
+        steps
     }
-}
 
-impl SuggestedMove<'_> {
-    /// The steps for this member; `other` stays where it is.
-    pub(super) fn steps(
-        &self,
-        view: &View<'_>,
-        preset: Option<&Preset>,
-        fields: &PresetRemedy,
-        target: &Target,
-        other: Option<&Member>,
-    ) -> Steps {
-        let pod = &self.member.pod.key;
-        if !self.is_pinned {
-            let command = format!("kubectl delete --namespace {} pod/{}", pod.namespace, pod.name);
-            let text = format!("delete pod {}, so that it is placed again", pod.name);
-            let commands = vec![command];
-            return Steps {
-                first: None,
-                text,
-                warning: None,
-                awaited: self.awaited(&commands, false),
-                commands,
-                afterwards: Vec::new(),
-                until: READY.to_owned(),
+    /// The advice if an earlier move has to be finished by a person first.
+    pub(crate) fn deferred(&self) -> Step {
+        let name = &self.member.pod.key.name;
+        Step::manual(format!("run this command again to get the steps that move {name}"))
+    }
+
+    /// Whether the commands end with the member back under its name, so that more can follow.
+    pub(crate) fn is_automatic(&self) -> bool {
+        !self.has_unknown_volumes() && self.why_manual().is_none() && self.keeps_name()
+    }
+
+    /// Whether a dump lacks a claim of the member, or its volume.
+    pub(crate) fn has_unknown_volumes(&self) -> bool {
+        let volumes = self.view.volumes().shown();
+        !volumes.claims_of(&self.member.pod).all(|claim| {
+            claim.is_some_and(|claim| claim.lost || volumes.volume(&claim.volume).is_some())
+        })
+    }
+
+    /// What has to be true before the next move, to be read after `when`.
+    pub(crate) fn until(&self) -> String {
+        let copied = self.procedure().and_then(|procedure| procedure.copied.as_deref());
+        copied.unwrap_or(if self.new_volumes { COPIED } else { READY }).to_owned()
+    }
+
+    /// What happens to the member, in a sentence.
+    pub(crate) fn text(&self) -> String {
+        let pod = &self.member.pod;
+        let name = &pod.key.name;
+        if self.has_unknown_volumes() {
+            return UNKNOWN_VOLUMES.to_owned();
+        }
+        if !self.new_volumes {
+            return format!("evict pod {name}, so that it is placed again");
+        }
+
+        let text = match self.procedure() {
+            Some(Replacement { how: Some(how), .. }) if pod.has_claims() => {
+                format!("give {name} a new volume elsewhere. To do this, {how}")
+            }
+            Some(Replacement { how: Some(how), .. }) => {
+                format!("replace {name} on another node. To do this, {how}")
+            }
+            Some(Replacement { by: VerifiedBy::Guess, .. }) => format!(
+                "replace {name}, so that it gets a new volume elsewhere (these commands are \
+                 untested)"
+            ),
+            Some(_) => format!("replace {name}, so that it gets a new volume elsewhere"),
+            None => format!(
+                "give {name} a new volume elsewhere, as the documentation of {} describes for a \
+                 lost disk",
+                self.preset.map_or("the database", |preset| &*preset.title)
+            ),
+        };
+        let is_moved = self.procedure().is_some_and(|procedure| procedure.moves_data);
+        let warning =
+            (!is_moved).then_some("It starts without data, and copies it from the others");
+        with_warning(with_warning(text, warning), new_volumes::unknown_room(self.view, pod))
+    }
+
+    fn why_manual(&self) -> Option<String> {
+        let pod = &self.member.pod;
+        if !self.new_volumes {
+            return None;
+        }
+        if self.departure().commands.is_empty() {
+            return Some("Quorate knows no commands for this".to_owned());
+        }
+        if is_lost(self.view, pod) {
+            return None;
+        }
+
+        let has_proof =
+            |procedure: &Replacement| procedure.moves_data || procedure.caught_up.is_some();
+        let unproven = "Quorate cannot tell whether the other members have a complete copy, so \
+                        check this first";
+        let unproven = (!self.procedure().is_some_and(has_proof)).then(|| unproven.to_owned());
+        let reasons: Vec<String> =
+            unproven.into_iter().chain(new_volumes::unknown_place(self.view, pod)).collect();
+        (!reasons.is_empty()).then(|| reasons.join(". "))
+    }
+
+    /// Checks again when the commands run, because the cluster may have changed by then.
+    fn precondition(&self) -> Step {
+        let pod = &self.member.pod;
+        let groups = self.view.memberships(pod);
+        let mut up = BTreeSet::new();
+        for group in groups.iter().map(|membership| self.view.group(&membership.key)) {
+            let is_up = |other: &&Member| !Health::of(self.view, &other.pod, other.node).is_down();
+            up.extend(group.voters().filter(is_up).map(|other| other.pod.key.name.clone()));
+        }
+        let ready = Command::are_ready(&pod.key.namespace, up);
+
+        if self.from().is_none() {
+            let pending = Command::check(&pod.key, "pod", "jsonpath={.status.phase}=Pending");
+            let text = format!("check that {} still waits, and the others are ready", pod.key.name);
+            return Step::wait(text).with([ready, pending]);
+        }
+        Step::wait("check that all members are ready, and that budgets allow an eviction")
+            .with([ready])
+            .with(self.proof())
+            .with([Command::try_eviction(&pod.key)])
+    }
+
+    fn hold(&self) -> [Option<Step>; 2] {
+        if self.closed.is_empty() {
+            [None, None]
+        } else {
+            hold(self.fields(), &self.closed).map(Some)
+        }
+    }
+
+    /// The member leaves its node, and its volumes if it has to.
+    fn departure(&self) -> Step {
+        let pod = &self.member.pod;
+        if !self.new_volumes {
+            return Step {
+                text: self.text(),
+                ..Step::evict(&pod.key, self.from(), self.to.clone())
             };
         }
-        let replace = fields.replace.as_ref();
-        let text = match replace.and_then(|replace| replace.how.as_ref()) {
-            Some(how) if self.member.pod.has_claims() => {
-                format!("give {} a new volume elsewhere. To do this, {how}", pod.name)
+
+        let lines: Vec<&str> = match self.procedure() {
+            Some(procedure) => procedure.commands.iter().map(|line| &**line).collect(),
+            None if pod.is_of("StatefulSet") && is_lost(self.view, pod) => {
+                vec![DELETE_POD_AND_CLAIMS]
             }
-            Some(how) => format!("replace {} on another node. To do this, {how}", pod.name),
-            None if replace.is_some() => {
-                let is_guess = replace.is_some_and(|replace| replace.by == VerifiedBy::Guess);
-                let guess = if is_guess { " (these commands are untested)" } else { "" };
-                format!("replace {}, so that it gets a new volume elsewhere{guess}", pod.name)
-            }
-            None => {
-                let title = preset.map_or("the database", |preset| &*preset.title);
-                format!(
-                    "give {} a new volume elsewhere, as the documentation of {title} describes \
-                     for a lost disk",
-                    pod.name
-                )
-            }
+            None => Vec::new(),
         };
-        let filled = |commands: &[Str]| -> Vec<String> {
-            commands.iter().map(|command| self.filled(command, target, other)).collect()
-        };
-        let commands = replace.map_or_else(Vec::new, |replace| filled(&replace.commands));
-        let is_moved = replace.is_some_and(|replace| replace.moves_data);
-        let warning = match commands.is_empty() || is_moved {
-            true => None,
-            false => data_loss(view, &self.member.pod, other.filter(|_| self.size == 2)),
-        };
-        let copied = replace.and_then(|replace| replace.copied.as_ref());
-        Steps {
-            first: missing_volume(view, &self.member.pod, &self.nodes),
-            text: text + &early_class(view, &self.member.pod),
-            warning,
-            awaited: match replace.and_then(|replace| replace.wait.as_ref()) {
-                Some(wait) => vec![self.filled(wait, target, other)],
-                None => self.awaited(&commands, replace.is_some_and(|replace| replace.renamed)),
-            },
-            commands,
-            afterwards: replace.map_or_else(Vec::new, |replace| filled(&replace.afterwards)),
-            until: copied.map_or_else(|| COPIED.to_owned(), ToString::to_string),
+        let commands = lines.iter().map(|line| match *line {
+            DELETE_POD_AND_CLAIMS => Some(new_volumes::release(self.view, pod, self.keeps_name())),
+            line => Some(vec![self.command(line, self.member)?]),
+        });
+        let mut commands = commands.collect::<Option<Vec<_>>>().unwrap_or_default().concat();
+        if !commands.is_empty() {
+            commands.extend(self.from().map(|node| Command::wait_until_gone(&pod.key, node)));
         }
+
+        let namespace = pod.key.namespace.clone();
+        let action =
+            Action::ReplaceVolume { namespace, pod: pod.key.name.clone(), to: self.to.clone() };
+        Step::new(action, self.text()).with(commands)
     }
 
-    /// What waits until the member is back after these commands.
-    fn awaited(&self, commands: &[String], is_renamed: bool) -> Vec<String> {
+    /// Waits for the successor. If its name is not known, it waits until all members are ready.
+    fn wait(&self, state: &str, condition: &str) -> Step {
         let pod = &self.member.pod;
-        let owner = pod.template.owner.as_ref();
-        let is_renamed = is_renamed || owner.is_some_and(|owner| &*owner.kind == "ReplicaSet");
-        let deletes = |last: &String| {
-            last.starts_with("kubectl delete") && last.contains(&format!("pod/{}", pod.key.name))
-        };
-        if is_renamed || commands.is_empty() {
-            return Vec::new();
+        let step = Step::wait(format!("wait until the new pod {state}"));
+        if self.keeps_name() {
+            return step.with(["create", condition].map(|what| Command::wait_for(&pod.key, what)));
         }
-        let wait = |what: &str| {
-            let PodKey { namespace, name } = &pod.key;
-            format!("kubectl wait --namespace {namespace} pod/{name} --for {what} --timeout 60m")
+        if let Some(line) = self.procedure().and_then(|procedure| procedure.wait.as_ref()) {
+            return step.with(self.command(line, self.member));
+        }
+
+        let Some(set) = pod.template.owner.as_ref().filter(|_| !self.new_volumes) else {
+            return Step::manual(step.text);
         };
-        // Operators delete the pod some time after the command.
-        let is_deleted = commands.last().is_some_and(deletes);
-        let first = (!is_deleted).then(|| wait("delete"));
-        first.into_iter().chain([wait("create"), wait("condition=Ready")]).collect()
+        let members = self.group.pods.members.values();
+        let replicas =
+            members.filter(|other| other.pod.template.owner == pod.template.owner).count();
+        step.with([Command::kubectl("wait")
+            .namespace(&pod.key.namespace)
+            .object("replicaset", &set.name)
+            .flag("--for", format!("jsonpath={{.status.readyReplicas}}={replicas}"))
+            .flag("--timeout", WAIT_MAX)])
     }
 
-    /// A command with the names of this member.
-    fn filled(&self, command: &Str, target: &Target, other: Option<&Member>) -> String {
-        let pod = &self.member.pod;
-        let claims = pod.volumes.iter().filter_map(|volume| volume.claim());
-        let claims: Vec<String> = claims.map(|(name, _)| format!("pvc/{name}")).collect();
-        let values = [
-            pod.key.namespace.to_string(),
-            target.name().to_string(),
-            pod.key.name.to_string(),
-            claims.join(" "),
-            self.member.membership.member.to_string(),
-            other.map_or_else(String::new, |other| other.pod.key.name.to_string()),
-            self.size.to_string(),
-        ];
-        let filled = PLACEHOLDERS.iter().zip(values);
-        filled.fold(command.to_string(), |text, (name, value)| text.replace(name, &value))
+    fn catch_up(&self) -> Option<Step> {
+        let procedure = self.procedure()?;
+        let afterwards =
+            procedure.afterwards.iter().filter_map(|line| self.command(line, self.member));
+        let step = Step::new(Action::Exec, format!("make sure that {}", self.until()))
+            .with(afterwards)
+            .with(self.proof());
+        (!step.commands.is_empty()).then_some(step)
+    }
+
+    /// The commands that fail unless each member has caught up.
+    fn proof(&self) -> Vec<Command> {
+        let proof = self.procedure().and_then(|procedure| procedure.caught_up.as_ref());
+        let Some(line) = proof.and_then(|proof| proof.command.as_ref()) else { return Vec::new() };
+        self.others().chain([self.member]).filter_map(|member| self.command(line, member)).collect()
+    }
+
+    fn command(&self, line: &str, member: &Member) -> Option<Command> {
+        let snapshot = self.view.snapshot();
+        let target = Target::of(snapshot, self.group, self.preset, self.fields(), Some(member));
+        let other = self.others().next();
+        Placeholders { member, target: &target, other, size: self.group.size }.command(line)
+    }
+
+    /// The other members that are up.
+    fn others(&self) -> impl Iterator<Item = &Member> {
+        self.group.voters().into_iter().filter(|other| {
+            other.pod.uid != self.member.pod.uid
+                && !Health::of(self.view, &other.pod, other.node).is_down()
+        })
+    }
+
+    pub(super) fn keeps_name(&self) -> bool {
+        let renames = |procedure: &Replacement| procedure.renamed || procedure.wait.is_some();
+        !self.member.pod.is_of("ReplicaSet") && !self.procedure().is_some_and(renames)
+    }
+
+    /// The node of the member; none if it is pending.
+    fn from(&self) -> Option<&str> {
+        let node = self.view.snapshot().node_of(&self.member.pod.uid)?;
+        Some(self.view.nodes().name(node))
+    }
+
+    fn fields(&self) -> &PresetRemedy {
+        self.group.definition.remedy.of(&self.member.pod.labels)
+    }
+
+    fn procedure(&self) -> Option<&Replacement> {
+        self.fields().replace.as_ref().filter(|_| self.new_volumes)
     }
 }
 
-/// Adds the steps of all members to a remedy, one member after the other. Returns what has to be
-/// true after the last one. `restarts` is whether the members restart before, and `is_held` whether
-/// something follows.
-pub(super) fn move_each(
-    remedy: &mut Remedy,
-    moves: &[SuggestedMove<'_>],
-    steps: Vec<Steps>,
-    restarts: bool,
-    is_held: bool,
-) -> String {
-    let mut is_ready = true;
-    let mut before = if restarts { format!("when {READY}, ") } else { String::new() };
-    for (place, steps) in steps.into_iter().enumerate() {
-        let Steps { text, warning, commands, awaited, afterwards, until, .. } = steps;
-        let is_last = place + 1 == moves.len();
-        let is_awaited = !is_last || is_held || !afterwards.is_empty();
-        let wait = if is_awaited { awaited.clone() } else { Vec::new() };
-        let commands = commands.into_iter().chain(wait).chain(afterwards);
-        let text = match place.checked_sub(1).map(|before| &moves[before]) {
-            Some(last) if last.is_pinned == moves[place].is_pinned => {
-                format!("do the same with {}", moves[place].member.pod.key.name)
-            }
-            _ => text,
-        };
-        let text = with_warning(text, warning.as_deref());
-        remedy.then(&format!("{before}{text}"), commands.filter(|_| is_ready));
-        before = format!("when {until}, ");
-        is_ready &= !awaited.is_empty();
-    }
-    before
+/// The steps that keep new pods off nodes, and allow them again. Some operators move primaries off
+/// cordoned nodes and replace other members for it, so a taint is used there.
+pub(super) fn hold(fields: &PresetRemedy, nodes: &[Str]) -> [Step; 2] {
+    let reacts = fields.budget.as_ref().is_some_and(|budget| budget.moves_primary);
+    let [mut close, open] = if reacts { Step::taint(nodes) } else { Step::cordon(nodes) };
+    close.text += ", so that the new pod goes elsewhere (other pods may have to wait meanwhile)";
+    [close, open]
 }
 
 /// What to do, and what it destroys.
@@ -241,10 +314,4 @@ pub fn with_warning(text: String, warning: Option<&str>) -> String {
         Some(warning) => format!("{text}. {warning}"),
         None => text,
     }
-}
-
-/// The names of the pods that move.
-pub(super) fn names(moves: &[SuggestedMove<'_>]) -> String {
-    let names: Vec<Str> = moves.iter().map(|one| one.member.pod.key.name.clone()).collect();
-    words::names(&names)
 }

@@ -11,6 +11,7 @@ use crate::groups::{Preset, PresetRemedy};
 use crate::model::{PodKey, Str};
 use crate::placement::GroupStanding;
 use crate::snapshot::{Member, Snapshot};
+use crate::steps::{Command, Step, WAIT_MAX};
 
 /// The API group of Deployments and StatefulSets.
 const APPS: &str = "apps";
@@ -99,10 +100,9 @@ impl Target {
     }
 
     /// The command that puts a value into a field, without any list on the way.
-    pub(super) fn patch(&self, field: &str, value: &Value) -> Option<String> {
-        let steps = field.split('.').rev();
-        let patch = steps.fold(value.clone(), |inner, step| json!({step: inner}));
-        Some(format!("kubectl patch {} --type merge --patch '{patch}'", self.reference()?))
+    pub(super) fn patch(&self, field: &str, value: &Value) -> Option<Command> {
+        let patch = nested(field, value);
+        Some(self.kubectl("patch")?.flag("--type", "merge").flag("--patch", patch))
     }
 
     /// Whether the custom resource has something in this field. Only those fields are known that
@@ -121,22 +121,25 @@ impl Target {
     }
 
     /// The command that opens the object in an editor.
-    pub(super) fn edit(&self) -> Option<String> {
-        Some(format!("kubectl edit {}", self.reference()?))
+    pub(super) fn edit(&self) -> Option<Command> {
+        self.kubectl("edit")
     }
 
     /// The command that waits until a controller has restarted all pods after a change.
-    pub(super) fn await_restarts(&self) -> Option<String> {
-        Some(format!("kubectl rollout status {} --timeout 60m", self.reference()?))
+    pub(super) fn await_restarts(&self) -> Option<Command> {
+        Some(self.kubectl("rollout status")?.flag("--timeout", WAIT_MAX))
     }
 
-    /// How commands name the object; none for what kubectl does not change.
-    fn reference(&self) -> Option<String> {
+    /// A command about the object; none for what kubectl does not change.
+    fn kubectl(&self, subcommand: &'static str) -> Option<Command> {
         let Self::Object { namespace, group, kind, name } = self else { return None };
-        let kind = kind.to_lowercase();
-        let dot = if group.is_empty() { "" } else { "." };
-        Some(format!("--namespace {namespace} {kind}{dot}{group} {name}"))
+        Some(Command::kubectl(subcommand).namespace(namespace).resource(group, kind, name))
     }
+}
+
+/// The merge patch that puts a value at a path such as `spec.replicas`.
+pub(super) fn nested(field: &str, value: &Value) -> Value {
+    field.rsplit('.').fold(value.clone(), |inner, step| json!({step: inner}))
 }
 
 /// The command that sets a field, or opens the object where no patch can do it.
@@ -146,7 +149,7 @@ pub(super) fn command(
     field: &str,
     value: &Value,
     by_hand: bool,
-) -> Option<String> {
+) -> Option<Command> {
     match by_hand || !fields.is_patchable(field) {
         true => target.edit(),
         false => target.patch(field, value),
@@ -158,17 +161,19 @@ pub(super) fn changed(
     target: &Target,
     field: &Str,
     text: String,
-    command: Option<String>,
+    command: Option<Command>,
     value: Option<Value>,
 ) -> Remedy {
     let value = value.map(|value| (field.clone(), value));
+    let step = match command {
+        Some(command) => Step::patch(text, command),
+        None => Step::manual(text),
+    };
     Remedy {
         change: target.change(value.into_iter().collect()),
-        text,
-        commands: command.into_iter().collect(),
         resource: Some(target.to_string()),
         field: Some(field.clone()),
-        ..Remedy::default()
+        ..step.into()
     }
 }
 

@@ -1,14 +1,18 @@
 //! What a user does for a member that no node takes, in terms of its operator.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::moves::{SuggestedMove, with_warning};
-use super::objects::Target;
+use super::destination::Destination;
+use super::moves::Relocation;
+use super::new_volumes::missing_volume;
 use super::remedies::Remedies;
 use super::report::Remedy;
-use crate::groups::Preset;
+use crate::analysis::safety::{Blocker, Progress, Replay, data_is_spare, is_known_place, is_lost};
+use crate::groups::{Preset, ordinal};
 use crate::placement::{FailureDomains, GroupStanding, Topology, UnitKind};
 use crate::snapshot::{Member, NodeSet, PodInfo, View};
+use crate::steps::Step;
 
 /// A pending member of a database that has others on nodes, so that it can copy their data.
 pub struct PendingMember<'a> {
@@ -33,38 +37,75 @@ impl<'a> PendingMember<'a> {
         Some(Self { view, remedies, group, member, full })
     }
 
-    /// How it gets a new volume.
+    /// How it gets a new volume, or why it must not. Nothing checks where it then lands.
     pub fn replace(&self) -> Remedy {
-        let group = &self.group;
-        let preset = self.remedies.preset(group);
-        let fields = group.definition.remedy.of(&self.member.pod.labels);
-        let target = Target::of(self.view.snapshot(), group, preset, fields, Some(&self.member));
-        let voters = group.voters();
-        let pinned = SuggestedMove::pinned(
-            &self.member,
-            group.size,
-            self.full.clone(),
-            group.eligible.clone(),
-        );
-        let steps = pinned.steps(self.view, preset, fields, &target, voters.first().copied());
-        let first = steps.first.map_or_else(String::new, |first| format!("{first}, then "));
-        let text = with_warning(steps.text, steps.warning.as_deref());
-        Remedy { commands: steps.commands, ..(first + &text).into() }
+        match data_is_spare(self.view, &self.group, &self.member.pod, &BTreeSet::new()) {
+            Ok(()) => self.relocation(None).advice().into(),
+            Err(blocker) => blocker.remedy().into(),
+        }
     }
 
-    /// How the database does without it, if enough members are left.
+    /// The steps that give it a new volume, if that is safe and helps.
+    pub(crate) fn replacement(&self, replay: &Replay<'_>) -> Result<Vec<Step>, Blocker> {
+        let pod = &self.member.pod;
+        replay.check(&self.relocation(None).steps())?;
+        // The operator selects the host of a member without claims.
+        if !pod.has_claims() {
+            return Ok(self.relocation(None).advice());
+        }
+
+        let nowhere = || Blocker::NoBetterPlace(pod.key.name.clone());
+        let (successor, view) =
+            replay.successor(&Progress::default(), pod, true).ok_or_else(nowhere)?;
+        let wanted: NodeSet = (self.group.eligible.iter())
+            .filter(|node| !self.full.contains(*node))
+            .filter(|node| is_known_place(&view, &replay.domains, self.member.node, *node))
+            .collect();
+        if let Some(destination) = Destination::find(replay, &successor, &view, &wanted) {
+            return Ok(self.relocation(Some(destination)).advice());
+        }
+        if let Some(volume) = missing_volume(&view, pod, &wanted).filter(|_| !wanted.is_empty()) {
+            return Ok(vec![Step::manual(volume), self.relocation(None).deferred()]);
+        }
+
+        // Any place is better than a volume that is gone.
+        if is_lost(self.view, pod) && !replay.feasible(&successor, &view).is_empty() {
+            return Ok(self.relocation(None).advice());
+        }
+        Err(nowhere())
+    }
+
+    fn relocation(&self, destination: Option<Destination>) -> Relocation<'_> {
+        let (to, closed) = destination.map(|found| (found.node, found.closed)).unzip();
+        Relocation {
+            view: self.view,
+            group: &self.group,
+            preset: self.remedies.preset(&self.group),
+            member: &self.member,
+            to,
+            new_volumes: true,
+            closed: closed.unwrap_or_default(),
+        }
+    }
+
+    /// How the database does without it, if enough members are left and all of them stay.
     pub fn run_only_placed(&self) -> Remedy {
-        let placed = self.group.placed;
-        let is_enough = self.group.rule.tolerance(placed) > 0;
-        if self.group.units.kind != UnitKind::Voters || !is_enough {
-            return Remedy::default();
+        let group = &self.group;
+        let placed = group.placed;
+        // A StatefulSet that shrinks removes its last pods, wherever the pending one is.
+        let stays = |member: &Member| {
+            member.pod.is_of("StatefulSet")
+                && ordinal(&member.pod.key.name).is_some_and(|ordinal| ordinal < placed)
+        };
+        let is_safe = group.units.kind == UnitKind::Voters
+            && group.rule.tolerance(placed) > 0
+            && group.pods.voters().all(stays)
+            && self.remedies.can_resize(group, placed);
+
+        if is_safe {
+            self.remedies.resized(group, &placed.to_string(), placed)
+        } else {
+            Remedy::default()
         }
-        let mut remedy = self.remedies.resized(&self.group, &placed.to_string(), placed);
-        let preset = self.remedies.preset(&self.group);
-        if preset.is_none_or(|preset| preset.custom_resource.is_none()) {
-            // Only operators tell the database.
-            remedy.text += ", after you have removed the other from the database";
-        }
-        remedy
     }
 }

@@ -7,6 +7,7 @@ use crate::groups::Preset;
 use crate::model::Str;
 use crate::placement::{DomainMembers, FailureDomains, GroupStanding, LevelStanding};
 use crate::snapshot::View;
+use crate::steps::Command;
 
 /// One level at which the domain of a member stops the database.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,10 +58,10 @@ fn text(
             format!("no placement helps with {}", words::levels(&level.key, level.domains)),
             remedies.feasible(group, &level.key, level.domains).text,
         ),
-        true => (
-            format!("no node of another {word} took the pod"),
-            format!("make room in another {word} and delete this pod, so that it is placed again"),
-        ),
+        true => (format!("no node of another {word} took the pod"), {
+            let plan = Command::quorate("plan").namespace(&group.key.namespace);
+            format!("make room in another {word}, and get the steps from {plan}")
+        }),
     };
     format!(
         "{} stops if {word} {} fails, which has {} ({}); {why}; to repair it: {remedy}",

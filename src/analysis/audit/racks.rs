@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::moves::SuggestedMove;
-use super::objects::{Target, changed};
+use super::objects::Target;
 use super::report::Remedy;
 use super::words;
 use crate::model::Str;
 use crate::placement::{GroupStanding, HOST, LevelDomains};
+use crate::steps::{Action, Command, Step};
 
 /// Fields with labels of nodes. There is no label for a group of hosts, so users add one.
 const NODE_LABELS: &str = "nodeAffinityLabels";
@@ -19,14 +19,12 @@ const RACK: &str = "rack";
 pub(super) fn keep_apart(
     group: &GroupStanding<'_>,
     level: &LevelDomains,
-    moves: &[SuggestedMove<'_>],
     field: &Str,
     target: &Target,
 ) -> Remedy {
     let mut racks: BTreeMap<&Str, BTreeSet<Str>> = BTreeMap::new();
     for member in group.voters() {
-        let is_moved = moves.iter().any(|one| one.member.pod.uid == member.pod.uid);
-        let domain = level.domain(member.node).filter(|_| !is_moved);
+        let domain = level.domain(member.node);
         if let (Some(rack), Some(domain)) = (&member.membership.rack, domain) {
             racks.entry(rack).or_default().insert(level.name(domain));
         }
@@ -36,16 +34,16 @@ pub(super) fn keep_apart(
     let places = places.collect::<Vec<_>>().join("; ");
     let mut text = format!(
         "give each rack {word}s of its own with {field} in the {target}, where its members are \
-         now: {places}"
+         then: {places}"
     );
     let mut commands = Vec::new();
     if level.key == *HOST && field.ends_with(NODE_LABELS) {
         text += &format!(". To do this, label the hosts, and enter {RACK}: NAME for each rack");
         commands.extend(racks.iter().map(|(rack, names)| {
-            let names = names.iter().map(|name| &**name).collect::<Vec<_>>().join(" ");
-            format!("kubectl label nodes {names} {RACK}={rack}")
+            Command::kubectl("label nodes").operands(names).operand(format_args!("{RACK}={rack}"))
         }));
     }
     commands.extend(target.edit());
-    Remedy { commands, ..changed(target, field, text, None, None) }
+    let step = Step::new(Action::Manual { hints: commands }, text);
+    Remedy { resource: Some(target.to_string()), field: Some(field.clone()), ..step.into() }
 }

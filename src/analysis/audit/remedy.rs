@@ -2,9 +2,9 @@
 
 use serde::Serialize;
 
-use super::field_change::FieldChange;
+use super::field_change::{FieldChange, Operation};
 use crate::model::Str;
-use crate::steps::{self, Step};
+use crate::steps::{self, Action, Command, Step};
 
 /// What to do about a finding.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -29,6 +29,42 @@ pub struct Remedy {
 }
 
 impl Remedy {
+    /// What to do, one thing after the other, and the number of commands before the next thing.
+    pub fn steps(&self) -> impl Iterator<Item = (&str, usize)> {
+        let whole = Some(self.text.as_str()).filter(|_| self.steps.is_empty());
+        let ends = self.starts.iter().copied().chain(std::iter::repeat(self.commands.len()));
+        self.steps.iter().map(|step| step.text.as_str()).chain(whole).zip(ends)
+    }
+
+    /// The same remedy with another sentence for its first step.
+    pub(super) fn reworded(self, reword: impl FnOnce(&str) -> String) -> Self {
+        let mut steps = self.steps.clone();
+        if let Some(step) = steps.first_mut() {
+            step.text = reword(&step.text);
+        }
+        self.with_steps(steps)
+    }
+
+    /// The same remedy with the JSON Patch that the API server has checked. `change` belongs to
+    /// the last step that patches something.
+    pub(crate) fn with_patch(self, patch: &[Operation]) -> Self {
+        let is_last =
+            |step: &&mut Step| step.is_manual() || matches!(step.action, Action::Patch { .. });
+        let mut steps = self.steps.clone();
+        let step =
+            steps.iter_mut().rfind(is_last).filter(|step| !step.is_manual() && !patch.is_empty());
+        let (Some(step), Some(change)) = (step, &self.change) else { return self };
+
+        step.commands = vec![
+            Command::kubectl("patch")
+                .namespace(&change.namespace)
+                .resource(&change.group, &change.kind, &change.name)
+                .flag("--type", "json")
+                .flag("--patch", serde_json::json!(patch)),
+        ];
+        self.with_steps(steps)
+    }
+
     /// The same remedy with other steps.
     pub(crate) fn with_steps(self, steps: Vec<Step>) -> Self {
         let starts = (1..steps.len())

@@ -321,6 +321,12 @@ impl Finding {
 }
 
 impl AuditReport {
+    /// Points all commands at one cluster.
+    pub(crate) fn connect(&mut self, flags: &[String]) {
+        let accepted = self.accepted.iter_mut().map(|accepted| &mut accepted.finding);
+        self.findings.iter_mut().chain(accepted).for_each(|finding| finding.remedy.connect(flags));
+    }
+
     /// Whether a finding says that one domain takes a quorum.
     pub fn is_any_lost_by_one_domain(&self) -> bool {
         self.findings.iter().any(|finding| finding.takes_quorum)

@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
-use super::objects::{Target, changed};
+use super::objects::{Target, changed, nested};
 use super::report::Remedy;
 use crate::api::PodSpec;
 use crate::model::{CollectSorted, LabelSelector, Labels, Selector, Str, compile_optional};
+use crate::steps::{Action, Step};
 
 /// Where a StatefulSet has the spec of its pods.
 const STATEFUL_SET_POD: &str = "spec.template.spec";
@@ -17,14 +18,14 @@ const SPREAD: &str = "topologySpreadConstraints";
 
 /// Makes the rule with this selector keep the members apart: one of them has its `own` labels, and
 /// they all share some. Without a field, users have to find it themselves. `note` is what to know
-/// about a change of the object.
+/// about a change of the object. Also returns the change of the members' spec.
 pub(super) fn correct(
     spec: Option<&PodSpec>,
     wrong: &Selector,
     [own, labels]: [&Labels; 2],
     target: &Target,
     note: &str,
-) -> Remedy {
+) -> (Remedy, Option<Value>) {
     // An empty selector would match all pods of the namespace.
     let spec = spec.filter(|_| !labels.is_empty());
     let corrected = spec.and_then(|spec| corrected(spec, wrong, labels));
@@ -38,15 +39,13 @@ pub(super) fn correct(
     };
     let text = format!("correct the {rule} in the {target}{note}: {why}");
     let Some((field, value)) = corrected.filter(|_| target.is_stateful_set()) else {
-        let commands = target.edit().into_iter().collect();
-        return Remedy { resource: Some(target.to_string()), commands, ..text.into() };
+        let step = Step::new(Action::Manual { hints: target.edit().into_iter().collect() }, text);
+        return (Remedy { resource: Some(target.to_string()), ..step.into() }, None);
     };
+    let patch = nested(field, &value);
     let field: Str = format!("{STATEFUL_SET_POD}.{field}").into();
     let command = target.patch(&field, &value);
-    let mut remedy = changed(target, &field, text, command, Some(value));
-    let wait = "wait until all members have restarted, each on another node";
-    remedy.then(wait, target.await_restarts());
-    remedy
+    (changed(target, &field, text, command, Some(value)), Some(patch))
 }
 
 /// Which label a selector demands that the members do not have.

@@ -16,10 +16,11 @@ const STATEFUL_SET_REPLICAS: &str = "spec.replicas";
 
 impl Remedy {
     /// Says which of several options the command is.
-    pub(super) fn naming_command(mut self) -> Self {
+    pub(super) fn naming_command(self) -> Self {
         let values = self.change.as_ref().map_or(&[][..], |change| &change.values);
         if let ([(field, value)], [_]) = (values, self.commands.as_slice()) {
-            self.text += &format!(". The command sets {field} to {value}");
+            let note = format!(". The command sets {field} to {value}");
+            return self.reworded(|text| format!("{text}{note}"));
         }
         self
     }
@@ -77,9 +78,7 @@ impl Remedies<'_> {
         let sizes = self.fitting_sizes(group, domains);
         let Some(most) = sizes.last() else { return nodes.into() };
         let run: Vec<String> = sizes.iter().map(ToString::to_string).collect();
-        let mut remedy = self.resized(group, &run.join(" or "), *most);
-        remedy.text = format!("{nodes}, or {}", remedy.text);
-        remedy
+        self.resized(group, &run.join(" or "), *most).reworded(|text| format!("{nodes}, or {text}"))
     }
 
     /// The sizes next to its own with which the group would survive the loss of any one domain.
@@ -91,7 +90,7 @@ impl Remedies<'_> {
             return Vec::new();
         }
         let fits = |size: &u32| size.div_ceil(domains) <= rule.tolerance(*size);
-        let below = size.checked_sub(1).filter(|size| *size > 1);
+        let below = size.checked_sub(1).filter(|size| *size > 1 && self.can_resize(group, *size));
         below.into_iter().chain([size + 1]).filter(fits).collect()
     }
 
@@ -143,22 +142,43 @@ impl Remedies<'_> {
         };
         let Some(group) = group else { return own() };
         let GroupObject { fields, target, .. } = self.object(group);
-        let mut remedy = match group.size {
-            1 => self.resized(group, "2", 2),
-            _ => Remedy::default(),
-        };
+        let more = (group.size == 1).then(|| self.tolerate(group));
         let Some(owned) = &fields.budget else {
-            return if remedy.text.is_empty() { own() } else { remedy };
+            // More members alone would leave the budget as it is.
+            let Some(more) = more else { return own() };
+            return own().reworded(|text| {
+                format!(
+                    "{text}. The database is then down during a drain, unless you {}",
+                    more.text
+                )
+            });
         };
         let setting = owned.setting.as_ref().map(|setting| {
             let value = setting.value.clone().unwrap_or(Value::Null);
             format!("set {} to {value} in the {target}", setting.field)
         });
-        for text in setting.into_iter().chain(owned.how.as_ref().map(ToString::to_string)) {
-            let joint = if remedy.text.is_empty() { "" } else { ", or " };
-            remedy.text += &format!("{joint}{text}");
+        let options = more.iter().map(|more| more.text.clone()).chain(setting);
+        let options: Vec<String> =
+            options.chain(owned.how.as_ref().map(ToString::to_string)).collect();
+        match more {
+            Some(more) => more.reworded(|_| options.join(", or ")).naming_command(),
+            None if options.is_empty() => Remedy::default(),
+            None => options.join(", or ").into(),
         }
-        remedy.naming_command()
+    }
+
+    /// Whether one field can set the number of members: the operator moves the data, all copies
+    /// keep a place, and every member that stays is up.
+    pub(super) fn can_resize(&self, group: &GroupStanding<'_>, size: u32) -> bool {
+        let GroupObject { fields, target, .. } = self.object(group);
+        let copies = if let Rule::Copies { factor, .. } = group.rule { factor } else { 1 };
+
+        fields.resizes
+            && !target.is_stateful_set()
+            && size >= copies.min(group.size)
+            && group.placed >= size.min(group.size)
+            && group.availability.down.is_empty()
+            && group.serves().is_yes()
     }
 
     /// Another number of members: `sizes` says which would do, `size` is the one of the command.
@@ -170,6 +190,14 @@ impl Remedies<'_> {
             None if target.is_stateful_set() => (STATEFUL_SET_REPLICAS.into(), String::new()),
             None => return Remedy { resource: Some(target.to_string()), ..text.into() },
         };
+        if !self.can_resize(group, size) {
+            let text = format!(
+                "{text} ({field} in the {target}){note}. Add them while all members are ready, as \
+                 the documentation of the database describes"
+            );
+            return changed(&target, &field, text, None, None);
+        }
+
         // Several objects share the members, or the field leaves some out.
         let preset = self.preset(group);
         let is_changed =

@@ -33,8 +33,9 @@ pub(super) struct RemainingWork {
 impl<'d> Crowding<'d> {
     pub(super) fn of(group: &GroupStanding<'_>, domains: &'d FailureDomains) -> Self {
         let limit = group.units.tolerance;
-        // Members that are missing have to come back first: then the database can lose more.
-        if !group.is_tolerant() || group.placed < group.size {
+        // Members that are missing or down have to come back first: then the database can lose more.
+        if !group.is_tolerant() || group.placed < group.size || !group.availability.down.is_empty()
+        {
             return Self { levels: Vec::new(), declared: Vec::new() };
         }
         let levels = group.spread_levels().filter_map(|standing| {
@@ -97,10 +98,10 @@ impl RemainingWork {
 /// The domains that would stop a database now, each with its level. Databases that can never lose a
 /// member do not count, nor do those that are down, nor levels with a single domain.
 pub(super) fn stopping<'g>(group: &'g GroupStanding<'_>) -> Vec<(&'g str, &'g str)> {
-    if !group.is_tolerant() || group.units.placed() < group.needed() {
+    if !group.is_tolerant() || group.is_down() {
         return Vec::new();
     }
-    let levels = group.spread_levels();
+    let levels = group.stopping_levels();
     let levels =
         levels.flat_map(|level| level.lost_by.iter().map(|domain| (&*level.key, &**domain)));
     levels.chain(group.lost_by_declared.iter().map(|domain| ("", &**domain))).collect()

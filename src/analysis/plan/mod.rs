@@ -17,6 +17,7 @@ pub use self::steering::Schedulers;
 
 use self::planner::Planner;
 use self::report::PlanWriter;
+use crate::analysis::safety::Replay;
 use crate::api;
 use crate::groups::Preset;
 use crate::placement::{ClusterStanding, FailureDomains, Topology};
@@ -42,12 +43,14 @@ pub struct PlanQuestion<'a> {
 pub fn plan(question: &PlanQuestion<'_>, copy: &mut Snapshot) -> Plan {
     let domains = FailureDomains::of(question.view, question.topology);
     let today = ClusterStanding::of_namespace(question.view, &domains, question.namespace).groups;
-    let mut planner = Planner::new(question, &domains, copy);
+    let filters = question.schedulers.kube_scheduler;
+    let replay = Replay::new(question.view, filters, question.pods).with_domains(&domains);
+    let mut planner = Planner::new(question, &replay, copy);
     planner.repair_all(&today);
     let blocked: BTreeMap<_, _> = planner.obstacles();
     let moves = planner.into_moves();
     let view = copy.view();
     let afterwards = ClusterStanding::of_namespace(&view, &domains, question.namespace).groups;
-    let writer = PlanWriter { question, domains: &domains, today: &today };
+    let writer = PlanWriter { question, replay: &replay, today: &today };
     writer.plan(&moves, &view, &afterwards, &blocked)
 }

@@ -7,9 +7,11 @@ use rustc_hash::FxHashMap;
 
 use super::PlanQuestion;
 use super::crowding::Crowding;
-use super::obstacles::Obstacle;
+use super::obstacles::obstacle;
 use super::search::{MoveSearch, MoveStep};
 use super::trial::Trial;
+use crate::analysis::audit::Obstacle;
+use crate::analysis::safety::Replay;
 use crate::groups::GroupKey;
 use crate::model::{CollectSorted, OrderBy, Str};
 use crate::placement::{FailureDomains, GroupStanding};
@@ -41,7 +43,7 @@ pub(super) struct Moved {
 
 pub(super) struct Planner<'s, 'a> {
     question: &'s PlanQuestion<'a>,
-    domains: &'s FailureDomains,
+    replay: &'s Replay<'s>,
     trial: Trial<'s>,
     moves: Vec<Moved>,
     /// The databases that are crowded, those that share members together.
@@ -55,11 +57,11 @@ type Cost = (usize, usize, usize, usize);
 impl<'s, 'a> Planner<'s, 'a> {
     pub(super) fn new(
         question: &'s PlanQuestion<'a>,
-        domains: &'s FailureDomains,
+        replay: &'s Replay<'s>,
         copy: &'s mut Snapshot,
     ) -> Self {
         let trial = Trial::new(copy, question.pods);
-        Self { question, domains, trial, moves: Vec::new(), crowded: Vec::new() }
+        Self { question, replay, trial, moves: Vec::new(), crowded: Vec::new() }
     }
 
     pub(super) fn into_moves(self) -> Vec<Moved> {
@@ -68,7 +70,7 @@ impl<'s, 'a> Planner<'s, 'a> {
 
     /// Moves members until no domain is crowded that need not be.
     pub(super) fn repair_all(&mut self, today: &[GroupStanding<'_>]) {
-        self.crowded = together(today, self.domains);
+        self.crowded = together(today, &self.replay.domains);
         let mut order: Vec<usize> = (0..self.crowded.len()).collect();
         let mut best: Option<(Cost, Vec<Moved>)> = None;
         for _ in 0..ORDERS_MAX {
@@ -97,8 +99,7 @@ impl<'s, 'a> Planner<'s, 'a> {
     pub(super) fn obstacles(&mut self) -> BTreeMap<GroupKey, Obstacle> {
         let keys: BTreeSet<GroupKey> = self.crowded.iter().flatten().cloned().collect_sorted();
         let found = keys.into_iter().filter_map(|key| {
-            let schedulers = &self.question.schedulers;
-            let found = Obstacle::of(&mut self.trial, self.domains, schedulers, &key)?;
+            let found = obstacle(&mut self.trial, self.replay, &key)?;
             Some((key, found))
         });
         found.collect_sorted()
@@ -144,8 +145,8 @@ impl<'s, 'a> Planner<'s, 'a> {
             is_primary_moved: false,
             tries_left: (TRIES_MAX / nodes.max(1)).max(TRIES_MIN),
             trial: &mut self.trial,
-            domains: self.domains,
-            filters: self.question.schedulers.kube_scheduler,
+            domains: &self.replay.domains,
+            replay: self.replay,
             groups,
         }
     }

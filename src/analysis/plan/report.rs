@@ -6,21 +6,17 @@ use serde::Serialize;
 
 use super::PlanQuestion;
 use super::crowding::stopping;
-use super::obstacles::Obstacle;
 use super::planner::Moved;
-use crate::analysis::audit::{self, Finding, Relocations, with_warning};
+use crate::analysis::audit::{self, Finding, Obstacle, Relocation, Relocations};
+use crate::analysis::safety::{Progress, Replay};
 use crate::groups::GroupKey;
 use crate::model::{CollectSorted, Str};
-use crate::placement::{FailureDomains, GroupStanding};
-use crate::snapshot::volumes::ClaimInfo;
-use crate::snapshot::{Member, View};
+use crate::placement::GroupStanding;
+use crate::snapshot::View;
+use crate::steps::{self, Step};
 
 /// The name of this JSON schema.
 const SCHEMA: &str = "quorate.dev/plan/v1";
-
-/// What to say instead of commands if a dump lacks the volumes of a member.
-const UNKNOWN_VOLUMES: &str = "the dump does not show whether its volumes can be used there. Add \
-                               PersistentVolumeClaims and PersistentVolumes to get the commands";
 
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -74,6 +70,7 @@ pub struct Move {
     /// What to do, in a sentence.
     pub text: String,
     pub commands: Vec<String>,
+    pub steps: Vec<Step>,
     /// Whether the commands wait until the member is ready again.
     pub waits: bool,
     /// What has to be true before the next move, to be read after `when`.
@@ -92,13 +89,26 @@ pub struct Remaining {
     /// What helps, if it is known.
     pub remedy: String,
     pub commands: Vec<String>,
+    pub steps: Vec<Step>,
 }
 
 /// Puts a plan into words.
 pub(super) struct PlanWriter<'s, 'a> {
     pub question: &'s PlanQuestion<'a>,
-    pub domains: &'s FailureDomains,
+    pub replay: &'s Replay<'a>,
     pub today: &'s [GroupStanding<'a>],
+}
+
+impl Plan {
+    /// Points all commands at one cluster.
+    pub(crate) fn connect(&mut self, flags: &[String]) {
+        let moves = self.moves.iter_mut().map(|moved| (&mut moved.steps, &mut moved.commands));
+        let remaining = self.remaining.iter_mut().map(|left| (&mut left.steps, &mut left.commands));
+        for (advice, commands) in moves.chain(remaining) {
+            steps::connect(advice, flags);
+            *commands = steps::lines(advice);
+        }
+    }
 }
 
 impl Failures {
@@ -132,42 +142,67 @@ impl PlanWriter<'_, '_> {
     }
 
     fn moves(&self, moves: &[Moved]) -> Vec<Move> {
-        let question = self.question;
-        let relocations = Relocations::new(question.view, question.presets, question.pods);
-        let leaving: BTreeSet<&Str> = moves.iter().map(|one| &one.uid).collect_sorted();
         let groups: BTreeMap<&GroupKey, &GroupStanding<'_>> =
             self.today.iter().map(|group| (&group.key, group)).collect_sorted();
-        let moves = moves.iter().filter_map(|one| {
-            let groups = one.groups.iter().filter_map(|key| groups.get(key).copied());
-            let of_member = groups.filter(|group| group.pods.members.contains_key(&one.uid));
+        // How far commands get each set of databases; none once a person has taken over.
+        let mut progress: BTreeMap<&[GroupKey], Option<Progress>> = BTreeMap::new();
+        // The nodes that are as in the plan only after a person has moved a member off them.
+        let mut unsettled = BTreeSet::new();
+
+        let moves = moves.iter().filter_map(|moved| {
+            let groups = moved.groups.iter().filter_map(|key| groups.get(key).copied());
+            let of_member = groups.filter(|group| group.pods.members.contains_key(&moved.uid));
             // Of several groups, the one that a failure stops is the reason.
             let group = of_member.max_by_key(|group| stopping(group).len())?;
-            Some(self.one_move(&relocations, one, group, &leaving))
+
+            let progress = progress.entry(&moved.groups).or_insert(Some(Progress::default()));
+            progress
+                .take_if(|so_far| unsettled.contains(&moved.to) && !self.fits_today(so_far, moved));
+            let found = self.one_move(moved, group, progress);
+            if progress.is_none() {
+                unsettled.insert(moved.from);
+            }
+            Some(found)
         });
         moves.collect()
     }
 
+    /// Whether a member has its room without the moves of other databases.
+    fn fits_today(&self, progress: &Progress, moved: &Moved) -> bool {
+        let pod = self.question.view.snapshot().pod(&moved.uid);
+        pod.and_then(|pod| self.replay.successor(progress, pod, moved.new_volumes))
+            .is_some_and(|(pod, view)| self.replay.framework.fits(&pod, &view, moved.to))
+    }
+
     fn one_move(
         &self,
-        relocations: &Relocations<'_>,
         moved: &Moved,
         group: &GroupStanding<'_>,
-        leaving: &BTreeSet<&Str>,
+        progress: &mut Option<Progress>,
     ) -> Move {
+        let view = self.question.view;
+        let name = |node| view.nodes().name(node).clone();
         let member = &group.pods.members[&moved.uid];
-        let voters = group.voters();
-        let stays = |other: &&&Member| !leaving.contains(&other.pod.uid);
-        let other = voters.iter().find(stays).copied();
-        let steps = relocations.steps(group, member, moved.new_volumes, other);
-        let is_held = !moved.cordoned.is_empty();
-        let hold = is_held.then(|| relocations.hold(group, member, &moved.cordoned));
-        let (start, end) = hold.map(|hold| (hold.start.command, hold.end.command)).unzip();
-        let waits = !steps.awaited.is_empty();
-        let commands = start.into_iter().chain(steps.commands).chain(steps.awaited);
-        let commands = commands.chain(steps.afterwards);
-        let commands: Vec<String> = commands.chain(end).collect();
-        let unknown_volumes = self.has_unknown_volumes(member);
-        let name = |node| self.question.view.nodes().name(node).clone();
+        let relocation = Relocation {
+            view,
+            group,
+            preset: self.question.presets.iter().find(|preset| preset.name == group.key.preset),
+            member,
+            to: Some(name(moved.to)),
+            new_volumes: moved.new_volumes,
+            closed: moved.cordoned.clone(),
+        };
+
+        let steps =
+            match progress.take().map(|so_far| self.replay.run(&so_far, &relocation.steps())) {
+                Some(Ok(after)) => {
+                    *progress = relocation.is_automatic().then_some(after);
+                    relocation.advice()
+                }
+                Some(Err(blocker)) => vec![Obstacle::from(blocker).into_step()],
+                None => vec![relocation.deferred()],
+            };
+
         Move {
             namespace: member.pod.key.namespace.clone(),
             pod: member.pod.key.name.clone(),
@@ -175,23 +210,14 @@ impl PlanWriter<'_, '_> {
             to: name(moved.to),
             database: group.key.to_string(),
             pinned: moved.new_volumes,
+            unknown_volumes: relocation.has_unknown_volumes(),
             cordoned: moved.cordoned.clone(),
-            text: match unknown_volumes {
-                true => UNKNOWN_VOLUMES.to_owned(),
-                false => with_warning(steps.text, steps.warning.as_deref()),
-            },
-            commands: if unknown_volumes { Vec::new() } else { commands },
-            unknown_volumes,
-            waits,
-            until: steps.until,
+            text: relocation.text(),
+            commands: steps::lines(&steps),
+            waits: !steps.iter().any(Step::is_manual),
+            steps,
+            until: relocation.until(),
         }
-    }
-
-    /// Whether a dump lacks a claim of the member, or its volume.
-    fn has_unknown_volumes(&self, member: &Member) -> bool {
-        let volumes = self.question.view.volumes().shown();
-        let is_known = |claim: &ClaimInfo| volumes.volume(&claim.volume).is_some();
-        !volumes.claims_of(&member.pod).all(|claim| claim.is_some_and(is_known))
     }
 
     fn remaining(
@@ -217,7 +243,7 @@ impl PlanWriter<'_, '_> {
             lost: &[],
             seed: 0,
         };
-        let findings = audit::findings_about(&question, self.domains, &left);
+        let findings = audit::findings_about(&question, &self.replay.domains, &left);
         let remaining = left.iter().map(|group| {
             let name = group.key.to_string();
             let finding = findings.iter().find(|one| one.group.as_ref() == Some(&name));
@@ -233,20 +259,21 @@ fn remaining(
     finding: Option<&Finding>,
     blocked: Option<&Obstacle>,
 ) -> Remaining {
-    let domains = stopping_names(group);
-    if let Some(Obstacle { because, remedy }) = blocked {
-        let remedy = remedy.as_deref().unwrap_or("remove this obstacle");
-        let remedy = format!("{remedy}. Then run quorate plan again");
-        let because = because.clone();
-        return Remaining { database, domains, because, remedy, commands: Vec::new() };
-    }
-    let remedy = finding.map(|finding| finding.remedy.clone()).unwrap_or_default();
+    let (because, steps) = match (blocked, finding) {
+        (Some(Obstacle { because, remedy }), _) => {
+            let text = format!("{}. Then run quorate plan again", remedy.text);
+            (because.clone(), vec![Step { text, ..remedy.clone() }])
+        }
+        (None, Some(finding)) => (finding.text.clone(), finding.remedy.steps.clone()),
+        (None, None) => Default::default(),
+    };
     Remaining {
         database,
-        domains,
-        because: finding.map(|finding| finding.text.clone()).unwrap_or_default(),
-        remedy: remedy.text,
-        commands: remedy.commands,
+        domains: stopping_names(group),
+        because,
+        remedy: steps::summary(&steps),
+        commands: steps::lines(&steps),
+        steps,
     }
 }
 

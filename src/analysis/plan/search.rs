@@ -7,11 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::crowding::{Crowding, RemainingWork, stopping};
 use super::trial::Trial;
-use crate::framework::Framework;
+use crate::analysis::safety::{Progress, Replay, is_known_place};
 use crate::groups::GroupKey;
 use crate::model::{CollectSorted, OrderBy, Str};
 use crate::placement::{FailureDomains, GroupStanding};
-use crate::snapshot::{Domain, NodeIndex, PodInfo, View};
+use crate::snapshot::{Domain, NodeIndex};
 
 /// If something is in the way of the shortest plan, one that is longer by so many moves may do.
 const DETOUR_MAX: u32 = 2;
@@ -31,8 +31,8 @@ pub(super) struct MoveStep {
 pub(super) struct MoveSearch<'s, 'a> {
     pub trial: &'s mut Trial<'a>,
     pub domains: &'s FailureDomains,
-    /// Whose filters say where a pod can go.
-    pub filters: &'s Framework,
+    /// Knows where a pod can go, and whether it may leave.
+    pub replay: &'s Replay<'a>,
     pub groups: &'s [GroupKey],
     /// Members that have moved already. Nobody wants to move one twice.
     pub moved: BTreeSet<Str>,
@@ -180,7 +180,8 @@ impl MoveSearch<'_, '_> {
                 if !crowding.contains(member.node)
                     || self.moved.contains(uid)
                     || (self.is_primary_moved && !is_primary)
-                    || !is_movable(&member.pod, &view, self.domains)
+                    || member.pod.is_of("Job")
+                    || !self.may_move(uid, false)
                 {
                     continue;
                 }
@@ -202,11 +203,15 @@ impl MoveSearch<'_, '_> {
         let mut choices = Vec::new();
         let mut known = BTreeSet::new();
         for new_volumes in [false, true].into_iter().take(1 + usize::from(new_volumes)) {
+            if new_volumes && !self.may_move(uid, true) {
+                break;
+            }
             let Some(evicted) = self.trial.evict(uid, new_volumes) else { break };
             known.insert(evicted.from);
             let has_volumes = evicted.pod.has_claims();
-            let feasible = self.filters.filter(&evicted.pod, &self.trial.view());
-            let feasible = feasible.map(|filtered| filtered.feasible).unwrap_or_default();
+            let view = self.trial.view();
+            let mut feasible = self.replay.feasible(&evicted.pod, &view);
+            feasible.retain(|node| is_known_place(&view, self.domains, evicted.from, *node));
             let others = feasible.into_iter().filter(|node| known.insert(*node));
             for nodes in self.alike(others) {
                 self.trial.place(&evicted, nodes[0]);
@@ -247,17 +252,10 @@ impl MoveSearch<'_, '_> {
         nodes.for_each(|node| alike.entry(surroundings(node)).or_default().push(node));
         alike.into_values().collect()
     }
-}
 
-/// Whether a pod comes back elsewhere after an eviction, and no database stops until then.
-fn is_movable(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains) -> bool {
-    let owner = pod.template.owner.as_ref();
-    let stays = owner.is_some_and(|owner| matches!(&*owner.kind, "DaemonSet" | "Node" | "Job"));
-    let memberships = view.memberships(pod);
-    let mut voting = memberships.iter().filter(|membership| membership.voter);
-    !stays
-        && voting.all(|membership| {
-            let group = GroupStanding::of(view, domains, &membership.key);
-            group.is_none_or(|group| group.tolerance > 0)
-        })
+    /// Asks about the cluster of today: each move ends with all members ready again.
+    fn may_move(&self, uid: &str, new_volumes: bool) -> bool {
+        let pod = self.replay.view.snapshot().pod(uid);
+        pod.is_some_and(|pod| self.replay.may_move(&Progress::default(), pod, new_volumes).is_ok())
+    }
 }

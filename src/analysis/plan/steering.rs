@@ -3,13 +3,11 @@
 use std::collections::BTreeSet;
 
 use super::trial::{Evicted, Trial};
+use crate::analysis::audit::CLOSED_MAX;
 use crate::framework::{Framework, Keep};
 use crate::model::Str;
 use crate::scheduler::cycle::{best, highest};
 use crate::snapshot::{NodeIndex, PodInfo};
-
-/// A plan that cordons more nodes for one pod would disturb others.
-const CORDONED_MAX: usize = 10;
 
 /// The schedulers of the cluster.
 #[derive(Clone, Copy)]
@@ -49,7 +47,7 @@ impl<'a> Schedulers<'a> {
             let favourites = favourites(scheduler, trial, &evicted.pod).unwrap_or_default();
             let others = favourites.iter().filter(|node| !wanted.contains(node));
             let others: Vec<NodeIndex> = others.copied().collect();
-            if favourites.is_empty() || cordoned.len() + others.len() > CORDONED_MAX {
+            if favourites.is_empty() || cordoned.len() + others.len() > CLOSED_MAX {
                 break None;
             }
             if others.is_empty() {

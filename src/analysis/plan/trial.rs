@@ -135,12 +135,7 @@ impl<'a> Trial<'a> {
         let claim = volumes.claim(key)?.clone();
         volumes.class(&claim.class).filter(|class| class.waits_for_consumer)?;
         let volume = volumes.remove_volume(&claim.volume);
-        volumes.set_claim(ClaimInfo {
-            volume: Str::default(),
-            bind_completed: false,
-            selected_node: None,
-            ..(*claim).clone()
-        });
+        volumes.set_claim(claim.created_again());
         Some((claim, volume))
     }
 

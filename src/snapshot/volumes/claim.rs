@@ -71,6 +71,18 @@ impl ClaimInfo {
         !self.volume.is_empty() && self.bind_completed
     }
 
+    /// The claim that a controller creates in place of this one.
+    pub(crate) fn created_again(&self) -> Self {
+        Self {
+            volume: Str::default(),
+            bind_completed: false,
+            lost: false,
+            terminating: false,
+            selected_node: None,
+            ..self.clone()
+        }
+    }
+
     /// What tells the member of a database that the claim is for.
     pub fn claimed(&self) -> Claimed<'_> {
         Claimed {

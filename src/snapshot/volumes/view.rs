@@ -19,6 +19,8 @@ pub struct VolumesView<'a> {
     removed: &'a BTreeSet<Str>,
     /// Decisions of pods that are supposed to be on their way.
     added: &'a BTreeMap<Str, Vec<ClaimDecision>>,
+    /// Claims that are supposed to be new.
+    new_claims: &'a [Arc<ClaimInfo>],
 }
 
 impl<'a> VolumesView<'a> {
@@ -26,8 +28,9 @@ impl<'a> VolumesView<'a> {
         volumes: &'a Volumes,
         removed: &'a BTreeSet<Str>,
         added: &'a BTreeMap<Str, Vec<ClaimDecision>>,
+        new_claims: &'a [Arc<ClaimInfo>],
     ) -> Self {
-        Self { volumes, removed, added }
+        Self { volumes, removed, added, new_claims }
     }
 
     /// Storage without what only this view supposes.
@@ -36,7 +39,7 @@ impl<'a> VolumesView<'a> {
     }
 
     pub fn claim(&self, key: &PodKey) -> Option<&'a Arc<ClaimInfo>> {
-        self.volumes.claim(key)
+        self.new_claims.iter().find(|claim| claim.key == *key).or_else(|| self.volumes.claim(key))
     }
 
     /// The node for which the volume of a claim is made, or is to be made.
@@ -50,7 +53,8 @@ impl<'a> VolumesView<'a> {
 
     /// The volumes that are set aside for a claim: by the API server, or by a decision.
     pub fn set_aside_for(&self, claim: &'a ClaimInfo) -> BTreeMap<&'a Str, &'a Arc<VolumeInfo>> {
-        let shown = self.volumes.claimed.get(&claim.key).into_iter().flatten();
+        let is_new = self.new_claims.iter().any(|new| new.key == claim.key);
+        let shown = self.volumes.claimed.get(&claim.key).filter(|_| !is_new).into_iter().flatten();
         let decided = self.decided(&claim.key).filter_map(|decision| match decision {
             ClaimDecision::Bind { volume, .. } => Some(volume),
             ClaimDecision::Provision { .. } => None,

@@ -86,6 +86,13 @@ impl VolumeInfo {
         })
     }
 
+    /// Whether it is tied to one machine. Drivers have labels of their own for that.
+    pub(crate) fn is_local(&self) -> bool {
+        let label = self.affinity.as_ref().and_then(|terms| terms.demanded_label());
+        let word = label.and_then(|(key, _)| key.rsplit('/').next());
+        matches!(word, Some("hostname" | "node" | "nodename"))
+    }
+
     /// Whether a node with these labels reaches the volume. Terms that cannot be read reach none.
     pub fn is_reached_from(&self, labels: &Labels) -> bool {
         self.affinity.as_ref().is_none_or(|terms| terms.matches("", labels).unwrap_or(false))

@@ -1,0 +1,76 @@
+//! Turns the command lines of presets into commands for one member.
+
+use super::objects::Target;
+use crate::groups::PLACEHOLDERS;
+use crate::snapshot::Member;
+use crate::steps::Command;
+
+/// The values for the placeholders of `docs/preset-files.md`.
+#[derive(Clone, Copy)]
+pub(super) struct Placeholders<'a> {
+    pub member: &'a Member,
+    pub target: &'a Target,
+    /// A member that stays.
+    pub other: Option<&'a Member>,
+    pub size: u32,
+}
+
+impl Placeholders<'_> {
+    /// The line is split into words before it is filled, so no value can add a word. None unless
+    /// it is `kubectl …` or `echo TEXT | kubectl …`.
+    pub(super) fn command(&self, line: &str) -> Option<Command> {
+        let words = shlex::split(line)?;
+        let words: Vec<&str> = words.iter().map(String::as_str).collect();
+        let (mut command, arguments) = match words.as_slice() {
+            ["kubectl", rest @ ..] => (Command::kubectl(""), rest),
+            ["echo", text, "|", "kubectl", rest @ ..] => {
+                (Command::kubectl("").stdin(self.fill(text)), rest)
+            }
+            _ => return None,
+        };
+
+        for word in arguments {
+            command = match *word {
+                "$claims" => command
+                    .operands(self.member.pod.named_claims().map(|name| format!("pvc/{name}"))),
+                "$object" | "$pod" | "$other" | "$member" => command.operand(self.fill(word)),
+                _ => command.args([self.fill(word)]),
+            };
+        }
+        Some(command)
+    }
+
+    /// Fills a word in one pass, so that a value is never searched for placeholders.
+    fn fill(&self, word: &str) -> String {
+        let is_json = word.starts_with('{');
+        let mut parts = word.split('$');
+        let mut filled = parts.next().unwrap_or_default().to_owned();
+
+        for part in parts {
+            let found =
+                PLACEHOLDERS.iter().find_map(|name| Some((name, part.strip_prefix(&name[1..])?)));
+            let Some((name, rest)) = found else {
+                filled += &format!("${part}");
+                continue;
+            };
+            let value = self.value(name);
+            filled +=
+                &if is_json { value.replace('\\', r"\\").replace('"', "\\\"") } else { value };
+            filled += rest;
+        }
+        filled
+    }
+
+    fn value(&self, placeholder: &str) -> String {
+        let pod = &self.member.pod.key;
+        match placeholder {
+            "$namespace" => pod.namespace.to_string(),
+            "$object" => self.target.name().to_string(),
+            "$pod" => pod.name.to_string(),
+            "$member" => self.member.membership.member.to_string(),
+            "$other" => self.other.map(|other| other.pod.key.name.to_string()).unwrap_or_default(),
+            "$size" => self.size.to_string(),
+            _ => String::new(),
+        }
+    }
+}

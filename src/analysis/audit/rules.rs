@@ -1,0 +1,283 @@
+//! The rules that keep the members of a database apart when they restart.
+
+use serde_json::{Value, json};
+
+use super::charts::Chart;
+use super::objects::{Target, changed, command};
+use super::remedies::{OURS, Remedies};
+use super::remedy::Remedy;
+use super::{selectors, words};
+use crate::api;
+use crate::groups::{PresetRemedy, Setting};
+use crate::model::{Labels, Selector, Str, compile_optional};
+use crate::placement::GroupStanding;
+use crate::snapshot::Member;
+use crate::steps::{Action, Step};
+
+/// The fields of StatefulSets that nothing else manages.
+const STATEFUL_SET_SCHEDULER: &str = "spec.template.spec.schedulerName";
+const STATEFUL_SET_SPREAD: &str = "spec.template.spec.topologySpreadConstraints";
+
+/// The list of preferred terms in an anti-affinity.
+const PREFERRED: &str = "preferredDuringSchedulingIgnoredDuringExecution";
+
+/// Labels that each pod of a StatefulSet or Deployment has for itself, or for a time.
+const OWN_LABELS: &[&str] = &[
+    "apps.kubernetes.io/pod-index",
+    "controller-revision-hash",
+    "pod-template-hash",
+    "statefulset.kubernetes.io/pod-name",
+];
+
+/// A change of the members' pod template.
+pub(super) struct RuleChange {
+    pub remedy: Remedy,
+    /// Whether a member stays pending rather than break the rule.
+    pub is_hard: bool,
+    /// Whether it mends a rule that the user has written.
+    pub is_correction: bool,
+}
+
+/// How the pods of a group ask to be kept apart over a level.
+enum DeclaredSpread {
+    Nothing,
+    /// A scheduler may ignore it.
+    Preferred,
+    Required,
+    /// Its selector matches no other member.
+    SelectsNone(Selector),
+}
+
+impl Remedies<'_> {
+    /// The changes after which schedulers keep the members apart over a level, the mildest first.
+    pub(super) fn rules(
+        &self,
+        group: &GroupStanding<'_>,
+        level: &str,
+        member: &Member,
+    ) -> Vec<RuleChange> {
+        if self.is_placed_by_quorate(member) {
+            return Vec::new();
+        }
+
+        let preset = self.preset(group);
+        let fields = group.definition.remedy.of(&member.pod.labels);
+        let target = &Target::of(self.snapshot, group, preset, fields, Some(member));
+        let chart = Chart::of(preset, fields, target, &member.pod.labels);
+        let labels = shared_labels(group, member);
+        let rule = |(remedy, spec), is_hard| {
+            let remedy = self.restarting(remedy, spec, group, target);
+            RuleChange { remedy, is_hard, is_correction: false }
+        };
+
+        let declared = self.declared(group, level, member);
+        if let DeclaredSpread::SelectsNone(selector) = &declared {
+            let labels = [&member.pod.labels, &labels];
+            let change =
+                selectors::correct(self.spec(member), selector, labels, target, &chart.note(None));
+            return vec![RuleChange { is_correction: true, ..rule(change, true) }];
+        }
+
+        if let Some(value) = self.scheduler_field(group, fields, target).filter(|_| self.has_leader)
+        {
+            let field = chart.field(&value, STATEFUL_SET_SCHEDULER);
+            let text = format!("set {field} to {OURS} in the {target}{}", chart.note(Some(&value)));
+            let command = command(target, fields, &field, &json!(OURS), false);
+            return vec![rule(
+                (changed(target, &field, text, command, Some(json!(OURS))), None),
+                false,
+            )];
+        }
+
+        let own = Setting { field: STATEFUL_SET_SPREAD.into(), value: None, note: None };
+        let own = Some(&own).filter(|_| preset.is_none() && target.is_stateful_set());
+        // Without labels, a constraint would count all pods of the namespace.
+        let Some(spread) = fields.spread.as_ref().or(own).filter(|_| !labels.is_empty()) else {
+            return Vec::new();
+        };
+        let strengths: &[bool] = match declared {
+            DeclaredSpread::Required => &[],
+            // The members are together in spite of it.
+            DeclaredSpread::Preferred => &[true],
+            DeclaredSpread::Nothing | DeclaredSpread::SelectsNone(_) => &[false, true],
+        };
+        let change = |is_hard| self.spread(group, level, member, target, spread, is_hard);
+        strengths.iter().map(|is_hard| rule(change(*is_hard), *is_hard)).collect()
+    }
+
+    /// Notes which members a change restarts, and waits for that where a command can.
+    fn restarting(
+        &self,
+        remedy: Remedy,
+        spec: Option<Value>,
+        group: &GroupStanding<'_>,
+        target: &Target,
+    ) -> Remedy {
+        let is_changed = |member: &&Member| {
+            let fields = group.definition.remedy.of(&member.pod.labels);
+            Target::of(self.snapshot, group, self.preset(group), fields, Some(member)) == *target
+        };
+        let members = group.voters().into_iter().rev().filter(is_changed);
+        let restarts = members.map(|member| member.pod.uid.clone()).collect();
+
+        let mut steps = remedy.steps.clone();
+        if let Some(step) = steps.first_mut().filter(|step| !step.is_manual()) {
+            step.action = Action::Patch { restarts, spec };
+            let wait =
+                Step::wait("wait until all members have restarted").with(target.await_restarts());
+            steps.extend(target.is_stateful_set().then_some(wait));
+        }
+        remedy.with_steps(steps)
+    }
+
+    /// Has any scheduler spread the members over a level. Also returns the change of their spec.
+    fn spread(
+        &self,
+        group: &GroupStanding<'_>,
+        level: &str,
+        member: &Member,
+        target: &Target,
+        spread: &Setting,
+        is_hard: bool,
+    ) -> (Remedy, Option<Value>) {
+        let fields = group.definition.remedy.of(&member.pod.labels);
+        let chart = Chart::of(self.preset(group), fields, target, &member.pod.labels);
+        let helm = chart.note(Some(&spread.field));
+        let field = &chart.field(&spread.field, STATEFUL_SET_SPREAD);
+        // A value of a chart can have another form than the field of the object.
+        let of_object = Setting { field: field.clone(), value: None, note: None };
+        let spread = if *field == spread.field { spread } else { &of_object };
+        let labels = shared_labels(group, member);
+        let word = words::level(level);
+        let mut value = spread.value_for(level, &labels);
+        let mut effect = format!("so that schedulers spread the members over {word}s");
+        if is_hard {
+            effect += ", and a member rather waits: a preferred rule is not enough here";
+            let Some(constraint) = value.get_mut(0).filter(|entry| entry.get("maxSkew").is_some())
+            else {
+                return (format!("add a required rule to the {target}, {effect}").into(), None);
+            };
+            constraint["whenUnsatisfiable"] = json!("DoNotSchedule");
+            // Otherwise, a cordoned node would count as an empty domain and block its own drain.
+            constraint["nodeTaintsPolicy"] = json!("Honor");
+        }
+
+        // A patch would replace constraints of the user. The pods may not have them yet.
+        let declared = self.spec(member);
+        let has_others = declared.is_some_and(|spec| !spec.topology_spread_constraints.is_empty())
+            || (member.pod.template.terms.preferred_anti_affinity.is_empty()
+                && target.has_field(self.snapshot, field));
+        let note = spread.note.as_ref().map_or_else(String::new, |note| format!(" ({note})"));
+        let is_patch = !has_others && fields.is_patchable(field) && target.is_object();
+        let what = if is_patch { String::new() } else { format!(": {value}") };
+        let set = if has_others { "add an entry to" } else { "set" };
+        let text = format!("{set} {field} in the {target}{note}, {effect}{helm}{what}");
+
+        let all = declared.map_or_else(|| value.clone(), |spec| with_preferred(&value, spec));
+        let command = command(target, fields, field, &all, has_others);
+        let spec = declared.and_then(|declared| spec_patch(field, all, declared));
+        (changed(target, field, text, command, Some(value)), spec)
+    }
+
+    /// How a member's pods ask to be kept apart.
+    fn declared(&self, group: &GroupStanding<'_>, level: &str, member: &Member) -> DeclaredSpread {
+        let terms = &member.pod.template.terms;
+        let preferred =
+            terms.preferred_anti_affinity.iter().map(|weighted| (&weighted.term, false));
+        let apart = terms.required_anti_affinity.iter().map(|term| (term, true)).chain(preferred);
+        let apart = apart
+            .map(|(term, is_hard)| (term.topology_key.clone(), term.selector.clone(), is_hard));
+        let spec = self.spec(member);
+        let spread = spec.into_iter().flat_map(|spec| &spec.topology_spread_constraints);
+        let spread = spread.filter_map(|constraint| {
+            let selector = compile_optional(constraint.label_selector.as_ref()).ok()?;
+            Some((constraint.topology_key.clone(), selector, constraint.is_hard()))
+        });
+        let mut found = DeclaredSpread::Nothing;
+        for (key, selector, is_hard) in apart.chain(spread) {
+            let mut others = group.pods.voters().filter(|other| other.pod.uid != member.pod.uid);
+            if others.any(|other| selector.matches(&other.pod.labels)) {
+                if *key == *level && is_hard {
+                    return DeclaredSpread::Required;
+                }
+                if *key == *level {
+                    found = DeclaredSpread::Preferred;
+                }
+                continue;
+            }
+            // A selector that fits the member in part, and not as a whole, is a mistake.
+            let labels = &member.pod.labels;
+            let mut requirements = selector.requirements().iter();
+            let is_meant = requirements.any(|requirement| requirement.matches(labels));
+            if selector.is_nothing() || (is_meant && !selector.matches(labels)) {
+                found = DeclaredSpread::SelectsNone(selector);
+            }
+        }
+        found
+    }
+
+    /// The field for the name of a scheduler.
+    fn scheduler_field(
+        &self,
+        group: &GroupStanding<'_>,
+        fields: &PresetRemedy,
+        target: &Target,
+    ) -> Option<Str> {
+        let preset = self.preset(group);
+        let own = preset.map(|preset| &preset.scheduler).filter(|scheduler| !scheduler.only_new);
+        let own = own.and_then(|scheduler| scheduler.field.clone());
+        let unknown = preset.is_none() && target.is_stateful_set();
+        let unknown = unknown.then(|| STATEFUL_SET_SCHEDULER.into());
+        fields.scheduler_name.clone().or(own).or(unknown)
+    }
+}
+
+/// What a field of an operator changes in the spec of its pods, if it has the same form there.
+fn spec_patch(field: &str, value: Value, spec: &api::PodSpec) -> Option<Value> {
+    match (field.rsplit('.').next()?, value) {
+        ("topologySpreadConstraints", Value::Array(mut all)) => {
+            all.extend(spec.topology_spread_constraints.iter().map(|old| json!(old)));
+            Some(json!({"topologySpreadConstraints": all}))
+        }
+        ("podAntiAffinity", value) => Some(json!({"affinity": {"podAntiAffinity": value}})),
+        ("affinity", value) => Some(json!({"affinity": value})),
+        _ => None,
+    }
+}
+
+/// The value for an anti-affinity with the entries that pods have already: a patch replaces the
+/// whole list.
+fn with_preferred(value: &Value, spec: &api::PodSpec) -> Value {
+    let mut value = value.clone();
+    let apart = spec.affinity.as_ref().and_then(|affinity| affinity.pod_anti_affinity.as_ref());
+    let present = apart.map(|apart| json!(apart.preferred));
+    let fields = match value.get_mut("podAntiAffinity") {
+        Some(Value::Object(apart)) => Some(apart),
+        _ => value.as_object_mut(),
+    };
+    let entries = fields.and_then(|fields| fields.get_mut(PREFERRED)?.as_array_mut());
+    if let (Some(entries), Some(Value::Array(mut present))) = (entries, present) {
+        present.retain(|entry| !entries.contains(entry));
+        entries.splice(0..0, present);
+    }
+    value
+}
+
+/// The labels that all members have, and others have not.
+fn shared_labels(group: &GroupStanding<'_>, member: &Member) -> Labels {
+    let definition = &group.definition;
+    let labels = &member.pod.labels;
+    let named = definition.cluster.iter().chain(&definition.parts);
+    let demanded = definition.selector.equalities().map(|(key, _)| key);
+    // Other releases of an operator can have other keys than the preset.
+    let keys: Vec<&Str> = match &definition.cluster {
+        Some(cluster) if labels.contains_key(cluster) => named.chain(demanded).collect(),
+        _ => labels.iter().map(|(key, _)| key).collect(),
+    };
+    let shared = |key: &Str| {
+        let value = labels.get(key);
+        group.pods.voters().all(|voter| voter.pod.labels.get(key) == value)
+    };
+    let keys = keys.into_iter().filter(|key| !OWN_LABELS.contains(&&***key) && shared(key));
+    keys.filter_map(|key| Some((key.clone(), labels.get(key)?.clone()))).collect()
+}

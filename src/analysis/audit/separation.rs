@@ -1,0 +1,257 @@
+//! The remedy for a database with too many members in one failure domain: members move, and then
+//! a rule keeps them apart. The rule comes last, because no command can wait for the restarts that
+//! an operator makes after it.
+
+use std::collections::BTreeSet;
+
+use super::destination::{Destination, Obstacle};
+use super::moves::Relocation;
+use super::objects::Target;
+use super::racks;
+use super::remedies::Remedies;
+use super::remedy::Remedy;
+use super::rules::RuleChange;
+use crate::analysis::safety::{Blocker, Progress, Replay, is_known_place, members_are_up};
+use crate::placement::{GroupStanding, LevelDomains, UnitKind};
+use crate::snapshot::{Member, NodeSet};
+use crate::steps::{Command, Step, by_hand};
+
+pub(super) struct Separation<'s, 'a> {
+    pub remedies: &'s Remedies<'a>,
+    pub replay: &'s Replay<'a>,
+    pub group: &'s GroupStanding<'s>,
+    /// The widest level with a crowded domain.
+    pub level: &'s LevelDomains,
+}
+
+impl<'s> Separation<'s, '_> {
+    pub(super) fn remedy(&self) -> Remedy {
+        let start = Progress::default();
+        let Some(first) = self.candidates(&start).first().copied() else {
+            return Remedy::default();
+        };
+        if let Err(down) = members_are_up(self.replay.view, self.group, None, &BTreeSet::new()) {
+            return Obstacle::from(down).into_step().into();
+        }
+
+        let rules = self.remedies.rules(self.group, &self.level.key, first);
+        let is_enough = |rule: &&RuleChange| {
+            self.replay.run(&start, &rule.remedy.steps).is_ok_and(|end| self.helps(&end))
+        };
+        let alone = |rule: &RuleChange| self.with_rule(Vec::new(), rule.remedy.clone());
+        if let Some(correction) = rules.iter().filter(|rule| rule.is_correction).find(is_enough) {
+            return alone(correction);
+        }
+
+        match self.moves() {
+            Ok((moves, end)) => self.moves_and_rule(&moves, &end, rules, first),
+            Err(obstacle) => match rules.iter().find(is_enough) {
+                Some(rule) if !first.pod.has_claims() => alone(rule),
+                _ => obstacle.into_step().into(),
+            },
+        }
+    }
+
+    fn moves_and_rule(
+        &self,
+        moves: &[Relocation<'_>],
+        end: &Progress,
+        rules: Vec<RuleChange>,
+        first: &Member,
+    ) -> Remedy {
+        let mut steps = Vec::new();
+        let mut is_automatic = true;
+        for relocation in moves {
+            steps.extend(if is_automatic {
+                relocation.advice()
+            } else {
+                vec![relocation.deferred()]
+            });
+            is_automatic &= relocation.is_automatic();
+        }
+
+        // The restarts after a rule must not undo the moves.
+        let exposure = |progress: &Progress| self.replay.exposure(progress, &self.group.key);
+        let holds = |rule: &RuleChange| {
+            self.replay
+                .run(end, &rule.remedy.steps)
+                .is_ok_and(|last| exposure(&last) <= exposure(end))
+        };
+        let rule = self.rack_rule(end, first).or_else(|| rules.into_iter().find(holds));
+        let Some(RuleChange { remedy, is_hard, .. }) = rule else { return steps.into() };
+
+        // A hard rule would strand a member that nobody has moved, and no command can check
+        // members whose names are not known yet.
+        if is_automatic || (!is_hard && moves.iter().all(Relocation::keeps_name)) {
+            return self.with_rule(steps, remedy);
+        }
+        let text = format!("when all members have moved and are ready, {}", remedy.text);
+        steps.push(by_hand(text, &remedy.steps));
+        remedy.with_steps(steps)
+    }
+
+    fn with_rule(&self, mut steps: Vec<Step>, rule: Remedy) -> Remedy {
+        let members = self.group.voters().into_iter().map(|member| &member.pod.key.name);
+        let ready = Command::are_ready(&self.group.key.namespace, members);
+        steps.push(
+            Step::wait("check that all members are ready, because the next step restarts them")
+                .with([ready]),
+        );
+        steps.extend(rule.steps.clone());
+        rule.with_steps(steps)
+    }
+
+    fn rack_rule(&self, end: &Progress, first: &Member) -> Option<RuleChange> {
+        let group = self.group;
+        let fields = group.definition.remedy.of(&first.pod.labels);
+        let field = fields.racks.as_ref().filter(|_| group.units.kind == UnitKind::Racks)?;
+        let preset = self.remedies.preset(group);
+        let target = Target::of(self.remedies.snapshot, group, preset, fields, Some(first));
+        let remedy = racks::keep_apart(&self.standing(end)?, self.level, field, &target);
+        Some(RuleChange { remedy, is_hard: true, is_correction: false })
+    }
+
+    /// Moves one member after the other, up to the last move that helps.
+    fn moves(&self) -> Result<(Vec<Relocation<'s>>, Progress), Obstacle> {
+        let exposure = |progress: &Progress| self.replay.exposure(progress, &self.group.key);
+        let mut moves = Vec::new();
+        let mut progress = Progress::default();
+        let mut useful = (0, Progress::default());
+
+        let obstacle = loop {
+            match self.next_move(&progress) {
+                Ok((relocation, after)) => {
+                    moves.push(relocation);
+                    progress = after;
+                }
+                Err(obstacle) => break obstacle,
+            }
+            if exposure(&progress).is_better_than(exposure(&useful.1)) {
+                useful = (moves.len(), progress.clone());
+            }
+        };
+
+        let (count, end) = useful;
+        moves.truncate(count);
+        if moves.is_empty() { Err(obstacle) } else { Ok((moves, end)) }
+    }
+
+    /// Prefers a member that keeps its volumes.
+    fn next_move(&self, progress: &Progress) -> Result<(Relocation<'s>, Progress), Obstacle> {
+        let candidates = self.candidates(progress);
+        let mut obstacle = None;
+
+        for new_volumes in [false, true] {
+            for (rank, member) in candidates.iter().enumerate() {
+                if new_volumes && !member.pod.has_claims() {
+                    continue;
+                }
+                match self.try_move(progress, member, new_volumes) {
+                    Ok(found) => return Ok(found),
+                    Err(found) if rank == 0 => obstacle = Some(found),
+                    Err(_) => {}
+                }
+            }
+        }
+        Err(obstacle.unwrap_or_else(|| Blocker::NoBetterPlace("a member".into()).into()))
+    }
+
+    fn try_move(
+        &self,
+        progress: &Progress,
+        member: &'s Member,
+        new_volumes: bool,
+    ) -> Result<(Relocation<'s>, Progress), Obstacle> {
+        let replay = self.replay;
+        let (pod, view) = replay
+            .successor(progress, &member.pod, new_volumes)
+            .ok_or_else(|| Blocker::NotRecreated(member.pod.key.name.clone()))?;
+
+        let better = self.better_nodes(progress, member);
+        let is_known = |node: &_| is_known_place(&view, &replay.domains, member.node, *node);
+        let wanted: NodeSet = better.iter().filter(is_known).collect();
+        let destination = if self.remedies.is_placed_by_quorate(member) {
+            let node = replay.feasible(&pod, &view).into_iter().find(|node| wanted.contains(*node));
+            node.map(|node| Destination {
+                node: view.nodes().name(node).clone(),
+                closed: Vec::new(),
+            })
+        } else {
+            Destination::find(replay, &pod, &view, &wanted)
+        };
+        let destination =
+            destination.ok_or_else(|| Obstacle::of(replay.framework, &pod, &view, &better))?;
+
+        let relocation = Relocation {
+            view: replay.view,
+            group: self.group,
+            preset: self.remedies.preset(self.group),
+            member,
+            to: Some(destination.node),
+            new_volumes,
+            closed: destination.closed,
+        };
+        let after = replay.run(progress, &relocation.steps())?;
+        Ok((relocation, after))
+    }
+
+    /// The nodes on which the member would crowd no domain, in any of its databases.
+    fn better_nodes(&self, progress: &Progress, member: &Member) -> NodeSet {
+        let replay = self.replay;
+        let mut nodes = self.group.eligible.clone();
+        for group in replay.groups(&progress.view(replay.view), &member.pod) {
+            if let Some(member) = group.pods.members.get(&member.pod.uid) {
+                nodes.difference_with(&group.full_for(&replay.domains, member));
+            }
+        }
+
+        // Its own domain does not look full to a member whose rack has another one there.
+        let level = self.standing(progress).and_then(|group| self.crowded_level(&group, member));
+        if let Some((level, domain)) =
+            level.and_then(|level| Some((level, level.domain(member.node)?)))
+        {
+            level.column.nodes(domain).iter().for_each(|node| nodes.remove(*node));
+        }
+        nodes
+    }
+
+    /// The members in crowded domains: replicas before primaries, those that share a host first,
+    /// and then the last ones.
+    fn candidates(&self, progress: &Progress) -> Vec<&'s Member> {
+        let Some(now) = self.standing(progress) else { return Vec::new() };
+        let mut members = self.group.voters();
+        members.retain(|member| {
+            !progress.has_moved(&member.pod) && self.crowded_level(&now, member).is_some()
+        });
+        members.sort_by_key(|member| {
+            let on_host = now.pods.voters().filter(|other| other.node == member.node).count();
+            (!member.membership.primary.is_one(), &member.membership.rack, on_host)
+        });
+        members.reverse();
+        members
+    }
+
+    /// The widest level at which the domain of the member has too many, and need not.
+    fn crowded_level(
+        &self,
+        group: &GroupStanding<'_>,
+        member: &Member,
+    ) -> Option<&'s LevelDomains> {
+        group.spread_levels().filter(|level| level.quota.feasible).find_map(|standing| {
+            let level = self.replay.domains.level(&standing.key)?;
+            let there = standing.members_in(level.domain(member.node)?)?;
+            (there.members > group.units.tolerance).then_some(level)
+        })
+    }
+
+    fn helps(&self, end: &Progress) -> bool {
+        let key = &self.group.key;
+        self.replay
+            .exposure(end, key)
+            .is_better_than(self.replay.exposure(&Progress::default(), key))
+    }
+
+    fn standing(&self, progress: &Progress) -> Option<GroupStanding<'s>> {
+        GroupStanding::of(&progress.view(self.replay.view), &self.replay.domains, &self.group.key)
+    }
+}

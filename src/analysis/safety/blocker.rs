@@ -1,0 +1,63 @@
+//! What makes a step unsafe or useless.
+
+use crate::model::{PodKey, Str};
+use crate::steps::{Command, Step};
+
+/// It is displayed as a clause.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum Blocker {
+    #[error("{database} would not serve without {pod}")]
+    Stops { database: String, pod: Str },
+    #[error("it is not known whether {database} serves without {pod}: {reason}")]
+    Unknown { database: String, pod: Str, reason: String },
+    #[error("not all members of {database} are ready")]
+    MembersDown { database: String, namespace: Str },
+    #[error("{0} does not report that it is ready, so no member may give up its volume")]
+    Unreported(Str),
+    #[error("{0} would need a new volume, but the rule of its database is a guess")]
+    Guess(Str),
+    #[error("{0} would need a new volume, but it is the primary")]
+    Primary(Str),
+    #[error("no working node reaches the volume of {0}, but its data may still be there")]
+    VolumeAway(Str),
+    #[error("PodDisruptionBudget {} allows no eviction of {pod}", budget.name)]
+    Budget { budget: PodKey, pod: Str },
+    #[error("no controller would create {0} again on another node")]
+    NotRecreated(Str),
+    #[error("the scheduler {scheduler} does not seem to run, so {pod} would stay pending")]
+    NoScheduler { scheduler: Str, pod: Str },
+    #[error("{0} would fit on no node after a restart")]
+    NoNode(Str),
+    #[error("{0} would not land in a better place")]
+    NoBetterPlace(Str),
+}
+
+impl Blocker {
+    /// What a user does about it.
+    pub(crate) fn remedy(&self) -> Step {
+        match self {
+            Self::MembersDown { namespace, .. } => Step::inspect(
+                "wait until all members are ready, or find out why they are not",
+                Command::quorate("why").namespace(namespace),
+            ),
+            Self::Budget { budget, .. } => Step::inspect(
+                "wait until the budget allows an eviction, or find out why it does not",
+                Command::kubectl("describe")
+                    .namespace(&budget.namespace)
+                    .object("pdb", &budget.name),
+            ),
+            Self::NoScheduler { .. } => {
+                Step::inspect("start the scheduler first", Command::quorate("check"))
+            }
+            Self::Stops { .. } => Step::manual("plan a downtime, or add members first"),
+            Self::Unknown { .. } | Self::Unreported(_) => {
+                Step::manual("let Quorate read the whole running cluster, or a complete dump of it")
+            }
+            Self::Guess(_) => Step::manual("state the rule of the database in a PlacementPolicy"),
+            Self::Primary(_) => Step::manual("make another member the primary first"),
+            Self::VolumeAway(_) => Step::manual("bring back a node where the volume is"),
+            Self::NotRecreated(_) => Step::manual("create the pod on another node yourself"),
+            Self::NoNode(_) | Self::NoBetterPlace(_) => Step::manual("add a node that it fits on"),
+        }
+    }
+}

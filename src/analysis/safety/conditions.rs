@@ -1,0 +1,126 @@
+//! What has to be true of a database before a member leaves, or gives up its volume.
+
+use std::collections::BTreeSet;
+
+use super::blocker::Blocker;
+use crate::groups::Primary;
+use crate::model::Str;
+use crate::placement::{FailureDomains, GroupStanding, HOST, Health, Serves, State};
+use crate::snapshot::volumes::VolumeInfo;
+use crate::snapshot::{NodeIndex, PodInfo, View};
+
+/// The database serves without the pod, and without those that are away already.
+pub(super) fn serves_without(
+    group: &GroupStanding<'_>,
+    pod: &PodInfo,
+    away: &BTreeSet<Str>,
+) -> Result<(), Blocker> {
+    let mut lost = away.clone();
+    lost.insert(pod.uid.clone());
+
+    let database = group.key.to_string();
+    let pod = pod.key.name.clone();
+    match group.serves_without(State::Now, &lost) {
+        Serves::Yes => Ok(()),
+        answer if answer.is_no() => Err(Blocker::Stops { database, pod }),
+        answer => Err(Blocker::Unknown { database, pod, reason: answer.to_string() }),
+    }
+}
+
+/// No member is missing or down, apart from the one in `except`.
+pub(crate) fn members_are_up(
+    view: &View<'_>,
+    group: &GroupStanding<'_>,
+    except: Option<&PodInfo>,
+    away: &BTreeSet<Str>,
+) -> Result<(), Blocker> {
+    let up = group
+        .pods
+        .voters()
+        .filter(|member| except.is_none_or(|pod| member.pod.uid != pod.uid))
+        .filter(|member| !away.contains(&member.pod.uid))
+        .filter(|member| !Health::of(view, &member.pod, member.node).is_down());
+
+    if up.count() + usize::from(except.is_some()) < group.size.max(group.placed) as usize {
+        let namespace = group.key.namespace.clone();
+        return Err(Blocker::MembersDown { database: group.key.to_string(), namespace });
+    }
+    Ok(())
+}
+
+/// The data of the pod is known not to be the last good copy.
+pub(crate) fn data_is_spare(
+    view: &View<'_>,
+    group: &GroupStanding<'_>,
+    pod: &PodInfo,
+    away: &BTreeSet<Str>,
+) -> Result<(), Blocker> {
+    serves_without(group, pod, away)?;
+
+    let mut others = group.pods.voters().filter(|other| other.pod.uid != pod.uid);
+    let silent =
+        others.find(|other| Health::of(view, &other.pod, other.node) == Health::Unreported);
+    if let Some(silent) = silent {
+        return Err(Blocker::Unreported(silent.pod.key.name.clone()));
+    }
+    if is_lost(view, pod) {
+        return Ok(());
+    }
+
+    members_are_up(view, group, Some(pod), away)?;
+    let name = pod.key.name.clone();
+    if group.definition.rule_is_guess {
+        return Err(Blocker::Guess(name));
+    }
+
+    // Replicas can lack the last writes of a primary.
+    let member = group.pods.members.get(&pod.uid);
+    if member.is_some_and(|member| member.membership.primary == Primary::Live) {
+        return Err(Blocker::Primary(name));
+    }
+
+    let volumes = view.volumes().shown();
+    let is_away = volumes
+        .claims_of(pod)
+        .filter_map(|claim| volumes.volume(&claim?.volume))
+        .any(|volume| reaching(view, volume).all(|node| view.nodes().info(node).is_not_ready()));
+    if is_away { Err(Blocker::VolumeAway(name)) } else { Ok(()) }
+}
+
+/// Whether the data of a pod is lost for good: its volume or its machine no longer exists. A zone
+/// without nodes keeps its volumes.
+pub(crate) fn is_lost(view: &View<'_>, pod: &PodInfo) -> bool {
+    if !pod.has_claims() {
+        let host = pod.spec.node_selector.iter().find(|(key, _)| &***key == HOST);
+        return host.is_some_and(|(_, host)| view.topology(&HOST.into()).find(host).is_none());
+    }
+
+    let is_gone =
+        |volume: &VolumeInfo| volume.is_local() && reaching(view, volume).next().is_none();
+
+    // A volume that is only missing from a dump is not lost, and one intact volume may be a copy.
+    let volumes = view.volumes().shown();
+    volumes.claims_of(pod).all(|claim| {
+        claim.is_some_and(|claim| {
+            claim.lost || volumes.volume(&claim.volume).is_some_and(|volume| is_gone(volume))
+        })
+    })
+}
+
+fn reaching(view: &View<'_>, volume: &VolumeInfo) -> impl Iterator<Item = NodeIndex> {
+    let nodes = view.nodes();
+    nodes.present().iter().filter(move |node| volume.is_reached_from(&nodes.info(*node).labels))
+}
+
+/// Whether a move can count as better: the target works, and has each label of a failure domain
+/// that the origin has.
+pub(crate) fn is_known_place(
+    view: &View<'_>,
+    domains: &FailureDomains,
+    from: NodeIndex,
+    to: NodeIndex,
+) -> bool {
+    let mut levels = domains.levels.iter();
+    !view.nodes().info(to).is_not_ready()
+        && levels.all(|level| level.domain(to).is_some() || level.domain(from).is_none())
+}

@@ -1,0 +1,52 @@
+//! The cluster after some steps.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use crate::model::Str;
+use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
+
+/// What the steps so far have changed.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Progress {
+    /// The pods that have moved, on their new nodes.
+    pub(super) overlay: Overlay,
+    /// The uids of the pods that have left, and for which no step has waited yet.
+    pub(super) away: BTreeSet<Str>,
+    /// The uids of the pods that have new volumes.
+    pub(super) replaced: BTreeSet<Str>,
+    /// The nodes that take no new pods.
+    pub(super) closed: NodeSet,
+}
+
+impl Progress {
+    pub(crate) fn view<'a>(&self, start: &View<'a>) -> View<'a> {
+        start.with(self.overlay.clone())
+    }
+
+    /// The cluster while a pod is on no node.
+    pub(super) fn view_without<'a>(&self, start: &View<'a>, pod: &PodInfo) -> View<'a> {
+        let mut progress = self.clone();
+        progress.lift(pod);
+        start.with(progress.overlay)
+    }
+
+    pub(crate) fn has_moved(&self, pod: &PodInfo) -> bool {
+        self.node_of(pod).is_some()
+    }
+
+    /// Where a pod has moved to.
+    pub(super) fn node_of(&self, pod: &PodInfo) -> Option<NodeIndex> {
+        self.overlay.added.iter().find(|(moved, _)| moved.uid == pod.uid).map(|(_, node)| *node)
+    }
+
+    pub(super) fn place(&mut self, pod: &Arc<PodInfo>, node: NodeIndex) {
+        self.lift(pod);
+        self.overlay.added.push((pod.clone(), node));
+    }
+
+    fn lift(&mut self, pod: &PodInfo) {
+        self.overlay.added.retain(|(moved, _)| moved.uid != pod.uid);
+        self.overlay.removed.insert(pod.uid.clone());
+    }
+}

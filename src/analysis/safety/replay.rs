@@ -1,0 +1,291 @@
+//! Replays steps on an overlay.
+
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use serde_json::Value;
+
+use super::blocker::Blocker;
+use super::conditions::{data_is_spare, members_are_up, serves_without};
+use super::exposure::Exposure;
+use super::progress::Progress;
+use crate::analysis::unserved::unserved;
+use crate::api::{self, from_value, to_value};
+use crate::framework::{Framework, Keep, merged};
+use crate::groups::GroupKey;
+use crate::model::{PodKey, Str};
+use crate::placement::{FailureDomains, GroupStanding, Health, Topology};
+use crate::scheduler::cycle::highest;
+use crate::snapshot::{NodeIndex, PodInfo, View};
+use crate::steps::{Action, Step};
+
+/// Of the nodes that a scheduler likes equally, this many are searched for the worst one.
+const TIES_TRIED_MAX: usize = 16;
+
+/// Checks steps against one cluster.
+pub(crate) struct Replay<'a> {
+    pub view: &'a View<'a>,
+    /// Decides where pods go.
+    pub framework: &'a Framework,
+    pub domains: FailureDomains,
+    pods: &'a [api::Pod],
+    /// The index of each of the `pods`.
+    declared: OnceCell<BTreeMap<PodKey, usize>>,
+    unserved: OnceCell<BTreeMap<Str, Vec<PodKey>>>,
+}
+
+impl<'a> Replay<'a> {
+    pub(crate) fn new(view: &'a View<'a>, framework: &'a Framework, pods: &'a [api::Pod]) -> Self {
+        let domains = FailureDomains::of(view, &Topology::default());
+        Self {
+            view,
+            framework,
+            domains,
+            pods,
+            declared: OnceCell::new(),
+            unserved: OnceCell::new(),
+        }
+    }
+
+    /// Uses other failure domains than the well-known ones.
+    pub(crate) fn with_domains(self, domains: &FailureDomains) -> Self {
+        Self { domains: domains.clone(), ..self }
+    }
+
+    /// Fails at the first step that would stop a database, lose data or be refused.
+    pub(crate) fn check(&self, steps: &[Step]) -> Result<(), Blocker> {
+        self.run(&Progress::default(), steps).map(drop)
+    }
+
+    /// The same check, after earlier steps. Returns the cluster at the end.
+    pub(crate) fn run(&self, earlier: &Progress, steps: &[Step]) -> Result<Progress, Blocker> {
+        let mut progress = earlier.clone();
+        for step in steps {
+            self.apply(&mut progress, &step.action)?;
+        }
+        Ok(progress)
+    }
+
+    /// Whether a pod may leave its node, and with `new_volumes` also its data.
+    pub(crate) fn may_move(
+        &self,
+        progress: &Progress,
+        pod: &PodInfo,
+        new_volumes: bool,
+    ) -> Result<(), Blocker> {
+        let view = progress.view(self.view);
+        let groups = self.groups(&view, pod);
+        let name = || pod.key.name.clone();
+
+        if self.node_of(progress, pod).is_some() {
+            for group in &groups {
+                members_are_up(&view, group, None, &progress.away)?;
+                serves_without(group, pod, &progress.away)?;
+            }
+            if pod.template.owner.is_none() || pod.is_of("DaemonSet") || pod.is_of("Node") {
+                return Err(Blocker::NotRecreated(name()));
+            }
+            if let Some(budget) = view.snapshot().budgets().refusing(self.view, pod) {
+                return Err(Blocker::Budget { budget, pod: name() });
+            }
+            self.has_scheduler(pod)?;
+        }
+
+        if !new_volumes {
+            return Ok(());
+        }
+        if groups.is_empty() {
+            return Err(Blocker::Guess(name()));
+        }
+        groups.iter().try_for_each(|group| data_is_spare(&view, group, pod, &progress.away))
+    }
+
+    /// The pod that a controller creates in place of this one, and the cluster that it finds.
+    pub(crate) fn successor(
+        &self,
+        progress: &Progress,
+        pod: &PodInfo,
+        new_volumes: bool,
+    ) -> Option<(PodInfo, View<'a>)> {
+        let successor = PodInfo::of_object(&self.declared(&pod.key)?.created_again());
+        let view = progress.view_without(self.view, pod);
+        if new_volumes {
+            return Some(view.with_new_volumes(successor));
+        }
+        Some((view.volumes().shown().with_known_claims(successor), view))
+    }
+
+    pub(crate) fn feasible(&self, pod: &PodInfo, view: &View<'_>) -> Vec<NodeIndex> {
+        self.framework.filter(pod, view).map(|filtered| filtered.feasible).unwrap_or_default()
+    }
+
+    /// Those of the nodes that have the highest score.
+    pub(crate) fn favourites(
+        &self,
+        pod: &PodInfo,
+        view: &View<'_>,
+        nodes: &[NodeIndex],
+    ) -> Vec<NodeIndex> {
+        if nodes.len() < 2 {
+            return nodes.to_vec();
+        }
+        let scores = self.framework.score(pod, view, nodes, Keep::Nothing);
+        scores.map_or_else(|_| nodes.to_vec(), |scores| highest(nodes, &scores))
+    }
+
+    pub(crate) fn exposure(&self, progress: &Progress, key: &GroupKey) -> Exposure {
+        GroupStanding::of(&progress.view(self.view), &self.domains, key)
+            .map(|group| Exposure::of(&group, &self.domains))
+            .unwrap_or_default()
+    }
+
+    /// The databases in which a pod votes.
+    pub(crate) fn groups(&self, view: &View<'a>, pod: &PodInfo) -> Vec<GroupStanding<'a>> {
+        view.memberships(pod)
+            .iter()
+            .filter(|membership| membership.voter)
+            .filter_map(|membership| GroupStanding::of(view, &self.domains, &membership.key))
+            .collect()
+    }
+
+    fn apply(&self, progress: &mut Progress, action: &Action) -> Result<(), Blocker> {
+        match action {
+            Action::Evict { namespace, pod, to } | Action::ReplaceVolume { namespace, pod, to } => {
+                let key = PodKey::new(namespace.clone(), pod.clone());
+                let new_volumes = matches!(action, Action::ReplaceVolume { .. });
+                self.relocate(progress, &key, to.as_deref(), new_volumes)?;
+            }
+            Action::Patch { restarts, spec } => {
+                for pod in restarts.iter().filter_map(|uid| self.view.snapshot().pod(uid)) {
+                    self.restart(progress, pod, spec.as_ref())?;
+                }
+            }
+            Action::Taint { nodes, remove } => {
+                for node in nodes.iter().filter_map(|name| self.view.nodes().find(name)) {
+                    if *remove {
+                        progress.closed.remove(node)
+                    } else {
+                        progress.closed.insert(node)
+                    }
+                }
+            }
+            Action::Wait { ready } => progress.away.retain(|uid| !ready.contains(uid)),
+            Action::Exec | Action::Inspect | Action::Manual { .. } => {}
+        }
+        Ok(())
+    }
+
+    /// `to` comes from a trial placement, in which other databases may have made room.
+    fn relocate(
+        &self,
+        progress: &mut Progress,
+        key: &PodKey,
+        to: Option<&str>,
+        new_volumes: bool,
+    ) -> Result<(), Blocker> {
+        let declared = self.declared(key).ok_or_else(|| Blocker::NotRecreated(key.name.clone()))?;
+        let pod = Arc::new(PodInfo::of_object(declared));
+        self.may_move(progress, &pod, new_volumes)?;
+        if self.node_of(progress, &pod).is_none() && to.is_none() {
+            return Ok(());
+        }
+
+        let no_node = || Blocker::NoNode(key.name.clone());
+        let (successor, view) = self.successor(progress, &pod, new_volumes).ok_or_else(no_node)?;
+        let node = match to {
+            Some(name) => view.nodes().find(name),
+            None => self.landing(progress, &pod, &successor, &view),
+        };
+        let node = node.ok_or_else(no_node)?;
+
+        if new_volumes {
+            let claims = self.framework.reserve(&successor, &view, node).unwrap_or_default();
+            progress.overlay.claims.insert(pod.uid.clone(), claims);
+            progress.replaced.insert(pod.uid.clone());
+        }
+        let running = PodInfo { ready: true, unready: false, starting: false, ..(*pod).clone() };
+        progress.place(&Arc::new(running), node);
+        progress.away.insert(pod.uid.clone());
+        Ok(())
+    }
+
+    /// A controller replaces the pod without asking any budget, and waits until it is ready.
+    fn restart(
+        &self,
+        progress: &mut Progress,
+        pod: &Arc<PodInfo>,
+        patch: Option<&Value>,
+    ) -> Result<(), Blocker> {
+        let Some(node) = self.node_of(progress, pod) else { return Ok(()) };
+        let view = progress.view(self.view);
+        let is_harmless = Health::of(&view, pod, node).is_down() && pod.has_claims();
+        if !is_harmless {
+            let groups = self.groups(&view, pod);
+            groups.iter().try_for_each(|group| serves_without(group, pod, &progress.away))?;
+        }
+
+        let Some(mut successor) = self.patched(pod, patch) else { return Ok(()) };
+        self.has_scheduler(&successor)?;
+
+        let view = progress.view_without(self.view, pod);
+        let is_replaced = progress.replaced.contains(&pod.uid);
+        if is_replaced {
+            successor.volumes = Arc::default();
+        }
+        // Where another scheduler puts the pod is not known, and a new volume holds it in place.
+        let stays = is_replaced || patch.is_none();
+        let landing = if stays && self.framework.fits(&successor, &view, node) {
+            Some(node)
+        } else {
+            self.landing(progress, pod, &successor, &view).filter(|_| !is_replaced)
+        };
+        progress.place(pod, landing.ok_or_else(|| Blocker::NoNode(pod.key.name.clone()))?);
+        Ok(())
+    }
+
+    fn patched(&self, pod: &PodInfo, patch: Option<&Value>) -> Option<PodInfo> {
+        let mut declared = self.declared(&pod.key)?.created_again();
+        if let Some(patch) = patch {
+            declared.spec = from_value(&merged(&to_value(&declared.spec).ok()?, patch)).ok()?;
+        }
+        Some(self.view.volumes().shown().with_known_claims(PodInfo::of_object(&declared)))
+    }
+
+    /// Where the scheduler puts the successor of a pod. A tie counts as its worst outcome.
+    fn landing(
+        &self,
+        progress: &Progress,
+        pod: &Arc<PodInfo>,
+        successor: &PodInfo,
+        view: &View<'_>,
+    ) -> Option<NodeIndex> {
+        let mut open = self.feasible(successor, view);
+        open.retain(|node| !progress.closed.contains(*node));
+
+        let memberships = view.memberships(pod);
+        let ties = self.favourites(successor, view, &open).into_iter().take(TIES_TRIED_MAX);
+        ties.max_by_key(|node| {
+            let mut after = progress.clone();
+            after.place(pod, *node);
+            memberships.iter().map(|membership| self.exposure(&after, &membership.key)).max()
+        })
+    }
+
+    fn has_scheduler(&self, pod: &PodInfo) -> Result<(), Blocker> {
+        let scheduler = pod.template.scheduler_name.clone();
+        if self.unserved.get_or_init(|| unserved(self.view, self.pods)).contains_key(&scheduler) {
+            return Err(Blocker::NoScheduler { scheduler, pod: pod.key.name.clone() });
+        }
+        Ok(())
+    }
+
+    fn node_of(&self, progress: &Progress, pod: &PodInfo) -> Option<NodeIndex> {
+        progress.node_of(pod).or_else(|| self.view.snapshot().node_of(&pod.uid))
+    }
+
+    fn declared(&self, key: &PodKey) -> Option<&'a api::Pod> {
+        let index = || self.pods.iter().map(api::Object::key).zip(0..).collect();
+        self.pods.get(*self.declared.get_or_init(index).get(key)?)
+    }
+}
