@@ -8,7 +8,7 @@ use super::standing::levels_of;
 use crate::api::OwnerReference;
 use crate::groups::{Definition, GroupKey, ResourceKind};
 use crate::model::{CollectSorted, PodKey, Str, all_of};
-use crate::snapshot::{Group, NodeIndex, View};
+use crate::snapshot::{Group, NodeIndex, PodInfo, View};
 
 /// How many names a sentence lists before it only counts the rest.
 const NAMES_MAX: usize = 4;
@@ -31,6 +31,8 @@ pub enum Gap {
     CustomResource { resource: Str, sets_rule: bool },
     /// The user may not list these kinds.
     Forbidden(BTreeSet<Str>),
+    /// Volumes have a single copy that is not tied to the host of their member.
+    DataLocation,
 }
 
 impl Gap {
@@ -59,6 +61,9 @@ impl Gap {
         }
         gaps.extend(missing_owner(view, key, group, definition));
         gaps.extend(forbidden_kinds(view, group, definition));
+        if group.voters().any(|member| has_single_remote_copy(view, &member.pod)) {
+            gaps.push(Self::DataLocation);
+        }
         gaps
     }
 }
@@ -73,6 +78,10 @@ impl fmt::Display for Gap {
                 write!(f, "node {} has no label {key}", names(nodes))
             }
             Self::Label { key, nodes } => write!(f, "nodes {} have no label {key}", names(nodes)),
+            Self::DataLocation => f.write_str(
+                "Longhorn keeps only one copy of a volume, on any host, so one host may have the \
+                 data of several members",
+            ),
             Self::Forbidden(kinds) => write!(f, "you may not list {}", names(kinds)),
             Self::CustomResource { resource, .. } => {
                 write!(f, "the custom resource that owns the pods ({resource}) is missing")
@@ -88,19 +97,30 @@ fn missing_owner(
     group: &Group,
     definition: &Definition,
 ) -> Option<Gap> {
-    let kind = &definition.size_from.as_ref()?.resource;
+    let field = definition.size_from.as_ref()?;
+    let kind = &field.resource;
     let sets_rule = definition.synchronous.is_some() || !definition.switched_rules.is_empty();
     if definition.desired_size.is_some() && !sets_rule {
         return None;
     }
 
     let groups = view.snapshot().groups();
-    let is_missing = group
-        .voters()
-        .flat_map(|member| groups.owners(&member.pod))
-        .filter(|owner| is_of_kind(owner, kind))
-        .map(|owner| PodKey::new(key.namespace.clone(), owner.name.clone()))
-        .any(|owner| !groups.has_custom_resource(&owner, kind));
+    let objects =
+        |name: &Str| groups.custom_resources(&PodKey::new(key.namespace.clone(), name.clone()));
+    let lacks = |name: &Str| !objects(name).iter().any(|object| kind.is_of(object));
+    let is_missing = group.voters().any(|member| {
+        let owners = groups.owners(&member.pod);
+        if let Some(owner) = owners.iter().find(|owner| is_of_kind(owner, kind)) {
+            return lacks(&owner.name);
+        }
+
+        // The chain of owners can end at a kind that Quorate does not read, like a StrimziPodSet.
+        // Then a label names the object, which may be optional if the database has another one.
+        owners.last().is_some_and(|owner| owner.api_version.contains('.'))
+            && !kind.group.is_empty()
+            && objects(&key.cluster).is_empty()
+            && field.name.iter().filter_map(|label| member.pod.labels.get(label)).any(lacks)
+    });
     is_missing.then(|| Gap::CustomResource { resource: kind.to_string().into(), sets_rule })
 }
 
@@ -115,6 +135,15 @@ fn forbidden_kinds(view: &View<'_>, group: &Group, definition: &Definition) -> O
     let kinds: BTreeSet<Str> =
         view.snapshot().forbidden.iter().filter(|kind| matters(kind)).cloned().collect_sorted();
     (!kinds.is_empty()).then_some(Gap::Forbidden(kinds))
+}
+
+/// Longhorn attaches a volume over the network, unless its node affinity says otherwise.
+fn has_single_remote_copy(view: &View<'_>, pod: &PodInfo) -> bool {
+    let volumes = view.volumes().shown();
+    pod.named_claims()
+        .filter_map(|name| volumes.claim(&PodKey::new(pod.key.namespace.clone(), name.clone())))
+        .filter_map(|claim| volumes.volume(&claim.volume))
+        .any(|volume| volume.longhorn_copies == Some(1) && volume.affinity.is_none())
 }
 
 fn is_of_kind(owner: &OwnerReference, kind: &ResourceKind) -> bool {

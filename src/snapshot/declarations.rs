@@ -41,8 +41,8 @@ impl Declarations {
         is_gone
     }
 
-    pub(super) fn contains(&self, key: &PodKey, kind: &ResourceKind) -> bool {
-        self.0.get(key).into_iter().flatten().any(|object| kind.is_of(object))
+    pub(super) fn named(&self, key: &PodKey) -> &[CustomResource] {
+        self.0.get(key).map_or(&[], Vec::as_slice)
     }
 
     /// Whether an object has something in the field at this path.

@@ -86,8 +86,9 @@ impl Groups {
         self.declarations.has_field(key, group, kind, path)
     }
 
-    pub(crate) fn has_custom_resource(&self, key: &PodKey, kind: &ResourceKind) -> bool {
-        self.declarations.contains(key, kind)
+    /// The custom resources of all kinds that have this name.
+    pub(crate) fn custom_resources(&self, key: &PodKey) -> &[api::CustomResource] {
+        self.declarations.named(key)
     }
 
     pub fn get(&self, key: &GroupKey) -> Option<&Group> {

@@ -41,6 +41,7 @@ mod end_to_end;
 mod evictions;
 mod first_consumers;
 #[cfg(feature = "kubernetes")]
+mod health;
 mod leader_election;
 #[cfg(feature = "kubernetes")]
 mod live_cluster;

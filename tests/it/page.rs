@@ -26,6 +26,8 @@ use self::browser::Browser;
 
 const CASES: [&str; 4] =
     ["07-cassandra-rack-pdb", "11-tikv-two-zones", "22-ensemble-down", "23-eck-data"];
+const SICK: [&str; 3] =
+    ["day-two/zone-down", "day-two/one-member-crashloops", "reports/sentinels-stuck-in-init"];
 const RANDOM_CLUSTERS: u64 = 12;
 
 /// The widths of a phone, a tablet and a screen.
@@ -121,10 +123,13 @@ fn a_click_stops_the_databases_that_the_audit_names() {
     let Some(mut browser) = Browser::start("clicks") else { return };
     let cases = CASES.iter().map(|name| ((*name).to_owned(), Cluster::case(name)));
     let random = (0..RANDOM_CLUSTERS).map(|seed| (format!("random-{seed}"), Cluster::random(seed)));
+    let sick = SICK.iter().map(|name| (name.replace('/', "-"), Cluster::read(&data(name))));
     let mut stopped = 0;
-    for (name, cluster) in cases.chain(random) {
+    for (name, cluster) in cases.chain(random).chain(sick) {
         let map = cluster.map();
-        browser.open(&write(&name, &HtmlPage::new("Clicks", "", &map, &[])), "", WIDTHS[2]);
+        let health = cluster.audit(&[]).health;
+        let page = HtmlPage::new("Clicks", "", &map, &[]).with_health(&health);
+        browser.open(&write(&name, &page), "", WIDTHS[2]);
         let answers = browser.value(SWITCH_EACH);
         for answer in answers.as_array().unwrap() {
             let lost = texts(&answer[0]);
@@ -145,6 +150,35 @@ fn a_click_stops_the_databases_that_the_audit_names() {
     }
     assert!(stopped > 100, "only {stopped} databases have stopped");
     assert_eq!(browser.errors, [""; 0]);
+}
+
+#[test]
+fn the_page_draws_what_is_down_and_shows_nothing_unknown_as_safe() {
+    let Some(mut browser) = Browser::start("health") else { return };
+    for (name, signs, members_down, domains_down) in [
+        ("day-two/zone-down", "✗!", 3, 1),
+        ("inputs/node-missing", "!", 2, 0),
+        ("inputs/no-zone", "!", 0, 0),
+    ] {
+        let output =
+            crate::command::quorate(&["-o=html", "--snapshot", data(name).to_str().unwrap()]);
+        let file = folder().join(format!("health-{}.html", name.replace('/', "-")));
+        std::fs::write(&file, output.stdout).unwrap();
+        browser.open(&file, "", WIDTHS[2]);
+
+        let mut all = |selector: &str| {
+            let found = format!("[...document.querySelectorAll('{selector}')]");
+            texts(&browser.value(&format!("{found}.map((node) => node.textContent)")))
+        };
+        assert_eq!(all(".sign").concat(), signs, "{name}");
+        assert_eq!(all(".member.down").len(), members_down, "{name}");
+        assert_eq!(all("section.outage").len(), domains_down, "{name}");
+    }
+    assert_eq!(browser.errors, [""; 0]);
+}
+
+fn data(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/data/{name}.json"))
 }
 
 fn runs(map: &Map, name: &str) -> bool {

@@ -78,6 +78,12 @@ impl<'a> Findings<'a> {
     }
 
     pub(super) fn add_all(&mut self, groups: &[GroupStanding<'_>]) {
+        let stopped: BTreeSet<_> = groups
+            .iter()
+            .filter(|group| group.is_down())
+            .map(|group| group.key.database())
+            .collect_sorted();
+
         for group in groups {
             let placement = (group.availability.lost > 0)
                 .then(|| {
@@ -86,7 +92,8 @@ impl<'a> Findings<'a> {
                 .flatten();
             let placement = placement.as_ref().unwrap_or(group);
 
-            self.found.extend(outages::finding(self.view, group, placement));
+            let is_stopped = stopped.contains(&group.key.database());
+            self.found.extend(outages::finding(self.view, group, placement, is_stopped));
             self.found.extend(group.gaps.iter().map(|gap| incomplete::of_group(group, gap)));
             self.found.extend(shortfalls::too_few_hosts(group, &self.remedies));
             self.found.extend(shortfalls::untolerant(group, &self.remedies));
@@ -317,11 +324,12 @@ impl<'a> Findings<'a> {
         narrower_hold: bool,
     ) {
         let shown: Vec<Str> = deadly.iter().map(Deadly::shown).collect();
+        let are = if level.domains == 1 { "is" } else { "are" };
         let within = if narrower_hold { "; it survives smaller failures" } else { "" };
         self.add(Finding {
             text: format!(
-                "the database stops if {} fails, and no placement helps: there are only {} for {} \
-                 ({}){within}",
+                "the database stops if {} fails, and no placement helps: there {are} only {} for \
+                 {} ({}){within}",
                 words::any_of(&shown),
                 words::levels(&level.key, level.domains),
                 words::all(group),

@@ -6,10 +6,12 @@ use crate::placement::{Gap, GroupStanding};
 use crate::snapshot::View;
 
 pub(super) fn of_group(group: &GroupStanding<'_>, gap: &Gap) -> Finding {
+    // The other gaps are in the input. This one is a risk in the cluster.
+    let severity = if *gap == Gap::DataLocation { Severity::Medium } else { Severity::Low };
     Finding {
         text: format!("Quorate cannot tell all failures that stop the database: {gap}"),
         remedy: remedy(gap).into(),
-        ..Finding::about(group, Severity::Low, FindingKind::Incomplete)
+        ..Finding::about(group, severity, FindingKind::Incomplete)
     }
 }
 
@@ -31,6 +33,9 @@ fn remedy(gap: &Gap) -> String {
         Gap::CustomResource { resource, .. } => {
             format!("add {resource} to the dump, or get the permission to list them")
         }
+        Gap::DataLocation => "raise numberOfReplicas of the volumes in Longhorn, or use \
+                              dataLocality: strict-local for new ones"
+            .to_owned(),
         Gap::Forbidden(_) => "get the permission to list them in all namespaces".to_owned(),
     }
 }

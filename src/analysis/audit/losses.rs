@@ -151,6 +151,7 @@ fn matters(gap: &Gap, lost: &[Loss], loses_members: bool) -> bool {
     match gap {
         // These members count as lost already.
         Gap::Nodes(_) => false,
+        Gap::DataLocation => true,
         Gap::Label { key: missing, .. } => lost.iter().any(|loss| match loss {
             Loss::Labelled { key, .. } => key == missing,
             Loss::Declared(_) => true,

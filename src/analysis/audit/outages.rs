@@ -13,11 +13,13 @@ use crate::steps::{Command, Step};
 type DownVoters<'a> = BTreeMap<DownReason, Vec<&'a Member>>;
 
 /// What is wrong with a group that has fewer working members than it should. `placement` is the
-/// same group if all its members on nodes were healthy.
+/// same group if all its members on nodes were healthy. `is_stopped` is whether any part of its
+/// database is down.
 pub(super) fn finding(
     view: &View<'_>,
     group: &GroupStanding<'_>,
     placement: &GroupStanding<'_>,
+    is_stopped: bool,
 ) -> Option<Finding> {
     let mut down = DownVoters::new();
     for member in group.voters() {
@@ -50,7 +52,7 @@ pub(super) fn finding(
         text: format!("{}: {meaning}", facts.join("; ")),
         remedy: Remedy::from(steps),
         // A crash on top of a missing member must not turn a failing CI job into a passing one.
-        takes_quorum: is_at_risk(group) || (is_short && is_at_risk(placement)),
+        takes_quorum: (!is_stopped && is_at_risk(group)) || (is_short && is_at_risk(placement)),
         ..Finding::about(group, severity, kind)
     })
 }
