@@ -199,7 +199,8 @@ pub fn lost_with(group: &GroupHosts, lost: usize, hosts: usize) -> f64 {
             }
         }
     }
-    let others = hosts - group.units.len();
+    // Members can be on nodes that the cluster does not have.
+    let others = hosts.saturating_sub(group.units.len());
     let deadly = ways.iter().enumerate().map(|(chosen, by_taken)| {
         let killing =
             by_taken.iter().filter(|((count, taken), _)| group.is_lost_with(count + taken.len()));

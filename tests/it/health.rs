@@ -295,3 +295,10 @@ fn control_characters_reach_neither_junit_nor_the_map() {
         assert!(!text.contains(['\u{1b}', '\0', '\u{ffff}']), "{text:?}");
     }
 }
+
+#[test]
+fn a_simulation_judges_the_placement_alone() {
+    let crashed = Dump::spread().ready("ledger-0", "False");
+    crashed.check("simulate -o json", &["\"quorumsLostByOneDomain\": 0"]);
+    assert!(Dump::read("inputs/node-missing").run("simulate").status.success());
+}
