@@ -6,8 +6,9 @@ use k8s_openapi::api::core::v1::Pod;
 use serde_json::{Value, json};
 
 use crate::command::quorate;
-use crate::control_plane::{ADMIN, Cluster, ControlPlane, Options, borrow};
+use crate::control_plane::{ADMIN, Cluster, ControlPlane, Options, borrow, node, pod};
 
+const SOON: Duration = Duration::from_secs(60);
 const CLUSTERS: &str = "/apis/postgresql.cnpg.io/v1/namespaces/shop/clusters";
 
 fn apply_list(cluster: &Cluster, list: &str) {
@@ -46,11 +47,19 @@ fn no_name_of_an_owner_turns_the_dry_run_into_a_write() {
 fn the_log_escapes_control_characters() {
     let plane = borrow();
     let admin = format!("--kubeconfig={}", plane.kubeconfig(ADMIN).display());
+    let cluster = plane.cluster();
+    cluster.create(&node("n1").build());
+    let message = "full\u{1b}[2J\u{9b}\nanother line";
+    let rejected = json!({"status": {"phase": "Failed", "reason": "OutOfcpu", "message": message}});
 
-    for format in ["--log-format=text", "--log-format=json"] {
-        let lease = "--leader-elect-resource-name=lease\u{1b}[2J\u{9b}\nanother line";
-        let mut daemon = plane.start_quorate(&["run", "--http-port=0", &admin, format, lease]);
-        let line = daemon.wait_for_line("another line", Duration::from_secs(60));
+    for format in ["text", "json"] {
+        let flags = ["--http-port=0", "--leader-elect=false", "--log-format", format];
+        let mut daemon = plane.start_quorate(&[&["run", &admin], &flags[..]].concat());
+        cluster.create(&pod("default", format).scheduler("quorate").build());
+        cluster.wait_until_bound("default", format, SOON);
+        cluster.patch_status::<Pod>("default", format, &rejected);
+
+        let line = daemon.wait_for_line("another line", SOON);
         assert!(line.contains("[2J") && !line.contains(char::is_control), "{line:?}");
     }
 }
