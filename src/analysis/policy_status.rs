@@ -8,7 +8,7 @@ use crate::api::policy::{DegradedLevel, PolicyCondition, WorstGroup};
 use crate::api::{ObjectMeta, PlacementPolicyStatus};
 use crate::groups::{PlacementPolicySpec, PolicyError, Source};
 use crate::model::{OrderBy, PodKey, Selector, Str};
-use crate::placement::{ClusterStanding, FailureDomains, GroupStanding};
+use crate::placement::{ClusterStanding, FailureDomains, Gap, GroupStanding};
 use crate::snapshot::{NamespaceScope, PodQuery, View};
 
 /// A status names so many levels that were given up; an object has to stay small.
@@ -246,10 +246,12 @@ impl Figures {
             self.unknown.get_or_insert_with(|| format!("{name}: {gap}"));
         }
 
+        // The daemon's permission for custom resources is optional, so only the condition names it.
+        let hides_risk = |gap: &Gap| !matches!(gap, Gap::CustomResource { .. });
         if let Some(risk) = GroupAtRisk::of(standing, name) {
             self.lost_by_one_domain = self.lost_by_one_domain.saturating_add(1);
             self.worst.push(risk);
-        } else if serves.is_no() || !standing.gaps.is_empty() {
+        } else if serves.is_no() || standing.gaps.iter().any(hides_risk) {
             self.unproven = self.unproven.saturating_add(1);
         }
     }

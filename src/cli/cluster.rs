@@ -216,16 +216,17 @@ impl ClusterArgs {
     }
 }
 
-/// One line for the kinds that are not installed, and one for those that the user may not list.
+/// One line for the kinds that are not installed, and one for each that the user may not list.
 #[cfg(feature = "kubernetes")]
 fn warn_of(left_out: &[LeftOut]) {
     let (forbidden, absent): (Vec<_>, Vec<_>) =
         left_out.iter().partition(|kind| kind.is_forbidden());
-    for kinds in [absent, forbidden] {
-        if let Some(first) = kinds.first() {
-            let names: Vec<&str> = kinds.iter().map(|kind| kind.plural()).collect();
-            warn(format_args!("skipped {}: {}", names.join(", "), first.reason));
-        }
+    if let Some(first) = absent.first() {
+        let names: Vec<&str> = absent.iter().map(|kind| kind.plural()).collect();
+        warn(format_args!("skipped {}: {}", names.join(", "), first.reason));
+    }
+    for kind in forbidden {
+        warn(format_args!("ignored {}: {}", kind.path, kind.reason));
     }
 }
 

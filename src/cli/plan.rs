@@ -11,8 +11,8 @@ use super::{FOUND, PageOutput, print, print_json};
 use crate::analysis::plan::{PlanQuestion, Schedulers, plan};
 use crate::framework::Framework;
 use crate::groups::built_in;
-use crate::placement::FailureDomains;
 use crate::placement::map::Map;
+use crate::placement::{FailureDomains, MapHealth};
 use crate::plugins::registry;
 use crate::report::PlanText;
 use crate::report::page::{HtmlPage, Placement};
@@ -32,10 +32,12 @@ pub struct PlanArgs {
 }
 
 pub fn run(args: &PlanArgs) -> anyhow::Result<ExitCode> {
-    let Cluster { objects, .. } = args.scope.read()?;
+    let Cluster { objects, forbidden, .. } = args.scope.read()?;
     let presets = built_in()?;
-    let today = snapshot(&objects, &presets)?;
+    let mut today = snapshot(&objects, &presets)?;
     let mut copy = snapshot(&objects, &presets)?;
+    today.forbidden.clone_from(&forbidden);
+    copy.forbidden = forbidden;
     let view = today.view();
     let registry = registry();
     let mut settings = PlacerSettings::read(args.config.as_deref(), &registry)?;
@@ -66,6 +68,8 @@ pub fn run(args: &PlanArgs) -> anyhow::Result<ExitCode> {
     let map = |view| Map::of(view, &FailureDomains::of(view, &topology), namespace);
     let before = map(&view);
     let after = map(&copy.view());
+    let health = [&view, &copy.view()]
+        .map(|view| MapHealth::of_namespace(view, &FailureDomains::of(view, &topology), namespace));
     match args.output {
         PageOutput::Json => print_json(&plan)?,
         PageOutput::Text => {
@@ -77,7 +81,7 @@ pub fn run(args: &PlanArgs) -> anyhow::Result<ExitCode> {
                 invocation: &args.scope.invocation(),
                 screen: &screen,
             };
-            print(&text.text())?;
+            print(&text.text_with(&health))?;
         }
         PageOutput::Html => {
             let source = args.scope.cluster.source();
@@ -85,7 +89,7 @@ pub fn run(args: &PlanArgs) -> anyhow::Result<ExitCode> {
                 Placement { title: "today", map: &before },
                 Placement { title: "after the plan", map: &after },
             ];
-            print(&HtmlPage::comparing(&source, placements).render()?)?;
+            print(&HtmlPage::comparing(&source, placements).with_health(&health[0]).render()?)?;
         }
     }
     let is_repaired = plan.remaining.is_empty();

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
+use super::availability::State;
 use super::domains::FailureDomains;
 use super::risk::{GroupHosts, Losses, PairRisk, Risk};
-use super::serving::State;
 use super::standing::GroupStanding;
 use crate::groups::{self, GroupKey};
 use crate::model::Str;

@@ -3,10 +3,9 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use super::domains::FailureDomains;
-use super::standing::levels_of;
+use super::domains::LevelDomains;
 use crate::api::OwnerReference;
-use crate::groups::{Definition, GroupKey, ResourceKind};
+use crate::groups::{Definition, GroupKey, Mode, ResourceKind};
 use crate::model::{CollectSorted, PodKey, Str, all_of};
 use crate::snapshot::{Group, NodeIndex, PodInfo, View};
 
@@ -38,7 +37,7 @@ pub enum Gap {
 impl Gap {
     pub(super) fn all(
         view: &View<'_>,
-        domains: &FailureDomains,
+        levels: &[(&LevelDomains, Mode)],
         key: &GroupKey,
         group: &Group,
         definition: &Definition,
@@ -55,7 +54,7 @@ impl Gap {
 
         let mut gaps = Vec::new();
         gaps.extend(nodes_where(&|node| !present.contains(node)).map(Self::Nodes));
-        for (level, _) in levels_of(definition, domains) {
+        for (level, _) in levels {
             let nodes = nodes_where(&|node| present.contains(node) && level.domain(node).is_none());
             gaps.extend(nodes.map(|nodes| Self::Label { key: level.key.clone(), nodes }));
         }

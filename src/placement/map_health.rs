@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 
 use super::map::{Database, Map};
-use super::{DownReason, Gap, GroupStanding, Serves};
+use super::{ClusterStanding, DownReason, FailureDomains, Gap, GroupStanding, Serves};
 use crate::model::{CollectSorted, Str};
 use crate::snapshot::View;
 
@@ -75,6 +75,15 @@ impl MapHealth {
             .filter(|(_, health)| *health != WELL)
             .collect_sorted();
         Self { down_hosts, databases }
+    }
+
+    /// The health that belongs to [`Map::of`] with the same arguments.
+    pub fn of_namespace(
+        view: &View<'_>,
+        domains: &FailureDomains,
+        namespace: Option<&str>,
+    ) -> Self {
+        Self::of(view, &ClusterStanding::of_namespace(view, domains, namespace).groups)
     }
 
     pub(crate) fn database(&self, name: &str) -> &DatabaseHealth {

@@ -1,6 +1,7 @@
 //! Databases on failure domains: which hosts die together, how many members a domain may have, and
 //! what a placement risks.
 
+mod availability;
 mod cluster;
 mod completion;
 mod domains;
@@ -18,6 +19,7 @@ mod standing;
 mod tests;
 mod units;
 
+pub use availability::{Availability, State};
 pub use cluster::{ClusterStanding, LevelTotals, PrimarySpread, Survey, Totals};
 pub use completion::{Completion, MEMBERS_MAX, Room};
 pub use domains::{FailureDomains, HOST, Level, LevelDomains, RACK, REGION, Topology, ZONE};
@@ -30,6 +32,6 @@ pub(crate) use map_health::Rating;
 pub use map_health::{DatabaseHealth, DownMember, MapHealth};
 pub use memo::TopologyMemo;
 pub use quota::Quota;
-pub use serving::{Availability, Serves, State, UnmetRequirement};
+pub use serving::{Serves, UnmetRequirement};
 pub use standing::{DomainMembers, GroupStanding, LevelStanding, levels_of};
 pub use units::{Unit, UnitKind, Units};

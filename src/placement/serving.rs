@@ -1,24 +1,14 @@
 //! Whether a database serves without some of its pods.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fmt;
 
+use super::availability::{Availability, State};
 use super::gaps::Gap;
-use super::health::{DownReason, Health};
 use super::standing::GroupStanding;
 use super::units::{Unit, UnitKind, Units, number};
-use crate::groups::Definition;
 use crate::model::{CollectSorted, Str, counted};
-use crate::snapshot::{Group, Member, View};
-
-/// The state of a database that a question is about.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum State {
-    /// Members that are down count as lost.
-    Now,
-    /// All members are healthy. A sick member still occupies its failure domain.
-    Placement,
-}
+use crate::snapshot::Member;
 
 /// Whether a database takes writes for all its data, after any automatic failover.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,21 +25,6 @@ pub struct UnmetRequirement {
     pub working: u32,
     pub needed: u32,
     pub size: u32,
-}
-
-/// Which voters, racks or hosts of a group work. A rack or a host works only if all its members do.
-#[derive(Clone, Debug)]
-pub struct Availability {
-    /// The voters that have a node and are down, by uid.
-    pub(crate) down: BTreeMap<Str, DownReason>,
-    /// The units that work.
-    pub(crate) up: Units,
-    /// The number of units that are missing or down.
-    pub(crate) lost: u32,
-    /// The units that have a member on a node, and do not work.
-    broken: BTreeSet<Unit>,
-    /// The broken units that may work after all, because only their node is missing.
-    doubtful: BTreeSet<Unit>,
 }
 
 impl Serves {
@@ -72,59 +47,6 @@ impl fmt::Display for Serves {
             }
             Self::Unknown(gap) => gap.fmt(f),
         }
-    }
-}
-
-impl Availability {
-    /// Only the units without a node are lost.
-    pub(super) fn of_placement(units: &Units) -> Self {
-        Self {
-            down: BTreeMap::new(),
-            up: units.clone(),
-            lost: units.size.saturating_sub(units.placed()),
-            broken: BTreeSet::new(),
-            doubtful: BTreeSet::new(),
-        }
-    }
-
-    pub(super) fn now(
-        view: &View<'_>,
-        group: &Group,
-        definition: &Definition,
-        units: &Units,
-    ) -> Self {
-        let mut broken = units.incomplete_racks(group, definition);
-        let missing = match units.kind {
-            UnitKind::Voters | UnitKind::Racks => {
-                units.missing(group, definition).saturating_sub(number(broken.len()))
-            }
-            // A missing member and the host that it would be on are the same loss.
-            UnitKind::Hosts => {
-                let voters = number(group.voters().count());
-                let members = group.size(definition).0.saturating_sub(voters);
-                members.max(units.size.saturating_sub(units.placed()))
-            }
-        };
-
-        let mut down = BTreeMap::new();
-        let mut doubtful = BTreeSet::new();
-        for (member, unit) in units.of_voters(group) {
-            let Health::Down(reason) = Health::of(view, &member.pod, member.node) else { continue };
-            down.insert(member.pod.uid.clone(), reason);
-            if reason == DownReason::NodeMissing {
-                doubtful.insert(unit);
-            } else {
-                broken.insert(unit);
-            }
-        }
-        doubtful.retain(|unit| !broken.contains(unit));
-        broken.extend(&doubtful);
-
-        // Members that leave because the database shrinks are no loss.
-        let leaving = number(group.voters().filter(|member| member.pod.terminating).count());
-        let surplus = units.placed().saturating_sub(units.size).min(leaving);
-        let lost = missing.saturating_add(number(broken.len())).saturating_sub(surplus);
-        Self { down, up: units.without(&broken), lost, broken, doubtful }
     }
 }
 

@@ -4,11 +4,11 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use super::availability::{Availability, State};
 use super::domains::{FailureDomains, LevelDomains};
 use super::gaps::Gap;
 use super::quota::Quota;
 use super::risk::GroupHosts;
-use super::serving::{Availability, State};
 use super::units::Units;
 use crate::groups::{Definition, GroupKey, Mode, Rule};
 use crate::model::{CollectSorted, OrderBy, Str, Taint};
@@ -88,11 +88,12 @@ impl<'a> GroupStanding<'a> {
         let (size, size_source) = group.size(&definition);
         let units = Units::of(&group, &definition);
         let rule = group.rule(&definition, units.size);
+        let levels = levels_of(&definition, domains);
 
         let (availability, gaps) = match state {
             State::Now => (
                 Availability::now(view, &group, &definition, &units),
-                Gap::all(view, domains, key, &group, &definition),
+                Gap::all(view, &levels, key, &group, &definition),
             ),
             State::Placement => (Availability::of_placement(&units), Vec::new()),
         };
@@ -103,7 +104,7 @@ impl<'a> GroupStanding<'a> {
         // A group must not drop out of the figures of risk when its last member goes down.
         let exposed = if availability.lost > units.tolerance { &units } else { &availability.up };
 
-        let levels = levels_of(&definition, domains).into_iter().map(|(level, mode)| {
+        let levels = levels.into_iter().map(|(level, mode)| {
             let count = level.count(&eligible);
             let quota = Quota::new(units.size, units.tolerance, count);
             let quota = quota.at_most(definition.max_members);

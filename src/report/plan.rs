@@ -3,13 +3,15 @@
 
 use std::collections::BTreeSet;
 
-use super::grid::grid;
-use super::headline::headline;
+use super::caveats::caveats;
+use super::grid::grid_now;
+use super::headline::headline_now;
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
 use super::steps::{StepsText, sentence};
 use crate::analysis::plan::{Move, Plan, Remaining};
 use crate::model::{CollectSorted, any_of};
+use crate::placement::MapHealth;
 use crate::placement::map::{Database, Map};
 
 /// So many failures of one database are named.
@@ -30,8 +32,14 @@ pub struct PlanText<'a> {
 
 impl PlanText<'_> {
     pub fn text(&self) -> String {
-        let mut text = self.headline();
-        text += &self.maps();
+        self.text_with(&Default::default())
+    }
+
+    /// The text, with what is down or not known today and afterwards.
+    pub(crate) fn text_with(&self, health: &[MapHealth; 2]) -> String {
+        let mut text = self.headline(&health[0]);
+        text += &caveats(self.today, &health[0], self.screen);
+        text += &self.maps(health);
         let by_database = self.plan.moves.chunk_by(|moved, next| moved.database == next.database);
         if by_database.clone().count() > 1 {
             text += "\nRepair the databases in this order. If a command fails, plan again.\n";
@@ -44,9 +52,9 @@ impl PlanText<'_> {
         text
     }
 
-    fn headline(&self) -> String {
+    fn headline(&self, health: &MapHealth) -> String {
         let screen = self.screen;
-        let today = headline(self.today);
+        let today = headline_now(self.today, health);
         let moves = self.plan.moves.len();
         let change = match (self.plan.before.stops, self.plan.after.stops) {
             (0, _) if self.today.databases.iter().all(|one| one.is_tolerant) => {
@@ -72,19 +80,19 @@ impl PlanText<'_> {
     }
 
     /// The databases that the plan is about, today and afterwards.
-    fn maps(&self) -> String {
+    fn maps(&self, [today, afterwards]: &[MapHealth; 2]) -> String {
         let moves = self.plan.moves.iter().map(|one| &one.database);
         let remaining = self.plan.remaining.iter().map(|one| &one.database);
         let named: BTreeSet<&String> = moves.chain(remaining).collect_sorted();
         if self.plan.moves.is_empty() || named.len() > DATABASES_SHOWN_MAX {
             return String::new();
         }
-        let map = |title: &str, map: &Map| {
+        let map = |title: &str, map: &Map, health: &MapHealth| {
             let databases = map.databases.iter().filter(|one| named.contains(&one.name));
             let databases: Vec<&Database> = databases.collect();
-            format!("\n{title}:\n{}", grid(map, &databases, self.screen))
+            format!("\n{title}:\n{}", grid_now(map, health, &databases, self.screen))
         };
-        map("Today", self.today) + &map("Afterwards", self.afterwards)
+        map("Today", self.today, today) + &map("Afterwards", self.afterwards, afterwards)
     }
 
     /// The heading of the steps for a database.

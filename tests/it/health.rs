@@ -302,3 +302,11 @@ fn a_simulation_judges_the_placement_alone() {
     crashed.check("simulate -o json", &["\"quorumsLostByOneDomain\": 0"]);
     assert!(Dump::read("inputs/node-missing").run("simulate").status.success());
 }
+
+#[test]
+fn plan_and_why_show_the_same_health_as_the_audit() {
+    let unknown = Dump::read("inputs/node-without-zone");
+    unknown.check("plan", &["may be at risk", "node a2 has no label"]);
+    unknown.check("why shop/ledger-0", &["! shop/ledger", "node a2 has no label"]);
+    Dump::read("day-two/zone-down").check("why q/z0-0", &["✗ q/z0/members ● ● ×"]);
+}

@@ -89,10 +89,10 @@ fn consequence(group: &GroupStanding<'_>) -> (Severity, String) {
     }
 }
 
-/// `db-0 and db-1 are not ready`
+/// `pods db-0 and db-1 are not ready`
 fn describe(view: &View<'_>, reason: DownReason, members: &[&Member]) -> String {
-    let are = if members.len() == 1 { "is" } else { "are" };
-    let clause = format!("{} {are} {reason}", pod_names(members));
+    let (pods, are) = if members.len() == 1 { ("pod", "is") } else { ("pods", "are") };
+    let clause = format!("{pods} {} {are} {reason}", pod_names(members));
     match reason {
         DownReason::NodeNotReady | DownReason::NodeMissing => {
             format!("{clause} ({})", node_names(view, members))
@@ -117,7 +117,7 @@ fn advice(view: &View<'_>, reason: DownReason, members: &[&Member]) -> Step {
         DownReason::Terminating => Step::wait(format!("wait until Kubernetes replaces {pods}")),
         DownReason::NotReady => Step::inspect(
             format!("wait for {pods} to become ready, or find out what is wrong"),
-            Command::kubectl("describe").namespace(&first.namespace).object("pod", &first.name),
+            Command::quorate("why").operand(first),
         ),
     }
 }
