@@ -122,6 +122,7 @@ fn longhorn_removes_its_budget_from_a_cordoned_node() {
 fn longhorn_keeps_its_budget_on_a_node_with_the_last_copy_of_a_volume() {
     let case = DrainCase::read("longhorn-strict-local");
     assert_eq!(case.blocked_nodes("audit"), json!(["n1", "n2", "n3"]));
+    case.check("audit", "nodes n1, n2 and n3 cannot be drained: each has the last copy");
     case.check("audit", "node-drain-policy");
     assert!(!case.text("audit").contains("maxUnavailable"));
     case.check("what-if drain n2", "the last copy of volume keys/data-safe-vault-1");

@@ -117,6 +117,11 @@ fn a_recording_is_private_has_no_foreign_annotations_and_replays() {
         "template": {"metadata": metadata, "spec": spec},
     }});
     cluster.post("/apis/apps/v1/namespaces/default/statefulsets", &set).unwrap();
+    let volume = json!({"metadata": {"name": "share"}, "spec": {
+        "capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"],
+        "csi": {"driver": "share", "volumeHandle": "a", "volumeAttributes": {"options": SECRET}},
+    }});
+    cluster.post("/api/v1/persistentvolumes", &volume).unwrap();
     cluster.create(&node("n1").build());
 
     let path = recording.to_str().unwrap();

@@ -215,7 +215,10 @@ impl DrainObstacle<'_> {
                 pods.unwrap_or("each node has several that"),
                 cause.clause(),
             ),
-            Self::LastCopy(reason) => reason.clone(),
+            Self::LastCopy(reason) if pods.is_some() => reason.clone(),
+            Self::LastCopy(_) => {
+                format!("each has the last copy of a volume, so {}", longhorn::KEEPS_BUDGET)
+            }
         }
     }
 
@@ -270,9 +273,12 @@ pub(super) fn add_findings(
         return;
     }
 
-    let mut by_budget: BTreeMap<&str, Vec<&Blocked<'_>>> = BTreeMap::new();
-    for one in blocked {
-        by_budget.entry(&one.drain.blocked_by).or_default().push(one);
+    let mut by_budget: BTreeMap<Option<&str>, Vec<&Blocked<'_>>> = BTreeMap::new();
+    for blocked in blocked {
+        // Longhorn has a budget for each node. They share one finding.
+        let is_shared = matches!(blocked.obstacle, DrainObstacle::LastCopy(_));
+        let budgets = (!is_shared).then_some(&*blocked.drain.blocked_by);
+        by_budget.entry(budgets).or_default().push(blocked);
     }
     let by_pod = groups_by_pod(groups);
     let groups_of = |uid: &Str| by_pod.get(uid).into_iter().flatten().copied();

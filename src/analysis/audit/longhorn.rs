@@ -15,6 +15,8 @@ use crate::snapshot::{NodeIndex, PodInfo, View};
 const COMPONENT: &str = "longhorn.io/component";
 const INSTANCE_MANAGER: &str = "instance-manager";
 
+pub(super) const KEEPS_BUDGET: &str =
+    "Longhorn keeps its PodDisruptionBudget (assuming the default node-drain-policy)";
 pub(super) const REMEDY: &str = "give these volumes a copy on another node (not possible with \
     dataLocality strict-local). If the node returns with its disks, you can instead set \
     Longhorn's node-drain-policy to allow-if-replica-is-stopped. Keep the PodDisruptionBudget: it \
@@ -50,11 +52,7 @@ impl<'a> LonghornCopies<'a> {
         let volumes = self.last.get(&node)?.iter().copied().filter(|volume| {
             namespace.is_none() || volume.claim.as_ref().map(|claim| &*claim.namespace) == namespace
         });
-        Some(format!(
-            "the node has the last copy of {}, so Longhorn keeps its PodDisruptionBudget \
-             (assuming the default node-drain-policy)",
-            names(volumes)?
-        ))
+        Some(format!("the node has the last copy of {}, so {KEEPS_BUDGET}", names(volumes)?))
     }
 
     /// Names the volumes that may have all their copies on this many nodes.
