@@ -12,6 +12,8 @@ mod api_decoding;
 mod api_model;
 mod audit;
 mod bad_input;
+#[cfg(feature = "kubernetes")]
+mod broken_cluster;
 mod cases;
 #[cfg(feature = "kubernetes")]
 mod chaos;
