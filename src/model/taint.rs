@@ -74,6 +74,31 @@ impl Taint {
     pub fn is_passing(&self) -> bool {
         self.key.starts_with("node.kubernetes.io/")
             || self.key.starts_with("node.cloudprovider.kubernetes.io/")
+            || self.is_starting()
+            || self.is_leaving()
+    }
+
+    /// Whether a controller removes the taint when a new node is ready for pods.
+    pub(crate) fn is_starting(&self) -> bool {
+        matches!(
+            self.key.split_once('/'),
+            Some(
+                (_, "agent-not-ready" | "uninitialized")
+                    | ("karpenter.sh", "unregistered")
+                    | ("readiness.k8s.io", _)
+                    | ("startup-taint.cluster-autoscaler.kubernetes.io", _)
+                    | ("ignore-taint.cluster-autoscaler.kubernetes.io", _)
+            )
+        )
+    }
+
+    /// Whether an autoscaler is about to remove the node. A pod that tolerates such a taint may
+    /// not be drained, and then stops with the machine.
+    pub(crate) fn is_leaving(&self) -> bool {
+        matches!(
+            &*self.key,
+            "karpenter.sh/disrupted" | "karpenter.sh/disruption" | "ToBeDeletedByClusterAutoscaler"
+        )
     }
 }
 

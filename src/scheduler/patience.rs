@@ -6,9 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::Scheduler;
 use super::cycle::Decision;
 use crate::framework::Framework;
-use crate::model::{Instant, Str};
+use crate::model::{Instant, Str, Taint};
 use crate::queue::QueuedPod;
 use crate::snapshot::{NodeInfo, NodeSet};
+use crate::steps::Command;
 
 /// So many pods are remembered that were placed before a better node was back.
 const PLACED_MAX: usize = 1_000;
@@ -16,8 +17,8 @@ const PLACED_MAX: usize = 1_000;
 /// Which nodes are away, and who waited for them in vain.
 #[derive(Debug, Default)]
 pub(super) struct Patience {
-    /// When a node became not ready or was cordoned. How long before the start a node was cordoned
-    /// is not known, so that nobody waits for it.
+    /// Since when a node is not ready, starting, cordoned or about to be removed. Nobody waits for
+    /// a node that was cordoned before the scheduler started, because its time is not known.
     away: BTreeMap<Str, Instant>,
     /// The nodes that would have been better, with the uids of the pods.
     placed: BTreeSet<(Str, Str)>,
@@ -38,11 +39,10 @@ impl Scheduler {
             }
             return;
         };
-        let was_cordoned = old.is_some_and(NodeInfo::is_cordoned);
-        let is_newly_cordoned = new.is_cordoned() && !was_cordoned && self.synced;
-        if new.is_not_ready() || is_newly_cordoned {
+        let is_newly_closed = is_closed(new) && !old.is_some_and(is_closed) && self.synced;
+        if new.is_not_ready() || has_taint(new, Taint::is_starting) || is_newly_closed {
             self.patience.away.entry(new.name.clone()).or_insert(now);
-        } else if !new.is_cordoned() && self.patience.away.remove(&new.name).is_some() {
+        } else if !is_closed(new) && self.patience.away.remove(&new.name).is_some() {
             self.report_return(&new.name, now);
         }
     }
@@ -101,14 +101,24 @@ impl Scheduler {
             placed.into_iter().partition(|(better, _)| better == node);
         self.patience.placed = others;
         for pod in back.iter().filter_map(|(_, uid)| self.cache.pod(uid)) {
-            let claims: Vec<&str> = pod.named_claims().map(|name| &**name).collect();
+            // An event is read long after it is written, so it cannot know what is safe.
+            let plan = Command::quorate("plan").namespace(&pod.key.namespace);
             let text = format!(
-                "node {node} is available again. To move the pod there, away from another member \
-                 of its database, delete its PersistentVolumeClaim {} and evict the pod",
-                claims.join(" and "),
+                "node {node} is available again, and would keep the pod apart from the other \
+                 members of its database. The pod needs a new, empty volume to move there. To see \
+                 whether this is safe for its data, run: {plan}"
             );
             let calls = &mut self.binder.calls;
             calls.record(pod, "Normal", "BetterNode", "Scheduling", &text, now);
         }
     }
+}
+
+/// Whether a person or an autoscaler keeps new pods off the node.
+fn is_closed(node: &NodeInfo) -> bool {
+    node.is_cordoned() || has_taint(node, Taint::is_leaving)
+}
+
+fn has_taint(node: &NodeInfo, is_of_class: fn(&Taint) -> bool) -> bool {
+    node.taints.iter().any(|taint| taint.repels() && is_of_class(taint))
 }
