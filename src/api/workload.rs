@@ -106,6 +106,10 @@ pub struct WorkloadSpec {
     pub volume_claim_templates: Vec<ClaimTemplate>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub persistent_volume_claim_retention_policy: Option<ClaimRetention>,
+    /// How a StatefulSet or a DaemonSet replaces its pods. It is kept whole, so that advice can
+    /// restore it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub update_strategy: Option<serde_json::Value>,
 }
 
 /// Whether to keep the claims of removed pods: `Retain` or `Delete`.

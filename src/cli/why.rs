@@ -10,7 +10,7 @@ use super::cluster::{Cluster, ScopeArgs, snapshot};
 use super::suggestion::suggestion;
 use super::terminal::screen;
 use super::{Output, print, print_json};
-use crate::analysis::explain::{ExplainQuestion, Explanation, explain, refusal};
+use crate::analysis::explain::{ExplainQuestion, Explanation, down_reason, explain, refusal};
 use crate::api::{self, DEFAULT_SCHEDULER, Objects};
 use crate::config::{EffectiveConfiguration, EffectiveProfile};
 use crate::framework::{Framework, Registry};
@@ -32,7 +32,7 @@ const SCHEMA: &str = "quorate.dev/why/v1";
 #[derive(Debug, clap::Args)]
 pub struct WhyArgs {
     /// The pod, as NAME or NAMESPACE/NAME. It can be pending or running, or a pod that its
-    /// controller has not created yet. By default, all pods of databases that wait for a node.
+    /// controller has not created yet. By default, all pods of databases that wait or are down.
     pod: Option<String>,
     #[command(flatten)]
     scope: ScopeArgs,
@@ -68,7 +68,10 @@ struct ReadCluster<'a> {
 #[derive(Serialize)]
 struct WaitingReport {
     schema: &'static str,
+    /// The pods that wait for a node, or are stuck on one that is down.
     pods: Vec<Explanation>,
+    /// The pods that are down on a node that works.
+    down: Vec<Explanation>,
 }
 
 pub fn run(args: &WhyArgs) -> anyhow::Result<ExitCode> {
@@ -86,10 +89,17 @@ pub fn run(args: &WhyArgs) -> anyhow::Result<ExitCode> {
     let schedulers = SchedulerProfiles::read(args, &snapshot)?;
     let cluster =
         ReadCluster { objects: &objects, has_volumes, snapshot: &snapshot, presets: &presets };
+    let invocation = args.scope.invocation();
+    let explain = |pod: &api::Pod| {
+        let mut report = schedulers.explain(&cluster, pod)?;
+        report.connect(&invocation.connection());
+        anyhow::Ok(report)
+    };
+
     match &args.pod {
         Some(name) => {
             let pod = find(&objects, name, args.scope.namespace.as_deref())?;
-            let report = schedulers.explain(&cluster, pod)?;
+            let report = explain(pod)?;
             match args.output {
                 Output::Json => print_json(&report)?,
                 Output::Text => {
@@ -98,7 +108,7 @@ pub fn run(args: &WhyArgs) -> anyhow::Result<ExitCode> {
                     let domains = FailureDomains::of(&view, &topology);
                     let map = Map::of(&view, &domains, Some(&report.namespace));
                     let detail = Detail { report: &report, map: &map, is_verbose: args.verbose };
-                    print(&detail.text(&screen()))?;
+                    print(&detail.text_for(&invocation, &screen()))?;
                 }
             }
         }
@@ -106,27 +116,29 @@ pub fn run(args: &WhyArgs) -> anyhow::Result<ExitCode> {
             let namespace = args.scope.namespace.as_deref();
             let waiting = objects.pods.iter().filter(|pod| {
                 namespace.is_none_or(|namespace| *pod.metadata.namespace == *namespace)
-                    && is_waiting_for_database(&snapshot, pod)
+                    && needs_help(&snapshot, pod)
             });
-            let pods = waiting.map(|pod| schedulers.explain(&cluster, pod));
-            let pods: Vec<Explanation> = pods.collect::<anyhow::Result<_>>()?;
+            let pods: Vec<Explanation> = waiting.map(explain).collect::<anyhow::Result<_>>()?;
             match args.output {
-                Output::Json => print_json(&WaitingReport { schema: SCHEMA, pods })?,
-                Output::Text => {
-                    let invocation = args.scope.invocation();
-                    print(&waiting_text(&pods, &invocation, &screen()))?;
+                Output::Json => {
+                    let (pods, down) =
+                        pods.into_iter().partition(|pod| pod.down.is_none() || pod.is_stuck());
+                    print_json(&WaitingReport { schema: SCHEMA, pods, down })?;
                 }
+                Output::Text => print(&waiting_text(&pods, &invocation, &screen()))?,
             }
         }
     }
     Ok(ExitCode::SUCCESS)
 }
 
-/// Whether a pod has no node and belongs to a database, or keeps data.
-fn is_waiting_for_database(snapshot: &Snapshot, pod: &api::Pod) -> bool {
+/// Whether a pod has no node or is down, and belongs to a database or keeps data.
+fn needs_help(snapshot: &Snapshot, pod: &api::Pod) -> bool {
     let info = PodInfo::of_object(pod);
-    let waits = pod.spec.node_name.is_empty() && !info.terminal;
-    waits && (info.has_claims() || !snapshot.view().memberships(&info).is_empty())
+    let view = snapshot.view();
+    !info.terminal
+        && (pod.spec.node_name.is_empty() || down_reason(&view, &info.uid).is_some())
+        && (info.has_claims() || !view.memberships(&info).is_empty())
 }
 
 impl SchedulerProfiles {

@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
+use super::advice_steps::{command_line, describe_node, move_off};
 use super::merge_patch::merge_patch;
 use crate::api;
 use crate::model::{PodKey, Str};
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
+use crate::steps::{Command, Step};
 
 /// The number of nodes on which a pod is looked for that can leave.
 const NODES_TRIED_MAX: usize = 8;
@@ -69,6 +71,35 @@ pub enum Effort {
     Unknown,
 }
 
+/// Advice whose steps `quorate why` checks before it shows them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Proposal {
+    pub advice: Advice,
+    /// Empty if the advice changes the pod, or if a person has to carry it out.
+    pub steps: Vec<Step>,
+    /// What the change costs, as a clause.
+    pub warning: Option<String>,
+}
+
+impl From<Advice> for Proposal {
+    fn from(advice: Advice) -> Self {
+        advice.with_steps([])
+    }
+}
+
+impl From<Proposal> for Advice {
+    fn from(Proposal { advice, steps, .. }: Proposal) -> Self {
+        Self { command: command_line(&steps).or(advice.command), ..advice }
+    }
+}
+
+impl Proposal {
+    pub(crate) fn because(self, cause: impl Into<String>) -> Self {
+        Self { advice: self.advice.because(cause), ..self }
+    }
+}
+
 impl Advice {
     pub fn new(effort: Effort, text: impl Into<String>, nodes: usize) -> Self {
         let cause = String::new();
@@ -81,6 +112,22 @@ impl Advice {
 
     pub fn with_command(self, command: String) -> Self {
         Self { command: Some(command), ..self }
+    }
+
+    pub(crate) fn with_steps(self, steps: impl IntoIterator<Item = Step>) -> Proposal {
+        Proposal { advice: self, steps: steps.into_iter().collect(), warning: None }
+    }
+
+    /// Adds the command that makes the change. It must restart no pod.
+    pub(crate) fn done_by(self, command: Command) -> Proposal {
+        let step = Step::patch(&self.text, command);
+        self.with_steps([step])
+    }
+
+    /// Adds a command that only shows what is in the way.
+    pub(crate) fn shown_by(self, command: Command) -> Proposal {
+        let step = Step::inspect(&self.text, command);
+        self.with_steps([step])
     }
 }
 
@@ -111,20 +158,22 @@ impl BlockedPod<'_> {
     /// Advice to make room on one of these nodes, the best first: `text` and the command show the
     /// pods there if none of them can go to another node.
     pub fn make_room(&self, nodes: &[NodeIndex], text: impl FnOnce(&Str) -> String) -> Advice {
+        self.propose_room(nodes, text).into()
+    }
+
+    /// [`Self::make_room`] with its steps.
+    pub fn propose_room(&self, nodes: &[NodeIndex], text: impl FnOnce(&Str) -> String) -> Proposal {
         let mut tried = nodes.iter().take(NODES_TRIED_MAX);
         let found = tried.find_map(|node| Some((*node, (self.movable_from)(*node)?)));
         let name = |node: NodeIndex| self.view.nodes().name(node);
-        if let Some((node, PodKey { namespace, name: pod })) = found {
-            let node = name(node);
-            let text = format!("move pod {pod} from {node} to another node");
-            return Advice::new(Effort::OtherPods, text, 1).with_command(format!(
-                "kubectl cordon {node} && kubectl delete --namespace {namespace} pod/{pod}; \
-                 kubectl uncordon {node}"
-            ));
+        if let Some((node, pod)) = found {
+            let text = format!("move pod {} from {} to another node", pod.name, name(node));
+            let steps = move_off(&pod, self.view.nodes().info(node));
+            return Advice::new(Effort::OtherPods, text, 1).with_steps(steps);
         }
+
         let node = nodes.first().map(|node| name(*node).clone()).unwrap_or_default();
-        Advice::new(Effort::OtherPods, text(&node), 1)
-            .with_command(format!("kubectl describe node {node}"))
+        Advice::new(Effort::OtherPods, text(&node), 1).shown_by(describe_node(&node))
     }
 
     /// The name of the first node.

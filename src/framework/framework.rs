@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use super::advice::{Advice, BlockedPod};
+use super::advice::{Advice, BlockedPod, Proposal};
 use super::attempt::{CycleError, contained};
 use super::plugin::{
     BetterNodes, BindPlugin, Binding, PreBindPlugin, PreEnqueuePlugin, Progress, QueueSortPlugin,
@@ -60,14 +60,21 @@ impl Framework {
     /// The advice of this plugin for a pod that it keeps pending. Changes that would not help are
     /// left out.
     pub fn advice(&self, plugin: &Str, blocked: &BlockedPod<'_>) -> Vec<Advice> {
+        self.proposals(plugin, blocked).into_iter().map(Advice::from).collect()
+    }
+
+    /// [`Self::advice`] with its steps.
+    pub(crate) fn proposals(&self, plugin: &Str, blocked: &BlockedPod<'_>) -> Vec<Proposal> {
         let filters = self.filters.iter().filter(|(name, _)| name == plugin);
-        let filters = filters.map(|(name, one)| contained(name, || one.advice(blocked)));
+        let filters = filters.map(|(name, one)| contained(name, || one.proposals(blocked)));
         let gates = self.pre_enqueue.iter().filter(|(name, _)| name == plugin);
-        let gates = gates.map(|(name, one)| contained(name, || one.advice(blocked)));
-        let advice = filters.chain(gates).flat_map(Result::unwrap_or_default);
-        let mut advice: Vec<Advice> = advice.chain(builtin::advice(plugin, blocked)).collect();
-        advice.retain(|one| one.nodes > 0);
-        advice
+        let gates = gates.map(|(name, one)| contained(name, || one.proposals(blocked)));
+        filters
+            .chain(gates)
+            .flat_map(Result::unwrap_or_default)
+            .chain(builtin::advice(plugin, blocked).map(Proposal::from))
+            .filter(|proposal| proposal.advice.nodes > 0)
+            .collect()
     }
 
     pub fn new(profile: &EffectiveProfile, registry: &Registry) -> Result<Self, ProfileError> {

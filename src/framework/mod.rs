@@ -1,6 +1,7 @@
 //! The extension points, the registry of plugins, and the code that runs them.
 
 mod advice;
+mod advice_steps;
 mod attempt;
 mod builtin;
 mod cluster_event;
@@ -22,7 +23,8 @@ mod status;
 mod tests;
 mod unsupported;
 
-pub use advice::{Advice, BlockedPod, Effort};
+pub use advice::{Advice, BlockedPod, Effort, Proposal};
+pub(crate) use advice_steps::{clear_away, command_line, describe, describe_node, move_off};
 pub use attempt::CycleError;
 pub use builtin::{GANG_SCHEDULING, NOMINATED_PODS, PREEMPTION, UNSUPPORTED_FIELDS};
 pub use cluster_event::{ChangedObject, ClusterEvent, Hint, StorageEvent};

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::advice::{Advice, BlockedPod};
+use super::advice::{Advice, BlockedPod, Proposal};
 use super::cluster_event::{ClusterEvent, Hint};
 use super::refusals::Refusals;
 use super::status::Status;
@@ -94,6 +94,11 @@ pub trait SetPlugin: Send + Sync {
     fn advice(&self, _blocked: &BlockedPod<'_>) -> Vec<Advice> {
         Vec::new()
     }
+
+    /// The advice with its steps. This is what the framework asks for.
+    fn proposals(&self, blocked: &BlockedPod<'_>) -> Vec<Proposal> {
+        self.advice(blocked).into_iter().map(Proposal::from).collect()
+    }
 }
 
 /// What a filter compares with a pod. Reports find out by it which object is in the way.
@@ -153,6 +158,11 @@ pub trait PreEnqueuePlugin: Send + Sync {
     /// What a user can change so that the plugin accepts the pod.
     fn advice(&self, _blocked: &BlockedPod<'_>) -> Vec<Advice> {
         Vec::new()
+    }
+
+    /// The advice with its steps. This is what the framework asks for.
+    fn proposals(&self, blocked: &BlockedPod<'_>) -> Vec<Proposal> {
+        self.advice(blocked).into_iter().map(Proposal::from).collect()
     }
 }
 

@@ -1,5 +1,6 @@
 //! The plugins, one folder each: those of kube-scheduler and those that know databases.
 
+pub(crate) mod absence;
 mod databases;
 mod demands;
 pub mod eligibility;
@@ -9,6 +10,7 @@ mod upstream;
 
 #[cfg(test)]
 use self::tests::{fixture, preempted};
+pub(crate) use self::upstream::REASON_NO_SPACE;
 use crate::framework::Registry;
 
 /// All plugins. Those of kube-scheduler run first.

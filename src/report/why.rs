@@ -7,10 +7,13 @@ use rustc_hash::FxHashMap;
 use super::grid::grid;
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
+use super::steps::StepsText;
 use super::table::table;
 use crate::analysis::explain::{Explanation, SuggestedChange};
-use crate::model::{all_of, any_of};
+use crate::framework::describe;
+use crate::model::{PodKey, all_of, any_of};
 use crate::placement::map::{Database, Map};
+use crate::steps::{Action, Step, printable, summary};
 
 /// The number of pods that a line names.
 const NAMES_SHOWN_MAX: usize = 3;
@@ -25,26 +28,21 @@ pub struct Detail<'a> {
     pub is_verbose: bool,
 }
 
-/// All waiting pods. Pods with the same cause are in one paragraph.
+/// All pods that wait or are down. Pods with the same cause are in one paragraph.
 pub fn waiting_text(pods: &[Explanation], invocation: &Invocation, screen: &Screen) -> String {
-    if pods.is_empty() {
-        return "No database pod waits for a node.\n".to_owned();
-    }
-    let mut by_cause: BTreeMap<(&str, &str), Vec<&Explanation>> = BTreeMap::new();
+    let mut by_cause: BTreeMap<(bool, &str, &str), Vec<&Explanation>> = BTreeMap::new();
     for report in pods {
         let cause = report.unblock.first().map_or("", |change| &change.cause);
-        by_cause.entry((&report.namespace, cause)).or_default().push(report);
+        by_cause.entry((report.down.is_some(), &report.namespace, cause)).or_default().push(report);
     }
-    let count = match pods.len() {
-        1 => "1 database pod waits".to_owned(),
-        several => format!("{several} database pods wait"),
-    };
-    let mut text = screen.paint(Tone::Headline, &format!("{count} for a node.")) + "\n";
+
+    let mut text = headline(pods, screen);
     let mut by_command: FxHashMap<&str, &Explanation> = FxHashMap::default();
     for same in by_cause.into_values() {
         let command = same[0].unblock.first().and_then(|change| change.command.as_deref());
+        let command = command.filter(|_| same[0].unblock[0].steps.iter().any(changes_cluster));
         let earlier = command.and_then(|command| by_command.get(command).copied());
-        text += &format!("\n{}", sentence(&same, earlier, screen));
+        text += &format!("\n{}", sentence(&same, earlier, invocation, screen));
         command.map(|command| by_command.entry(command).or_insert(same[0]));
         if let [only] = same.as_slice() {
             let pod = format!("{}/{}", only.namespace, only.pod);
@@ -55,13 +53,48 @@ pub fn waiting_text(pods: &[Explanation], invocation: &Invocation, screen: &Scre
     text
 }
 
+fn changes_cluster(step: &Step) -> bool {
+    !matches!(step.action, Action::Inspect | Action::Wait { .. } | Action::Manual { .. })
+}
+
+fn headline(pods: &[Explanation], screen: &Screen) -> String {
+    if pods.is_empty() {
+        return "No database pod waits for a node.\n".to_owned();
+    }
+
+    let waiting = pods.iter().filter(|pod| pod.down.is_none()).count();
+    let stuck = pods.iter().filter(|pod| pod.is_stuck()).count();
+    let counts = [
+        (waiting, "waits for a node", "wait for a node"),
+        (stuck, "is stuck on a node that is down", "are stuck on nodes that are down"),
+        (pods.len() - waiting - stuck, "has a node, but is down", "have a node, but are down"),
+    ];
+    let lines = counts.into_iter().filter_map(|(count, singular, plural)| match count {
+        0 => None,
+        1 => Some(format!("1 database pod {singular}.")),
+        _ => Some(format!("{count} database pods {plural}.")),
+    });
+    lines.map(|line| screen.paint(Tone::Headline, &line) + "\n").collect()
+}
+
 /// Why these pods wait, and what helps. `earlier` is a pod for which the same command was shown:
 /// the room that it makes can be too little for both.
-fn sentence(pods: &[&Explanation], earlier: Option<&Explanation>, screen: &Screen) -> String {
+fn sentence(
+    pods: &[&Explanation],
+    earlier: Option<&Explanation>,
+    invocation: &Invocation,
+    screen: &Screen,
+) -> String {
     let Some(first) = pods.first() else { return String::new() };
     let named = all_of(pods.iter().map(|report| &report.pod), NAMES_SHOWN_MAX);
     let names = format!("{}/{named}", first.namespace);
-    let waits = if pods.len() == 1 { "waits" } else { "wait" };
+    let (singular, plural) = match first.down {
+        None => ("waits", "wait"),
+        Some(_) if first.is_stuck() => ("is stuck", "are stuck"),
+        Some(_) => ("is down", "are down"),
+    };
+    let waits = if pods.len() == 1 { singular } else { plural };
+
     match first.unblock.first() {
         Some(change) => {
             let text = screen.wrap("", &format!("{names} {waits}: {}.", change.cause));
@@ -70,7 +103,9 @@ fn sentence(pods: &[&Explanation], earlier: Option<&Explanation>, screen: &Scree
                     "  ",
                     &format!("First repair {namespace}/{pod}: the same command can help here."),
                 ),
-                None => help(change, screen),
+                None => {
+                    help("To repair it, ", change, StepsText { invocation, screen, indent: "  " })
+                }
             }
         }
         None => {
@@ -80,8 +115,8 @@ fn sentence(pods: &[&Explanation], earlier: Option<&Explanation>, screen: &Scree
                 first.profile,
                 if pods.len() == 1 { "it" } else { "them" }
             );
-            let describe =
-                format!("kubectl describe --namespace {} pod/{}", first.namespace, first.pod);
+            let key = PodKey::new(first.namespace.clone(), first.pod.clone());
+            let describe = invocation.line(&describe("pod", &key));
             let next = "If this takes longer than a minute, look at the events of the pod and at \
                         the log of its scheduler:";
             screen.wrap("", &text) + &screen.wrap("  ", next) + &format!("  {describe}\n")
@@ -107,31 +142,55 @@ fn fits(pods: &[&Explanation]) -> String {
     }
 }
 
-/// The command that helps, or else what to do.
-fn help(change: &SuggestedChange, screen: &Screen) -> String {
-    let action = screen.wrap("  ", &format!("To repair it, {}:", change.change));
-    match &change.command {
-        Some(command) => format!("{action}  {command}\n"),
-        None => action.trim_end_matches([':', '\n']).to_owned() + ".\n",
+/// What to do, with its warning before its commands. `opening` starts the first sentence.
+fn help(opening: &str, change: &SuggestedChange, printer: StepsText<'_>) -> String {
+    let StepsText { screen, indent, .. } = printer;
+    let steps = &change.steps;
+    let end = if change.command.is_some() && change.warning.is_none() { ':' } else { '.' };
+
+    let mut text = if steps.len() > 1 && summary(steps).starts_with(&change.change) {
+        screen.wrap(indent, &format!("{opening}follow these steps:"))
+    } else if steps.is_empty() && change.blocked_by.is_some() {
+        screen.wrap(indent, &format!("It would help to {}.", change.change))
+    } else {
+        screen.wrap(indent, &format!("{opening}{}{end}", change.change))
+    };
+    if let Some(warning) = &change.warning {
+        text += &screen.wrap(indent, &format!("Warning: {warning}."));
+    }
+
+    let has_commands = steps.iter().any(|step| !step.commands.is_empty());
+    text + &match &change.command {
+        // A plugin from another crate gives its command as text.
+        Some(command) if !has_commands => format!("{indent}{}\n", printable(command)),
+        _ if steps.len() > 1 => printer.numbered(steps),
+        _ => printer.commands(steps),
     }
 }
 
 impl Detail<'_> {
     pub fn text(&self, screen: &Screen) -> String {
+        self.text_for(&Invocation::new("quorate", Vec::new()), screen)
+    }
+
+    /// The text, with commands for the cluster that the user has selected.
+    pub(crate) fn text_for(&self, invocation: &Invocation, screen: &Screen) -> String {
         let report = self.report;
-        let mut text = match &report.node {
-            Some(node) => {
-                let reason = report.unblock.first().filter(|_| report.feasible == 0);
-                let reason =
-                    reason.map_or_else(String::new, |change| format!(": {}", change.cause));
-                let text = format!(
-                    "{}/{} is on {node}. It would fit on {} of {} nodes now{reason}.",
-                    report.namespace, report.pod, report.feasible, report.nodes
-                );
-                screen.wrap("", &text)
-            }
-            None => sentence(&[report], None, screen),
-        };
+        let mut text = String::new();
+        if report.node.is_none() || report.down.is_some() {
+            text += &sentence(&[report], None, invocation, screen);
+        }
+        if let Some(node) = &report.node {
+            let reason = report.unblock.first().filter(|_| report.feasible == 0);
+            let reason = reason.filter(|_| report.down.is_none() || report.is_stuck());
+            let reason = reason.map_or_else(String::new, |change| format!(": {}", change.cause));
+            let fits = format!(
+                "{}/{} is on {node}. It would fit on {} of {} nodes now{reason}.",
+                report.namespace, report.pod, report.feasible, report.nodes
+            );
+            text += &screen.wrap("", &fits);
+        }
+
         let databases = self.map.databases.iter();
         let databases = databases.filter(|database| report.groups.contains(&database.name));
         let databases: Vec<&Database> = databases.collect();
@@ -140,7 +199,7 @@ impl Detail<'_> {
         }
         text += &self.zones(screen);
         if report.node.is_none() {
-            text += &self.others(screen);
+            text += &self.others(invocation, screen);
         }
         if self.is_verbose {
             text += &self.tables(screen);
@@ -170,14 +229,10 @@ impl Detail<'_> {
     }
 
     /// The other changes that would help.
-    fn others(&self, screen: &Screen) -> String {
+    fn others(&self, invocation: &Invocation, screen: &Screen) -> String {
+        let printer = StepsText { invocation, screen, indent: "  " };
         let others = self.report.unblock.iter().skip(1);
-        let others = others.map(|change| {
-            let command = change.command.as_ref();
-            let command = command.map_or_else(String::new, |command| format!("    {command}\n"));
-            screen.wrap("  ", &change.change) + &command
-        });
-        let others: String = others.collect();
+        let others: String = others.map(|change| help("Or ", change, printer)).collect();
         if others.is_empty() {
             others
         } else {

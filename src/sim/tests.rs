@@ -86,6 +86,19 @@ fn a_new_member_waits_five_minutes_for_a_better_node_that_is_not_ready() {
 }
 
 #[test]
+fn a_new_member_waits_for_a_better_node_that_is_starting() {
+    for taint in [
+        "node.cilium.io/agent-not-ready",
+        "karpenter.sh/unregistered",
+        "node.cloudprovider.kubernetes.io/uninitialized",
+        "readiness.k8s.io/network",
+    ] {
+        let waited = seconds(third_member(taint));
+        assert!((300.0..330.0).contains(&waited), "{taint}: {waited}");
+    }
+}
+
+#[test]
 fn when_the_better_node_is_back_an_event_says_how_to_move_the_pod() {
     let mut objects = third_member(NOT_READY);
     objects.pods[2].spec.scheduler_name = SCHEDULER_NAME.into();
@@ -113,7 +126,10 @@ fn when_the_better_node_is_back_an_event_says_how_to_move_the_pod() {
     scheduler.observe(later, Event::upsert(node));
     let moves = events(later, &mut scheduler).join("\n");
     assert!(moves.contains("BetterNode: node c is available again"), "{moves}");
-    assert!(moves.contains("delete its PersistentVolumeClaim db-2 and evict the pod"), "{moves}");
+    assert!(
+        moves.contains("quorate plan --namespace default") && !moves.contains("delete"),
+        "{moves}"
+    );
 }
 
 #[test]

@@ -17,6 +17,8 @@ pub struct Command {
     /// The flags that select the cluster.
     connection: Vec<String>,
     stdin: Option<String>,
+    /// Reads the output of this command.
+    reader: Option<Box<Command>>,
     /// Runs if this command fails.
     fallback: Option<Box<Command>>,
 }
@@ -40,7 +42,14 @@ impl Command {
     }
 
     pub(crate) fn new(program: &'static str) -> Self {
-        Self { program, arguments: Vec::new(), connection: Vec::new(), stdin: None, fallback: None }
+        Self {
+            program,
+            arguments: Vec::new(),
+            connection: Vec::new(),
+            stdin: None,
+            reader: None,
+            fallback: None,
+        }
     }
 
     /// Adds words that may be flags. Text from the cluster goes into [`Self::operand`].
@@ -83,6 +92,10 @@ impl Command {
         Self { stdin: Some(text.to_string()), ..self }
     }
 
+    pub(crate) fn pipe(self, reader: Self) -> Self {
+        Self { reader: Some(Box::new(reader)), ..self }
+    }
+
     pub(crate) fn or_else(self, fallback: Self) -> Self {
         Self { fallback: Some(Box::new(fallback)), ..self }
     }
@@ -94,8 +107,8 @@ impl Command {
 
     pub(crate) fn connect(&mut self, flags: &[String]) {
         self.connection = flags.to_vec();
-        if let Some(fallback) = &mut self.fallback {
-            fallback.connect(flags);
+        for other in self.reader.iter_mut().chain(&mut self.fallback) {
+            other.connect(flags);
         }
     }
 
@@ -124,6 +137,9 @@ impl fmt::Display for Command {
             // The `echo` of some shells interprets backslashes.
             let print = if printable(stdin).contains('\\') { "printf %s" } else { "echo" };
             line = format!("{print} {} | {line}", quote(stdin));
+        }
+        if let Some(reader) = &self.reader {
+            line = format!("{line} | {reader}");
         }
 
         match &self.fallback {

@@ -1,17 +1,16 @@
 # What an engineer who knows Kubernetes would answer about each pending pod in the folder waiting: the
-# cause, and a command that helps.
+# cause, and a command that helps or a part of the step that a person has to take.
 - pod: memory/orders-0
   cause: 'no node has room for it: a1 lacks 5288Mi memory'
   command: >-
-    kubectl cordon a1 && kubectl delete --namespace apps pod/web-7d9f-aaaaa; kubectl uncordon a1
+    kubectl cordon a1 && echo '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"web-7d9f-aaaaa"}}' | kubectl create --raw /api/v1/namespaces/apps/pods/web-7d9f-aaaaa/eviction -f - && kubectl wait --namespace apps pod --field-selector metadata.name=web-7d9f-aaaaa,spec.nodeName=a1 --for delete --timeout 60m && kubectl uncordon a1 || { kubectl uncordon a1; false; }
 - pod: apart/etcd-3
   cause: it must not share a node with pod etcd-0 on node a1, pod etcd-1 on node b1 and pod etcd-2 on node c1
-  command: >-
-    kubectl patch --namespace apart statefulset.apps etcd --type merge --patch '{"spec":{"replicas":3}}'
+  manual: add a node
 - pod: zone/queue-0
   cause: its volume is in zone c, and c1 lacks 1152Mi memory
   command: >-
-    kubectl cordon c1 && kubectl delete --namespace apps pod/web-7d9f-ccccc; kubectl uncordon c1
+    kubectl cordon c1 && echo '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"web-7d9f-ccccc"}}' | kubectl create --raw /api/v1/namespaces/apps/pods/web-7d9f-ccccc/eviction -f - && kubectl wait --namespace apps pod --field-selector metadata.name=web-7d9f-ccccc,spec.nodeName=c1 --for delete --timeout 60m && kubectl uncordon c1 || { kubectl uncordon c1; false; }
 - pod: class/metrics-0
   cause: claim data-metrics-0 has no StorageClass, and no class is the default
   command: >-
@@ -19,11 +18,11 @@
 - pod: taint/warehouse-0
   cause: 'it does not tolerate the taint dedicated=analytics:NoSchedule'
   command: >-
-    kubectl patch --namespace taint statefulset.apps warehouse --type merge --patch '{"spec":{"template":{"spec":{"tolerations":[{"effect":"NoSchedule","key":"dedicated","operator":"Equal","value":"analytics"}]}}}}' && kubectl delete --namespace taint pod/warehouse-0
+    kubectl patch --namespace taint statefulset.apps warehouse --type merge --patch '{"spec":{"template":{"spec":{"tolerations":[{"effect":"NoSchedule","key":"dedicated","operator":"Equal","value":"analytics"}]}}}}' && echo '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"warehouse-0"}}' | kubectl create --raw /api/v1/namespaces/taint/pods/warehouse-0/eviction -f -
 - pod: selector/cache-0
   cause: no node has the label disk=sdd, which its node selector requires
   command: >-
-    kubectl patch --namespace selector statefulset.apps cache --type merge --patch '{"spec":{"template":{"spec":{"nodeSelector":{"disk":"ssd"}}}}}' && kubectl delete --namespace selector pod/cache-0
+    kubectl patch --namespace selector statefulset.apps cache --type merge --patch '{"spec":{"template":{"spec":{"nodeSelector":{"disk":"ssd"}}}}}' && echo '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"cache-0"}}' | kubectl create --raw /api/v1/namespaces/selector/pods/cache-0/eviction -f -
 - pod: gate/ledger-0
   cause: it has the scheduling gate example.com/licence
   command: >-
@@ -31,7 +30,7 @@
 - pod: scheduler/vault-0
   cause: no scheduler seems to run under the name stork, its schedulerName
   command: >-
-    kubectl patch --namespace scheduler statefulset.apps vault --type merge --patch '{"spec":{"template":{"spec":{"schedulerName":"default-scheduler"}}}}' && kubectl delete --namespace scheduler pod/vault-0
+    kubectl patch --namespace scheduler statefulset.apps vault --type merge --patch '{"spec":{"template":{"spec":{"schedulerName":"default-scheduler"}}}}' && echo '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"vault-0"}}' | kubectl create --raw /api/v1/namespaces/scheduler/pods/vault-0/eviction -f -
 - pod: claim/blog-5c7b-ddddd
   cause: its claim blog-data does not exist
   command: >-
@@ -51,11 +50,10 @@
 - pod: lost/files-2
   cause: the volume of claim data-files-2 is on node old-1, which no longer exists
   command: >-
-    kubectl delete --namespace lost pod/files-2 pvc/data-files-2
+    kubectl wait --namespace lost pod/files-0 pod/files-1 --for condition=Ready --timeout 15s && kubectl wait --namespace lost pod/files-2 --for 'jsonpath={.status.phase}=Pending' --timeout 15s && kubectl wait --namespace lost pvc/data-files-2 --for 'jsonpath={.spec.volumeName}=lost-files-2' --timeout 15s && kubectl patch pv/lost-files-2 --patch '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}' && kubectl cordon a1 b1 && kubectl delete --namespace lost pvc/data-files-2 && echo '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"files-2"}}' | kubectl create --raw /api/v1/namespaces/lost/pods/files-2/eviction -f - && kubectl wait --namespace lost pod/files-2 --for create --timeout 60m && kubectl wait --namespace lost pod/files-2 --for condition=PodScheduled --timeout 60m && kubectl uncordon a1 b1 && kubectl wait --namespace lost pod/files-2 --for create --timeout 60m && kubectl wait --namespace lost pod/files-2 --for condition=Ready --timeout 60m || { kubectl uncordon a1 b1; false; }
 - pod: policy/ledger-3
   cause: no zone may have more than 1 of the 4 members of policy/ledger
-  command: >-
-    kubectl patch --namespace policy placementpolicy/apart --type merge --patch '{"spec":{"levels":[{"key":"topology.kubernetes.io/zone","mode":"Preferred"}]}}'
+  manual: add a node in another zone
 - pod: priority/payments-0
   cause: it needs the room of pod report-a, which has a lower priority and leaves node a1 soon
   command: >-
@@ -70,20 +68,18 @@
     kubectl get daemonsets --all-namespaces
 - pod: port/pg-0
   cause: pod proxy uses the host port 5432 of node a1
-  command: >-
-    kubectl delete --namespace apps pod/proxy
+  manual: evict pod proxy
 - pod: affinity/graph-0
   cause: no node has the label topology.kubernetes.io/zone=d, which its node affinity requires
   command: >-
-    kubectl patch --namespace affinity statefulset.apps graph --type merge --patch '{"spec":{"template":{"spec":{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"topology.kubernetes.io/zone","operator":"In","values":["a"]}]}]}}}}}}}' && kubectl delete --namespace affinity pod/graph-0
+    kubectl patch --namespace affinity statefulset.apps graph --type merge --patch '{"spec":{"template":{"spec":{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"topology.kubernetes.io/zone","operator":"In","values":["a"]}]}]}}}}}}}' && echo '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"graph-0"}}' | kubectl create --raw /api/v1/namespaces/affinity/pods/graph-0/eviction -f -
 - pod: volume/mail-0
   cause: the PersistentVolume deleted of claim data-mail-0 does not exist
-  command: >-
-    kubectl delete --namespace volume pod/mail-0 pvc/data-mail-0
+  manual: restore the data from a backup
 - pod: no-class/forum-0
   cause: claim data-forum-0 has the StorageClass fast, which does not exist
   command: >-
-    kubectl get storageclass/zonal --output yaml | sed '/resourceVersion:/d; /is-default-class:/d; s/^  name: zonal$/  name: fast/' | kubectl create --filename -
+    kubectl patch --dry-run=client --output json storageclass/zonal --type merge --patch '{"metadata":{"annotations":null,"name":"fast","resourceVersion":null,"uid":null}}' | kubectl create --filename -
 - pod: provisioner/wiki-0
   cause: example.com/nfs has not created a volume for claim data-wiki-0
   command: >-
@@ -91,7 +87,7 @@
 - pod: near/session-0
   cause: it must be near pods with app=cachee, and there are none
   command: >-
-    kubectl patch --namespace near statefulset.apps session --type merge --patch '{"spec":{"template":{"spec":{"affinity":{"podAffinity":{"preferredDuringSchedulingIgnoredDuringExecution":[{"podAffinityTerm":{"labelSelector":{"matchLabels":{"app":"cachee"}},"topologyKey":"kubernetes.io/hostname"},"weight":100}],"requiredDuringSchedulingIgnoredDuringExecution":null}}}}}}' && kubectl delete --namespace near pod/session-0
+    kubectl patch --namespace near statefulset.apps session --type merge --patch '{"spec":{"template":{"spec":{"affinity":{"podAffinity":{"preferredDuringSchedulingIgnoredDuringExecution":[{"podAffinityTerm":{"labelSelector":{"matchLabels":{"app":"cachee"}},"topologyKey":"kubernetes.io/hostname"},"weight":100}],"requiredDuringSchedulingIgnoredDuringExecution":null}}}}}}' && echo '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"session-0"}}' | kubectl create --raw /api/v1/namespaces/near/pods/session-0/eviction -f -
 - pod: operator/facts-1
   cause: 'it does not tolerate the taint dedicated=analytics:NoSchedule'
   command: >-
@@ -99,7 +95,7 @@
 - pod: spread/events-2
   cause: it can only go to node c1, which lacks 104Mi memory
   command: >-
-    kubectl cordon c1 && kubectl delete --namespace apps pod/web-7d9f-ccccc; kubectl uncordon c1
+    kubectl cordon c1 && echo '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"web-7d9f-ccccc"}}' | kubectl create --raw /api/v1/namespaces/apps/pods/web-7d9f-ccccc/eviction -f - && kubectl wait --namespace apps pod --field-selector metadata.name=web-7d9f-ccccc,spec.nodeName=c1 --for delete --timeout 60m && kubectl uncordon c1 || { kubectl uncordon c1; false; }
 - pod: account/audit-0
   cause: its ServiceAccount audit does not exist
   command: >-

@@ -22,13 +22,14 @@ use serde_json::Value;
 use fields::{Fields, Report};
 
 const RETENTION: &str = "spec.persistentVolumeClaimRetentionPolicy";
+const STRATEGY: &str = "spec.updateStrategy";
 
 /// Fields of a shared struct that this kind does not have.
 const FOREIGN: [(&str, &[&str]); 4] = [
     ("DaemonSet", &["spec.ordinals", RETENTION, "spec.replicas", "spec.volumeClaimTemplates"]),
-    ("Deployment", &["spec.ordinals", RETENTION, "spec.volumeClaimTemplates"]),
+    ("Deployment", &["spec.ordinals", RETENTION, STRATEGY, "spec.volumeClaimTemplates"]),
     ("Pod", &["quorate.dev/excess"]),
-    ("ReplicaSet", &["spec.ordinals", RETENTION, "spec.volumeClaimTemplates"]),
+    ("ReplicaSet", &["spec.ordinals", RETENTION, STRATEGY, "spec.volumeClaimTemplates"]),
 ];
 
 fn data(folder: &str) -> PathBuf {

@@ -134,13 +134,16 @@ fn what_keeps_a_pod_pending_is_named_and_comes_with_a_command() {
         let first = &report["unblock"][0];
         let text = ["cause", "change"].map(|field| first[field].as_str().unwrap()).join(": ");
         assert!(names.iter().all(|name| text.contains(name)), "{case}: {first:#}");
-        assert_eq!(first["command"], command, "{case}: {first:#}");
+        let steps = first["steps"].as_array().unwrap().iter();
+        let lists = steps.flat_map(|step| [&step["commands"], &step["hints"]]);
+        let mut commands = lists.filter_map(Value::as_array).flatten();
+        assert!(commands.any(|found| found == command), "{case}: {first:#}");
     };
     check(
         "06-opensearch-bootstrap",
         "logs-masters-0",
-        &["claim data-logs-masters-0 is in zone a", "Pod logs-masters-2 is there already"],
-        "kubectl delete --namespace search pod/logs-masters-0 pvc/data-logs-masters-0",
+        &["claim data-logs-masters-0 is in zone a", "its spread over"],
+        "kubectl delete --namespace search pvc/data-logs-masters-0",
     );
     check(
         "10-scylla-cleanup",
@@ -179,7 +182,7 @@ fn what_keeps_a_pod_pending_is_named_and_comes_with_a_command() {
         "19-clickhouse-stuck",
         "chi-events-main-2-1-0",
         &["claim data-chi-events-main-2-1-0 is on node ch-0", "Pod chi-events-main-0-0-0"],
-        "kubectl delete --namespace dwh pod/chi-events-main-2-1-0 pvc/data-chi-events-main-2-1-0",
+        "kubectl delete --namespace dwh pvc/data-chi-events-main-2-1-0",
     );
     check(
         "22-ensemble-down",

@@ -135,7 +135,9 @@ fn a_running_cluster_gives_the_same_results_as_its_dump() {
     plane.cluster().apply(READER);
     let (live, dumped) = both(&plane, &["audit"]);
     assert_eq!((live.status.code(), dumped.status.code()), (Some(1), Some(1)), "{}", error(&live));
-    assert_eq!(report(&live), report(&dumped));
+    // Only commands for a live cluster say how to reach it.
+    let flag = format!(" --kubeconfig {}", kubeconfig(&plane.kubeconfig(QUORATE)));
+    assert_eq!(report(&live).to_string().replace(&flag, ""), report(&dumped).to_string());
     let of = report(&live);
     assert_eq!(of["summary"]["pods"], BYSTANDERS + 3, "every page was read");
     assert_eq!((&of["groups"][0]["size"], &of["groups"][0]["placed"]), (&json!(4), &json!(3)));
@@ -145,8 +147,12 @@ fn a_running_cluster_gives_the_same_results_as_its_dump() {
     assert!(error(&live).contains("placementpolicies: "), "{}", error(&live));
 
     let (live, dumped) = both(&plane, &["explain", "etcd-3"]);
-    assert_eq!(report(&live), report(&dumped));
+    assert_eq!(report(&live).to_string().replace(&flag, ""), report(&dumped).to_string());
     assert_eq!(report(&live)["feasible"], 0);
+    let answer = report(&live);
+    let changes = answer["unblock"].as_array().unwrap().iter();
+    let mut commands = changes.filter_map(|change| change["command"].as_str());
+    assert!(commands.all(|command| command.contains(&flag)), "{answer:#}");
 
     let asked = plane.wait_for_audit(2 * KINDS, SOON, |entry| entry.user.ends_with(QUORATE));
     // The discovery of kinds is not a request for a resource.

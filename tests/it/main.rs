@@ -76,3 +76,4 @@ mod verdicts;
 #[cfg(feature = "kubernetes")]
 mod volumes;
 mod waiting;
+mod why_sick;

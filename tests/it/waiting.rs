@@ -38,7 +38,8 @@ fn why(cluster: &Cluster, name: &str, arguments: &[&str]) -> Value {
 struct Answer {
     pod: String,
     cause: String,
-    command: String,
+    command: Option<String>,
+    manual: Option<String>,
 }
 
 #[test]
@@ -50,7 +51,7 @@ fn each_pending_pod_has_its_cause_and_a_command_that_helps() {
     let answers = std::fs::read_to_string(answers).unwrap();
     let answers: Vec<Answer> = serde_saphyr::from_str(&answers).unwrap();
     let mut wrong = Vec::new();
-    for Answer { pod, cause, command } in &answers {
+    for Answer { pod, cause, command, manual } in &answers {
         let is_it = |one: &&Value| {
             pod.split_once('/') == one["namespace"].as_str().zip(one["pod"].as_str())
         };
@@ -63,10 +64,20 @@ fn each_pending_pod_has_its_cause_and_a_command_that_helps() {
             wrong.push(format!("{pod}: {}\n{}", first["cause"], first["command"]));
             continue;
         }
-        // Some commands only show what to do, and fewer members are also an answer.
+        if let Some(manual) = manual {
+            let mut steps = first["steps"].as_array().unwrap().iter();
+            let says = |step: &Value| step["text"].as_str().unwrap().contains(manual);
+            if !steps.any(|step| step["kind"] == "manual" && says(step)) {
+                wrong.push(format!("{pod} lacks the manual step: {first:#}"));
+            }
+            continue;
+        }
+
+        let command = command.as_ref().unwrap();
+        // Some commands only show what to do.
         let shows = ["kubectl describe", "kubectl edit", "kubectl get daemonsets"];
         let is_followed = !shows.iter().any(|start| command.starts_with(start));
-        if is_followed && !command.contains("replicas") {
+        if is_followed {
             let mut after = cluster.clone();
             after.run(command);
             let report = why(&after, &pod.replace('/', "-"), &[pod.as_str()]);

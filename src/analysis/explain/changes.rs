@@ -1,79 +1,195 @@
 //! The smallest changes that would let a pod be placed, as the plugins that refuse it advise.
 
-use super::edit::edit;
-use super::located::located;
-use super::side_effects::side_effects;
-use super::verdicts::{StageVerdict, sole};
-use super::{ExplainQuestion, SuggestedChange, obstacles, room};
-use crate::framework::{Advice, BlockedPod, Effort, Subject};
-use crate::model::{OrderBy, Str};
-use crate::snapshot::{NodeIndex, PodInfo};
+use std::cmp::Reverse;
 
-/// So many changes are shown, the smallest first.
+use super::edit::edited;
+use super::located::located;
+use super::verdicts::{StageVerdict, sole};
+use super::{ExplainQuestion, SuggestedChange, obstacles, room, volumes};
+use crate::analysis::safety::Replay;
+use crate::framework::{Advice, BlockedPod, Effort, Proposal, Subject, describe_node};
+use crate::model::{OrderBy, Str};
+use crate::snapshot::{NodeIndex, NodeSet, PodInfo};
+use crate::steps::{Action, Step};
+
+/// So many changes are shown.
 const CHANGES_MAX: usize = 10;
+
+/// What a change does to the cluster, the least destructive first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Impact {
+    Wait,
+    Command,
+    PendingPod,
+    /// Nothing stops: a person looks for room on a node.
+    Search,
+    NewNode,
+    OtherPods,
+    /// A rule becomes weaker, or members restart.
+    Members,
+    OtherNodes,
+    Data,
+    Unsafe,
+    Unknown,
+}
+
+impl Impact {
+    fn of(effort: Effort, change: &SuggestedChange) -> Self {
+        let first = change.steps.first().map(|step| &step.action);
+        match effort {
+            _ if change.blocked_by.is_some() => Self::Unsafe,
+            Effort::Unknown => Self::Unknown,
+            Effort::Volume => Self::Data,
+            Effort::OtherNodes => Self::OtherNodes,
+            Effort::Rule => Self::Members,
+            _ if change.restarts_pods() => Self::Members,
+            _ if matches!(first, Some(Action::Wait { .. })) => Self::Wait,
+            Effort::Command => Self::Command,
+            Effort::PodField => Self::PendingPod,
+            Effort::OtherPods if first == Some(&Action::Inspect) => Self::Search,
+            Effort::OtherPods => Self::OtherPods,
+            Effort::Node => Self::NewNode,
+        }
+    }
+}
 
 pub(super) fn unblock(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
     verdicts: &[StageVerdict],
     feasible: &[NodeIndex],
+    replay: &Replay<'_>,
 ) -> Vec<SuggestedChange> {
-    let fits_on = |pod: &PodInfo| {
-        let filtered = question.framework.filter(pod, question.view);
-        filtered.map_or(0, |filtered| filtered.feasible.len())
-    };
-    let movable_from = |node: NodeIndex| room::movable_from(question, pod, node);
-    let volumes_at = located(question.view, pod).next().map(|one| one.place(question.view));
-    let mut found: Vec<(Effort, SuggestedChange)> = obstacles::obstacles(question, pod, verdicts);
+    let mut found = obstacles::obstacles(question, pod, verdicts, replay);
     let is_named = !found.is_empty();
-    let is_taken = obstacles::is_place_taken(question, pod, verdicts);
+    let is_taken = volumes::is_place_taken(question, pod, verdicts);
+
     for (position, verdict) in verdicts.iter().enumerate() {
-        let nodes = match verdict.is_gate {
-            true => feasible.iter().copied().collect(),
-            false => sole(verdicts, position, question.view),
+        let nodes = if verdict.is_gate {
+            feasible.iter().copied().collect()
+        } else {
+            sole(verdicts, position, question.view)
         };
         if nodes.is_empty() {
             continue;
         }
-        let reasons = verdict.reasons_on(&nodes);
-        let blocked = BlockedPod {
-            fits_on: &fits_on,
-            movable_from: &movable_from,
-            volumes_at: volumes_at.as_deref(),
-            view: question.view,
-            object: question.pod,
-            pod,
-            nodes: &nodes,
-            reasons: &reasons,
-        };
-        let mut advice = question.framework.advice(&verdict.plugin, &blocked);
-        if verdict.subject == Subject::Volumes && is_named && is_taken {
-            advice.retain(|one| one.effort != Effort::Node);
-        }
-        if advice.is_empty() && !is_named {
-            let reasons = reasons.into_keys().collect::<Vec<Str>>().join("; ");
+
+        let mut proposals = proposals(question, pod, verdict, &nodes, replay);
+        if proposals.is_empty() && !is_named {
+            let reasons = verdict.reasons_on(&nodes).into_keys().collect::<Vec<Str>>().join("; ");
             let plugin = &verdict.plugin;
             let text = format!("change the pod or the nodes so that {plugin} accepts them");
-            advice.push(Advice::new(Effort::Unknown, text, nodes.len()).because(reasons));
+            proposals.push(Advice::new(Effort::Unknown, text, nodes.len()).because(reasons).into());
         }
-        found.extend(advice.into_iter().filter_map(|advice| {
-            let Advice { effort, cause, mut text, command, patch, nodes } = advice;
-            if let Some(patch) = &patch {
-                text += &side_effects(question, pod, patch)?;
-            }
-            let command = command.or_else(|| edit(question, pod, effort, patch.as_ref()));
-            let plugin = verdict.plugin.clone();
-            Some((effort, SuggestedChange { plugin, cause, change: text, command, nodes }))
+        if verdict.subject == Subject::Volumes && is_taken {
+            proposals.retain(|proposal| proposal.advice.effort != Effort::Node);
+        }
+        found.extend(proposals.into_iter().map(|proposal| {
+            (proposal.advice.effort, suggestion(question, pod, verdict, proposal))
         }));
     }
     if found.is_empty() {
         found.extend(closest(question, verdicts).map(|change| (Effort::Unknown, change)));
     }
-    found.order_by(|(effort, one), (other_effort, other)| {
-        let by_nodes = other.nodes.cmp(&one.nodes);
-        effort.cmp(other_effort).then(by_nodes).then_with(|| one.change.cmp(&other.change))
-    });
+
+    let mut found: Vec<(Impact, SuggestedChange)> = found
+        .into_iter()
+        .map(|(effort, change)| (effort, change.checked(question, replay)))
+        .map(|(effort, change)| (Impact::of(effort, &change), change))
+        .collect();
+    found.order_by_key(|(impact, change)| (*impact, Reverse(change.nodes), change.change.clone()));
+    join_alternatives(&mut found);
     found.into_iter().map(|(_, change)| change).take(CHANGES_MAX).collect()
+}
+
+/// No command adds a node. If moving a pod removes the same cause, the first change offers both.
+fn join_alternatives(found: &mut Vec<(Impact, SuggestedChange)>) {
+    let Some((Impact::NewNode, first)) = found.first() else { return };
+    let moving = found
+        .iter()
+        .position(|(impact, change)| *impact == Impact::OtherPods && change.cause == first.cause);
+
+    if let Some(position) = moving.filter(|_| first.command.is_none()) {
+        let (_, moving) = found.remove(position);
+        let both = format!("{}, or {}", found[0].1.change, moving.change);
+        found[0].1 = moving.titled(both);
+    }
+}
+
+/// Asks a plugin about the nodes that only it rejects.
+fn proposals(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    verdict: &StageVerdict,
+    nodes: &NodeSet,
+    replay: &Replay<'_>,
+) -> Vec<Proposal> {
+    let view = question.view;
+    let fits_on = |pod: &PodInfo| {
+        question.framework.filter(pod, view).map_or(0, |filtered| filtered.feasible.len())
+    };
+    let volumes_at = located(view, pod).next().map(|volume| volume.place(view));
+
+    let blocked = BlockedPod {
+        fits_on: &fits_on,
+        movable_from: &|node| room::movable_from(question, pod, node, replay),
+        volumes_at: volumes_at.as_deref(),
+        view,
+        object: question.pod,
+        pod,
+        nodes,
+        reasons: &verdict.reasons_on(nodes),
+    };
+    question.framework.proposals(&verdict.plugin, &blocked)
+}
+
+fn suggestion(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    verdict: &StageVerdict,
+    proposal: Proposal,
+) -> SuggestedChange {
+    let Proposal { advice, steps, warning } = proposal;
+    let Advice { effort, cause, text, command, patch, nodes } = advice;
+    let is_of_pod =
+        patch.is_some() || matches!(effort, Effort::PodField | Effort::Rule | Effort::OtherNodes);
+    let relaxes = |rule: &str| patch.as_ref().is_some_and(|patch| patch.pointer(rule).is_some());
+    let warning = warning.or_else(|| match verdict.subject {
+        Subject::NodeLabels => crowding(question, pod, nodes),
+        Subject::Taints if is_of_pod => crowding(question, pod, nodes),
+        _ => (relaxes("/topologySpreadConstraints") || relaxes("/affinity/podAntiAffinity"))
+            .then(|| "a single failure can then take more of these pods".to_owned()),
+    });
+    let cause = volumes::refusal_there(question, pod, verdict).unwrap_or(cause);
+
+    let change = |steps| SuggestedChange::new(&verdict.plugin, cause, steps, nodes);
+    let change = if !steps.is_empty() {
+        change(steps).titled(text)
+    } else if is_of_pod && command.is_none() {
+        let (text, steps) = edited(question, pod, text, patch.as_ref());
+        change(steps).titled(text)
+    } else {
+        SuggestedChange { command, ..change(vec![Step::manual(text)]) }
+    };
+    SuggestedChange { warning, ..change }
+}
+
+/// A warning if a change opens fewer nodes than the database has members without a node.
+fn crowding(question: &ExplainQuestion<'_>, pod: &PodInfo, nodes: usize) -> Option<String> {
+    let view = question.view;
+    let membership = view.memberships(pod).into_iter().find(|membership| membership.voter)?;
+    let group = view.group_to_join(pod, &membership);
+    let (size, _) = group.size(&membership.definition);
+    let waiting = (size as usize).saturating_sub(group.voters().count());
+
+    let shared = if nodes == 1 { "one node".to_owned() } else { format!("{nodes} nodes") };
+    (nodes < waiting && located(view, pod).next().is_none()).then(|| {
+        format!(
+            "{waiting} members of {} would then share {shared}, so a single failure can stop the \
+             database. Give it more nodes first",
+            membership.key
+        )
+    })
 }
 
 /// Where no single change is enough: the node that the fewest plugins refuse.
@@ -89,14 +205,11 @@ fn closest(question: &ExplainQuestion<'_>, verdicts: &[StageVerdict]) -> Option<
     let reasons = verdicts.iter().filter(|verdict| verdict.nodes.contains(best));
     let reasons = reasons.flat_map(|verdict| verdict.reasons_on(&[best].into_iter().collect()));
     let reasons: Vec<Str> = reasons.map(|(reason, _)| reason).collect();
-    Some(SuggestedChange {
-        plugin: plugins.join(" ").into(),
-        cause: format!(
-            "several things keep it off every node; on node {node}, which is the closest: {}",
-            reasons.join(", "),
-        ),
-        change: format!("no single change is enough: repair all of this on node {node}"),
-        command: Some(format!("kubectl describe node {node}")),
-        nodes: 1,
-    })
+    let cause = format!(
+        "several things keep it off every node; on node {node}, which is the closest: {}",
+        reasons.join(", "),
+    );
+    let text = format!("no single change is enough: repair all of this on node {node}");
+    let steps = vec![Step::inspect(text, describe_node(node))];
+    Some(SuggestedChange::new(&plugins.join(" "), cause, steps, 1))
 }

@@ -2,13 +2,16 @@
 
 use serde_json::json;
 
+use super::scheduler::most_similar;
+use super::volumes;
 use super::{ExplainQuestion, SuggestedChange};
-use crate::analysis::audit::{data_loss, with_warning};
+use crate::analysis::safety::Replay;
 use crate::api::{self, DEFAULT_CLASS};
-use crate::framework::Subject;
+use crate::framework::describe;
 use crate::model::{OrderBy, PodKey, Str, any_of};
 use crate::snapshot::PodInfo;
 use crate::snapshot::volumes::ClaimInfo;
+use crate::steps::{Command, Step};
 
 /// So many names of classes are listed.
 const CLASSES_NAMED_MAX: usize = 4;
@@ -16,25 +19,52 @@ const CLASSES_NAMED_MAX: usize = 4;
 const SIZE: &str = "10Gi";
 
 /// What is wrong with the first such claim of the pod.
-pub(super) fn unusable(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<SuggestedChange> {
-    let volumes = question.view.volumes().shown();
-    let mut problems = pod.named_claims().filter_map(|name| {
+pub(super) fn unusable(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    replay: &Replay<'_>,
+) -> Option<SuggestedChange> {
+    let shown = question.view.volumes().shown();
+    let change = pod.named_claims().find_map(|name| {
         let key = PodKey::new(pod.key.namespace.clone(), name.clone());
-        match volumes.claim(&key) {
-            Some(claim) => problem(question, pod, claim),
-            None => Some(missing(&key, question)),
-        }
-    });
-    let ClaimProblem { cause, change, command } = problems.next()?;
-    let nodes = fits_without_claims(question, pod);
-    let plugin = question.framework.plugin_about(Subject::Volumes).cloned().unwrap_or_default();
-    Some(SuggestedChange { plugin, cause, change, command: Some(command), nodes })
+        let is_lost = |claim: &ClaimInfo| {
+            claim.lost || (claim.is_bound() && shown.volume(&claim.volume).is_none())
+        };
+
+        let ClaimProblem { cause, step } = match shown.claim(&key) {
+            None => missing(&key, question),
+            Some(claim) if claim.terminating => terminating(claim),
+            Some(claim) if is_lost(claim) => {
+                let volume = &claim.volume;
+                let cause = format!("the PersistentVolume {volume} of claim {name} does not exist");
+                return Some(volumes::lost(question, pod, replay, cause, "bring the volume back"));
+            }
+            Some(claim) => problem(question, claim)?,
+        };
+        Some(volumes::change(question, cause, vec![step]))
+    })?;
+    Some(SuggestedChange { nodes: volumes::fits_without_claims(question, pod), ..change })
 }
 
 struct ClaimProblem {
     cause: String,
-    change: String,
-    command: String,
+    step: Step,
+}
+
+/// The deletion cannot be taken back, but the data can outlive it.
+fn terminating(claim: &ClaimInfo) -> ClaimProblem {
+    let cause = format!("its claim {} is being deleted", claim.key.name);
+    if claim.volume.is_empty() {
+        let step = Step::inspect("look at what holds the claim", describe("pvc", &claim.key));
+        return ClaimProblem { cause, step };
+    }
+
+    let retain = Command::kubectl("patch")
+        .object("pv", &claim.volume)
+        .flag("--type", "merge")
+        .flag("--patch", json!({"spec": {"persistentVolumeReclaimPolicy": "Retain"}}));
+    let text = "retain its volume now, so that a new claim can bind it when this one is gone";
+    ClaimProblem { cause, step: Step::patch(text, retain) }
 }
 
 /// A claim that does not exist. A StatefulSet would create it.
@@ -55,42 +85,18 @@ fn missing(claim: &PodKey, question: &ExplainQuestion<'_>) -> ClaimProblem {
     }
     ClaimProblem {
         cause: format!("its claim {name} does not exist"),
-        change: format!("create the claim, here with {what}"),
-        command: format!("echo '{manifest}' | kubectl create --filename -"),
+        step: Step::patch(
+            format!("create the claim, here with {what}"),
+            Command::kubectl("create --filename -").stdin(manifest),
+        ),
     }
 }
 
 /// Why nothing binds a claim.
-fn problem(
-    question: &ExplainQuestion<'_>,
-    pod: &PodInfo,
-    claim: &ClaimInfo,
-) -> Option<ClaimProblem> {
+fn problem(question: &ExplainQuestion<'_>, claim: &ClaimInfo) -> Option<ClaimProblem> {
     let volumes = question.view.volumes().shown();
-    let PodKey { namespace, name } = &claim.key;
-    let describe = format!("kubectl describe --namespace {namespace} pvc/{name}");
-    if claim.terminating {
-        let change =
-            format!("delete pod {}, so that its controller creates both again", pod.key.name);
-        return Some(ClaimProblem {
-            cause: format!("its claim {name} is being deleted"),
-            change: with_warning(change, data_loss(question.view, pod, None).as_deref()),
-            command: format!("kubectl delete --namespace {namespace} pod/{}", pod.key.name),
-        });
-    }
-    let is_missing = !claim.volume.is_empty() && volumes.volume(&claim.volume).is_none();
-    if claim.lost || (claim.is_bound() && is_missing) {
-        return Some(ClaimProblem {
-            cause: format!("the PersistentVolume {} of claim {name} does not exist", claim.volume),
-            change: "restore the volume; if its data is lost for good, delete pod and claim, so \
-                     that a new volume is created"
-                .to_owned(),
-            command: format!(
-                "kubectl delete --namespace {namespace} pod/{} pvc/{name}",
-                pod.key.name
-            ),
-        });
-    }
+    let name = &claim.key.name;
+    let describe = describe("pvc", &claim.key);
     let classes = classes(question);
     // A dump without any class shows nothing about them.
     if !claim.volume.is_empty() || classes.is_empty() {
@@ -101,21 +107,21 @@ fn problem(
         Some(class) if class.waits_for_consumer => None,
         Some(class) if !class.creates_volumes() => Some(ClaimProblem {
             cause: format!("no PersistentVolume of class {} is free for claim {name}", class.name),
-            change: "create such a volume".to_owned(),
-            command: describe,
+            step: Step::inspect("create such a volume", describe),
         }),
         Some(class) => Some(ClaimProblem {
             cause: format!("{} has not created a volume for claim {name}", class.provisioner),
-            change: "look at the events of the claim, which show why".to_owned(),
-            command: describe,
+            step: Step::inspect("look at the events of the claim, which show why", describe),
         }),
         None if claim.class.is_empty() && wants_no_class(question, &claim.key) => {
             Some(ClaimProblem {
                 cause: format!(
                     "no PersistentVolume without a StorageClass is free for claim {name}"
                 ),
-                change: "create such a volume, or create the claim again with a class".to_owned(),
-                command: describe,
+                step: Step::inspect(
+                    "create such a volume, or create the claim again with a class",
+                    describe,
+                ),
             })
         }
         None if claim.class.is_empty() => Some(without_class(name, &classes)),
@@ -135,18 +141,21 @@ fn classes<'a>(question: &ExplainQuestion<'a>) -> Vec<&'a Str> {
 /// The class may be misspelled, but nobody can change it in a claim.
 fn missing_class(claim: &ClaimInfo, classes: &[&Str]) -> ClaimProblem {
     let class = &claim.class;
-    let like = classes.first().map_or("", |class| &***class);
+    let names = || classes.iter().map(|class| &***class);
+    let like = most_similar(class, names()).or(names().next()).unwrap_or_default();
+    let renamed = json!({"name": class, "annotations": null, "resourceVersion": null, "uid": null});
+    let copy = Command::kubectl("patch --dry-run=client --output json")
+        .object("storageclass", like)
+        .flag("--type", "merge")
+        .flag("--patch", json!({"metadata": renamed}))
+        .pipe(Command::kubectl("create --filename -"));
+
     ClaimProblem {
         cause: format!(
             "claim {} has the StorageClass {class}, which does not exist",
             claim.key.name
         ),
-        change: format!("create the class, here as a copy of {like}"),
-        command: format!(
-            "kubectl get storageclass/{like} --output yaml | sed '/resourceVersion:/d; \
-             /is-default-class:/d; s/^  name: {like}$/  name: {class}/' | kubectl create \
-             --filename -"
-        ),
+        step: Step::patch(format!("create the class, here as a copy of {like}"), copy),
     }
 }
 
@@ -163,14 +172,11 @@ fn without_class(claim: &Str, classes: &[&Str]) -> ClaimProblem {
     let [annotation, _] = DEFAULT_CLASS;
     ClaimProblem {
         cause: format!("claim {claim} has no StorageClass, and no class is the default"),
-        change: format!("make {} the default", any_of(classes, CLASSES_NAMED_MAX)),
-        command: format!("kubectl annotate --overwrite storageclass/{first} {annotation}=true"),
+        step: Step::patch(
+            format!("make {} the default", any_of(classes, CLASSES_NAMED_MAX)),
+            Command::kubectl("annotate --overwrite")
+                .object("storageclass", first)
+                .operand(format!("{annotation}=true")),
+        ),
     }
-}
-
-/// On how many nodes the pod would fit if it had no claims.
-fn fits_without_claims(question: &ExplainQuestion<'_>, pod: &PodInfo) -> usize {
-    let pod = PodInfo { volumes: Vec::new().into(), ..pod.clone() };
-    let filtered = question.framework.filter(&pod, question.view);
-    filtered.map_or(0, |filtered| filtered.feasible.len())
 }

@@ -1,73 +1,216 @@
-//! The command that changes the rules of a pod where a user sets them.
+//! The steps that change the rules of a pending pod where a user sets them.
+
+use std::collections::BTreeSet;
+use std::iter::once;
 
 use serde_json::{Value, json};
 
 use super::ExplainQuestion;
-use crate::api::{OwnerReference, from_value};
-use crate::framework::Effort;
-use crate::model::{PodKey, Toleration};
-use crate::snapshot::PodInfo;
+use crate::api::workload::WorkloadSpec;
+use crate::api::{Object, OwnerReference, Pod, from_value, to_value};
+use crate::framework::merged;
+use crate::model::{CollectSorted, Str, Toleration};
+use crate::snapshot::{Overlay, PodInfo};
+use crate::steps::{Action, Command, Step, WAIT_MAX};
 
-/// The controllers that create pods from a template in `spec.template`.
-pub(super) const WITH_TEMPLATE: &[&str] = &["DaemonSet", "Deployment", "StatefulSet"];
-pub(super) const TOLERATIONS: &str = "tolerations";
+/// One suggestion replaces at most this many pending pods: each takes a run of all filters.
+const EVICTIONS_MAX: usize = 16;
 
-/// The command for a change of the pod's spec, given as a JSON Merge Patch. Where no patch can make
-/// the change, the command opens the object in which a user makes it.
-pub(super) fn edit(
-    question: &ExplainQuestion<'_>,
-    pod: &PodInfo,
-    effort: Effort,
-    patch: Option<&Value>,
-) -> Option<String> {
-    let is_of_pod = matches!(effort, Effort::PodField | Effort::Rule | Effort::OtherNodes);
-    if patch.is_none() && !is_of_pod {
-        return None;
-    }
-    let owner = question.view.snapshot().groups().owners(pod).last().copied();
-    let PodKey { namespace, name } = &pod.key;
-    let has_template = |owner: &&OwnerReference| WITH_TEMPLATE.contains(&&*owner.kind);
-    if let (Some(patch), Some(owner)) = (patch, owner.filter(has_template)) {
-        // Other patches replace the whole list of containers.
-        let kind = if patch.get("containers").is_some() { "strategic" } else { "merge" };
-        let patch = json!({"spec": {"template": {"spec": patch}}});
-        let mut command = format!(
-            "kubectl patch --namespace {namespace} {} --type {kind} --patch '{patch}'",
-            reference(owner)
-        );
-        // The controller does not replace a pod that is pending.
-        if &*owner.kind == "StatefulSet" {
-            command += &format!(" && kubectl delete --namespace {namespace} pod/{name}");
-        }
-        return Some(command);
-    }
-    let tolerated = patch.and_then(|patch| patch.get(TOLERATIONS));
-    if let Some(command) = tolerated.and_then(|all| tolerate(question, pod, all)) {
-        return Some(command);
-    }
-    Some(format!("kubectl edit --namespace {namespace} {}", reference(owner?)))
+/// A change of the object from which a pod is created.
+struct OwnerEdit<'a> {
+    question: &'a ExplainQuestion<'a>,
+    pod: &'a PodInfo,
+    owner: &'a OwnerReference,
+    /// The uids of the other pods that restart because of the change.
+    running: Vec<Str>,
 }
 
-/// `cluster.postgresql.cnpg.io orders`
-fn reference(owner: &OwnerReference) -> String {
-    let kind = owner.kind.to_lowercase();
-    let dot = if owner.group().is_empty() { "" } else { "." };
-    format!("{kind}{dot}{} {}", owner.group(), owner.name)
+/// The steps for a change of the pod's spec, which is a JSON Merge Patch, and its text with any
+/// follow-up. Where no patch can make the change, a command opens the object for the user.
+pub(super) fn edited(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    text: String,
+    patch: Option<&Value>,
+) -> (String, Vec<Step>) {
+    let tolerate = patch.and_then(|patch| tolerate(question.pod, patch));
+    let tolerate = tolerate.map(|command| Step::patch(&text, command));
+    let Some(owner) = question.view.snapshot().groups().owners(pod).last().copied() else {
+        let step = tolerate.unwrap_or_else(|| Step::manual(&text));
+        return (text, vec![step]);
+    };
+
+    let edit = OwnerEdit { question, pod, owner, running: running(question, pod, owner) };
+    let OwnerReference { kind, name, .. } = owner;
+    let steps = match (&**kind, patch, tolerate) {
+        ("StatefulSet", Some(patch), _) => edit.stateful_set(&text, patch),
+        ("Deployment" | "DaemonSet", Some(patch), _) => {
+            vec![edit.restarting(&text, Some(patch), edit.patch_template(patch, None))]
+        }
+        (_, _, Some(step)) => {
+            let later = format!("when all pods are ready, also add it to {kind} {name}");
+            return (format!("{text}; {later}"), vec![step, Step::manual(later)]);
+        }
+        _ => vec![edit.restarting(&text, patch, edit.kubectl("edit"))],
+    };
+    (text, steps)
+}
+
+/// The spec of the StatefulSet that controls a pod.
+pub(super) fn stateful_set<'a>(question: &ExplainQuestion<'a>) -> Option<&'a WorkloadSpec> {
+    let pod = &question.pod.metadata;
+    let owner = pod.controller().filter(|owner| &*owner.kind == "StatefulSet")?;
+    let mut sets = question.objects.stateful_sets.iter();
+    sets.find(|set| set.metadata.name == owner.name && set.metadata.namespace == pod.namespace)
+        .map(|set| &set.spec)
+}
+
+impl OwnerEdit<'_> {
+    /// A rolling update would restart a healthy member while this one is missing. So it is held
+    /// back until all pods are ready.
+    fn stateful_set(&self, text: &str, patch: &Value) -> Vec<Step> {
+        let spec = stateful_set(self.question);
+        let strategy = spec.and_then(|spec| spec.update_strategy.clone());
+        let strategy = strategy.unwrap_or_else(|| json!({"type": "RollingUpdate"}));
+        let is_held = !self.running.is_empty() && strategy["type"] != "OnDelete";
+
+        let on_delete = is_held.then(|| json!({"type": "OnDelete", "rollingUpdate": null}));
+        let hold = if is_held { ", and hold the rolling update" } else { "" };
+        let action = Action::Patch { restarts: Vec::new(), spec: Some(patch.clone()) };
+        let command = self.patch_template(patch, on_delete);
+        let mut steps = vec![Step::new(action, format!("{text}{hold}")).with([command])];
+
+        // The controller does not replace pods that are pending.
+        let pending = self.pending();
+        steps.extend(self.evictions(&pending, patch));
+
+        if is_held {
+            let known = self.running.len() + pending.len();
+            let replicas = spec.and_then(|spec| usize::try_from(spec.replicas?).ok());
+            steps.push(self.wait_for_all(replicas.unwrap_or(known), &pending));
+            steps.push(self.resume(&strategy, patch));
+        }
+        steps
+    }
+
+    /// Each eviction names the node on which the changed pod fits beside those before it.
+    fn evictions(&self, pending: &[&Pod], patch: &Value) -> Vec<Step> {
+        let mut overlay = Overlay::default();
+        let mut place = |pod: &Pod| {
+            let view = self.question.view.with(overlay.clone());
+            let spec = from_value(&merged(&to_value(&pod.spec).ok()?, patch)).ok()?;
+            let pod = PodInfo::of_object(&Pod { spec, ..pod.created_again() });
+            let pod = view.volumes().shown().with_known_claims(pod);
+            let node = *self.question.framework.filter(&pod, &view).ok()?.feasible.first()?;
+            overlay.added.push((pod.into(), node));
+            Some(view.nodes().name(node).clone())
+        };
+
+        let existing = pending.iter().filter(|pod| exists(&PodInfo::of_object(pod)));
+        existing.map(|pod| Step::evict(&pod.key(), None, place(pod))).collect()
+    }
+
+    fn wait_for_all(&self, replicas: usize, pending: &[&Pod]) -> Step {
+        let ready = pending.iter().map(|pod| PodInfo::of_object(pod).uid).collect();
+        let command = self
+            .kubectl("wait")
+            .flag("--for", format!("jsonpath={{.status.readyReplicas}}={replicas}"))
+            .flag("--timeout", WAIT_MAX);
+        Step::new(Action::Wait { ready }, format!("wait until all {replicas} pods are ready"))
+            .with([command])
+    }
+
+    fn resume(&self, strategy: &Value, patch: &Value) -> Step {
+        let command = self.patch("merge", &json!({"spec": {"updateStrategy": strategy}}));
+        let at_once = &strategy["rollingUpdate"]["maxUnavailable"];
+        if at_once.is_null() || *at_once == 1 {
+            let text = "resume the update, which restarts the other pods one at a time";
+            return self.restarting(text, Some(patch), command);
+        }
+
+        let text = "evict the other pods one at a time, and only then restore the update \
+                    strategy: it restarts several pods at once";
+        Step::new(Action::Manual { hints: vec![command] }, text)
+    }
+
+    /// The pods of the owner that have no node.
+    fn pending(&self) -> Vec<&Pod> {
+        let others = self.question.objects.pods.iter().filter(|pod| {
+            pod.spec.node_name.is_empty()
+                && pod.metadata.namespace == self.pod.key.namespace
+                && pod.metadata.name != self.pod.key.name
+                && pod.metadata.controller() == self.question.pod.metadata.controller()
+        });
+
+        once(self.question.pod).chain(others).take(EVICTIONS_MAX).collect()
+    }
+
+    fn restarting(&self, text: &str, patch: Option<&Value>, command: Command) -> Step {
+        let action = Action::Patch { restarts: self.running.clone(), spec: patch.cloned() };
+        Step::new(action, text).with([command])
+    }
+
+    fn patch_template(&self, patch: &Value, strategy: Option<Value>) -> Command {
+        // Other patches replace the whole list of containers.
+        let kind = if patch.get("containers").is_some() { "strategic" } else { "merge" };
+        let mut patch = json!({"spec": {"template": {"spec": patch}}});
+        if let Some(strategy) = strategy {
+            patch["spec"]["updateStrategy"] = strategy;
+        }
+        self.patch(kind, &patch)
+    }
+
+    fn patch(&self, kind: &str, patch: &Value) -> Command {
+        self.kubectl("patch").flag("--type", kind).flag("--patch", patch)
+    }
+
+    fn kubectl(&self, verb: &'static str) -> Command {
+        let group = self.owner.group();
+        let dot = if group.is_empty() { "" } else { "." };
+        Command::kubectl(verb)
+            .namespace(&self.pod.key.namespace)
+            .operand(format!("{}{dot}{group}", self.owner.kind.to_lowercase()))
+            .operand(&self.owner.name)
+    }
+}
+
+/// The uids of the other pods of this owner that are on nodes.
+fn running(question: &ExplainQuestion<'_>, pod: &PodInfo, owner: &OwnerReference) -> Vec<Str> {
+    let snapshot = question.view.snapshot();
+    let is_sibling = |other: &PodInfo| {
+        let owners = snapshot.groups().owners(other);
+        owners.last().is_some_and(|top| top.kind == owner.kind && top.name == owner.name)
+    };
+
+    let uids: BTreeSet<Str> = snapshot
+        .pods()
+        .map(|(other, _)| other)
+        .filter(|other| other.key.namespace == pod.key.namespace && other.uid != pod.uid)
+        .filter(|other| !other.terminal && is_sibling(other))
+        .map(|other| other.uid.clone())
+        .collect_sorted();
+    uids.into_iter().collect()
 }
 
 /// Tolerations are the only rules that can be added to an existing pod.
-fn tolerate(question: &ExplainQuestion<'_>, pod: &PodInfo, all: &Value) -> Option<String> {
-    let all: Vec<Toleration> = from_value(all).ok()?;
-    let old = &question.pod.spec.tolerations;
-    let operations: Vec<Value> = match old.is_empty() {
-        true => vec![json!({"op": "add", "path": "/spec/tolerations", "value": all})],
-        false => {
-            let new = all.iter().filter(|one| !old.contains(one));
-            new.map(|one| json!({"op": "add", "path": "/spec/tolerations/-", "value": one}))
-                .collect()
-        }
+fn tolerate(pod: &Pod, patch: &Value) -> Option<Command> {
+    let all: Vec<Toleration> = from_value(patch.get("tolerations")?).ok()?;
+    let old = &pod.spec.tolerations;
+    let operations: Value = if old.is_empty() {
+        json!([{"op": "add", "path": "/spec/tolerations", "value": all}])
+    } else {
+        all.iter()
+            .filter(|toleration| !old.contains(toleration))
+            .map(|new| json!({"op": "add", "path": "/spec/tolerations/-", "value": new}))
+            .collect()
     };
-    let PodKey { namespace, name } = &pod.key;
-    let patch = Value::Array(operations);
-    Some(format!("kubectl patch --namespace {namespace} pod/{name} --type json --patch '{patch}'"))
+
+    let key = pod.key();
+    let command = Command::kubectl("patch").namespace(&key.namespace).object("pod", &key.name);
+    Some(command.flag("--type", "json").flag("--patch", operations))
+}
+
+/// Pods that do not exist have their name instead of a uid.
+pub(super) fn exists(pod: &PodInfo) -> bool {
+    *pod.uid != *pod.key.to_string()
 }

@@ -2,30 +2,39 @@
 
 mod changes;
 mod claims;
+mod conflicts;
+mod delays;
+mod down;
 mod edit;
 mod located;
 mod obstacles;
 mod preemption;
 mod room;
-mod side_effects;
+mod scheduler;
+mod suggestion;
 #[cfg(test)]
 mod tests;
 mod uncreated;
 mod verdicts;
+mod volumes;
 mod zones;
 
 use std::collections::BTreeMap;
 
 use serde::Serialize;
 
+pub(crate) use self::down::down_reason;
+pub use self::suggestion::SuggestedChange;
 pub use self::uncreated::refusal;
 use self::verdicts::{StageVerdict, sole, verdicts};
 pub use self::zones::Zone;
+use crate::analysis::safety::Replay;
 use crate::api::{self, Objects};
 use crate::config::EffectiveProfile;
-use crate::framework::{CycleError, Filtered, Framework, Keep};
+use crate::framework::{CycleError, Diagnosis, Filtered, Framework, Keep};
 use crate::groups::Preset;
 use crate::model::{CollectSorted, OrderBy, Str};
+use crate::placement::DownReason;
 use crate::snapshot::{NodeIndex, PodInfo, View};
 
 /// Names this layout of the report.
@@ -61,6 +70,8 @@ pub struct Explanation {
     pub pod: Str,
     /// The node that it stands on; it is asked where it would go now.
     pub node: Option<Str>,
+    /// Why the pod does not work, although it has a node.
+    pub down: Option<DownReason>,
     /// The name of the profile that answers.
     pub profile: Str,
     /// The replica groups that the pod belongs to.
@@ -74,7 +85,7 @@ pub struct Explanation {
     pub zones: Vec<Zone>,
     /// The nodes with the best scores, the best first.
     pub best: Vec<Best>,
-    /// The smallest changes with which it would fit somewhere; none where it fits.
+    /// What helps a pod that waits or is down, the least destructive change first.
     pub unblock: Vec<SuggestedChange>,
 }
 
@@ -106,18 +117,16 @@ pub struct Best {
     pub scores: BTreeMap<Str, i64>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "camelCase")]
-pub struct SuggestedChange {
-    /// Whose refusals it ends.
-    pub plugin: Str,
-    /// Why the pod does not fit on these nodes.
-    pub cause: String,
-    pub change: String,
-    /// The command that does it, or that shows what is in the way.
-    pub command: Option<String>,
-    /// How many nodes the pod would fit on.
-    pub nodes: usize,
+impl Explanation {
+    /// Whether the pod has a node that is down or gone.
+    pub(crate) fn is_stuck(&self) -> bool {
+        matches!(self.down, Some(DownReason::NodeNotReady | DownReason::NodeMissing))
+    }
+
+    /// Points all commands at the cluster that these flags select.
+    pub(crate) fn connect(&mut self, flags: &[String]) {
+        self.unblock.iter_mut().for_each(|change| change.connect(flags));
+    }
 }
 
 /// Asks every stage about every node.
@@ -130,39 +139,63 @@ pub fn explain(question: &ExplainQuestion<'_>) -> Result<Explanation, CycleError
     }
     let Filtered { feasible, diagnosis, .. } = framework.filter(&info, view)?;
     let verdicts = verdicts(framework, &info, view, &feasible)?;
-    let blocked = feasible.is_empty() || verdicts.iter().any(|verdict| verdict.is_gate);
-    let mut unblock = match blocked {
-        true => changes::unblock(question, &info, &verdicts, &feasible),
-        false => Vec::new(),
+    let best = best(question, &info, &feasible)?;
+    let down = question.node.and_then(|_| down_reason(view, &info.uid));
+
+    let mut unblock = match question.node.zip(down) {
+        Some((node, reason)) => vec![down::change(question, &info, node, reason)],
+        None => suggestions(question, &info, &verdicts, &feasible, &diagnosis),
     };
-    if let Some(claim) = claims::unusable(question, &info).filter(|_| feasible.is_empty()) {
-        // Whatever else refuses the pod does so because of this claim.
-        unblock = vec![claim];
-    } else if feasible.is_empty()
-        && let Some(evictions) = preemption::evictions(question, &info, &diagnosis)
-    {
-        unblock.insert(0, evictions);
+    if unblock.is_empty() && question.node.is_none() {
+        unblock.extend(delays::delay(question, &info, &best, feasible.len()));
     }
-    if let Some(absent) = obstacles::absent_scheduler(question, &info, feasible.len()) {
-        unblock.insert(0, absent);
-    }
-    if let Some(refused) = uncreated::change(question, &info, feasible.len()) {
-        unblock.insert(0, refused);
-    }
+
     Ok(Explanation {
         schema: SCHEMA,
         namespace: info.key.namespace.clone(),
         pod: info.key.name.clone(),
         node: question.node.cloned(),
+        down,
         profile: framework.scheduler_name.clone(),
         groups: view.memberships(&info).iter().map(|one| one.key.to_string()).collect(),
         nodes: view.nodes().present().len(),
         feasible: feasible.len(),
         stages: (0..verdicts.len()).map(|place| stage(&verdicts, place, view)).collect(),
         zones: Explanation::zones(view, &info, &verdicts, &feasible),
-        best: best(question, &info, &feasible)?,
+        best,
         unblock,
     })
+}
+
+/// What lets the pod be placed. All steps are replayed.
+fn suggestions(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    verdicts: &[StageVerdict],
+    feasible: &[NodeIndex],
+    diagnosis: &Diagnosis,
+) -> Vec<SuggestedChange> {
+    let replay = Replay::new(question.view, question.framework, &question.objects.pods);
+    let checked = |change: SuggestedChange| change.checked(question, &replay);
+    let mut found: Vec<SuggestedChange> = match uncreated::change(question, pod, feasible.len()) {
+        Some(refused) => vec![checked(refused)],
+        None => scheduler::absent(question, pod, feasible.len()).into_iter().map(checked).collect(),
+    };
+
+    if feasible.is_empty() {
+        // Whatever else refuses the pod does so because of such a claim or volume.
+        let storage = claims::unusable(question, pod, &replay)
+            .or_else(|| volumes::unavailable(question, pod, &replay));
+        if let Some(change) = storage {
+            found.push(checked(change));
+            return found;
+        }
+        found.extend(preemption::evictions(question, pod, diagnosis));
+    }
+    if feasible.is_empty() || verdicts.iter().any(|verdict| verdict.is_gate) {
+        found.extend(changes::unblock(question, pod, verdicts, feasible, &replay));
+    }
+    found
 }
 
 fn stage(verdicts: &[StageVerdict], place: usize, view: &View<'_>) -> Stage {

@@ -1,9 +1,10 @@
 //! Pods with a lower priority that the scheduler evicts for a pending one.
 
 use super::{ExplainQuestion, SuggestedChange};
-use crate::framework::{Diagnosis, KnownEvictions, PREEMPTION, PostFiltered};
-use crate::model::{PodKey, all_of};
+use crate::framework::{Diagnosis, KnownEvictions, PREEMPTION, PostFiltered, describe};
+use crate::model::all_of;
 use crate::snapshot::PodInfo;
+use crate::steps::Step;
 
 /// So many pods are named.
 const PODS_NAMED_MAX: usize = 3;
@@ -25,17 +26,12 @@ pub(super) fn evictions(
         1 => ("pod", "has", "leaves", "this pod"),
         _ => ("pods", "have", "leave", "these pods"),
     };
-    let PodKey { namespace, name } = &pod.key;
-    Some(SuggestedChange {
-        plugin: PREEMPTION.into(),
-        cause: format!(
-            "it needs the room of {pods} {names}, which {have} a lower priority and {leave} node \
-             {node} soon"
-        ),
-        change: format!(
-            "wait until its scheduler has evicted {them}; if it does not, look at the events"
-        ),
-        command: Some(format!("kubectl describe --namespace {namespace} pod/{name}")),
-        nodes: candidates.len(),
-    })
+    let cause = format!(
+        "it needs the room of {pods} {names}, which {have} a lower priority and {leave} node \
+         {node} soon"
+    );
+    let text =
+        format!("wait until its scheduler has evicted {them}; if it does not, look at the events");
+    let steps = vec![Step::wait(text).with([describe("pod", &pod.key)])];
+    Some(SuggestedChange::new(PREEMPTION, cause, steps, candidates.len()))
 }

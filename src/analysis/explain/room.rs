@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use super::ExplainQuestion;
+use crate::analysis::safety::Replay;
 use crate::api;
+use crate::framework::move_off;
 use crate::model::{OrderBy, PodKey};
 use crate::snapshot::{NodeIndex, Overlay, PodInfo};
 
@@ -16,6 +18,7 @@ pub(super) fn movable_from(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
     node: NodeIndex,
+    replay: &Replay<'_>,
 ) -> Option<PodKey> {
     let view = question.view;
     let is_enough = |other: &PodInfo| {
@@ -40,7 +43,9 @@ pub(super) fn movable_from(
         )
     });
     let found = there.into_iter().take(PODS_TRIED_MAX).find(|other| {
-        fits_without(question, pod, node, other) && starts_elsewhere(question, pod, node, other)
+        fits_without(question, pod, node, other)
+            && starts_elsewhere(question, pod, node, other)
+            && replay.check(&move_off(&other.key, view.nodes().info(node))).is_ok()
     });
     found.map(|other| other.key.clone())
 }

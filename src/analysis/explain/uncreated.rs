@@ -2,12 +2,12 @@
 
 use serde_json::{Map, Value, json};
 
-use super::edit::edit;
+use super::edit::{edited, exists};
 use super::{ExplainQuestion, SuggestedChange};
 use crate::api::{Event, Pod};
-use crate::framework::Effort;
 use crate::model::{CollectSorted, PodKey, Quantity};
 use crate::snapshot::PodInfo;
+use crate::steps::{Command, Step};
 
 /// The reason of such events, and the name of this obstacle in reports.
 const FAILED_CREATE: &str = "FailedCreate";
@@ -38,25 +38,21 @@ pub(super) fn change(
     pod: &PodInfo,
     nodes: usize,
 ) -> Option<SuggestedChange> {
-    // Pods that do not exist have their name instead of a uid.
-    let exists = *pod.uid != *pod.key.to_string();
-    let answer = refusal(&question.objects.events, question.pod).filter(|_| !exists)?;
+    let answer = refusal(&question.objects.events, question.pod).filter(|_| !exists(pod))?;
     let problem = answer.split_once(" is forbidden: ").map_or(answer, |(_, problem)| problem);
-    let found = quota(problem, pod)
+    let (cause, steps) = quota(problem, pod)
         .or_else(|| priority_class(problem))
         .or_else(|| service_account(problem, pod))
+        .map(|(cause, change, command)| (cause, vec![Step::patch(change, command)]))
         .unwrap_or_else(|| {
             let cause = format!("the API server rejects it: {}", problem.trim_end_matches('.'));
-            let command = edit(question, pod, Effort::PodField, None);
-            (cause, "change the template of the pod".to_owned(), command.unwrap_or_default())
+            (cause, edited(question, pod, "change the template of the pod".to_owned(), None).1)
         });
-    let (cause, change, command) = found;
-    let command = Some(command).filter(|command| !command.is_empty());
-    Some(SuggestedChange { plugin: FAILED_CREATE.into(), cause, change, command, nodes })
+    Some(SuggestedChange::new(FAILED_CREATE, cause, steps, nodes))
 }
 
 /// The cause, the change and the command.
-type Found = (String, String, String);
+type Found = (String, String, Command);
 
 /// `exceeded quota: NAME, requested: cpu=1,memory=2Gi, used: …, limited: …`
 fn quota(problem: &str, pod: &PodInfo) -> Option<Found> {
@@ -83,10 +79,11 @@ fn quota(problem: &str, pod: &PodInfo) -> Option<Found> {
             limited.replace(',', " and ")
         ),
         format!("raise the quota to {}", resources.join(" and ").replace('"', "")),
-        format!(
-            "kubectl patch --namespace {namespace} resourcequota/{name} --type merge --patch \
-             '{patch}'"
-        ),
+        Command::kubectl("patch")
+            .namespace(namespace)
+            .object("resourcequota", name)
+            .flag("--type", "merge")
+            .flag("--patch", patch),
     ))
 }
 
@@ -95,7 +92,7 @@ fn priority_class(problem: &str) -> Option<Found> {
     Some((
         format!("its PriorityClass {name} does not exist"),
         "create the class (pods with a higher value can evict others)".to_owned(),
-        format!("kubectl create priorityclass {name} --value {PRIORITY}"),
+        Command::kubectl("create priorityclass").operand(name).flag("--value", PRIORITY),
     ))
 }
 
@@ -108,6 +105,6 @@ fn service_account(problem: &str, pod: &PodInfo) -> Option<Found> {
     Some((
         format!("its ServiceAccount {name} does not exist"),
         "create it".to_owned(),
-        format!("kubectl create serviceaccount --namespace {namespace} {name}"),
+        Command::kubectl("create serviceaccount").namespace(namespace).operand(name),
     ))
 }

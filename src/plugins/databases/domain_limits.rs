@@ -9,7 +9,8 @@ use serde_json::json;
 
 use super::reach::reaching_claims_of;
 use crate::framework::{
-    Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Prepared, ReadyFilter, Refusals, Status,
+    Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Prepared, Proposal, ReadyFilter,
+    Refusals, Status,
 };
 use crate::groups::{LevelRule, Membership, Mode, Source};
 use crate::model::{OrderBy, Str};
@@ -19,6 +20,7 @@ use crate::placement::{
 use crate::plugins::demands::demands;
 use crate::plugins::eligibility::eligible_nodes;
 use crate::snapshot::{Domain, NodeIndex, NodeSet, PodInfo, View};
+use crate::steps::Command;
 
 /// So many domains a refusal names.
 const NAMED_MAX: usize = 5;
@@ -91,7 +93,7 @@ pub fn refused_by_required_levels(pod: &PodInfo, view: &View<'_>, memo: &Topolog
 }
 
 /// What helps a pod whose groups have too many members in the domains that are left.
-pub fn advice(blocked: &BlockedPod<'_>, memo: &TopologyMemo, kind: UnitKind) -> Vec<Advice> {
+pub fn advice(blocked: &BlockedPod<'_>, memo: &TopologyMemo, kind: UnitKind) -> Vec<Proposal> {
     let mut limits = DomainLimits::of(blocked.pod, blocked.view, memo, kind);
     let kept = limits.kept(blocked.nodes);
     let refuses = |level: &&&FullDomains| level.nodes.intersection(blocked.nodes).next().is_some();
@@ -100,15 +102,27 @@ pub fn advice(blocked: &BlockedPod<'_>, memo: &TopologyMemo, kind: UnitKind) -> 
     };
     let level = widest.level.clone();
     let position = widest.position;
-    let cause = widest.cause();
-    let missing = Advice::new(Effort::Node, widest.missing_node(), 1);
-    let mut advice = vec![missing.because(&cause)];
-    if let Some((policy, command)) = widest.group.requiring_policy(&level) {
+    let policy = widest.group.requiring_policy(&level);
+    let cause = match (blocked.volumes_at, &policy) {
+        (Some(place), Some((policy, _))) => {
+            format!("its volume is {place}, but under {policy} {}", widest.cause())
+        }
+        _ => widest.cause(),
+    };
+
+    // A node in another domain does not help a pod that has to stay with its volume.
+    let mut advice = Vec::new();
+    if blocked.volumes_at.is_none() {
+        advice.push(Advice::new(Effort::Node, widest.missing_node(), 1).because(&cause).into());
+    }
+    if let Some((policy, command)) = policy {
         let text = format!("set mode: Preferred for level {level} in {policy}");
         let same = limits.levels.iter_mut().filter(|one| one.position == position);
         same.for_each(|level| level.required = false);
         let nodes = left(&limits.kept(blocked.nodes), blocked.nodes).len();
-        advice.push(Advice::new(Effort::Rule, text, nodes).because(cause).with_command(command));
+        let mut relaxed = Advice::new(Effort::Rule, text, nodes).because(cause).done_by(command);
+        relaxed.warning = Some("this weakens the rule for all databases of the policy".to_owned());
+        advice.push(relaxed);
     }
     advice
 }
@@ -311,7 +325,7 @@ impl GroupOfPod {
     }
 
     /// The policy that requires a level for the group, and the command that makes it preferred.
-    fn requiring_policy(&self, level: &str) -> Option<(String, String)> {
+    fn requiring_policy(&self, level: &str) -> Option<(String, Command)> {
         let Membership { definition, key, .. } = &self.membership;
         let is_required = |rule: &LevelRule| &*rule.key == level && rule.mode == Mode::Required;
         if !definition.levels.iter().any(is_required) {
@@ -324,16 +338,18 @@ impl GroupOfPod {
         let patch = json!({"spec": {"levels": levels.collect::<Vec<_>>()}});
         let (kind, object) = match &definition.source {
             Source::Policy(name) => {
-                let object = format!("--namespace {} placementpolicy/{name}", key.namespace);
+                let object = Command::kubectl("patch")
+                    .namespace(&key.namespace)
+                    .object("placementpolicy", name);
                 (format!("PlacementPolicy {name}"), object)
             }
             Source::ClusterPolicy(name) => {
-                let object = format!("clusterplacementpolicy/{name}");
+                let object = Command::kubectl("patch").object("clusterplacementpolicy", name);
                 (format!("ClusterPlacementPolicy {name}"), object)
             }
             Source::Preset(_) | Source::Owner => return None,
         };
-        Some((kind, format!("kubectl patch {object} --type merge --patch '{patch}'")))
+        Some((kind, object.flag("--type", "merge").flag("--patch", patch)))
     }
 }
 

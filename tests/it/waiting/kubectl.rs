@@ -8,9 +8,9 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Runs a line with commands that are joined by `&&` or `;`.
+    /// Runs a line with commands that are joined by `&&`. None fails, so nothing is taken back.
     pub fn run(&mut self, line: &str) {
-        let line = line.replace("; kubectl", " && kubectl");
+        let line = line.split(" || ").next().unwrap();
         line.split(" && ").for_each(|command| self.command(command));
     }
 
@@ -37,8 +37,20 @@ impl Cluster {
                 self.patch(kind, name, &json!({"metadata": {"annotations": {key: value}}}));
                 self.set_default_class(name);
             }
-            ["kubectl", "delete", "--namespace", namespace, objects @ ..] => {
-                objects.iter().for_each(|object| self.delete(namespace, object));
+            ["kubectl", "wait", ..] => {}
+            ["kubectl", verb @ ("cordon" | "uncordon"), nodes @ ..] => {
+                nodes.iter().for_each(|node| self.command(&format!("kubectl {verb} {node}")));
+            }
+            ["kubectl", "patch", volume, "--patch", patch] => {
+                let name = volume.strip_prefix("pv/").unwrap();
+                self.patch("persistentvolume", name, &serde_json::from_str(patch).unwrap());
+            }
+            ["kubectl", "delete", "--namespace", namespace, object] => {
+                self.delete(namespace, object);
+            }
+            ["echo", _, "|", "kubectl", "create", "--raw", path, ..] => {
+                let path: Vec<&str> = path.split('/').collect();
+                self.delete(path[4], &format!("pod/{}", path[6]));
             }
             [
                 "kubectl",
@@ -79,23 +91,10 @@ impl Cluster {
             ["kubectl", "create", "serviceaccount", "--namespace", namespace, name] => {
                 self.accept(&format!("service account {namespace}/{name}"));
             }
-            [
-                "kubectl",
-                "get",
-                class,
-                "--output",
-                "yaml",
-                "|",
-                "sed",
-                script,
-                "|",
-                "kubectl",
-                ..,
-            ] => {
+            ["kubectl", "patch", "--dry-run=client", _, _, class, _, _, _, patch, "|", ..] => {
                 let (_, old) = class.split_once('/').unwrap();
                 let mut class = self.find("storageclass", "", old).clone();
-                let new = script.split("/  name: ").last().unwrap().trim_end_matches('/');
-                class["metadata"]["name"] = new.into();
+                merge(&mut class, &serde_json::from_str(patch).unwrap());
                 self.objects.push(class);
             }
             other => panic!("unknown command: {other:?}"),

@@ -10,7 +10,7 @@ use super::patience::better_nodes;
 use super::topology_memo;
 use crate::config::{Base, Point};
 use crate::framework::{
-    Advice, BetterNodes, BlockedPod, ClusterEvent, Hint, Instance, Normalize, Prepared,
+    Advice, BetterNodes, BlockedPod, ClusterEvent, Hint, Instance, Normalize, Prepared, Proposal,
     ReadyFilter, Registration, SCORE_MAX, Score, SetPlugin,
 };
 use crate::placement::{FailureDomains, TopologyMemo, UnitKind};
@@ -85,6 +85,10 @@ impl SetPlugin for QuorumSpread {
     }
 
     fn advice(&self, blocked: &BlockedPod<'_>) -> Vec<Advice> {
+        self.proposals(blocked).into_iter().map(Advice::from).collect()
+    }
+
+    fn proposals(&self, blocked: &BlockedPod<'_>) -> Vec<Proposal> {
         advice(blocked, &self.memo, UnitKind::Voters)
     }
 }

@@ -2,9 +2,10 @@
 
 use super::REASON_ADDED;
 use crate::api::Pod;
-use crate::framework::{Advice, BlockedPod, Effort};
+use crate::framework::{Advice, BlockedPod, Effort, Proposal};
 use crate::model::{NodeSelectorTerm, Str, any_of};
 use crate::placement::HOST;
+use crate::steps::Command;
 
 /// So many labels are tried: each is one run of all filters.
 const LABELS_TRIED_MAX: usize = 16;
@@ -29,13 +30,13 @@ enum Place {
     Affinity(usize),
 }
 
-pub(super) fn advice(blocked: &BlockedPod<'_>) -> Vec<Advice> {
+pub(super) fn advice(blocked: &BlockedPod<'_>) -> Vec<Proposal> {
     let demands = demands(blocked.object);
     let missing: Vec<&RequiredLabel> = demands.iter().filter(|one| !one.is_met(blocked)).collect();
     let mut advice = match missing.as_slice() {
-        [] => demands.iter().map(|demand| demand.exclude(blocked)).collect(),
+        [] => demands.iter().map(|demand| demand.exclude(blocked).into()).collect(),
         [only] => only.correct(blocked),
-        several => vec![remove(blocked, several)],
+        several => vec![remove(blocked, several).into()],
     };
     let affinity = blocked.object.spec.affinity.as_ref();
     let affinity = affinity.and_then(|affinity| affinity.node_affinity.as_ref());
@@ -48,12 +49,12 @@ pub(super) fn advice(blocked: &BlockedPod<'_>) -> Vec<Advice> {
             affinity.into_iter().for_each(|affinity| affinity.required = None);
         };
         let cause = "no node that has room for it matches its required node affinity";
-        advice.push(blocked.change_pod(Effort::PodField, text, change).because(cause));
+        advice.push(blocked.change_pod(Effort::PodField, text, change).because(cause).into());
     }
     if let Some(nodes) = blocked.reasons.get(REASON_ADDED) {
         let text = "label a node as addedAffinity in the arguments of NodeAffinity asks";
         let cause = "no node that has room for it matches addedAffinity of the profile";
-        advice.push(Advice::new(Effort::PodField, text, nodes.len()).because(cause));
+        advice.push(Advice::new(Effort::PodField, text, nodes.len()).because(cause).into());
     }
     advice
 }
@@ -115,17 +116,17 @@ impl RequiredLabel {
     }
 
     /// No node has the label: the pod requires another value, or a node gets the label.
-    fn correct(&self, blocked: &BlockedPod<'_>) -> Vec<Advice> {
+    fn correct(&self, blocked: &BlockedPod<'_>) -> Vec<Proposal> {
         let label = self.label();
         let rule = self.place.name();
         let cause = format!("no node has the label {label}, which its {rule} requires");
-        let mut advice = Vec::new();
+        let mut advice: Vec<Proposal> = Vec::new();
         let similar = self.similar(blocked);
         if let Some(value) = &similar {
             let which = if &*self.key == HOST { "" } else { ", which some nodes have" };
             let text = format!("require {}={value} instead{which}", self.key);
             let change = |pod: &mut Pod| self.set(pod, Some(value));
-            advice.push(blocked.change_pod(Effort::PodField, text, change));
+            advice.push(blocked.change_pod(Effort::PodField, text, change).into());
         }
         let text = format!("remove {label} from its {rule}");
         let effort = if similar.is_some() { Effort::Rule } else { Effort::PodField };
@@ -135,10 +136,12 @@ impl RequiredLabel {
             let effort = if similar.is_some() { Effort::Node } else { Effort::Command };
             let text = format!("label node {node} with {}={value}", self.key);
             let nodes = removed.nodes.min(1);
-            let command = format!("kubectl label node {node} {}={value}", self.key);
-            advice.push(Advice::new(effort, text, nodes).with_command(command));
+            let command = Command::kubectl("label node")
+                .operand(node)
+                .operand(format!("{}={value}", self.key));
+            advice.push(Advice::new(effort, text, nodes).done_by(command));
         }
-        advice.push(removed);
+        advice.push(removed.into());
         advice.into_iter().map(|one| one.because(&cause)).collect()
     }
 

@@ -7,8 +7,8 @@ use std::sync::Arc;
 
 use crate::config::{Base, Point};
 use crate::framework::{
-    Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Instance, Prepared, ReadyFilter,
-    Refusals, Registration, SetPlugin, Status, decode_args,
+    Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Instance, Prepared, Proposal,
+    ReadyFilter, Refusals, Registration, SetPlugin, Status, clear_away, decode_args,
 };
 use crate::model::PodKey;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
@@ -63,6 +63,10 @@ impl SetPlugin for NodePorts {
     }
 
     fn advice(&self, blocked: &BlockedPod<'_>) -> Vec<Advice> {
+        self.proposals(blocked).into_iter().map(Advice::from).collect()
+    }
+
+    fn proposals(&self, blocked: &BlockedPod<'_>) -> Vec<Proposal> {
         let Some(node) = blocked.nodes.iter().next() else {
             return Vec::new();
         };
@@ -76,7 +80,7 @@ impl SetPlugin for NodePorts {
         }
         let name = blocked.view.nodes().name(node);
         let advice = taken.into_iter().map(|(port, other)| {
-            let PodKey { namespace, name: pod } = &other.key;
+            let PodKey { name: pod, .. } = &other.key;
             let text = match other.template.owner {
                 Some(_) => format!("move pod {pod} off node {name}"),
                 None => format!(
@@ -85,7 +89,7 @@ impl SetPlugin for NodePorts {
             };
             Advice::new(Effort::OtherPods, text, 1)
                 .because(format!("pod {pod} uses the host port {port} of node {name}"))
-                .with_command(format!("kubectl delete --namespace {namespace} pod/{pod}"))
+                .with_steps(clear_away(blocked.view, other, node))
         });
         advice.collect()
     }

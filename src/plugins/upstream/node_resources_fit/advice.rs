@@ -4,10 +4,11 @@ use serde_json::json;
 
 use super::NodeResourcesFit;
 use crate::api::Container;
-use crate::framework::{Advice, BlockedPod, Effort};
+use crate::framework::{Advice, BlockedPod, Effort, Proposal};
 use crate::model::{CPU, EPHEMERAL_STORAGE, MEMORY, OrderBy, Quantity};
 use crate::placement::ZONE;
 use crate::snapshot::NodeIndex;
+use crate::steps::Command;
 
 /// The number of bytes in 1 Mi.
 const MIB: i64 = 1 << 20;
@@ -21,7 +22,7 @@ struct Shortage {
     too_small: bool,
 }
 
-pub(super) fn advice(plugin: &NodeResourcesFit, blocked: &BlockedPod<'_>) -> Vec<Advice> {
+pub(super) fn advice(plugin: &NodeResourcesFit, blocked: &BlockedPod<'_>) -> Vec<Proposal> {
     let view = blocked.view;
     let nodes = blocked.nodes.iter().map(|node| (node, shortage(plugin, blocked, node)));
     let nodes: Vec<(NodeIndex, Shortage)> = nodes.collect();
@@ -47,13 +48,13 @@ pub(super) fn advice(plugin: &NodeResourcesFit, blocked: &BlockedPod<'_>) -> Vec
         }
     };
     let order: Vec<NodeIndex> = by_share.iter().map(|(node, _)| *node).collect();
-    let free = blocked.make_room(&order, |node| format!("free {lacking} on node {node}"));
+    let free = blocked.propose_room(&order, |node| format!("free {lacking} on node {node}"));
     let add = format!("add a node like {name}{zone}");
-    vec![free.because(cause.clone()), Advice::new(Effort::Node, add, 1).because(cause)]
+    vec![free.because(cause.clone()), Advice::new(Effort::Node, add, 1).because(cause).into()]
 }
 
 /// Even an empty node is too small.
-fn too_large(plugin: &NodeResourcesFit, blocked: &BlockedPod<'_>) -> Advice {
+fn too_large(plugin: &NodeResourcesFit, blocked: &BlockedPod<'_>) -> Proposal {
     let requests = blocked.pod.template.requests.iter();
     let requests = requests.filter(|(name, _)| !plugin.ignored.contains(name));
     let largest = |name: &str| {
@@ -64,20 +65,21 @@ fn too_large(plugin: &NodeResourcesFit, blocked: &BlockedPod<'_>) -> Advice {
     let with = selected(blocked);
     let Some((name, wanted, has)) = requests.find(|(_, wanted, has)| wanted > has) else {
         return Advice::new(Effort::Node, "add a larger node, or request less", 1)
-            .because(format!("each node{with} is too small for it"));
+            .because(format!("each node{with} is too small for it"))
+            .into();
     };
     if has == 0 {
         let text = format!("add a node with {name}, or start its device plugin");
         return Advice::new(Effort::Node, text, 1)
             .because(format!("it requests {name}, which no node{with} has"))
-            .with_command("kubectl get daemonsets --all-namespaces".to_owned());
+            .shown_by(Command::kubectl("get daemonsets --all-namespaces"));
     }
     let cause = format!(
         "it requests {} {name}, and the largest node{with} has {}",
         amount(name, wanted),
         amount(name, has)
     );
-    request_less(blocked, name, wanted).because(cause)
+    request_less(blocked, name, wanted).because(cause).into()
 }
 
 /// Advice to request only what is free on some node.

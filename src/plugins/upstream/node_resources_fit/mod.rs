@@ -12,8 +12,8 @@ use self::filtering::{FitFilter, Ignored};
 use self::scoring::{AllocationScore, Strategy};
 use crate::config::{Base, Point};
 use crate::framework::{
-    Advice, BlockedPod, ClusterEvent, Hint, Instance, Prepared, ReadyFilter, Registration, Score,
-    SetPlugin, decode_args,
+    Advice, BlockedPod, ClusterEvent, Hint, Instance, Prepared, Proposal, ReadyFilter,
+    Registration, Score, SetPlugin, decode_args,
 };
 use crate::model::Resources;
 use crate::plugins::upstream::scored_resources::{Taken, scored};
@@ -88,6 +88,10 @@ impl SetPlugin for NodeResourcesFit {
     }
 
     fn advice(&self, blocked: &BlockedPod<'_>) -> Vec<Advice> {
+        self.proposals(blocked).into_iter().map(Advice::from).collect()
+    }
+
+    fn proposals(&self, blocked: &BlockedPod<'_>) -> Vec<Proposal> {
         advice::advice(self, blocked)
     }
 }

@@ -7,11 +7,12 @@ use std::borrow::Cow;
 
 use crate::config::{Base, Point};
 use crate::framework::{
-    Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Instance, Prepared, ReadyFilter,
-    Refusals, Registration, SetPlugin, Status, Subject, decode_args,
+    Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Instance, Prepared, Proposal,
+    ReadyFilter, Refusals, Registration, SetPlugin, Status, Subject, decode_args,
 };
 use crate::model::{CORDONED, NO_SCHEDULE, Taint};
 use crate::snapshot::{NodeSet, PodInfo, View};
+use crate::steps::Command;
 
 pub const NAME: &str = "NodeUnschedulable";
 
@@ -69,6 +70,10 @@ impl SetPlugin for NodeUnschedulable {
     }
 
     fn advice(&self, blocked: &BlockedPod<'_>) -> Vec<Advice> {
+        self.proposals(blocked).into_iter().map(Advice::from).collect()
+    }
+
+    fn proposals(&self, blocked: &BlockedPod<'_>) -> Vec<Proposal> {
         let first = blocked.first_of(blocked.nodes);
         let cause = match blocked.nodes.len() {
             1 => format!("node {first}, on which it would fit, is cordoned"),
@@ -78,7 +83,7 @@ impl SetPlugin for NodeUnschedulable {
         let text = format!("uncordon node {node}, if its maintenance is over");
         let advice = Advice::new(Effort::Command, text, 1)
             .because(cause)
-            .with_command(format!("kubectl uncordon {first}"));
+            .done_by(Command::kubectl("uncordon").operand(first));
         vec![advice]
     }
 }

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::config::{Base, Point};
 use crate::framework::{
     Advice, BlockedPod, ChangedObject, ClusterEvent, Effort, Filter, Hint, Instance, Prepared,
-    ReadyFilter, Refusals, Registration, SetPlugin, Status, StorageEvent, decode_args,
+    Proposal, ReadyFilter, Refusals, Registration, SetPlugin, Status, StorageEvent, decode_args,
 };
 use crate::model::{PodKey, Str};
 use crate::snapshot::volumes::{NodeDrivers, VolumeId};
@@ -97,20 +97,24 @@ impl SetPlugin for NodeVolumeLimits {
     }
 
     fn advice(&self, blocked: &BlockedPod<'_>) -> Vec<Advice> {
+        self.proposals(blocked).into_iter().map(Advice::from).collect()
+    }
+
+    fn proposals(&self, blocked: &BlockedPod<'_>) -> Vec<Proposal> {
         let advice = blocked.reasons.iter().map(|(reason, nodes)| {
             let node = blocked.first_of(nodes);
             if &**reason == REASON {
                 let nodes: Vec<NodeIndex> = nodes.iter().collect();
                 let text = |node: &Str| format!("move a pod with volumes off node {node}");
                 let cause = format!("no more volumes can be attached to node {node}");
-                blocked.make_room(&nodes, text).because(cause)
+                blocked.propose_room(&nodes, text).because(cause)
             } else if let Some(driver) = reason.strip_suffix(REASON_NO_DRIVER) {
                 let text = format!("install the CSI driver {driver} on node {node}");
                 let cause = format!("node {node} lacks the CSI driver {driver} of its volumes");
-                Advice::new(Effort::Node, text, 1).because(cause)
+                Advice::new(Effort::Node, text, 1).because(cause).into()
             } else {
                 let text = "create the claim that the pod uses";
-                Advice::new(Effort::Command, text, nodes.len()).because(&**reason)
+                Advice::new(Effort::Command, text, nodes.len()).because(&**reason).into()
             }
         });
         advice.collect()

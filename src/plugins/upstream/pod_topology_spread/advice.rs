@@ -22,6 +22,8 @@ pub(super) fn advice(blocked: &BlockedPod<'_>) -> Vec<Advice> {
         let advice = blocked.change_pod(Effort::Rule, text, |pod| {
             let constraint = &mut pod.spec.topology_spread_constraints[position];
             constraint.when_unsatisfiable = SCHEDULE_ANYWAY.into();
+            // The API server accepts it only with DoNotSchedule.
+            constraint.min_domains = None;
         });
         advice.because(format!("its spread over {key} leaves no node with room"))
     });

@@ -7,10 +7,12 @@ use std::sync::Arc;
 
 use crate::config::{Base, Point};
 use crate::framework::{
-    Advice, BlockedPod, Effort, Instance, PreEnqueuePlugin, Registration, Status, decode_args,
+    Advice, BlockedPod, Effort, Instance, PreEnqueuePlugin, Proposal, Registration, Status,
+    decode_args,
 };
 use crate::model::PodKey;
 use crate::snapshot::PodInfo;
+use crate::steps::Command;
 
 pub const NAME: &str = "SchedulingGates";
 
@@ -40,6 +42,10 @@ impl PreEnqueuePlugin for SchedulingGates {
     }
 
     fn advice(&self, blocked: &BlockedPod<'_>) -> Vec<Advice> {
+        self.proposals(blocked).into_iter().map(Advice::from).collect()
+    }
+
+    fn proposals(&self, blocked: &BlockedPod<'_>) -> Vec<Proposal> {
         let names = names(blocked.pod);
         let gates = if names.len() == 1 { "gate" } else { "gates" };
         let gates = format!("the scheduling {gates} {}", names.join(", "));
@@ -48,9 +54,13 @@ impl PreEnqueuePlugin for SchedulingGates {
         let text = format!("remove {gates}, if no controller does it");
         let advice = Advice::new(Effort::Command, text, blocked.nodes.len())
             .because(format!("it has {gates}"))
-            .with_command(format!(
-                "kubectl patch --namespace {namespace} pod/{name} --type json --patch '{patch}'"
-            ));
+            .done_by(
+                Command::kubectl("patch")
+                    .namespace(namespace)
+                    .object("pod", name)
+                    .flag("--type", "json")
+                    .flag("--patch", patch),
+            );
         vec![advice]
     }
 }

@@ -3,12 +3,16 @@
 #[cfg(test)]
 mod tests;
 
+use std::slice::from_ref;
+
 use crate::config::{Base, Point};
 use crate::framework::{
     Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Instance, Normalize, Prepared,
-    ReadyFilter, Refusals, Registration, SCORE_MAX, Score, SetPlugin, Status, Subject, decode_args,
+    Proposal, ReadyFilter, Refusals, Registration, SCORE_MAX, Score, SetPlugin, Status, Subject,
+    decode_args, describe_node,
 };
 use crate::model::{PREFER_NO_SCHEDULE, Taint, Toleration};
+use crate::plugins::absence::{Absence, Outage};
 use crate::plugins::eligibility::{
     has_untolerated_taint, nodes_with_untolerated_taints, nodes_without_affinity,
 };
@@ -101,28 +105,41 @@ impl SetPlugin for TaintToleration {
     }
 
     fn advice(&self, blocked: &BlockedPod<'_>) -> Vec<Advice> {
+        self.proposals(blocked).into_iter().map(Advice::from).collect()
+    }
+
+    fn proposals(&self, blocked: &BlockedPod<'_>) -> Vec<Proposal> {
+        let mut absent = NodeSet::default();
         let mut sets: Vec<(NodeIndex, Vec<&Taint>)> = Vec::new();
         for node in blocked.nodes.iter() {
-            let taints = blocked.view.nodes().info(node).taints.iter();
-            let taints: Vec<&Taint> = taints.filter(|taint| taint.repels()).collect();
+            let info = blocked.view.nodes().info(node);
+            let repels =
+                |taint: &&Taint| has_untolerated_taint(from_ref(*taint), &blocked.pod.spec);
+            let taints: Vec<&Taint> = info.taints.iter().filter(repels).collect();
             let is_new = !sets.iter().any(|(_, known)| *known == taints);
-            if sets.len() < TAINTS_TRIED_MAX && is_new {
+            if Absence::of(info).is_some() && taints.iter().all(|taint| taint.is_passing()) {
+                absent.insert(node);
+            } else if sets.len() < TAINTS_TRIED_MAX && is_new {
                 sets.push((node, taints));
             }
         }
+
         let count = sets.len();
         sets.retain(|(_, taints)| !taints.iter().any(|taint| taint.is_of_control_plane()));
-        if sets.is_empty() && count > 0 {
+        if sets.is_empty() && count > 0 && absent.is_empty() {
             let cause = "only nodes of the control plane have room for it";
-            return vec![Advice::new(Effort::Node, "add a node", 1).because(cause)];
+            return vec![Advice::new(Effort::Node, "add a node", 1).because(cause).into()];
         }
+
         let advice = sets.into_iter().map(|(node, taints)| {
-            match taints.iter().any(|taint| taint.is_passing()) {
-                true => repair(node, &taints, blocked),
-                false => tolerate(&taints, blocked),
+            if taints.iter().any(|taint| taint.is_passing()) {
+                repair(node, &taints, blocked)
+            } else {
+                tolerate(&taints, blocked).into()
             }
         });
-        advice.collect()
+        let wait = Outage::of(blocked.view, &absent).map(|outage| outage.proposal());
+        advice.chain(wait).collect()
     }
 }
 
@@ -162,11 +179,15 @@ fn names(taints: &[&Taint]) -> String {
 }
 
 /// A pod that tolerates a node that is down does not start there either.
-fn repair(node: NodeIndex, taints: &[&Taint], blocked: &BlockedPod<'_>) -> Advice {
+fn repair(node: NodeIndex, taints: &[&Taint], blocked: &BlockedPod<'_>) -> Proposal {
     let node = blocked.view.nodes().name(node);
     let cause = format!("node {node} has the taint {}", names(taints));
-    let advice = Advice::new(Effort::Node, format!("repair node {node}"), 1).because(cause);
-    advice.with_command(format!("kubectl describe node {node}"))
+    let advice = if taints.iter().all(|taint| taint.is_passing()) {
+        Advice::new(Effort::Node, format!("repair node {node}"), 1)
+    } else {
+        Advice::new(Effort::Unknown, format!("ask again when node {node} is available"), 1)
+    };
+    advice.because(cause).shown_by(describe_node(node))
 }
 
 fn tolerate(taints: &[&Taint], blocked: &BlockedPod<'_>) -> Advice {

@@ -6,20 +6,21 @@ use super::{
     REASON_BIND_CONFLICT, REASON_IMMEDIATE, REASON_NO_SPACE, REASON_NO_VOLUME,
     REASON_NODE_CONFLICT, claims,
 };
-use crate::framework::{Advice, BlockedPod, Effort};
+use crate::framework::{Advice, BlockedPod, Effort, Proposal};
 use crate::placement::HOST;
 use crate::snapshot::NodeSet;
+use crate::steps::Command;
 
-pub(super) fn advice(blocked: &BlockedPod<'_>) -> Vec<Advice> {
+pub(super) fn advice(blocked: &BlockedPod<'_>) -> Vec<Proposal> {
     let reasons = blocked.reasons.iter();
     reasons.map(|(reason, nodes)| for_reason(blocked, reason, nodes)).collect()
 }
 
-fn for_reason(blocked: &BlockedPod<'_>, reason: &str, nodes: &NodeSet) -> Advice {
+fn for_reason(blocked: &BlockedPod<'_>, reason: &str, nodes: &NodeSet) -> Proposal {
     let node = blocked.first_of(nodes);
     // A node may have several reasons. The first is the one to solve first.
     if reason.starts_with(REASON_NODE_CONFLICT) {
-        return reach_volume(blocked, nodes);
+        return reach_volume(blocked, nodes).into();
     }
     if reason.starts_with(REASON_BIND_CONFLICT) {
         return provide_volume(blocked, nodes);
@@ -27,7 +28,7 @@ fn for_reason(blocked: &BlockedPod<'_>, reason: &str, nodes: &NodeSet) -> Advice
     if reason.starts_with(REASON_NO_SPACE) {
         let text = format!("free storage that node {node} can use, or request smaller volumes");
         let cause = format!("node {node} cannot use enough free storage for its volumes");
-        return Advice::new(Effort::Node, text, 1).because(cause);
+        return Advice::new(Effort::Node, text, 1).because(cause).into();
     }
     let (text, cause) = match reason {
         REASON_NO_VOLUME => (
@@ -43,20 +44,21 @@ fn for_reason(blocked: &BlockedPod<'_>, reason: &str, nodes: &NodeSet) -> Advice
                 "node {node} is reserved for another pod of the same controller, because of its \
                  volume"
             );
-            return Advice::new(Effort::Node, "add a node", 1).because(cause);
+            return Advice::new(Effort::Node, "add a node", 1).because(cause).into();
         }
         other => ("repair its claims", other),
     };
-    Advice::new(Effort::Command, text, nodes.len())
-        .because(cause)
-        .with_command(list_claims(blocked))
+    Advice::new(Effort::Command, text, nodes.len()).because(cause).shown_by(list_claims(blocked))
 }
 
 /// The command that shows the claims of the pod and what happened to them.
-fn list_claims(blocked: &BlockedPod<'_>) -> String {
+fn list_claims(blocked: &BlockedPod<'_>) -> Command {
     let claims = claims::names(blocked.pod);
-    let names: Vec<&str> = claims.iter().map(|key| &*key.name).collect();
-    format!("kubectl describe --namespace {} pvc {}", blocked.pod.key.namespace, names.join(" "))
+    let names = claims.iter().map(|key| &key.name);
+    Command::kubectl("describe")
+        .namespace(&blocked.pod.key.namespace)
+        .operand("pvc")
+        .operands(names)
 }
 
 /// The pod has to go to the volumes that it has.
@@ -100,7 +102,7 @@ fn reach_volume(blocked: &BlockedPod<'_>, nodes: &NodeSet) -> Advice {
 }
 
 /// The pod needs a volume that is not there yet.
-fn provide_volume(blocked: &BlockedPod<'_>, nodes: &NodeSet) -> Advice {
+fn provide_volume(blocked: &BlockedPod<'_>, nodes: &NodeSet) -> Proposal {
     let volumes = blocked.view.volumes();
     let node = blocked.first_of(nodes);
     let claims = claims::names(blocked.pod).into_iter();
@@ -118,5 +120,5 @@ fn provide_volume(blocked: &BlockedPod<'_>, nodes: &NodeSet) -> Advice {
             "no free PersistentVolume matches its claims".to_owned(),
         ),
     };
-    Advice::new(Effort::Node, text, 1).because(cause).with_command(list_claims(blocked))
+    Advice::new(Effort::Node, text, 1).because(cause).shown_by(list_claims(blocked))
 }

@@ -25,8 +25,8 @@ use super::shape::Shape;
 use crate::config::{Base, Point};
 use crate::framework::{
     Advice, BlockedPod, ClusterEvent, Filter, Hint, Instance, PreBindPlugin, Prepared, Progress,
-    ReadyFilter, Refusals, Registration, ReservePlugin, Score, SetPlugin, Status, Subject,
-    decode_args,
+    Proposal, ReadyFilter, Refusals, Registration, ReservePlugin, Score, SetPlugin, Status,
+    Subject, decode_args,
 };
 use crate::model::Str;
 use crate::snapshot::{ClaimDecision, NodeIndex, NodeSet, NodeTable, PodInfo, Snapshot, View};
@@ -35,7 +35,7 @@ pub const NAME: &str = "VolumeBinding";
 
 const REASON_NODE_CONFLICT: &str = "node(s) didn't match PersistentVolume's node affinity";
 const REASON_BIND_CONFLICT: &str = "node(s) didn't find available persistent volumes to bind";
-const REASON_NO_SPACE: &str = "node(s) did not have enough free storage";
+pub(crate) const REASON_NO_SPACE: &str = "node(s) did not have enough free storage";
 const REASON_NO_VOLUME: &str =
     "node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)";
 const REASON_IMMEDIATE: &str = "pod has unbound immediate PersistentVolumeClaims";
@@ -117,6 +117,10 @@ impl SetPlugin for VolumeBinding {
     }
 
     fn advice(&self, blocked: &BlockedPod<'_>) -> Vec<Advice> {
+        self.proposals(blocked).into_iter().map(Advice::from).collect()
+    }
+
+    fn proposals(&self, blocked: &BlockedPod<'_>) -> Vec<Proposal> {
         advice::advice(blocked)
     }
 }

@@ -5,8 +5,8 @@ mod tests;
 
 use crate::config::{Base, Point};
 use crate::framework::{
-    Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Instance, Prepared, ReadyFilter,
-    Refusals, Registration, SetPlugin, Status, StorageEvent, decode_args,
+    Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Instance, Prepared, Proposal,
+    ReadyFilter, Refusals, Registration, SetPlugin, Status, StorageEvent, decode_args, describe,
 };
 use crate::model::{PodKey, Str};
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
@@ -88,27 +88,35 @@ impl SetPlugin for VolumeRestrictions {
     }
 
     fn advice(&self, blocked: &BlockedPod<'_>) -> Vec<Advice> {
+        self.proposals(blocked).into_iter().map(Advice::from).collect()
+    }
+
+    fn proposals(&self, blocked: &BlockedPod<'_>) -> Vec<Proposal> {
         let advice = blocked.reasons.iter().map(|(reason, nodes)| match &**reason {
             REASON_DISK => {
                 let name = blocked.first_of(nodes);
                 let nodes: Vec<NodeIndex> = nodes.iter().collect();
                 let text = |node: &Str| format!("stop the pod on node {node} that uses the disk");
                 let cause = format!("a pod on node {name} uses one of its disks");
-                blocked.make_room(&nodes, text).because(cause)
+                blocked.propose_room(&nodes, text).because(cause)
             }
             REASON_IN_USE => {
                 let cause = "another pod uses its claim, whose access mode is ReadWriteOncePod";
                 let advice = Advice::new(Effort::OtherPods, "stop the other pod", nodes.len());
                 match user_of_claims(blocked) {
-                    Some(PodKey { namespace, name }) => advice
-                        .because(format!("pod {name} uses its claim, which allows only one pod"))
-                        .with_command(format!("kubectl delete --namespace {namespace} pod/{name}")),
-                    None => advice.because(cause),
+                    // An eviction would not help: the successor of that pod uses the claim too.
+                    Some(pod) => advice
+                        .because(format!(
+                            "pod {} uses its claim, which allows only one pod",
+                            pod.name
+                        ))
+                        .shown_by(describe("pod", &pod)),
+                    None => advice.because(cause).into(),
                 }
             }
             missing => {
                 let text = "create the claim that the pod uses";
-                Advice::new(Effort::Command, text, nodes.len()).because(missing)
+                Advice::new(Effort::Command, text, nodes.len()).because(missing).into()
             }
         });
         advice.collect()

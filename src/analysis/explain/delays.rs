@@ -1,0 +1,113 @@
+//! Why a pod waits although no filter explains it.
+
+use super::{Best, ExplainQuestion, SuggestedChange, volumes};
+use crate::framework::describe;
+use crate::model::Str;
+use crate::plugins::REASON_NO_SPACE;
+use crate::plugins::absence::{Absence, Outage};
+use crate::snapshot::volumes::ClaimInfo;
+use crate::snapshot::{NodeSet, PodInfo};
+use crate::steps::{Command, Step};
+
+/// The reason of the events in which a scheduler explains a refusal.
+const FAILED_SCHEDULING: &str = "FailedScheduling";
+
+pub(super) fn delay(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    best: &[Best],
+    nodes: usize,
+) -> Option<SuggestedChange> {
+    if question.view.nodes().present().is_empty() {
+        let cause = "the cluster has no nodes".to_owned();
+        return Some(SuggestedChange::new("", cause, vec![Step::manual("add a node")], 1));
+    }
+
+    // All other delays are about a volume that does not exist yet.
+    let claims = question.view.volumes().shown().claims_of(pod).flatten();
+    let mut unbound = claims.filter(|claim| claim.volume.is_empty());
+    let change = unbound.find_map(|claim| {
+        provisioning(question, claim)
+            .or_else(|| no_free_storage(question, pod, claim))
+            .or_else(|| patience(question, pod, &best.first()?.node))
+    })?;
+    Some(SuggestedChange { nodes, ..change })
+}
+
+/// The scheduler has chosen a node, and waits for the provisioner.
+fn provisioning(question: &ExplainQuestion<'_>, claim: &ClaimInfo) -> Option<SuggestedChange> {
+    let node = claim.selected_node.as_ref()?;
+    let class = question.view.volumes().shown().class(&claim.class);
+    let provisioner = class.map_or("of its class", |class| &class.provisioner);
+
+    let cause = format!(
+        "the provisioner {provisioner} has not created the volume of claim {} for node {node}",
+        claim.key.name
+    );
+    let text = "look at the events of the claim, and check that the provisioner runs";
+    Some(volumes::change(question, cause, vec![Step::inspect(text, describe("pvc", &claim.key))]))
+}
+
+/// Without the CSIDriver and its capacities, only the scheduler knows that the disks are full.
+fn no_free_storage(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    claim: &ClaimInfo,
+) -> Option<SuggestedChange> {
+    let shown = question.view.volumes().shown();
+    if shown.class(&claim.class).is_some_and(|class| shown.driver(&class.provisioner).is_some()) {
+        return None;
+    }
+    last_refusal(question, pod).filter(|message| message.contains(REASON_NO_SPACE))?;
+
+    let cause = format!(
+        "its scheduler reports that no node that fits has enough free storage for claim {}",
+        claim.key.name
+    );
+    let text = format!("add or free storage of class {}, or request a smaller volume", claim.class);
+    let show = Command::kubectl("describe csistoragecapacities --all-namespaces");
+    Some(volumes::change(question, cause, vec![Step::inspect(text, show)]))
+}
+
+/// What the scheduler has said about the pod, in its condition or else in its newest event.
+fn last_refusal<'a>(question: &ExplainQuestion<'a>, pod: &'a PodInfo) -> Option<&'a Str> {
+    let condition = pod.unscheduled.as_deref().map(|(_, message)| message);
+    condition.filter(|message| !message.is_empty()).or_else(|| {
+        let events = question.objects.events.iter().filter(|event| {
+            let object = &event.involved_object;
+            &*event.reason == FAILED_SCHEDULING
+                && object.namespace == pod.key.namespace
+                && object.name == pod.key.name
+        });
+        events.max_by_key(|event| &event.metadata.name).map(|event| &event.message)
+    })
+}
+
+/// Quorate holds the pod back from its `best` node, because a better one is away.
+fn patience(question: &ExplainQuestion<'_>, pod: &PodInfo, best: &Str) -> Option<SuggestedChange> {
+    let view = question.view;
+    let table = view.nodes();
+    // Quorate waits only for recent cordons. The condition of the pod shows that it does.
+    let away = table.present().iter().filter(|node| {
+        let node = table.info(*node);
+        Absence::of(node).is_some() || (node.is_cordoned() && pod.unscheduled.is_some())
+    });
+    let away: NodeSet = away.collect();
+    let (plugin, better) = question.framework.better_nodes(pod, view, table.find(best)?, &away)?;
+
+    let absent = match Outage::of(view, &better.nodes) {
+        Some(outage) => outage.cause(),
+        None => format!("node {} is cordoned", table.name(better.nodes.iter().next()?)),
+    };
+    let cause = format!(
+        "{absent}, and Quorate waits for it: on node {best}, the new volume would keep the pod \
+         beside another member for good"
+    );
+    let text = format!(
+        "wait, or add a node there. When its patience of {} s is over, Quorate places the pod \
+         anyway",
+        better.patience.as_secs()
+    );
+    let steps = vec![Step::wait(text).with([describe("pod", &pod.key)])];
+    Some(SuggestedChange::new(&plugin, cause, steps, 0))
+}

@@ -1,0 +1,66 @@
+//! Pods that have a node but do not work.
+
+use super::{ExplainQuestion, SuggestedChange};
+use crate::framework::{describe, describe_node};
+use crate::model::Str;
+use crate::placement::{DownReason, Health};
+use crate::plugins::absence::down_zone;
+use crate::snapshot::{PodInfo, View};
+use crate::steps::{Action, Command, Step};
+
+/// Stands for the plugin in reports.
+const HEALTH: &str = "Health";
+/// Makes Kubernetes delete the pods of a node and detach their volumes, without its kubelet.
+const OUT_OF_SERVICE: &str = "node.kubernetes.io/out-of-service";
+
+/// Why the pod with this uid is down; none if it works or has no node.
+pub(crate) fn down_reason(view: &View<'_>, uid: &str) -> Option<DownReason> {
+    let snapshot = view.snapshot();
+    match Health::of(view, snapshot.pod(uid)?, snapshot.node_of(uid)?) {
+        Health::Down(reason) => Some(reason),
+        Health::Ready | Health::Unreported => None,
+    }
+}
+
+pub(super) fn change(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    node: &Str,
+    reason: DownReason,
+) -> SuggestedChange {
+    let (cause, text) = match reason {
+        DownReason::NodeNotReady => return on_dead_node(question.view, node),
+        DownReason::NodeMissing => (
+            format!("its node {node} was deleted, or is not in the dump"),
+            "wait until Kubernetes removes the pod, so that it is created again",
+        ),
+        DownReason::Terminating => (
+            "it is being deleted".to_owned(),
+            "wait until it has stopped; if it does not, look at its events and finalizers",
+        ),
+        DownReason::NotReady => (
+            "it has a node, but is not ready".to_owned(),
+            "look at its events and the state of its containers",
+        ),
+    };
+    SuggestedChange::new(HEALTH, cause, vec![Step::inspect(text, describe("pod", &pod.key))], 0)
+}
+
+/// Only a person can tell a machine that is off from one that is cut off and still writes.
+fn on_dead_node(view: &View<'_>, node: &Str) -> SuggestedChange {
+    let zone = view.nodes().find(node).and_then(|node| down_zone(view, node));
+    let zone = zone.map_or_else(String::new, |zone| format!(" (zone {zone} is down)"));
+    let cause = format!("its node {node} is not ready{zone}");
+
+    let wait = Step::wait(format!("wait, or bring node {node} back")).with([describe_node(node)]);
+    let taint = Command::kubectl("taint nodes")
+        .operand(node)
+        .operand(format!("{OUT_OF_SERVICE}=nodeshutdown:NoExecute"));
+    let text = format!(
+        "only if you are sure that {node} is powered off, taint it as out-of-service or delete the \
+         Node, so that its pods are created again. If it still runs, two pods can write to one \
+         volume"
+    );
+    let give_up = Step::new(Action::Manual { hints: vec![taint] }, text);
+    SuggestedChange::new(HEALTH, cause, vec![wait, give_up], 0)
+}

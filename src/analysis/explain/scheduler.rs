@@ -1,0 +1,102 @@
+//! A pod that names a scheduler that does not run.
+
+use std::collections::BTreeSet;
+
+use serde_json::json;
+use strsim::normalized_damerau_levenshtein as similarity;
+
+use super::edit::{edited, exists, stateful_set};
+use super::{ExplainQuestion, SuggestedChange};
+use crate::analysis::unserved::is_unserved;
+use crate::api::DEFAULT_SCHEDULER;
+use crate::config::SCHEDULER_NAME;
+use crate::groups::admission::NAMESPACE_LABEL;
+use crate::model::CollectSorted;
+use crate::snapshot::PodInfo;
+use crate::steps::{Action, Command, Step};
+
+/// Stands for the plugin in reports.
+const FIELD: &str = "schedulerName";
+/// How much of a misspelled name has to be right.
+const SIMILARITY_MIN: f64 = 0.7;
+
+/// What helps if no scheduler seems to run under the name that the pod has.
+pub(super) fn absent(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    nodes: usize,
+) -> Vec<SuggestedChange> {
+    if !exists(pod) || question.node.is_some() || !is_unserved(question.view, pod) {
+        return Vec::new();
+    }
+
+    let name = &*pod.template.scheduler_name;
+    let cause = format!("no scheduler seems to run under the name {name}, its schedulerName");
+    let change = |steps| SuggestedChange::new(FIELD, cause.clone(), steps, nodes);
+    let switch = |scheduler: &str, or: &str| {
+        let text = format!("set schedulerName to {scheduler}");
+        let (text, steps) = edited(question, pod, text, Some(&json!({FIELD: scheduler})));
+        change(steps).titled(format!("{or}{text}"))
+    };
+
+    if name == SCHEDULER_NAME {
+        let text = "start Quorate again; this command shows what it lacks";
+        let start = change(vec![Step::inspect(text, Command::quorate("check"))]);
+        let without = opt_out(question, pod).or_else(|| stand_in(question, pod));
+        return [start].into_iter().chain(without.map(change)).collect();
+    }
+
+    let used = question.view.snapshot().pods().map(|(pod, _)| &*pod.template.scheduler_name);
+    let known: BTreeSet<&str> = used.chain([SCHEDULER_NAME, DEFAULT_SCHEDULER]).collect_sorted();
+    match most_similar(name, known).filter(|meant| *meant != name) {
+        Some(meant) => vec![switch(meant, "")],
+        None => vec![switch(DEFAULT_SCHEDULER, &format!("start {name}, or "))],
+    }
+}
+
+/// The name that a user may have meant.
+pub(super) fn most_similar<'a>(
+    typed: &str,
+    names: impl IntoIterator<Item = &'a str>,
+) -> Option<&'a str> {
+    names
+        .into_iter()
+        .map(|name| (similarity(typed, name), name))
+        .filter(|(score, _)| *score >= SIMILARITY_MIN)
+        .max_by(|(a, _), (b, _)| a.total_cmp(b))
+        .map(|(_, name)| name)
+}
+
+/// If an admission policy has set the name, the template stays as it is and no member restarts.
+fn opt_out(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<Vec<Step>> {
+    let (label, enabled) = NAMESPACE_LABEL;
+    let namespace = &pod.key.namespace;
+    let labels = question.view.namespace_labels(namespace);
+    let is_labelled = labels.get(label).is_some_and(|value| &**value == enabled);
+    let template = stateful_set(question).and_then(|spec| spec.template.as_ref());
+    let is_admitted =
+        template.map_or(is_labelled, |pod| &*pod.spec.scheduler_name != SCHEDULER_NAME);
+    if !is_admitted || pod.template.owner.is_none() {
+        return None;
+    }
+
+    let text = format!("let kube-scheduler place the new pods of namespace {namespace}");
+    let remove =
+        Command::kubectl("label namespace").operand(namespace).operand(format!("{label}-"));
+    Some(vec![Step::patch(text, remove), Step::evict(&pod.key, None, None)])
+}
+
+/// Hands the pending pods of a StatefulSet to kube-scheduler. The rolling update stays held, so
+/// that no healthy member restarts.
+fn stand_in(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<Vec<Step>> {
+    let text = format!("set schedulerName to {DEFAULT_SCHEDULER}");
+    let (_, mut steps) = edited(question, pod, text, Some(&json!({FIELD: DEFAULT_SCHEDULER})));
+    let last = steps.iter().rposition(|step| matches!(step.action, Action::Evict { .. }))?;
+
+    if !steps.split_off(last + 1).is_empty() {
+        let later = "when Quorate runs and all pods are ready, restore schedulerName and \
+                     updateStrategy";
+        steps.push(Step::manual(later));
+    }
+    Some(steps)
+}

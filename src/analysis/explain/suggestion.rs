@@ -1,0 +1,80 @@
+//! One thing that helps a pod, and the check that it passes before anybody sees it.
+
+use serde::Serialize;
+
+use super::ExplainQuestion;
+use crate::analysis::safety::Replay;
+use crate::framework::command_line;
+use crate::model::Str;
+use crate::steps::{Action, Step, connect, summary};
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct SuggestedChange {
+    /// Whose refusals it ends.
+    pub plugin: Str,
+    /// Why the pod does not fit on these nodes.
+    pub cause: String,
+    pub change: String,
+    /// The commands of the steps on one line, up to the first manual step.
+    pub command: Option<String>,
+    /// How many nodes the pod would fit on.
+    pub nodes: usize,
+    pub steps: Vec<Step>,
+    /// What the change costs.
+    pub warning: Option<String>,
+    /// Why the change is not safe now. Its commands are then left out.
+    pub blocked_by: Option<String>,
+}
+
+impl SuggestedChange {
+    pub(super) fn new(plugin: &str, cause: String, steps: Vec<Step>, nodes: usize) -> Self {
+        Self {
+            plugin: plugin.into(),
+            cause,
+            change: summary(&steps),
+            command: command_line(&steps),
+            nodes,
+            steps,
+            warning: None,
+            blocked_by: None,
+        }
+    }
+
+    /// Describes the change by its purpose instead of its steps.
+    pub(super) fn titled(self, change: String) -> Self {
+        Self { change, ..self }
+    }
+
+    /// Whether running pods restart because of it.
+    pub(super) fn restarts_pods(&self) -> bool {
+        self.steps.iter().any(
+            |step| matches!(&step.action, Action::Patch { restarts, .. } if !restarts.is_empty()),
+        )
+    }
+
+    /// The change if its steps are safe, or else what is in their way.
+    pub(super) fn checked(self, question: &ExplainQuestion<'_>, replay: &Replay<'_>) -> Self {
+        // The steps were made for a pending pod, and must not touch one that runs.
+        if question.node.is_some() {
+            return Self { command: None, steps: Vec::new(), ..self };
+        }
+        let Err(blocker) = replay.check(&self.steps) else { return self };
+
+        let what = if self.restarts_pods() { "a restart of the other pods" } else { "that" };
+        Self {
+            change: format!("{}; but {what} is not safe now, because {blocker}", self.change),
+            command: None,
+            steps: Vec::new(),
+            warning: None,
+            blocked_by: Some(blocker.to_string()),
+            ..self
+        }
+    }
+
+    pub(super) fn connect(&mut self, flags: &[String]) {
+        connect(&mut self.steps, flags);
+        // A plugin from another crate gives its command as text.
+        self.command = command_line(&self.steps).or(self.command.take());
+    }
+}

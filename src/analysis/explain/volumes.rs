@@ -1,0 +1,197 @@
+//! A pod whose volume is where the pod cannot go.
+
+use super::conflicts::{Conflict, PODS_NAMED_MAX, conflicts, domain_name};
+use super::located::{Located, NODE, located};
+use super::verdicts::{StageVerdict, sole};
+use super::{ExplainQuestion, SuggestedChange};
+use crate::analysis::audit::PendingMember;
+use crate::analysis::safety::{Replay, is_lost};
+use crate::framework::Subject;
+use crate::model::all_of;
+use crate::placement::HOST;
+use crate::plugins::absence::{Absence, Outage};
+use crate::snapshot::{NodeSet, PodInfo, View};
+use crate::steps::Step;
+
+/// A change that is reported for the plugin that checks volumes.
+pub(super) fn change(
+    question: &ExplainQuestion<'_>,
+    cause: String,
+    steps: Vec<Step>,
+) -> SuggestedChange {
+    let plugin = question.framework.plugin_about(Subject::Volumes);
+    SuggestedChange::new(plugin.map_or("", |plugin| plugin), cause, steps, 1)
+}
+
+/// A volume that no working node reaches. Its data is intact, unless its only host is gone.
+pub(super) fn unavailable(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    replay: &Replay<'_>,
+) -> Option<SuggestedChange> {
+    let view = question.view;
+    let is_absent = |node| Absence::of(view.nodes().info(node)).is_some();
+    let volume = located(view, pod).find(|volume| volume.nodes.iter().all(is_absent))?;
+    let there = whereabouts(view, &volume);
+
+    let (cause, step) = match Outage::of(view, &volume.nodes) {
+        Some(outage) if volume.level() == NODE => {
+            (format!("{there}, which is {}", outage.absence.state()), await_host(outage))
+        }
+        Some(outage) => (format!("{there}, and {}", outage.cause()), outage.step()),
+        None if volume.level() == NODE || is_lost(view, pod) => {
+            let cause = format!("{there}, which no longer exists");
+            let lost = lost(question, pod, replay, cause, "bring the node back");
+            return Some(SuggestedChange { nodes: fits_without_claims(question, pod), ..lost });
+        }
+        None => {
+            let add = Step::manual(format!("add a node {}", volume.place(view)));
+            (format!("{there}, where no node is"), add)
+        }
+    };
+    Some(change(question, cause, vec![step]))
+}
+
+/// No other node can stand in for the host of a local volume.
+fn await_host(outage: Outage) -> Step {
+    let outage = Outage { zone: None, ..outage };
+    let mut step = outage.step();
+    match outage.absence {
+        Absence::Starting => {}
+        Absence::Down => step.text += "; if it is lost for good, delete the Node and ask again",
+        Absence::Leaving => {
+            step.text = format!("keep node {}, because the data is on its disk", outage.node);
+        }
+    }
+    step
+}
+
+/// What helps if the data of the pod is gone. `restore` is what would bring it back.
+pub(super) fn lost(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    replay: &Replay<'_>,
+    cause: String,
+    restore: &str,
+) -> SuggestedChange {
+    let restore = format!("{restore}, or restore the data from a backup");
+    replacement(question, pod, replay, &cause, &restore)
+        .unwrap_or_else(|| change(question, cause, vec![Step::manual(restore)]))
+}
+
+/// A new volume on one of these nodes, which only the old volume keeps the pod from.
+pub(super) fn elsewhere(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    verdicts: &[StageVerdict],
+    nodes: &NodeSet,
+    replay: &Replay<'_>,
+) -> Option<SuggestedChange> {
+    let view = question.view;
+    let volume =
+        located(view, pod).find(|volume| nodes.intersection(&volume.nodes).next().is_none())?;
+    let refusal = verdicts.iter().find_map(|verdict| refusal_there(question, pod, verdict));
+    let cause = refusal.unwrap_or_else(|| whereabouts(view, &volume));
+
+    let instead = format!("make room for it {}", volume.place(view));
+    let change = replacement(question, pod, replay, &cause, &instead)?;
+    Some(SuggestedChange { nodes: nodes.len(), ..change })
+}
+
+/// The steps that give a member a new volume, or why not and what to do `instead`. None if the pod
+/// is no pending member with others to copy from.
+pub(super) fn replacement(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    replay: &Replay<'_>,
+    cause: &str,
+    instead: &str,
+) -> Option<SuggestedChange> {
+    let member = PendingMember::of(question.view, question.presets, pod);
+    let member = member.filter(|_| question.node.is_none())?;
+
+    Some(match member.replacement(replay) {
+        Ok(steps) => change(question, cause.to_owned(), steps),
+        Err(blocker) => {
+            let text = format!("{instead}. Do not replace the volume, because {blocker}");
+            let change = change(question, cause.to_owned(), vec![Step::manual(text)]);
+            SuggestedChange { blocked_by: Some(blocker.to_string()), ..change }
+        }
+    })
+}
+
+/// The cause, if anti-affinity or a spread constraint keeps the pod from its volume.
+pub(super) fn refusal_there(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    verdict: &StageVerdict,
+) -> Option<String> {
+    let view = question.view;
+    let volume = located(view, pod).find(|volume| refuses_all(verdict, volume))?;
+    let there = whereabouts(view, &volume);
+
+    match verdict.subject {
+        Subject::OtherPods => {
+            let others = conflicts(view, pod, &volume.nodes);
+            Some(format!("{there}. {}", already_there(&others)?))
+        }
+        Subject::Spread => {
+            let keys = all_of(spread_keys(pod), PODS_NAMED_MAX);
+            let cause = format!("{there}, where its spread over {keys} allows no more pods");
+            spread_keys(pod).next().map(|_| cause)
+        }
+        _ => None,
+    }
+}
+
+/// Whether the advice to add a node beside the volume is useless: a rule would refuse that node
+/// too, or the plugin that refuses the nodes there has more exact advice.
+pub(super) fn is_place_taken(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    verdicts: &[StageVerdict],
+) -> bool {
+    let view = question.view;
+    let Some(volume) = located(view, pod).next() else { return false };
+
+    verdicts.iter().enumerate().any(|(position, verdict)| match verdict.subject {
+        Subject::OtherPods | Subject::Spread if !refuses_all(verdict, &volume) => false,
+        Subject::OtherPods | Subject::Spread if volume.level() == NODE => true,
+        Subject::OtherPods => {
+            conflicts(view, pod, &volume.nodes).iter().any(|conflict| &*conflict.key != HOST)
+        }
+        Subject::Spread => spread_keys(pod).all(|key| key != HOST),
+        Subject::Other => !sole(verdicts, position, view).is_empty(),
+        _ => false,
+    })
+}
+
+fn refuses_all(verdict: &StageVerdict, volume: &Located<'_>) -> bool {
+    volume.nodes.iter().all(|node| verdict.nodes.contains(node))
+}
+
+fn spread_keys(pod: &PodInfo) -> impl Iterator<Item = &str> {
+    let constraints = pod.spec.topology_spread_constraints.iter();
+    constraints.filter(|spread| spread.is_hard()).map(|spread| &*spread.topology_key)
+}
+
+fn whereabouts(view: &View<'_>, volume: &Located<'_>) -> String {
+    format!("the volume of claim {} is {}", volume.claim, volume.place(view))
+}
+
+/// `Pod a is there already, and the two must not share a zone`
+fn already_there(others: &[Conflict]) -> Option<String> {
+    let domain = domain_name(others)?;
+    let names = all_of(others.iter().map(|other| &other.pod.key.name), PODS_NAMED_MAX);
+    Some(match others {
+        [_] => format!("Pod {names} is there already, and the two must not share a {domain}"),
+        _ => format!("Pods {names} are there already, and it must not share a {domain} with them"),
+    })
+}
+
+/// On how many nodes the pod would fit if it had no claims.
+pub(super) fn fits_without_claims(question: &ExplainQuestion<'_>, pod: &PodInfo) -> usize {
+    let pod = PodInfo { volumes: Vec::new().into(), ..pod.clone() };
+    let filtered = question.framework.filter(&pod, question.view);
+    filtered.map_or(0, |filtered| filtered.feasible.len())
+}

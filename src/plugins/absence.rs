@@ -1,0 +1,97 @@
+//! Nodes that take no pods for a while, and the advice to wait for them.
+
+use crate::framework::{Advice, Effort, Proposal, describe_node};
+use crate::model::{Str, Taint};
+use crate::placement::ZONE;
+use crate::snapshot::{NodeIndex, NodeInfo, NodeSet, View};
+use crate::steps::Step;
+
+/// Why a node takes no pods now. What ends soonest comes first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Absence {
+    Starting,
+    Down,
+    Leaving,
+}
+
+/// The absent node that a pod waits for.
+pub(crate) struct Outage {
+    pub absence: Absence,
+    pub node: Str,
+    /// The zone of the node, if all nodes there are down.
+    pub zone: Option<Str>,
+}
+
+impl Absence {
+    pub(crate) fn of(node: &NodeInfo) -> Option<Self> {
+        let has = |is_of_class: fn(&Taint) -> bool| {
+            node.taints.iter().any(|taint| taint.repels() && is_of_class(taint))
+        };
+
+        if has(Taint::is_leaving) {
+            Some(Self::Leaving)
+        } else if has(Taint::is_starting) {
+            Some(Self::Starting)
+        } else {
+            node.is_not_ready().then_some(Self::Down)
+        }
+    }
+
+    /// Completes "the node is …".
+    pub(crate) fn state(self) -> &'static str {
+        match self {
+            Self::Starting => "still starting",
+            Self::Down => "not ready",
+            Self::Leaving => "being removed by an autoscaler",
+        }
+    }
+}
+
+impl Outage {
+    /// None if all of these nodes are available.
+    pub(crate) fn of(view: &View<'_>, nodes: &NodeSet) -> Option<Self> {
+        let table = view.nodes();
+        let (absence, name, node) = nodes
+            .iter()
+            .filter_map(|node| Some((Absence::of(table.info(node))?, table.name(node), node)))
+            .min()?;
+
+        let zone = down_zone(view, node).filter(|_| absence == Absence::Down);
+        Some(Self { absence, node: name.clone(), zone })
+    }
+
+    pub(crate) fn cause(&self) -> String {
+        match &self.zone {
+            Some(zone) => format!("zone {zone} is down"),
+            None => format!("node {} is {}", self.node, self.absence.state()),
+        }
+    }
+
+    pub(crate) fn remedy(&self) -> String {
+        let node = &self.node;
+        match (&self.zone, self.absence) {
+            (Some(zone), _) => format!("wait until zone {zone} is back, or add a node there"),
+            (_, Absence::Starting) => format!("wait until node {node} has started"),
+            (_, Absence::Down) => format!("wait, or bring node {node} back"),
+            (_, Absence::Leaving) => format!("wait for the node that replaces {node}, or add one"),
+        }
+    }
+
+    pub(crate) fn step(&self) -> Step {
+        Step::wait(self.remedy()).with([describe_node(&self.node)])
+    }
+
+    pub(crate) fn proposal(&self) -> Proposal {
+        Advice::new(Effort::Node, self.remedy(), 1)
+            .because(format!("{}, and no other node takes it", self.cause()))
+            .with_steps([self.step()])
+    }
+}
+
+/// The zone of a node, if none of its nodes is ready.
+pub(crate) fn down_zone(view: &View<'_>, node: NodeIndex) -> Option<Str> {
+    let zones = view.topology(&ZONE.into());
+    let zone = zones.domain(node)?;
+    let is_down = zones.nodes(zone).iter().all(|node| view.nodes().info(*node).is_not_ready());
+    zones.value(zone).filter(|_| is_down).cloned()
+}
