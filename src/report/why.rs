@@ -249,7 +249,8 @@ impl Detail<'_> {
                 table(&["rejected by", "nodes", "only by it", "reason"], 1..3, screen.columns);
             for stage in &report.stages {
                 let reasons = stage.reasons.iter();
-                let reasons = reasons.map(|one| format!("{} {}", one.nodes, one.reason));
+                let reasons =
+                    reasons.map(|one| format!("{} {}", one.nodes, printable(&one.reason)));
                 rows.add_row([
                     stage.plugin.to_string(),
                     stage.refused.to_string(),
@@ -266,7 +267,7 @@ impl Detail<'_> {
                 let scores = best.scores.iter().filter(|(_, score)| **score != 0);
                 let scores = scores.map(|(plugin, score)| format!("{plugin} {score}"));
                 rows.add_row([
-                    best.node.to_string(),
+                    printable(&best.node).into_owned(),
                     best.total.to_string(),
                     scores.collect::<Vec<_>>().join(", "),
                 ]);

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::json;
 use strsim::normalized_damerau_levenshtein as similarity;
 
-use super::edit::{edited, exists, stateful_set};
+use super::edit::{edited, stateful_set};
 use super::{ExplainQuestion, SuggestedChange};
 use crate::analysis::unserved::is_unserved;
 use crate::api::DEFAULT_SCHEDULER;
@@ -26,7 +26,8 @@ pub(super) fn absent(
     pod: &PodInfo,
     nodes: usize,
 ) -> Vec<SuggestedChange> {
-    if !exists(pod) || question.node.is_some() || !is_unserved(question.view, pod) {
+    let is_pending = !question.pod.metadata.uid.is_empty() && question.node.is_none();
+    if !is_pending || !is_unserved(question.view, pod) {
         return Vec::new();
     }
 
