@@ -65,7 +65,7 @@ fn a_zone_without_nodes_gets_a_node() {
 #[test]
 fn a_pod_on_a_dead_node_is_listed_and_only_a_person_gives_the_node_up() {
     let file = case("reports/node-powered-off");
-    let wanted = ["is stuck: its node n3 is not ready", "powered off", "# kubectl taint nodes n3"];
+    let wanted = ["is stuck: node n3 is not ready", "powered off", "# kubectl taint nodes n3"];
     check(&file, &[], &wanted, &["No database pod"]);
     assert_eq!(changes(&file)[0]["command"], "kubectl describe node n3");
 

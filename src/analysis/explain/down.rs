@@ -31,15 +31,15 @@ pub(super) fn change(
     let (cause, text) = match reason {
         DownReason::NodeNotReady => return on_dead_node(question.view, node),
         DownReason::NodeMissing => (
-            format!("its node {node} was deleted, or is not in the dump"),
+            format!("node {node} was deleted, or is not in the dump"),
             "wait until Kubernetes removes the pod, so that it is created again",
         ),
         DownReason::Terminating => (
-            "it is being deleted".to_owned(),
+            "a deletion is in progress".to_owned(),
             "wait until it has stopped; if it does not, look at its events and finalizers",
         ),
         DownReason::NotReady => (
-            "it has a node, but is not ready".to_owned(),
+            "the containers are not ready".to_owned(),
             "look at its events and the state of its containers",
         ),
     };
@@ -50,7 +50,7 @@ pub(super) fn change(
 fn on_dead_node(view: &View<'_>, node: &Str) -> SuggestedChange {
     let zone = view.nodes().find(node).and_then(|node| down_zone(view, node));
     let zone = zone.map_or_else(String::new, |zone| format!(" (zone {zone} is down)"));
-    let cause = format!("its node {node} is not ready{zone}");
+    let cause = format!("node {node} is not ready{zone}");
 
     let wait = Step::wait(format!("wait, or bring node {node} back")).with([describe_node(node)]);
     let taint = Command::kubectl("taint nodes")
