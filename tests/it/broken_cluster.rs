@@ -2,6 +2,8 @@
 
 mod rig;
 
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
 use k8s_openapi::api::core::v1::{Node, PersistentVolume, PersistentVolumeClaim};
 use kube::ResourceExt;
 use serde_json::json;
@@ -116,6 +118,11 @@ fn a_sequence_stops_if_the_cluster_has_changed_since_it_was_printed() {
     rig.kubectl("annotate pod ledger-2 stand-in.quorate.dev/crash=true");
     rig.wait_for_pods(&[("Ready", 2), ("NotReady", 1)]);
     check(&script, "ledger-2");
+
+    // If the member had left, the watch of the pods would have noticed.
+    let harm = AssertUnwindSafe(|| rig.run("kubectl --context test delete pod ledger-1"));
+    let message = catch_unwind(harm).unwrap_err().downcast::<String>().unwrap();
+    assert!(message.starts_with("ledger has no quorum"), "{message}");
 }
 
 #[test]
