@@ -19,8 +19,8 @@ use crate::model::Str;
 use crate::offline::admission::admit;
 use crate::offline::expand::missing_pods;
 use crate::offline::infrastructure::read_topology;
-use crate::placement::FailureDomains;
 use crate::placement::map::Map;
+use crate::placement::{FailureDomains, MapHealth};
 use crate::plugins::registry;
 use crate::report::{Detail, waiting_text};
 use crate::sim::placer::{Placer, PlacerSettings};
@@ -75,7 +75,7 @@ struct WaitingReport {
 }
 
 pub fn run(args: &WhyArgs) -> anyhow::Result<ExitCode> {
-    let Cluster { mut objects, has_volumes, .. } = args.scope.read_with_events()?;
+    let Cluster { mut objects, has_volumes, forbidden, .. } = args.scope.read_with_events()?;
     let mut missing = missing_pods(&mut objects)?;
     if args.pod.is_none() {
         // The others are not created yet, because their controller waits.
@@ -85,7 +85,8 @@ pub fn run(args: &WhyArgs) -> anyhow::Result<ExitCode> {
     let classes = &objects.priority_classes;
     objects.pods.iter_mut().for_each(|pod| admit(pod, classes));
     let presets = built_in()?;
-    let snapshot = snapshot(&objects, &presets)?;
+    let mut snapshot = snapshot(&objects, &presets)?;
+    snapshot.forbidden = forbidden;
     let schedulers = SchedulerProfiles::read(args, &snapshot)?;
     let cluster =
         ReadCluster { objects: &objects, has_volumes, snapshot: &snapshot, presets: &presets };
@@ -108,7 +109,8 @@ pub fn run(args: &WhyArgs) -> anyhow::Result<ExitCode> {
                     let domains = FailureDomains::of(&view, &topology);
                     let map = Map::of(&view, &domains, Some(&report.namespace));
                     let detail = Detail { report: &report, map: &map, is_verbose: args.verbose };
-                    print(&detail.text_for(&invocation, &screen()))?;
+                    let health = MapHealth::of_namespace(&view, &domains, Some(&report.namespace));
+                    print(&detail.text_for(&health, &invocation, &screen()))?;
                 }
             }
         }

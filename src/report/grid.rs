@@ -61,13 +61,8 @@ struct ColumnHeader<'a> {
     width: usize,
 }
 
-/// The map of these databases.
-pub fn grid(map: &Map, databases: &[&Database], screen: &Screen) -> String {
-    grid_now(map, &MapHealth::default(), databases, screen)
-}
-
 /// The map of these databases, with what is down or not known.
-pub fn grid_now(map: &Map, health: &MapHealth, databases: &[&Database], screen: &Screen) -> String {
+pub fn grid(map: &Map, health: &MapHealth, databases: &[&Database], screen: &Screen) -> String {
     let name_columns =
         databases.iter().map(|database| printable(&database.name).chars().count()).max();
     let name_columns = name_columns.unwrap_or(0).min(NAME_COLUMNS_MAX);

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::caveats::{caveats, gaps_text};
-use super::grid::grid_now;
+use super::grid::grid;
 use super::headline::{headline_now, within};
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
@@ -59,7 +59,7 @@ impl Overview<'_> {
         databases.order_by_key(|database| self.report.health.rating(self.map, database));
         let shown = if self.is_verbose { databases.len() } else { DATABASES_SHOWN_MAX };
         let shown = &databases[..shown.min(databases.len())];
-        let text = format!("\n{}", grid_now(self.map, &self.report.health, shown, self.screen));
+        let text = format!("\n{}", grid(self.map, &self.report.health, shown, self.screen));
         text + &self.more(databases.len() - shown.len(), "database")
     }
 

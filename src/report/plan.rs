@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::caveats::caveats;
-use super::grid::grid_now;
+use super::grid::grid;
 use super::headline::headline_now;
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
@@ -90,7 +90,7 @@ impl PlanText<'_> {
         let map = |title: &str, map: &Map, health: &MapHealth| {
             let databases = map.databases.iter().filter(|one| named.contains(&one.name));
             let databases: Vec<&Database> = databases.collect();
-            format!("\n{title}:\n{}", grid_now(map, health, &databases, self.screen))
+            format!("\n{title}:\n{}", grid(map, health, &databases, self.screen))
         };
         map("Today", self.today, today) + &map("Afterwards", self.afterwards, afterwards)
     }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use rustc_hash::FxHashMap;
 
+use super::caveats::gaps_text;
 use super::grid::grid;
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
@@ -12,6 +13,7 @@ use super::table::table;
 use crate::analysis::explain::{Explanation, SuggestedChange};
 use crate::framework::describe;
 use crate::model::{PodKey, all_of, any_of};
+use crate::placement::MapHealth;
 use crate::placement::map::{Database, Map};
 use crate::steps::{Action, Step, printable, summary};
 
@@ -170,11 +172,16 @@ fn help(opening: &str, change: &SuggestedChange, printer: StepsText<'_>) -> Stri
 
 impl Detail<'_> {
     pub fn text(&self, screen: &Screen) -> String {
-        self.text_for(&Invocation::new("quorate", Vec::new()), screen)
+        self.text_for(&MapHealth::default(), &Invocation::new("quorate", Vec::new()), screen)
     }
 
     /// The text, with commands for the cluster that the user has selected.
-    pub(crate) fn text_for(&self, invocation: &Invocation, screen: &Screen) -> String {
+    pub(crate) fn text_for(
+        &self,
+        health: &MapHealth,
+        invocation: &Invocation,
+        screen: &Screen,
+    ) -> String {
         let report = self.report;
         let mut text = String::new();
         if report.node.is_none() || report.down.is_some() {
@@ -195,7 +202,12 @@ impl Detail<'_> {
         let databases = databases.filter(|database| report.groups.contains(&database.name));
         let databases: Vec<&Database> = databases.collect();
         if !databases.is_empty() {
-            text += &format!("\n{}", grid(self.map, &databases, screen));
+            text += &format!("\n{}", grid(self.map, health, &databases, screen));
+            let gaps = report
+                .groups
+                .iter()
+                .flat_map(|name| health.database(name).unknown.iter().map(move |gap| (name, gap)));
+            text += &gaps_text(gaps, screen);
         }
         text += &self.zones(screen);
         if report.node.is_none() {
