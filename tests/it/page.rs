@@ -28,7 +28,7 @@ const CASES: [&str; 4] =
     ["07-cassandra-rack-pdb", "11-tikv-two-zones", "22-ensemble-down", "23-eck-data"];
 const SICK: [&str; 3] =
     ["day-two/zone-down", "day-two/one-member-crashloops", "reports/sentinels-stuck-in-init"];
-const RANDOM_CLUSTERS: u64 = 12;
+const RANDOM_CLUSTERS: u64 = 24;
 
 /// The widths of a phone, a tablet and a screen.
 const WIDTHS: [u32; 3] = [360, 800, 1600];
