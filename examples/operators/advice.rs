@@ -15,7 +15,7 @@ pub fn follow(shell: &Shell, cluster: &Cluster, operator: &Operator, database: &
     let name = format!("{NAMESPACE}/{database}");
     let mut rounds = Vec::new();
     let helps = loop {
-        let found = shell.report(&["fix", &name]);
+        let found = shell.report(&["fix", &name])["changes"][0].take();
         if found["finding"]["takesQuorum"] != true {
             break true;
         }
@@ -39,15 +39,13 @@ pub fn follow(shell: &Shell, cluster: &Cluster, operator: &Operator, database: &
     json!({"database": database, "rounds": rounds, "helps": helps})
 }
 
-/// The commands at the end of a text. One can have several lines.
+/// The blocks of commands in a text. Hints for manual steps are left out.
 fn commands(text: &str) -> Vec<String> {
-    let lines = text.lines().skip_while(|line| !line.starts_with("kubectl "));
-    let mut commands: Vec<String> = Vec::new();
-    for line in lines {
-        match commands.last_mut() {
-            Some(last) if !line.starts_with("kubectl ") => *last += &format!("\n{line}"),
-            _ => commands.push(line.to_owned()),
-        }
-    }
-    commands
+    text.replace("&&\n", "&& ")
+        .replace("||\n", "|| ")
+        .lines()
+        .map(str::trim_start)
+        .filter(|line| line.starts_with("kubectl "))
+        .map(str::to_owned)
+        .collect()
 }

@@ -65,6 +65,13 @@ pub fn run(args: &FixArgs) -> anyhow::Result<ExitCode> {
     let answer = FixReport { schema: SCHEMA, changes };
     match args.output {
         Output::Json => print_json(&answer)?,
+        Output::Text if answer.changes.is_empty() && database.is_fragile => {
+            let text = format!(
+                "{} stops if its host fails: it has one member, so no placement helps.",
+                database.name
+            );
+            print(&screen().wrap("", &text))?;
+        }
         Output::Text => {
             let changes = answer.changes.iter().map(|change| Fix {
                 finding: change.finding,
@@ -131,6 +138,8 @@ impl CheckedFix<'_> {
 /// A database, which can have several groups of replicas.
 struct DatabaseFindings {
     name: String,
+    /// Whether one of its groups has a single member.
+    is_fragile: bool,
 }
 
 impl DatabaseFindings {
@@ -155,7 +164,12 @@ fn find(map: &Map, name: &str) -> anyhow::Result<DatabaseFindings> {
         .collect();
     found.dedup();
     match found.as_slice() {
-        [only] => Ok(DatabaseFindings { name: only.clone() }),
+        [only] => {
+            let mut found = DatabaseFindings { name: only.clone(), is_fragile: false };
+            found.is_fragile =
+                map.databases.iter().any(|group| found.has(&group.name) && group.size == 1);
+            Ok(found)
+        }
         [] => {
             let databases = map.databases.iter();
             let names = databases.map(|one| format!("{}/{}", one.namespace, one.cluster));

@@ -46,7 +46,11 @@ impl Fix<'_> {
         let tried = match (self.is_accepted, self.rejected) {
             (Some(true), _) => screen.paint(Tone::Good, "The API server accepts this change."),
             (_, Some(why)) => {
-                let text = format!("The API server rejects this change: {why}");
+                let text = format!(
+                    "The API server rejects this change of the {}: {}.",
+                    finding.remedy.resource.as_deref().unwrap_or("object"),
+                    why.trim_end_matches('.')
+                );
                 screen.paint(Tone::Danger, screen.wrap("", &text).trim_end())
             }
             _ => String::new(),

@@ -96,9 +96,14 @@ impl Overview<'_> {
             Action::Inspect | Action::Wait { .. } => true,
             _ => false,
         };
+        let is_own =
+            |step: &Step| step.commands.iter().all(|command| command.own_arguments().is_some());
         let help = match &finding.group {
             Some(group) if !remedy.steps.iter().all(is_short) => {
                 format!("  {}\n", self.invocation.line(&Command::quorate("fix").operand(group)))
+            }
+            _ if matches!(&remedy.steps[..], [only] if only.action == Action::Inspect && is_own(only)) => {
+                steps.commands(&remedy.steps)
             }
             _ => steps.remedy(&remedy.steps),
         };

@@ -57,7 +57,10 @@ impl PlanText<'_> {
         let today = headline_now(self.today, health);
         let moves = self.plan.moves.len();
         let change = match (self.plan.before.stops, self.plan.after.stops) {
-            (0, _) if self.today.databases.iter().all(|one| one.is_tolerant) => {
+            (0, _)
+                if self.plan.remaining.is_empty()
+                    && self.today.databases.iter().all(|one| one.is_tolerant) =>
+            {
                 "There is nothing to move.".to_owned()
             }
             (0, _) => "No move would change this.".to_owned(),

@@ -246,6 +246,11 @@ impl Groups {
         self.sets.get(set).map(|set| set.replicas)
     }
 
+    /// Whether a new template of a StatefulSet restarts all its pods, one at a time.
+    pub(crate) fn restarts_in_turn(&self, set: &PodKey) -> bool {
+        self.sets.get(set).is_none_or(|set| set.restarts_in_turn)
+    }
+
     /// Takes in for which members a StatefulSet asks. Returns whether that has changed.
     pub(super) fn set_stateful_set(
         &mut self,

@@ -11,7 +11,7 @@ use crate::model::{PodKey, Str};
 pub(crate) const WAIT_MAX: &str = "60m";
 
 /// How long a command waits for what should be true already.
-pub(crate) const CHECK_MAX: &str = "15s";
+const CHECK_MAX: &str = "15s";
 
 /// The taint that keeps new pods off nodes where a cordon would do more.
 const CLOSED: &str = "quorate.dev/closed:NoSchedule";

@@ -10,7 +10,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 pub use self::command::Command;
-pub(crate) use self::constructors::{CHECK_MAX, WAIT_MAX};
+pub(crate) use self::constructors::WAIT_MAX;
 pub(crate) use self::text::{printable, quote, url_segment};
 use crate::model::Str;
 
@@ -87,7 +87,7 @@ impl Step {
     }
 }
 
-/// Points all commands at one cluster. `flags` are `--context` and `--kubeconfig` with their values.
+/// Points all commands at one cluster. `flags` are `--context` and `--kubeconfig` with values.
 pub(crate) fn connect(steps: &mut [Step], flags: &[String]) {
     for step in steps {
         let hints = match &mut step.action {

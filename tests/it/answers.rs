@@ -58,14 +58,14 @@ fn text_fits_80_columns_and_commands_stay_on_one_line() {
 
 #[test]
 fn a_printed_command_works_when_it_is_copied() {
-    let (text, code) = run(&["--snapshot", TIKV]);
+    let (text, code) = run(&["--snapshot", "simulations/demo", "-n", "billing"]);
     assert_eq!(code, 1);
-    assert!(text.starts_with("The only database would stop if a single zone failed.\n"), "{text}");
+    assert!(text.starts_with("The only database in namespace billing would stop"), "{text}");
     let copied = text.lines().find_map(|line| line.split_once("quorate fix ")).unwrap().1;
     let arguments: Vec<&str> = ["fix"].into_iter().chain(copied.split_whitespace()).collect();
     let (text, code) = run(&arguments);
     assert_eq!(code, 0);
-    let patch = "kubectl patch --namespace infra tidbcluster.pingcap.com zebra";
+    let patch = "kubectl patch --namespace billing perconaxtradbcluster.pxc.percona.com ledger";
     assert!(text.contains(patch), "{text}");
 }
 
@@ -225,9 +225,9 @@ fn a_drain_names_the_databases_that_are_down_while_their_only_pod_moves() {
 fn a_member_on_a_local_disk_first_needs_a_volume_elsewhere() {
     let (text, _) = run(&["fix", "infra/zebra", "--snapshot", TIKV]);
     let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
-    let volume = "Create a PersistentVolume of class local-storage for zebra-tikv-2 on ";
+    let volume = "create a PersistentVolume of class local-storage for zebra-tikv-2 on ";
     let (_, after) = text.split_once(volume).unwrap();
-    assert!(after.contains("give zebra-tikv-2 a new volume elsewhere"), "{text}");
+    assert!(after.contains("No member can move now") && !text.contains("kubectl"), "{text}");
 }
 
 #[test]

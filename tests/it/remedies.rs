@@ -17,20 +17,15 @@ fn remedy(case: &str, group: &str) -> Value {
 
 #[test]
 fn advice_names_the_object_of_the_user_and_a_field_that_it_has() {
-    let check = |case: &str, group: &str, resource: &str, field: &str, command: &str| {
-        let remedy = remedy(case, group);
-        assert_eq!(remedy["resource"], resource, "{remedy:#}");
-        assert_eq!(remedy["field"], field, "{remedy:#}");
-        assert_eq!(remedy["commands"].as_array().unwrap().last().unwrap(), command, "{remedy:#}");
-    };
-    check(
-        "26-strimzi-controllers-together",
-        "streams/orders/controllers",
-        "KafkaNodePool ctl",
-        "spec.template.pod.topologySpreadConstraints",
-        "kubectl annotate --namespace streams pod/orders-ctl-1 strimzi.io/delete-pod-and-pvc=true",
-    );
-    // The volume of the member is on the disk of a node, and nobody has tried to replace it.
+    let kafka = remedy("26-strimzi-controllers-together", "streams/orders/controllers");
+    assert_eq!(kafka["resource"], "KafkaNodePool ctl");
+    assert_eq!(kafka["field"], "spec.template.pod.topologySpreadConstraints");
+    // No command shows whether a controller has caught up, so a person replaces it.
+    let replace =
+        "kubectl annotate --namespace streams pod/orders-ctl-1 strimzi.io/delete-pod-and-pvc=true";
+    assert!(kafka["steps"].to_string().contains(replace), "{kafka:#}");
+    assert!(!kafka["commands"].to_string().contains(replace), "{kafka:#}");
+
     let labels = json!({
         "app.kubernetes.io/component": "tikv",
         "app.kubernetes.io/instance": "zebra",
@@ -42,16 +37,16 @@ fn advice_names_the_object_of_the_user_and_a_field_that_it_has() {
     let apart = json!([{"podAffinityTerm": term, "weight": 100}]);
     let apart = json!({"preferredDuringSchedulingIgnoredDuringExecution": apart});
     let patch = json!({"spec": {"tikv": {"affinity": {"podAntiAffinity": apart}}}});
-    check(
-        "11-tikv-two-zones",
-        "infra/zebra/tikv",
-        "TidbCluster zebra",
-        "spec.tikv.affinity.podAntiAffinity",
-        &format!(
-            "kubectl patch --namespace infra tidbcluster.pingcap.com zebra --type merge --patch \
-             '{patch}'"
-        ),
+    let dump = std::fs::read_to_string("tests/data/cases/11-tikv-two-zones/dump.json").unwrap();
+    let dump = dump.replace("kubernetes.io/no-provisioner", "disks.example.org");
+    let file = written("provisioned", &serde_json::from_str(&dump).unwrap());
+    let text = text_about(&["fix", "infra/zebra"], &file);
+    let object = "--namespace infra tidbcluster.pingcap.com zebra";
+    assert!(
+        text.contains(&format!("kubectl patch {object} --type merge --patch '{patch}'")),
+        "{text}"
     );
+    assert!(text.contains("spec.tikv.affinity.podAntiAffinity in the TidbCluster zebra"), "{text}");
 }
 
 #[test]
@@ -85,7 +80,7 @@ fn a_selector_that_matches_no_member_is_shown_and_corrected() {
         format!("kubectl patch {object} --type merge --patch '{patch}'"),
         format!("kubectl rollout status {object} --timeout 60m"),
     ];
-    assert_eq!(remedy["commands"], json!(expected));
+    assert_eq!(remedy["commands"].as_array().unwrap()[1..], expected);
 }
 
 /// The text of a command about a case, on one line.
@@ -110,11 +105,6 @@ fn values_of_a_chart_are_not_written_into_its_stateful_set() {
             "chat-mongodb-0" | "chat-mongodb-arbiter-0" if is_pod => {
                 object["spec"]["nodeName"] = json!("n1");
             }
-            "chat-mongodb-arbiter" if object["kind"] == "PodDisruptionBudget" => {
-                object["spec"]["minAvailable"] = json!(1);
-                object["spec"]["maxUnavailable"] = Value::Null;
-                object["status"]["disruptionsAllowed"] = json!(0);
-            }
             _ => {}
         }
     }
@@ -122,15 +112,27 @@ fn values_of_a_chart_are_not_written_into_its_stateful_set() {
     let output = quorate(&["fix", "infra/chat", "--snapshot", &file, "--output", "json"]);
     let answer: Value = serde_json::from_slice(&output.stdout).unwrap();
     let remedy = &answer["changes"][0]["finding"]["remedy"];
-    let command = remedy["commands"][0].as_str().unwrap();
-    let (_, patch) = command.split_once("--patch '").unwrap();
+    let mut commands = remedy["commands"].as_array().unwrap().iter();
+    let (_, patch) = commands.find_map(|line| line.as_str()?.split_once("--patch '")).unwrap();
     let patch: Value = serde_json::from_str(patch.trim_end_matches('\'')).unwrap();
     let constraint = &patch["spec"]["template"]["spec"]["topologySpreadConstraints"][0];
     assert_eq!(constraint["topologyKey"], "kubernetes.io/hostname", "{patch}");
     let value = "(also with arbiter.topologySpreadConstraints in the values of its Helm chart";
     assert!(remedy["text"].as_str().unwrap().contains(value), "{remedy:#}");
     // The chart has created the budget as well.
+    for object in dump["items"].as_array_mut().unwrap() {
+        if object["metadata"]["name"] == "chat-mongodb-arbiter"
+            && object["kind"] == "PodDisruptionBudget"
+        {
+            object["spec"]["minAvailable"] = json!(1);
+            object["spec"]["maxUnavailable"] = Value::Null;
+            object["status"]["disruptionsAllowed"] = json!(0);
+        }
+    }
+    let file = written("arbiter", &dump);
     let text = text_about(&["fix", "infra/chat"], &file);
+    // No other member gives up its volume because the arbiter has to wait.
+    assert!(!text.contains("Retain") && !text_about(&["plan"], &file).contains("Retain"), "{text}");
     assert!(text.contains("chat-mongodb-arbiter (also in the values of its Helm chart"), "{text}");
 }
 
@@ -151,9 +153,11 @@ fn a_member_moves_before_racks_get_hosts_of_their_own() {
     assert!(before.contains("replace shop-dc1-r3-sts-0"), "{text}");
     assert!(after.contains("r1 on n1; r2 on n2 and n3; r3 on n4"), "{text}");
     // No other host is left for the member.
-    assert_eq!(remedy["commands"][0], "kubectl cordon n1 n2 n3");
-    let commands = remedy["commands"].as_array().unwrap();
-    assert!(commands.contains(&json!("kubectl label nodes n2 n3 rack=r2")), "{commands:#?}");
+    assert!(remedy["commands"].as_array().unwrap().contains(&json!("kubectl cordon n1 n2 n3")));
+    assert!(
+        remedy["steps"].to_string().contains("kubectl label nodes n2 n3 rack=r2"),
+        "{remedy:#}"
+    );
 }
 
 #[test]

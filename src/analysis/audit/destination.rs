@@ -4,11 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::new_volumes::missing_volume;
 use super::words;
-use crate::analysis::safety::{Blocker, Replay};
+use crate::analysis::safety::{Blocker, Replay, obeys_cordons};
 use crate::framework::{Code, Framework};
-use crate::model::{CORDONED, NO_SCHEDULE, Str, Taint};
+use crate::model::Str;
 use crate::placement::ZONE;
-use crate::plugins::eligibility::has_untolerated_taint;
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
 use crate::steps::Step;
 
@@ -33,18 +32,19 @@ pub(crate) struct Obstacle {
 }
 
 impl Destination {
-    /// None if the pod fits on no wanted node, or cannot be kept from the others.
+    /// None if the pod fits on no wanted node, or cannot be kept from the others. The `home` nodes
+    /// are closed in any case.
     pub(super) fn find(
         replay: &Replay<'_>,
         pod: &PodInfo,
         view: &View<'_>,
         wanted: &NodeSet,
+        home: &NodeSet,
     ) -> Option<Self> {
         let mut open = replay.feasible(pod, view);
+        open.retain(|node| !home.contains(*node));
         let is_unwanted = |node: &mut NodeIndex| !wanted.contains(*node);
-        let cordon =
-            Taint { key: CORDONED.into(), value: Str::default(), effect: NO_SCHEDULE.into() };
-        let closed_max = if has_untolerated_taint(&[cordon], &pod.spec) { CLOSED_MAX } else { 0 };
+        let closed_max = if obeys_cordons(&pod.spec) { CLOSED_MAX } else { 0 };
 
         // Closing all other nodes is certain. If they are too many, the scores have to do.
         let mut closed: Vec<NodeIndex> = Vec::new();
@@ -55,6 +55,7 @@ impl Destination {
             let mut favourites = replay.favourites(pod, view, &open);
             let rivals: NodeSet = favourites.extract_if(.., is_unwanted).collect();
             if rivals.is_empty() {
+                closed.extend(home.iter());
                 // Cordons can change what a spread constraint allows.
                 let cordoned =
                     view.with(Overlay::default()).cordoning(&closed.iter().copied().collect());
@@ -138,7 +139,7 @@ impl From<Blocker> for Obstacle {
     }
 }
 
-/// What gives the pod a place on the wanted nodes. Other pods are in the way on the `occupied` ones.
+/// What gives the pod a place on the wanted nodes. Other pods fill the `occupied` ones.
 fn make_room(pod: &PodInfo, view: &View<'_>, wanted: &NodeSet, occupied: &NodeSet) -> String {
     let nodes = view.nodes();
     let zones: BTreeSet<&Str> =
@@ -166,6 +167,9 @@ fn make_room(pod: &PodInfo, view: &View<'_>, wanted: &NodeSet, occupied: &NodeSe
     others.sort_by_key(|other| &other.key);
 
     let mut text = format!("add a node{place} that {} can run on", pod.key.name);
+    if occupied.is_empty() {
+        text += ", or change what keeps it off the nodes there";
+    }
     if !others.is_empty() {
         let names: Vec<Str> = others.iter().map(|other| other.key.to_string().into()).collect();
         text += &format!(", or move stateless pods away: {}", words::names(&names));

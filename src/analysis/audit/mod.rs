@@ -46,6 +46,7 @@ pub(crate) use gates::Gate;
 pub use losses::{Loss, LossError};
 pub(crate) use moves::Relocation;
 pub use moves::with_warning;
+pub(crate) use new_volumes::home_nodes;
 pub use new_volumes::{data_loss, missing_volume};
 pub use pending::PendingMember;
 pub use placed::{StoppingLevel, degraded};

@@ -19,6 +19,9 @@ const COPIED: &str = "all members are ready again and the new one has copied its
 /// How presets say that pod and claims have to go. It is carried out with an eviction.
 const DELETE_POD_AND_CLAIMS: &str = "kubectl delete --namespace $namespace pod/$pod $claims";
 
+/// How presets start a command that needs the member to run.
+const EXEC_IN_POD: &str = "kubectl exec --namespace $namespace $pod ";
+
 /// What to say instead of commands if a dump lacks the volumes of a member.
 const UNKNOWN_VOLUMES: &str = "the dump does not show whether its volumes can be used there. Add \
                                PersistentVolumeClaims and PersistentVolumes to get the commands";
@@ -112,7 +115,9 @@ impl Relocation<'_> {
             return UNKNOWN_VOLUMES.to_owned();
         }
         if !self.new_volumes {
-            return format!("evict pod {name}, so that it is placed again");
+            let loss = "It has no claim, so it loses any data that it keeps on its node";
+            let text = format!("evict pod {name}, so that it is placed again");
+            return with_warning(text, (!pod.has_claims()).then_some(loss));
         }
 
         let text = match self.procedure() {
@@ -156,8 +161,14 @@ impl Relocation<'_> {
         let unproven = "Quorate cannot tell whether the other members have a complete copy, so \
                         check this first";
         let unproven = (!self.procedure().is_some_and(has_proof)).then(|| unproven.to_owned());
-        let reasons: Vec<String> =
-            unproven.into_iter().chain(new_volumes::unknown_place(self.view, pod)).collect();
+        let wide = "Too many nodes reach the old volume to close them all, so evict the new pod \
+                    again if it starts with the old claim";
+        let wide = new_volumes::home_nodes(self.view, pod).is_none().then(|| wide.to_owned());
+        let reasons: Vec<String> = unproven
+            .into_iter()
+            .chain(new_volumes::unknown_place(self.view, pod))
+            .chain(wide)
+            .collect();
         (!reasons.is_empty()).then(|| reasons.join(". "))
     }
 
@@ -175,11 +186,12 @@ impl Relocation<'_> {
         if self.from().is_none() {
             let pending = Command::check(&pod.key, "pod", "jsonpath={.status.phase}=Pending");
             let text = format!("check that {} still waits, and the others are ready", pod.key.name);
-            return Step::wait(text).with([ready, pending]);
+            let proof = self.proof(self.others().filter(|_| !is_lost(self.view, pod)));
+            return Step::wait(text).with([ready]).with(proof).with([pending]);
         }
         Step::wait("check that all members are ready, and that budgets allow an eviction")
             .with([ready])
-            .with(self.proof())
+            .with(self.proof(self.others().chain([self.member])))
             .with([Command::try_eviction(&pod.key)])
     }
 
@@ -210,6 +222,7 @@ impl Relocation<'_> {
         };
         let commands = lines.iter().map(|line| match *line {
             DELETE_POD_AND_CLAIMS => Some(new_volumes::release(self.view, pod, self.keeps_name())),
+            line if self.from().is_none() && line.starts_with(EXEC_IN_POD) => Some(Vec::new()),
             line => Some(vec![self.command(line, self.member)?]),
         });
         let mut commands = commands.collect::<Option<Vec<_>>>().unwrap_or_default().concat();
@@ -253,15 +266,15 @@ impl Relocation<'_> {
             procedure.afterwards.iter().filter_map(|line| self.command(line, self.member));
         let step = Step::new(Action::Exec, format!("make sure that {}", self.until()))
             .with(afterwards)
-            .with(self.proof());
+            .with(self.proof(self.others().chain([self.member])));
         (!step.commands.is_empty()).then_some(step)
     }
 
     /// The commands that fail unless each member has caught up.
-    fn proof(&self) -> Vec<Command> {
+    fn proof<'m>(&self, members: impl Iterator<Item = &'m Member>) -> Vec<Command> {
         let proof = self.procedure().and_then(|procedure| procedure.caught_up.as_ref());
         let Some(line) = proof.and_then(|proof| proof.command.as_ref()) else { return Vec::new() };
-        self.others().chain([self.member]).filter_map(|member| self.command(line, member)).collect()
+        members.filter_map(|member| self.command(line, member)).collect()
     }
 
     fn command(&self, line: &str, member: &Member) -> Option<Command> {

@@ -5,11 +5,14 @@ use serde_json::json;
 use super::{pinned, words};
 use crate::model::any_of;
 use crate::snapshot::volumes::{ClaimInfo, VolumeInfo};
-use crate::snapshot::{Member, NodeSet, PodInfo, View};
-use crate::steps::{Action, CHECK_MAX, Command, Step, WAIT_MAX};
+use crate::snapshot::{Member, NodeInfo, NodeSet, PodInfo, View};
+use crate::steps::{Action, Command, Step, WAIT_MAX};
 
 /// So many nodes are named on which a volume is missing.
 const NODES_NAMED_MAX: usize = 3;
+
+/// No command closes more nodes to keep a new pod from its old volumes.
+const HOME_NODES_MAX: usize = 50;
 
 /// What to do first if users create the volumes of a claim, and none is free for the pod on these
 /// nodes.
@@ -63,7 +66,7 @@ pub(super) fn unknown_place(view: &View<'_>, pod: &PodInfo) -> Option<String> {
             class.name
         )),
         None => Some(format!(
-            "The StorageClass of claim {} is not known, so nothing shows where a new volume would be",
+            "The StorageClass of claim {} is not known, so a new volume could be anywhere",
             claim.key.name
         )),
     })
@@ -83,6 +86,22 @@ pub(super) fn unknown_room(view: &View<'_>, pod: &PodInfo) -> Option<&'static st
         "Check first that the new node has free storage: the cluster or its dump does not show it \
          (csidrivers, csistoragecapacities)",
     )
+}
+
+/// The open nodes on which a successor could start with the old volumes; none if they are too many.
+/// While they are closed it stays pending, and no budget refuses to evict a pending pod.
+pub(crate) fn home_nodes(view: &View<'_>, pod: &PodInfo) -> Option<NodeSet> {
+    let volumes: Vec<_> = bound(view, pod).map(|(_, volume)| volume).collect();
+    if volumes.is_empty() || pod.node_name.is_empty() {
+        return Some(NodeSet::default());
+    }
+
+    let is_home = |node: &NodeInfo| {
+        !node.is_cordoned() && volumes.iter().all(|volume| volume.is_reached_from(&node.labels))
+    };
+    let nodes = view.nodes();
+    let home: NodeSet = nodes.present().iter().filter(|node| is_home(nodes.info(*node))).collect();
+    (home.len() <= HOME_NODES_MAX).then_some(home)
 }
 
 /// Keeps the volumes of a pod when its claims are deleted. The commands fail if a claim has
@@ -108,7 +127,7 @@ pub(super) fn retain(view: &View<'_>, pod: &PodInfo) -> Option<Step> {
     Some(Step::new(Action::Patch { restarts: Vec::new(), spec: None }, text).with(commands))
 }
 
-/// Evicts a pod and deletes its claims. `is_recreated` is whether claims with the same names follow.
+/// Evicts a pod and deletes its claims. With `is_recreated`, claims of the same names follow.
 pub(super) fn release(view: &View<'_>, pod: &PodInfo, is_recreated: bool) -> Vec<Command> {
     let evict = Command::evict(&pod.key);
     let delete = Command::kubectl("delete")
@@ -122,23 +141,16 @@ pub(super) fn release(view: &View<'_>, pod: &PodInfo, is_recreated: bool) -> Vec
         return vec![delete, evict];
     }
 
-    let released = |timeout: &str| {
-        Command::kubectl("wait")
-            .operands(bound(view, pod).map(|(_, volume)| format!("pv/{}", volume.name)))
-            .flag("--for", "jsonpath={.status.phase}=Released")
-            .flag("--timeout", timeout)
-    };
+    let released = Command::kubectl("wait")
+        .operands(bound(view, pod).map(|(_, volume)| format!("pv/{}", volume.name)))
+        .flag("--for", "jsonpath={.status.phase}=Released")
+        .flag("--timeout", WAIT_MAX);
     let created = bound(view, pod).next().filter(|_| is_recreated);
     let created = created.map(|(claim, _)| Command::check(&claim.key, "pvc", "create"));
 
     // The eviction comes first, because the deletion of a claim cannot be taken back. If a
-    // successor is faster than the deletion, it holds the old claim or lacks one, and leaves too.
-    let mut commands = vec![
-        evict.clone(),
-        delete.args(["--wait=false"]),
-        released(CHECK_MAX).or_else(evict.clone()),
-        released(WAIT_MAX),
-    ];
+    // successor is faster than the deletion, it is pending without a claim, and leaves too.
+    let mut commands = vec![evict.clone(), delete.args(["--wait=false"]), released];
     commands.extend(created.map(|created| created.or_else(evict)));
     commands
 }

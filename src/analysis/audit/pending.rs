@@ -61,7 +61,9 @@ impl<'a> PendingMember<'a> {
             .filter(|node| !self.full.contains(*node))
             .filter(|node| is_known_place(&view, &replay.domains, self.member.node, *node))
             .collect();
-        if let Some(destination) = Destination::find(replay, &successor, &view, &wanted) {
+        if let Some(destination) =
+            Destination::find(replay, &successor, &view, &wanted, &NodeSet::default())
+        {
             return Ok(self.relocation(Some(destination)).advice());
         }
         if let Some(volume) = missing_volume(&view, pod, &wanted).filter(|_| !wanted.is_empty()) {

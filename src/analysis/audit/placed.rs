@@ -150,8 +150,8 @@ verified: {by: source, release: v1}
             &[("a1", None), ("b1", None), ("a2", None)],
             &["default/orders/voters stops if zone zone-a fails, which has 2 of its 3 members \
                  (it can lose 1 of 3 members); no node of another zone took the pod; to \
-                 repair it: make room in another zone and delete this pod, so that it is placed \
-                 again"],
+                 repair it: make room in another zone, and get the steps from quorate plan \
+                 --namespace default"],
         );
     }
 
@@ -169,8 +169,8 @@ verified: {by: source, release: v1}
             &racks("r2"),
             &["default/orders/voters stops if zone zone-a fails, which has 2 of its 3 racks \
                  (it can lose 1 of 3 racks); no node of another zone took the pod; to \
-                 repair it: make room in another zone and delete this pod, so that it is placed \
-                 again"],
+                 repair it: make room in another zone, and get the steps from quorate plan \
+                 --namespace default"],
         );
         check(&nodes, &[("a1", None)], &[]);
     }

@@ -9,10 +9,10 @@ use super::remedy::Remedy;
 use super::{selectors, words};
 use crate::api;
 use crate::groups::{PresetRemedy, Setting};
-use crate::model::{Labels, Selector, Str, compile_optional};
+use crate::model::{Labels, PodKey, Selector, Str, compile_optional};
 use crate::placement::GroupStanding;
 use crate::snapshot::Member;
-use crate::steps::{Action, Step};
+use crate::steps::{Action, Step, by_hand};
 
 /// The fields of StatefulSets that nothing else manages.
 const STATEFUL_SET_SCHEDULER: &str = "spec.template.spec.schedulerName";
@@ -113,6 +113,17 @@ impl Remedies<'_> {
         group: &GroupStanding<'_>,
         target: &Target,
     ) -> Remedy {
+        let set = PodKey::new(group.key.namespace.clone(), target.name().clone());
+        if target.is_stateful_set() && !self.snapshot.groups().restarts_in_turn(&set) {
+            let text = format!(
+                "{}. Its update strategy does not restart the members one at a time, so use \
+                 OnDelete and evict them in turn",
+                remedy.text
+            );
+            let step = by_hand(text, &remedy.steps);
+            return remedy.with_steps(vec![step]);
+        }
+
         let is_changed = |member: &&Member| {
             let fields = group.definition.remedy.of(&member.pod.labels);
             Target::of(self.snapshot, group, self.preset(group), fields, Some(member)) == *target

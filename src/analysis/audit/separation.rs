@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use super::destination::{Destination, Obstacle};
 use super::moves::Relocation;
+use super::new_volumes::home_nodes;
 use super::objects::Target;
 use super::racks;
 use super::remedies::Remedies;
@@ -35,8 +36,10 @@ impl<'s> Separation<'s, '_> {
         }
 
         let rules = self.remedies.rules(self.group, &self.level.key, first);
+        // A restart must not move a member that a budget holds back.
         let is_enough = |rule: &&RuleChange| {
-            self.replay.run(&start, &rule.remedy.steps).is_ok_and(|end| self.helps(&end))
+            self.replay.may_move(&start, &first.pod, false).is_ok()
+                && self.replay.run(&start, &rule.remedy.steps).is_ok_and(|end| self.helps(&end))
         };
         let alone = |rule: &RuleChange| self.with_rule(Vec::new(), rule.remedy.clone());
         if let Some(correction) = rules.iter().filter(|rule| rule.is_correction).find(is_enough) {
@@ -136,24 +139,44 @@ impl<'s> Separation<'s, '_> {
         if moves.is_empty() { Err(obstacle) } else { Ok((moves, end)) }
     }
 
-    /// Prefers a member that keeps its volumes.
+    /// Prefers a member that keeps its volumes. If no safe domain has room, members on one host
+    /// still part, but give up no volume for that.
     fn next_move(&self, progress: &Progress) -> Result<(Relocation<'s>, Progress), Obstacle> {
         let candidates = self.candidates(progress);
         let mut obstacle = None;
 
         for new_volumes in [false, true] {
+            if new_volumes {
+                self.replay.none_waits_for_budget(candidates.iter().copied())?;
+            }
             for (rank, member) in candidates.iter().enumerate() {
                 if new_volumes && !member.pod.has_claims() {
                     continue;
                 }
-                match self.try_move(progress, member, new_volumes) {
+                match self.try_move(
+                    progress,
+                    member,
+                    new_volumes,
+                    &self.better_nodes(progress, member),
+                ) {
                     Ok(found) => return Ok(found),
                     Err(found) if rank == 0 => obstacle = Some(found),
                     Err(_) => {}
                 }
             }
         }
-        Err(obstacle.unwrap_or_else(|| Blocker::NoBetterPlace("a member".into()).into()))
+
+        let mut unused = self.group.eligible.clone();
+        let now = progress.view(self.replay.view).group(&self.group.key);
+        now.voters().for_each(|member| unused.remove(member.node));
+        let exposure = |progress: &Progress| self.replay.exposure(progress, &self.group.key);
+        candidates
+            .iter()
+            .filter_map(|member| self.try_move(progress, member, false, &unused).ok())
+            .find(|(_, after)| exposure(after).is_better_than(exposure(progress)))
+            .ok_or_else(|| {
+                obstacle.unwrap_or_else(|| Blocker::NoBetterPlace("a member".into()).into())
+            })
     }
 
     fn try_move(
@@ -161,26 +184,28 @@ impl<'s> Separation<'s, '_> {
         progress: &Progress,
         member: &'s Member,
         new_volumes: bool,
+        better: &NodeSet,
     ) -> Result<(Relocation<'s>, Progress), Obstacle> {
         let replay = self.replay;
         let (pod, view) = replay
             .successor(progress, &member.pod, new_volumes)
             .ok_or_else(|| Blocker::NotRecreated(member.pod.key.name.clone()))?;
 
-        let better = self.better_nodes(progress, member);
         let is_known = |node: &_| is_known_place(&view, &replay.domains, member.node, *node);
         let wanted: NodeSet = better.iter().filter(is_known).collect();
+        let home =
+            new_volumes.then(|| home_nodes(replay.view, &member.pod)).flatten().unwrap_or_default();
         let destination = if self.remedies.is_placed_by_quorate(member) {
             let node = replay.feasible(&pod, &view).into_iter().find(|node| wanted.contains(*node));
             node.map(|node| Destination {
                 node: view.nodes().name(node).clone(),
-                closed: Vec::new(),
+                closed: home.iter().map(|node| view.nodes().name(node).clone()).collect(),
             })
         } else {
-            Destination::find(replay, &pod, &view, &wanted)
+            Destination::find(replay, &pod, &view, &wanted, &home)
         };
         let destination =
-            destination.ok_or_else(|| Obstacle::of(replay.framework, &pod, &view, &better))?;
+            destination.ok_or_else(|| Obstacle::of(replay.framework, &pod, &view, better))?;
 
         let relocation = Relocation {
             view: replay.view,

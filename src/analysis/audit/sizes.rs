@@ -121,10 +121,11 @@ impl Remedies<'_> {
             return "wait until all its pods are healthy, or repair them".to_owned().into();
         }
         let others = budget.pods().saturating_sub(1);
-        let (field, value) = match object.status.failure() {
+        let (field, value) = if budget.is_uncountable() {
             // The controller then asks no owner how many pods there should be.
-            Some(_) => ("minAvailable", others),
-            None => ("maxUnavailable", 1),
+            ("minAvailable", others)
+        } else {
+            ("maxUnavailable", 1)
         };
         let own = || {
             let other = if field == "minAvailable" { "maxUnavailable" } else { "minAvailable" };
@@ -191,8 +192,12 @@ impl Remedies<'_> {
             None => return Remedy { resource: Some(target.to_string()), ..text.into() },
         };
         if !self.can_resize(group, size) {
+            let place = match fields.replicas.as_ref().filter(|value| **value != field) {
+                Some(value) => format!("{value} in the values of its Helm chart"),
+                None => format!("{field} in the {target}"),
+            };
             let text = format!(
-                "{text} ({field} in the {target}){note}. Add them while all members are ready, as \
+                "{text} ({place}). Add them while all members are ready, as \
                  the documentation of the database describes"
             );
             return changed(&target, &field, text, None, None);

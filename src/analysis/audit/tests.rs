@@ -20,7 +20,7 @@ parts:
   initialPrimary: ordinal0
   rule: majority
   why: the servers elect by majority
-  remedy: {spread: {field: spec.topologySpreadConstraints}, replicas: spec.members}
+  remedy: {spread: {field: spec.topologySpreadConstraints}, replicas: spec.members, resizes: true}
 scheduler: {field: spec.schedulerName}
 defaultPlacement: none
 customResource: {group: ledger.example, kind: Ledger}
@@ -139,9 +139,7 @@ fn two_voters_on_one_host_are_critical_and_the_remedy_speaks_of_the_custom_resou
          of 3 members); it also stops if rack b/r1 or zone b fails"
     );
     let set = "set spec.topologySpreadConstraints in the Ledger books, ";
-    assert!(remedy.starts_with(set), "{remedy}");
-    let then = "; then when all members are ready again, delete pod books-2, so that it is placed";
-    assert!(remedy.contains(then), "{remedy}");
+    assert!(remedy.starts_with("move books-2 to another node") && remedy.contains(set), "{remedy}");
     assert!(report.is_any_lost_by_one_domain());
     assert_eq!(level(&report, ZONE).lost_by, ["b"]);
 }
@@ -320,7 +318,7 @@ fn volumes_that_pin_voters_into_a_deadly_domain_are_told() {
         let (_, text, remedy) = told(&report, FindingKind::QuorumInDomain)[0];
         assert_eq!(text.contains("; volumes keep books-1 and books-2 in zone b"), pins, "{text}");
         // To delete a pod that comes back to the same place would help nobody.
-        assert_eq!(remedy.contains("delete pod books-2"), !pins, "{remedy}");
+        assert_eq!(remedy.contains("evict pod books-2"), !pins, "{remedy}");
     };
     check("b", true);
     check("b,c", false);
@@ -426,7 +424,8 @@ fn nodes_are_not_cordoned_if_the_operator_would_replace_members_then() {
     let remedy = &report.findings[0].remedy;
     let nodes = "node-a1 node-a2 node-a3";
     let taint = format!("kubectl taint nodes {nodes} quorate.dev/closed:NoSchedule");
-    assert_eq!((&remedy.commands[0], remedy.commands.last()), (&taint, Some(&format!("{taint}-"))));
+    assert!(remedy.commands.contains(&taint), "{:#?}", remedy.commands);
+    assert!(remedy.commands.contains(&format!("{taint}-")));
 }
 
 #[test]
@@ -440,7 +439,7 @@ fn a_selector_has_the_labels_of_the_members_where_the_preset_has_others() {
         pod.with(group).on(host).build()
     });
     let report = report(&cluster(six_nodes(), pods.collect()));
-    let command = &report.findings[0].remedy.commands[0];
+    let command = report.findings[0].remedy.commands.last().unwrap();
     assert!(
         command.contains(r#""matchLabels":{"app":"ledger","old/cluster":"books"}"#),
         "{command}"

@@ -33,7 +33,7 @@ pub(super) struct RemainingWork {
 impl<'d> Crowding<'d> {
     pub(super) fn of(group: &GroupStanding<'_>, domains: &'d FailureDomains) -> Self {
         let limit = group.units.tolerance;
-        // Members that are missing or down have to come back first: then the database can lose more.
+        // Members that are missing or down have to come back first.
         if !group.is_tolerant() || group.placed < group.size || !group.availability.down.is_empty()
         {
             return Self { levels: Vec::new(), declared: Vec::new() };

@@ -10,7 +10,7 @@ use super::crowding::Crowding;
 use super::obstacles::obstacle;
 use super::search::{MoveSearch, MoveStep};
 use super::trial::Trial;
-use crate::analysis::audit::Obstacle;
+use crate::analysis::audit::{Obstacle, home_nodes};
 use crate::analysis::safety::Replay;
 use crate::groups::GroupKey;
 use crate::model::{CollectSorted, OrderBy, Str};
@@ -193,8 +193,11 @@ impl<'s, 'a> Planner<'s, 'a> {
         wanted: &BTreeSet<NodeIndex>,
     ) -> Option<NodeIndex> {
         let schedulers = &self.question.schedulers;
+        let today = self.question.view;
+        let pod = today.snapshot().pod(&step.uid).filter(|_| step.new_volumes);
+        let home = pod.and_then(|pod| home_nodes(today, pod)).unwrap_or_default();
         let evicted = self.trial.evict(&step.uid, step.new_volumes)?;
-        let Some(steered) = schedulers.steer(&mut self.trial, &evicted, wanted) else {
+        let Some(steered) = schedulers.steer(&mut self.trial, &evicted, wanted, &home) else {
             self.trial.put_back(evicted);
             return None;
         };

@@ -256,6 +256,15 @@ impl MoveSearch<'_, '_> {
     /// Asks about the cluster of today: each move ends with all members ready again.
     fn may_move(&self, uid: &str, new_volumes: bool) -> bool {
         let pod = self.replay.view.snapshot().pod(uid);
-        pod.is_some_and(|pod| self.replay.may_move(&Progress::default(), pod, new_volumes).is_ok())
+        let is_last_resort = |group: &GroupStanding<'_>| {
+            let crowding = Crowding::of(group, self.domains);
+            let crowded = group.pods.voters().filter(|member| crowding.contains(member.node));
+            self.replay.none_waits_for_budget(crowded).is_ok()
+        };
+        pod.is_some_and(|pod| {
+            self.replay.may_move(&Progress::default(), pod, new_volumes).is_ok()
+                && (!new_volumes
+                    || self.replay.groups(self.replay.view, pod).iter().all(is_last_resort))
+        })
     }
 }

@@ -7,7 +7,7 @@ use crate::analysis::audit::CLOSED_MAX;
 use crate::framework::{Framework, Keep};
 use crate::model::Str;
 use crate::scheduler::cycle::{best, highest};
-use crate::snapshot::{NodeIndex, PodInfo};
+use crate::snapshot::{NodeIndex, NodeSet, PodInfo};
 
 /// The schedulers of the cluster.
 #[derive(Clone, Copy)]
@@ -34,20 +34,21 @@ impl<'a> Schedulers<'a> {
     }
 
     /// The node that the scheduler of the pod selects, if it is one of these. Better nodes in its
-    /// eyes are cordoned.
+    /// eyes are cordoned, and so are the `home` nodes of its old volumes.
     pub(super) fn steer(
         &self,
         trial: &mut Trial<'_>,
         evicted: &Evicted,
         wanted: &BTreeSet<NodeIndex>,
+        home: &NodeSet,
     ) -> Option<Steered> {
         let scheduler = self.of(&evicted.pod);
-        let mut cordoned = Vec::new();
+        let mut cordoned: Vec<_> = home.iter().map(|node| trial.cordon(node)).collect();
         let node = loop {
             let favourites = favourites(scheduler, trial, &evicted.pod).unwrap_or_default();
             let others = favourites.iter().filter(|node| !wanted.contains(node));
             let others: Vec<NodeIndex> = others.copied().collect();
-            if favourites.is_empty() || cordoned.len() + others.len() > CLOSED_MAX {
+            if favourites.is_empty() || cordoned.len() + others.len() > CLOSED_MAX + home.len() {
                 break None;
             }
             if others.is_empty() {

@@ -72,7 +72,11 @@ fn nodes(names: &[&str]) -> Vec<api::Node> {
 fn member(cluster: &str, number: usize, host: &str) -> PodBuilder {
     let labels = [("app", cluster), ("kind", "ZookeeperMember"), ("release", cluster)];
     let pod = pod(&format!("{cluster}-{number}")).labels(&labels).requests(&[("cpu", "1")]);
-    pod.owner("StatefulSet", cluster).scheduler_name(DEFAULT_SCHEDULER).on(host)
+    pod.owner("StatefulSet", cluster).scheduler_name(DEFAULT_SCHEDULER).on(host).with(report_ready)
+}
+
+fn report_ready(pod: &mut api::Pod) {
+    pod.status.conditions = serde_json::from_str(r#"[{"type":"Ready","status":"True"}]"#).unwrap();
 }
 
 fn cluster(names: &[&str], databases: &[(&str, &[&str])]) -> Objects {
@@ -100,10 +104,10 @@ fn one_move_repairs_a_host_a_rack_and_a_zone_at_once() {
     assert_eq!(plan.before.databases[0].domains, ["zone b", "host b1"]);
     assert!(plan.remaining.is_empty());
     let commands = &plan.moves[0].commands;
+    assert!(commands[2].ends_with("/namespaces/default/pods/zk-2/eviction -f -"), "{commands:?}");
     assert_eq!(
-        commands[..],
+        commands[4..],
         [
-            "kubectl delete --namespace default pod/zk-2",
             "kubectl wait --namespace default pod/zk-2 --for create --timeout 60m",
             "kubectl wait --namespace default pod/zk-2 --for condition=Ready --timeout 60m",
         ]
@@ -179,8 +183,8 @@ fn nodes_that_kube_scheduler_prefers_are_cordoned_during_the_move() {
     assert_eq!(moves(&plan), ["zk-1 a1 c1"]);
     assert_eq!(plan.moves[0].cordoned, ["a2"]);
     let commands = &plan.moves[0].commands;
-    assert_eq!(commands[0], "kubectl cordon a2");
-    assert_eq!(commands[commands.len() - 1], "kubectl uncordon a2");
+    assert_eq!(commands[2], "kubectl cordon a2");
+    assert_eq!(commands[commands.len() - 3], "kubectl uncordon a2");
 }
 
 #[test]
@@ -199,6 +203,7 @@ fn settled(seed: u64) -> Objects {
     let scheduler = if seed.is_multiple_of(2) { "quorate" } else { DEFAULT_SCHEDULER };
     for pod in &mut objects.pods {
         pod.spec.scheduler_name = scheduler.into();
+        report_ready(pod);
         if !pod.spec.node_name.is_empty() {
             continue;
         }

@@ -14,7 +14,7 @@ pub(crate) enum Blocker {
     MembersDown { database: String, namespace: Str },
     #[error("{0} does not report that it is ready, so no member may give up its volume")]
     Unreported(Str),
-    #[error("{0} would need a new volume, but the rule of its database is a guess")]
+    #[error("the rule of the database is a guess, so it may need {0} or its data")]
     Guess(Str),
     #[error("{0} would need a new volume, but it is the primary")]
     Primary(Str),
@@ -30,6 +30,8 @@ pub(crate) enum Blocker {
     NoNode(Str),
     #[error("{0} would not land in a better place")]
     NoBetterPlace(Str),
+    #[error("{0} tolerates cordons, so nothing keeps it from returning to its old volume")]
+    IgnoresCordons(Str),
 }
 
 impl Blocker {
@@ -54,6 +56,7 @@ impl Blocker {
                 Step::manual("let Quorate read the whole running cluster, or a complete dump of it")
             }
             Self::Guess(_) => Step::manual("state the rule of the database in a PlacementPolicy"),
+            Self::IgnoresCordons(_) => Step::manual("remove this toleration first"),
             Self::Primary(_) => Step::manual("make another member the primary first"),
             Self::VolumeAway(_) => Step::manual("bring back a node where the volume is"),
             Self::NotRecreated(_) => Step::manual("create the pod on another node yourself"),

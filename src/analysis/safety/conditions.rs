@@ -3,11 +3,13 @@
 use std::collections::BTreeSet;
 
 use super::blocker::Blocker;
+use crate::api::PodSpec;
 use crate::groups::Primary;
-use crate::model::Str;
+use crate::model::{CORDONED, NO_SCHEDULE, Str, Taint};
 use crate::placement::{FailureDomains, GroupStanding, HOST, Health, Serves, State};
+use crate::plugins::eligibility::has_untolerated_taint;
 use crate::snapshot::volumes::VolumeInfo;
-use crate::snapshot::{NodeIndex, PodInfo, View};
+use crate::snapshot::{Member, NodeIndex, PodInfo, View};
 
 /// The database serves without the pod, and without those that are away already.
 pub(super) fn serves_without(
@@ -18,9 +20,15 @@ pub(super) fn serves_without(
     let mut lost = away.clone();
     lost.insert(pod.uid.clone());
 
+    // A guess may be too hopeful, so a majority stays in any case.
+    let is_lost = |uid: &Str| lost.contains(uid) || group.availability.down.contains_key(uid);
+    let left = group.pods.voters().filter(|member| !is_lost(&member.pod.uid)).count();
+    let rests_on_guess = group.definition.rule_is_guess && left <= group.size as usize / 2;
+
     let database = group.key.to_string();
     let pod = pod.key.name.clone();
     match group.serves_without(State::Now, &lost) {
+        Serves::Yes if rests_on_guess => Err(Blocker::Guess(pod)),
         Serves::Yes => Ok(()),
         answer if answer.is_no() => Err(Blocker::Stops { database, pod }),
         answer => Err(Blocker::Unknown { database, pod, reason: answer.to_string() }),
@@ -73,6 +81,12 @@ pub(crate) fn data_is_spare(
         return Err(Blocker::Guess(name));
     }
 
+    // Arbiters vote, but have no data.
+    let has_copy = |other: &Member| other.pod.uid != pod.uid && other.pod.has_claims();
+    if pod.has_claims() && !group.pods.voters().any(has_copy) {
+        return Err(Blocker::Stops { database: group.key.to_string(), pod: name });
+    }
+
     // Replicas can lack the last writes of a primary.
     let member = group.pods.members.get(&pod.uid);
     if member.is_some_and(|member| member.membership.primary == Primary::Live) {
@@ -123,4 +137,9 @@ pub(crate) fn is_known_place(
     let mut levels = domains.levels.iter();
     !view.nodes().info(to).is_not_ready()
         && levels.all(|level| level.domain(to).is_some() || level.domain(from).is_none())
+}
+
+pub(crate) fn obeys_cordons(spec: &PodSpec) -> bool {
+    let cordon = Taint { key: CORDONED.into(), value: Str::default(), effect: NO_SCHEDULE.into() };
+    has_untolerated_taint(&[cordon], spec)
 }

@@ -8,6 +8,8 @@ mod progress;
 mod replay;
 
 pub(crate) use self::blocker::Blocker;
-pub(crate) use self::conditions::{data_is_spare, is_known_place, is_lost, members_are_up};
+pub(crate) use self::conditions::{
+    data_is_spare, is_known_place, is_lost, members_are_up, obeys_cordons,
+};
 pub(crate) use self::progress::Progress;
 pub(crate) use self::replay::Replay;

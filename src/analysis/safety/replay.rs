@@ -7,7 +7,7 @@ use std::sync::Arc;
 use serde_json::Value;
 
 use super::blocker::Blocker;
-use super::conditions::{data_is_spare, members_are_up, serves_without};
+use super::conditions::{data_is_spare, members_are_up, obeys_cordons, serves_without};
 use super::exposure::Exposure;
 use super::progress::Progress;
 use crate::analysis::unserved::unserved;
@@ -17,7 +17,7 @@ use crate::groups::GroupKey;
 use crate::model::{PodKey, Str};
 use crate::placement::{FailureDomains, GroupStanding, Health, Topology};
 use crate::scheduler::cycle::highest;
-use crate::snapshot::{NodeIndex, PodInfo, View};
+use crate::snapshot::{Member, NodeIndex, PodInfo, View};
 use crate::steps::{Action, Step};
 
 /// Of the nodes that a scheduler likes equally, this many are searched for the worst one.
@@ -86,19 +86,39 @@ impl<'a> Replay<'a> {
             if pod.template.owner.is_none() || pod.is_of("DaemonSet") || pod.is_of("Node") {
                 return Err(Blocker::NotRecreated(name()));
             }
-            if let Some(budget) = view.snapshot().budgets().refusing(self.view, pod) {
-                return Err(Blocker::Budget { budget, pod: name() });
-            }
+            self.budget_allows(pod)?;
             self.has_scheduler(pod)?;
         }
 
         if !new_volumes {
             return Ok(());
         }
+        let ignores_cordons = self.declared(&pod.key).is_some_and(|pod| !obeys_cordons(&pod.spec));
+        if ignores_cordons && self.node_of(progress, pod).is_some() {
+            return Err(Blocker::IgnoresCordons(name()));
+        }
         if groups.is_empty() {
             return Err(Blocker::Guess(name()));
         }
         groups.iter().try_for_each(|group| data_is_spare(&view, group, pod, &progress.away))
+    }
+
+    /// Fails if a budget holds back a member that has no volume to lose. To wait for it does less
+    /// harm than to replace the volume of another one.
+    pub(crate) fn none_waits_for_budget<'m>(
+        &self,
+        members: impl Iterator<Item = &'m Member>,
+    ) -> Result<(), Blocker> {
+        members
+            .filter(|member| !member.pod.has_claims())
+            .try_for_each(|member| self.budget_allows(&member.pod))
+    }
+
+    fn budget_allows(&self, pod: &PodInfo) -> Result<(), Blocker> {
+        match self.view.snapshot().budgets().refusing(self.view, pod) {
+            Some(budget) => Err(Blocker::Budget { budget, pod: pod.key.name.clone() }),
+            None => Ok(()),
+        }
     }
 
     /// The pod that a controller creates in place of this one, and the cluster that it finds.

@@ -13,6 +13,8 @@ pub(super) struct Set {
     pub uid: Str,
     /// The image of the main container of its pods, without its registry and version.
     pub program: Str,
+    /// Whether a new template restarts all its pods, one at a time.
+    pub restarts_in_turn: bool,
     /// The ordinal of its first pod.
     first: u32,
     claims: Vec<ClaimName>,
@@ -54,6 +56,12 @@ impl Set {
             replicas: replicas(set),
             uid: set.metadata.uid.clone(),
             program: template.spec.program(is_made),
+            restarts_in_turn: set.spec.update_strategy.as_ref().is_none_or(|strategy| {
+                let is = |field: &str, default: u32| {
+                    strategy["rollingUpdate"].get(field).is_none_or(|value| *value == default)
+                };
+                strategy["type"] != "OnDelete" && is("maxUnavailable", 1) && is("partition", 0)
+            }),
             first: u32::try_from(first).unwrap_or(0),
             claims: made.chain(named).collect(),
             wanted: Vec::new(),
@@ -62,7 +70,7 @@ impl Set {
 
     /// Whether it asks for the same pods as another.
     pub fn asks_as(&self, other: &Self) -> bool {
-        let asked = |set: &Self| (set.replicas, set.first);
+        let asked = |set: &Self| (set.replicas, set.first, set.restarts_in_turn);
         asked(self) == asked(other)
             && self.labels == other.labels
             && self.claims == other.claims
