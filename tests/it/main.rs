@@ -35,6 +35,7 @@ mod corpora;
 mod declared;
 #[cfg(feature = "kubernetes")]
 mod deploy;
+mod do_no_harm;
 mod docs;
 mod drains;
 #[cfg(feature = "kubernetes")]
@@ -57,6 +58,7 @@ mod policies;
 #[cfg(feature = "kubernetes")]
 mod preemption;
 mod remedies;
+mod safe_advice;
 #[cfg(feature = "kubernetes")]
 #[allow(dead_code, reason = "the longer scenarios run on demand: examples/chaos")]
 #[path = "../../examples/chaos/scenarios/mod.rs"]

@@ -1,0 +1,211 @@
+//! Breaks random clusters and follows each piece of advice. No working database may stop, no last
+//! good copy may be deleted, and what is easy to repair has to be repaired.
+//!
+//! `QUORATE_HARM_CLUSTERS` sets the number of clusters.
+
+mod dump;
+mod user;
+mod world;
+
+use quorate::analysis::audit::{Acceptances, AuditQuestion, audit};
+use quorate::analysis::explain::{ExplainQuestion, explain};
+use quorate::analysis::plan::{PlanQuestion, Schedulers, plan};
+use quorate::api::{Format, decode};
+use quorate::config::EffectiveProfile;
+use quorate::framework::Framework;
+use quorate::groups::{Catalogue, Preset, built_in};
+use quorate::placement::Topology;
+use quorate::plugins::registry;
+use quorate::sim::placer::{Placer, PlacerSettings};
+use quorate::snapshot::{Overlay, Snapshot};
+use quorate::steps::Step;
+use serde_json::{Value, json};
+
+use self::user::{Harm, User};
+use self::world::{Database, Engine, Storage, World};
+
+const CLUSTERS: u64 = 300;
+const PRESETS: [&str; 4] =
+    ["bitnami-etcd", "percona-xtradb-cluster", "rabbitmq", "zalando-postgres"];
+
+/// The command that gives it, and its steps as JSON.
+type Advice = (&'static str, Vec<Value>);
+
+struct Adviser {
+    presets: Vec<Preset>,
+    profile: EffectiveProfile,
+}
+
+#[derive(Debug, Default)]
+struct Totals {
+    followed: usize,
+    evictions: usize,
+    deletions: usize,
+    rollouts: usize,
+    easy_repairs: usize,
+}
+
+#[test]
+fn advice_stops_no_database_and_deletes_no_last_copy() {
+    let clusters = std::env::var("QUORATE_HARM_CLUSTERS").map_or(CLUSTERS, |n| n.parse().unwrap());
+    let totals = campaign(clusters, |_| true).unwrap_or_else(|harm| panic!("{harm}"));
+
+    println!("{clusters} clusters: {totals:?}");
+    assert!(totals.deletions > 0 && totals.rollouts > 0 && totals.easy_repairs > 0, "{totals:?}");
+}
+
+#[test]
+fn refusing_all_advice_fails() {
+    let harm = campaign(CLUSTERS, |_| false).unwrap_err();
+    assert!(harm.contains("does not repair"), "{harm}");
+}
+
+#[test]
+fn advice_that_does_not_wait_fails() {
+    let harm = campaign(CLUSTERS, |step| step["kind"] != "wait").unwrap_err();
+    assert!(harm.contains(" stops: ") || harm.contains("stays down"), "{harm}");
+}
+
+/// Follows those steps of all advice that are `kept`.
+fn campaign(clusters: u64, kept: fn(&Value) -> bool) -> Result<Totals, Harm> {
+    let adviser = Adviser::new();
+    let mut totals = Totals::default();
+
+    for seed in 0..clusters {
+        let world = World::random(seed);
+        let mut advice = adviser.advice(&world);
+        advice.iter_mut().for_each(|(_, steps)| steps.retain(kept));
+
+        judge(&world, &advice, &mut totals).map_err(|harm| {
+            let file = format!("{}/harm-{seed}.json", env!("CARGO_TARGET_TMPDIR"));
+            std::fs::write(&file, dump::dump(&world).to_string()).unwrap();
+            format!("cluster {seed} ({file}): {harm}")
+        })?;
+    }
+    Ok(totals)
+}
+
+fn judge(world: &World, advice: &[Advice], totals: &mut Totals) -> Result<(), Harm> {
+    let mut improved = Vec::new();
+    for (source, steps) in advice {
+        let user = User::follow(world, steps).map_err(|harm| format!("{source}: {harm}"))?;
+        let is_complete = steps.iter().all(|step| step["kind"] != "manual");
+
+        for (before, after) in world.databases.iter().zip(&user.world.databases) {
+            let mut members = before.members.iter().zip(&after.members);
+            if members.clone().any(|(old, new)| world.is_up(old) && !user.world.is_up(new)) {
+                return Err(format!("{source}: a member of {} stays down", before.name));
+            }
+            if user.world.exposure(after) < world.exposure(before) {
+                improved.push((*source, &before.name));
+            } else if is_complete
+                && members.any(|(old, new)| old.node.is_some() && old.node != new.node)
+            {
+                return Err(format!("{source}: {} moves for nothing", before.name));
+            }
+        }
+
+        totals.followed += 1;
+        totals.evictions += user.evictions;
+        totals.deletions += user.deletions;
+        totals.rollouts += user.rollouts;
+    }
+
+    // In a plan, databases compete for the same room.
+    let sources = if world.databases.len() == 1 { &["fix", "plan"][..] } else { &["fix"] };
+    for database in world.databases.iter().filter(|database| is_easy(world, database)) {
+        if let Some(source) =
+            sources.iter().find(|source| !improved.contains(&(source, &database.name)))
+        {
+            return Err(format!("{source} does not repair {}", database.name));
+        }
+        totals.easy_repairs += 1;
+    }
+    Ok(())
+}
+
+/// Whether all members are up, and one move with known commands would make the database safe.
+fn is_easy(world: &World, database: &Database) -> bool {
+    let has_commands = matches!(database.storage, Storage::None | Storage::Network)
+        || matches!(database.engine, Engine::Galera | Engine::Patroni | Engine::RabbitMq);
+    let helps = |member: usize, node: usize| {
+        let mut moved = database.clone();
+        moved.members[member].node = Some(node);
+        world.takes_pods(node) && world.exposure(&moved) == 0
+    };
+
+    has_commands
+        && !database.has_hard_spread
+        && database.members.iter().all(|member| world.is_up(member))
+        && world.exposure(database) > 0
+        && (0..database.members.len())
+            .any(|member| (0..world.nodes.len()).any(|node| helps(member, node)))
+}
+
+impl Adviser {
+    fn new() -> Self {
+        let mut presets = built_in().unwrap();
+        presets.retain(|preset| PRESETS.contains(&&*preset.name));
+        let registry = registry();
+        let settings = PlacerSettings::read(None, &registry).unwrap();
+        Self { presets, profile: settings.with(Placer::Parity).unwrap().profiles.remove(0) }
+    }
+
+    /// Everything that `audit`, `fix`, `plan` and `why` advise.
+    fn advice(&self, world: &World) -> Vec<Advice> {
+        let Self { presets, profile } = self;
+        let framework = &Framework::new(profile, &registry()).unwrap();
+        let objects = &decode(&dump::dump(world).to_string(), Format::Json).unwrap();
+        let load = || Snapshot::from_objects(objects, Some(Catalogue::new(presets).unwrap()));
+        let snapshot = load();
+        let view = &snapshot.view();
+        let topology = &Topology::default();
+        let pods = &objects.pods;
+        let mut advice = Vec::new();
+        let mut add = |source, steps: &[Step]| {
+            advice.push((source, steps.iter().map(|step| json!(step)).collect()))
+        };
+
+        let report = audit(&AuditQuestion {
+            view,
+            framework,
+            topology,
+            presets,
+            pods,
+            budgets: Some(&objects.pod_disruption_budgets),
+            namespace: None,
+            accepted: &Acceptances::default(),
+            lost: &[],
+            seed: 0,
+        });
+        report.unwrap().findings.iter().for_each(|finding| add("fix", &finding.remedy.steps));
+
+        let schedulers = Schedulers { kube_scheduler: framework, quorate: &[] };
+        let question = PlanQuestion { view, schedulers, topology, presets, pods, namespace: None };
+        let plan = plan(&question, &mut load());
+        let moves = plan.moves.into_iter().flat_map(|moved| moved.steps);
+        add(
+            "plan",
+            &moves
+                .chain(plan.remaining.into_iter().flat_map(|left| left.steps))
+                .collect::<Vec<_>>(),
+        );
+
+        for mut pod in pods.iter().filter(|pod| pod.metadata.name.starts_with("db")).cloned() {
+            let node = std::mem::take(&mut pod.spec.node_name);
+            let removed = [pod.metadata.uid.clone()].into();
+            let report = explain(&ExplainQuestion {
+                framework,
+                profile,
+                presets,
+                objects,
+                view: &view.with(Overlay { removed, ..Overlay::default() }),
+                pod: &pod,
+                node: Some(&node).filter(|node| !node.is_empty()),
+                has_volumes: true,
+            });
+            report.unwrap().unblock.iter().for_each(|change| add("why", &change.steps));
+        }
+        advice
+    }
+}

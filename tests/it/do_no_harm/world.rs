@@ -1,0 +1,204 @@
+//! A small model of a cluster, and the judge of its databases. It uses no code of Quorate.
+
+use rand::rngs::ChaCha8Rng;
+use rand::seq::IndexedRandom;
+use rand::{RngExt, SeedableRng};
+
+/// How many pods fit on a node. Each asks for one CPU.
+pub const SLOTS: usize = 4;
+
+#[derive(Clone, Debug, Default)]
+pub struct World {
+    pub nodes: Vec<Node>,
+    pub databases: Vec<Database>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Node {
+    pub name: String,
+    pub zone: char,
+    pub is_dead: bool,
+    pub is_deleted: bool,
+    pub is_closed: bool,
+    /// The number of stateless pods.
+    pub fillers: usize,
+}
+
+#[derive(Clone, Debug)]
+pub struct Database {
+    pub name: String,
+    pub engine: Engine,
+    pub storage: Storage,
+    pub has_budget: bool,
+    pub has_hard_spread: bool,
+    pub members: Vec<Member>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Engine {
+    /// A member is ready only when it has its data. With the others, it is ready long before.
+    Galera,
+    Etcd,
+    Patroni,
+    RabbitMq,
+    /// No preset knows it. Each member has data that no other one has.
+    Unknown,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Storage {
+    None,
+    Network,
+    Zonal,
+    Local,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Member {
+    pub node: Option<usize>,
+    /// The node for which its volume was created.
+    pub volume: Option<usize>,
+    pub is_crashing: bool,
+    pub is_terminating: bool,
+    /// It was evicted, and no command has waited for it yet.
+    pub is_starting: bool,
+    /// It has a new volume, and nothing has proved that it has caught up.
+    pub is_empty: bool,
+    pub is_retained: bool,
+}
+
+impl World {
+    pub fn random(seed: u64) -> Self {
+        let rng = &mut ChaCha8Rng::seed_from_u64(seed);
+        let mut world = Self::default();
+        for zone in ('a'..).take(*[2, 3, 3, 3, 4].choose(rng).unwrap()) {
+            for number in 0..rng.random_range(1..=3) {
+                world.nodes.push(Node { name: format!("{zone}{number}"), zone, ..Node::default() });
+            }
+        }
+
+        for _ in 0..rng.random_range(1..=3) {
+            world.add_database(rng);
+        }
+        for _ in 0..rng.random_range(0..=3) {
+            world.break_something(rng);
+        }
+        world
+    }
+
+    fn add_database(&mut self, rng: &mut ChaCha8Rng) {
+        use Engine::*;
+        let storage = [Storage::None, Storage::Network, Storage::Zonal, Storage::Local];
+        self.databases.push(Database {
+            name: format!("db{}", self.databases.len()),
+            engine: *[Galera, Galera, Etcd, Patroni, RabbitMq, Unknown].choose(rng).unwrap(),
+            storage: *storage.choose(rng).unwrap(),
+            has_budget: rng.random(),
+            has_hard_spread: rng.random_bool(0.2),
+            members: Vec::new(),
+        });
+
+        for _ in 0..*[1, 2, 3, 3, 3, 3, 4, 5, 5].choose(rng).unwrap() {
+            let open: Vec<_> =
+                (0..self.nodes.len()).filter(|node| self.takes_pods(*node)).collect();
+            let node = open.choose(rng).copied();
+            let member = Member { node, volume: node, ..Member::default() };
+            self.databases.last_mut().unwrap().members.push(member);
+        }
+    }
+
+    fn break_something(&mut self, rng: &mut ChaCha8Rng) {
+        let node = rng.random_range(0..self.nodes.len());
+        let zone = self.nodes[node].zone;
+        let zone: Vec<_> = (0..self.nodes.len()).filter(|n| self.nodes[*n].zone == zone).collect();
+        let database = rng.random_range(0..self.databases.len());
+        let members = &mut self.databases[database].members;
+        let member = rng.random_range(0..members.len());
+
+        match rng.random_range(0..7) {
+            0 | 1 => members[member].is_crashing = true,
+            2 => self.kill(&[node], rng),
+            3 => self.kill(&zone, rng),
+            4 => self.fill(&zone),
+            5 => self.nodes[node].is_closed = true,
+            _ => {
+                // Other pods take the place of a member while it restarts.
+                let Some(node) = members[member].node.take() else { return };
+                self.fill(&[node]);
+                self.fill(&zone);
+            }
+        }
+    }
+
+    /// Stops machines. Kubernetes has got more or less far with its reaction.
+    fn kill(&mut self, nodes: &[usize], rng: &mut ChaCha8Rng) {
+        let stage = rng.random_range(0..4);
+        for node in nodes {
+            self.nodes[*node].is_dead = true;
+            self.nodes[*node].is_deleted |= stage == 3;
+        }
+        for member in self.databases.iter_mut().flat_map(|database| &mut database.members) {
+            if member.node.is_some_and(|node| nodes.contains(&node)) {
+                member.is_terminating = stage == 1;
+                member.node.take_if(|_| stage >= 2);
+            }
+        }
+    }
+
+    fn fill(&mut self, nodes: &[usize]) {
+        for node in nodes {
+            self.nodes[*node].fillers += self.room(*node);
+        }
+    }
+
+    fn room(&self, node: usize) -> usize {
+        let members = self.databases.iter().flat_map(|database| &database.members);
+        SLOTS
+            - self.nodes[node].fillers
+            - members.filter(|member| member.node == Some(node)).count()
+    }
+
+    pub fn takes_pods(&self, node: usize) -> bool {
+        !self.nodes[node].is_dead && !self.nodes[node].is_closed && self.room(node) > 0
+    }
+
+    pub fn reaches(&self, node: usize, database: &Database, member: &Member) -> bool {
+        match (database.storage, member.volume) {
+            (Storage::Zonal, Some(home)) => self.nodes[home].zone == self.nodes[node].zone,
+            (Storage::Local, Some(home)) => home == node,
+            _ => true,
+        }
+    }
+
+    pub fn is_up(&self, member: &Member) -> bool {
+        member.node.is_some_and(|node| !self.nodes[node].is_dead)
+            && !(member.is_crashing || member.is_starting || member.is_empty)
+    }
+
+    pub fn serves(&self, database: &Database) -> bool {
+        database.members.iter().filter(|member| self.is_up(member)).count() >= database.needed()
+    }
+
+    /// The number of hosts and zones whose failure would stop the healthy database.
+    pub fn exposure(&self, database: &Database) -> usize {
+        let spare = database.members.len() - database.needed();
+        let nodes = database.members.iter().filter_map(|member| member.node);
+        let stops =
+            |is_lost: &dyn Fn(&usize) -> bool| nodes.clone().filter(is_lost).count() > spare;
+
+        (0..self.nodes.len()).filter(|lost| stops(&|node| node == lost)).count()
+            + ('a'..='d').filter(|lost| stops(&|node| self.nodes[*node].zone == *lost)).count()
+    }
+}
+
+impl Database {
+    fn needed(&self) -> usize {
+        let size = self.members.len();
+        match self.engine {
+            Engine::Patroni => 1,
+            // Any three members can have the replicas of a queue.
+            Engine::RabbitMq if size > 3 => size - 1,
+            _ => size / 2 + 1,
+        }
+    }
+}
