@@ -76,6 +76,7 @@ struct WaitingReport {
 
 pub fn run(args: &WhyArgs) -> anyhow::Result<ExitCode> {
     let Cluster { mut objects, has_volumes, forbidden, .. } = args.scope.read_with_events()?;
+    forget_replaced_claims(&mut objects);
     let mut missing = missing_pods(&mut objects)?;
     if args.pod.is_none() {
         // The others are not created yet, because their controller waits.
@@ -132,6 +133,17 @@ pub fn run(args: &WhyArgs) -> anyhow::Result<ExitCode> {
         }
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Each replacement of a volume leaves an event that a pod could not be created.
+fn forget_replaced_claims(objects: &mut Objects) {
+    let claims = objects.persistent_volume_claims.iter().map(|claim| &claim.metadata);
+    let deleted: Vec<_> = claims.filter(|claim| claim.deletion_timestamp.is_some()).collect();
+    objects.events.retain(|event| {
+        let rest = event.message.strip_suffix(" is being deleted");
+        let claim = rest.and_then(|rest| rest.rsplit_once("pvc "));
+        claim.is_none_or(|(_, name)| deleted.iter().any(|claim| *claim.name == *name))
+    });
 }
 
 /// Whether a pod has no node or is down, and belongs to a database or keeps data.

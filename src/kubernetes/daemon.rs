@@ -31,7 +31,7 @@ use super::driver::{Driver, DriverEnd, Inbox, Outbox};
 use super::elector::{Elector, Standings};
 use super::exposure::Exposed;
 use super::feed::{FeedContext, FeedRunner, FeedSource};
-use super::health::DaemonHealth;
+use super::health::Health;
 use super::http::{self, Endpoints};
 use super::lease::LeaseName;
 use super::permit::Tenure;
@@ -150,7 +150,7 @@ pub fn run(scheduler: Scheduler, options: Options) -> Result<String, DaemonError
 
 async fn schedule(scheduler: Scheduler, options: Options) -> Result<String, DaemonError> {
     let clock = Clock::start();
-    let health = Arc::new(DaemonHealth::default());
+    let health = Arc::new(Health::default());
     let (tasks, mut died) = Tasks::new();
     let stop = stop_signal(&tasks).map_err(DaemonError::Runtime)?;
     let clients = Clients::new(options.kubeconfig.as_deref()).await?;

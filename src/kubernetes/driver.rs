@@ -11,7 +11,7 @@ use super::calls::CallSender;
 use super::clock::Clock;
 use super::elector::{self, Standings};
 use super::exposure::{Exposed, SURVEY_TURN_MAX};
-use super::health::DaemonHealth;
+use super::health::Health;
 use super::reports::ReportWriter;
 use super::requests;
 use super::shadow::Shadow;
@@ -47,7 +47,7 @@ pub(super) struct Driver {
     pub(super) process: Process,
     pub(super) inbox: Inbox,
     pub(super) outbox: Outbox,
-    pub(super) health: Arc<DaemonHealth>,
+    pub(super) health: Arc<Health>,
     pub(super) clock: Clock,
     /// Replaces the calls in shadow mode.
     pub(super) shadow: Option<Shadow>,

@@ -14,7 +14,7 @@ use tokio::sync::mpsc::{OwnedPermit, Sender};
 
 use super::clock::Clock;
 use super::elector::{self, Standings};
-use super::health::DaemonHealth;
+use super::health::Health;
 use super::pages::read_page;
 use super::wire::{self, Raw};
 use crate::api::Kind;
@@ -48,7 +48,7 @@ pub(super) struct FeedSource {
 pub(super) struct FeedContext {
     pub(super) client: Client,
     pub(super) out: Sender<Delivery>,
-    pub(super) health: Arc<DaemonHealth>,
+    pub(super) health: Arc<Health>,
     pub(super) clock: Clock,
     pub(super) standings: Standings,
     /// How often the cache is compared with a list; none for never.

@@ -13,7 +13,7 @@ const STUCK_AFTER: Duration = Duration::from_secs(120);
 
 /// Written by the feeds and the driver, and read by the endpoints.
 #[derive(Debug, Default)]
-pub(super) struct DaemonHealth {
+pub(super) struct Health {
     feeds: [FeedHealth; Kind::WATCHED.len()],
     turned: AtomicU64,
 }
@@ -26,7 +26,7 @@ struct FeedHealth {
     heard: AtomicU64,
 }
 
-impl DaemonHealth {
+impl Health {
     /// A feed had news.
     pub(super) fn heard(&self, kind: Kind, at: Instant) {
         self.feed(kind).heard.store(at.0, Ordering::Relaxed);
@@ -94,7 +94,7 @@ mod tests {
 
     #[test]
     fn the_daemon_is_ready_if_all_kinds_are_listed_and_fresh() {
-        let health = DaemonHealth::default();
+        let health = Health::default();
         assert_eq!(health.complaints(second(1)).len(), Kind::WATCHED.len());
         for kind in Kind::WATCHED.iter().copied() {
             health.synced(kind);
@@ -110,7 +110,7 @@ mod tests {
 
     #[test]
     fn the_daemon_is_alive_while_the_scheduler_works() {
-        let health = DaemonHealth::default();
+        let health = Health::default();
         health.turned(second(10));
         assert!(health.is_alive(second(129)));
         assert!(!health.is_alive(second(130)));

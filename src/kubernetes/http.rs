@@ -10,7 +10,7 @@ use http::{HeaderMap, Method, Response, StatusCode};
 use tokio::net::TcpListener;
 
 use super::clock::Clock;
-use super::health::DaemonHealth;
+use super::health::Health;
 use super::readers::{AccessDenial, Readers};
 use crate::metrics;
 
@@ -22,7 +22,7 @@ type Responded = http::Result<Response<String>>;
 
 #[derive(Clone)]
 pub(super) struct Endpoints {
-    pub(super) health: Arc<DaemonHealth>,
+    pub(super) health: Arc<Health>,
     pub(super) clock: Clock,
     /// Who may read the metrics. If it is missing, everybody may.
     pub(super) readers: Option<Arc<Readers>>,

@@ -6,6 +6,9 @@ use crate::placement::ZONE;
 use crate::snapshot::{NodeIndex, NodeInfo, NodeSet, View};
 use crate::steps::Step;
 
+/// Makes Kubernetes delete the pods of a node and detach their volumes, without its kubelet.
+pub(crate) const OUT_OF_SERVICE: &str = "node.kubernetes.io/out-of-service";
+
 /// Why a node takes no pods now. What ends soonest comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Absence {

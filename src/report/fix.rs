@@ -4,6 +4,7 @@ use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
 use super::steps::StepsText;
 use crate::analysis::audit::{Finding, Operation};
+use crate::steps::{Action, by_hand};
 
 /// A change for a database.
 #[derive(Clone, Copy)]
@@ -41,7 +42,14 @@ impl Fix<'_> {
         let severity = format!("{:?}", finding.severity);
         let group = finding.group.as_deref().unwrap_or_default();
         let mut text = screen.wrap("", &format!("{severity}: {group}: {}.", finding.text));
-        let steps = finding.remedy.clone().with_patch(self.patch).steps;
+        let mut steps = finding.remedy.clone().with_patch(self.patch).steps;
+        let patch = steps
+            .iter()
+            .rposition(|step| step.is_manual() || matches!(step.action, Action::Patch { .. }));
+        if let Some(patch) = patch.filter(|_| self.rejected.is_some()) {
+            let refused = steps.split_off(patch);
+            steps.push(by_hand(format!("{} (rejected, see below)", refused[0].text), &refused));
+        }
         text += &format!("\n{}", StepsText { invocation, screen, indent: "" }.remedy(&steps));
         let tried = match (self.is_accepted, self.rejected) {
             (Some(true), _) => screen.paint(Tone::Good, "The API server accepts this change."),

@@ -1,5 +1,6 @@
 //! The audit and `what-if lose` on clusters in which something is down or not known.
 
+#[cfg(feature = "kubernetes")]
 mod live;
 mod unlabelled;
 

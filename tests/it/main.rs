@@ -43,8 +43,8 @@ mod end_to_end;
 #[cfg(feature = "kubernetes")]
 mod evictions;
 mod first_consumers;
-#[cfg(feature = "kubernetes")]
 mod health;
+#[cfg(feature = "kubernetes")]
 mod leader_election;
 #[cfg(feature = "kubernetes")]
 mod live_cluster;

@@ -95,6 +95,52 @@ fn a_volume_is_replaced_only_on_evidence() {
 }
 
 #[test]
+fn no_member_leaves_while_its_claim_is_being_deleted() {
+    let file = movable("deleted", |object| {
+        if object["kind"] == "PersistentVolumeClaim" {
+            object["metadata"]["deletionTimestamp"] = json!("2026-01-01T00:00:00Z");
+        }
+    });
+    check("fix f/full", &file, &["would go with its pod"], CHANGES);
+}
+
+#[test]
+fn a_member_of_quorate_leaves_only_after_a_check_of_its_scheduler() {
+    let file = movable("ours", |object| {
+        if object["kind"] == "Pod" {
+            object["spec"]["schedulerName"] = json!("quorate");
+        }
+    });
+    check("plan", &file, &["quorate check --snapshot"], &[]);
+}
+
+#[test]
+fn a_node_that_is_back_loses_its_out_of_service_taint() {
+    let file = changed("day-two/zone-down-majority-pending", "back", |object| {
+        if object["kind"] == "Node" {
+            object["status"]["conditions"] = json!([]);
+            let taint = json!({"key": "node.kubernetes.io/out-of-service", "effect": "NoExecute"});
+            object["spec"]["taints"] = json!([taint]);
+        }
+    });
+    check("why", &file, &["node.kubernetes.io/out-of-service-"], CHANGES);
+}
+
+#[test]
+fn the_first_of_two_moves_can_land_in_one_zone_only() {
+    let file = changed("day-two/fix-node-selector", "unpinned", |object| {
+        if object["kind"] == "Pod" {
+            object["spec"]["nodeSelector"] = json!({});
+        }
+    });
+    for command in ["fix f/pinned", "plan"] {
+        let text = printed(command, &file);
+        let first = text.lines().find(|line| line.contains("kubectl cordon")).unwrap();
+        assert!(first.contains("b1 b2 b3") != first.contains("c1 c2 c3"), "{text}");
+    }
+}
+
+#[test]
 fn a_plan_warns_if_free_storage_is_not_known() {
     check("plan", &case("reports/no-free-storage-plan"), &["free storage"], &["kubectl delete"]);
 }

@@ -28,7 +28,7 @@ pub(super) struct Destination {
 #[derive(Clone, Debug)]
 pub(crate) struct Obstacle {
     pub because: String,
-    pub remedy: Step,
+    pub remedy: Box<Step>,
 }
 
 impl Destination {
@@ -85,7 +85,7 @@ impl Obstacle {
         let filtered = filters.filter(pod, view).unwrap_or_default();
         if let Some((_, status)) = &filtered.diagnosis.rejected {
             let because = format!("{name} fits on no node: {}", status.message());
-            return Self { because, remedy: Step::manual("repair this first") };
+            return Self { because, remedy: Step::manual("repair this first").into() };
         }
         if filtered
             .feasible
@@ -96,7 +96,8 @@ impl Obstacle {
                 because: format!("its scheduler would place {name} on a node that does not help"),
                 remedy: Step::manual(
                     "give the members a spread constraint, or let Quorate place them",
-                ),
+                )
+                .into(),
             };
         }
 
@@ -122,20 +123,20 @@ impl Obstacle {
         } else {
             format!("{name} fits on no other node: {}", reasons.join(", "))
         };
-        Self { because, remedy: Step::manual(make_room(pod, view, wanted, &occupied)) }
+        Self { because, remedy: Step::manual(make_room(pod, view, wanted, &occupied)).into() }
     }
 
     /// Cause and remedy in one step.
     pub(crate) fn into_step(self) -> Step {
         let text =
             format!("{}. No member can move now, because {}", self.remedy.text, self.because);
-        Step { text, ..self.remedy }
+        Step { text, ..*self.remedy }
     }
 }
 
 impl From<Blocker> for Obstacle {
     fn from(blocker: Blocker) -> Self {
-        Self { because: blocker.to_string(), remedy: blocker.remedy() }
+        Self { because: blocker.to_string(), remedy: blocker.remedy().into() }
     }
 }
 

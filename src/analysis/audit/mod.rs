@@ -51,6 +51,7 @@ pub use new_volumes::{data_loss, missing_volume};
 pub use pending::PendingMember;
 pub use placed::{StoppingLevel, degraded};
 pub use relocations::{Hold, Relocations, Steps};
+pub(crate) use remedies::has_leader;
 pub use report::{
     AuditReport, ClusterLevel, DomainReport, Drain, Finding, FindingKind, GroupReport, IfLost,
     LevelReport, LostGroup, PairReport, PrimariesReport, Remedy, Severity, Summary,

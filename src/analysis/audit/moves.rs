@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::new_volumes;
 use super::objects::Target;
 use super::procedure::Placeholders;
+use super::remedies::OURS;
 use crate::analysis::safety::is_lost;
 use crate::groups::{Preset, PresetRemedy, Replacement, VerifiedBy};
 use crate::model::Str;
@@ -36,6 +37,10 @@ pub(crate) struct Relocation<'a> {
     pub new_volumes: bool,
     /// The nodes that take no new pods until it has its node.
     pub closed: Vec<Str>,
+    /// Whether the cluster has a working pod of Quorate.
+    pub has_leader: bool,
+    /// A later move counts on the domain of `to`, but the pod can land in another one.
+    pub may_stray: bool,
 }
 
 impl Relocation<'_> {
@@ -45,6 +50,10 @@ impl Relocation<'_> {
         let pod = &self.member.pod;
         let mut steps = vec![self.precondition()];
 
+        if !self.has_leader && *pod.template.scheduler_name == *OURS {
+            let text = "check that Quorate runs, because it has no ready pod in the cluster";
+            steps.push(Step::wait(text).with([Command::quorate("check")]));
+        }
         if self.new_volumes {
             steps.extend(new_volumes::retain(self.view, pod));
         }
@@ -90,7 +99,10 @@ impl Relocation<'_> {
 
     /// Whether the commands end with the member back under its name, so that more can follow.
     pub(crate) fn is_automatic(&self) -> bool {
-        !self.has_unknown_volumes() && self.why_manual().is_none() && self.keeps_name()
+        !self.has_unknown_volumes()
+            && self.why_manual().is_none()
+            && self.keeps_name()
+            && !self.may_stray
     }
 
     /// Whether a dump lacks a claim of the member, or its volume.

@@ -72,7 +72,11 @@ impl<'a> PendingMember<'a> {
 
         // Any place is better than a volume that is gone.
         if is_lost(self.view, pod) && !replay.feasible(&successor, &view).is_empty() {
-            return Ok(self.relocation(None).advice());
+            let warning = Step::wait(
+                "if you can, wait for a node in another failure domain. Now the new volume can \
+                 land beside other members, and would have to be replaced again",
+            );
+            return Ok([vec![warning], self.relocation(None).advice()].concat());
         }
         Err(nowhere())
     }
@@ -83,6 +87,9 @@ impl<'a> PendingMember<'a> {
             view: self.view,
             group: &self.group,
             preset: self.remedies.preset(&self.group),
+            // It is pending already, so a scheduler that is gone makes nothing worse.
+            has_leader: true,
+            may_stray: false,
             member: &self.member,
             to,
             new_volumes: true,

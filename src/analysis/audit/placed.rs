@@ -141,8 +141,9 @@ verified: {by: source, release: v1}
             &[("a1", None), ("b1", None), ("c1", None), ("b2", None)],
             &["default/orders/voters stops if zone zone-b fails, which has 2 of its 4 members \
                  (it can lose 1 of 4 members); no placement helps with 3 zones; to repair \
-                 it: add nodes in 1 more zone (4 members need 4 zones), or run 3 or 5 members \
-                 (spec.members in the Database orders)"],
+                 it: add nodes in 1 more zone (4 members need 4 zones), or run 5 members \
+                 (spec.members in the Database orders). Add them while all members are ready, as \
+                 the documentation of the database describes"],
         );
         // Others placed it so, or a filter left nothing else.
         check(

@@ -65,6 +65,8 @@ impl<'a> Relocations<'a> {
             view: self.view,
             group,
             preset: self.remedies.preset(group),
+            has_leader: self.remedies.has_leader,
+            may_stray: false,
             member,
             to: None,
             new_volumes: needs_new_volume,

@@ -34,18 +34,10 @@ pub(super) struct GroupObject<'a> {
 
 impl<'a> Remedies<'a> {
     pub(super) fn new(presets: &'a [Preset], pods: &'a [api::Pod], snapshot: &'a Snapshot) -> Self {
-        let has_leader = pods.iter().any(|pod| {
-            let name = pod.metadata.labels.get(NAME);
-            let is_unready = pod.condition("Ready").is_some_and(|ready| &*ready.status != "True");
-            name.is_some_and(|name| **name == *OURS)
-                && &*pod.status.phase == "Running"
-                && !is_unready
-                && !PodInfo::of_object(pod).is_of("Job")
-        });
         Self {
             presets: presets.iter().map(|preset| (&preset.name, preset)).collect(),
             pods: pods.iter().map(|pod| (&pod.metadata.uid, pod)).collect(),
-            has_leader,
+            has_leader: has_leader(pods),
             snapshot,
         }
     }
@@ -75,4 +67,16 @@ impl<'a> Remedies<'a> {
     pub(super) fn preset(&self, group: &GroupStanding<'_>) -> Option<&'a Preset> {
         self.presets.get(&group.key.preset).copied()
     }
+}
+
+/// Whether one of these pods is a working replica of the scheduler.
+pub(crate) fn has_leader(pods: &[api::Pod]) -> bool {
+    pods.iter().any(|pod| {
+        let name = pod.metadata.labels.get(NAME);
+        let is_unready = pod.condition("Ready").is_some_and(|ready| &*ready.status != "True");
+        name.is_some_and(|name| **name == *OURS)
+            && &*pod.status.phase == "Running"
+            && !is_unready
+            && !PodInfo::of_object(pod).is_of("Job")
+    })
 }

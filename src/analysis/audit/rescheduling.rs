@@ -6,6 +6,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::pinned::is_pinned;
 use super::{AuditQuestion, words};
+use crate::analysis::unserved::unserved;
 use crate::api::{self, PodSpec};
 use crate::model::{PodKey, Str};
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo};
@@ -18,6 +19,8 @@ pub(super) struct Rescheduling<'a> {
     /// The owners whose pods have no volumes and fit on two nodes or more: on one of them while the
     /// other one is drained.
     movable: FxHashSet<Str>,
+    /// The schedulers for which pods wait in vain.
+    absent: Vec<Str>,
 }
 
 /// Why evicted pods stay Pending.
@@ -32,7 +35,8 @@ pub(super) enum PendingCause {
 
 impl<'a> Rescheduling<'a> {
     pub(super) fn new(question: &'a AuditQuestion<'a>) -> Self {
-        Self { question, declared: FxHashMap::default(), movable: FxHashSet::default() }
+        let absent = unserved(question.view, question.pods).into_keys().collect();
+        Self { absent, question, declared: FxHashMap::default(), movable: FxHashSet::default() }
     }
 
     /// Whether a pod starts on another node. It then takes its room there.
@@ -42,6 +46,10 @@ impl<'a> Rescheduling<'a> {
         pod: &PodInfo,
         moved: &mut Overlay,
     ) -> bool {
+        if self.absent.contains(&pod.template.scheduler_name) {
+            return false;
+        }
+
         let owner = pod.template.owner.as_ref().filter(|_| pod.volumes.is_empty());
         let owner = owner.map(|owner| &owner.uid).filter(|uid| !uid.is_empty());
         if owner.is_some_and(|owner| self.movable.contains(owner)) {

@@ -116,8 +116,8 @@ impl Remedies<'_> {
         let set = PodKey::new(group.key.namespace.clone(), target.name().clone());
         if target.is_stateful_set() && !self.snapshot.groups().restarts_in_turn(&set) {
             let text = format!(
-                "{}. Its update strategy does not restart the members one at a time, so use \
-                 OnDelete and evict them in turn",
+                "{}. Its update strategy does not restart the members one at a time, so evict \
+                 them in turn under OnDelete",
                 remedy.text
             );
             let step = by_hand(text, &remedy.steps);

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use super::destination::{Destination, Obstacle};
+use super::destination::{CLOSED_MAX, Destination, Obstacle};
 use super::moves::Relocation;
 use super::new_volumes::home_nodes;
 use super::objects::Target;
@@ -12,9 +12,11 @@ use super::racks;
 use super::remedies::Remedies;
 use super::remedy::Remedy;
 use super::rules::RuleChange;
-use crate::analysis::safety::{Blocker, Progress, Replay, is_known_place, members_are_up};
+use crate::analysis::safety::{
+    Blocker, Progress, Replay, is_known_place, members_are_up, obeys_cordons,
+};
 use crate::placement::{GroupStanding, LevelDomains, UnitKind};
-use crate::snapshot::{Member, NodeSet};
+use crate::snapshot::{Member, NodeSet, Overlay, PodInfo, View};
 use crate::steps::{Command, Step, by_hand};
 
 pub(super) struct Separation<'s, 'a> {
@@ -207,17 +209,42 @@ impl<'s> Separation<'s, '_> {
         let destination =
             destination.ok_or_else(|| Obstacle::of(replay.framework, &pod, &view, better))?;
 
-        let relocation = Relocation {
+        let mut relocation = Relocation {
             view: replay.view,
             group: self.group,
             preset: self.remedies.preset(self.group),
+            has_leader: self.remedies.has_leader,
+            may_stray: false,
             member,
             to: Some(destination.node),
             new_volumes,
             closed: destination.closed,
         };
         let after = replay.run(progress, &relocation.steps())?;
+        if !self.candidates(&after).is_empty() {
+            self.confine(&mut relocation, &pod, &view);
+        }
         Ok((relocation, after))
+    }
+
+    /// Closes the nodes outside the expected domain, because the next move counts on it.
+    fn confine(&self, relocation: &mut Relocation<'_>, pod: &PodInfo, view: &View<'_>) {
+        let nodes = view.nodes();
+        let Some(to) = relocation.to.as_ref().and_then(|name| nodes.find(name)) else { return };
+        let mut closed: NodeSet =
+            relocation.closed.iter().filter_map(|name| nodes.find(name)).collect();
+        let others = self.replay.feasible(pod, view).into_iter();
+        others
+            .filter(|node| self.level.domain(*node) != self.level.domain(to))
+            .for_each(|node| closed.insert(node));
+
+        let cordoned = view.with(Overlay::default()).cordoning(&closed);
+        relocation.may_stray = closed.len() > CLOSED_MAX
+            || !obeys_cordons(&pod.spec)
+            || !self.replay.framework.fits(pod, &cordoned, to);
+        if !relocation.may_stray {
+            relocation.closed = closed.iter().map(|node| nodes.name(node).clone()).collect();
+        }
     }
 
     /// The nodes on which the member would crowd no domain, in any of its databases.

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::api::{self, Objects};
-use crate::config::{SchedulerConfiguration, resolve};
+use crate::config::{Base, Profile, SchedulerConfiguration, resolve};
 use crate::groups::{Catalogue, built_in};
 use crate::placement::{Declaration, RACK, ZONE};
 use crate::plugins::registry;
@@ -85,7 +85,9 @@ fn report_by(
     let topology = Topology::new(&declaration).unwrap();
     let view = snapshot.view();
     let registry = registry();
-    let configuration = resolve(&SchedulerConfiguration::default(), &registry.catalog()).unwrap();
+    let profiles = vec![Profile { base: Some(Base::Parity), ..Profile::default() }];
+    let written = SchedulerConfiguration { profiles, ..SchedulerConfiguration::default() };
+    let configuration = resolve(&written, &registry.catalog()).unwrap();
     let framework = Framework::new(&configuration.profiles[0], &registry).unwrap();
     audit(&AuditQuestion {
         view: &view,
@@ -417,6 +419,10 @@ fn nodes_are_not_cordoned_if_the_operator_would_replace_members_then() {
     let together = moved(recorded.to_owned(), "node-b3", "node-a1");
     let together = moved(together, "node-c3", "node-a3");
     let mut objects = api::decode(&together, api::Format::guess(&together)).unwrap();
+    // The members can go to any node. The recording has no volumes, and its nodes have no room.
+    objects.pods.iter_mut().for_each(|pod| pod.spec.volumes.clear());
+    let room = node("").allocatable(&[("cpu", "8"), ("memory", "8Gi"), ("pods", "9")]).build();
+    objects.nodes.iter_mut().for_each(|node| node.status = room.status.clone());
     // The operator does not give members a new scheduler, so that Quorate changes nothing.
     let quorate = pod("quorate").labels(&[("app.kubernetes.io/name", "quorate")]).on("node-b1");
     objects.pods.push(quorate.phase("Running").build());

@@ -4,14 +4,12 @@ use super::{ExplainQuestion, SuggestedChange};
 use crate::framework::{describe, describe_node};
 use crate::model::Str;
 use crate::placement::{DownReason, Health};
-use crate::plugins::absence::down_zone;
+use crate::plugins::absence::{OUT_OF_SERVICE, down_zone};
 use crate::snapshot::{PodInfo, View};
 use crate::steps::{Action, Command, Step};
 
 /// Stands for the plugin in reports.
 const HEALTH: &str = "Health";
-/// Makes Kubernetes delete the pods of a node and detach their volumes, without its kubelet.
-const OUT_OF_SERVICE: &str = "node.kubernetes.io/out-of-service";
 
 /// Why the pod with this uid is down; none if it works or has no node.
 pub(crate) fn down_reason(view: &View<'_>, uid: &str) -> Option<DownReason> {
@@ -59,7 +57,7 @@ fn on_dead_node(view: &View<'_>, node: &Str) -> SuggestedChange {
     let text = format!(
         "only if you are sure that {node} is powered off, taint it as out-of-service or delete the \
          Node, so that its pods are created again. If it still runs, two pods can write to one \
-         volume"
+         volume. Remove the taint when the node is back"
     );
     let give_up = Step::new(Action::Manual { hints: vec![taint] }, text);
     SuggestedChange::new(HEALTH, cause, vec![wait, give_up], 0)

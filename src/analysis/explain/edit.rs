@@ -165,12 +165,12 @@ impl OwnerEdit<'_> {
     }
 
     fn kubectl(&self, verb: &'static str) -> Command {
-        let group = self.owner.group();
-        let dot = if group.is_empty() { "" } else { "." };
-        Command::kubectl(verb)
-            .namespace(&self.pod.key.namespace)
-            .operand(format!("{}{dot}{group}", self.owner.kind.to_lowercase()))
-            .operand(&self.owner.name)
+        let owner = self.owner;
+        Command::kubectl(verb).namespace(&self.pod.key.namespace).resource(
+            owner.group(),
+            &owner.kind,
+            &owner.name,
+        )
     }
 }
 

@@ -160,8 +160,7 @@ fn fewer_helpers(presets: &[Preset], pod: &PodInfo, replicas: usize) -> Option<S
     let patch = field.split('.').rev().fold(json!(replicas), |inner, step| json!({step: inner}));
     let command = Command::kubectl("patch")
         .namespace(&pod.key.namespace)
-        .operand(format!("{}.{group}", kind.to_lowercase()))
-        .operand(name)
+        .resource(group, kind, name)
         .flag("--type", "merge")
         .flag("--patch", patch);
     Some(Step::patch(format!("run fewer pods of {kind} {name} ({field})"), command))

@@ -17,6 +17,7 @@ pub use self::steering::Schedulers;
 
 use self::planner::Planner;
 use self::report::PlanWriter;
+use crate::analysis::audit::has_leader;
 use crate::analysis::safety::Replay;
 use crate::api;
 use crate::groups::Preset;
@@ -51,6 +52,11 @@ pub fn plan(question: &PlanQuestion<'_>, copy: &mut Snapshot) -> Plan {
     let moves = planner.into_moves();
     let view = copy.view();
     let afterwards = ClusterStanding::of_namespace(&view, &domains, question.namespace).groups;
-    let writer = PlanWriter { question, replay: &replay, today: &today };
+    let writer = PlanWriter {
+        question,
+        replay: &replay,
+        has_leader: has_leader(question.pods),
+        today: &today,
+    };
     writer.plan(&moves, &view, &afterwards, &blocked)
 }

@@ -39,6 +39,8 @@ pub(super) struct Moved {
     pub new_volumes: bool,
     /// The nodes that are cordoned until it has its node.
     pub cordoned: Vec<Str>,
+    /// A later move counts on the domain of `to`, but the pod can land in another one.
+    pub may_stray: bool,
 }
 
 pub(super) struct Planner<'s, 'a> {
@@ -157,7 +159,9 @@ impl<'s, 'a> Planner<'s, 'a> {
         steps.reverse();
         while let Some(step) = steps.pop() {
             let equal = self.equally_good(groups, &step);
-            let Some(node) = self.carry_out(groups, &step, &equal) else { return };
+            let Some(node) = self.carry_out(groups, &step, &equal, steps.is_empty()) else {
+                return;
+            };
             if node == step.to || steps.is_empty() {
                 continue;
             }
@@ -170,7 +174,7 @@ impl<'s, 'a> Planner<'s, 'a> {
             }
             self.trial.undo_to(self.trial.moves() - 1);
             self.moves.pop();
-            if self.carry_out(groups, &step, &[step.to].into()).is_none() {
+            if self.carry_out(groups, &step, &[step.to].into(), false).is_none() {
                 return;
             }
         }
@@ -191,17 +195,29 @@ impl<'s, 'a> Planner<'s, 'a> {
         groups: &[GroupKey],
         step: &MoveStep,
         wanted: &BTreeSet<NodeIndex>,
+        is_last: bool,
     ) -> Option<NodeIndex> {
         let schedulers = &self.question.schedulers;
         let today = self.question.view;
         let pod = today.snapshot().pod(&step.uid).filter(|_| step.new_volumes);
         let home = pod.and_then(|pod| home_nodes(today, pod)).unwrap_or_default();
         let evicted = self.trial.evict(&step.uid, step.new_volumes)?;
-        let Some(steered) = schedulers.steer(&mut self.trial, &evicted, wanted, &home) else {
+        let Some(mut steered) = schedulers.steer(&mut self.trial, &evicted, wanted, &home) else {
             self.trial.put_back(evicted);
             return None;
         };
+
+        let mut may_stray = false;
+        if !is_last {
+            let beside = self.in_same_domain(groups, steered.node, wanted);
+            match schedulers.steer(&mut self.trial, &evicted, &beside, &home) {
+                Some(confined) => steered = confined,
+                None => may_stray = true,
+            }
+        }
+
         self.moves.push(Moved {
+            may_stray,
             groups: groups.to_vec(),
             uid: step.uid.clone(),
             from: evicted.from,
@@ -212,6 +228,26 @@ impl<'s, 'a> Planner<'s, 'a> {
         let scheduler = schedulers.of(&evicted.pod);
         self.trial.settle(evicted, steered.node, scheduler);
         Some(steered.node)
+    }
+
+    /// Those of the nodes that share with `node` the widest domain that each database can lose.
+    fn in_same_domain(
+        &self,
+        groups: &[GroupKey],
+        node: NodeIndex,
+        nodes: &BTreeSet<NodeIndex>,
+    ) -> BTreeSet<NodeIndex> {
+        let domains = &self.replay.domains;
+        let mut nodes = nodes.clone();
+        for group in
+            groups.iter().filter_map(|key| GroupStanding::of(self.question.view, domains, key))
+        {
+            let widest = group.spread_levels().find(|level| level.quota.feasible);
+            if let Some(level) = widest.and_then(|level| domains.level(&level.key)) {
+                nodes.retain(|other| level.domain(*other) == level.domain(node));
+            }
+        }
+        nodes
     }
 
     fn repeat(&mut self, moved: &Moved) {

@@ -96,6 +96,7 @@ pub struct Remaining {
 pub(super) struct PlanWriter<'s, 'a> {
     pub question: &'s PlanQuestion<'a>,
     pub replay: &'s Replay<'a>,
+    pub has_leader: bool,
     pub today: &'s [GroupStanding<'a>],
 }
 
@@ -191,6 +192,8 @@ impl PlanWriter<'_, '_> {
             to: Some(name(moved.to)),
             new_volumes: moved.new_volumes,
             closed: moved.cordoned.clone(),
+            has_leader: self.has_leader,
+            may_stray: moved.may_stray,
         };
 
         let steps =
@@ -262,7 +265,7 @@ fn remaining(
     let (because, steps) = match (blocked, finding) {
         (Some(Obstacle { because, remedy }), _) => {
             let text = format!("{}. Then run quorate plan again", remedy.text);
-            (because.clone(), vec![Step { text, ..remedy.clone() }])
+            (because.clone(), vec![Step { text, ..Step::clone(remedy) }])
         }
         (None, Some(finding)) => (finding.text.clone(), finding.remedy.steps.clone()),
         (None, None) => Default::default(),

@@ -198,6 +198,13 @@ fn members_leave_a_declared_domain_that_stops_the_database() {
 /// A random cluster without pending pods. Every other one belongs to Quorate.
 fn settled(seed: u64) -> Objects {
     let mut objects = decode(&random_cluster(seed).to_string(), Format::Json).unwrap();
+    // `tests/it/do_no_harm` has the clusters with members that are down.
+    for node in &mut objects.nodes {
+        node.status.conditions = Default::default();
+        node.spec.taints.retain(|taint| {
+            !taint.key.ends_with("/not-ready") && !taint.key.ends_with("/unreachable")
+        });
+    }
     let [_, parity] = frameworks();
     let mut picture = snapshot(&objects);
     let scheduler = if seed.is_multiple_of(2) { "quorate" } else { DEFAULT_SCHEDULER };

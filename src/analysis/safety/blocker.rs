@@ -30,6 +30,8 @@ pub(crate) enum Blocker {
     NoNode(Str),
     #[error("{0} would not land in a better place")]
     NoBetterPlace(Str),
+    #[error("claim {0} is being deleted, and would go with its pod")]
+    ClaimDeleted(Str),
     #[error("{0} tolerates cordons, so nothing keeps it from returning to its old volume")]
     IgnoresCordons(Str),
 }
@@ -57,6 +59,9 @@ impl Blocker {
             }
             Self::Guess(_) => Step::manual("state the rule of the database in a PlacementPolicy"),
             Self::IgnoresCordons(_) => Step::manual("remove this toleration first"),
+            Self::ClaimDeleted(_) => {
+                Step::manual("set its volume to Retain, and replace that member first")
+            }
             Self::Primary(_) => Step::manual("make another member the primary first"),
             Self::VolumeAway(_) => Step::manual("bring back a node where the volume is"),
             Self::NotRecreated(_) => Step::manual("create the pod on another node yourself"),

@@ -6,7 +6,7 @@ use super::blocker::Blocker;
 use crate::api::PodSpec;
 use crate::groups::Primary;
 use crate::model::{CORDONED, NO_SCHEDULE, Str, Taint};
-use crate::placement::{FailureDomains, GroupStanding, HOST, Health, Serves, State};
+use crate::placement::{FailureDomains, Gap, GroupStanding, HOST, Health, Serves, State};
 use crate::plugins::eligibility::has_untolerated_taint;
 use crate::snapshot::volumes::VolumeInfo;
 use crate::snapshot::{Member, NodeIndex, PodInfo, View};
@@ -27,6 +27,12 @@ pub(super) fn serves_without(
 
     let database = group.key.to_string();
     let pod = pod.key.name.clone();
+    let hides_rule =
+        |gap: &&Gap| matches!(gap, Gap::CustomResource { sets_rule: true, .. } | Gap::Forbidden(_));
+    if let Some(gap) = group.gaps.iter().find(hides_rule) {
+        return Err(Blocker::Unknown { database, pod, reason: gap.to_string() });
+    }
+
     match group.serves_without(State::Now, &lost) {
         Serves::Yes if rests_on_guess => Err(Blocker::Guess(pod)),
         Serves::Yes => Ok(()),
@@ -54,6 +60,14 @@ pub(crate) fn members_are_up(
         return Err(Blocker::MembersDown { database: group.key.to_string(), namespace });
     }
     Ok(())
+}
+
+/// A claim that is being deleted goes as soon as its pod does, and its volume with it.
+pub(super) fn keeps_claims(view: &View<'_>, pod: &PodInfo) -> Result<(), Blocker> {
+    match view.volumes().shown().claims_of(pod).flatten().find(|claim| claim.terminating) {
+        Some(claim) => Err(Blocker::ClaimDeleted(claim.key.name.clone())),
+        None => Ok(()),
+    }
 }
 
 /// The data of the pod is known not to be the last good copy.

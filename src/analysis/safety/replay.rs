@@ -7,7 +7,9 @@ use std::sync::Arc;
 use serde_json::Value;
 
 use super::blocker::Blocker;
-use super::conditions::{data_is_spare, members_are_up, obeys_cordons, serves_without};
+use super::conditions::{
+    data_is_spare, keeps_claims, members_are_up, obeys_cordons, serves_without,
+};
 use super::exposure::Exposure;
 use super::progress::Progress;
 use crate::analysis::unserved::unserved;
@@ -86,6 +88,7 @@ impl<'a> Replay<'a> {
             if pod.template.owner.is_none() || pod.is_of("DaemonSet") || pod.is_of("Node") {
                 return Err(Blocker::NotRecreated(name()));
             }
+            keeps_claims(&view, pod)?;
             self.budget_allows(pod)?;
             self.has_scheduler(pod)?;
         }
@@ -239,6 +242,7 @@ impl<'a> Replay<'a> {
     ) -> Result<(), Blocker> {
         let Some(node) = self.node_of(progress, pod) else { return Ok(()) };
         let view = progress.view(self.view);
+        keeps_claims(&view, pod)?;
         let is_harmless = Health::of(&view, pod, node).is_down() && pod.has_claims();
         if !is_harmless {
             let groups = self.groups(&view, pod);

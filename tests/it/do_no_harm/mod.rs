@@ -88,7 +88,8 @@ fn campaign(clusters: u64, kept: fn(&Value) -> bool) -> Result<Totals, Harm> {
 fn judge(world: &World, advice: &[Advice], totals: &mut Totals) -> Result<(), Harm> {
     let mut improved = Vec::new();
     for (source, steps) in advice {
-        let user = User::follow(world, steps).map_err(|harm| format!("{source}: {harm}"))?;
+        let user = User::follow(world, steps, *source != "fix")
+            .map_err(|harm| format!("{source}: {harm}"))?;
         let is_complete = steps.iter().all(|step| step["kind"] != "manual");
 
         for (before, after) in world.databases.iter().zip(&user.world.databases) {

@@ -25,7 +25,8 @@ pub struct User {
 }
 
 impl User {
-    pub fn follow(world: &World, steps: &[Value]) -> Result<Self, Harm> {
+    /// Unless the advice `knows_scores`, the scheduler takes any node that is left open.
+    pub fn follow(world: &World, steps: &[Value], knows_scores: bool) -> Result<Self, Harm> {
         let serving = (0..world.databases.len()).filter(|db| world.serves(&world.databases[*db]));
         let mut user = Self {
             world: world.clone(),
@@ -38,7 +39,11 @@ impl User {
         };
 
         for step in steps {
-            user.expected = step["to"].as_str().and_then(|name| user.node(name)).or(user.expected);
+            user.expected = step["to"]
+                .as_str()
+                .and_then(|name| user.node(name))
+                .or(user.expected)
+                .filter(|_| knows_scores);
             for line in step["commands"].as_array().unwrap() {
                 let line = line.as_str().unwrap();
                 if !user.is_stuck {
@@ -161,7 +166,7 @@ impl User {
         let mut member = database.members[ordinal].clone();
         let fits =
             |node: &usize| world.takes_pods(*node) && world.reaches(*node, database, &member);
-        let found = self.expected.into_iter().chain(0..world.nodes.len()).find(fits);
+        let found = self.expected.into_iter().chain((0..world.nodes.len()).rev()).find(fits);
 
         member.node = member.node.or(found);
         member.volume = member.volume.or(member.node);

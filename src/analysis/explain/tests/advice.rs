@@ -260,7 +260,7 @@ fn cases_of_volumes() -> Vec<Case> {
                 let volume = volume("pv").reached_from(ZONE, &["z2"]);
                 add_claim(snapshot, volume.build(), "ReadWriteOnce");
             },
-            ..plain("VolumeBinding", "add a node with topology.kubernetes.io/zone=z2")
+            ..plain("VolumeBinding", "add a node in zone z2")
         },
         Case {
             with: |snapshot| {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::super::crowding::stopping;
 use super::super::trial::Trial;
 use super::*;
+use crate::analysis::safety::Progress;
 use crate::snapshot::NodeIndex;
 
 /// Larger problems take too long.
@@ -16,7 +17,8 @@ type Placement = BTreeMap<Str, (NodeIndex, bool)>;
 struct Everything<'a> {
     trial: Trial<'a>,
     domains: FailureDomains,
-    parity: Framework,
+    /// Knows which moves are safe.
+    replay: Replay<'a>,
 }
 
 impl Everything<'_> {
@@ -58,10 +60,18 @@ impl Everything<'_> {
         for uid in members.into_keys() {
             let mut known = BTreeSet::new();
             for new_volumes in [false, true] {
+                let pod = self.replay.view.snapshot().pod(&uid).unwrap();
+                if self.replay.may_move(&Progress::default(), pod, new_volumes).is_err() {
+                    continue;
+                }
                 let evicted = self.trial.evict(&uid, new_volumes).unwrap();
                 known.insert(evicted.from);
-                let feasible =
-                    self.parity.filter(&evicted.pod, &self.trial.view()).unwrap().feasible;
+                let feasible = self
+                    .replay
+                    .framework
+                    .filter(&evicted.pod, &self.trial.view())
+                    .unwrap()
+                    .feasible;
                 let new = feasible.into_iter().filter(|node| known.insert(*node));
                 moves.extend(new.map(|node| (uid.clone(), node, new_volumes)));
                 self.trial.put_back(evicted);
@@ -77,8 +87,11 @@ fn best(objects: &Objects, moves_max: usize) -> Vec<usize> {
     let mut copy = snapshot(objects);
     let domains = FailureDomains::of(&copy.view(), &Topology::default());
     let [_, parity] = frameworks();
+    let today = snapshot(objects);
+    let view = today.view();
+    let replay = Replay::new(&view, &parity, &objects.pods);
     let trial = Trial::new(&mut copy, &objects.pods);
-    let mut everything = Everything { trial, domains, parity };
+    let mut everything = Everything { trial, domains, replay };
     let mut best = vec![everything.stops()];
     let mut known: BTreeSet<Placement> = [Placement::new()].into();
     let mut last = vec![Placement::new()];

@@ -12,11 +12,12 @@ use crate::framework::{
     decode_args, describe_node,
 };
 use crate::model::{PREFER_NO_SCHEDULE, Taint, Toleration};
-use crate::plugins::absence::{Absence, Outage};
+use crate::plugins::absence::{Absence, OUT_OF_SERVICE, Outage};
 use crate::plugins::eligibility::{
     has_untolerated_taint, nodes_with_untolerated_taints, nodes_without_affinity,
 };
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
+use crate::steps::Command;
 
 pub const NAME: &str = "TaintToleration";
 
@@ -182,6 +183,14 @@ fn names(taints: &[&Taint]) -> String {
 fn repair(node: NodeIndex, taints: &[&Taint], blocked: &BlockedPod<'_>) -> Proposal {
     let node = blocked.view.nodes().name(node);
     let cause = format!("node {node} has the taint {}", names(taints));
+    // Nothing removes this taint from a node that is ready again.
+    if taints.iter().all(|taint| &*taint.key == OUT_OF_SERVICE) {
+        let remove =
+            Command::kubectl("taint nodes").operand(node).operand(format!("{OUT_OF_SERVICE}-"));
+        let text = format!("remove the taint, because node {node} is ready again");
+        return Advice::new(Effort::Command, text, 1).because(cause).done_by(remove);
+    }
+
     let advice = if taints.iter().all(|taint| taint.is_passing()) {
         Advice::new(Effort::Node, format!("repair node {node}"), 1)
     } else {
