@@ -16,8 +16,11 @@ use crate::analysis::safety::{
     Blocker, Progress, Replay, is_known_place, members_are_up, obeys_cordons,
 };
 use crate::placement::{GroupStanding, LevelDomains, UnitKind};
-use crate::snapshot::{Member, NodeSet, Overlay, PodInfo, View};
+use crate::snapshot::{Member, NodeIndex, NodeSet, Overlay, PodInfo, View};
 use crate::steps::{Command, Step, by_hand};
+
+/// A move that repairs only a part is tried on this many nodes.
+const NODES_TRIED_MAX: usize = 64;
 
 pub(super) struct Separation<'s, 'a> {
     pub remedies: &'s Remedies<'a>,
@@ -168,14 +171,12 @@ impl<'s> Separation<'s, '_> {
             }
         }
 
-        let mut unused = self.group.eligible.clone();
-        let now = progress.view(self.replay.view).group(&self.group.key);
-        now.voters().for_each(|member| unused.remove(member.node));
-        let exposure = |progress: &Progress| self.replay.exposure(progress, &self.group.key);
         candidates
             .iter()
-            .filter_map(|member| self.try_move(progress, member, false, &unused).ok())
-            .find(|(_, after)| exposure(after).is_better_than(exposure(progress)))
+            .find_map(|member| {
+                let nodes = self.somewhat_better_nodes(progress, member);
+                self.try_move(progress, member, false, &nodes).ok()
+            })
             .ok_or_else(|| {
                 obstacle.unwrap_or_else(|| Blocker::NoBetterPlace("a member".into()).into())
             })
@@ -265,6 +266,21 @@ impl<'s> Separation<'s, '_> {
             level.column.nodes(domain).iter().for_each(|node| nodes.remove(*node));
         }
         nodes
+    }
+
+    /// Some nodes on which the member would leave fewer domains crowded.
+    fn somewhat_better_nodes(&self, progress: &Progress, member: &Member) -> NodeSet {
+        let replay = self.replay;
+        let Some((pod, view)) = replay.successor(progress, &member.pod, false) else {
+            return NodeSet::default();
+        };
+        let before = replay.exposure(progress, &self.group.key);
+        let helps = |node: &NodeIndex| {
+            let mut after = progress.clone();
+            after.place(&member.pod, *node);
+            replay.exposure(&after, &self.group.key).is_better_than(before)
+        };
+        replay.feasible(&pod, &view).into_iter().take(NODES_TRIED_MAX).filter(helps).collect()
     }
 
     /// The members in crowded domains: replicas before primaries, those that share a host first,

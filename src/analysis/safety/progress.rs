@@ -40,7 +40,7 @@ impl Progress {
         self.overlay.added.iter().find(|(moved, _)| moved.uid == pod.uid).map(|(_, node)| *node)
     }
 
-    pub(super) fn place(&mut self, pod: &Arc<PodInfo>, node: NodeIndex) {
+    pub(crate) fn place(&mut self, pod: &Arc<PodInfo>, node: NodeIndex) {
         self.lift(pod);
         self.overlay.added.push((pod.clone(), node));
     }

@@ -166,7 +166,9 @@ impl User {
         let mut member = database.members[ordinal].clone();
         let fits =
             |node: &usize| world.takes_pods(*node) && world.reaches(*node, database, &member);
-        let found = self.expected.into_iter().chain((0..world.nodes.len()).rev()).find(fits);
+        let others =
+            (0..world.nodes.len()).rev().filter(|node| world.spread_allows(*node, database));
+        let found = self.expected.into_iter().chain(others).find(fits);
 
         member.node = member.node.or(found);
         member.volume = member.volume.or(member.node);

@@ -170,6 +170,15 @@ impl World {
         }
     }
 
+    /// A hard spread constraint allows only the zones with the fewest members.
+    pub fn spread_allows(&self, node: usize, database: &Database) -> bool {
+        let placed = database.members.iter().filter(|member| !member.is_terminating);
+        let zones = placed.filter_map(|member| member.node).map(|node| self.nodes[node].zone);
+        let count = |node: &Node| zones.clone().filter(|zone| *zone == node.zone).count();
+        let fewest = self.nodes.iter().filter(|node| !node.is_deleted).map(count).min();
+        !database.has_hard_spread || Some(count(&self.nodes[node])) == fewest
+    }
+
     pub fn is_up(&self, member: &Member) -> bool {
         member.node.is_some_and(|node| !self.nodes[node].is_dead)
             && !(member.is_crashing || member.is_starting || member.is_empty)
