@@ -255,6 +255,7 @@ impl<'s> Separation<'s, '_> {
         for group in replay.groups(&progress.view(replay.view), &member.pod) {
             if let Some(member) = group.pods.members.get(&member.pod.uid) {
                 nodes.difference_with(&group.full_for(&replay.domains, member));
+                nodes.difference_with(&self.worse_nodes(&group, member));
             }
         }
 
@@ -264,6 +265,26 @@ impl<'s> Separation<'s, '_> {
             level.and_then(|level| Some((level, level.domain(member.node)?)))
         {
             level.column.nodes(domain).iter().for_each(|node| nodes.remove(*node));
+        }
+        nodes
+    }
+
+    /// Where no placement is safe at a level, a move still must not crowd one more domain of it.
+    fn worse_nodes(&self, group: &GroupStanding<'_>, member: &Member) -> NodeSet {
+        let tolerance = group.units.tolerance;
+        let mut nodes = NodeSet::default();
+
+        for standing in group.spread_levels().filter(|level| !level.quota.feasible) {
+            let Some(level) = self.replay.domains.level(&standing.key) else { continue };
+            let own = level.domain(member.node).and_then(|domain| standing.members_in(domain));
+            if own.is_some_and(|own| own.members == tolerance + 1) {
+                continue;
+            }
+            let full = standing
+                .members
+                .iter()
+                .filter(|there| there.members == tolerance && Some(*there) != own);
+            full.for_each(|there| level.column.add_nodes(there.domain, &mut nodes));
         }
         nodes
     }
