@@ -97,14 +97,12 @@ impl Overview<'_> {
             _ => false,
         };
         let is_own =
-            |step: &Step| step.commands.iter().all(|command| command.own_arguments().is_some());
+            |step: &Step| step.commands.iter().any(|command| command.own_arguments().is_some());
         let help = match &finding.group {
             Some(group) if !remedy.steps.iter().all(is_short) => {
                 format!("  {}\n", self.invocation.line(&Command::quorate("fix").operand(group)))
             }
-            _ if matches!(&remedy.steps[..], [only] if only.action == Action::Inspect && is_own(only)) => {
-                steps.commands(&remedy.steps)
-            }
+            _ if remedy.steps.iter().all(is_own) => steps.commands(&remedy.steps),
             _ => steps.remedy(&remedy.steps),
         };
         text + &help

@@ -202,7 +202,7 @@ fn check_degraded(cluster: &Cluster) {
         for part in [
             "which has 2 of its 4 members (it can lose 1 of 4 members)",
             "no placement helps with 3 zones; to repair it: add nodes in 1 more zone",
-            "or run 3 or 5 members",
+            "or run 5 members",
         ] {
             assert!(note.contains(part), "{note}");
         }
