@@ -1,11 +1,11 @@
-# The manifest for krew, the plugin manager of kubectl. `.ci/krew` fills in TAG, URL and the checksums.
+# The manifest for krew, the plugin manager of kubectl. `.ci/krew` fills in TAG, URL, HOMEPAGE and the checksums.
 apiVersion: krew.googlecontainertools.github.com/v1alpha2
 kind: Plugin
 metadata:
   name: quorate
 spec:
   version: TAG
-  homepage: https://github.com/quorate/quorate
+  homepage: HOMEPAGE
   shortDescription: Find databases that one failure would stop
   description: |
     Quorate shows which databases would stop if a single host, rack or zone failed, and what to change.

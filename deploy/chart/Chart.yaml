@@ -5,6 +5,4 @@ type: application
 # Chart and program have the same version.
 version: 0.1.0
 appVersion: 0.1.0
-home: https://github.com/quorate/quorate
-sources: [https://github.com/quorate/quorate]
 keywords: [scheduler, database, quorum]

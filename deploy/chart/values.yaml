@@ -98,6 +98,8 @@ monitoring:
   serviceMonitor: false
   # A PrometheusRule with alerts. Each alert has a page in docs/runbooks/.
   alerts: false
+  # The URL at which you publish docs/runbooks/. By default, alerts name the path in the source code.
+  runbookBaseUrl: ""
   # A ConfigMap with the dashboard, for the sidecar of Grafana.
   dashboard: false
   # More labels for these objects. Prometheus may select only objects with a certain label, such as

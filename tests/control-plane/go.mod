@@ -1,4 +1,4 @@
-module github.com/quorate/quorate/tests/control-plane
+module quorate/tests/control-plane
 
 go 1.26.0
 

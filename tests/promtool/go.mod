@@ -1,4 +1,4 @@
-module github.com/quorate/quorate/tests/promtool
+module quorate/tests/promtool
 
 go 1.26.7
 

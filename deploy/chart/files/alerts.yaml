@@ -1,5 +1,6 @@
 # Alerts for Prometheus. The chart puts them into a PrometheusRule. Without the Prometheus Operator,
-# load this file as `rule_files`.
+# load this file as `rule_files`. The chart replaces the folder of the runbooks with
+# `monitoring.runbookBaseUrl`.
 groups:
   - name: quorate
     rules:
@@ -9,64 +10,64 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: No replica of Quorate schedules pods.
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateNotScheduling.md
+          runbook_url: docs/runbooks/QuorateNotScheduling.md
       - alert: QuorateViewTooOld
         expr: min by (kind) (quorate_watch_staleness_seconds{kind=~"pods|nodes"}) > 90
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: Quorate has had no news about {{ $labels.kind }} for 90 s, so it schedules nothing.
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateViewTooOld.md
+          runbook_url: docs/runbooks/QuorateViewTooOld.md
       - alert: QuorateDatabaseAtRisk
         expr: max by (level) (quorate_groups_hanging_on_one_domain{level=~"kubernetes.io/hostname|topology.kubernetes.io/zone"}) > 0
         for: 30m
         labels: { severity: warning }
         annotations:
           summary: '{{ $value }} databases would stop if one domain of {{ $labels.level }} failed.'
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDatabaseAtRisk.md
+          runbook_url: docs/runbooks/QuorateDatabaseAtRisk.md
       - alert: QuorateBindingsUnanswered
         expr: max(quorate_bindings_in_doubt) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: The API server has not answered {{ $value }} bindings.
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateBindingsUnanswered.md
+          runbook_url: docs/runbooks/QuorateBindingsUnanswered.md
       - alert: QuorateForbidden
         expr: sum by (call) (increase(quorate_calls_total{outcome="forbidden"}[15m])) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: The API server rejects calls of Quorate ({{ $labels.call }}).
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateForbidden.md
+          runbook_url: docs/runbooks/QuorateForbidden.md
       - alert: QuoratePodsHeld
         expr: max(scheduler_pending_pods{queue="held"}) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: '{{ $value }} pods wait because earlier bindings of their namespaces have no answer.'
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuoratePodsHeld.md
+          runbook_url: docs/runbooks/QuoratePodsHeld.md
       - alert: QuoratePodsRejected
         expr: sum by (reason) (increase(quorate_kubelet_rejections_total[30m])) > 3
         labels: { severity: warning }
         annotations:
           summary: Kubelets reject pods that Quorate has placed ({{ $labels.reason }}).
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuoratePodsRejected.md
+          runbook_url: docs/runbooks/QuoratePodsRejected.md
       - alert: QuorateOtherScheduler
         expr: sum(increase(quorate_bind_conflicts_total[30m])) > 0
         labels: { severity: warning }
         annotations:
           summary: Another scheduler binds pods that name Quorate.
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateOtherScheduler.md
+          runbook_url: docs/runbooks/QuorateOtherScheduler.md
       # A metric with labels starts at its first value, which `increase` does not see.
       - alert: QuorateObjectUnreadable
         expr: max by (kind) (quorate_watch_unreadable_total) > 0
         labels: { severity: warning }
         annotations:
           summary: Quorate ignores objects that it cannot decode ({{ $labels.kind }}).
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateObjectUnreadable.md
+          runbook_url: docs/runbooks/QuorateObjectUnreadable.md
       - alert: QuorateBug
         expr: max by (plugin) (quorate_plugin_misbehaviour_total) > 0 or max by (kind) (quorate_cache_differences_total) > 0
         labels: { severity: warning }
         annotations:
           summary: Quorate has found a mistake of its own and continues without it.
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateBug.md
+          runbook_url: docs/runbooks/QuorateBug.md

@@ -54,7 +54,14 @@ metadata:
     {{- end }}
 spec:
   {{- $lease := printf "name=%q" (include "quorate.lease" .) }}
-  {{- .Files.Get "files/alerts.yaml" | replace "name=\"quorate\"" $lease | nindent 2 }}
+  {{- $file := .Files.Get "files/alerts.yaml" | replace "name=\"quorate\"" $lease | fromYaml }}
+  {{- $base := .Values.monitoring.runbookBaseUrl | default "docs/runbooks" | trimSuffix "/" }}
+  {{- range $file.groups }}
+  {{- range .rules }}
+  {{- $_ := set .annotations "runbook_url" (printf "%s/%s" $base (base .annotations.runbook_url)) }}
+  {{- end }}
+  {{- end }}
+  {{- toYaml $file | nindent 2 }}
 {{- end }}
 {{- if .Values.monitoring.dashboard }}
 ---

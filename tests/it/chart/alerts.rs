@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::objects;
 
-const RUNBOOKS: &str = "https://github.com/quorate/quorate/blob/main/docs/runbooks/";
+const RUNBOOKS: &str = "docs/runbooks/";
 
 fn path(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(name)
@@ -68,4 +68,23 @@ fn the_alerts_watch_the_lease_of_the_release() {
     assert_eq!(rule["metadata"]["labels"]["release"], "prometheus");
     let first = &rule["spec"]["groups"][0]["rules"][0];
     assert!(first["expr"].as_str().unwrap().contains("{name=\"second\"}"), "{first}");
+}
+
+#[test]
+fn the_links_to_runbooks_start_with_the_base_url() {
+    let check = |base: &str, expected: &str| {
+        let monitoring = format!(r#"monitoring={{"alerts": true, "runbookBaseUrl": "{base}"}}"#);
+        let objects = objects(&["image.repository=\"quorate\"", &monitoring]);
+        let rule = objects.iter().find(|object| object["kind"] == "PrometheusRule").unwrap();
+
+        let mut wanted = alerts();
+        for alert in &mut wanted {
+            let link = format!("{expected}{}.md", alert["alert"].as_str().unwrap());
+            alert["annotations"]["runbook_url"] = link.into();
+        }
+        assert_eq!(rule["spec"]["groups"][0]["rules"], Value::from(wanted));
+    };
+    check("", RUNBOOKS);
+    check("https://wiki.example/quorate", "https://wiki.example/quorate/");
+    check("https://wiki.example/quorate/", "https://wiki.example/quorate/");
 }

@@ -16,22 +16,27 @@ fn the_manifest_has_the_checksums_of_the_archives() {
     }
     let run = |tag: &str| {
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join(".ci/krew");
-        Command::new(script).args([tag, "https://example.com/x"]).arg(&folder).output().unwrap()
+        Command::new(script)
+            .args([tag, "https://example.com/x/releases/1"])
+            .arg(&folder)
+            .output()
+            .unwrap()
     };
     let manifest = String::from_utf8(run("v1.2.3").stdout).unwrap();
     let manifest: Value = serde_saphyr::from_str(&manifest).unwrap();
     assert_eq!(manifest["spec"]["version"], "v1.2.3");
+    assert_eq!(manifest["spec"]["homepage"], "https://example.com/x");
     let platforms = manifest["spec"]["platforms"].as_array().unwrap();
     let sources = platforms.iter().map(|one| json!([one["uri"], one["sha256"]]));
     assert_eq!(
         sources.collect::<Vec<_>>(),
         [
             json!([
-                "https://example.com/x/quorate-v1.2.3-linux-amd64.tar.gz",
+                "https://example.com/x/releases/1/quorate-v1.2.3-linux-amd64.tar.gz",
                 "ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb",
             ]),
             json!([
-                "https://example.com/x/quorate-v1.2.3-linux-arm64.tar.gz",
+                "https://example.com/x/releases/1/quorate-v1.2.3-linux-arm64.tar.gz",
                 "3e23e8160039594a33894f6564e1b1348bbd7a0088d42c4acb73eeaed59c009d",
             ]),
         ]
