@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::{Output, print, print_json};
 use crate::config::resolve;
-use crate::plugins::registry;
+use crate::framework::Registry;
 use crate::sim::core_bench::{CoreBench, Measured};
 use crate::sim::shapes::PodShape;
 
@@ -78,9 +78,8 @@ struct BenchReport {
     decisions_hash: String,
 }
 
-pub fn run(args: &BenchArgs) -> anyhow::Result<ExitCode> {
+pub fn run(args: &BenchArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let What::Core(args) = &args.what;
-    let registry = registry();
     let configuration = resolve(&Default::default(), &registry.catalog())?;
     let measured = Measured {
         shape: args.shape.into(),
@@ -88,7 +87,7 @@ pub fn run(args: &BenchArgs) -> anyhow::Result<ExitCode> {
         placed: args.placed as usize,
         pods: args.pods as usize,
     };
-    let measurement = CoreBench::new(&measured, &configuration, &registry, args.seed)?.run();
+    let measurement = CoreBench::new(&measured, &configuration, registry, args.seed)?.run();
     let seconds = measurement.took.as_secs_f64();
     let report = BenchReport {
         schema: SCHEMA,

@@ -14,7 +14,6 @@ use super::{Output, print, print_json};
 use crate::config::{self, EffectiveConfiguration, EffectiveElection, EffectiveProfile, load};
 use crate::framework::{Framework, Registry};
 use crate::model::Str;
-use crate::plugins::registry;
 
 /// The schema of the output (`docs/config.md`).
 const SCHEMA: &str = "quorate.dev/check-config/v1";
@@ -74,10 +73,10 @@ struct ScoreReport<'a> {
     weight: i64,
 }
 
-pub fn run(args: &CheckConfigArgs) -> anyhow::Result<ExitCode> {
+pub fn run(args: &CheckConfigArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let file = args.file.display().to_string();
     let text = File::open(&args.file).and_then(config::read).with_context(|| file.clone())?;
-    let config = check(&text, &registry()).context(file)?;
+    let config = check(&text, registry).context(file)?;
     let report = ConfigReport::of(&config);
     match args.output {
         Output::Json => print_json(&report)?,
@@ -149,6 +148,7 @@ impl<'a> ProfileReport<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::plugins::registry;
 
     const FILE: &str = "apiVersion: quorate.dev/v1alpha1\nkind: SchedulerConfiguration\n";
 

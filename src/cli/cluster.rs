@@ -8,6 +8,7 @@ use std::path::PathBuf;
 use anyhow::Context;
 use anyhow::bail;
 
+use super::demo;
 use super::terminal::invocation;
 #[cfg(feature = "kubernetes")]
 use crate::api::Kind;
@@ -36,14 +37,17 @@ pub struct ClusterArgs {
     /// gzip. By default, the command reads the running cluster. It never writes to it.
     #[arg(long, value_name = "FILE|FOLDER")]
     snapshot: Option<PathBuf>,
+    /// Read the built-in demo cluster.
+    #[arg(long, conflicts_with = "snapshot")]
+    demo: bool,
     /// The kubeconfig file. By default the one in KUBECONFIG, or else ~/.kube/config, or else the
     /// ServiceAccount of the pod.
     #[cfg(feature = "kubernetes")]
-    #[arg(long, conflicts_with = "snapshot", value_name = "FILE")]
+    #[arg(long, conflicts_with_all = ["snapshot", "demo"], value_name = "FILE")]
     kubeconfig: Option<PathBuf>,
     /// The context of the kubeconfig. By default its current one.
     #[cfg(feature = "kubernetes")]
-    #[arg(long, conflicts_with = "snapshot", value_name = "NAME")]
+    #[arg(long, conflicts_with_all = ["snapshot", "demo"], value_name = "NAME")]
     context: Option<String>,
 }
 
@@ -131,6 +135,10 @@ impl ScopeArgs {
 impl ClusterArgs {
     /// The flags that select the same cluster again.
     pub fn flags(&self) -> Vec<String> {
+        if self.demo {
+            return vec!["--demo".to_owned()];
+        }
+
         let dump = self.snapshot.iter().flat_map(|dump| flag("--snapshot", dump.display()));
         #[cfg(feature = "kubernetes")]
         let dump = dump
@@ -141,11 +149,14 @@ impl ClusterArgs {
 
     #[cfg(feature = "kubernetes")]
     pub fn is_dump(&self) -> bool {
-        self.snapshot.is_some()
+        self.demo || self.snapshot.is_some()
     }
 
     /// Where the cluster comes from, in a few words.
     pub fn source(&self) -> String {
+        if self.demo {
+            return "the demo".to_owned();
+        }
         if let Some(dump) = &self.snapshot {
             return dump.display().to_string();
         }
@@ -157,15 +168,12 @@ impl ClusterArgs {
     }
 
     pub fn read(&self) -> anyhow::Result<Cluster> {
-        if let Some(dump) = &self.snapshot {
-            return Ok(Cluster {
-                objects: read_snapshot(dump)?,
-                has_budgets: true,
-                has_volumes: true,
-                forbidden: Vec::new(),
-            });
-        }
-        self.list()
+        let objects = match &self.snapshot {
+            Some(dump) => read_snapshot(dump)?,
+            None if self.demo => demo::cluster()?,
+            None => return self.list(),
+        };
+        Ok(Cluster { objects, has_budgets: true, has_volumes: true, forbidden: Vec::new() })
     }
 
     /// Also reads the events that show why controllers cannot create pods.

@@ -18,13 +18,13 @@ use crate::plugins::registry;
 #[group(skip)]
 pub struct FaultsArgs {
     /// Simulate faults: `all`, `none`, or a list of names.
-    #[arg(long, group = "input", requires = "seeds", value_name = "LIST")]
+    #[arg(long, hide = true, group = "input", requires = "seeds", value_name = "LIST")]
     pub faults: Option<FaultSet>,
     /// The seeds for --faults, such as 0..2000, which does not include 2000.
-    #[arg(long, requires = "faults", value_name = "A..B")]
+    #[arg(long, hide = true, requires = "faults", value_name = "A..B")]
     seeds: Option<SeedRange>,
     /// Plant a bug, or `all` of them one after the other. Needs the cargo feature `planted`.
-    #[arg(long, requires = "faults", value_name = "BUG|all")]
+    #[arg(long, hide = true, requires = "faults", value_name = "BUG|all")]
     plant: Option<String>,
 }
 

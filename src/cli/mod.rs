@@ -8,6 +8,7 @@ mod cluster;
 mod completion;
 mod conformance;
 mod crds;
+mod demo;
 mod faults;
 mod fix;
 #[cfg(feature = "kubernetes")]
@@ -16,6 +17,7 @@ mod https;
 mod leader;
 mod plan;
 mod presets;
+mod program;
 mod quorums;
 mod replay;
 #[cfg(feature = "kubernetes")]
@@ -26,12 +28,15 @@ mod terminal;
 mod what_if;
 mod why;
 
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::process::ExitCode;
 
 use clap::{Arg, ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum};
 use comfy_table::Table;
 
+pub use self::program::main;
+use crate::framework::Registry;
 use crate::report::table;
 
 /// Exit code if the command found a problem or a difference.
@@ -39,10 +44,10 @@ pub const FOUND: u8 = 1;
 /// Exit code for invalid input.
 pub const BAD_INPUT: u8 = 2;
 
-/// Shows which databases a single failure would stop, and schedules their pods so that none does.
+/// A Kubernetes scheduler that places databases so that no single failure stops them.
 ///
 /// Without a command, it shows the map of your databases and the worst findings. It changes nothing
-/// in the cluster.
+/// in the cluster. To try it without a cluster, add --demo.
 #[derive(Debug, Parser)]
 #[command(name = "quorate", version, max_term_width = 80)]
 pub struct Cli {
@@ -82,8 +87,10 @@ enum Command {
     /// Repeats the decisions of a recording, and reports the first difference.
     Replay(replay::ReplayArgs),
     /// Compares the decisions of Quorate with recorded decisions of kube-scheduler.
+    #[command(hide = true)]
     Conformance(conformance::ConformanceArgs),
     /// Measures how many pods per second the scheduling code places.
+    #[command(hide = true)]
     Bench(bench::BenchArgs),
     /// Prints the completion script for a shell.
     Completion(completion::CompletionArgs),
@@ -122,25 +129,36 @@ impl Cli {
         cli.unwrap_or_else(|error| error.exit())
     }
 
+    /// Runs the command with the built-in plugins.
     pub fn run(self) -> anyhow::Result<ExitCode> {
+        self.run_with(&crate::plugins::registry())
+    }
+
+    /// Commands that only apply the rules of kube-scheduler do not use the registry.
+    fn run_with(self, registry: &Registry) -> anyhow::Result<ExitCode> {
+        let mut names = BTreeSet::new();
+        if let Some(plugin) = registry.iter().find(|plugin| !names.insert(plugin.name)) {
+            anyhow::bail!("two plugins have the name {}", plugin.name);
+        }
+
         match self.command.unwrap_or(Command::Audit(self.audit)) {
             Command::Audit(args) => audit::run(&args),
             Command::Check(args) => check::run(&args),
-            Command::CheckConfig(args) => check_config::run(&args),
-            Command::Bench(args) => bench::run(&args),
+            Command::CheckConfig(args) => check_config::run(&args, registry),
+            Command::Bench(args) => bench::run(&args, registry),
             Command::Completion(args) => completion::run(&args),
             Command::Conformance(args) => conformance::run(&args),
             Command::Crds => crds::run(),
             Command::Fix(args) => fix::run(&args),
             Command::Presets(args) => presets::run(&args),
             Command::Man => completion::man(),
-            Command::Plan(args) => plan::run(&args),
-            Command::Replay(args) => replay::run(&args),
+            Command::Plan(args) => plan::run(&args, registry),
+            Command::Replay(args) => replay::run(&args, registry),
             #[cfg(feature = "kubernetes")]
-            Command::Run(args) => run::run(args),
-            Command::Simulate(args) => simulate::run(&args),
+            Command::Run(args) => run::run(args, registry),
+            Command::Simulate(args) => simulate::run(&args, registry),
             Command::WhatIf(args) => what_if::run(&args),
-            Command::Why(args) => why::run(&args),
+            Command::Why(args) => why::run(&args, registry),
         }
     }
 }
@@ -207,6 +225,15 @@ fn new_table(header: &[&str], numbers: std::ops::Range<usize>) -> Table {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn two_plugins_with_one_name_are_refused() {
+        let registry = crate::plugins::registry();
+        let twice = registry.clone().with(*registry.find("NodePorts").unwrap());
+
+        let error = Cli::parse_from(["quorate", "crds"]).run_with(&twice).unwrap_err();
+        assert_eq!(error.to_string(), "two plugins have the name NodePorts");
+    }
 
     #[test]
     fn flags_can_stand_before_the_subcommand() {

@@ -9,11 +9,10 @@ use super::cluster::{Cluster, ScopeArgs, snapshot};
 use super::terminal::screen;
 use super::{FOUND, PageOutput, print, print_json};
 use crate::analysis::plan::{PlanQuestion, Schedulers, plan};
-use crate::framework::Framework;
+use crate::framework::{Framework, Registry};
 use crate::groups::built_in;
 use crate::placement::map::Map;
 use crate::placement::{FailureDomains, MapHealth};
-use crate::plugins::registry;
 use crate::report::PlanText;
 use crate::report::page::{HtmlPage, Placement};
 use crate::scheduler::topology;
@@ -31,7 +30,7 @@ pub struct PlanArgs {
     output: PageOutput,
 }
 
-pub fn run(args: &PlanArgs) -> anyhow::Result<ExitCode> {
+pub fn run(args: &PlanArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let Cluster { objects, forbidden, .. } = args.scope.read()?;
     let presets = built_in()?;
     let mut today = snapshot(&objects, &presets)?;
@@ -39,15 +38,14 @@ pub fn run(args: &PlanArgs) -> anyhow::Result<ExitCode> {
     today.forbidden.clone_from(&forbidden);
     copy.forbidden = forbidden;
     let view = today.view();
-    let registry = registry();
-    let mut settings = PlacerSettings::read(args.config.as_deref(), &registry)?;
+    let mut settings = PlacerSettings::read(args.config.as_deref(), registry)?;
     if let Some(file) = &args.scope.infrastructure {
         settings.declare(file, &view)?;
     }
     let configuration = settings.as_written()?;
     let profiles = configuration.profiles.iter();
     let quorate: Result<Vec<_>, _> =
-        profiles.map(|profile| Framework::new(profile, &registry)).collect();
+        profiles.map(|profile| Framework::new(profile, registry)).collect();
     let parity = settings.with(Placer::Parity)?;
     let parity = parity.profiles.first().context("there is no profile")?;
     let topology = topology(&configuration)?;
@@ -55,7 +53,7 @@ pub fn run(args: &PlanArgs) -> anyhow::Result<ExitCode> {
     let question = PlanQuestion {
         view: &view,
         schedulers: Schedulers {
-            kube_scheduler: &Framework::new(parity, &registry)?,
+            kube_scheduler: &Framework::new(parity, registry)?,
             quorate: &quorate?,
         },
         topology: &topology,

@@ -9,7 +9,7 @@ use anyhow::Context;
 use serde::Serialize;
 
 use super::{FOUND, Output, print, print_json};
-use crate::plugins::registry;
+use crate::framework::Registry;
 use crate::scheduler::recording::{self, Reader, Replay};
 
 /// The schema of the output (`docs/replay.md`).
@@ -34,9 +34,9 @@ struct ReplayReport {
     replay: Replay,
 }
 
-pub fn run(args: &ReplayArgs) -> anyhow::Result<ExitCode> {
+pub fn run(args: &ReplayArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let file = args.file.display().to_string();
-    let report = replay(args).context(file)?;
+    let report = replay(args, registry).context(file)?;
     match args.output {
         Output::Json => print_json(&report)?,
         Output::Text => print(&report.text())?,
@@ -47,12 +47,11 @@ pub fn run(args: &ReplayArgs) -> anyhow::Result<ExitCode> {
     })
 }
 
-fn replay(args: &ReplayArgs) -> anyhow::Result<ReplayReport> {
+fn replay(args: &ReplayArgs, registry: &Registry) -> anyhow::Result<ReplayReport> {
     let input = BufReader::new(File::open(&args.file)?);
     let (header, reader) = Reader::open(input)?;
-    let registry = registry();
-    let configuration = header.configuration(&registry).context("config")?;
-    let mut scheduler = header.scheduler(&configuration, &registry)?;
+    let configuration = header.configuration(registry).context("config")?;
+    let mut scheduler = header.scheduler(&configuration, registry)?;
     Ok(ReplayReport {
         schema: SCHEMA,
         recorded_by: header.version,

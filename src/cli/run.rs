@@ -16,7 +16,6 @@ use crate::config::{
 use crate::framework::Registry;
 use crate::kubernetes::{self, DaemonError, Options, RecordingOptions};
 use crate::model::{CollectSorted, Str};
-use crate::plugins::registry;
 use crate::scheduler::recording::RecordingHeader;
 use crate::scheduler::topology;
 use crate::telemetry::{self, LogFormat};
@@ -67,19 +66,18 @@ pub struct RunArgs {
     leader: LeaderFlags,
 }
 
-pub fn run(args: RunArgs) -> anyhow::Result<ExitCode> {
+pub fn run(args: RunArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     telemetry::start(args.log_format, args.log_level.as_deref()).context("--log-level")?;
     let file = args.config.as_ref().map(|path| path.display().to_string());
     let text = args.config.map(|file| File::open(file).and_then(config::read)).transpose();
     let name = file.clone().unwrap_or_default();
     let text = text.with_context(|| name.clone())?;
     let header = RecordingHeader::new(env!("CARGO_PKG_VERSION"), args.seed, text);
-    let registry = registry();
-    let mut configuration = configuration(&header, args.leader, &registry).context(name)?;
+    let mut configuration = configuration(&header, args.leader, registry).context(name)?;
     if let Some(names) = &args.shadow {
         take_names(&mut configuration, names);
     }
-    let scheduler = header.scheduler(&configuration, &registry)?;
+    let scheduler = header.scheduler(&configuration, registry)?;
     announce(&configuration);
 
     let https = args.https.read();

@@ -10,9 +10,9 @@ use comfy_table::Table;
 use indicatif::{ProgressBar, ProgressStyle};
 
 use super::terminal::screen;
-use super::{FOUND, Output, PageOutput, faults, new_table, print, print_json, quorums};
+use super::{FOUND, Output, PageOutput, demo, faults, new_table, print, print_json, quorums};
+use crate::framework::Registry;
 use crate::model::plain;
-use crate::plugins::registry;
 use crate::report::Tone;
 use crate::report::page::{HtmlPage, Placement};
 use crate::sim::placer::Placer;
@@ -24,15 +24,18 @@ use crate::steps::printable;
 const PENDING_SHOWN_MAX: usize = 10;
 
 #[derive(Debug, clap::Args)]
-#[command(group = clap::ArgGroup::new("input").required(true))]
+#[command(group = clap::ArgGroup::new("input"))]
 pub struct SimulateArgs {
     /// The folder of an experiment, such as simulations/quickstart.
-    #[arg(group = "input", value_name = "FOLDER")]
+    #[arg(group = "input", conflicts_with_all = ["config", "seed"], value_name = "FOLDER")]
     experiment: Option<PathBuf>,
     /// The dump of a cluster: a file or a folder with Kubernetes objects. All its pending pods are
     /// scheduled, whatever their schedulerName.
     #[arg(long, group = "input", value_name = "FILE|FOLDER")]
     snapshot: Option<PathBuf>,
+    /// Run a built-in experiment: Quorate and kube-scheduler place five databases in three racks.
+    #[arg(long, group = "input", conflicts_with_all = ["config", "seed"])]
+    demo: bool,
     /// A configuration of Quorate or of kube-scheduler, for --snapshot. Experiments have their own.
     #[arg(long, requires = "snapshot", value_name = "FILE")]
     config: Option<PathBuf>,
@@ -63,7 +66,7 @@ enum FailOn {
     Pending,
 }
 
-pub fn run(args: &SimulateArgs) -> anyhow::Result<ExitCode> {
+pub fn run(args: &SimulateArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     if args.faults.faults.is_some() {
         let output = match args.output {
             PageOutput::Text => Output::Text,
@@ -72,13 +75,13 @@ pub fn run(args: &SimulateArgs) -> anyhow::Result<ExitCode> {
         };
         return faults::run(&args.faults, output);
     }
-    let registry = registry();
     let mut simulation = match (&args.experiment, &args.snapshot) {
-        (Some(folder), _) => Simulation::of_experiment(folder, &registry)?,
+        (Some(folder), _) => Simulation::of_experiment(folder, registry)?,
         (None, Some(dump)) => {
-            Simulation::of_snapshot(dump, args.config.as_deref(), args.seed, &registry)?
+            Simulation::of_snapshot(dump, args.config.as_deref(), args.seed, registry)?
         }
-        (None, None) => bail!("expected the folder of an experiment, or --snapshot"),
+        (None, None) if args.demo => demo::experiment(registry)?,
+        (None, None) => bail!("expected the folder of an experiment, --snapshot or --demo"),
     };
     if let Some(file) = &args.infrastructure {
         simulation.declare(file)?;
@@ -89,7 +92,7 @@ pub fn run(args: &SimulateArgs) -> anyhow::Result<ExitCode> {
         simulation.compare_with(&[Placer::Parity]);
     }
     let bar = progress_bar();
-    let report = simulation.run(&registry, |run, progress| {
+    let report = simulation.run(registry, |run, progress| {
         bar.set_length(progress.pods as u64);
         bar.set_position(progress.bound as u64);
         if !bar.is_hidden() {

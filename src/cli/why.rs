@@ -21,7 +21,6 @@ use crate::offline::expand::missing_pods;
 use crate::offline::infrastructure::read_topology;
 use crate::placement::map::Map;
 use crate::placement::{FailureDomains, MapHealth};
-use crate::plugins::registry;
 use crate::report::{Detail, waiting_text};
 use crate::sim::placer::{Placer, PlacerSettings};
 use crate::snapshot::{Overlay, PodInfo, Snapshot};
@@ -48,8 +47,8 @@ pub struct WhyArgs {
 }
 
 /// The schedulers whose rules explain a pod.
-struct SchedulerProfiles {
-    registry: Registry,
+struct SchedulerProfiles<'a> {
+    registry: &'a Registry,
     quorate: EffectiveConfiguration,
     /// For pods that another scheduler places.
     kube_scheduler: EffectiveConfiguration,
@@ -74,7 +73,7 @@ struct WaitingReport {
     down: Vec<Explanation>,
 }
 
-pub fn run(args: &WhyArgs) -> anyhow::Result<ExitCode> {
+pub fn run(args: &WhyArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let Cluster { mut objects, has_volumes, forbidden, .. } = args.scope.read_with_events()?;
     forget_replaced_claims(&mut objects);
     let mut missing = missing_pods(&mut objects)?;
@@ -88,7 +87,7 @@ pub fn run(args: &WhyArgs) -> anyhow::Result<ExitCode> {
     let presets = built_in()?;
     let mut snapshot = snapshot(&objects, &presets)?;
     snapshot.forbidden = forbidden;
-    let schedulers = SchedulerProfiles::read(args, &snapshot)?;
+    let schedulers = SchedulerProfiles::read(args, &snapshot, registry)?;
     let cluster =
         ReadCluster { objects: &objects, has_volumes, snapshot: &snapshot, presets: &presets };
     let invocation = args.scope.invocation();
@@ -155,10 +154,9 @@ fn needs_help(snapshot: &Snapshot, pod: &api::Pod) -> bool {
         && (info.has_claims() || !view.memberships(&info).is_empty())
 }
 
-impl SchedulerProfiles {
-    fn read(args: &WhyArgs, snapshot: &Snapshot) -> anyhow::Result<Self> {
-        let registry = registry();
-        let mut settings = PlacerSettings::read(args.config.as_deref(), &registry)?;
+impl<'a> SchedulerProfiles<'a> {
+    fn read(args: &WhyArgs, snapshot: &Snapshot, registry: &'a Registry) -> anyhow::Result<Self> {
+        let mut settings = PlacerSettings::read(args.config.as_deref(), registry)?;
         if let Some(file) = &args.scope.infrastructure {
             settings.declare(file, &snapshot.view())?;
         }
@@ -188,7 +186,7 @@ impl SchedulerProfiles {
         let node = std::mem::take(&mut pod.spec.node_name);
         let removed = [PodInfo::of_object(&pod).uid].into();
         let report = explain(&ExplainQuestion {
-            framework: &Framework::new(profile, &self.registry)?,
+            framework: &Framework::new(profile, self.registry)?,
             profile,
             view: &cluster.snapshot.view_with(Overlay { removed, ..Overlay::default() }),
             pod: &pod,

@@ -9,9 +9,11 @@ mod tests;
 mod upstream;
 
 #[cfg(test)]
-use self::tests::{fixture, preempted};
+use self::tests::preempted;
 pub(crate) use self::upstream::REASON_NO_SPACE;
 use crate::framework::Registry;
+#[cfg(test)]
+use crate::plugin::fixture;
 
 /// All plugins. Those of kube-scheduler run first.
 pub fn registry() -> Registry {

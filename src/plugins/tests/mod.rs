@@ -1,6 +1,5 @@
 //! Tests of the table of plugins, and what the tests of all plugins share.
 
-pub mod fixture;
 pub mod preempted;
 
 use super::registry;

@@ -1,20 +1,28 @@
-//! What the tests of plugins share: a small cluster, and one plugin asked about a pod.
+//! Tests a plugin without a scheduler: builds a small cluster, and asks the plugin about a pod.
 
 use std::sync::Arc;
 
-use crate::framework::ClusterEvent;
-use crate::framework::{Hint, Prepared, Refusals, SetPlugin, Status};
+use crate::framework::{
+    ArgsError, ClusterEvent, Hint, Prepared, Refusals, Registration, SetPlugin, Status,
+};
 use crate::model::Str;
 use crate::snapshot::volumes::{ClaimInfo, ClassInfo, VolumeInfo};
 use crate::snapshot::{NodeIndex, NodeInfo, PodInfo, Snapshot};
-use crate::testing::storage::{ClaimBuilder, ClassBuilder, VolumeBuilder};
-use crate::testing::{NodeBuilder, PodBuilder};
+#[doc(inline)]
+pub use crate::testing::storage::{
+    ClaimBuilder, ClassBuilder, VolumeBuilder, claim, class, volume,
+};
+#[doc(inline)]
+pub use crate::testing::{NodeBuilder, PodBuilder, node, pod};
 
 /// What a filter says of a pod.
 #[derive(Debug, Default, PartialEq)]
 pub struct Filtered {
+    /// Whether the plugin does not apply to the pod.
     pub skipped: bool,
+    /// Why the pod fits on no node, if the plugin knows this without looking at nodes.
     pub rejected: Option<Status>,
+    /// The only nodes that can fit, if the plugin names them.
     pub narrowed: Option<Vec<String>>,
     /// The refused nodes with the reason, in the order of the nodes.
     pub refused: Vec<(String, Status)>,
@@ -26,6 +34,21 @@ pub enum Scored {
     Skipped,
     Failed(Status),
     Scores { raw: Vec<i64>, normalized: Vec<i64> },
+}
+
+impl Filtered {
+    /// The names of the refused nodes.
+    pub fn refused_nodes(&self) -> Vec<&str> {
+        self.refused.iter().map(|(node, _)| node.as_str()).collect()
+    }
+}
+
+/// Creates a plugin from its `args` in YAML, as a configuration does.
+pub fn build(plugin: &Registration, args: &str) -> Result<Arc<dyn SetPlugin>, ArgsError> {
+    let args =
+        serde_saphyr::from_str(args).map_err(|error| ArgsError::Decode(error.to_string()))?;
+    let instance = (plugin.build)(&args)?;
+    instance.set.ok_or_else(|| ArgsError::Decode(format!("{} is no SetPlugin", plugin.name)))
 }
 
 /// A cluster of these nodes and placed pods.
