@@ -45,6 +45,7 @@ pub mod process;
 pub mod queue;
 #[doc(hidden)]
 pub mod report;
+mod safety;
 #[doc(hidden)]
 pub mod scheduler;
 #[doc(hidden)]

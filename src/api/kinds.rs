@@ -9,7 +9,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use super::decode::from_json;
 use super::{
     Change, ClusterPlacementPolicy, CsiDriver, CsiNode, CsiStorageCapacity, CustomResource,
-    DaemonSet, Deployment, Event, Job, Namespace, Node, Object, ObjectMeta, PersistentVolume,
+    DaemonSet, Deployment, Event, Job, Move, Namespace, Node, Object, ObjectMeta, PersistentVolume,
     PersistentVolumeClaim, PlacementPolicy, Pod, PodDisruptionBudget, PodGroup, PriorityClass,
     ReplicaSet, ReplicationController, Service, StatefulSet, StorageClass, VolumeAttachment,
 };
@@ -53,6 +53,7 @@ macro_rules! with_kinds {
                     "PodDisruptionBudget", "policy", "v1", "poddisruptionbudgets", true;
                 PodGroup: pod_groups,
                     "PodGroup", "scheduling.k8s.io", "v1beta1", "podgroups", true;
+                Move: moves, "Move", "quorate.dev", "v1alpha1", "moves", true;
                 Pod: pods, "Pod", "", "v1", "pods", true;
             }
             listed {
@@ -294,10 +295,10 @@ impl Kind {
         self.group() == OWN_GROUP || self.is_gated()
     }
 
-    /// Whether only a feature gate of Kubernetes enables this kind. Most clusters do not have it,
-    /// and older roles do not allow to read it.
+    /// Whether this kind belongs to a feature that is off by default, in Kubernetes or in Quorate.
+    /// Most clusters do not have it, and older roles do not allow to read it.
     pub fn is_gated(self) -> bool {
-        self == Self::PodGroup
+        matches!(self, Self::PodGroup | Self::Move)
     }
 
     /// The path where the API server lists all objects of this kind.

@@ -11,6 +11,7 @@ pub mod event;
 pub mod kinds;
 pub mod limits;
 pub mod meta;
+mod moves;
 pub mod node;
 pub mod pod;
 pub mod pod_group;
@@ -33,6 +34,7 @@ pub use disruption::PodDisruptionBudget;
 pub use event::Event;
 pub use kinds::{Kind, Need, ObjectChange, Watched};
 pub use meta::{Object, ObjectMeta, OwnerReference};
+pub use moves::{DisplacedPod, Move, MovePhase, MoveSpec, MoveStatus};
 pub use node::{ContainerImage, Node, NodeCondition, NodeSpec, NodeStatus};
 pub use pod::{
     Affinity, Container, ContainerPort, ContainerStatus, DEFAULT_SCHEDULER, NodeAffinity, Pod,
@@ -42,7 +44,7 @@ pub use pod::{
 pub use pod_group::{PodGroup, PodGroupSpec};
 pub use policy::{
     ClusterPlacementPolicy, LevelRule, Mode, PlacementPolicy, PlacementPolicySpec,
-    PlacementPolicyStatus, PolicyKeys, Preemption, Primaries,
+    PlacementPolicyStatus, PolicyKeys, Preemption, Primaries, RepairPolicy,
 };
 pub use priority_class::PriorityClass;
 pub use storage::{

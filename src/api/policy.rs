@@ -76,6 +76,8 @@ pub struct PlacementPolicySpec {
     pub patience: Option<Str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub preemption: Option<Preemption>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub repair: Option<RepairPolicy>,
 }
 
 /// The labels that describe the role of a pod in its database.
@@ -151,6 +153,15 @@ pub enum Preemption {
     Protect,
     /// It may stop.
     Allow,
+}
+
+/// Whether `quorate run --repair` acts for a database.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+pub enum RepairPolicy {
+    #[default]
+    Enabled,
+    /// No pod is evicted or created for the database.
+    Disabled,
 }
 
 /// The status of a policy.

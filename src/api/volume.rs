@@ -45,6 +45,10 @@ pub struct Volume {
     pub csi: Option<Present>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub image: Option<ImageVolumeSource>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub empty_dir: Option<Present>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub host_path: Option<Present>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -75,6 +75,7 @@ mod tests {
             scatter_width: Some(1),
             patience: text(),
             preemption: Some(Preemption::Allow),
+            repair: Some(crate::api::RepairPolicy::Disabled),
         };
         serde_json::to_value(spec).unwrap()
     }

@@ -164,7 +164,7 @@ impl Checker {
             Op::MarkVictim { pod, uid, .. } | Op::DeletePod { pod, uid } => {
                 return self.check_eviction(sent.process, pod, uid, history);
             }
-            Op::GetPod { .. } | Op::Record { .. } => return,
+            Op::GetPod { .. } | Op::Record { .. } | Op::Repair(_) => return,
         };
         let uid = if uid.is_empty() { self.uid_of(sent.process, key) } else { uid };
         self.check_succession(sent.process, key, history);

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::remedy::PresetRemedy;
 use super::rule::Rule;
-use crate::api::{CustomResource, LevelRule, Preemption, Primaries};
+use crate::api::{CustomResource, LevelRule, Preemption, Primaries, RepairPolicy};
 use crate::model::{Operator, Requirement, Selector, Str};
 
 /// One kind of group, from a preset, a policy or the owners of pods.
@@ -59,6 +59,9 @@ pub struct Definition {
     /// How long a member waits for a better node that is away, before its new volume keeps it
     /// beside another member for good.
     pub patience: Duration,
+    /// Whether a policy has set `patience`. Repair prolongs only the default.
+    pub patience_is_set: bool,
+    pub repair: RepairPolicy,
     pub preemption: Preemption,
     /// What the database keeps copies of the same data apart by.
     pub copies_apart_by: CopyUnit,
@@ -120,6 +123,8 @@ impl Definition {
             scatter_width: None,
             copies_apart_by: CopyUnit::Member,
             patience: PATIENCE_DEFAULT,
+            patience_is_set: false,
+            repair: RepairPolicy::default(),
             preemption: Preemption::default(),
         }
     }

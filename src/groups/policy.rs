@@ -153,6 +153,8 @@ impl Policy {
             primaries: spec.primaries.unwrap_or(base.primaries),
             scatter_width: spec.scatter_width.or(base.scatter_width),
             patience: self.patience.unwrap_or(base.patience),
+            patience_is_set: self.patience.is_some(),
+            repair: spec.repair.unwrap_or(base.repair),
             preemption: spec.preemption.unwrap_or(base.preemption),
             ..base.clone()
         }

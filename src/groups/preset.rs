@@ -273,6 +273,8 @@ impl Preset {
             scatter_width: None,
             copies_apart_by: part.copies_apart_by,
             patience: PATIENCE_DEFAULT,
+            patience_is_set: false,
+            repair: api::RepairPolicy::default(),
             preemption: Preemption::default(),
         };
         if definition.demanded_label().is_none() {

@@ -243,6 +243,10 @@ impl Outbox {
             Op::DeletePod { pod, uid } => call("delete", requests::delete(pod, uid)),
             Op::Write { write } => call("write", requests::claim(write)),
             Op::GetPod { pod } => call("get", requests::get(pod)),
+            Op::Repair(op) => {
+                let (what, written) = requests::repair(op, jiff::Timestamp::now());
+                call(what, written)
+            }
             Op::PatchCondition { .. } | Op::Record { .. } => self.report(effect),
         }
     }

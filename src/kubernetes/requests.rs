@@ -1,5 +1,7 @@
 //! Encodes all writes as HTTP requests.
 
+mod repair;
+
 use http::{Method, Request, header};
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{Binding, ObjectReference};
@@ -8,6 +10,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{MicroTime, ObjectMeta, Time
 use serde::Serialize;
 use serde_json::json;
 
+pub(super) use self::repair::repair;
 use crate::api::policy::PolicyCondition;
 use crate::framework::Write;
 use crate::model::PodKey;

@@ -95,9 +95,11 @@ impl Shadow {
                 return;
             }
             Op::PatchCondition { .. } => (now, Outcome::Applied(None)),
-            Op::Fence { .. } | Op::GetPod { .. } | Op::MarkVictim { .. } | Op::DeletePod { .. } => {
-                (now, Outcome::NotSent)
-            }
+            Op::Fence { .. }
+            | Op::GetPod { .. }
+            | Op::MarkVictim { .. }
+            | Op::DeletePod { .. }
+            | Op::Repair(_) => (now, Outcome::NotSent),
         };
         self.answers.insert((due, id), outcome);
     }

@@ -5,6 +5,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::reasons::Reasons;
+use crate::api::{Move, MoveStatus};
 use crate::framework::Write;
 pub use crate::lease::LeaseEpoch;
 use crate::model::{Instant, PodKey, Str};
@@ -60,7 +61,50 @@ pub enum Op {
     PatchCondition { pod: PodKey, uid: Str, condition: Condition },
     /// POST an event. Best effort, no reply.
     Record { note: Note },
+    /// A call that only repair makes. It needs a role of its own.
+    Repair(RepairOp),
 }
+
+/// The operations of repair.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum RepairOp {
+    /// POST pods/NAME/eviction with the uid as precondition, and with the resourceVersion unless it
+    /// is empty. A budget refuses with 429.
+    Evict {
+        pod: PodKey,
+        uid: Str,
+        resource_version: Str,
+    },
+    /// PATCH pods/NAME/status: write the condition [`EVICTION_FENCE`] with a new `token` as its
+    /// message. The pod gets a new version, so that no earlier eviction can succeed any more.
+    FenceEviction {
+        pod: PodKey,
+        uid: Str,
+        token: Str,
+    },
+    /// POST a Move, with its status.
+    CreateMove {
+        object: Box<Move>,
+    },
+    /// PATCH the status of a Move at exactly this version.
+    UpdateMove {
+        key: PodKey,
+        resource_version: Str,
+        status: MoveStatus,
+    },
+    DeleteMove {
+        key: PodKey,
+    },
+    /// POST a pod that asks an autoscaler for a node. [`Op::DeletePod`] removes it.
+    CreatePlaceholder {
+        pod: PodKey,
+        manifest: serde_json::Value,
+    },
+}
+
+/// The type of the pod condition that [`RepairOp::FenceEviction`] writes.
+pub(crate) const EVICTION_FENCE: &str = "quorate.dev/EvictionWithdrawn";
 
 /// The condition PodScheduled=False.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -19,6 +19,7 @@ mod preemption;
 mod reasons;
 pub mod recording;
 mod rejections;
+mod repair;
 mod report;
 mod storage;
 #[cfg(test)]
@@ -35,8 +36,9 @@ pub use self::auditing::AuditResults;
 use self::auditing::Audits;
 use self::binder::{Binder, Load, OpenBinding};
 use self::cycle::{Decision, Verdict};
+pub(crate) use self::effect::EVICTION_FENCE;
 pub use self::effect::{
-    CALL_DEADLINE, Condition, Credit, Effect, EffectId, LeaseEpoch, Note, Op, Outcome,
+    CALL_DEADLINE, Condition, Credit, Effect, EffectId, LeaseEpoch, Note, Op, Outcome, RepairOp,
 };
 pub use self::event::{Audit, Change, Event, Kind, ObjectChange, Reply, Watched};
 use self::evictions::Evictions;
@@ -48,6 +50,7 @@ pub use self::reasons::{
     ANNOTATION, ANNOTATION_BYTES_MAX, GroupReasons, LevelReasons, Reasons, RunnerUp, topology,
 };
 use self::rejections::Rejections;
+pub use self::repair::{PlaceholderSettings, RepairSettings};
 pub use self::report::{Refusal, SCHEDULED};
 use crate::cache::Cache;
 use crate::config::{Base, EffectiveConfiguration};
@@ -80,6 +83,7 @@ pub struct Scheduler {
     evictions: Evictions,
     gangs: Gangs,
     patience: Patience,
+    repair: Option<RepairSettings>,
     audits: Audits,
     /// None where bindings need not say why.
     reasoning: Option<Reasoning>,
@@ -123,10 +127,18 @@ impl Scheduler {
             evictions: Evictions::default(),
             gangs: Gangs::default(),
             patience: Patience::default(),
+            repair: None,
             audits: Audits::default(),
             reasoning: None,
             decisions: Xxh3::new(),
         })
+    }
+
+    /// Turns repair on. Call it before the first event.
+    #[must_use]
+    pub fn with_repair(mut self, settings: RepairSettings) -> Self {
+        self.repair = Some(settings);
+        self
     }
 
     /// Takes in what happened.

@@ -3,17 +3,19 @@
 
 use std::collections::BTreeMap;
 
+use super::moves::MoveStore;
 use super::rules::{Ruling, key_of, rule};
 use super::volumes::Storage;
 use crate::api;
 use crate::model::PodKey;
-use crate::scheduler::{Change, Event, ObjectChange, Op, Outcome};
+use crate::scheduler::{Change, Event, ObjectChange, Op, Outcome, RepairOp};
 
 /// All pods with the version of the last write. Storage has its own versions.
 #[derive(Debug, Default)]
 pub struct ApiServer {
     pub storage: Storage,
     pods: BTreeMap<PodKey, api::Pod>,
+    moves: MoveStore,
     revision: u64,
     uids: u64,
     bound: usize,
@@ -76,6 +78,14 @@ impl ApiServer {
             };
         }
         let key = key_of(op);
+        if let (Op::Repair(op), None) = (op, key) {
+            return match self.create_or_change(op) {
+                Ok(event) => {
+                    CallResult { outcome: Outcome::Applied(None), pod: None, event: Some(event) }
+                }
+                Err(code) => refused(code),
+            };
+        }
         let mut event = None;
         match rule(op, key.and_then(|key| self.pods.get(key))) {
             Ruling::Refused(code) => return refused(code),
@@ -84,11 +94,23 @@ impl ApiServer {
             Ruling::Deleted => event = key.and_then(|key| self.delete(key)),
         }
         // The API server answers a binding with a Status, not with the pod.
-        let told = !matches!(op, Op::Bind { .. } | Op::Record { .. });
+        let told =
+            !matches!(op, Op::Bind { .. } | Op::Record { .. } | Op::Repair(RepairOp::Evict { .. }));
         let pod = key.filter(|_| told).and_then(|key| self.pods.get(key)).cloned().map(Box::new);
         self.bound += usize::from(matches!(op, Op::Bind { .. }));
         let version = pod.as_ref().map(|pod| pod.metadata.resource_version.clone());
         CallResult { outcome: Outcome::Applied(version), pod, event }
+    }
+
+    /// A call of repair that is not about an existing pod.
+    fn create_or_change(&mut self, op: &RepairOp) -> Result<Event, u16> {
+        let RepairOp::CreatePlaceholder { manifest, .. } = op else {
+            return self.moves.apply(op).map(Event::from);
+        };
+
+        let mut pod: api::Pod = api::from_value(manifest).map_err(|_| 422_u16)?;
+        pod.spec.scheduler_name = api::DEFAULT_SCHEDULER.into();
+        self.create(pod).ok_or(409)
     }
 
     fn write(&mut self, key: PodKey, mut pod: api::Pod) -> Event {

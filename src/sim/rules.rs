@@ -5,7 +5,7 @@
 
 use crate::api;
 use crate::model::{PodKey, Str};
-use crate::scheduler::{ANNOTATION, Condition, Op, Reasons};
+use crate::scheduler::{ANNOTATION, Condition, EVICTION_FENCE, Op, Reasons, RepairOp};
 use crate::snapshot::{DISRUPTION_TARGET, PREEMPTION_BY_SCHEDULER};
 
 /// What happens to the pod.
@@ -32,7 +32,8 @@ pub fn key_of(op: &Op) -> Option<&PodKey> {
         | Op::DeletePod { pod, .. }
         | Op::PatchCondition { pod, .. } => Some(pod),
         Op::Record { note } => Some(&note.pod),
-        Op::Write { .. } => None,
+        Op::Repair(RepairOp::Evict { pod, .. } | RepairOp::FenceEviction { pod, .. }) => Some(pod),
+        Op::Write { .. } | Op::Repair(_) => None,
     }
 }
 
@@ -66,7 +67,34 @@ pub fn rule(op: &Op, pod: Option<&api::Pod>) -> Ruling {
         Op::DeletePod { uid, .. } if differs(uid, &pod.metadata.uid) => Ruling::Refused(409),
         Op::DeletePod { .. } if pod.metadata.deletion_timestamp.is_some() => Ruling::Unchanged,
         Op::DeletePod { .. } => Ruling::Deleted,
+        Op::Repair(op) => repair(pod, op),
         Op::GetPod { .. } | Op::Record { .. } | Op::Write { .. } => Ruling::Unchanged,
+    }
+}
+
+/// The caller checks the budgets before an eviction.
+fn repair(pod: &api::Pod, op: &RepairOp) -> Ruling {
+    let meta = &pod.metadata;
+    match op {
+        RepairOp::Evict { uid, resource_version, .. } => {
+            if differs(uid, &meta.uid) || differs(resource_version, &meta.resource_version) {
+                Ruling::Refused(409)
+            } else if meta.deletion_timestamp.is_some() {
+                Ruling::Unchanged
+            } else {
+                Ruling::Deleted
+            }
+        }
+        RepairOp::FenceEviction { uid, token, .. } => update(pod, uid, &"".into(), |pod| {
+            pod.status.conditions.retain(|other| &*other.type_ != EVICTION_FENCE);
+            pod.status.conditions.push(api::PodCondition {
+                type_: EVICTION_FENCE.into(),
+                status: "True".into(),
+                message: token.clone(),
+                ..api::PodCondition::default()
+            });
+        }),
+        _ => Ruling::Refused(404),
     }
 }
 

@@ -311,6 +311,10 @@ spec:
                   type: string
                   description: Whether to spread primaries over hosts and failure domains (Balance), or to treat them like other members (Ignore).
                   enum: [Balance, Ignore]
+                repair:
+                  type: string
+                  description: Whether quorate run --repair may evict pods for the database (Enabled) or not (Disabled).
+                  enum: [Enabled, Disabled]
                 scatterWidth:
                   type: integer
                   format: int32

@@ -6,11 +6,6 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
-use super::blocker::Blocker;
-use super::conditions::{
-    data_is_spare, keeps_claims, members_are_up, obeys_cordons, serves_without,
-};
-use super::exposure::Exposure;
 use super::progress::Progress;
 use crate::analysis::unserved::unserved;
 use crate::api::{self, from_value, to_value};
@@ -18,6 +13,9 @@ use crate::framework::{Framework, Keep, merged};
 use crate::groups::GroupKey;
 use crate::model::{PodKey, Str};
 use crate::placement::{FailureDomains, GroupStanding, Health, Topology};
+use crate::safety::{
+    Blocker, Exposure, data_is_spare, keeps_claims, members_are_up, obeys_cordons, serves_without,
+};
 use crate::scheduler::cycle::highest;
 use crate::snapshot::{Member, NodeIndex, PodInfo, View};
 use crate::steps::{Action, Step};

@@ -12,10 +12,10 @@ use super::typed;
 use crate::api::kinds::with_kinds;
 use crate::api::{
     Change, ClusterPlacementPolicy, CsiDriver, CsiNode, CsiStorageCapacity, CustomResource,
-    DaemonSet, Deployment, Event, Job, Namespace, Node, Object, ObjectChange, PersistentVolume,
-    PersistentVolumeClaim, PlacementPolicy, Pod, PodDisruptionBudget, PodGroup, PriorityClass,
-    ReplicaSet, ReplicationController, Service, StatefulSet, StorageClass, VolumeAttachment,
-    Watched,
+    DaemonSet, Deployment, Event, Job, Move, Namespace, Node, Object, ObjectChange,
+    PersistentVolume, PersistentVolumeClaim, PlacementPolicy, Pod, PodDisruptionBudget, PodGroup,
+    PriorityClass, ReplicaSet, ReplicationController, Service, StatefulSet, StorageClass,
+    VolumeAttachment, Watched,
 };
 use crate::model::{PodKey, Str};
 

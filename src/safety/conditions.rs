@@ -12,7 +12,7 @@ use crate::snapshot::volumes::VolumeInfo;
 use crate::snapshot::{Member, NodeIndex, PodInfo, View};
 
 /// The database serves without the pod, and without those that are away already.
-pub(super) fn serves_without(
+pub(crate) fn serves_without(
     group: &GroupStanding<'_>,
     pod: &PodInfo,
     away: &BTreeSet<Str>,
@@ -63,7 +63,7 @@ pub(crate) fn members_are_up(
 }
 
 /// A claim that is being deleted goes as soon as its pod does, and its volume with it.
-pub(super) fn keeps_claims(view: &View<'_>, pod: &PodInfo) -> Result<(), Blocker> {
+pub(crate) fn keeps_claims(view: &View<'_>, pod: &PodInfo) -> Result<(), Blocker> {
     match view.volumes().shown().claims_of(pod).flatten().find(|claim| claim.terminating) {
         Some(claim) => Err(Blocker::ClaimDeleted(claim.key.name.clone())),
         None => Ok(()),

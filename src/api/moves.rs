@@ -1,0 +1,91 @@
+//! `Move` of the group quorate.dev: the record of one repair.
+
+use serde::{Deserialize, Serialize};
+
+use super::meta::{ObjectMeta, str_is_empty};
+use crate::model::{PodKey, Str, null_as_default};
+
+/// One member that repair brings to a node. Only Quorate writes these objects.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "camelCase", default)]
+#[non_exhaustive]
+pub struct Move {
+    #[serde(deserialize_with = "null_as_default")]
+    pub metadata: ObjectMeta,
+    #[serde(deserialize_with = "null_as_default")]
+    pub spec: MoveSpec,
+    #[serde(deserialize_with = "null_as_default")]
+    pub status: MoveStatus,
+}
+
+/// What is to happen. It does not change after the move is created.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "camelCase", default)]
+#[non_exhaustive]
+pub struct MoveSpec {
+    /// The name of the database, in the namespace of the move.
+    pub database: Str,
+    /// The name of the member's pod.
+    pub pod: Str,
+    pub pod_uid: Str,
+    /// The node that the member leaves; empty if the member is pending.
+    #[serde(skip_serializing_if = "str_is_empty")]
+    pub from: Str,
+    pub to: Str,
+    /// The stateless pods that leave the target first.
+    #[serde(deserialize_with = "null_as_default", skip_serializing_if = "Vec::is_empty")]
+    pub displaced: Vec<DisplacedPod>,
+}
+
+/// A stateless pod that makes room for a member.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "camelCase", default)]
+#[non_exhaustive]
+pub struct DisplacedPod {
+    pub namespace: Str,
+    pub name: Str,
+    pub uid: Str,
+}
+
+/// How far a move has come.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "camelCase", default)]
+#[non_exhaustive]
+pub struct MoveStatus {
+    pub phase: MovePhase,
+    /// The reason for the phase.
+    pub message: Str,
+}
+
+/// The phases of a move, in their order. Each is stored before its step is taken.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize)]
+#[non_exhaustive]
+pub enum MovePhase {
+    /// The move would help, but Quorate leaves it to a person.
+    #[default]
+    Proposed,
+    /// Stateless pods leave the target.
+    MakingRoom,
+    /// The eviction of the member may have been sent.
+    Evicting,
+    /// The member has left, and is not ready again yet.
+    Returning,
+    Succeeded,
+    /// The move ended before the member left.
+    Cancelled,
+    /// The member left, but did not return in time or to a better place.
+    Failed,
+}
+
+impl Move {
+    /// The name of the member's pod.
+    pub(crate) fn pod(&self) -> PodKey {
+        PodKey::new(self.metadata.namespace.clone(), self.spec.pod.clone())
+    }
+}
+
+impl MovePhase {
+    pub(crate) fn is_active(self) -> bool {
+        matches!(self, Self::MakingRoom | Self::Evicting | Self::Returning)
+    }
+}

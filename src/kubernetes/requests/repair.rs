@@ -1,0 +1,80 @@
+//! Encodes the calls of repair as HTTP requests.
+
+use http::Method;
+use jiff::Timestamp;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use serde_json::json;
+
+use super::{JSON, MERGE_PATCH, STRATEGIC_MERGE_PATCH, Written, pod_path, segments, write};
+use crate::model::PodKey;
+use crate::scheduler::{EVICTION_FENCE, RepairOp};
+use crate::steps::url_segment;
+
+/// The name of the call in metrics, and its request.
+pub(in crate::kubernetes) fn repair(op: &RepairOp, now: Timestamp) -> (&'static str, Written) {
+    match op {
+        RepairOp::Evict { pod, uid, resource_version } => {
+            ("evict", evict(pod, uid, resource_version))
+        }
+        RepairOp::FenceEviction { pod, uid, token } => {
+            ("fence_eviction", fence_eviction(pod, uid, token, now))
+        }
+        RepairOp::CreateMove { object } => {
+            let body = json!({
+                "apiVersion": "quorate.dev/v1alpha1", "kind": "Move",
+                "metadata": object.metadata, "spec": object.spec, "status": object.status,
+            });
+            (
+                "write_move",
+                write(Method::POST, &moves_path(&object.metadata.namespace), JSON, &body),
+            )
+        }
+        RepairOp::UpdateMove { key, resource_version, status } => {
+            let patch =
+                json!({"metadata": {"resourceVersion": resource_version}, "status": status});
+            ("write_move", write(Method::PATCH, &move_path(key), MERGE_PATCH, &patch))
+        }
+        RepairOp::DeleteMove { key } => {
+            let options = json!({"apiVersion": "v1", "kind": "DeleteOptions"});
+            ("write_move", write(Method::DELETE, &move_path(key), JSON, &options))
+        }
+        RepairOp::CreatePlaceholder { pod, manifest } => {
+            let path = format!("/api/v1/namespaces/{}/pods", url_segment(&pod.namespace));
+            ("create_placeholder", write(Method::POST, &path, JSON, manifest))
+        }
+    }
+}
+
+fn evict(pod: &PodKey, uid: &str, resource_version: &str) -> Written {
+    let mut preconditions = json!({"uid": uid});
+    if !resource_version.is_empty() {
+        preconditions["resourceVersion"] = resource_version.into();
+    }
+
+    let eviction = json!({
+        "apiVersion": "policy/v1", "kind": "Eviction",
+        "metadata": {"namespace": pod.namespace, "name": pod.name},
+        "deleteOptions": {"preconditions": preconditions},
+    });
+    write(Method::POST, &(pod_path(pod) + "/eviction"), JSON, &eviction)
+}
+
+fn fence_eviction(pod: &PodKey, uid: &str, token: &str, now: Timestamp) -> Written {
+    let patch = json!({
+        "metadata": {"uid": uid},
+        "status": {"conditions": [{
+            "type": EVICTION_FENCE, "status": "True", "message": token,
+            "lastTransitionTime": Time(now),
+        }]},
+    });
+    write(Method::PATCH, &(pod_path(pod) + "/status"), STRATEGIC_MERGE_PATCH, &patch)
+}
+
+fn moves_path(namespace: &str) -> String {
+    format!("/apis/quorate.dev/v1alpha1/namespaces/{}/moves", url_segment(namespace))
+}
+
+fn move_path(key: &PodKey) -> String {
+    let [_, name] = segments(key);
+    format!("{}/{name}", moves_path(&key.namespace))
+}

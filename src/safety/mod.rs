@@ -1,0 +1,13 @@
+//! The conditions under which a member may leave its node. Advice, repair and `plan --apply` all
+//! check the same ones.
+
+mod blocker;
+mod conditions;
+mod exposure;
+
+pub(crate) use self::blocker::Blocker;
+pub(crate) use self::conditions::{
+    data_is_spare, is_known_place, is_lost, keeps_claims, members_are_up, obeys_cordons,
+    serves_without,
+};
+pub(crate) use self::exposure::Exposure;

@@ -1,0 +1,36 @@
+//! What the administrator decides about repair.
+
+use serde::{Deserialize, Serialize};
+
+use crate::model::Str;
+
+/// The settings of `quorate run --repair`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+#[non_exhaustive]
+pub struct RepairSettings {
+    /// Moves are only proposed. No pod is evicted or created.
+    pub dry_run: bool,
+    /// How many stateless pods the databases of one namespace may displace in an hour, and how many
+    /// one namespace may lose.
+    pub evictions_per_hour: u32,
+    /// Without it, autoscalers are not asked for nodes.
+    pub placeholders: Option<PlaceholderSettings>,
+}
+
+/// The pending pods that show an autoscaler which zone needs a node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct PlaceholderSettings {
+    /// A namespace that holds nothing else.
+    pub namespace: Str,
+    pub image: Str,
+    /// A PriorityClass that does not preempt; empty for none.
+    pub priority_class: Str,
+}
+
+impl Default for RepairSettings {
+    fn default() -> Self {
+        Self { dry_run: false, evictions_per_hour: 60, placeholders: None }
+    }
+}
