@@ -25,6 +25,7 @@ mod run;
 mod simulate;
 mod suggestion;
 mod terminal;
+mod timeline;
 mod what_if;
 mod why;
 

@@ -4,13 +4,15 @@ use std::io::IsTerminal;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use anyhow::{Context, bail};
+use anyhow::{Context, anyhow, bail};
 use clap::ValueEnum;
 use comfy_table::Table;
 use indicatif::{ProgressBar, ProgressStyle};
 
 use super::terminal::screen;
-use super::{FOUND, Output, PageOutput, demo, faults, new_table, print, print_json, quorums};
+use super::{
+    FOUND, Output, PageOutput, demo, faults, new_table, print, print_json, quorums, timeline,
+};
 use crate::framework::Registry;
 use crate::model::plain;
 use crate::report::Tone;
@@ -18,6 +20,7 @@ use crate::report::page::{HtmlPage, Placement};
 use crate::sim::placer::Placer;
 use crate::sim::report::{PodReport, RunReport, SimulationReport};
 use crate::sim::simulation::Simulation;
+use crate::sim::timeline::{FILE_NAME, Options, Scenario, Strategy};
 use crate::steps::printable;
 
 /// How many pending pods, and how many pending claims, the text shows for each run.
@@ -39,13 +42,22 @@ pub struct SimulateArgs {
     /// A configuration of Quorate or of kube-scheduler, for --snapshot. Experiments have their own.
     #[arg(long, requires = "snapshot", value_name = "FILE")]
     config: Option<PathBuf>,
-    /// The seed of all random choices, for --snapshot. Experiments have their own.
-    #[arg(long, default_value_t = 0, requires = "snapshot")]
-    seed: u64,
-    /// Also place the pods with these strategies, and compare the results: database, parity,
-    /// random, exact. Replaces the list of the experiment.
+    /// The seed of all random choices. By default that of the experiment, or 0.
+    #[arg(long, value_name = "N", conflicts_with = "faults")]
+    seed: Option<u64>,
+    /// Play this timeline, such as simulations/service-catalog, on the cluster. By default the
+    /// timeline.yaml of the experiment, if it has one.
+    #[arg(long, value_name = "FILE|FOLDER", conflicts_with = "faults")]
+    timeline: Option<PathBuf>,
+    /// With a timeline: add applications until the pods request this much of the cluster.
+    #[arg(long, value_name = "PERCENT", conflicts_with = "faults")]
+    #[arg(value_parser = clap::value_parser!(u32).range(1..=100))]
+    fill: Option<u32>,
+    /// The strategies to compare: database, parity, random, exact. With a timeline: parity,
+    /// soft-spread, hard-spread, descheduler, database, repair. Replaces the list of the
+    /// experiment.
     #[arg(long, value_name = "LIST", value_delimiter = ',', conflicts_with = "faults")]
-    compare: Option<Vec<Placer>>,
+    compare: Option<Vec<String>>,
     /// A file of kind Infrastructure, which declares power feeds, switches and other failure
     /// domains.
     #[arg(long, value_name = "FILE", conflicts_with = "faults")]
@@ -77,21 +89,32 @@ pub fn run(args: &SimulateArgs, registry: &Registry) -> anyhow::Result<ExitCode>
     }
     let mut simulation = match (&args.experiment, &args.snapshot) {
         (Some(folder), _) => Simulation::of_experiment(folder, registry)?,
-        (None, Some(dump)) => {
-            Simulation::of_snapshot(dump, args.config.as_deref(), args.seed, registry)?
-        }
+        (None, Some(dump)) => Simulation::of_snapshot(dump, args.config.as_deref(), 0, registry)?,
         (None, None) if args.demo => demo::experiment(registry)?,
         (None, None) => bail!("expected the folder of an experiment, --snapshot or --demo"),
     };
+    simulation.seed = args.seed.unwrap_or(simulation.seed);
     if let Some(file) = &args.infrastructure {
         simulation.declare(file)?;
     }
-    if let Some(placers) = &args.compare {
-        simulation.compare_with(placers);
+
+    let fails_on_pending = args.fail_on.contains(&FailOn::Pending);
+    if let Some(file) = args.timeline_file() {
+        let strategies = timeline::strategies(args.compare.as_deref())?;
+        let options = Options { is_dump: args.snapshot.is_some(), fill_percent: args.fill };
+        let scenario = Scenario::read(&simulation, &file, options)?;
+        return timeline::run(&scenario, &strategies, registry, args.output, fails_on_pending);
+    }
+    if args.fill.is_some() {
+        bail!("--fill: expected a timeline, such as --timeline simulations/service-catalog");
+    }
+
+    if let Some(names) = &args.compare {
+        simulation.compare_with(&placers(names)?);
     } else if args.output == PageOutput::Html {
         simulation.compare_with(&[Placer::Parity]);
     }
-    let bar = progress_bar();
+    let bar = progress_bar("{bar:40} {pos}/{len} bound, {msg}");
     let report = simulation.run(registry, |run, progress| {
         bar.set_length(progress.pods as u64);
         bar.set_position(progress.bound as u64);
@@ -105,8 +128,30 @@ pub fn run(args: &SimulateArgs, registry: &Registry) -> anyhow::Result<ExitCode>
         PageOutput::Text => print(&text(&report))?,
         PageOutput::Html => print(&page(&report)?)?,
     }
-    let failed = args.fail_on.contains(&FailOn::Pending) && report.pending > 0;
+    let failed = fails_on_pending && report.pending > 0;
     Ok(if failed { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
+}
+
+impl SimulateArgs {
+    /// The timeline to play, if there is one.
+    fn timeline_file(&self) -> Option<PathBuf> {
+        match &self.timeline {
+            Some(folder) if folder.is_dir() => Some(folder.join(FILE_NAME)),
+            Some(file) => Some(file.clone()),
+            None => Some(self.experiment.as_ref()?.join(FILE_NAME)).filter(|file| file.exists()),
+        }
+    }
+}
+
+/// The strategies of `--compare` without a timeline.
+fn placers(names: &[String]) -> anyhow::Result<Vec<Placer>> {
+    let parse = |name: &String| {
+        name.parse().map_err(|expected| match Strategy::named(name) {
+            Some(_) => anyhow!("--compare: {name}: {expected}, or a --timeline for this strategy"),
+            None => anyhow!("--compare: {name}: {expected}"),
+        })
+    };
+    names.iter().map(parse).collect()
 }
 
 /// The databases as another strategy and as Quorate places them.
@@ -126,11 +171,11 @@ fn page(report: &SimulationReport) -> anyhow::Result<String> {
 }
 
 /// A progress bar, if standard error is a terminal.
-fn progress_bar() -> ProgressBar {
+pub(super) fn progress_bar(template: &str) -> ProgressBar {
     if !std::io::stderr().is_terminal() {
         return ProgressBar::hidden();
     }
-    let style = ProgressStyle::with_template("{bar:40} {pos}/{len} bound, {msg}");
+    let style = ProgressStyle::with_template(template);
     ProgressBar::new(0).with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()))
 }
 

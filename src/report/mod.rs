@@ -17,6 +17,7 @@ mod sarif;
 mod screen;
 mod steps;
 mod table;
+pub(crate) mod timeline;
 mod why;
 
 pub(crate) use audit_v1::audit_v1;

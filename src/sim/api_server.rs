@@ -45,6 +45,11 @@ impl ApiServer {
         Some(self.write(key, pod))
     }
 
+    /// Replaces a pod, as its kubelet or its operator does.
+    pub(crate) fn update(&mut self, pod: api::Pod) -> Event {
+        self.write(api::Object::key(&pod), pod)
+    }
+
     pub fn delete(&mut self, key: &PodKey) -> Option<Event> {
         let pod = self.pods.remove(key)?;
         self.revision += 1;

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::error::ExperimentError;
@@ -131,26 +132,13 @@ impl Experiment {
         if path.is_dir() && !file.exists() {
             return Err(ExperimentError::NoExperiment { path: path.to_owned() });
         }
-        let mut text = String::new();
-        File::open(&file)
-            .and_then(|source| source.take(FILE_BYTES_MAX + 1).read_to_string(&mut text))
-            .map_err(|source| ExperimentError::Read { path: file.clone(), source })?;
-        let experiment = Self::parse(&text, &file)?;
+        let experiment = Self::parse(&read_document(&file)?, &file)?;
         Ok((experiment, file.parent().map(Path::to_owned).unwrap_or_default()))
     }
 
     /// Reads the text of an experiment. Errors contain the path.
     pub fn parse(text: &str, file: &Path) -> Result<Self, ExperimentError> {
-        let path = file.to_owned();
-        if text.len() as u64 > FILE_BYTES_MAX {
-            return Err(ExperimentError::TooLarge { path, bytes_max: FILE_BYTES_MAX });
-        }
-        let document: Value = serde_saphyr::from_str(text).map_err(|error| {
-            let reason = yaml_problem(&error);
-            ExperimentError::Syntax { path: path.clone(), reason }
-        })?;
-        let experiment: Self = config::decode(&document, &FieldPath::root())
-            .map_err(|source| ExperimentError::Field { path, source })?;
+        let experiment: Self = parse_document(text, file)?;
         experiment.validate(file)?;
         Ok(experiment)
     }
@@ -222,6 +210,32 @@ impl Experiment {
         }
         Ok(())
     }
+}
+
+/// Reads the text of an experiment or a timeline.
+pub(super) fn read_document(file: &Path) -> Result<String, ExperimentError> {
+    let mut text = String::new();
+    File::open(file)
+        .and_then(|source| source.take(FILE_BYTES_MAX + 1).read_to_string(&mut text))
+        .map_err(|source| ExperimentError::Read { path: file.to_owned(), source })?;
+    Ok(text)
+}
+
+/// Decodes an experiment or a timeline, and rejects unknown fields.
+pub(super) fn parse_document<T: DeserializeOwned>(
+    text: &str,
+    file: &Path,
+) -> Result<T, ExperimentError> {
+    let path = file.to_owned();
+    if text.len() as u64 > FILE_BYTES_MAX {
+        return Err(ExperimentError::TooLarge { path, bytes_max: FILE_BYTES_MAX });
+    }
+    let document: Value = serde_saphyr::from_str(text).map_err(|error| {
+        let reason = yaml_problem(&error);
+        ExperimentError::Syntax { path: path.clone(), reason }
+    })?;
+    config::decode(&document, &FieldPath::root())
+        .map_err(|source| ExperimentError::Field { path, source })
 }
 
 impl NodeGroup {

@@ -17,6 +17,7 @@ pub mod shapes;
 pub mod simulation;
 #[cfg(test)]
 mod tests;
+pub(crate) mod timeline;
 pub mod volumes;
 pub mod workloads;
 pub mod world;

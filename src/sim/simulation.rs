@@ -32,13 +32,13 @@ use crate::snapshot::{PodInfo, Snapshot};
 pub struct Simulation {
     pub name: String,
     pub seed: u64,
-    settings: PlacerSettings,
+    pub(super) settings: PlacerSettings,
     configuration: EffectiveConfiguration,
-    topology: Topology,
+    pub(super) topology: Topology,
     /// The strategies to compare, unless the command line has others.
     compare: Vec<Placer>,
     scale: Vec<Scaling>,
-    objects: Objects,
+    pub(super) objects: Objects,
     /// The time from one pod to the next. Without it all pods are there from the start.
     interval: Option<std::time::Duration>,
     runs: Vec<Run>,

@@ -144,6 +144,13 @@ impl Storage {
         self.nodes.entry(name).or_default().labels = labels;
     }
 
+    /// Sets the drivers of a node.
+    pub(crate) fn install_drivers(&mut self, installed: &api::CsiNode) {
+        if let Some(node) = self.nodes.get_mut(&installed.metadata.name) {
+            node.install(installed);
+        }
+    }
+
     pub fn remove_node(&mut self, name: &str) {
         self.nodes.remove(name);
     }
@@ -268,6 +275,13 @@ impl Storage {
     }
 }
 
+impl StorageNode {
+    fn install(&mut self, installed: &api::CsiNode) {
+        let drivers = installed.spec.drivers.iter();
+        self.drivers = drivers.map(|d| (d.name.clone(), d.topology_keys.clone())).collect_sorted();
+    }
+}
+
 fn nodes(objects: &Objects) -> BTreeMap<Str, StorageNode> {
     let named = objects.nodes.iter().map(|node| {
         let labels = node.metadata.labels.clone();
@@ -276,9 +290,7 @@ fn nodes(objects: &Objects) -> BTreeMap<Str, StorageNode> {
     let mut nodes: BTreeMap<Str, StorageNode> = named.collect_sorted();
     for installed in &objects.csi_nodes {
         if let Some(node) = nodes.get_mut(&installed.metadata.name) {
-            let drivers = installed.spec.drivers.iter();
-            node.drivers =
-                drivers.map(|d| (d.name.clone(), d.topology_keys.clone())).collect_sorted();
+            node.install(installed);
         }
     }
     nodes

@@ -1,0 +1,80 @@
+//! `quorate simulate` with a timeline: plays it with several strategies, each on a thread.
+
+use std::collections::BTreeSet;
+use std::process::ExitCode;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::thread;
+
+use anyhow::{Context, anyhow};
+
+use super::terminal::screen;
+use super::{FOUND, PageOutput, print, print_json};
+use crate::framework::Registry;
+use crate::model::{CollectSorted, OrderBy};
+use crate::report::timeline;
+use crate::sim::timeline::{Scenario, Strategy, StrategyReport};
+
+/// The strategies of `--compare`; by default all.
+pub(super) fn strategies(names: Option<&[String]>) -> anyhow::Result<Vec<Strategy>> {
+    let Some(names) = names else { return Ok(Strategy::ALL.to_vec()) };
+    let mut strategies = Vec::new();
+    for name in names {
+        strategies.push(Strategy::named(name).with_context(|| {
+            let known = Strategy::ALL.map(Strategy::name).join(", ");
+            format!("--compare: {name}: expected {known} with a timeline")
+        })?);
+    }
+    let unique: BTreeSet<Strategy> = strategies.into_iter().collect_sorted();
+    Ok(unique.into_iter().collect())
+}
+
+pub(super) fn run(
+    scenario: &Scenario<'_>,
+    strategies: &[Strategy],
+    registry: &Registry,
+    output: PageOutput,
+    fails_on_pending: bool,
+) -> anyhow::Result<ExitCode> {
+    let report = scenario.report(play(scenario, strategies, registry)?);
+    match output {
+        PageOutput::Json => print_json(&report)?,
+        PageOutput::Text => print(&timeline::text(&report, &screen()))?,
+        PageOutput::Html => print(&timeline::page(&report)?)?,
+    }
+
+    // The strategies of Quorate come last.
+    let is_pending = report.compare.last().is_some_and(|row| row.pending > 0);
+    Ok(if fails_on_pending && is_pending { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
+}
+
+fn play(
+    scenario: &Scenario<'_>,
+    strategies: &[Strategy],
+    registry: &Registry,
+) -> anyhow::Result<Vec<StrategyReport>> {
+    let bar = super::simulate::progress_bar("{bar:40} {percent} %, {eta} left");
+    bar.set_length(u64::from(scenario.days()) * strategies.len() as u64);
+
+    // The last strategies take longest, so they start first.
+    let started = AtomicUsize::new(0);
+    let next = || strategies.iter().nth_back(started.fetch_add(1, Ordering::Relaxed));
+    let work = || -> Vec<_> {
+        let play = |strategy: &Strategy| scenario.play(*strategy, registry, &|| bar.inc(1));
+        std::iter::from_fn(next).map(play).collect()
+    };
+    let threads = thread::available_parallelism().map_or(1, usize::from).min(strategies.len());
+    let results: Vec<_> = thread::scope(|scope| {
+        let workers: Vec<_> = (0..threads).map(|_| scope.spawn(work)).collect();
+        workers.into_iter().map(|worker| worker.join()).collect()
+    });
+    bar.finish_and_clear();
+
+    let mut rows = Vec::new();
+    for result in results {
+        for row in result.map_err(|_| anyhow!("the simulation of a strategy has crashed"))? {
+            rows.push(row?);
+        }
+    }
+    rows.order_by_key(|row| row.profile);
+    Ok(rows)
+}

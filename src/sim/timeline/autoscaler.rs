@@ -1,0 +1,269 @@
+//! A model of the Cluster Autoscaler: it adds nodes on which pending pods would fit, and removes
+//! them again when they are mostly empty.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::drains::Purpose;
+use super::file::AutoscalerSettings;
+use super::nodes::Host;
+use super::world::{Timer, World};
+use crate::api::{self, Change, ObjectMeta};
+use crate::model::{Instant, OrderBy, PodKey, Str};
+use crate::scheduler::Event;
+use crate::snapshot::{NodeInfo, PodInfo};
+
+/// `--scan-interval`.
+const SCAN: Duration = Duration::from_secs(10);
+/// `--scale-down-unneeded-time`.
+const UNNEEDED: Duration = Duration::from_mins(10);
+/// `--expendable-pods-priority-cutoff`: no node is added for pods below it.
+pub(super) const PRIORITY_MIN: i32 = -10;
+
+#[derive(Default)]
+pub(super) struct Autoscaler {
+    pools: Vec<Pool>,
+    extra_nodes: usize,
+    /// The nodes that it has asked for, by name.
+    added: BTreeMap<Str, AddedNode>,
+    is_alerted: bool,
+    /// When it last looked for nodes to remove; none while it does not look.
+    checked_at: Option<Instant>,
+}
+
+struct Pool {
+    /// The first node is the template of new ones.
+    nodes: Vec<api::Node>,
+    /// How many nodes it has got in all.
+    serial: u32,
+}
+
+struct AddedNode {
+    pool: usize,
+    node: api::Node,
+    /// None while it starts.
+    ready_since: Option<Instant>,
+}
+
+impl Autoscaler {
+    pub fn new(settings: Option<&AutoscalerSettings>, nodes: &[api::Node]) -> Self {
+        let Some(settings) = settings else { return Self::default() };
+        let mut pools: BTreeMap<_, Vec<api::Node>> = BTreeMap::new();
+        for node in nodes {
+            let mut node = node.clone();
+            node.spec.unschedulable = false;
+            node.spec.taints.retain(|taint| !taint.is_passing());
+            node.status.conditions.clear();
+
+            let labels = settings.pool_labels.iter();
+            let labels: Vec<_> = labels.map(|key| node.metadata.labels.get(key).cloned()).collect();
+            pools.entry((labels, node.spec.taints.clone())).or_default().push(node);
+        }
+
+        let pools = pools.into_values().map(|nodes| Pool { nodes, serial: 0 }).collect();
+        Self { pools, extra_nodes: settings.extra_nodes as usize, ..Self::default() }
+    }
+
+    fn added_to(&self, pool: usize) -> usize {
+        self.added.values().filter(|added| added.pool == pool).count()
+    }
+}
+
+impl Pool {
+    /// Its next node. Labels that hold the name of the template hold the new name.
+    fn next_node(&self) -> Option<api::Node> {
+        let mut node = self.nodes.first()?.clone();
+        let old = node.metadata.name.clone();
+        let name: Str = format!("{old}-added-{}", self.serial).into();
+        let labels = node.metadata.labels.iter().map(|(key, value)| {
+            let is_name = *value == old || **key == *crate::placement::HOST;
+            (key.clone(), if is_name { name.clone() } else { value.clone() })
+        });
+        let labels = labels.collect();
+        let uid = format!("node/{name}").into();
+        node.metadata = ObjectMeta { name, uid, labels, ..ObjectMeta::default() };
+        Some(node)
+    }
+}
+
+impl World<'_> {
+    /// A pod is unschedulable, or a pool may be able to grow again.
+    pub(super) fn alert_autoscaler(&mut self) {
+        if !self.autoscaler.pools.is_empty() && !self.autoscaler.is_alerted {
+            self.autoscaler.is_alerted = true;
+            self.after(SCAN, Timer::ScaleUp);
+        }
+    }
+
+    /// Adds a node for the first pending pod that fits on no other node, existing or starting.
+    pub(super) fn scale_up(&mut self) {
+        self.autoscaler.is_alerted = false;
+        let mut pools: Vec<usize> = (0..self.autoscaler.pools.len()).collect();
+        pools.retain(|pool| {
+            self.autoscaler.added_to(*pool) < self.autoscaler.extra_nodes && self.has_power(*pool)
+        });
+        if pools.is_empty() {
+            return;
+        }
+
+        let pods = self.pending.iter().filter_map(|key| self.api.pod(key));
+        let pods = pods.filter(|pod| {
+            pod.priority() >= PRIORITY_MIN
+                && pod.status.nominated_node_name.is_empty()
+                && pod.condition("PodScheduled").is_some()
+        });
+        let pods: Vec<_> = pods.map(|pod| Arc::new(PodInfo::new(pod))).collect();
+        if pods.is_empty() {
+            return;
+        }
+
+        // As with `--balance-similar-node-groups`, the smallest pool grows first.
+        let autoscaler = &self.autoscaler;
+        pools.order_by_key(|pool| autoscaler.pools[*pool].nodes.len() + autoscaler.added_to(*pool));
+        let candidates =
+            pools.iter().map(|pool| Some((*pool, autoscaler.pools[*pool].next_node()?)));
+        let candidates: Vec<(usize, api::Node)> = candidates.flatten().collect();
+        let starting = autoscaler.added.values().filter(|added| added.ready_since.is_none());
+        let starting: Vec<NodeInfo> = starting.map(|added| NodeInfo::new(&added.node)).collect();
+
+        starting.iter().for_each(|node| _ = self.cluster.set_node(node.clone()));
+        let left = self.try_placing(&pods, "");
+        let chosen = candidates.into_iter().find(|(_, node)| self.helps_any(node, &left));
+        pods.iter().for_each(|pod| _ = self.cluster.remove_pod(&pod.uid));
+        starting.iter().for_each(|node| _ = self.cluster.remove_node(&node.name));
+
+        if let Some((pool, node)) = chosen {
+            let name = node.metadata.name.clone();
+            self.autoscaler.pools[pool].serial += 1;
+            self.autoscaler.added.insert(name.clone(), AddedNode { pool, node, ready_since: None });
+            self.after(self.times.node_start, Timer::NodeStarted(name));
+            self.alert_autoscaler();
+        }
+    }
+
+    /// Puts pods on any nodes but one in `cluster`, and returns those that fit nowhere. The caller
+    /// takes them off again.
+    fn try_placing(&mut self, pods: &[Arc<PodInfo>], except: &str) -> Vec<Arc<PodInfo>> {
+        let mut left = Vec::new();
+        for pod in pods {
+            let view = self.cluster.view();
+            let filtered = self.schedulers.filters.filter(pod, &view).unwrap_or_default();
+            let mut nodes = filtered.feasible.iter().map(|node| view.nodes().name(*node));
+            match nodes.find(|node| ***node != *except).cloned() {
+                Some(node) => self.cluster.place(pod.clone(), &node),
+                None => left.push(pod.clone()),
+            }
+        }
+        left
+    }
+
+    fn helps_any(&mut self, node: &api::Node, pods: &[Arc<PodInfo>]) -> bool {
+        if pods.is_empty() {
+            return false;
+        }
+        self.cluster.set_node(NodeInfo::new(node));
+        let view = self.cluster.view();
+        let helps = view.nodes().find(&node.metadata.name).is_some_and(|node| {
+            pods.iter().any(|pod| self.schedulers.filters.fits(pod, &view, node))
+        });
+        self.cluster.remove_node(&node.metadata.name);
+        helps
+    }
+
+    /// A pool gets no node while its whole zone is down.
+    fn has_power(&self, pool: usize) -> bool {
+        let mut nodes = self.autoscaler.pools[pool].nodes.iter();
+        nodes.any(|node| self.hosts.get(&node.metadata.name).is_some_and(Host::is_up))
+    }
+
+    pub(super) fn on_node_started(&mut self, name: &Str) {
+        let Some(mut added) = self.autoscaler.added.remove(name) else { return };
+        self.alert_autoscaler();
+        if !self.has_power(added.pool) {
+            return;
+        }
+
+        let template = self.autoscaler.pools[added.pool].nodes.first();
+        let template = template.map(|node| &node.metadata.name);
+        let mut installed = self.script.cluster.csi_nodes.iter();
+        let installed = installed.find(|node| Some(&node.metadata.name) == template);
+        let mut csi_node = installed.cloned().unwrap_or_default();
+        csi_node.metadata = ObjectMeta { name: name.clone(), ..ObjectMeta::default() };
+        self.api.storage.set_node(name.clone(), added.node.metadata.labels.clone());
+        self.api.storage.install_drivers(&csi_node);
+        self.publish(Event::upsert(csi_node));
+
+        self.hosts.insert(name.clone(), Host::new(added.node.clone()));
+        self.publish_node(name);
+        added.ready_since = Some(self.now);
+        self.autoscaler.added.insert(name.clone(), added);
+        self.counts.nodes_added += 1;
+        if self.autoscaler.checked_at.replace(self.now).is_none() {
+            self.after(UNNEEDED, Timer::ScaleDown);
+        }
+    }
+
+    /// Drains one added node that is not needed.
+    pub(super) fn scale_down(&mut self) {
+        if self.autoscaler.added.is_empty() {
+            self.autoscaler.checked_at = None;
+            return;
+        }
+        self.after(UNNEEDED, Timer::ScaleDown);
+        let checked_at = self.autoscaler.checked_at.replace(self.now).unwrap_or_default();
+        if self.changed_at.plus(UNNEEDED) < checked_at {
+            return;
+        }
+
+        let is_old = |since: Instant| self.now.since(since) >= UNNEEDED;
+        let added = self.autoscaler.added.iter();
+        let old = added.filter(|(_, added)| added.ready_since.is_some_and(is_old));
+        let names: Vec<Str> = old.map(|(name, _)| name.clone()).collect();
+        if let Some(node) = names.iter().find(|node| self.is_unneeded(node)) {
+            self.start_drain(node, Purpose::Removal);
+        }
+    }
+
+    /// Whether less than half of a node is requested, and its pods can go elsewhere.
+    fn is_unneeded(&mut self, name: &Str) -> bool {
+        let view = self.cluster.view();
+        let Some(node) = view.nodes().find(name).map(|node| view.node(node)) else { return false };
+        let requested = node.requested();
+        let is_busy = requested.milli_cpu >= node.allocatable().milli_cpu / 2
+            || requested.memory >= node.allocatable().memory / 2;
+        if is_busy || node.info().is_not_ready() || self.drains.contains_key(name) {
+            return false;
+        }
+
+        let ids = self.pods_on(name);
+        if !ids.iter().all(|pod| self.may_evict(pod)) {
+            return false;
+        }
+        let pods = ids.iter().filter_map(|pod| self.pod(pod));
+        let pods: Vec<_> = pods.map(|pod| Arc::new(PodInfo::new(&pod.created_again()))).collect();
+        let placed: Vec<_> = ids.iter().filter_map(|id| self.cluster.remove_pod(&id.uid)).collect();
+        let left = self.try_placing(&pods, name);
+        placed.into_iter().for_each(|pod| self.cluster.place(pod, name));
+        left.is_empty()
+    }
+
+    pub(super) fn remove_node(&mut self, name: &Str) {
+        let since = self.autoscaler.added.remove(name).and_then(|added| added.ready_since);
+        self.counts.extra_nodes += self.now.since(since.unwrap_or(self.now));
+        self.hosts.remove(name);
+        self.api.storage.remove_node(name);
+
+        let key = PodKey::new("", name.clone());
+        self.publish(Change::<api::Node>::Delete { key: key.clone(), uid: Str::default() }.into());
+        self.publish(Change::<api::CsiNode>::Delete { key, uid: Str::default() }.into());
+        self.alert_autoscaler();
+    }
+
+    /// Counts the time of the added nodes that are still there at the end.
+    pub(super) fn count_extra_nodes(&mut self) {
+        for since in self.autoscaler.added.values().filter_map(|added| added.ready_since) {
+            self.counts.extra_nodes += self.now.since(since);
+        }
+    }
+}

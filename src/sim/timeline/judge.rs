@@ -1,0 +1,219 @@
+//! Counts how long databases are stopped or exposed, by one rule for all strategies.
+//!
+//! It keeps two snapshots with only nodes and members. A member has a node in the first while it
+//! serves, and in the second also while a restart or a scripted outage excuses it. After a change,
+//! `GroupStanding::serves_without` judges the databases that the change has touched.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use super::script::Script;
+use crate::api::{Change, ObjectChange};
+use crate::groups::{self, GroupKey};
+use crate::model::{CollectSorted, Instant, Str};
+use crate::placement::{FailureDomains, GroupStanding, State, Topology, levels_of};
+use crate::snapshot::{Member, Snapshot};
+
+/// The number of equal periods for which the exposure is recorded.
+pub(super) const PERIODS: u32 = 120;
+
+/// The node of a member in each of the two snapshots.
+type Nodes = [Option<Str>; 2];
+
+pub(super) struct Judge<'a> {
+    script: &'a Script,
+    topology: &'a Topology,
+    snapshots: [Snapshot; 2],
+    /// By the position of the replica; none if it is not wanted.
+    members: Vec<Option<Nodes>>,
+    touched: BTreeSet<&'a GroupKey>,
+    databases: BTreeMap<&'a GroupKey, Database>,
+    period: Duration,
+    pub by_plan: BTreeMap<Str, Totals>,
+    /// The exposed time of all databases in each period.
+    pub exposure: Vec<Duration>,
+}
+
+/// Times, summed over databases.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Totals {
+    pub counted: Duration,
+    pub stopped: Duration,
+    pub exposed: Duration,
+    pub raw_exposed: Duration,
+    /// Summed over members.
+    pub pending: Duration,
+}
+
+struct Database {
+    plan: Str,
+    /// The time up to which it has been counted, or from which it will be.
+    counted_until: Instant,
+    /// None for pods that only help a database, such as routers.
+    verdict: Option<Verdict>,
+    has_served: bool,
+}
+
+#[derive(Clone, Copy)]
+struct Verdict {
+    is_stopped: bool,
+    is_raw_exposed: bool,
+    is_exposed: bool,
+}
+
+impl<'a> Judge<'a> {
+    pub fn new(script: &'a Script, topology: &'a Topology, duration: Duration) -> Self {
+        let mut snapshots = [Snapshot::default(), Snapshot::default()];
+        for snapshot in &mut snapshots {
+            snapshot.set_presets(Some(groups::built_in_catalogue()));
+        }
+        Self {
+            script,
+            topology,
+            snapshots,
+            members: vec![None; script.replicas.len()],
+            touched: BTreeSet::new(),
+            databases: BTreeMap::new(),
+            period: duration / PERIODS,
+            by_plan: BTreeMap::new(),
+            exposure: vec![Duration::ZERO; PERIODS as usize],
+        }
+    }
+
+    /// Takes in the objects that tell the domains, and the rules and sizes of databases.
+    pub fn observe(&mut self, change: &ObjectChange) {
+        let mut change = change.clone();
+        match &mut change {
+            // Whether a node works shows in the members that it has.
+            ObjectChange::Node(Change::Upsert(node)) => {
+                node.spec = Default::default();
+                node.status.conditions.clear();
+            }
+            ObjectChange::Node(_)
+            | ObjectChange::Namespace(_)
+            | ObjectChange::StatefulSet(_)
+            | ObjectChange::ReplicaSet(_)
+            | ObjectChange::CustomResource(_)
+            | ObjectChange::PlacementPolicy(_)
+            | ObjectChange::ClusterPlacementPolicy(_) => {}
+            _ => return,
+        }
+        for snapshot in &mut self.snapshots {
+            snapshot.apply(change.clone());
+        }
+    }
+
+    pub fn count_from(&mut self, key: &'a GroupKey, plan: &Str, from: Instant) {
+        let new =
+            Database { plan: plan.clone(), counted_until: from, verdict: None, has_served: false };
+        let database = self.databases.entry(key).or_insert(new);
+        database.counted_until = database.counted_until.min(from);
+    }
+
+    pub fn stop_counting(&mut self, key: &GroupKey, now: Instant) {
+        self.count(key, now);
+        self.databases.remove(key);
+    }
+
+    pub fn has_served(&self, key: &GroupKey) -> bool {
+        self.databases.get(key).is_some_and(|database| database.has_served)
+    }
+
+    pub fn add_pending(&mut self, plan: &Str, waited: Duration) {
+        self.by_plan.entry(plan.clone()).or_default().pending += waited;
+    }
+
+    pub fn set_member(&mut self, index: usize, nodes: Option<Nodes>) {
+        let old = std::mem::replace(&mut self.members[index], nodes.clone());
+        let replica = &self.script.replicas[index];
+        for (view, snapshot) in self.snapshots.iter_mut().enumerate() {
+            let node = nodes.as_ref().map(|nodes| &nodes[view]);
+            if node == old.as_ref().map(|nodes| &nodes[view]) {
+                continue;
+            }
+
+            let mut pod = replica.pod.created_again();
+            pod.metadata.uid = index.to_string().into();
+            snapshot.apply(ObjectChange::Pod(match node {
+                Some(node) => {
+                    pod.spec.node_name = node.clone().unwrap_or_default();
+                    Change::upsert(pod)
+                }
+                None => Change::Delete { key: pod.metadata.key(), uid: pod.metadata.uid },
+            }));
+            self.touched.extend(replica.memberships.iter().map(|membership| &membership.key));
+        }
+    }
+
+    /// Judges the databases that have changed.
+    pub fn update(&mut self, now: Instant) {
+        for key in std::mem::take(&mut self.touched) {
+            self.snapshots.iter_mut().for_each(|snapshot| _ = snapshot.find_groups());
+            self.count(key, now);
+
+            let [actual, excused] = self.snapshots.each_ref().map(|one| self.judge(one, key));
+            let Some(database) = self.databases.get_mut(key) else { continue };
+            database.verdict = actual
+                .zip(excused)
+                .map(|(actual, excused)| Verdict { is_exposed: excused.is_exposed, ..actual });
+            database.has_served |= actual.is_some_and(|verdict| !verdict.is_stopped);
+        }
+    }
+
+    pub fn finish(&mut self, now: Instant) {
+        for key in self.script.groups.keys() {
+            self.count(key, now);
+        }
+    }
+
+    fn judge(&self, snapshot: &Snapshot, key: &GroupKey) -> Option<Verdict> {
+        let view = snapshot.view();
+        let domains = FailureDomains::of(&view, self.topology);
+        let standing = GroupStanding::of(&view, &domains, key)?;
+        let stops_without = |is_lost: &dyn Fn(&Member) -> bool| {
+            let lost = standing.pods.voters().filter(|member| is_lost(member));
+            let uids = lost.map(|member| member.pod.uid.clone()).collect_sorted();
+            !standing.serves_without(State::Now, &uids).is_yes()
+        };
+
+        // Everything is lost with the only domain of a level, whatever the placement is.
+        let levels = levels_of(&standing.definition, &domains);
+        let mut levels = levels.iter().filter(|(level, _)| level.column.len() > 1);
+        let level_stops = levels.any(|(level, _)| {
+            let mut used = standing.pods.voters().filter_map(|member| level.domain(member.node));
+            used.any(|domain| stops_without(&|member| level.domain(member.node) == Some(domain)))
+        });
+        let mut declared = domains.declared.iter();
+        let declared_stops =
+            declared.any(|domain| stops_without(&|member| domain.hosts.contains(member.node)));
+
+        let is_stopped = stops_without(&|_| false);
+        let is_exposed = standing.is_tolerant() && (is_stopped || level_stops || declared_stops);
+        Some(Verdict { is_stopped, is_raw_exposed: is_exposed, is_exposed })
+    }
+
+    /// Adds the time since the last change of a database to the totals.
+    fn count(&mut self, key: &GroupKey, now: Instant) {
+        let Some(database) = self.databases.get_mut(key) else { return };
+        let from = database.counted_until;
+        database.counted_until = from.max(now);
+        let Some(verdict) = database.verdict else { return };
+
+        let time = now.since(from);
+        let totals = self.by_plan.entry(database.plan.clone()).or_default();
+        totals.counted += time;
+        totals.stopped += time * u32::from(verdict.is_stopped);
+        totals.raw_exposed += time * u32::from(verdict.is_raw_exposed);
+        if !verdict.is_exposed {
+            return;
+        }
+
+        totals.exposed += time;
+        let mut start = Instant::default();
+        for exposed in &mut self.exposure {
+            let end = start.plus(self.period);
+            *exposed += end.min(now).since(start.max(from));
+            start = end;
+        }
+    }
+}

@@ -1,0 +1,150 @@
+//! The kubelets: they admit, start and stop pods.
+
+use jiff::Timestamp;
+
+use super::world::{PodId, Timer, World};
+use crate::api::{self, Object, PodCondition, requests};
+use crate::model::Instant;
+use crate::offline::expand::ephemeral_claims;
+use crate::scheduler::Event;
+
+/// The start of each timeline in seconds since 1970, for the times in objects.
+const START_SECONDS: i64 = 1_800_000_000;
+
+impl World<'_> {
+    /// A scheduler has bound a pod. `event` shows the binding.
+    pub(super) fn on_bound(&mut self, id: &PodId, event: Event) {
+        let Some(pod) = self.pod(id) else { return };
+        let host = self.hosts.get(&pod.spec.node_name);
+        let is_missed = host.is_some_and(|host| host.is_missed);
+
+        if host.is_none() || !self.has_room_for(pod) {
+            // Two schedulers have given away the same room.
+            self.counts.rejected_pods += 1;
+            self.publish(event);
+            self.remove_pod(id);
+        } else if host.is_some_and(|host| host.is_up()) {
+            self.start_pod(id);
+        } else {
+            self.publish(event);
+            if is_missed {
+                self.start_toleration(id);
+            }
+        }
+    }
+
+    fn has_room_for(&self, pod: &api::Pod) -> bool {
+        let view = self.cluster.view();
+        let Some(node) = view.nodes().find(&pod.spec.node_name) else { return false };
+        let node = view.node(node);
+        let requested = node.requested();
+        requests::requests(pod).iter().all(|(name, amount)| {
+            amount == 0 || amount <= node.allocatable().get(name) - requested.get(name)
+        })
+    }
+
+    /// Starts the containers of a pod on a node that is up.
+    pub(super) fn start_pod(&mut self, id: &PodId) {
+        let Some(host) = self.pod(id).and_then(|pod| self.hosts.get(&pod.spec.node_name)) else {
+            return;
+        };
+        let timer = Timer::PodStarted { pod: id.clone(), boots: host.boots };
+
+        let mut delay = self.times.application;
+        if let Some(&index) = self.owners.get(&id.uid).filter(|_| self.is_member(id)) {
+            let mut groups = self.script.replicas[index].memberships.iter();
+            // A database that has never served has no data to copy.
+            let copies = self.slots[index].data_at.is_none()
+                && groups.any(|membership| self.judge.has_served(&membership.key));
+            delay = self.times.member_start;
+            if copies {
+                delay += self.times.copy;
+            }
+        }
+
+        let now = timestamp(self.now);
+        self.update_pod(id, |pod| {
+            pod.status.start_time.get_or_insert(now);
+            set_ready(pod, false);
+        });
+        self.after(delay, timer);
+    }
+
+    pub(super) fn on_pod_started(&mut self, id: &PodId, boots: u32) {
+        let Some(pod) = self.pod(id).filter(|pod| !is_terminating(pod)) else { return };
+        let node = pod.spec.node_name.clone();
+        if !self.hosts.get(&node).is_some_and(|host| host.is_up() && host.boots == boots) {
+            return;
+        }
+
+        if let Some(&replica) = self.owners.get(&id.uid) {
+            self.slots[replica].data_at = Some(node);
+        }
+        self.update_pod(id, |pod| set_ready(pod, true));
+    }
+
+    /// Deletes a pod gracefully. It keeps its name and its room until its kubelet has stopped it.
+    pub(super) fn delete_pod(&mut self, id: &PodId) {
+        let Some(pod) = self.pod(id).filter(|pod| !is_terminating(pod)) else { return };
+        if pod.spec.node_name.is_empty() {
+            return self.remove_pod(id);
+        }
+
+        let delay =
+            if self.is_member(id) { self.times.member_stop } else { self.times.application };
+        let deadline = timestamp(self.now.plus(delay));
+        self.update_pod(id, |pod| pod.metadata.deletion_timestamp = Some(deadline));
+        self.notify_controller(id, false);
+        self.after(delay, Timer::PodStopped(id.clone()));
+    }
+
+    /// A pod on a node that is off stays until the node is back.
+    pub(super) fn on_pod_stopped(&mut self, id: &PodId) {
+        let host = self.pod(id).and_then(|pod| self.hosts.get(&pod.spec.node_name));
+        if host.is_some_and(|host| host.is_up()) {
+            self.remove_pod(id);
+        }
+    }
+
+    pub(super) fn remove_pod(&mut self, id: &PodId) {
+        let Some(claims) = self.pod(id).map(ephemeral_claims) else { return };
+        if let Some(event) = self.api.delete(&id.key) {
+            self.publish(event);
+        }
+        for claim in claims {
+            self.delete_claim(&claim.key());
+        }
+        self.notify_controller(id, true);
+    }
+
+    pub(super) fn update_pod(&mut self, id: &PodId, change: impl FnOnce(&mut api::Pod)) {
+        let Some(mut pod) = self.pod(id).cloned() else { return };
+        change(&mut pod);
+        let event = self.api.update(pod);
+        self.publish(event);
+    }
+}
+
+pub(super) fn is_terminating(pod: &api::Pod) -> bool {
+    pod.metadata.deletion_timestamp.is_some()
+}
+
+/// Whether the API server shows the pod as ready, and not as being deleted.
+pub(super) fn is_ready(pod: &api::Pod) -> bool {
+    !is_terminating(pod) && pod.condition("Ready").is_some_and(|ready| &*ready.status == "True")
+}
+
+pub(super) fn set_ready(pod: &mut api::Pod, is_ready: bool) {
+    pod.status.phase = arcstr::literal!("Running");
+    pod.status.conditions.retain(|condition| &*condition.type_ != "Ready");
+    pod.status.conditions.push(PodCondition {
+        type_: arcstr::literal!("Ready"),
+        status: if is_ready { arcstr::literal!("True") } else { arcstr::literal!("False") },
+        ..PodCondition::default()
+    });
+}
+
+pub(super) fn timestamp(at: Instant) -> Timestamp {
+    let seconds = START_SECONDS.saturating_add_unsigned(at.since(Instant::default()).as_secs());
+    Timestamp::from_second(seconds).unwrap_or(Timestamp::MAX)
+}

@@ -1,0 +1,178 @@
+//! Timelines: days in the life of a cluster, played with several strategies.
+//!
+//! `file` reads a timeline, `draw` turns it into a `script`, and a `world` plays the script with
+//! one strategy while the `judge` counts.
+
+mod autoscaler;
+mod budgets;
+mod descheduler;
+mod drains;
+mod draw;
+mod file;
+mod judge;
+mod kubelet;
+mod nodes;
+mod plans;
+mod primaries;
+mod report;
+mod schedulers;
+mod script;
+mod storage;
+mod strategy;
+mod workloads;
+mod world;
+
+use std::path::Path;
+
+use self::draw::{Demand, Offers, draw_disruptions};
+pub(crate) use self::file::FILE_NAME;
+use self::file::{Timeline, invalid};
+use self::plans::Offer;
+pub(crate) use self::report::{OutageReport, StrategyReport, TimelineReport};
+use self::schedulers::Schedulers;
+use self::script::{Script, Scripted};
+pub(crate) use self::strategy::Strategy;
+use self::world::World;
+use super::error::SimulationError;
+use super::simulation::Simulation;
+use crate::api::{self, Object, ObjectMeta, Objects};
+use crate::framework::Registry;
+use crate::groups;
+use crate::model::Instant;
+use crate::offline::admission::admit;
+use crate::offline::expand::missing_pods;
+use crate::offline::input::read_snapshot;
+use crate::snapshot::Snapshot;
+
+/// A timeline with all its events, on the cluster of an experiment or of a dump.
+pub(crate) struct Scenario<'a> {
+    simulation: &'a Simulation,
+    timeline: Timeline,
+    script: Script,
+}
+
+/// How a timeline is played.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Options {
+    /// The cluster has its own databases and applications, so it needs no first orders.
+    pub is_dump: bool,
+    /// Replaces the fill of the timeline.
+    pub fill_percent: Option<u32>,
+}
+
+impl<'a> Scenario<'a> {
+    pub fn read(
+        simulation: &'a Simulation,
+        file: &Path,
+        options: Options,
+    ) -> Result<Self, SimulationError> {
+        let mut timeline = Timeline::read(file)?;
+        if options.is_dump {
+            timeline.databases.initial = 0;
+            timeline.applications.fill_percent = 0;
+        }
+        if let Some(percent) = options.fill_percent {
+            if timeline.applications.plans.is_empty() {
+                return Err(invalid(file, "applications.plans", "none", "a plan for --fill").into());
+            }
+            timeline.applications.fill_percent = percent;
+        }
+
+        let mut cluster = simulation.objects.clone();
+        if cluster.nodes.is_empty() {
+            return Err(invalid(file, "nodes", "none", "a cluster with nodes").into());
+        }
+        equip(&mut cluster, &timeline, file)?;
+        cluster.pods.retain(|pod| !pod.is_terminal() && !kubelet::is_terminating(pod));
+        let mut missing = missing_pods(&mut cluster)?;
+        let mut pods = std::mem::take(&mut cluster.pods);
+        pods.append(&mut missing);
+        pods.iter_mut().for_each(|pod| admit(pod, &cluster.priority_classes));
+
+        let offers = Offers {
+            databases: Offer::read_all(&timeline.databases.plans, file, "databases")?,
+            applications: Offer::read_all(&timeline.applications.plans, file, "applications")?,
+        };
+        let fill_percent = timeline.applications.fill_percent;
+        let snapshot = Snapshot::from_objects(&cluster, Some(groups::built_in_catalogue()));
+        let rules = snapshot.view();
+        let mut script = Script::new(cluster, pods, &rules);
+        Demand::new(&mut script, &rules, file, fill_percent, simulation.seed)
+            .draw(&timeline, &offers)?;
+        draw_disruptions(&mut script, &timeline, file, simulation.seed)?;
+        Ok(Self { simulation, timeline, script })
+    }
+
+    pub fn days(&self) -> u32 {
+        self.timeline.days
+    }
+
+    /// Plays the timeline with one strategy. Calls `progress` after each day.
+    pub fn play(
+        &self,
+        strategy: Strategy,
+        registry: &Registry,
+        progress: &dyn Fn(),
+    ) -> Result<StrategyReport, SimulationError> {
+        let Simulation { settings, topology, seed, .. } = self.simulation;
+        let schedulers = Schedulers::new(strategy, settings, registry, *seed)?;
+        let mut world = World::new(&self.script, &self.timeline, topology, strategy, schedulers);
+        world.run(progress);
+        Ok(StrategyReport::of(world, topology, *seed))
+    }
+
+    pub fn report(&self, compare: Vec<StrategyReport>) -> TimelineReport {
+        let outages = self.script.events.iter().filter_map(|(at, event)| match event {
+            Scripted::Outage { level, domain, duration } => Some(OutageReport {
+                level: level.clone(),
+                domain: domain.clone(),
+                at_seconds: at.since(Instant::default()).as_secs(),
+                seconds: duration.as_secs(),
+            }),
+            _ => None,
+        });
+        TimelineReport {
+            schema: report::SCHEMA,
+            simulation: self.simulation.name.clone(),
+            seed: self.simulation.seed,
+            days: self.timeline.days,
+            nodes: self.script.cluster.nodes.len(),
+            fill_percent: self.timeline.applications.fill_percent,
+            missing_levels: self.script.missing_levels.clone(),
+            outages: outages.collect(),
+            compare,
+        }
+    }
+}
+
+/// Adds the classes and drivers that the plans need, unless the cluster has some of these names.
+fn equip(cluster: &mut Objects, timeline: &Timeline, file: &Path) -> Result<(), SimulationError> {
+    for manifest in &timeline.manifests {
+        let objects = read_snapshot(&file.with_file_name("").join(manifest))?;
+        add_missing(&mut cluster.storage_classes, objects.storage_classes);
+        add_missing(&mut cluster.priority_classes, objects.priority_classes);
+        add_missing(&mut cluster.cluster_placement_policies, objects.cluster_placement_policies);
+    }
+    if timeline.drivers.is_empty() {
+        return Ok(());
+    }
+
+    let empty = cluster.nodes.iter().map(|node| api::CsiNode {
+        metadata: ObjectMeta { name: node.metadata.name.clone(), ..ObjectMeta::default() },
+        ..api::CsiNode::default()
+    });
+    add_missing(&mut cluster.csi_nodes, empty.collect());
+    for node in &mut cluster.csi_nodes {
+        for driver in &timeline.drivers {
+            if node.spec.drivers.iter().all(|other| other.name != driver.name) {
+                node.spec.drivers.push(driver.clone());
+            }
+        }
+    }
+    Ok(())
+}
+
+fn add_missing<T: Object>(list: &mut Vec<T>, mut more: Vec<T>) {
+    more.retain(|new| list.iter().all(|old| old.meta().name != new.meta().name));
+    list.append(&mut more);
+}

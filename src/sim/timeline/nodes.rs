@@ -1,0 +1,150 @@
+//! Nodes that lose power and return, and the node controller that reacts to it.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::kubelet::{is_terminating, set_ready};
+use super::world::{PodId, Timer, World};
+use crate::api::{self, NodeCondition, Objects};
+use crate::model::{CollectSorted, NO_EXECUTE, NO_SCHEDULE, Str, Taint};
+use crate::scheduler::Event;
+use crate::snapshot::NodeInfo;
+
+/// `--node-monitor-grace-period` of kube-controller-manager.
+const GRACE_PERIOD: Duration = Duration::from_secs(50);
+/// How long pods tolerate an unreachable node by default.
+const TOLERATION: Duration = Duration::from_secs(300);
+const UNREACHABLE: &str = "node.kubernetes.io/unreachable";
+
+/// A machine.
+pub(super) struct Host {
+    /// Its node while nothing happens to it.
+    pub node: api::Node,
+    /// How many outages and reboots keep it off.
+    outages: u32,
+    /// It is not ready at the start, and stays so.
+    is_broken: bool,
+    /// The node controller has noticed that it is off.
+    pub is_missed: bool,
+    pub boots: u32,
+}
+
+impl Host {
+    pub fn all(cluster: &Objects) -> BTreeMap<Str, Self> {
+        let hosts = cluster.nodes.iter().map(|node| Self::new(node.clone()));
+        hosts.map(|host| (host.node.metadata.name.clone(), host)).collect_sorted()
+    }
+
+    pub fn new(node: api::Node) -> Self {
+        let is_broken = NodeInfo::new(&node).is_not_ready();
+        Self { node, outages: 0, is_broken, is_missed: false, boots: 0 }
+    }
+
+    pub fn is_up(&self) -> bool {
+        self.outages == 0 && !self.is_broken
+    }
+}
+
+impl World<'_> {
+    pub(super) fn start_outage(&mut self, level: &str, domain: &Str, duration: Duration) {
+        let hosts = self.hosts.iter();
+        let hit = hosts.filter(|(_, host)| host.node.metadata.labels.get(level) == Some(domain));
+        let nodes: Vec<Str> = hit.map(|(name, _)| name.clone()).collect();
+        self.power_off(&nodes);
+        self.after(duration, Timer::OutageEnded(nodes));
+    }
+
+    pub(super) fn power_off(&mut self, nodes: &[Str]) {
+        for node in nodes {
+            let Some(host) = self.hosts.get_mut(node) else { continue };
+            host.outages += 1;
+            let timer = Timer::NodeMissed { node: node.clone(), boots: host.boots };
+            self.after(GRACE_PERIOD, timer);
+        }
+        self.review_members();
+    }
+
+    pub(super) fn power_on(&mut self, nodes: &[Str]) {
+        for node in nodes {
+            let Some(host) = self.hosts.get_mut(node) else { continue };
+            host.outages = host.outages.saturating_sub(1);
+            if !host.is_up() {
+                continue;
+            }
+
+            host.boots += 1;
+            host.is_missed = false;
+            self.publish_node(node);
+            for pod in self.pods_on(node) {
+                if self.pod(&pod).is_some_and(is_terminating) {
+                    self.remove_pod(&pod);
+                } else {
+                    self.start_pod(&pod);
+                }
+            }
+        }
+        self.review_members();
+        self.alert_autoscaler();
+    }
+
+    pub(super) fn on_node_missed(&mut self, node: &Str, boots: u32) {
+        let host = self.hosts.get_mut(node).filter(|host| host.boots == boots && !host.is_missed);
+        let Some(host) = host else { return };
+        host.is_missed = true;
+        self.publish_node(node);
+
+        for pod in self.pods_on(node) {
+            self.update_pod(&pod, |pod| set_ready(pod, false));
+            self.start_toleration(&pod);
+        }
+    }
+
+    /// Starts the time after which a pod on an unreachable node is deleted.
+    pub(super) fn start_toleration(&mut self, id: &PodId) {
+        let Some(pod) = self.pod(id).filter(|_| !self.is_daemon(id)) else { return };
+        let Some(host) = self.hosts.get(&pod.spec.node_name) else { return };
+
+        let taint = taint(UNREACHABLE, NO_EXECUTE);
+        let own = pod.spec.tolerations.iter().find(|toleration| toleration.tolerates(&taint));
+        let delay = match own.map(|toleration| toleration.toleration_seconds) {
+            None => TOLERATION,
+            Some(Some(seconds)) => Duration::from_secs(seconds.max(0).unsigned_abs()),
+            Some(None) => return,
+        };
+        self.after(delay, Timer::TolerationEnded { pod: id.clone(), boots: host.boots });
+    }
+
+    pub(super) fn on_toleration_ended(&mut self, id: &PodId, boots: u32) {
+        let host = self.pod(id).and_then(|pod| self.hosts.get(&pod.spec.node_name));
+        if host.is_some_and(|host| host.boots == boots) {
+            self.delete_pod(id);
+        }
+    }
+
+    /// Writes the conditions and taints of a node.
+    pub(super) fn publish_node(&mut self, name: &Str) {
+        let Some(host) = self.hosts.get(name) else { return };
+        let mut node = host.node.clone();
+        if let Some(drain) = self.drains.get(name) {
+            drain.close(&mut node);
+        }
+        if host.is_missed {
+            let unknown = NodeCondition { type_: "Ready".into(), status: "Unknown".into() };
+            node.status.conditions = vec![unknown];
+            node.spec.taints.extend([NO_SCHEDULE, NO_EXECUTE].map(|how| taint(UNREACHABLE, how)));
+        }
+        self.publish(Event::upsert(node));
+    }
+
+    fn review_members(&mut self) {
+        for replica in self.script.groups.values().flatten() {
+            if self.slots[*replica].is_wanted {
+                self.review(*replica);
+            }
+        }
+    }
+}
+
+pub(super) fn taint(key: &str, effect: &str) -> Taint {
+    Taint { key: key.into(), value: Str::default(), effect: effect.into() }
+}

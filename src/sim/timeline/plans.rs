@@ -1,0 +1,96 @@
+//! Turns the manifest of a plan into the objects and pods of one instance.
+
+use std::path::Path;
+
+use super::file::{Plan, invalid};
+use crate::api::decode::{Format, Objects, decode};
+use crate::api::{self, ObjectMeta, requests};
+use crate::model::{Resources, Str, quoted};
+use crate::offline::admission::admit;
+use crate::offline::expand::missing_pods;
+use crate::offline::input::read_text;
+use crate::sim::error::SimulationError;
+
+/// A plan with its decoded manifest.
+pub(super) struct Offer {
+    pub plan: Plan,
+    /// What one pod requests.
+    requests: Resources,
+    objects: Objects,
+}
+
+impl Offer {
+    /// Reads the manifests of the plans in one section of a timeline.
+    pub fn read_all(
+        plans: &[Plan],
+        file: &Path,
+        section: &str,
+    ) -> Result<Vec<Self>, SimulationError> {
+        let read =
+            |(index, plan)| Self::read(plan, file, &format!("{section}.plans[{index}].manifest"));
+        plans.iter().enumerate().map(read).collect()
+    }
+
+    fn read(plan: &Plan, file: &Path, field: &str) -> Result<Self, SimulationError> {
+        let path = file.with_file_name("").join(&plan.manifest);
+        let mut text = read_text(&path)?;
+        for (key, value) in &plan.values {
+            text = text.replace(&format!("$({key})"), value);
+        }
+
+        let refuse = |expected: &str| {
+            invalid(file, field, quoted(&plan.manifest.to_string_lossy()), expected)
+        };
+        let objects = decode(&text, Format::guess(&text))
+            .map_err(|error| refuse(&format!("valid objects with these values ({error})")))?;
+        let mut offer = Self { plan: plan.clone(), requests: Resources::default(), objects };
+
+        let workloads = offer.objects.stateful_sets.len() + offer.objects.deployments.len();
+        let (_, pods) = offer.instance(&plan.name, 1, &[])?;
+        let ([pod], 1) = (&*pods, workloads) else {
+            return Err(refuse("one StatefulSet or one Deployment, and no other pods").into());
+        };
+        offer.requests = requests::requests(pod);
+        if offer.requests.milli_cpu <= 0 && offer.requests.memory <= 0 {
+            return Err(refuse("a pod that requests CPU or memory").into());
+        }
+        Ok(offer)
+    }
+
+    /// What this many pods request.
+    pub fn requests_of(&self, replicas: u32) -> Resources {
+        Resources {
+            milli_cpu: self.requests.milli_cpu.saturating_mul(replicas.into()),
+            memory: self.requests.memory.saturating_mul(replicas.into()),
+            ..Resources::default()
+        }
+    }
+
+    /// The objects and the pods of an instance in its own namespace.
+    pub fn instance(
+        &self,
+        namespace: &Str,
+        replicas: u32,
+        classes: &[api::PriorityClass],
+    ) -> Result<(Objects, Vec<api::Pod>), SimulationError> {
+        let mut objects = self.objects.clone();
+        objects.move_to_namespace(namespace)?;
+        let metadata = ObjectMeta { name: namespace.clone(), ..ObjectMeta::default() };
+        objects.namespaces = vec![api::Namespace { metadata }];
+
+        let sets = objects.stateful_sets.iter_mut().map(|set| (&mut set.metadata, &mut set.spec));
+        let deployments = objects.deployments.iter_mut();
+        let deployments = deployments.map(|object| (&mut object.metadata, &mut object.spec));
+        for (metadata, spec) in sets.chain(deployments) {
+            metadata.uid = format!("workload/{namespace}").into();
+            spec.replicas = i32::try_from(replicas).ok();
+        }
+
+        let mut pods = missing_pods(&mut objects)?;
+        pods.append(&mut objects.pods);
+        pods.iter_mut().for_each(|pod| admit(pod, classes));
+        // The StatefulSet controller creates each claim together with its pod.
+        objects.persistent_volume_claims.clear();
+        Ok((objects, pods))
+    }
+}

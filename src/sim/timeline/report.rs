@@ -1,0 +1,143 @@
+//! The results of a timeline, as `--output json` prints them.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use serde::Serialize;
+
+use super::judge::Totals;
+use super::strategy::Strategy;
+use super::world::World;
+use crate::groups;
+use crate::model::{CollectSorted, Str};
+use crate::placement::Topology;
+use crate::sim::databases::Databases;
+
+pub(super) const SCHEMA: &str = "quorate.dev/simulate-timeline/v1";
+
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct TimelineReport {
+    pub schema: &'static str,
+    pub simulation: String,
+    pub seed: u64,
+    pub days: u32,
+    pub nodes: usize,
+    /// 0 if the timeline adds no applications.
+    pub fill_percent: u32,
+    /// The levels of outages that were left out, because no node has the label.
+    pub missing_levels: Vec<Str>,
+    pub outages: Vec<OutageReport>,
+    pub compare: Vec<StrategyReport>,
+}
+
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct OutageReport {
+    pub level: Str,
+    pub domain: Str,
+    pub at_seconds: u64,
+    pub seconds: u64,
+}
+
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct StrategyReport {
+    pub profile: Strategy,
+    #[serde(flatten)]
+    pub times: DatabaseTimes,
+    #[serde(flatten)]
+    pub counts: Counts,
+    pub plans: BTreeMap<Str, DatabaseTimes>,
+    /// The exposed seconds in each of equal periods.
+    pub exposure: Vec<u64>,
+    /// The pods with and without a node at the end.
+    pub placed: usize,
+    pub pending: usize,
+    pub decisions_hash: String,
+    /// The placement at the end.
+    #[serde(flatten)]
+    pub databases: Databases,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct DatabaseTimes {
+    pub database_seconds: u64,
+    pub stopped_seconds: u64,
+    pub exposed_seconds: u64,
+    pub raw_exposed_seconds: u64,
+    pub pending_seconds: u64,
+}
+
+/// What has happened in a cluster, and what it has cost.
+#[derive(Clone, Copy, Debug, Default, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Counts {
+    /// By schedulers and the descheduler.
+    pub evictions: u64,
+    pub preemptions: u64,
+    pub member_evictions: u64,
+    pub drain_evictions: u64,
+    pub drains: u64,
+    pub drains_given_up: u64,
+    pub rejected_pods: u64,
+    pub placeholders: u64,
+    pub nodes_added: u64,
+    #[serde(rename = "extraNodeSeconds", serialize_with = "as_seconds")]
+    pub extra_nodes: Duration,
+    #[serde(rename = "otherPendingSeconds", serialize_with = "as_seconds")]
+    pub other_pending: Duration,
+}
+
+impl StrategyReport {
+    pub(super) fn of(mut world: World<'_>, topology: &Topology, seed: u64) -> Self {
+        let plans = world.judge.by_plan.iter();
+        let plans: BTreeMap<Str, DatabaseTimes> =
+            plans.map(|(plan, totals)| (plan.clone(), DatabaseTimes::of(totals))).collect_sorted();
+        let mut times = DatabaseTimes::default();
+        plans.values().for_each(|plan| times.add(plan));
+
+        world.cluster.set_presets(Some(groups::built_in_catalogue()));
+        Self {
+            profile: world.strategy,
+            times,
+            counts: world.counts,
+            plans,
+            exposure: world.judge.exposure.iter().map(seconds).collect(),
+            placed: world.cluster.pods_len(),
+            pending: world.pending.len(),
+            decisions_hash: world.schedulers.decisions_hash(),
+            databases: Databases::of(&world.cluster, topology, seed),
+        }
+    }
+}
+
+impl DatabaseTimes {
+    fn of(totals: &Totals) -> Self {
+        Self {
+            database_seconds: seconds(&totals.counted),
+            stopped_seconds: seconds(&totals.stopped),
+            exposed_seconds: seconds(&totals.exposed),
+            raw_exposed_seconds: seconds(&totals.raw_exposed),
+            pending_seconds: seconds(&totals.pending),
+        }
+    }
+
+    fn add(&mut self, other: &Self) {
+        self.database_seconds += other.database_seconds;
+        self.stopped_seconds += other.stopped_seconds;
+        self.exposed_seconds += other.exposed_seconds;
+        self.raw_exposed_seconds += other.raw_exposed_seconds;
+        self.pending_seconds += other.pending_seconds;
+    }
+}
+
+/// Rounds to the nearest second.
+fn seconds(time: &Duration) -> u64 {
+    time.saturating_add(Duration::from_millis(500)).as_secs()
+}
+
+fn as_seconds<S: serde::Serializer>(time: &Duration, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_u64(seconds(time))
+}

@@ -1,0 +1,198 @@
+//! Runs the daemon's own `Scheduler`: once with kube-scheduler's rules, and once more as Quorate.
+//! As in a cluster, each knows of the other only what the API server shows.
+
+use std::time::Duration;
+
+use xxhash_rust::xxh3::Xxh3;
+
+use super::autoscaler;
+use super::strategy::Strategy;
+use super::world::{PodId, World};
+use crate::api::DEFAULT_SCHEDULER;
+use crate::framework::{Framework, ProfileError, Registry};
+use crate::model::{Instant, Str};
+use crate::queue::UNSCHEDULABLE_MAX;
+use crate::scheduler::{
+    Credit, Event, Op, Outcome, PlaceholderSettings, RepairOp, RepairSettings, Reply, Scheduler,
+};
+use crate::sim::error::SimulationError;
+use crate::sim::placer::{Placer, PlacerSettings};
+use crate::sim::rules::{Ruling, rule};
+
+/// As in the daemon.
+const CREDIT: Credit = Credit { binds: 32 };
+/// Longer than the back-off of a pod.
+const BACKOFF_OVER: Duration = Duration::from_secs(60);
+
+pub(super) struct Schedulers {
+    /// kube-scheduler comes first.
+    running: Vec<Running>,
+    /// The schedulerName of members.
+    pub for_members: Str,
+    /// The filters of kube-scheduler, which the autoscaler and the descheduler use too.
+    pub filters: Framework,
+}
+
+struct Running {
+    scheduler: Scheduler,
+    wake: Option<Instant>,
+    has_news: bool,
+}
+
+impl Schedulers {
+    pub fn new(
+        strategy: Strategy,
+        settings: &PlacerSettings,
+        registry: &Registry,
+        seed: u64,
+    ) -> Result<Self, SimulationError> {
+        let mut parity = PlacerSettings::read(None, registry)?.with(Placer::Parity)?;
+        let profile = parity.profiles.first_mut().ok_or(ProfileError::None)?;
+        profile.scheduler_name = DEFAULT_SCHEDULER.into();
+        let filters = Framework::new(profile, registry)?;
+        let mut schedulers = vec![Scheduler::new(&parity, registry, seed)?];
+        let mut for_members = Str::from(DEFAULT_SCHEDULER);
+
+        if strategy.is_quorate() {
+            let mut quorate = settings.with(Placer::Database)?;
+            quorate.profiles.truncate(1);
+            let profile = quorate.profiles.first_mut().ok_or(ProfileError::None)?;
+            if profile.scheduler_name == for_members {
+                profile.scheduler_name = "quorate".into();
+            }
+            for_members = profile.scheduler_name.clone();
+            let scheduler = Scheduler::new(&quorate, registry, seed)?;
+            schedulers.push(match strategy {
+                Strategy::Repair => scheduler.with_repair(repair_settings()),
+                _ => scheduler,
+            });
+        }
+
+        let start = |scheduler| Running { scheduler, wake: None, has_news: true };
+        Ok(Self { running: schedulers.into_iter().map(start).collect(), for_members, filters })
+    }
+
+    pub fn observe(&mut self, now: Instant, event: Event) {
+        let Some((last, others)) = self.running.split_last_mut() else { return };
+        for running in others {
+            running.observe(now, event.clone());
+        }
+        last.observe(now, event);
+    }
+
+    /// When a scheduler has something to do.
+    pub fn next_wake(&self, now: Instant, changed_at: Instant) -> Option<Instant> {
+        // kube-scheduler tries pending pods again every few minutes. After one such attempt in a
+        // cluster that has not changed, more of them would only cost time.
+        let last_attempt = changed_at.plus(UNSCHEDULABLE_MAX + BACKOFF_OVER);
+        let wakes = self.running.iter().enumerate().filter_map(|(index, running)| {
+            let wake = running.wake.filter(|wake| index > 0 || *wake <= last_attempt);
+            if running.has_news { Some(now) } else { wake }
+        });
+        wakes.min()
+    }
+
+    /// A hash of all decisions.
+    pub fn decisions_hash(&self) -> String {
+        let mut hash = Xxh3::new();
+        for running in &self.running {
+            hash.update(running.scheduler.decisions_hash().as_bytes());
+        }
+        format!("{:016x}", hash.digest())
+    }
+}
+
+/// The defaults of `quorate run --repair`, with placeholders.
+fn repair_settings() -> RepairSettings {
+    let placeholders = PlaceholderSettings {
+        namespace: "quorate-placeholders".into(),
+        image: "registry.k8s.io/pause".into(),
+        priority_class: "quorate-placeholder".into(),
+    };
+    RepairSettings { placeholders: Some(placeholders), ..RepairSettings::default() }
+}
+
+impl Running {
+    fn observe(&mut self, now: Instant, event: Event) {
+        self.has_news = true;
+        self.scheduler.observe(now, event);
+    }
+}
+
+impl World<'_> {
+    /// Lets each scheduler decide, and answers its calls.
+    pub(super) fn run_schedulers(&mut self) {
+        let now = self.now;
+        for index in 0..self.schedulers.running.len() {
+            let running = &mut self.schedulers.running[index];
+            if !running.has_news && running.wake.is_none_or(|wake| wake > now) {
+                continue;
+            }
+
+            let mut effects = Vec::new();
+            running.has_news = false;
+            running.wake = running.scheduler.advance(now, CREDIT, &mut effects);
+            for effect in effects {
+                let mut reply = Reply::new(effect.id, Outcome::Applied(None));
+                self.answer(&effect.op, &mut reply);
+                self.schedulers.running[index].observe(now, Event::Reply(reply));
+            }
+        }
+    }
+
+    fn answer(&mut self, op: &Op, reply: &mut Reply) {
+        // The model of the API server deletes a pod at once. Here, its kubelet stops it first.
+        if let Op::DeletePod { pod, .. } | Op::Repair(RepairOp::Evict { pod, .. }) = op
+            && let Some(pod) = self.api.pod(pod)
+            && rule(op, Some(pod)) == Ruling::Deleted
+        {
+            reply.outcome = self.delete_for(op, &PodId::of(pod));
+            return;
+        }
+
+        let result = self.api.call(op);
+        reply.outcome = result.outcome;
+        reply.pod = result.pod;
+        let Some(event) = result.event else { return };
+        match op {
+            Op::Bind { pod, uid, .. } => {
+                self.on_bound(&PodId { key: pod.clone(), uid: uid.clone() }, event);
+            }
+            Op::PatchCondition { .. } => {
+                self.publish(event);
+                self.alert_autoscaler();
+            }
+            Op::Repair(RepairOp::CreatePlaceholder { pod, .. }) => {
+                let Some(pod) = self.api.pod(pod).map(PodId::of) else { return };
+                self.counts.placeholders += 1;
+                // The priority class of placeholders.
+                self.update_pod(&pod, |pod| {
+                    pod.spec.priority = Some(autoscaler::PRIORITY_MIN);
+                    pod.spec.preemption_policy = Some("Never".into());
+                });
+            }
+            _ => self.publish(event),
+        }
+    }
+
+    /// Carries out a preemption, an eviction, or the deletion of a placeholder.
+    fn delete_for(&mut self, op: &Op, pod: &PodId) -> Outcome {
+        let is_eviction = matches!(op, Op::Repair(_));
+        if is_eviction && !self.may_evict(pod) {
+            return Outcome::Refused { code: 429, retry_after: None };
+        }
+
+        if self.replica_of(pod).is_some() {
+            self.counts.preemptions += u64::from(!is_eviction);
+            self.count_eviction(pod);
+        }
+        self.delete_pod(pod);
+        Outcome::Applied(None)
+    }
+
+    /// Counts an eviction that a scheduler or the descheduler has asked for.
+    pub(super) fn count_eviction(&mut self, pod: &PodId) {
+        self.counts.evictions += 1;
+        self.counts.member_evictions += u64::from(self.is_member(pod));
+    }
+}

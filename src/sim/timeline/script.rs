@@ -1,0 +1,170 @@
+//! The script: all workloads and events of a timeline. It is drawn before anything runs, so all
+//! strategies get the same one.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::time::Duration;
+
+use crate::api::decode::Objects;
+use crate::api::{self, Object, ObjectChange};
+use crate::groups::{GroupKey, Membership};
+use crate::model::{CollectSorted, Instant, Str};
+use crate::offline::expand::claims_of_set;
+use crate::snapshot::{PodInfo, View};
+
+/// The plan of the workloads that the cluster has before the timeline starts.
+const EXISTING: &str = "existing";
+
+pub(super) struct Script {
+    /// The cluster at the start, without its pods.
+    pub cluster: Objects,
+    pub workloads: Vec<Workload>,
+    /// Each pod that a workload can have.
+    pub replicas: Vec<Replica>,
+    /// The replicas of each database.
+    pub groups: BTreeMap<GroupKey, Vec<usize>>,
+    /// The replicas in each namespace.
+    pub namespaces: BTreeMap<Str, Vec<usize>>,
+    pub events: Vec<(Instant, Scripted)>,
+    /// The levels of outages that no node has as a label.
+    pub missing_levels: Vec<Str>,
+}
+
+/// The pods of one controller.
+pub(super) struct Workload {
+    pub plan: Str,
+    /// Its objects, except for pods and claims. Empty if the cluster has them from the start.
+    pub objects: Vec<ObjectChange>,
+    /// Positions in [`Script::replicas`].
+    pub replicas: Range<usize>,
+}
+
+pub(super) struct Replica {
+    pub workload: usize,
+    /// It has a node if it runs at the start.
+    pub pod: api::Pod,
+    pub claims: Vec<api::PersistentVolumeClaim>,
+    pub memberships: Vec<Membership>,
+    pub controller: Controller,
+}
+
+/// What happens when a pod is deleted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Controller {
+    /// A StatefulSet or an operator creates it again with the same name, after it is gone.
+    SameName,
+    /// A ReplicaSet or a Job creates another pod at once.
+    NewName,
+    /// The pod belongs to its node, and drains leave it there.
+    Daemon,
+    None,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Scripted {
+    Create {
+        workload: usize,
+        replicas: usize,
+    },
+    Scale {
+        workload: usize,
+        replicas: usize,
+    },
+    Delete {
+        workload: usize,
+    },
+    /// Replaces the pods one after the other.
+    Rollout {
+        workload: usize,
+    },
+    /// Drains and reboots the nodes one after the other.
+    Maintenance {
+        nodes: Vec<Str>,
+    },
+    Outage {
+        level: Str,
+        domain: Str,
+        duration: Duration,
+    },
+}
+
+impl Script {
+    /// Starts a script with the pods that a cluster has.
+    pub fn new(cluster: Objects, pods: Vec<api::Pod>, rules: &View<'_>) -> Self {
+        let mut by_owner: BTreeMap<_, Vec<api::Pod>> = BTreeMap::new();
+        for pod in pods {
+            let owner = pod.metadata.controller();
+            let owner = owner.map(|owner| (owner.kind.clone(), owner.name.clone()));
+            by_owner.entry((pod.metadata.namespace.clone(), owner)).or_default().push(pod);
+        }
+
+        let mut script = Self {
+            cluster,
+            workloads: Vec::new(),
+            replicas: Vec::new(),
+            groups: BTreeMap::new(),
+            namespaces: BTreeMap::new(),
+            events: Vec::new(),
+            missing_levels: Vec::new(),
+        };
+        for pods in by_owner.into_values() {
+            let replicas = pods.len();
+            let workload = script.add(EXISTING.into(), &Objects::default(), pods, rules);
+            script.events.push((Instant::default(), Scripted::Create { workload, replicas }));
+        }
+        script
+    }
+
+    /// Adds a workload, and returns its position. `rules` knows the presets and the policies.
+    pub fn add(
+        &mut self,
+        plan: Str,
+        objects: &Objects,
+        pods: Vec<api::Pod>,
+        rules: &View<'_>,
+    ) -> usize {
+        let workload = self.workloads.len();
+        let first = self.replicas.len();
+        for pod in pods {
+            let memberships = rules.memberships(&PodInfo::new(&pod));
+            for membership in &memberships {
+                self.groups.entry(membership.key.clone()).or_default().push(self.replicas.len());
+            }
+            let key = pod.key();
+            self.namespaces.entry(key.namespace.clone()).or_default().push(self.replicas.len());
+
+            let claims = objects.stateful_sets.iter().flat_map(|set| claims_of_set(set, &key));
+            let claims = claims.collect();
+            let controller = Controller::of(&pod);
+            self.replicas.push(Replica { workload, pod, claims, memberships, controller });
+        }
+
+        let objects = objects.changes().collect();
+        self.workloads.push(Workload { plan, objects, replicas: first..self.replicas.len() });
+        workload
+    }
+
+    /// The values of a label on the nodes.
+    pub fn domains(&self, level: &str) -> Vec<Str> {
+        let values = self.cluster.nodes.iter().filter_map(|node| node.metadata.labels.get(level));
+        let values: BTreeSet<&Str> = values.collect_sorted();
+        values.into_iter().cloned().collect()
+    }
+}
+
+impl Replica {
+    pub fn is_member(&self) -> bool {
+        !self.memberships.is_empty()
+    }
+}
+
+impl Controller {
+    fn of(pod: &api::Pod) -> Self {
+        match pod.metadata.controller().map(|owner| &*owner.kind) {
+            Some("ReplicaSet" | "ReplicationController" | "Job") => Self::NewName,
+            Some("DaemonSet" | "Node") => Self::Daemon,
+            Some(_) => Self::SameName,
+            None => Self::None,
+        }
+    }
+}

@@ -1,0 +1,126 @@
+//! The strategies that a timeline compares, and the constraints that they give to members.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+
+use super::script::Script;
+use crate::api::{self, TopologySpreadConstraint};
+use crate::groups::Membership;
+use crate::model::{CollectSorted, LabelSelector, Str};
+use crate::placement::{HOST, ZONE};
+
+/// Labels that differ between the members of a StatefulSet, now or after its next update.
+const LABELS_OF_ONE_POD: [&str; 4] = [
+    "apps.kubernetes.io/pod-index",
+    "statefulset.kubernetes.io/pod-name",
+    "controller-revision-hash",
+    "pod-template-hash",
+];
+
+/// A majority survives the loss of a zone only with three zones.
+const ZONES_MIN: usize = 3;
+
+/// Who places the members of databases. kube-scheduler's rules always place all other pods.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Strategy {
+    Parity,
+    SoftSpread,
+    HardSpread,
+    Descheduler,
+    Database,
+    Repair,
+}
+
+impl Strategy {
+    pub const ALL: [Self; 6] = [
+        Self::Parity,
+        Self::SoftSpread,
+        Self::HardSpread,
+        Self::Descheduler,
+        Self::Database,
+        Self::Repair,
+    ];
+
+    pub fn named(name: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|strategy| strategy.name() == name)
+    }
+
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Parity => "parity",
+            Self::SoftSpread => "soft-spread",
+            Self::HardSpread => "hard-spread",
+            Self::Descheduler => "descheduler",
+            Self::Database => "database",
+            Self::Repair => "repair",
+        }
+    }
+
+    /// The name in texts for users.
+    pub fn title(self) -> &'static str {
+        match self {
+            Self::Parity => "kube-scheduler",
+            Self::SoftSpread => "soft spread",
+            Self::HardSpread => "hard spread",
+            Self::Descheduler => "descheduler",
+            Self::Database => "Quorate",
+            Self::Repair => "Quorate and repair",
+        }
+    }
+
+    pub fn is_quorate(self) -> bool {
+        matches!(self, Self::Database | Self::Repair)
+    }
+
+    /// Spreads a member over zones and hosts. A soft constraint never replaces one that the pod
+    /// has; a hard one does.
+    pub(super) fn constrain(self, pod: &mut api::Pod, membership: &Membership, script: &Script) {
+        let is_hard = match self {
+            Self::SoftSpread | Self::Descheduler => false,
+            Self::HardSpread => true,
+            _ => return,
+        };
+        let match_labels = shared_labels(membership, script);
+        if match_labels.is_empty() {
+            return;
+        }
+
+        let selector = LabelSelector { match_labels, ..LabelSelector::default() };
+        let constraints = &mut pod.spec.topology_spread_constraints;
+        for level in [ZONE, HOST] {
+            let domains = script.domains(level).len();
+            let is_set = constraints.iter().any(|other| *other.topology_key == *level);
+            if domains < 2 || (is_set && !is_hard) {
+                continue;
+            }
+
+            let min_domains = i32::try_from(domains.min(ZONES_MIN)).ok();
+            let action = if is_hard { "DoNotSchedule" } else { "ScheduleAnyway" };
+            constraints.retain(|other| *other.topology_key != *level);
+            constraints.push(TopologySpreadConstraint {
+                max_skew: 1,
+                topology_key: level.into(),
+                when_unsatisfiable: action.into(),
+                label_selector: Some(selector.clone()),
+                min_domains: min_domains.filter(|_| is_hard && level == ZONE),
+                ..TopologySpreadConstraint::default()
+            });
+        }
+    }
+}
+
+/// The labels that all members of a database have and keep.
+fn shared_labels(membership: &Membership, script: &Script) -> BTreeMap<Str, Str> {
+    let members = script.groups.get(&membership.key).map_or(&[][..], Vec::as_slice);
+    let labels_of = |member: &usize| &script.replicas[*member].pod.metadata.labels;
+    let role = membership.definition.role.as_ref().map(|role| &role.key);
+
+    let labels = members.first().into_iter().flat_map(|first| labels_of(first).iter());
+    labels
+        .filter(|(key, _)| Some(*key) != role && !LABELS_OF_ONE_POD.contains(&key.as_str()))
+        .filter(|(key, value)| members.iter().all(|other| labels_of(other).get(key) == Some(value)))
+        .map(|(key, value)| (key.clone(), value.clone()))
+        .collect_sorted()
+}
