@@ -30,6 +30,7 @@ pub mod lease;
 pub mod metrics;
 #[doc(hidden)]
 pub mod model;
+mod moves;
 #[doc(hidden)]
 pub mod offline;
 #[doc(hidden)]
