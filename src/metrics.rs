@@ -2,6 +2,7 @@
 //! decision depends on a metric.
 
 mod exposure;
+mod repair;
 
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -15,6 +16,7 @@ use prometheus::{
 pub use self::exposure::{
     ClusterFigures, LevelFigures, degraded_placement, exposure, group_health,
 };
+pub(crate) use self::repair::{members_waiting_long, move_ended, moves, repair_eviction};
 
 /// The process's metrics.
 static METRICS: LazyLock<Metrics> = LazyLock::new(Metrics::new);
@@ -51,6 +53,7 @@ struct Metrics {
     leader: GaugeVec,
     leader_slowpath: IntCounterVec,
     exposure: exposure::Exposure,
+    repair: repair::RepairMetrics,
 }
 
 /// All metrics that there are, and what they are called.
@@ -229,6 +232,7 @@ impl Metrics {
             leader: all.gauges(LEADER),
             leader_slowpath: all.counters(LEADER_SLOWPATH),
             exposure: exposure::Exposure::new(&mut all),
+            repair: repair::RepairMetrics::new(&mut all),
             all,
         }
     }

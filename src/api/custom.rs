@@ -8,6 +8,7 @@ use serde_json::value::RawValue;
 
 use super::decode::from_json;
 use super::meta::{Object, ObjectMeta, is_custom};
+use super::node_pool::{CLUSTER_API, zone_fields};
 use crate::model::{CollectSorted, Str, null_as_default};
 
 /// The annotation with which users accept what the audit finds about a database. Its value is the
@@ -37,7 +38,7 @@ impl CustomResource {
     /// Decodes an object with this group and kind; none if it is not a custom resource or has no
     /// name.
     pub(super) fn read(group: Option<&str>, kind: &str, text: &RawValue) -> Option<Self> {
-        let group = group.filter(|group| is_custom(group))?;
+        let group = group.filter(|group| is_custom(group) || *group == CLUSTER_API)?;
         let mut object: Self = from_json(text.get()).ok()?;
         (object.group, object.kind) = (group.into(), kind.into());
         if object.metadata.namespace.is_empty() {
@@ -210,6 +211,9 @@ fn identity<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ObjectMeta, D:
 /// The fields that are numbers or switches, or have some within.
 fn numbers<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Value, D::Error> {
     let mut value = Value::deserialize(deserializer)?;
+    if let Some(zones) = zone_fields(&value) {
+        return Ok(zones);
+    }
     Ok(if keep_numbers(&mut value) { value } else { Value::Null })
 }
 

@@ -13,6 +13,7 @@ pub mod limits;
 pub mod meta;
 mod moves;
 pub mod node;
+pub(crate) mod node_pool;
 pub mod pod;
 pub mod pod_group;
 pub mod policy;

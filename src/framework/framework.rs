@@ -9,8 +9,8 @@ use serde_json::Value;
 use super::advice::{Advice, BlockedPod, Proposal};
 use super::attempt::{CycleError, contained};
 use super::plugin::{
-    BetterNodes, BindPlugin, Binding, PreBindPlugin, PreEnqueuePlugin, Progress, QueueSortPlugin,
-    ReservePlugin, SetPlugin, Subject,
+    BindPlugin, Binding, PreBindPlugin, PreEnqueuePlugin, Progress, QueueSortPlugin, ReservePlugin,
+    SetPlugin, Subject,
 };
 use super::post_filter::{PostFilterPlugin, VictimPlugin};
 use super::registry::{ArgsError, Instance, Registry};
@@ -18,7 +18,7 @@ use super::status::Status;
 use super::{ClusterEvent, Hint, builtin};
 use crate::config::EffectiveProfile;
 use crate::model::{Instant, Str};
-use crate::snapshot::{ClaimDecision, NodeIndex, NodeSet, PodInfo, Snapshot, View};
+use crate::snapshot::{ClaimDecision, NodeIndex, PodInfo, Snapshot, View};
 
 /// A profile that can make decisions.
 pub struct Framework {
@@ -152,21 +152,6 @@ impl Framework {
             decisions.extend(reserved.map_err(|status| CycleError::of_status(name, &status))?);
         }
         Ok(decisions)
-    }
-
-    /// Nodes that are unavailable now and better than `node`, so that the pod should wait for them,
-    /// with the plugin that decided this.
-    pub fn better_nodes(
-        &self,
-        pod: &PodInfo,
-        view: &View<'_>,
-        node: NodeIndex,
-        away: &NodeSet,
-    ) -> Option<(Str, BetterNodes)> {
-        self.filters.iter().find_map(|(name, plugin)| {
-            let better = contained(name, || plugin.better_nodes(pod, view, node, away));
-            Some((name.clone(), better.ok().flatten()?))
-        })
     }
 
     /// The progress of preparing a binding. The first plugin that is not done decides the next

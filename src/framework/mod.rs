@@ -17,6 +17,7 @@ mod post_filter;
 mod post_filtering;
 mod refusals;
 mod registry;
+mod safer;
 mod scoring;
 mod status;
 #[cfg(test)]
@@ -47,6 +48,7 @@ pub use post_filter::{
 };
 pub use refusals::{Refusals, StatusId};
 pub use registry::{ArgsError, Instance, Registration, Registry, decode_args};
+pub use safer::SaferPlaces;
 pub use scoring::{BriefColumn, Keep, ScoreColumn};
 pub use status::{Code, Status};
 pub use unsupported::{Unsupported, unsupported, unsupported_field};

@@ -8,8 +8,10 @@ use serde::{Deserialize, Serialize};
 use super::advice::{Advice, BlockedPod, Proposal};
 use super::cluster_event::{ClusterEvent, Hint};
 use super::refusals::Refusals;
+use super::safer::SaferPlaces;
 use super::status::Status;
 use crate::model::{Instant, PodKey, Str};
+use crate::snapshot::volumes::ClaimInfo;
 use crate::snapshot::{ClaimDecision, NodeIndex, NodeSet, PodInfo, Snapshot, View};
 
 /// The result of preparing a plugin for a pod.
@@ -71,6 +73,23 @@ pub trait SetPlugin: Send + Sync {
         _away: &NodeSet,
     ) -> Option<BetterNodes> {
         None
+    }
+
+    /// Like [`Self::better_nodes`], but also nodes that are full, and zones without nodes. This is
+    /// what the framework asks for.
+    fn safer_places(
+        &self,
+        pod: &PodInfo,
+        view: &View<'_>,
+        node: NodeIndex,
+        away: &NodeSet,
+    ) -> Option<SaferPlaces> {
+        if away.is_empty()
+            || view.snapshot().volumes.claims_of(pod).flatten().all(ClaimInfo::is_bound)
+        {
+            return None;
+        }
+        self.better_nodes(pod, view, node, away).map(SaferPlaces::from)
     }
 
     /// Whether an event may help any of the pods that the plugin has rejected. This is asked once

@@ -36,6 +36,12 @@ impl Framework {
         contained(name, || plugin.post_filter(&attempt))?.map(Some)
     }
 
+    /// The nodes that are left if only the filters run that compare nodes.
+    pub(crate) fn safest(&self, pod: &PodInfo, view: &View<'_>, nodes: &NodeSet) -> NodeSet {
+        let filters = Relevant { framework: self, positions: Vec::new() };
+        filters.best_of(pod, view, nodes).unwrap_or_default()
+    }
+
     /// Whether the pod would fit on this node if all pods of lower priority left it.
     pub fn fits_after_evictions(&self, pod: &PodInfo, view: &View<'_>, node: NodeIndex) -> bool {
         let Some((prepared, _)) = self.prepare_for(pod, view, node) else { return false };

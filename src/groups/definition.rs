@@ -192,6 +192,15 @@ pub struct ResourceKind {
 }
 
 impl ResourceKind {
+    /// The kinds that tell in which zones nodes can be added.
+    pub(crate) fn node_pools() -> [Self; 2] {
+        crate::api::node_pool::KINDS.map(|[group, kind, plural]| Self {
+            group: group.into(),
+            kind: kind.into(),
+            plural: plural.into(),
+        })
+    }
+
     /// Whether an object is of this kind.
     pub fn is_of(&self, object: &CustomResource) -> bool {
         (self.group.is_empty() || self.group == object.group) && self.kind == object.kind

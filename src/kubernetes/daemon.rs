@@ -185,7 +185,8 @@ async fn schedule(scheduler: Scheduler, options: Options) -> Result<String, Daem
     if options.shadow.is_none() {
         reports.start(&tasks);
     }
-    let declaring = scheduler.cache().snapshot.groups().declaring_kinds();
+    let mut declaring = scheduler.cache().snapshot.groups().declaring_kinds();
+    declaring.extend(crate::groups::ResourceKind::node_pools());
     let slots =
         if options.shadow.is_some() { CallSlots::unlimited() } else { CallSlots::default() };
     let tap = recorder.map(|recorder| Box::new(recorder) as Box<dyn Tap + Send>);

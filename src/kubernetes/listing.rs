@@ -173,8 +173,12 @@ async fn list_all(client: &Client) -> Result<ListedCluster, ListError> {
         }
     }
     let declaring = listed.unless_left_out(GROUPS, find_declaring(client).await, true)?;
-    for Served { path, .. } in declaring.unwrap_or_default() {
-        listed.take_in(&path, list(client, &path).await, true)?;
+    for Served { kind, path } in declaring.unwrap_or_default() {
+        let objects = list(client, &path).await;
+        // No verdict depends on node pools, so a refusal is not worth a warning.
+        if objects.is_ok() || !ResourceKind::node_pools().contains(&kind) {
+            listed.take_in(&path, objects, true)?;
+        }
     }
     Ok(listed)
 }
@@ -191,10 +195,11 @@ async fn is_absent(client: &Client, kind: Kind) -> bool {
     matches!(found, Ok(Ok(served)) if served.is_empty())
 }
 
-/// The custom resources that declare the size of databases. Kinds that are not installed are
-/// skipped silently.
+/// The custom resources that declare the size of databases or pools of nodes. Kinds that are not
+/// installed are skipped silently.
 async fn find_declaring(client: &Client) -> Result<Vec<Served>, ListError> {
-    let kinds = built_in_catalogue().declaring_kinds();
+    let mut kinds = built_in_catalogue().declaring_kinds();
+    kinds.extend(ResourceKind::node_pools());
     let found = tokio::time::timeout(ANSWER_DEADLINE, discovery::find(client, &kinds)).await;
     let found = found.map_err(|_| ListError::Late { path: GROUPS.into() })?;
     found.map_err(|source| ListError::of(GROUPS, source))

@@ -2,11 +2,12 @@
 
 pub(crate) mod absence;
 mod databases;
-mod demands;
+pub(crate) mod demands;
 pub mod eligibility;
 #[cfg(test)]
 mod tests;
 mod upstream;
+pub(crate) mod usable;
 
 #[cfg(test)]
 use self::tests::preempted;

@@ -233,6 +233,11 @@ impl Queue {
     /// before.
     pub fn wait_until(&mut self, uid: &Str, plugin: Str, until: Instant, now: Instant) {
         self.refuse(uid, [plugin].into(), now);
+        self.retry_at(uid, until);
+    }
+
+    /// Tries an unschedulable pod again at this time, if no event wakes it before.
+    pub(crate) fn retry_at(&mut self, uid: &Str, until: Instant) {
         self.patient.insert((until, uid.clone()));
     }
 

@@ -148,6 +148,7 @@ impl Scheduler {
             // Most updates are of the status.
             PodChange::Updated { old, new } if !new.concerns_others(&old) => {}
             PodChange::Updated { old, new } => {
+                self.patience.note_health(&old, &new);
                 if new.terminating {
                     let calls = &mut self.binder.calls;
                     let ended = self.evictions.note_leaving(&new.uid, calls, now);
@@ -162,6 +163,7 @@ impl Scheduler {
                 self.free_claims(binding.as_ref(), now);
                 self.queue.remove(&pod.uid);
                 self.refusals.remove(&pod.uid);
+                self.patience.forget(&pod.uid);
                 if held {
                     self.wake_after_removal(&pod, now);
                 } else if !pod.volumes.is_empty() {
@@ -228,6 +230,7 @@ impl Scheduler {
         let ours = self.binder.land(pod, now);
         let waited = self.queue.remove(&pod.uid);
         self.refusals.remove(&pod.uid);
+        self.patience.forget(&pod.uid);
         if let Some(queued) = waited.filter(|_| ours.is_some()) {
             metrics::pod_scheduled(queued.attempts, now.since(queued.first_seen));
         }

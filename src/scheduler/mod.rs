@@ -45,6 +45,7 @@ use self::evictions::Evictions;
 use self::gangs::Gangs;
 use self::nominations::Nominations;
 use self::patience::Patience;
+pub(crate) use self::patience::is_needed;
 use self::reasons::Reasoning;
 pub use self::reasons::{
     ANNOTATION, ANNOTATION_BYTES_MAX, GroupReasons, LevelReasons, Reasons, RunnerUp, topology,
@@ -58,6 +59,7 @@ use crate::framework::{Framework, ProfileError, Registry};
 use crate::groups;
 use crate::metrics;
 use crate::model::{Instant, Str};
+use crate::placement::TopologyMemo;
 use crate::planted::{Bug, planted};
 use crate::queue::{BackoffLimits, Lengths, Queue, QueuedPod};
 use crate::snapshot::PodInfo;
@@ -83,6 +85,7 @@ pub struct Scheduler {
     evictions: Evictions,
     gangs: Gangs,
     patience: Patience,
+    domains: TopologyMemo,
     repair: Option<RepairSettings>,
     audits: Audits,
     /// None where bindings need not say why.
@@ -127,6 +130,7 @@ impl Scheduler {
             evictions: Evictions::default(),
             gangs: Gangs::default(),
             patience: Patience::default(),
+            domains: TopologyMemo::new(topology(configuration)?),
             repair: None,
             audits: Audits::default(),
             reasoning: None,
@@ -139,6 +143,10 @@ impl Scheduler {
     pub fn with_repair(mut self, settings: RepairSettings) -> Self {
         self.repair = Some(settings);
         self
+    }
+
+    fn repairs(&self) -> bool {
+        self.repair.as_ref().is_some_and(|repair| !repair.dry_run)
     }
 
     /// Takes in what happened.
@@ -188,6 +196,7 @@ impl Scheduler {
             };
         }
         self.report_lengths(&load);
+        self.patience.report(now);
         self.binder.calls.hand_out(out);
         // The next renewal of the lease is what moves a standby on.
         may_write.then(|| self.next_wake(now, &load)).flatten()
@@ -284,6 +293,7 @@ impl Scheduler {
         let pod = &queued.pod;
         self.note_decision(pod, &decision.node);
         self.refusals.remove(&pod.uid);
+        self.patience.forget(&pod.uid);
         self.evictions.cancel(&pod.uid);
         let nominated = self.cache.nominated_node(pod);
         let gives_up =

@@ -1,53 +1,90 @@
-//! Patience: a pod waits a while for a better node, if its new volume would otherwise keep it
-//! beside another member of its database for good.
+//! What a member does if no safe node has room for it: it preempts pods in a safe domain, or waits
+//! for one, or takes the best node that is left. `docs/policies.md` has the rules.
+
+mod absences;
+mod need;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
+use self::absences::Absences;
+pub(crate) use self::need::is_needed;
+use self::need::is_proven_spare;
 use super::Scheduler;
 use super::cycle::Decision;
-use crate::framework::Framework;
-use crate::model::{Instant, Str, Taint};
+use crate::api::RepairPolicy;
+use crate::framework::{Framework, SaferPlaces};
+use crate::metrics;
+use crate::model::{Instant, Str};
 use crate::queue::QueuedPod;
-use crate::snapshot::{NodeInfo, NodeSet};
-use crate::steps::Command;
+use crate::snapshot::{NodeSet, PodInfo};
 
-/// So many pods are remembered that were placed before a better node was back.
-const PLACED_MAX: usize = 1_000;
+/// A longer wait needs proof that the database serves without the member.
+const UNPROVEN_WAIT_MAX: Duration = Duration::from_secs(5 * 60);
+/// The default patience while repair works on a safe place.
+const PATIENCE_WITH_REPAIR: Duration = Duration::from_secs(24 * 60 * 60);
+/// How long a member that would not wait otherwise lets its victims take to leave.
+const PREEMPTION_WAIT_MAX: Duration = Duration::from_secs(2 * 60);
+/// So many nodes an event names.
+const NAMED_MAX: usize = 3;
 
-/// Which nodes are away, and who waited for them in vain.
+/// The members that were held back from a node, and what they wait for.
 #[derive(Debug, Default)]
 pub(super) struct Patience {
-    /// Since when a node is not ready, starting, cordoned or about to be removed. Nobody waits for
-    /// a node that was cordoned before the scheduler started, because its time is not known.
-    away: BTreeMap<Str, Instant>,
-    /// The nodes that would have been better, with the uids of the pods.
-    placed: BTreeSet<(Str, Str)>,
+    absences: Absences,
+    /// When each pending member first had only an unsafe node, by uid.
+    held_since: BTreeMap<Str, Instant>,
+    waits: BTreeMap<Str, Wait>,
+    /// The pods on nodes that were ready and are not any more, by uid.
+    failed: BTreeSet<Str>,
+    /// The zones that stayed empty for a whole wait, and how long that was.
+    empty_zones: BTreeMap<Str, Duration>,
 }
 
-impl Scheduler {
-    /// Takes in whether a node is away.
-    pub(super) fn note_absence(
-        &mut self,
-        old: Option<&NodeInfo>,
-        new: Option<&NodeInfo>,
-        now: Instant,
-    ) {
-        let Some(new) = new else {
-            if let Some(old) = old {
-                self.patience.away.remove(&old.name);
-                self.patience.placed.retain(|(node, _)| *node != old.name);
-            }
-            return;
-        };
-        let is_newly_closed = is_closed(new) && !old.is_some_and(is_closed) && self.synced;
-        if new.is_not_ready() || has_taint(new, Taint::is_starting) || is_newly_closed {
-            self.patience.away.entry(new.name.clone()).or_insert(now);
-        } else if !is_closed(new) && self.patience.away.remove(&new.name).is_some() {
-            self.report_return(&new.name, now);
+/// What one member waits for.
+#[derive(Clone, Debug)]
+pub(super) struct Wait {
+    /// Safe nodes that work, but have no room.
+    pub full: NodeSet,
+    /// Safe zones that have no node yet.
+    pub zones: Vec<Str>,
+    /// Safe nodes that are down, starting or cordoned.
+    away: Vec<Str>,
+    since: Instant,
+    patience: Duration,
+    /// When the pod is tried again at the latest.
+    until: Instant,
+}
+
+impl Patience {
+    pub(super) fn wait_of(&self, uid: &str) -> Option<&Wait> {
+        self.waits.get(uid)
+    }
+
+    /// A pod has a node, fits nowhere, or is gone.
+    pub(super) fn forget(&mut self, uid: &str) {
+        self.held_since.remove(uid);
+        self.waits.remove(uid);
+        self.failed.remove(uid);
+    }
+
+    /// Tells a member that has failed from one that is still starting.
+    pub(super) fn note_health(&mut self, old: &PodInfo, new: &PodInfo) {
+        if new.ready {
+            self.failed.remove(&new.uid);
+        } else if old.ready {
+            self.failed.insert(new.uid.clone());
         }
     }
 
-    /// Whether the pod waits for a better node. It then has been put back into the queue.
+    pub(super) fn report(&self, now: Instant) {
+        let long = self.waits.values().filter(|wait| now.since(wait.since) >= UNPROVEN_WAIT_MAX);
+        metrics::members_waiting_long(long.count());
+    }
+}
+
+impl Scheduler {
+    /// Whether the pod is held back from its node. It then has been put back into the queue.
     pub(super) fn waits_for_better(
         &mut self,
         queued: &QueuedPod,
@@ -55,70 +92,133 @@ impl Scheduler {
         decision: &Decision,
         now: Instant,
     ) -> bool {
-        // A pod without a new volume can be moved at any time.
-        if decision.claims.is_empty() || self.patience.away.is_empty() {
-            return false;
-        }
         let pod = &queued.pod;
         let view = self.cache.snapshot.view();
-        let nodes = view.nodes();
-        let away: NodeSet = self.patience.away.keys().filter_map(|name| nodes.find(name)).collect();
-        let better = nodes
-            .find(&decision.node)
-            .and_then(|node| framework.better_nodes(pod, &view, node, &away));
-        let Some((plugin, better)) = better else {
-            return false;
+        let away = self.patience.absences.nodes(&view);
+        let node = view.nodes().find(&decision.node);
+        let safer = node.and_then(|node| framework.safer_places(pod, &view, node, &away));
+        let Some((plugin, safer)) = safer else { return false };
+
+        self.give_up_empty_zones(&pod.uid, now);
+        let wait = self.wait_for(queued, framework, &safer, now);
+        let since = *self.patience.held_since.entry(pod.uid.clone()).or_insert(now);
+        let until = wait.as_ref().map_or(since.plus(PREEMPTION_WAIT_MAX), |wait| wait.until);
+        let message = match &wait {
+            Some(wait) => self.describe(wait, &decision.node),
+            None => format!("node {} would crowd a failure domain of the database.", decision.node),
         };
-        let names: Vec<Str> = better.nodes.iter().map(|node| nodes.name(node).clone()).collect();
-        let since = names.iter().filter_map(|name| self.patience.away.get(name)).max();
-        let since = since.copied().unwrap_or_default().min(queued.first_seen);
-        let until = since.plus(better.patience);
-        if until <= now {
-            if self.patience.placed.len() < PLACED_MAX {
-                let placed = names.into_iter().map(|node| (node, pod.uid.clone()));
-                self.patience.placed.extend(placed);
+
+        let is_preempting = now < until
+            && self.preempt_among(pod, framework, &safer.nodes, (&plugin, &message), now);
+        if !is_preempting && wait.is_none() {
+            let absences = &mut self.patience.absences;
+            if safer.is_pinned {
+                absences.note_placed(&pod.uid, &safer.out_of_reach, &self.cache.snapshot.view());
             }
             return false;
         }
-        let message = format!(
-            "waiting up to {} s for node {}: on node {}, the new volume would keep the pod beside \
-             another member of its database",
-            until.since(now).as_secs(),
-            names.join(" or "),
-            decision.node,
-        );
+
         self.note_decision(pod, &"".into());
         self.note_refusal(pod, &plugin, &message);
-        self.binder.calls.report_failure(pod, "Unschedulable", &message, now);
-        self.queue.wait_until(&pod.uid, plugin, until, now);
+        if is_preempting {
+            self.queue.retry_at(&pod.uid, until);
+        } else {
+            self.give_up_nomination(pod, now);
+            self.binder.calls.report_failure(pod, "Unschedulable", &message, now);
+            self.queue.wait_until(&pod.uid, plugin, until, now);
+        }
+        self.patience.waits.extend(wait.map(|wait| (pod.uid.clone(), wait)));
         true
     }
 
-    /// A better node is back. Its pods can only move there if somebody lets them.
-    fn report_return(&mut self, node: &Str, now: Instant) {
-        let placed = std::mem::take(&mut self.patience.placed);
-        let (back, others): (BTreeSet<_>, BTreeSet<_>) =
-            placed.into_iter().partition(|(better, _)| better == node);
-        self.patience.placed = others;
-        for pod in back.iter().filter_map(|(_, uid)| self.cache.pod(uid)) {
-            // An event is read long after it is written, so it cannot know what is safe.
-            let plan = Command::quorate("plan").namespace(&pod.key.namespace);
-            let text = format!(
-                "node {node} is available again, and would keep the pod apart from the other \
-                 members of its database. The pod needs a new, empty volume to move there. To see \
-                 whether this is safe for its data, run: {plan}"
-            );
-            let calls = &mut self.binder.calls;
-            calls.record(pod, "Normal", "BetterNode", "Scheduling", &text, now);
+    /// None if the member does not wait: it can move later, its database needs it, or nothing safe
+    /// is in sight.
+    fn wait_for(
+        &self,
+        queued: &QueuedPod,
+        framework: &Framework,
+        safer: &SaferPlaces,
+        now: Instant,
+    ) -> Option<Wait> {
+        let pod = &queued.pod;
+        let since = queued.first_seen;
+        let patience = self.patience_of(pod, safer.patience);
+        if !safer.is_pinned || since.plus(patience) <= now {
+            return None;
+        }
+
+        let view = self.cache.snapshot.view();
+        let domains = self.domains.domains(&view);
+        let proof_due = since.plus(UNPROVEN_WAIT_MAX);
+        if is_needed(pod, &view, &domains, &self.patience.failed)
+            || (proof_due <= now && !is_proven_spare(pod, &view, &domains))
+        {
+            return None;
+        }
+
+        // A node that has been away for longer than the patience is not expected back.
+        let absent = safer.out_of_reach.iter().filter_map(|node| {
+            let name = view.nodes().name(node);
+            let until = self.patience.absences.since(name)?.min(since).plus(patience);
+            (now < until).then(|| (name.clone(), until))
+        });
+        let (away, returns_by): (Vec<Str>, Vec<Instant>) = absent.unzip();
+        let full = framework.full_nodes(pod, &view, &safer.out_of_reach);
+        let empty_zones = &self.patience.empty_zones;
+        let mut zones = safer.zones.clone();
+        zones.retain(|zone| empty_zones.get(zone).is_none_or(|waited| *waited < patience));
+
+        let end = if full.is_empty() && zones.is_empty() {
+            returns_by.into_iter().max()?
+        } else {
+            since.plus(patience)
+        };
+        let until = if now < proof_due { end.min(proof_due) } else { end };
+        Some(Wait { full, zones, away, since, patience, until })
+    }
+
+    fn patience_of(&self, pod: &PodInfo, stated: Duration) -> Duration {
+        let memberships = self.cache.snapshot.view().memberships(pod);
+        let is_default = memberships.iter().all(|membership| {
+            let definition = &membership.definition;
+            !definition.patience_is_set && definition.repair == RepairPolicy::Enabled
+        });
+
+        let is_repaired = !memberships.is_empty() && self.repairs();
+        if is_repaired && is_default { PATIENCE_WITH_REPAIR } else { stated }
+    }
+
+    /// Ends the wait of a pod. If it has lasted to its end, nobody waits as long for its zones.
+    fn give_up_empty_zones(&mut self, uid: &str, now: Instant) {
+        let wait = self.patience.waits.remove(uid);
+        let Some(wait) = wait.filter(|wait| wait.since.plus(wait.patience) <= now) else { return };
+
+        for zone in wait.zones {
+            let waited = self.patience.empty_zones.entry(zone).or_default();
+            *waited = wait.patience.max(*waited);
         }
     }
-}
 
-/// Whether a person or an autoscaler keeps new pods off the node.
-fn is_closed(node: &NodeInfo) -> bool {
-    node.is_cordoned() || has_taint(node, Taint::is_leaving)
-}
+    /// The text stays the same during a wait, so that the pod's condition is written once.
+    fn describe(&self, wait: &Wait, node: &Str) -> String {
+        let table = self.cache.snapshot.nodes();
+        let full: Vec<Str> = wait.full.iter().map(|node| table.name(node).clone()).collect();
+        let lists =
+            [("node", &wait.away), ("room on node", &full), ("a node in zone", &wait.zones)];
 
-fn has_taint(node: &NodeInfo, is_of_class: fn(&Taint) -> bool) -> bool {
-    node.taints.iter().any(|taint| taint.repels() && is_of_class(taint))
+        let wanted =
+            lists.into_iter().filter(|(_, names)| !names.is_empty()).map(|(what, names)| {
+                let mut names = names.clone();
+                names.sort();
+                let more = if names.len() > NAMED_MAX { " or others" } else { "" };
+                names.truncate(NAMED_MAX);
+                format!("{what} {}{more}", names.join(" or "))
+            });
+        format!(
+            "waiting up to {} s for {}: on node {node}, the new volume would keep the pod beside \
+             another member of its database",
+            wait.patience.as_secs(),
+            wanted.collect::<Vec<_>>().join(", or for "),
+        )
+    }
 }

@@ -10,7 +10,7 @@ use super::report::Refusal;
 use crate::framework::{Candidate, Diagnosis, Framework, PostFiltered};
 use crate::metrics;
 use crate::model::{Instant, Str};
-use crate::snapshot::PodInfo;
+use crate::snapshot::{NodeSet, PodInfo};
 
 const RUNNING: &str = "preemption: waiting for the preemption for this pod to be finished";
 
@@ -37,6 +37,7 @@ impl Scheduler {
         now: Instant,
     ) {
         self.note_decision(pod, &"".into());
+        self.patience.forget(&pod.uid);
         self.refusals.insert(pod.uid.clone(), Refusal::rows(diagnosis));
         let help = self.look_for_room(pod, framework, diagnosis, now);
         let own = diagnosis.message();
@@ -56,6 +57,39 @@ impl Scheduler {
                 self.queue.refuse(&pod.uid, rejectors, now);
             }
         }
+    }
+
+    /// Evicts pods from one of these nodes, although the pod would fit on another one. Returns
+    /// whether pods are leaving for it; it then has been put back into the queue.
+    pub(super) fn preempt_among(
+        &mut self,
+        pod: &Arc<PodInfo>,
+        framework: &Framework,
+        nodes: &NodeSet,
+        (plugin, reason): (&Str, &str),
+        now: Instant,
+    ) -> bool {
+        let view = self.cache.snapshot.view();
+        let is_lower = |other: &Arc<PodInfo>| other.template.priority < pod.template.priority;
+        if !nodes.iter().any(|node| view.pods_on(node).any(is_lower)) {
+            return false;
+        }
+
+        let Some(diagnosis) = framework.diagnose(pod, &view, nodes) else { return false };
+        let help = self.look_for_room(pod, framework, &diagnosis, now);
+        if help.found.is_none() && !help.waits {
+            return false;
+        }
+
+        let message = format!("{reason} {}", help.message);
+        self.binder.calls.report_failure(pod, "Unschedulable", &message, now);
+        let mut rejectors = diagnosis.unschedulable_plugins();
+        rejectors.insert(plugin.clone());
+        match help.found {
+            Some(found) => self.make_room(pod, &found, (reason.to_owned(), rejectors), now),
+            None => self.queue.refuse(&pod.uid, rejectors, now),
+        }
+        true
     }
 
     fn look_for_room(

@@ -11,6 +11,7 @@ mod in_tree;
 mod joining;
 mod matches;
 mod node_info;
+mod node_pools;
 mod node_set;
 mod node_table;
 mod nominations;
@@ -62,6 +63,7 @@ use self::matches::MatchCounts;
 use self::pods::{PlacedPod, PodSlots, Pods};
 use self::term_index::TermIndex;
 use crate::api;
+use crate::api::node_pool::NodePool;
 use crate::groups::Catalogue;
 use crate::model::{Labels, PodKey, Str};
 
@@ -81,6 +83,7 @@ pub struct Snapshot {
     budgets: Budgets,
     pod_groups: PodGroups,
     pub volumes: Volumes,
+    pub(crate) node_pools: node_pools::NodePools,
     /// The kinds that the API server has refused to list, such as `statefulsets.apps`.
     pub(crate) forbidden: Vec<Str>,
     topology: RefCell<TopologyCache>,
@@ -276,12 +279,19 @@ impl Snapshot {
     /// Takes in an object that may say how large a replica group is to be. Returns whether it says
     /// anything new.
     pub fn set_custom_resource(&mut self, resource: &api::CustomResource) -> bool {
+        if let Some(pool) = NodePool::of(resource) {
+            let key = (resource.metadata.name.clone(), resource.metadata.uid.clone());
+            return self.node_pools.0.insert(key, pool.clone()) != Some(pool);
+        }
         self.set_controller(&resource.metadata);
         self.groups.set_custom_resource(resource)
     }
 
     /// Forgets such an object. Returns whether it was known.
     pub fn remove_custom_resource(&mut self, key: &PodKey, uid: &Str) -> bool {
+        if self.node_pools.0.remove(&(key.name.clone(), uid.clone())).is_some() {
+            return true;
+        }
         self.remove_controller(&key.namespace, uid);
         self.groups.remove_custom_resource(key, uid)
     }

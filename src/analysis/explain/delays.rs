@@ -1,10 +1,14 @@
 //! Why a pod waits although no filter explains it.
 
+use std::collections::BTreeSet;
+
 use super::{Best, ExplainQuestion, SuggestedChange, volumes};
 use crate::framework::describe;
 use crate::model::Str;
+use crate::placement::{FailureDomains, Topology};
 use crate::plugins::REASON_NO_SPACE;
 use crate::plugins::absence::{Absence, Outage};
+use crate::scheduler::is_needed;
 use crate::snapshot::volumes::ClaimInfo;
 use crate::snapshot::{NodeSet, PodInfo};
 use crate::steps::{Command, Step};
@@ -83,7 +87,7 @@ fn last_refusal<'a>(question: &ExplainQuestion<'a>, pod: &'a PodInfo) -> Option<
     })
 }
 
-/// Quorate holds the pod back from its `best` node, because a better one is away.
+/// Quorate holds the pod back from its `best` node, because a safer place is in sight.
 fn patience(question: &ExplainQuestion<'_>, pod: &PodInfo, best: &Str) -> Option<SuggestedChange> {
     let view = question.view;
     let table = view.nodes();
@@ -93,20 +97,34 @@ fn patience(question: &ExplainQuestion<'_>, pod: &PodInfo, best: &Str) -> Option
         Absence::of(node).is_some() || (node.is_cordoned() && pod.unscheduled.is_some())
     });
     let away: NodeSet = away.collect();
-    let (plugin, better) = question.framework.better_nodes(pod, view, table.find(best)?, &away)?;
 
-    let absent = match Outage::of(view, &better.nodes) {
-        Some(outage) => outage.cause(),
-        None => format!("node {} is cordoned", table.name(better.nodes.iter().next()?)),
+    let (plugin, safer) = question.framework.safer_places(pod, view, table.find(best)?, &away)?;
+    let domains = FailureDomains::of(view, &Topology::default());
+    let waits = safer.is_pinned && !safer.patience.is_zero();
+    if !waits || is_needed(pod, view, &domains, &BTreeSet::new()) {
+        return None;
+    }
+
+    let absent: NodeSet = safer.out_of_reach.intersection(&away).collect();
+    let full = question.framework.full_nodes(pod, view, &safer.out_of_reach);
+    let wanted = if let Some(outage) = Outage::of(view, &absent) {
+        outage.cause()
+    } else if let Some(node) = absent.iter().next() {
+        format!("node {} is cordoned", table.name(node))
+    } else if let Some(node) = full.iter().next() {
+        format!("node {} has no room", table.name(node))
+    } else {
+        format!("zone {} has no node yet", safer.zones.first()?)
     };
+
     let cause = format!(
-        "{absent}, and Quorate waits for it: on node {best}, the new volume would keep the pod \
+        "{wanted}, and Quorate waits for it: on node {best}, the new volume would keep the pod \
          beside another member for good"
     );
     let text = format!(
-        "wait, or add a node there. When its patience of {} s is over, Quorate places the pod \
-         anyway",
-        better.patience.as_secs()
+        "wait, or add a node there. When its patience of {} s is over (with repair, by default a \
+         day), Quorate places the pod anyway",
+        safer.patience.as_secs()
     );
     let steps = vec![Step::wait(text).with([describe("pod", &pod.key)])];
     Some(SuggestedChange::new(&plugin, cause, steps, 0))

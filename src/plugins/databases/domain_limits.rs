@@ -7,10 +7,10 @@ use std::rc::Rc;
 
 use serde_json::json;
 
-use super::reach::reaching_claims_of;
+use super::reach::{has_volume, reaching_claims_of};
 use crate::framework::{
     Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Prepared, Proposal, ReadyFilter,
-    Refusals, Status,
+    Refusals, Status, StorageEvent,
 };
 use crate::groups::{LevelRule, Membership, Mode, Source};
 use crate::model::{OrderBy, Str};
@@ -19,7 +19,7 @@ use crate::placement::{
 };
 use crate::plugins::demands::demands;
 use crate::plugins::eligibility::eligible_nodes;
-use crate::snapshot::{Domain, NodeIndex, NodeSet, PodInfo, View};
+use crate::snapshot::{Domain, NodeIndex, NodeInfo, NodeSet, PodInfo, View};
 use crate::steps::Command;
 
 /// So many domains a refusal names.
@@ -175,11 +175,7 @@ impl DomainLimits {
         let mut levels: Vec<FullDomains> = groups
             .flat_map(|group| group.full_domains(view, &domains, &usable, &has_room))
             .collect();
-        // To keep a member from a volume that only unlabelled nodes reach would protect nothing.
-        for level in levels.iter_mut().filter(|level| level.required && level.is_unlabelled()) {
-            let reaching = reaching_claims_of(pod, view.nodes().present().clone(), view);
-            level.required = !reaching.is_subset(&level.nodes);
-        }
+        let_return_to_volume(&mut levels, pod, view);
         levels.order_by_key(|level| level.position);
         Self { levels }
     }
@@ -230,6 +226,22 @@ impl Filter for DomainLimits {
 
     fn compares_nodes(&self) -> bool {
         true
+    }
+}
+
+/// A required level gives way if it refuses all nodes that reach the volumes of the pod. To keep
+/// the member from its data would protect nothing.
+fn let_return_to_volume(levels: &mut [FullDomains], pod: &PodInfo, view: &View<'_>) {
+    if !levels.iter().any(|level| level.required) || !has_volume(pod, view) {
+        return;
+    }
+
+    let mut left = reaching_claims_of(pod, view.nodes().present().clone(), view);
+    for level in levels.iter_mut().filter(|level| level.required) {
+        level.required = !left.is_subset(&level.nodes);
+        if level.required {
+            left.difference_with(&level.nodes);
+        }
     }
 }
 
@@ -484,8 +496,16 @@ impl FullDomains {
 pub fn may_help(event: &ClusterEvent<'_>) -> Hint {
     match event {
         ClusterEvent::NodeUpdated { old, new } => {
-            Hint::queue_if(old.labels != new.labels || old.taints != new.taints)
+            let is_available = |node: &NodeInfo| (node.unschedulable, node.unready);
+            Hint::queue_if(
+                old.labels != new.labels
+                    || old.taints != new.taints
+                    || old.allocatable != new.allocatable
+                    || is_available(old) != is_available(new),
+            )
         }
+        // A volume shows whether those of its class pin their pods.
+        ClusterEvent::Storage(StorageEvent::Volume(_) | StorageEvent::Class(_)) => Hint::Queue,
         ClusterEvent::Storage(_) | ClusterEvent::PodPlaced(_) | ClusterEvent::NodeMoved { .. } => {
             Hint::Skip
         }

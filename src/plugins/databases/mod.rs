@@ -4,14 +4,15 @@ mod copyset_width;
 mod declared_rack;
 mod domain_limits;
 mod group_look_ahead;
-mod patience;
 mod primary_balance;
 mod quorum_preemption;
 mod quorum_spread;
 mod reach;
 mod room_look_ahead;
+mod safer_places;
 mod topology_memo;
 
+pub(super) use self::reach::reaching_claims_of;
 use crate::framework::Registration;
 
 /// In the order in which they run unless a profile says otherwise.

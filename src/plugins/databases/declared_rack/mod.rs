@@ -5,12 +5,12 @@
 mod tests;
 
 use super::domain_limits::{advice, limit_domains, may_help, voting};
-use super::patience::better_nodes;
+use super::safer_places::safer_places;
 use super::topology_memo;
 use crate::config::{Base, Point};
 use crate::framework::{
-    Advice, BetterNodes, BlockedPod, ClusterEvent, Hint, Instance, Normalize, Prepared, Proposal,
-    ReadyFilter, Registration, Score, SetPlugin,
+    Advice, BlockedPod, ClusterEvent, Hint, Instance, Normalize, Prepared, Proposal, ReadyFilter,
+    Registration, SaferPlaces, Score, SetPlugin,
 };
 use crate::placement::{HOST, LevelDomains, TopologyMemo, UnitKind};
 use crate::snapshot::{DomainSums, NodeIndex, NodeSet, PodInfo, View};
@@ -80,14 +80,14 @@ impl SetPlugin for DeclaredRack {
         })
     }
 
-    fn better_nodes(
+    fn safer_places(
         &self,
         pod: &PodInfo,
         view: &View<'_>,
         node: NodeIndex,
-        away: &NodeSet,
-    ) -> Option<BetterNodes> {
-        better_nodes(pod, view, node, away, (&self.memo, UnitKind::Racks))
+        _away: &NodeSet,
+    ) -> Option<SaferPlaces> {
+        safer_places(pod, view, node, (&self.memo, UnitKind::Racks))
     }
 
     fn hint(&self, _: &PodInfo, event: &ClusterEvent<'_>) -> Hint {

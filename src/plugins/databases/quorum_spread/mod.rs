@@ -6,12 +6,12 @@ mod tests;
 use std::sync::Arc;
 
 use super::domain_limits::{advice, kind_of, limit_domains, may_help};
-use super::patience::better_nodes;
+use super::safer_places::safer_places;
 use super::topology_memo;
 use crate::config::{Base, Point};
 use crate::framework::{
-    Advice, BetterNodes, BlockedPod, ClusterEvent, Hint, Instance, Normalize, Prepared, Proposal,
-    ReadyFilter, Registration, SCORE_MAX, Score, SetPlugin,
+    Advice, BlockedPod, ClusterEvent, Hint, Instance, Normalize, Prepared, Proposal, ReadyFilter,
+    Registration, SCORE_MAX, SaferPlaces, Score, SetPlugin,
 };
 use crate::placement::{FailureDomains, TopologyMemo, UnitKind};
 use crate::snapshot::{DomainSums, NodeIndex, NodeSet, PodInfo, View};
@@ -70,14 +70,14 @@ impl SetPlugin for QuorumSpread {
         Prepared::score(MembersNearby::of(&self.memo.domains(view), &others, nodes))
     }
 
-    fn better_nodes(
+    fn safer_places(
         &self,
         pod: &PodInfo,
         view: &View<'_>,
         node: NodeIndex,
-        away: &NodeSet,
-    ) -> Option<BetterNodes> {
-        better_nodes(pod, view, node, away, (&self.memo, UnitKind::Voters))
+        _away: &NodeSet,
+    ) -> Option<SaferPlaces> {
+        safer_places(pod, view, node, (&self.memo, UnitKind::Voters))
     }
 
     fn hint(&self, _: &PodInfo, event: &ClusterEvent<'_>) -> Hint {

@@ -1,0 +1,131 @@
+//! The places that would be safer for a member than the best node that has room for it.
+
+use super::domain_limits::{DomainLimits, voting};
+use crate::api::node_pool::is_zone_label;
+use crate::framework::SaferPlaces;
+use crate::groups::Membership;
+use crate::model::Str;
+use crate::placement::{
+    FailureDomains, HOST, LevelDomains, Quota, TopologyMemo, UnitKind, Units, ZONE, levels_of,
+};
+use crate::plugins::usable::{expected_zones, new_claims, usable_nodes};
+use crate::snapshot::volumes::ClaimInfo;
+use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
+
+/// A group of the pod, without the pod.
+struct Others<'a> {
+    membership: &'a Membership,
+    units: Units,
+}
+
+/// None if `node` is as safe as any other for the groups that count members of this kind.
+pub(super) fn safer_places(
+    pod: &PodInfo,
+    view: &View<'_>,
+    node: NodeIndex,
+    (memo, kind): (&TopologyMemo, UnitKind),
+) -> Option<SaferPlaces> {
+    let memberships = view.memberships(pod);
+    let crowded: Vec<Others<'_>> = voting(&memberships, view, kind)
+        .map(|membership| Others {
+            membership,
+            units: Units::beside(&pod.uid, membership, &view.group_to_join(pod, membership)),
+        })
+        .filter(|group| group.is_crowded_at(node, &memo.domains(view)))
+        .collect();
+    let patience = crowded.first()?.membership.definition.patience;
+
+    let domains = memo.domains(view);
+    let usable = usable_nodes(pod, view);
+    let mut limits = DomainLimits::with(pod, view, memo, kind, &usable);
+    let preferred =
+        |limits: &DomainLimits| usable.iter().filter(|other| limits.prefer(*other, node)).collect();
+    let nodes: NodeSet = preferred(&limits);
+
+    let mut zones = expected_zones(pod, view, node);
+    if !crowded.iter().any(|group| group.gains_from(zones.len(), node, &domains, &usable)) {
+        zones.clear();
+    }
+    if nodes.is_empty() && zones.is_empty() {
+        return None;
+    }
+
+    // A volume that a whole zone reaches does not keep its member on one host.
+    let pinned_by = pinning_level(pod, view, &domains);
+    let out_of_reach = pinned_by.as_ref().map_or_else(NodeSet::default, |level| {
+        limits.leave_out_narrower_than(level, &domains);
+        preferred(&limits)
+    });
+    Some(SaferPlaces { nodes, zones, is_pinned: pinned_by.is_some(), out_of_reach, patience })
+}
+
+impl Others<'_> {
+    /// The most members that a domain should have.
+    fn limit(&self) -> u32 {
+        let tolerance = self.units.tolerance;
+        self.membership.definition.max_members.map_or(tolerance, |max| tolerance.min(max))
+    }
+
+    /// No placement protects a group that cannot lose a member.
+    fn is_crowded_at(&self, node: NodeIndex, domains: &FailureDomains) -> bool {
+        let limit = self.limit();
+        let levels = levels_of(&self.membership.definition, domains);
+        let mut declared = domains.declared.iter().filter(|domain| domain.hosts.contains(node));
+
+        let is_crowded = levels.iter().any(|(level, _)| self.overfills(level, node, limit))
+            || declared
+                .any(|domain| self.units.overfill(self.units.on(&domain.hosts).into_iter(), limit));
+        limit > 0 && is_crowded
+    }
+
+    fn overfills(&self, level: &LevelDomains, node: NodeIndex, limit: u32) -> bool {
+        let own = level.domain(node);
+        let beside = self.units.by_domain(level).into_iter().filter(|(at, _)| Some(*at) == own);
+        self.units.overfill(beside.map(|(_, unit)| unit), limit)
+    }
+
+    /// Whether the zone of `node` would be closed to the pod if there were so many more zones.
+    fn gains_from(
+        &self,
+        more: usize,
+        node: NodeIndex,
+        domains: &FailureDomains,
+        usable: &NodeSet,
+    ) -> bool {
+        let definition = &self.membership.definition;
+        let mut levels = levels_of(definition, domains).into_iter();
+        levels.find(|(level, _)| level.key == ZONE).is_some_and(|(zones, _)| {
+            let count = zones.count(usable).saturating_add(u32::try_from(more).unwrap_or(0));
+            let quota = Quota::new(self.units.size, self.units.tolerance, count);
+            self.overfills(zones, node, quota.at_most(definition.max_members).members_max)
+        })
+    }
+}
+
+/// The narrowest level to which the new volumes of a pod would tie it. None if they would not.
+fn pinning_level(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains) -> Option<Str> {
+    let depth = |key: &Str| domains.levels.iter().position(|level| level.key == *key);
+    new_claims(pod, view)
+        .filter_map(|claim| reach_of(claim, view))
+        .map(|key| match depth(&key) {
+            Some(_) => key,
+            None if is_zone_label(&key) => ZONE.into(),
+            None => HOST.into(),
+        })
+        .max_by_key(|key| depth(key).unwrap_or(usize::MAX))
+}
+
+/// The label of the nodes that would reach the volume of a claim; none if all would. Other volumes
+/// of its class tell. Without one, the volume may be local.
+fn reach_of(claim: &ClaimInfo, view: &View<'_>) -> Option<Str> {
+    let of_class = view.snapshot().volumes.iter().filter(|volume| volume.class == claim.class);
+    let Some(example) = of_class.max_by_key(|volume| (volume.affinity.is_some(), &volume.name))
+    else {
+        return Some(HOST.into());
+    };
+
+    match &example.affinity {
+        Some(terms) => Some(terms.demanded_label().map_or(HOST.into(), |(key, _)| key.clone())),
+        None => example.labels.iter().map(|(key, _)| key).find(|key| is_zone_label(key)).cloned(),
+    }
+}

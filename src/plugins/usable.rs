@@ -1,0 +1,100 @@
+//! Where a pod could run if nodes were ready and had room, and which zones it may expect.
+
+use std::collections::BTreeSet;
+
+use super::databases::reaching_claims_of;
+use super::demands::demands;
+use super::eligibility::{RequiredNodeAffinity, has_untolerated_taint, nodes_without_affinity};
+use super::upstream::excluded_by_anti_affinity;
+use crate::api::node_pool::is_zone_label;
+use crate::model::{Labels, Str, Taint};
+use crate::placement::ZONE;
+use crate::snapshot::volumes::{ClaimInfo, ClassInfo};
+use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
+
+/// The nodes that the pod could use if they were ready, uncordoned and empty.
+pub(crate) fn usable_nodes(pod: &PodInfo, view: &View<'_>) -> NodeSet {
+    let table = view.nodes();
+    let mut nodes = table.present().clone();
+
+    for group in table.taint_groups() {
+        let lasting: Vec<Taint> =
+            group.taints.iter().filter(|taint| !taint.is_passing()).cloned().collect();
+        if has_untolerated_taint(&lasting, &pod.spec) {
+            nodes.difference_with(&group.nodes);
+        }
+    }
+    nodes.difference_with(&nodes_without_affinity(pod, view).unwrap_or_default());
+    nodes.difference_with(&excluded_by_anti_affinity(pod, view));
+
+    let demands = demands(pod.template.requests.iter(), view);
+    let classes = classes_of_new_volumes(pod, view);
+    let selected = new_claims(pod, view).find_map(|claim| claim.selected_node.as_ref());
+    let suits = |node: &NodeIndex| {
+        let info = table.info(*node);
+        demands.iter().all(|demand| demand.offer(*node) >= demand.request)
+            && classes.iter().all(|class| class.serves(&info.labels))
+            && selected.is_none_or(|name| *name == info.name)
+    };
+    reaching_claims_of(pod, nodes.iter().filter(suits).collect(), view)
+}
+
+/// The zones that have no node for the pod, but may get one that is like `model` otherwise.
+pub(crate) fn expected_zones(pod: &PodInfo, view: &View<'_>, model: NodeIndex) -> Vec<Str> {
+    let present = view.topology(&ZONE.into());
+    let classes = classes_of_new_volumes(pod, view);
+    let of_classes = classes
+        .iter()
+        .flat_map(|class| &class.topologies)
+        .flat_map(|term| &term.match_label_expressions)
+        .filter(|rule| is_zone_label(&rule.key))
+        .flat_map(|rule| rule.values.iter().cloned());
+
+    let mut zones: BTreeSet<Str> = view.snapshot().node_pools.zones(&present);
+    zones.extend(of_classes);
+    if zones.is_empty() || present.domain(model).is_none() {
+        return Vec::new();
+    }
+
+    let affinity = RequiredNodeAffinity::of(&pod.spec);
+    let has_node = |zone: &Str| {
+        let nodes = present.find(zone).map(|zone| present.nodes(zone)).unwrap_or_default();
+        nodes.iter().map(|node| view.nodes().info(*node)).any(|node| {
+            let lasting = node.taints.iter().filter(|taint| !taint.is_passing());
+            affinity.matches(&node.name, &node.labels).unwrap_or(false)
+                && !has_untolerated_taint(&lasting.cloned().collect::<Vec<_>>(), &pod.spec)
+        })
+    };
+    let would_suit = |zone: &Str| {
+        let labels = in_zone(&view.nodes().info(model).labels, zone);
+        let volumes = view.volumes().shown();
+        let mut bound = volumes.claims_of(pod).filter_map(|claim| volumes.volume(&claim?.volume));
+        affinity.matches("", &labels).unwrap_or(false)
+            && classes.iter().all(|class| class.serves(&labels))
+            && bound.all(|volume| volume.is_reached_from(&labels) && !volume.is_local())
+    };
+    zones.into_iter().filter(|zone| !has_node(zone) && would_suit(zone)).collect()
+}
+
+/// The claims of a pod that have no volume yet.
+pub(crate) fn new_claims<'a>(
+    pod: &'a PodInfo,
+    view: &'a View<'a>,
+) -> impl Iterator<Item = &'a ClaimInfo> {
+    view.snapshot().volumes.claims_of(pod).flatten().filter(|claim| claim.volume.is_empty())
+}
+
+fn classes_of_new_volumes<'a>(pod: &'a PodInfo, view: &'a View<'a>) -> Vec<&'a ClassInfo> {
+    let volumes = &view.snapshot().volumes;
+    new_claims(pod, view)
+        .filter_map(|claim| volumes.class(&claim.class))
+        .map(AsRef::as_ref)
+        .collect()
+}
+
+fn in_zone(labels: &Labels, zone: &Str) -> Labels {
+    labels
+        .iter()
+        .map(|(key, value)| (key.clone(), if is_zone_label(key) { zone } else { value }.clone()))
+        .collect()
+}
