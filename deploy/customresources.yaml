@@ -144,6 +144,13 @@ rules:
   - apiGroups: [acid.zalan.do]
     resources: [postgresqls]
     verbs: [list, watch]
+  # To see in which zones Cluster API and Karpenter can add nodes.
+  - apiGroups: [cluster.x-k8s.io]
+    resources: [machinedeployments]
+    verbs: [list, watch]
+  - apiGroups: [karpenter.sh]
+    resources: [nodepools]
+    verbs: [list, watch]
 
 ---
 apiVersion: rbac.authorization.k8s.io/v1

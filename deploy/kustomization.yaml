@@ -4,6 +4,7 @@ kind: Kustomization
 resources:
   - chart/crds/placementpolicies.yaml
   - chart/crds/clusterplacementpolicies.yaml
+  - chart/crds/moves.yaml
   - namespace.yaml
   - serviceaccount.yaml
   - rbac.yaml

@@ -55,8 +55,23 @@ podLabels: {}
 # When nodes are drained, stop only one replica at a time.
 podDisruptionBudget: true
 
+# Move badly placed members, and evict stateless pods to make room for members (docs/repair.md).
+repair:
+  enabled: false
+  # Only propose moves. Quorate then gets no permission to use the Eviction API or to create pods.
+  dryRun: false
+  # How many stateless pods the databases of one namespace may displace in an hour, and how many one
+  # namespace may lose.
+  evictionsPerHour: 60
+  # If no room can be made, pending pods show autoscalers which zone needs a node. The chart creates
+  # the namespace RELEASE-placeholders and a PriorityClass for them.
+  placeholders:
+    enabled: true
+    # By default the pause image of Kubernetes.
+    image: ""
+
 # Let Quorate read the custom resources of database operators. Some of them show how many members a
-# database should have (docs/presets.md).
+# database should have (docs/presets.md). It also reads the node pools of Cluster API and Karpenter.
 customResources:
   enabled: true
   # The names of presets, such as [cloudnative-pg, strimzi]. By default all.

@@ -4,10 +4,11 @@ use std::process::ExitCode;
 
 use super::print;
 
-/// PlacementPolicy and ClusterPlacementPolicy.
-pub(super) const CRDS: [&str; 2] = [
+/// PlacementPolicy, ClusterPlacementPolicy and Move.
+pub(super) const CRDS: [&str; 3] = [
     include_str!("../../deploy/chart/crds/placementpolicies.yaml"),
     include_str!("../../deploy/chart/crds/clusterplacementpolicies.yaml"),
+    include_str!("../../deploy/chart/crds/moves.yaml"),
 ];
 
 pub fn run() -> anyhow::Result<ExitCode> {
@@ -27,18 +28,22 @@ mod tests {
         WorstGroup,
     };
     use crate::api::{
-        LevelRule, Object, PlacementPolicy, PlacementPolicySpec, Preemption, Primaries,
+        DisplacedPod, LevelRule, MovePhase, MoveSpec, MoveStatus, Object, PlacementPolicy,
+        PlacementPolicySpec, Preemption, Primaries,
     };
     use crate::groups::{LEVELS_MAX, MEMBERS_MAX, Rule};
     use crate::model::LabelSelector;
 
+    /// A definition, and the schemas of its fields.
+    fn schema(text: &str) -> (Value, Value) {
+        let crd: Value = serde_saphyr::from_str(text).unwrap();
+        let schema = crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"].clone();
+        (crd, schema["properties"].clone())
+    }
+
+    /// Those of the two kinds of policy.
     fn schemas() -> Vec<(Value, Value)> {
-        let schemas = CRDS.iter().map(|text| {
-            let crd: Value = serde_saphyr::from_str(text).unwrap();
-            let schema = crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"].clone();
-            (crd, schema["properties"].clone())
-        });
-        schemas.collect()
+        CRDS[..2].iter().copied().map(schema).collect()
     }
 
     /// A value with all fields of the Rust type. If a field is added, it must be added here to
@@ -160,6 +165,27 @@ mod tests {
                 "spec.rule: \"string\" in the schema, integer here",
             ]
         );
+    }
+
+    #[test]
+    fn the_schema_of_a_move_has_exactly_the_fields_and_phases_of_the_type() {
+        let (_, schema) = schema(CRDS[2]);
+        let spec = MoveSpec {
+            database: "x".into(),
+            pod: "x".into(),
+            pod_uid: "x".into(),
+            from: "x".into(),
+            to: "x".into(),
+            displaced: vec![DisplacedPod::default()],
+        };
+        let status = MoveStatus { phase: MovePhase::Failed, message: "x".into() };
+        assert_eq!(differences("spec", &json!(spec), &schema["spec"]), [""; 0]);
+        assert_eq!(differences("status", &json!(status), &schema["status"]), [""; 0]);
+
+        // The error for an unknown phase lists all phases of the type.
+        let error = serde_json::from_value::<MovePhase>(json!("x")).unwrap_err().to_string();
+        let phases: Vec<&str> = error.split('`').skip(3).step_by(2).collect();
+        assert_eq!(schema["status"]["properties"]["phase"]["enum"], json!(phases));
     }
 
     #[test]

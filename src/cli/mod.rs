@@ -19,6 +19,8 @@ mod plan;
 mod presets;
 mod program;
 mod quorums;
+#[cfg(feature = "kubernetes")]
+mod repair;
 mod replay;
 #[cfg(feature = "kubernetes")]
 mod run;
@@ -83,7 +85,7 @@ enum Command {
     CheckConfig(check_config::CheckConfigArgs),
     /// Lists the database operators that Quorate knows.
     Presets(presets::PresetsArgs),
-    /// Prints the CustomResourceDefinitions of PlacementPolicy and ClusterPlacementPolicy.
+    /// Prints the CustomResourceDefinitions of PlacementPolicy, ClusterPlacementPolicy and Move.
     Crds,
     /// Repeats the decisions of a recording, and reports the first difference.
     Replay(replay::ReplayArgs),

@@ -52,6 +52,9 @@ fn replay(args: &ReplayArgs, registry: &Registry) -> anyhow::Result<ReplayReport
     let (header, reader) = Reader::open(input)?;
     let configuration = header.configuration(registry).context("config")?;
     let mut scheduler = header.scheduler(&configuration, registry)?;
+    if let Some(settings) = reader.repair() {
+        scheduler = scheduler.with_repair(settings.clone());
+    }
     Ok(ReplayReport {
         schema: SCHEMA,
         recorded_by: header.version,

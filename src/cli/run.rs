@@ -10,6 +10,7 @@ use anyhow::Context;
 use super::FOUND;
 use super::https::HttpsFlags;
 use super::leader::{LeaderFlags, candidacy, duration};
+use super::repair::RepairFlags;
 use crate::config::{
     self, ConfigError, EffectiveConfiguration, EffectiveProfile, GoDuration, SchedulerConfiguration,
 };
@@ -61,6 +62,8 @@ pub struct RunArgs {
     #[arg(long, value_name = "LEVEL")]
     log_level: Option<String>,
     #[command(flatten)]
+    repair: RepairFlags,
+    #[command(flatten)]
     https: HttpsFlags,
     #[command(flatten)]
     leader: LeaderFlags,
@@ -77,8 +80,12 @@ pub fn run(args: RunArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     if let Some(names) = &args.shadow {
         take_names(&mut configuration, names);
     }
-    let scheduler = header.scheduler(&configuration, registry)?;
+    let mut scheduler = header.scheduler(&configuration, registry)?;
     announce(&configuration);
+    if let Some(settings) = args.repair.settings() {
+        tracing::info!(dryRun = settings.dry_run, "Repair is on.");
+        scheduler = scheduler.with_repair(settings);
+    }
 
     let https = args.https.read();
     let http_port = if https.is_some() { 0 } else { HTTP_PORT };

@@ -48,7 +48,7 @@ use crate::model::Str;
 use crate::placement::Topology;
 use crate::process::{CallSlots, Process, Tap};
 use crate::scheduler::Scheduler;
-use crate::scheduler::recording::RecordingHeader;
+use crate::scheduler::recording::{FirstLine, RecordingHeader};
 
 /// How many deliveries can wait for the scheduler. After that, the feeds keep only the newest state
 /// of each object.
@@ -154,7 +154,7 @@ async fn schedule(scheduler: Scheduler, options: Options) -> Result<String, Daem
     let (tasks, mut died) = Tasks::new();
     let stop = stop_signal(&tasks).map_err(DaemonError::Runtime)?;
     let clients = Clients::new(options.kubeconfig.as_deref()).await?;
-    let recorder = options.record.map(create_recording).transpose()?;
+    let recorder = options.record.map(|record| create_recording(record, &scheduler)).transpose()?;
     let endpoints = Endpoints { health: health.clone(), clock, readers: None };
     if options.http_port != 0 {
         let listener = listen(options.http_port).await?;
@@ -322,8 +322,13 @@ async fn serve_https(
     Ok(())
 }
 
-fn create_recording(recording: RecordingOptions) -> Result<Recorder, DaemonError> {
-    Recorder::create(&recording.path, &recording.header)
+fn create_recording(
+    recording: RecordingOptions,
+    scheduler: &Scheduler,
+) -> Result<Recorder, DaemonError> {
+    let first =
+        FirstLine { header: recording.header, repair: scheduler.repair_settings().cloned() };
+    Recorder::create(&recording.path, &first)
         .map_err(|source| DaemonError::Record { path: recording.path, source })
 }
 

@@ -1,6 +1,7 @@
 //! Finds out how Quorate is installed in a cluster. Only reads.
 
 mod objects;
+mod repair;
 
 use std::collections::BTreeSet;
 
@@ -11,6 +12,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 pub(crate) use self::objects::{InstalledObjects, SchedulerDeployment};
+use self::repair::InstalledRepair;
 use super::listing::{Access, ListError, with_client};
 use super::untyped::{ask_json, ask_list, items};
 use super::{requests, reviews};
@@ -69,6 +71,8 @@ struct Permission {
     group: String,
     resource: String,
     verb: String,
+    /// None for the whole cluster.
+    namespace: Option<String>,
 }
 
 pub fn read_installation(access: &Access<'_>) -> Result<Installation, ListError> {
@@ -85,19 +89,25 @@ pub(crate) fn inspect_installation(
             ask_json(client, requests::read("/version")).await.map_err(failed("/version"))?;
         let version = text(&version["gitVersion"]).unwrap_or_default();
         let pods = ask_list(client, OUR_PODS, "items").await.map_err(failed("pods"))?;
+        let repair = pods.iter().find_map(InstalledRepair::of);
         let pods: Vec<SchedulerPod> = pods.iter().map(SchedulerPod::of).collect();
 
         let mut objects = InstalledObjects::read(client).await?;
         let leases = list_if_allowed(client, LEASES).await?;
         objects.may_list_leases = leases.is_some();
+        objects.repairs = repair.is_some();
         let leader = leases
             .iter()
             .flatten()
             .filter_map(|lease| leader(lease, &pods))
             .max_by_key(|leader| leader.is_active);
 
+        let mut needed = permissions(ROLES, CLUSTER_ROLE);
+        needed.extend(repair.iter().flat_map(InstalledRepair::needed));
         let missing_permissions = match pods.first() {
-            Some(pod) => missing(client, pod).await.map_err(failed("subjectaccessreviews"))?,
+            Some(pod) => {
+                missing(client, pod, needed).await.map_err(failed("subjectaccessreviews"))?
+            }
             None => None,
         };
         Ok((Installation { version, pods, leader, missing_permissions }, objects))
@@ -155,9 +165,13 @@ impl SchedulerPod {
 }
 
 /// The permissions that the ServiceAccount of a pod lacks; none if the user may not ask.
-async fn missing(client: &Client, pod: &SchedulerPod) -> Result<Option<BTreeSet<String>>, Error> {
+async fn missing(
+    client: &Client,
+    pod: &SchedulerPod,
+    needed: Vec<Permission>,
+) -> Result<Option<BTreeSet<String>>, Error> {
     let user = format!("system:serviceaccount:{}:{}", pod.namespace, pod.service_account);
-    let answers = futures::stream::iter(needed()).map(async |permission| {
+    let answers = futures::stream::iter(needed).map(async |permission| {
         let spec = json!({"user": user, "resourceAttributes": permission.attributes()});
         (permission, reviews::user_may(client, spec).await)
     });
@@ -174,16 +188,21 @@ async fn missing(client: &Client, pod: &SchedulerPod) -> Result<Option<BTreeSet<
     Ok(Some(missing))
 }
 
-/// What the scheduler does in the whole cluster.
-fn needed() -> Vec<Permission> {
-    let roles: Vec<Value> = serde_saphyr::from_multiple(ROLES).unwrap_or_default();
-    let roles = roles.iter().filter(|role| role["kind"] == CLUSTER_ROLE);
+/// What the roles of this kind in the manifests allow.
+fn permissions(manifests: &str, kind: &str) -> Vec<Permission> {
+    let roles: Vec<Value> = serde_saphyr::from_multiple(manifests).unwrap_or_default();
+    let roles = roles.iter().filter(|role| role["kind"] == kind);
     let mut needed = Vec::new();
     for rule in roles.flat_map(|role| items(&role["rules"])) {
         let group = text(&rule["apiGroups"][0]).unwrap_or_default();
         for resource in items(&rule["resources"]).filter_map(text) {
             for verb in items(&rule["verbs"]).filter_map(text) {
-                needed.push(Permission { group: group.clone(), resource: resource.clone(), verb });
+                needed.push(Permission {
+                    group: group.clone(),
+                    resource: resource.clone(),
+                    verb,
+                    namespace: None,
+                });
             }
         }
     }
@@ -193,14 +212,18 @@ fn needed() -> Vec<Permission> {
 impl Permission {
     /// The `ResourceAttributes` of a review.
     fn attributes(&self) -> Value {
-        let Self { group, resource, verb } = self;
+        let Self { group, resource, verb, namespace } = self;
         let (resource, subresource) = resource.split_once('/').unwrap_or((resource, ""));
-        json!({"group": group, "resource": resource, "subresource": subresource, "verb": verb})
+        json!({
+            "group": group, "resource": resource, "subresource": subresource, "verb": verb,
+            "namespace": namespace,
+        })
     }
 
     /// `create pods/binding`
     fn title(&self) -> String {
-        format!("{} {}", self.verb, self.resource)
+        let place = self.namespace.as_ref().map(|name| format!(" in namespace {name}"));
+        format!("{} {}{}", self.verb, self.resource, place.unwrap_or_default())
     }
 }
 
@@ -214,7 +237,8 @@ mod tests {
 
     #[test]
     fn the_manifest_says_what_the_scheduler_needs() {
-        let needed: Vec<String> = needed().iter().map(Permission::title).collect();
+        let needed: Vec<String> =
+            permissions(ROLES, CLUSTER_ROLE).iter().map(Permission::title).collect();
         for one in ["create pods/binding", "patch pods/status", "watch nodes", "create events"] {
             assert!(needed.iter().any(|own| own == one), "{one}: {needed:?}");
         }

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use crate::model::Instant;
 use crate::process::Tap;
-use crate::scheduler::recording::{RecordedCall, RecordingHeader, effects_hash, redacted};
+use crate::scheduler::recording::{FirstLine, RecordedCall, effects_hash, redacted};
 use crate::scheduler::{Credit, Effect, Event};
 
 /// Only the owner can read and write a recording.
@@ -21,9 +21,9 @@ pub(super) struct Recorder {
 
 impl Recorder {
     /// Starts a new recording and replaces an existing file.
-    pub(super) fn create(path: &Path, header: &RecordingHeader) -> io::Result<Self> {
+    pub(super) fn create(path: &Path, first: &FirstLine) -> io::Result<Self> {
         let mut out = BufWriter::new(create_private(path)?);
-        write_line(&mut out, header)?;
+        write_line(&mut out, first)?;
         out.flush()?;
         Ok(Self { out: Some(out) })
     }

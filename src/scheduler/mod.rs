@@ -149,6 +149,11 @@ impl Scheduler {
         self.repair.as_ref().is_some_and(|repair| !repair.dry_run)
     }
 
+    /// None if repair is off.
+    pub fn repair_settings(&self) -> Option<&RepairSettings> {
+        self.repair.as_ref()
+    }
+
     /// Takes in what happened.
     pub fn observe(&mut self, at: Instant, event: Event) {
         match event {

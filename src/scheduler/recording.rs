@@ -16,7 +16,7 @@ use xxhash_rust::xxh3::Xxh3;
 
 #[cfg(feature = "kubernetes")]
 pub(crate) use self::annotations::redacted;
-use super::{Credit, Effect, Event, Scheduler, topology};
+use super::{Credit, Effect, Event, RepairSettings, Scheduler, topology};
 use crate::api::decode::from_json;
 use crate::config::{self, ConfigError, EffectiveConfiguration, SchedulerConfiguration};
 use crate::framework::{ProfileError, Registry};
@@ -37,6 +37,15 @@ pub struct RecordingHeader {
     /// Whether bindings say why their node was chosen.
     #[serde(default)]
     pub reasons: bool,
+}
+
+/// The first line as it is stored.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct FirstLine {
+    #[serde(flatten)]
+    pub header: RecordingHeader,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub repair: Option<RepairSettings>,
 }
 
 /// Any other line: one call.
@@ -62,6 +71,7 @@ pub struct Reader<R> {
     line: u64,
     cut_short: bool,
     is_v1: bool,
+    repair: Option<RepairSettings>,
 }
 
 /// What came of running a recording again.
@@ -136,14 +146,20 @@ impl RecordingHeader {
 impl<R: BufRead> Reader<R> {
     /// Reads the header.
     pub fn open(input: R) -> Result<(RecordingHeader, Self), RecordingError> {
-        let mut reader = Self { input, line: 0, cut_short: false, is_v1: false };
-        let header: RecordingHeader = reader.next_line()?.ok_or(RecordingError::Empty)?;
+        let mut reader = Self { input, line: 0, cut_short: false, is_v1: false, repair: None };
+        let FirstLine { header, repair } = reader.next_line()?.ok_or(RecordingError::Empty)?;
+        reader.repair = repair;
         reader.is_v1 = header.schema == v1::SCHEMA;
         if header.schema != SCHEMA && !reader.is_v1 {
             let found = header.schema;
             return Err(RecordingError::Schema { found });
         }
         Ok((header, reader))
+    }
+
+    /// The settings for `Scheduler::with_repair`; none if repair was off.
+    pub fn repair(&self) -> Option<&RepairSettings> {
+        self.repair.as_ref()
     }
 
     /// The next call, or none at the end. A last line without its end is not a call: whoever wrote

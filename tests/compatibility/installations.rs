@@ -56,7 +56,7 @@ fn the_first_release_upgrades_with_its_overlay() {
     let plane = install("1a58461", "kubectl apply -k deploy/");
     follow(&plane, "placementpolicies.quorate.dev is outdated");
     assert!(problems(&plane).iter().all(|check| check["name"] != "CRDs"));
-    assert_eq!(shell(&plane, "kubectl apply -f deploy/crds/").lines().count(), 2);
+    assert_eq!(shell(&plane, "kubectl apply -f deploy/crds/").lines().count(), 3);
 
     let plain = try_shell(&plane, "kubectl apply --dry-run=server -k deploy/");
     assert!(String::from_utf8_lossy(&plain.stderr).contains("field is immutable"), "{plain:?}");
@@ -81,6 +81,12 @@ fn the_released_chart_upgrades_with_all_its_values() {
     upgrade(&plane, "chart/crds/");
     upgrade(&plane, "helm upgrade");
     check_upgraded(&plane, "81d88c8");
+    plane.cluster().wait_until_served("/apis/quorate.dev/v1alpha1/moves");
+
+    let installed = || shell(&plane, "helm get manifest quorate --namespace quorate-system");
+    assert!(!installed().contains("--repair") && !installed().contains("pods/eviction"));
+    upgrade(&plane, "repair.enabled=true");
+    assert!(installed().contains("--repair") && installed().contains("pods/eviction"));
 
     let released = std::fs::read_to_string(plane.file("release/deploy/chart/values.yaml")).unwrap();
     let [released, current] = [&released, include_str!("../../deploy/chart/values.yaml")]

@@ -19,6 +19,11 @@ tests:
       - { series: 'scheduler_pending_pods{queue="held"}', values: 0x90 }
       - { series: 'quorate_kubelet_rejections_total{reason="OutOfcpu"}', values: 12x90 }
       - { series: quorate_bind_conflicts_total, values: 2x90 }
+      # One move follows the other.
+      - { series: 'quorate_moves{phase="Returning"}', values: 1x90 }
+      - { series: 'quorate_moves_total{result="succeeded"}', values: 0+1x90 }
+      - { series: 'quorate_moves_total{result="failed"}', values: 1x90 }
+      - { series: quorate_members_waiting_long, values: 0x90 }
     promql_expr_test:
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 80m }
 
@@ -37,6 +42,9 @@ tests:
       - { series: quorate_bind_conflicts_total, values: 0x70 1x20 }
       - { series: 'quorate_watch_unreadable_total{kind="pods"}', values: 1x90 }
       - { series: 'quorate_cache_differences_total{kind="nodes", field="labels"}', values: 1x90 }
+      - { series: 'quorate_moves{phase="Returning"}', values: 1x90 }
+      - { series: 'quorate_moves_total{result="failed"}', values: 0x30 1x60 }
+      - { series: quorate_members_waiting_long, values: 2x90 }
     promql_expr_test:
       - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
         eval_time: 80m
@@ -45,12 +53,22 @@ tests:
           - { labels: '{alertname="QuorateBug"}', value: 1 }
           - { labels: '{alertname="QuorateDatabaseAtRisk"}', value: 1 }
           - { labels: '{alertname="QuorateForbidden"}', value: 1 }
+          - { labels: '{alertname="QuorateMembersWaiting"}', value: 1 }
+          - { labels: '{alertname="QuorateMoveFailed"}', value: 1 }
+          - { labels: '{alertname="QuorateMoveStuck"}', value: 1 }
           - { labels: '{alertname="QuorateNotScheduling"}', value: 1 }
           - { labels: '{alertname="QuorateObjectUnreadable"}', value: 1 }
           - { labels: '{alertname="QuorateOtherScheduler"}', value: 1 }
           - { labels: '{alertname="QuoratePodsHeld"}', value: 1 }
           - { labels: '{alertname="QuoratePodsRejected"}', value: 1 }
           - { labels: '{alertname="QuorateViewTooOld"}', value: 1 }
+
+  - name: a proposed move is not stuck
+    interval: 1m
+    input_series:
+      - { series: 'quorate_moves{phase="Proposed"}', values: 3x90 }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertname="QuorateMoveStuck"}', eval_time: 80m }
 
   - name: no metrics mean that nobody schedules
     interval: 1m

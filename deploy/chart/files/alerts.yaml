@@ -25,6 +25,25 @@ groups:
         annotations:
           summary: '{{ $value }} databases would stop if one domain of {{ $labels.level }} failed.'
           runbook_url: docs/runbooks/QuorateDatabaseAtRisk.md
+      - alert: QuorateMoveFailed
+        expr: sum(increase(quorate_moves_total{result="failed"}[1h])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: Repair has evicted a member that did not come back in time, or not to a better place.
+          runbook_url: docs/runbooks/QuorateRepair.md
+      - alert: QuorateMoveStuck
+        expr: max(quorate_moves{phase!="Proposed"}) > 0 unless sum(increase(quorate_moves_total[5m])) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: Repair is moving members, but no move has ended for 30 minutes.
+          runbook_url: docs/runbooks/QuorateRepair.md
+      - alert: QuorateMembersWaiting
+        expr: max(quorate_members_waiting_long) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} members of databases have waited over 5 minutes for a safe failure domain.'
+          runbook_url: docs/runbooks/QuorateRepair.md
       - alert: QuorateBindingsUnanswered
         expr: max(quorate_bindings_in_doubt) > 0
         for: 5m

@@ -45,3 +45,20 @@ capabilities: { drop: [ALL] }
 {{- define "quorate.protocol" -}}
 {{ ternary "https" "http" .Values.https.enabled }}
 {{- end }}
+
+{{/* The namespace of placeholder pods; empty if there are none. */}}
+{{- define "quorate.placeholderNamespace" -}}
+{{- if and (.Values.repair.placeholders).enabled (not .Values.repair.dryRun) }}
+{{- .Release.Name }}-placeholders
+{{- end }}
+{{- end }}
+
+{{/* The flags of repair, each after a comma. After `helm upgrade --reuse-values`, values can be missing. */}}
+{{- define "quorate.repairFlags" -}}
+{{- if (.Values.repair).enabled }}, --repair{{ if .Values.repair.dryRun }}=dry-run{{ end }}
+{{- if hasKey .Values.repair "evictionsPerHour" }}, --repair-evictions-per-hour={{ int .Values.repair.evictionsPerHour }}{{ end }}
+{{- with include "quorate.placeholderNamespace" . }}, --repair-placeholder-namespace={{ . }}, --repair-placeholder-priority-class={{ $.Release.Name }}-placeholder
+{{- with $.Values.repair.placeholders.image }}, {{ printf "--repair-placeholder-image=%s" . | quote }}{{ end }}
+{{- end }}
+{{- end }}
+{{- end }}

@@ -94,7 +94,7 @@ rules:
     resources: [storageclasses, csidrivers, csinodes, csistoragecapacities, volumeattachments]
     verbs: [list]
   - apiGroups: [quorate.dev]
-    resources: [placementpolicies, clusterplacementpolicies]
+    resources: [placementpolicies, clusterplacementpolicies, moves]
     verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

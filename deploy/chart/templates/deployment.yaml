@@ -72,6 +72,7 @@ spec:
           {{- $protocol := include "quorate.protocol" . }}
           {{- $scheme := ternary ", scheme: HTTPS" "" .Values.https.enabled }}
           args: [run, --config=/etc/quorate/quorate.yaml, --log-format=json, --log-level={{ .Values.logLevel }}
+            {{- include "quorate.repairFlags" . }}
             {{- if .Values.https.enabled }}, --secure-port=10261{{ end }}
             {{- if $certificate }}, --tls-cert-file=/etc/quorate-tls/tls.crt, --tls-private-key-file=/etc/quorate-tls/tls.key{{ end }}]
           ports:

@@ -54,6 +54,10 @@ rules:
   - apiGroups: [quorate.dev]
     resources: [placementpolicies/status, clusterplacementpolicies/status]
     verbs: [patch]
+  # To see the moves of repair. Writing them needs the role that repair.enabled adds.
+  - apiGroups: [quorate.dev]
+    resources: [moves]
+    verbs: [list, watch]
   # To write events. `patch` counts an event that repeats.
   - apiGroups: [events.k8s.io]
     resources: [events]

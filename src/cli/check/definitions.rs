@@ -10,20 +10,25 @@ use crate::report::AdvisedCheck;
 use crate::steps::{Command, Step};
 
 const NAME: &str = "CRDs";
+const MOVES: &str = "moves.quorate.dev";
 
-/// None if no definition is installed: they are optional.
-pub(super) fn check(installed: Option<&[Value]>) -> Option<AdvisedCheck> {
+/// None if no definition is installed and none is needed. Only repair needs one.
+pub(super) fn check(installed: Option<&[Value]>, repairs: bool) -> Option<AdvisedCheck> {
     let Some(installed) = installed else {
         return Some(AdvisedCheck::unknown(NAME, "you may not list them"));
     };
-    let outdated: Vec<String> = CRDS.iter().filter_map(|own| outdated(own, installed)).collect();
-    if outdated.is_empty() {
+    let mut problems: Vec<String> =
+        CRDS.iter().filter_map(|own| outdated(own, installed)).collect();
+    if repairs && installed.iter().all(|definition| definition["metadata"]["name"] != MOVES) {
+        problems.push(format!("{MOVES} is missing, so repair cannot start a move"));
+    }
+    if problems.is_empty() {
         return (!installed.is_empty()).then(|| AdvisedCheck::good(NAME, "up to date"));
     }
 
     let apply = Command::kubectl("apply --server-side --force-conflicts -f deploy/chart/crds/");
     let step = Step::patch("apply the definitions, in the source folder of this version", apply);
-    Some(AdvisedCheck::problem(NAME, outdated.join("; "), step))
+    Some(AdvisedCheck::problem(NAME, problems.join("; "), step))
 }
 
 fn outdated(own: &str, installed: &[Value]) -> Option<String> {

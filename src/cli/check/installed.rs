@@ -51,7 +51,8 @@ impl<'a> Installed<'a> {
         }
 
         checks.insert(0, AdvisedCheck::good("API server", &*self.running.version));
-        checks.extend(definitions::check(self.objects.definitions.as_deref()));
+        checks
+            .extend(definitions::check(self.objects.definitions.as_deref(), self.objects.repairs));
         checks
     }
 

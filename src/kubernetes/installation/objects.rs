@@ -23,6 +23,8 @@ pub(crate) struct InstalledObjects {
     /// The CustomResourceDefinitions of Quorate.
     pub(crate) definitions: Option<Vec<Value>>,
     pub(crate) may_list_leases: bool,
+    /// Whether a pod of the scheduler runs with `--repair`.
+    pub(crate) repairs: bool,
 }
 
 #[derive(Debug)]
@@ -49,6 +51,7 @@ impl InstalledObjects {
             admission: admission(client).await?,
             definitions: definitions(client).await?,
             may_list_leases: false,
+            repairs: false,
         })
     }
 }
@@ -107,7 +110,7 @@ async fn admission(client: &Client) -> Result<Option<Vec<AdmissionPolicy>>, List
 
 async fn definitions(client: &Client) -> Result<Option<Vec<Value>>, ListError> {
     let mut found = Vec::new();
-    for plural in ["placementpolicies", "clusterplacementpolicies"] {
+    for plural in ["placementpolicies", "clusterplacementpolicies", "moves"] {
         let path = format!("{DEFINITIONS}?fieldSelector=metadata.name%3D{plural}.quorate.dev");
         let Some(listed) = list_if_allowed(client, &path).await? else { return Ok(None) };
         found.extend(listed);

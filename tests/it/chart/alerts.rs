@@ -21,18 +21,26 @@ fn alerts() -> Vec<Value> {
     file["groups"][0]["rules"].as_array().unwrap().clone()
 }
 
+/// The name of the file that explains an alert.
+fn runbook(alert: &Value) -> String {
+    let link = alert["annotations"]["runbook_url"].as_str().unwrap();
+    link.strip_prefix(RUNBOOKS).unwrap().to_owned()
+}
+
 #[test]
 fn each_alert_has_a_runbook() {
     let mut names = BTreeSet::new();
     for alert in alerts() {
         let name = alert["alert"].as_str().unwrap();
-        assert_eq!(alert["annotations"]["runbook_url"], format!("{RUNBOOKS}{name}.md"));
-        let page = fs::read_to_string(path(&format!("docs/runbooks/{name}.md"))).unwrap();
-        assert!(page.starts_with(&format!("# {name}\n")), "{page}");
+        let file = runbook(&alert);
+        let page = fs::read_to_string(path(&format!("{RUNBOOKS}{file}"))).unwrap();
+        // A page for several alerts lists them in a table.
+        let is_listed = page.contains(&format!("\n| `{name}` |"));
+        assert!(page.starts_with(&format!("# {name}\n")) || is_listed, "{page}");
         for section in ["\n## Check\n", "\n## What to do\n"] {
             assert!(page.contains(section), "{name}: no {section}");
         }
-        names.insert(format!("{name}.md"));
+        names.insert(file);
     }
     let pages = fs::read_dir(path("docs/runbooks")).unwrap();
     let pages = pages.map(|page| page.unwrap().file_name().into_string().unwrap());
@@ -79,7 +87,7 @@ fn the_links_to_runbooks_start_with_the_base_url() {
 
         let mut wanted = alerts();
         for alert in &mut wanted {
-            let link = format!("{expected}{}.md", alert["alert"].as_str().unwrap());
+            let link = format!("{expected}{}", runbook(alert));
             alert["annotations"]["runbook_url"] = link.into();
         }
         assert_eq!(rule["spec"]["groups"][0]["rules"], Value::from(wanted));

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::coordination::v1::Lease;
-use k8s_openapi::api::core::v1::{Pod, ResourceQuota};
+use k8s_openapi::api::core::v1::{Namespace, Pod, ResourceQuota};
 use serde_json::{Value, json};
 
 use super::{CHART, IMAGE, NAMESPACE, helm};
@@ -20,7 +20,7 @@ const SOON: Duration = Duration::from_secs(60);
 const AUDIT: &str = "quorate-audit";
 /// Everything that is off by default.
 const EVERYTHING: &str = "admission.enabled=true,audit.enabled=true,networkPolicy.enabled=true,\
-    https.enabled=true,\
+    https.enabled=true,repair.enabled=true,\
     monitoring.serviceMonitor=true,monitoring.alerts=true,monitoring.dashboard=true";
 
 /// As in clusters of GKE: critical pods only where a quota names their class.
@@ -70,9 +70,13 @@ fn a_release_is_installed_tested_upgraded_and_uninstalled() {
     run(&plane, &["uninstall", "quorate"]);
     let after = objects(&cluster);
     let left: Vec<&String> = after.difference(&before).collect();
-    let crds = ["clusterplacementpolicies", "placementpolicies"];
+    let crds = ["clusterplacementpolicies", "moves", "placementpolicies"];
     let crds = crds.map(|name| format!("customresourcedefinitions /{name}.quorate.dev"));
-    assert_eq!(left, crds.iter().collect::<Vec<_>>());
+    // There is no controller that finishes the deletion of a namespace.
+    let placeholders = cluster.get::<Namespace>("", "quorate-placeholders").unwrap();
+    assert!(placeholders.metadata.deletion_timestamp.is_some());
+    let terminating = "namespaces /quorate-placeholders".to_owned();
+    assert_eq!(left, crds.iter().chain([&terminating]).collect::<Vec<_>>());
 }
 
 /// A cluster with a node, the namespace of `deploy/`, and the kinds of the Prometheus Operator.

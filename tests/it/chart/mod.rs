@@ -8,6 +8,7 @@ mod krew;
 mod kustomize;
 mod presets;
 pub mod prometheus;
+mod repair;
 mod values;
 
 use std::path::Path;

@@ -1,0 +1,96 @@
+{{- if (.Values.repair).enabled }}
+# The additional permissions of `quorate run --repair`.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ .Release.Name }}-repair
+  labels:
+    {{- include "quorate.labels" . | nindent 4 }}
+rules:
+  # To store each move before it starts. Give nobody else these verbs: a new leader continues what it finds.
+  - apiGroups: [quorate.dev]
+    resources: [moves]
+    verbs: [create, patch, delete]
+  {{- if not .Values.repair.dryRun }}
+  # To move members and stateless pods, as far as their PodDisruptionBudgets allow.
+  - apiGroups: [""]
+    resources: [pods/eviction]
+    verbs: [create]
+  {{- end }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: {{ .Release.Name }}-repair
+  labels:
+    {{- include "quorate.labels" . | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: {{ .Release.Name }}-repair
+subjects:
+  - kind: ServiceAccount
+    name: {{ .Release.Name }}
+    namespace: {{ .Release.Namespace }}
+{{- with $namespace := include "quorate.placeholderNamespace" . }}
+---
+# Holds only placeholders: pending pods that show autoscalers which zone needs a node.
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: {{ $namespace }}
+  labels:
+    {{- include "quorate.labels" $ | nindent 4 }}
+    pod-security.kubernetes.io/enforce: restricted
+---
+apiVersion: v1
+kind: ResourceQuota
+metadata:
+  name: placeholders
+  namespace: {{ $namespace }}
+  labels:
+    {{- include "quorate.labels" $ | nindent 4 }}
+spec:
+  hard: { pods: "20" }
+---
+apiVersion: scheduling.k8s.io/v1
+kind: PriorityClass
+metadata:
+  name: {{ $.Release.Name }}-placeholder
+  labels:
+    {{- include "quorate.labels" $ | nindent 4 }}
+description: Placeholders of Quorate. They give way to ordinary pods, and never evict one.
+# The Cluster Autoscaler adds no node for pods below -10.
+value: -1
+preemptionPolicy: Never
+---
+# To create placeholders. The role of the scheduler allows to delete them.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $.Release.Name }}-repair
+  namespace: {{ $namespace }}
+  labels:
+    {{- include "quorate.labels" $ | nindent 4 }}
+rules:
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $.Release.Name }}-repair
+  namespace: {{ $namespace }}
+  labels:
+    {{- include "quorate.labels" $ | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: {{ $.Release.Name }}-repair
+subjects:
+  - kind: ServiceAccount
+    name: {{ $.Release.Name }}
+    namespace: {{ $.Release.Namespace }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,108 @@
+//! What the values `repair.*` add, and what `quorate check` says if a part of it is missing.
+
+use serde_json::{Value, json};
+
+use super::{NAMESPACE, check_generated, objects, render};
+use crate::check::live::{SOON, follow, problems, shell};
+use crate::command::quorate;
+use crate::control_plane::{ControlPlane, Options, wait_for};
+
+const IMAGE: &str = "image.repository=\"quorate\"";
+const ENABLED: &str = "repair.enabled=true";
+
+#[test]
+fn the_overlay_has_the_objects_of_the_chart() {
+    let manifests = render(&[IMAGE, ENABLED]).into_iter();
+    let manifests = manifests.filter(|(source, _)| source == "repair.yaml").map(|(_, text)| text);
+    let text = manifests.collect::<Vec<_>>().join("---\n");
+    let text = format!("# Generated from deploy/chart/templates/repair.yaml.\n{text}");
+    check_generated("config/overlays/repair/repair.yaml", &text);
+}
+
+#[test]
+fn each_mode_gets_only_its_flags_and_permissions() {
+    let check = |values: &[&str], flags: &[&str], resources: &[&str]| {
+        let objects = objects(&[&[IMAGE], values].concat());
+        let deployment = objects.iter().find(|object| object["kind"] == "Deployment").unwrap();
+        let arguments = &deployment["spec"]["template"]["spec"]["containers"][0]["args"];
+        assert_eq!(arguments.as_array().unwrap()[4..], *flags, "{values:?}");
+
+        let roles = objects.iter().filter(|object| object["metadata"]["name"] == "quorate-repair");
+        let rules = roles.filter_map(|role| role["rules"].as_array()).flatten();
+        let allowed: Vec<&Value> = rules.map(|rule| &rule["resources"][0]).collect();
+        assert_eq!(json!(allowed), json!(resources), "{values:?}");
+
+        let has_namespace = objects.iter().any(|object| object["kind"] == "Namespace");
+        assert_eq!(has_namespace, resources.contains(&"pods"), "{values:?}");
+    };
+    let limit = "--repair-evictions-per-hour=60";
+
+    check(&[], &[], &[]);
+    check(&["repair=null"], &[], &[]);
+    check(&[ENABLED, "repair.dryRun=true"], &["--repair=dry-run", limit], &["moves"]);
+    check(
+        &[ENABLED, "repair.placeholders.enabled=false", "repair.evictionsPerHour=0"],
+        &["--repair", "--repair-evictions-per-hour=0"],
+        &["moves", "pods/eviction"],
+    );
+    check(
+        &[ENABLED, "repair.placeholders.image=\"registry.example/pause:1\""],
+        &[
+            "--repair",
+            limit,
+            "--repair-placeholder-namespace=quorate-placeholders",
+            "--repair-placeholder-priority-class=quorate-placeholder",
+            "--repair-placeholder-image=registry.example/pause:1",
+        ],
+        &["moves", "pods/eviction", "pods"],
+    );
+}
+
+#[test]
+fn flags_that_make_no_sense_are_refused() {
+    let check = |flags: &[&str], expected: &str| {
+        let output = quorate(&[&["run", "--kubeconfig=missing"], flags].concat());
+        let error = String::from_utf8(output.stderr).unwrap();
+        assert_eq!(output.status.code(), Some(2), "{flags:?}");
+        assert!(error.contains(expected), "{flags:?}: {error}");
+    };
+    check(&["--repair", "--shadow"], "cannot be used with");
+    check(&["--repair-placeholder-namespace=spare", "--shadow"], "cannot be used with");
+    check(&["--repair=sometimes"], "invalid value 'sometimes'");
+    check(&["--repair-evictions-per-hour=5"], "--repair[=<MODE>]");
+    check(&["--repair", "--repair-placeholder-image=pause"], "--repair-placeholder-namespace");
+    check(&["--repair", "--repair-placeholder-namespace=a.b"], "at most 63 lowercase letters");
+}
+
+#[test]
+fn check_names_what_repair_lacks() {
+    let plane = ControlPlane::start(Options::default());
+    let cluster = plane.cluster();
+    shell(&plane, "kubectl apply -k config/overlays/repair");
+
+    // No controller runs, so the test creates the pod of the Deployment.
+    let deployments = format!("/apis/apps/v1/namespaces/{NAMESPACE}/deployments");
+    let mut pod =
+        cluster.get_path(&format!("{deployments}/quorate")).unwrap()["spec"]["template"].take();
+    pod["metadata"]["name"] = json!("quorate-0");
+    pod["spec"]["priorityClassName"] = Value::Null;
+    cluster.post(&format!("/api/v1/namespaces/{NAMESPACE}/pods"), &pod).unwrap();
+
+    let expect = |name: &str, text: Option<&str>| {
+        wait_for(&format!("{name}: {text:?}"), SOON, || {
+            let problems = problems(&plane);
+            let found = problems.iter().find(|check| check["name"] == name);
+            (found.and_then(|check| check["text"].as_str()) == text).then_some(())
+        });
+    };
+    expect("permissions", None);
+    expect("CRDs", None);
+
+    shell(&plane, "kubectl delete crd/moves.quorate.dev clusterrolebinding/quorate-repair");
+    shell(&plane, "kubectl delete --namespace quorate-placeholders rolebinding/quorate-repair");
+    let lacking = "the ServiceAccount may not create moves, create pods in namespace \
+                   quorate-placeholders, create pods/eviction, delete moves, patch moves";
+    expect("permissions", Some(lacking));
+    follow(&plane, "moves.quorate.dev is missing");
+    expect("CRDs", None);
+}
