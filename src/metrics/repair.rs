@@ -42,6 +42,9 @@ impl RepairMetrics {
         for result in ["succeeded", "cancelled", "failed"] {
             metrics.moves_ended.with_label_values(&[result]);
         }
+        for phase in ["Proposed", "MakingRoom", "Evicting", "Returning"] {
+            metrics.moves.with_label_values(&[phase]);
+        }
         for pod in ["member", "stateless"] {
             metrics.evictions.with_label_values(&[pod]);
         }

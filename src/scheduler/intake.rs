@@ -18,6 +18,7 @@ impl Scheduler {
     /// Takes in a change of one object.
     pub(super) fn on_change(&mut self, change: ObjectChange, now: Instant) {
         self.audits.note(&change);
+        self.note_for_repair(&change, now);
         match change {
             ObjectChange::Pod(change) => self.on_pod(change, now),
             change => {
@@ -227,6 +228,7 @@ impl Scheduler {
     /// The API server shows a pod on a node.
     fn on_landed(&mut self, pod: &Arc<PodInfo>, assumed: Option<&Str>, now: Instant) {
         self.evictions.cancel(&pod.uid);
+        self.note_placed_for_repair(pod);
         let ours = self.binder.land(pod, now);
         let waited = self.queue.remove(&pod.uid);
         self.refusals.remove(&pod.uid);

@@ -51,6 +51,7 @@ pub use self::reasons::{
     ANNOTATION, ANNOTATION_BYTES_MAX, GroupReasons, LevelReasons, Reasons, RunnerUp, topology,
 };
 use self::rejections::Rejections;
+use self::repair::Repair;
 pub use self::repair::{PlaceholderSettings, RepairSettings};
 pub use self::report::{Refusal, SCHEDULED};
 use crate::cache::Cache;
@@ -86,7 +87,7 @@ pub struct Scheduler {
     gangs: Gangs,
     patience: Patience,
     domains: TopologyMemo,
-    repair: Option<RepairSettings>,
+    repair: Option<Repair>,
     audits: Audits,
     /// None where bindings need not say why.
     reasoning: Option<Reasoning>,
@@ -138,22 +139,6 @@ impl Scheduler {
         })
     }
 
-    /// Turns repair on. Call it before the first event.
-    #[must_use]
-    pub fn with_repair(mut self, settings: RepairSettings) -> Self {
-        self.repair = Some(settings);
-        self
-    }
-
-    fn repairs(&self) -> bool {
-        self.repair.as_ref().is_some_and(|repair| !repair.dry_run)
-    }
-
-    /// None if repair is off.
-    pub fn repair_settings(&self) -> Option<&RepairSettings> {
-        self.repair.as_ref()
-    }
-
     /// Takes in what happened.
     pub fn observe(&mut self, at: Instant, event: Event) {
         match event {
@@ -179,6 +164,7 @@ impl Scheduler {
         let may_write = self.binder.calls.may_write(now);
         let mut load = if may_write { self.binder.load(credit, now) } else { Load::default() };
         if may_write {
+            self.update_holds(now);
             self.continue_bindings(&mut load, now);
             if self.evictions.next_due().is_some_and(|due| due <= now) {
                 self.end_needless_rounds();
@@ -200,11 +186,14 @@ impl Scheduler {
                 None => self.schedule_one(&queued, &mut load, now),
             };
         }
+        // Without credit, the API server is busy or the cache may be out of date.
+        let may_repair = may_write && self.synced && credit.binds > 0;
+        let repair = may_repair.then(|| self.advance_repair(now)).flatten();
         self.report_lengths(&load);
         self.patience.report(now);
         self.binder.calls.hand_out(out);
         // The next renewal of the lease is what moves a standby on.
-        may_write.then(|| self.next_wake(now, &load)).flatten()
+        may_write.then(|| self.next_wake(now, &load).into_iter().chain(repair).min()).flatten()
     }
 
     /// A hash of all decisions so far, in order.
@@ -265,10 +254,13 @@ impl Scheduler {
         let attempt = metrics::time_attempt();
         let view = self.cache.snapshot.view();
         let why = self.reasoning.as_ref();
-        match cycle::schedule(&framework, queued, &view, self.seed, why) {
+        let steered = self.steered(queued);
+        match cycle::schedule(&framework, steered.as_ref().unwrap_or(queued), &view, self.seed, why)
+        {
             Verdict::Node(decision) => {
                 if self.waits_for_better(queued, &framework, &decision, now) {
                     attempt.end("unschedulable", &pod.template.scheduler_name);
+                    self.note_pending_for_repair(queued, now);
                     return 1;
                 }
                 self.bind(queued, framework, decision, load, now);
@@ -276,6 +268,7 @@ impl Scheduler {
             Verdict::Unschedulable(diagnosis) => {
                 attempt.end("unschedulable", &pod.template.scheduler_name);
                 self.refuse(pod, &framework, &diagnosis, now);
+                self.note_pending_for_repair(queued, now);
             }
             Verdict::Failed(error) => {
                 attempt.end("error", &pod.template.scheduler_name);

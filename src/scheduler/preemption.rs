@@ -106,7 +106,8 @@ impl Scheduler {
             return Help { message: format!("preemption: {reason}"), ..Help::default() };
         }
         let view = self.cache.snapshot.view();
-        let evictions = self.evictions.known(now);
+        let mut evictions = self.evictions.known(now);
+        evictions.leaving.extend(self.moving());
         match framework.post_filter(pod, &view, diagnosis, &evictions, self.seed) {
             Ok(None) => Help::default(),
             Ok(Some(result)) => {

@@ -12,7 +12,7 @@ impl Scheduler {
     /// Takes in the answer to an effect.
     pub(super) fn on_reply(&mut self, mut reply: Reply, now: Instant) {
         let Some(call) = self.binder.calls.end(&reply, now) else {
-            return;
+            return self.on_repair_reply(&reply, now);
         };
         let uid = &call.pod;
         let answered = reply.pod.take();

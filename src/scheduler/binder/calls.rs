@@ -82,6 +82,11 @@ impl OpenCalls {
         id
     }
 
+    /// Sends a call of repair. It takes no tenant's share, and a 429 from a budget pauses nobody.
+    pub(crate) fn send_unshared(&mut self, op: Op, now: Instant) -> EffectId {
+        self.emit(op, CALL_DEADLINE, now)
+    }
+
     /// Adds an effect to the outbox.
     pub(super) fn emit(&mut self, op: Op, answer_within: Duration, now: Instant) -> EffectId {
         self.last_id += 1;

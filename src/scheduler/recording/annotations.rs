@@ -5,8 +5,8 @@ use serde_json::{Map, Value};
 
 use crate::api::volume::CsiVolume;
 use crate::api::{ACCEPT, DEFAULT_CLASS};
-use crate::scheduler::Event;
 use crate::scheduler::reasons::OTHER_ANNOTATIONS_MAX;
+use crate::scheduler::{Event, repair};
 use crate::snapshot::volumes;
 
 /// Stands in for annotations that are so large that a binding leaves out its reasons.
@@ -49,5 +49,8 @@ fn retain_read(annotations: &mut Map<String, Value>) {
 }
 
 fn is_read(key: &str) -> bool {
-    key == ACCEPT || DEFAULT_CLASS.contains(&key) || volumes::ANNOTATIONS.contains(&key)
+    key == ACCEPT
+        || repair::ANNOTATIONS.contains(&key)
+        || DEFAULT_CLASS.contains(&key)
+        || volumes::ANNOTATIONS.contains(&key)
 }

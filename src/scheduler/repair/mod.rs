@@ -1,5 +1,237 @@
-//! Repair: moves badly placed members, and makes room for those that wait.
+//! Repair: moves badly placed members, and makes room for those that wait. `docs/repair.md` has the
+//! rules.
+//!
+//! ```text
+//!  changes ─▶ agenda ─▶ planning ─▶ a Move is stored ─▶ running ─▶ evictions
+//!                          └─▶ a proposal, or a placeholder
+//! ```
 
+mod agenda;
+mod context;
+mod holds;
+mod limits;
+mod member;
+mod moves;
+mod placeholders;
+mod planning;
+mod record;
+mod room;
+mod rounds;
+mod running;
 mod settings;
+mod specs;
 
+use std::sync::Arc;
+
+use self::context::Context;
+use self::limits::History;
+use self::moves::Moves;
+use self::rounds::Rounds;
 pub use self::settings::{PlaceholderSettings, RepairSettings};
+#[cfg(feature = "kubernetes")]
+pub(super) use self::specs::ANNOTATIONS;
+use self::specs::Specs;
+use super::binder::OpenCalls;
+use super::{Change, ObjectChange, Reply, Scheduler};
+use crate::groups::GroupKey;
+use crate::model::{Instant, Str};
+use crate::queue::QueuedPod;
+use crate::snapshot::PodInfo;
+
+/// The state of repair.
+#[derive(Debug)]
+pub(super) struct Repair {
+    settings: RepairSettings,
+    specs: Specs,
+    history: History,
+    moves: Moves,
+    rounds: Rounds,
+}
+
+/// The parts that a turn changes.
+struct Turn<'a> {
+    context: Context<'a>,
+    moves: &'a mut Moves,
+    rounds: &'a mut Rounds,
+    calls: &'a mut OpenCalls,
+}
+
+impl Scheduler {
+    /// Turns repair on. Call it before the first event.
+    #[must_use]
+    pub fn with_repair(mut self, settings: RepairSettings) -> Self {
+        self.repair = Some(Repair {
+            rounds: Rounds::new(&settings),
+            settings,
+            specs: Specs::default(),
+            history: History::default(),
+            moves: Moves::default(),
+        });
+        self
+    }
+
+    /// The settings of repair, if it is on.
+    #[cfg(feature = "kubernetes")]
+    pub(crate) fn repair_settings(&self) -> Option<&RepairSettings> {
+        self.repair.as_ref().map(|repair| &repair.settings)
+    }
+
+    /// Whether repair acts, and does not only propose.
+    pub(super) fn repairs(&self) -> bool {
+        self.repair.as_ref().is_some_and(|repair| !repair.settings.dry_run)
+    }
+
+    /// Takes in a change before the cache does.
+    pub(super) fn note_for_repair(&mut self, change: &ObjectChange, now: Instant) {
+        let Some(repair) = &mut self.repair else { return };
+        let snapshot = &self.cache.snapshot;
+        let agenda = &mut repair.rounds.agenda;
+        agenda.note_change(now);
+
+        match change {
+            ObjectChange::Move(change) => {
+                if let Some(foreign) = repair.moves.observe(change.clone(), now) {
+                    repair.history.add(foreign, now);
+                }
+            }
+            ObjectChange::Pod(change) => {
+                let old = self.cache.uid_of(&change.key());
+                let groups = old.map(|uid| snapshot.groups().of_known(uid)).unwrap_or_default();
+                agenda.note_groups(groups.iter().map(|membership| &membership.key));
+                old.inspect(|uid| repair.specs.remove(uid));
+
+                if let Change::Upsert(pod) = change {
+                    let is_ours = self.frameworks.contains_key(&pod.spec.scheduler_name);
+                    repair.specs.set(pod, is_ours);
+                }
+                repair.rounds.observe_pod(change, now);
+            }
+            ObjectChange::Node(change) => {
+                let is_heartbeat = match (snapshot.node(&change.key().name), change) {
+                    (Some(old), Change::Upsert(new)) => {
+                        old.labels == new.metadata.labels && *old.taints == new.spec.taints
+                    }
+                    _ => false,
+                };
+                if !is_heartbeat {
+                    agenda.note_all();
+                }
+            }
+            ObjectChange::StatefulSet(_) | ObjectChange::CustomResource(_) => {
+                let first = GroupKey::first_of(&change.key().namespace);
+                let keys = snapshot.groups().after(Some(&first)).map(|(key, _)| key);
+                agenda.note_groups(keys.take_while(|key| key.namespace == first.namespace));
+            }
+            ObjectChange::PlacementPolicy(_)
+            | ObjectChange::ClusterPlacementPolicy(_)
+            | ObjectChange::Namespace(_) => agenda.note_all(),
+            _ => {}
+        }
+    }
+
+    /// A pod has a node, and may be the member that crowds a domain.
+    pub(super) fn note_placed_for_repair(&mut self, pod: &PodInfo) {
+        if let Some(repair) = &mut self.repair {
+            let groups = self.cache.snapshot.groups().of_known(&pod.uid);
+            repair.rounds.agenda.note_groups(groups.iter().map(|membership| &membership.key));
+        }
+    }
+
+    /// A pod has not got a node.
+    pub(super) fn note_pending_for_repair(&mut self, queued: &QueuedPod, now: Instant) {
+        if let Some(repair) = &mut self.repair {
+            repair.rounds.note_pending(queued, now);
+        }
+    }
+
+    /// The pod as the cycle should see it if a move holds a node for it.
+    pub(super) fn steered(&self, queued: &QueuedPod) -> Option<QueuedPod> {
+        let pod = &queued.pod;
+        let mut moves = self.repair.as_ref()?.moves.active();
+        let record = moves.find(|one| one.held.as_ref().is_some_and(|held| held.uid == pod.uid))?;
+
+        let nominated_node = record.wanted.spec.to.clone();
+        let mut steered = queued.clone();
+        steered.pod = Arc::new(PodInfo { nominated_node, ..PodInfo::clone(pod) });
+        Some(steered)
+    }
+
+    /// The uids of the members that moves are evicting.
+    pub(super) fn moving(&self) -> impl Iterator<Item = Str> {
+        self.repair.iter().flat_map(|repair| repair.moves.leaving())
+    }
+
+    /// Takes in the answer to a call that no binding has made.
+    pub(super) fn on_repair_reply(&mut self, reply: &Reply, now: Instant) {
+        if let Some(Turn { context, moves, calls, .. }) = self.turn(now) {
+            moves.on_reply(reply, &context, calls);
+        }
+    }
+
+    /// Reserves the targets of moves. This comes before any pod is scheduled.
+    pub(super) fn update_holds(&mut self, now: Instant) {
+        let Some(repair) = self.repair.as_mut().filter(|repair| !repair.moves.is_idle(now)) else {
+            return;
+        };
+
+        let holding = repair.moves.holding();
+        let freed: Vec<_> = holding.filter_map(|one| holds::update(one, &mut self.cache)).collect();
+        for pod in freed {
+            self.wake_after_removal(&pod, now);
+        }
+    }
+
+    /// Takes the next steps of the moves. If no pod is waiting for its cycle, it also takes one
+    /// step of the search for new ones. Returns when to call again.
+    pub(super) fn advance_repair(&mut self, now: Instant) -> Option<Instant> {
+        let lengths = self.queue.lengths();
+        let repair = self.repair.as_ref()?;
+        let is_free = lengths.active == 0 || repair.rounds.is_overdue(now);
+        let searches = is_free && repair.rounds.due().is_some_and(|due| due <= now);
+
+        if searches {
+            let pending = self.pending_members();
+            let Turn { context, moves, rounds, calls } = self.turn(now)?;
+            if let Some(started) = rounds.step(pending, moves, &context, calls) {
+                self.repair.as_mut()?.history.add(&started, now);
+            }
+        }
+        if !self.repair.as_ref()?.moves.is_idle(now) {
+            self.update_holds(now);
+            let Turn { context, moves, calls, .. } = self.turn(now)?;
+            moves.advance(&context, calls);
+            self.update_holds(now);
+        }
+
+        let Repair { moves, rounds, .. } = self.repair.as_ref()?;
+        moves.due().into_iter().chain(rounds.due().filter(|_| is_free)).min()
+    }
+
+    /// The pods that have been refused, and for which preemption does nothing.
+    fn pending_members(&mut self) -> Vec<Str> {
+        let Some(repair) = &mut self.repair else { return Vec::new() };
+        repair.rounds.pending(|uid| {
+            let pod = self.cache.pod(uid).filter(|_| self.refusals.contains_key(uid))?;
+            Some(self.cache.nominated_node(pod).is_empty() && !self.evictions.is_running(uid))
+        })
+    }
+
+    fn turn(&mut self, now: Instant) -> Option<Turn<'_>> {
+        let mut away = self.evictions.known(now).leaving;
+        away.extend(self.moving());
+
+        let Repair { settings, specs, history, moves, rounds } = self.repair.as_mut()?;
+        let context = Context {
+            cache: &self.cache,
+            frameworks: &self.frameworks,
+            patience: &self.patience,
+            domains: self.domains.domains(&self.cache.snapshot.view()),
+            away,
+            settings,
+            specs,
+            history,
+            now,
+        };
+        Some(Turn { context, moves, rounds, calls: &mut self.binder.calls })
+    }
+}

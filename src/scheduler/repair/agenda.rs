@@ -1,0 +1,116 @@
+//! Which databases repair looks at, and when. A cluster in which nothing changes costs no work.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
+
+use super::Context;
+use crate::groups::GroupKey;
+use crate::model::{Instant, Str};
+use crate::placement::GroupStanding;
+use crate::snapshot::Snapshot;
+
+/// How long a round waits after a change, so that it sees many changes at once.
+const ROUND_DELAY: Duration = Duration::from_secs(30);
+/// The same after a member has started to wait.
+const URGENT_DELAY: Duration = Duration::from_secs(1);
+/// How many groups one turn checks, so that pods do not wait for it.
+const CHECKED_MAX: usize = 16;
+
+/// Something that repair should mend.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Need {
+    /// A pending member, by its uid.
+    Room(Str),
+    /// A group that one failure would stop.
+    Spread(GroupKey),
+}
+
+/// The work that is due.
+#[derive(Debug, Default)]
+pub(super) struct Agenda {
+    /// When the next round starts.
+    due: Option<Instant>,
+    /// The groups that may have changed since they were checked.
+    changed: BTreeSet<GroupKey>,
+    is_all_changed: bool,
+    /// The exposed groups, each with the time before which it need not be looked at.
+    exposed: BTreeMap<GroupKey, Instant>,
+    /// What is left of the current round.
+    pub round: VecDeque<Need>,
+}
+
+impl Agenda {
+    /// Something has changed that may allow a move.
+    pub(super) fn note_change(&mut self, now: Instant) {
+        self.wake_at(now.plus(ROUND_DELAY));
+    }
+
+    pub(super) fn hurry(&mut self, now: Instant) {
+        self.wake_at(now.plus(URGENT_DELAY));
+    }
+
+    pub(super) fn wake_at(&mut self, at: Instant) {
+        self.due = Some(self.due.map_or(at, |due| due.min(at)));
+    }
+
+    pub(super) fn note_groups<'a>(&mut self, keys: impl Iterator<Item = &'a GroupKey>) {
+        self.changed.extend(keys.cloned());
+    }
+
+    pub(super) fn note_all(&mut self) {
+        self.is_all_changed = true;
+    }
+
+    /// Leaves a group alone until then, unless it changes.
+    pub(super) fn rest(&mut self, key: &GroupKey, until: Instant) {
+        self.exposed.entry(key.clone()).and_modify(|rest| *rest = until);
+    }
+
+    pub(super) fn due(&self) -> Option<Instant> {
+        self.due
+    }
+
+    /// Checks some of the changed groups. Returns whether all are checked.
+    pub(super) fn check_changed(&mut self, context: &Context<'_>) -> bool {
+        let view = context.view();
+        if std::mem::take(&mut self.is_all_changed) {
+            let all = view.snapshot().groups().iter().map(|(key, _)| key);
+            self.changed.extend(all.chain(self.exposed.keys()).cloned());
+        }
+
+        for _ in 0..CHECKED_MAX {
+            let Some(key) = self.changed.pop_first() else { break };
+            let has_ours = view.group(&key).voters().any(|one| context.is_enabled_for(&one.pod));
+            let group =
+                has_ours.then(|| GroupStanding::of(&view, &context.domains, &key)).flatten();
+
+            if group.is_some_and(|group| context.is_exposed(&group)) {
+                self.exposed.insert(key, Instant::default());
+            } else {
+                self.exposed.remove(&key);
+            }
+        }
+        self.changed.is_empty()
+    }
+
+    /// Starts a round with these pending members. Returns all needs, also those that rest.
+    pub(super) fn begin_round(&mut self, pending: Vec<Str>, now: Instant) -> BTreeSet<Need> {
+        self.due = None;
+        let due = self.exposed.iter().filter(|(_, rest)| **rest <= now);
+        let spread = due.map(|(key, _)| Need::Spread(key.clone()));
+        self.round = pending.into_iter().map(Need::Room).chain(spread).collect();
+
+        let all = self.exposed.keys().cloned().map(Need::Spread);
+        all.chain(self.round.iter().cloned()).collect()
+    }
+}
+
+impl Need {
+    /// Whether the need is about the pod with this uid.
+    pub(super) fn concerns(&self, uid: &Str, snapshot: &Snapshot) -> bool {
+        match self {
+            Self::Room(pending) => pending == uid,
+            Self::Spread(key) => snapshot.groups().of_known(uid).iter().any(|one| one.key == *key),
+        }
+    }
+}

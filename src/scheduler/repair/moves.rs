@@ -1,0 +1,233 @@
+//! All Move objects, and the rules about how many run at a time.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::Context;
+use super::agenda::Need;
+use super::limits::DAY;
+use super::record::{REFUSAL_PAUSE, Record, Retention};
+use super::running::{Running, cause};
+use crate::api::{Change, Move, MovePhase, Object};
+use crate::metrics;
+use crate::model::{Instant, PodKey, Str};
+use crate::scheduler::binder::OpenCalls;
+use crate::scheduler::{Outcome, Reply};
+use crate::snapshot::Snapshot;
+
+/// The most moves in progress, in the cluster and in one namespace.
+const ACTIVE_MAX: usize = 16;
+const ACTIVE_IN_NAMESPACE_MAX: usize = 4;
+/// The most proposals, in the cluster and in one namespace.
+const PROPOSED_MAX: usize = 200;
+const PROPOSED_IN_NAMESPACE_MAX: usize = 20;
+/// If more moves have ended, the oldest are deleted before their day is over.
+const ENDED_MAX: usize = 500;
+
+#[derive(Debug, Default)]
+pub(super) struct Moves {
+    records: BTreeMap<PodKey, Record>,
+    /// Whether a record has changed since the last turn.
+    is_changed: bool,
+    due: Option<Instant>,
+    has_active: bool,
+}
+
+impl Moves {
+    /// Takes in what the watch shows. Returns a move that another process has started.
+    pub(super) fn observe(&mut self, change: Change<Move>, now: Instant) -> Option<&Move> {
+        let key = change.key();
+        self.is_changed = true;
+
+        let Change::Upsert(object) = change else {
+            let record = self.records.get_mut(&key)?;
+            record.stored = None;
+            record.retention = Retention::Deleted;
+            if !record.phase().is_active() || !record.is_own {
+                self.records.remove(&key);
+            }
+            return None;
+        };
+
+        let is_new = !self.records.contains_key(&key);
+        let record = self.records.entry(key).or_insert_with(|| Record::new(Move::default(), now));
+        record.observe(*object);
+        (is_new && record.phase() != MovePhase::Proposed).then_some(&record.wanted)
+    }
+
+    pub(super) fn active(&self) -> impl Iterator<Item = &Record> {
+        let any = self.has_active || self.is_changed;
+        self.records.values().take_while(move |_| any).filter(|record| record.phase().is_active())
+    }
+
+    pub(super) fn holding(&mut self) -> impl Iterator<Item = &mut Record> {
+        self.records
+            .values_mut()
+            .filter(|record| record.held.is_some() || record.phase().is_active())
+    }
+
+    /// The uids of the members that are leaving.
+    pub(super) fn leaving(&self) -> impl Iterator<Item = Str> {
+        let evicting = self.active().filter(|record| record.may_have_evicted());
+        evicting.map(|record| record.wanted.spec.pod_uid.clone())
+    }
+
+    /// Whether a turn would do nothing.
+    pub(super) fn is_idle(&self, now: Instant) -> bool {
+        !self.has_active && !self.is_changed && self.due.is_none_or(|due| now < due)
+    }
+
+    pub(super) fn due(&self) -> Option<Instant> {
+        self.due
+    }
+
+    /// One member of a database moves at a time, but one that is pending may get room meanwhile.
+    /// A target takes one move at a time.
+    pub(super) fn has_slot_for(&self, new: &Move) -> bool {
+        let namespace = &new.metadata.namespace;
+        let active: Vec<&Move> = self.active().map(|record| &record.wanted).collect();
+        let beside: Vec<_> =
+            active.iter().filter(|one| one.metadata.namespace == *namespace).collect();
+
+        let conflicts = beside.iter().any(|other| {
+            let is_same_database = other.spec.database == new.spec.database;
+            other.spec.pod_uid == new.spec.pod_uid
+                || (is_same_database && !new.spec.from.is_empty())
+        });
+        let is_target_taken =
+            self.active().any(|other| other.held.is_some() && other.wanted.spec.to == new.spec.to);
+        !conflicts
+            && !is_target_taken
+            && active.len() < ACTIVE_MAX
+            && beside.len() < ACTIVE_IN_NAMESPACE_MAX
+    }
+
+    /// Keeps at most this proposal for a need. Returns it if it is new, and if there is room.
+    pub(super) fn renew_proposal(
+        &mut self,
+        need: &Need,
+        new: Option<Record>,
+        snapshot: &Snapshot,
+    ) -> Option<Record> {
+        let wanted = new.as_ref().map(|record| &record.wanted);
+        let is_same = |old: &Move| {
+            // Among equally good targets, the old one stays, so that the object does not flap.
+            let reason = |one: &Move| one.status.message.replace(&*one.spec.to, "");
+            wanted.is_some_and(|new| {
+                new.spec.pod_uid == old.spec.pod_uid && reason(new) == reason(old)
+            })
+        };
+        self.withdraw(|old| need.concerns(&old.spec.pod_uid, snapshot) && !is_same(old));
+
+        let proposed: Vec<&Move> = self.proposed().map(|record| &record.wanted).collect();
+        let namespace = &wanted?.metadata.namespace;
+        let beside = proposed.iter().filter(|old| old.metadata.namespace == *namespace).count();
+        let has_room = proposed.len() < PROPOSED_MAX && beside < PROPOSED_IN_NAMESPACE_MAX;
+        let is_new = !proposed.into_iter().any(is_same);
+        new.filter(|_| has_room && is_new)
+    }
+
+    /// Withdraws the proposals for which there is no need any more.
+    pub(super) fn retain_proposals(&mut self, needs: &BTreeSet<Need>, snapshot: &Snapshot) {
+        self.withdraw(|old| !needs.iter().any(|need| need.concerns(&old.spec.pod_uid, snapshot)));
+    }
+
+    pub(super) fn add(&mut self, mut record: Record, context: &Context<'_>, calls: &mut OpenCalls) {
+        let reason = if record.phase().is_active() { "MoveStarted" } else { "MoveProposed" };
+        Running { record: &mut record, context, calls }.report("Normal", reason);
+        self.records.insert(record.wanted.key(), record);
+        self.is_changed = true;
+    }
+
+    pub(super) fn on_reply(&mut self, reply: &Reply, context: &Context<'_>, calls: &mut OpenCalls) {
+        self.is_changed = true;
+        for record in self.records.values_mut() {
+            let is_write = record.write.is_some_and(|(id, _)| id == reply.id);
+            if is_write
+                && matches!(reply.outcome, Outcome::Refused { code, .. } if code != 409 && code != 429)
+            {
+                let cause = cause(reply);
+                tracing::warn!(r#move = %record.wanted.key(), %cause, "A move was not stored.");
+                if record.stored.is_none() && record.phase().is_active() {
+                    Running { record, context, calls }
+                        .cancel(&format!("it was not stored: {cause}"));
+                }
+                record.write = Some((reply.id, context.now.plus(REFUSAL_PAUSE)));
+            } else if record.phase().is_active() {
+                Running { record, context, calls }.on_reply(reply);
+            }
+        }
+    }
+
+    /// Takes the next step of each move, and sends the writes that are missing.
+    pub(super) fn advance(&mut self, context: &Context<'_>, calls: &mut OpenCalls) {
+        let now = context.now;
+        self.expire(now);
+
+        let mut times = Vec::new();
+        for record in self.records.values_mut() {
+            let mut running = Running { record, context, calls };
+            if !running.record.is_own {
+                running.adopt();
+            }
+            if running.record.phase().is_active() {
+                times.extend(running.advance());
+            }
+            if !has_ended(record) || record.stored.is_some() {
+                times.extend(record.store(calls, now));
+            }
+        }
+
+        self.due = times.into_iter().min();
+        self.is_changed = false;
+        self.has_active =
+            self.records.values().any(|one| one.phase().is_active() || one.held.is_some());
+        self.report();
+    }
+
+    /// Deletes old moves, and forgets those that have no object.
+    fn expire(&mut self, now: Instant) {
+        self.records.retain(|_, record| {
+            let is_over = has_ended(record) || record.retention == Retention::Delete;
+            !is_over || record.stored.is_some() || record.held.is_some()
+        });
+
+        let mut ended: Vec<&mut Record> =
+            self.records.values_mut().filter(|one| has_ended(one)).collect();
+        ended.sort_by_key(|record| std::cmp::Reverse(record.since));
+        for (position, record) in ended.into_iter().enumerate() {
+            if position >= ENDED_MAX || now.since(record.since) >= DAY {
+                record.retention = Retention::Delete;
+            }
+        }
+    }
+
+    fn proposed(&self) -> impl Iterator<Item = &Record> {
+        let kept = self.records.values().filter(|record| record.retention == Retention::Keep);
+        kept.filter(|record| record.phase() == MovePhase::Proposed)
+    }
+
+    fn withdraw(&mut self, is_outdated: impl Fn(&Move) -> bool) {
+        let proposed = self.records.values_mut().filter(|one| one.phase() == MovePhase::Proposed);
+        for record in proposed.filter(|record| is_outdated(&record.wanted)) {
+            record.retention = Retention::Delete;
+            self.is_changed = true;
+        }
+    }
+
+    fn report(&self) {
+        use MovePhase::{Evicting, MakingRoom, Proposed, Returning};
+        let phases = [
+            (Proposed, "Proposed"),
+            (MakingRoom, "MakingRoom"),
+            (Evicting, "Evicting"),
+            (Returning, "Returning"),
+        ];
+        for (phase, name) in phases {
+            metrics::moves(name, self.records.values().filter(|one| one.phase() == phase).count());
+        }
+    }
+}
+
+fn has_ended(record: &Record) -> bool {
+    !record.phase().is_active() && record.phase() != MovePhase::Proposed
+}

@@ -1,0 +1,157 @@
+//! Finds the stateless pods that make room for a member, and that fit elsewhere.
+
+use std::cmp::Reverse;
+use std::sync::Arc;
+
+use super::Context;
+use crate::framework::{Framework, Keep};
+use crate::plugins::demands::demands;
+use crate::scheduler::cycle::highest;
+use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
+
+/// The most pods that leave for one member.
+const DISPLACED_MAX: usize = 16;
+/// The most pods of one node for which another node is searched.
+const CANDIDATES_MAX: usize = 32;
+/// The most nodes that are tried for one member.
+const TARGETS_MAX: usize = 32;
+
+/// The search for one member.
+pub(super) struct RoomSearch<'a> {
+    pub context: &'a Context<'a>,
+    pub framework: &'a Framework,
+    /// The member as a pending pod.
+    pub member: &'a Arc<PodInfo>,
+}
+
+impl RoomSearch<'_> {
+    /// Those of the nodes on which stateless pods take enough, the ones that lack least first.
+    pub(super) fn targets(&self, nodes: &NodeSet) -> Vec<NodeIndex> {
+        let view = self.context.view();
+        let demands = demands(self.member.template.requests.iter(), &view);
+        let lack = |node: NodeIndex| {
+            let missing = demands.iter().map(|demand| {
+                let amount = demand.request.saturating_sub(demand.left(node)).max(0);
+                i128::from(amount) * 1000 / i128::from(demand.request)
+            });
+            missing.max()
+        };
+        let has_enough = |node: &NodeIndex| {
+            let leaving: Vec<_> = view.pods_on(*node).filter(|pod| self.may_leave(pod)).collect();
+            demands.iter().all(|demand| {
+                let freed = leaving.iter().map(|pod| {
+                    demand.resource.map_or(1, |name| pod.template.usage.requested.get(name))
+                });
+                freed.fold(demand.left(*node), i64::saturating_add) >= demand.request
+            })
+        };
+
+        let mut nodes = nodes.to_vec();
+        nodes.sort_by_cached_key(|node| (lack(*node), view.nodes().name(*node)));
+        nodes.into_iter().filter(has_enough).take(TARGETS_MAX).collect()
+    }
+
+    /// The pods that have to leave a node. The list is empty if those that are leaving anyway make
+    /// enough room.
+    pub(super) fn displaced_from(&self, target: NodeIndex) -> Option<Vec<Arc<PodInfo>>> {
+        let candidates = self.candidates(target);
+        if !self.fits_without(&candidates, target) {
+            return None;
+        }
+
+        let mut displaced = Vec::new();
+        let mut elsewhere = Overlay::default();
+        let mut candidates = candidates.into_iter().take(CANDIDATES_MAX);
+        while !self.fits_without(&displaced, target) {
+            let pod = candidates.next()?;
+            if self.is_allowed(&pod, &displaced) && self.relocate(&pod, target, &mut elsewhere) {
+                displaced.push(pod);
+            }
+        }
+
+        // An early choice may have become needless.
+        for position in (0..displaced.len()).rev() {
+            let pod = displaced.remove(position);
+            if !self.fits_without(&displaced, target) {
+                displaced.insert(position, pod);
+            }
+        }
+        (displaced.len() <= DISPLACED_MAX).then_some(displaced)
+    }
+
+    fn may_leave(&self, pod: &PodInfo) -> bool {
+        pod.terminating || self.context.is_displaceable(pod, self.member.template.priority)
+    }
+
+    /// Low priorities first, then pods whose application has others, then large ones.
+    fn candidates(&self, target: NodeIndex) -> Vec<Arc<PodInfo>> {
+        let view = self.context.view();
+        let mut pods: Vec<Arc<PodInfo>> = view
+            .pods_on(target)
+            .filter(|pod| !pod.terminating && self.may_leave(pod))
+            .cloned()
+            .collect();
+
+        pods.sort_by_cached_key(|pod| {
+            let requests = &pod.template.requests;
+            let is_alone = !self.context.specs.has_twin(&pod.uid);
+            let size = Reverse((requests.milli_cpu, requests.memory));
+            (pod.template.priority, is_alone, size, pod.key.clone())
+        });
+        pods
+    }
+
+    fn fits_without(&self, pods: &[Arc<PodInfo>], target: NodeIndex) -> bool {
+        let view = self.context.view();
+        let leaving = view.pods_on(target).filter(|pod| pod.terminating);
+        let gone = leaving.chain(pods).chain([self.member]);
+        self.framework.fits(self.member, &view.with(without(gone)), target)
+    }
+
+    /// Whether budgets and the limits of the namespaces allow one more eviction.
+    fn is_allowed(&self, pod: &PodInfo, earlier: &[Arc<PodInfo>]) -> bool {
+        let Context { history, settings, now, .. } = self.context;
+        let namespace = &pod.key.namespace;
+        let beside = earlier.iter().filter(|other| other.key.namespace == *namespace).count();
+        let caused = history.displaced_by(&self.member.key.namespace, *now) + earlier.len();
+        let suffered = history.displaced_in(namespace, *now) + beside;
+
+        let view = self.context.view().with(without(earlier));
+        caused.max(suffered) < settings.evictions_per_hour as usize
+            && view.snapshot().budgets().refusing(&view, pod).is_none()
+    }
+
+    /// Places the successor of a pod as its scheduler would, while the pod is still terminating.
+    /// Fails if it fits nowhere, or might come back to the target.
+    fn relocate(&self, pod: &Arc<PodInfo>, target: NodeIndex, elsewhere: &mut Overlay) -> bool {
+        let Some(successor) = self.context.specs.successor(pod) else { return false };
+        let uid = format!("terminating {}", pod.uid).into();
+        let terminating = PodInfo { uid, terminating: true, ..PodInfo::clone(pod) };
+
+        let mut after = elsewhere.clone();
+        after.removed.insert(pod.uid.clone());
+        after.added.push((Arc::new(terminating), target));
+        let nodes =
+            favourites(self.framework, &successor, &self.context.view().with(after.clone()));
+        let Some(node) = nodes.first().filter(|_| !nodes.contains(&target)) else { return false };
+
+        after.added.push((Arc::new(successor), *node));
+        *elsewhere = after;
+        true
+    }
+}
+
+/// The nodes with the highest score for a pod.
+pub(super) fn favourites(framework: &Framework, pod: &PodInfo, view: &View<'_>) -> Vec<NodeIndex> {
+    let nodes = framework.filter(pod, view).map(|found| found.feasible).unwrap_or_default();
+    if nodes.len() < 2 {
+        return nodes;
+    }
+
+    let scores = framework.score(pod, view, &nodes, Keep::Nothing);
+    scores.map(|scores| highest(&nodes, &scores)).unwrap_or_default()
+}
+
+pub(super) fn without<'a>(pods: impl IntoIterator<Item = &'a Arc<PodInfo>>) -> Overlay {
+    Overlay { removed: pods.into_iter().map(|pod| pod.uid.clone()).collect(), ..Overlay::default() }
+}

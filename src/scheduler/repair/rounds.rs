@@ -1,0 +1,198 @@
+//! A round looks at each need once, and starts the moves that it finds.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::agenda::{Agenda, Need};
+use super::holds::first_holder;
+use super::limits::is_wide_outage;
+use super::member::Restriction;
+use super::moves::Moves;
+use super::placeholders::Placeholders;
+use super::planning::Search;
+use super::record::Record;
+use super::{Context, RepairSettings};
+use crate::api::{self, Change, Move};
+use crate::model::{Instant, Str};
+use crate::queue::QueuedPod;
+use crate::scheduler::binder::OpenCalls;
+
+/// The pause after a move that displaces pods. Their successors take room elsewhere first, which
+/// the next search must not count on.
+const DISPLACEMENT_PAUSE: Duration = Duration::from_secs(2);
+/// How long a group rests that only a person can help.
+const REST: Duration = Duration::from_secs(30 * 60);
+/// After this time, a step of the search is taken although pods are waiting for their cycles.
+const YIELDS_FOR: Duration = Duration::from_secs(10);
+
+#[derive(Debug)]
+pub(super) struct Rounds {
+    pub agenda: Agenda,
+    /// The refused pods by uid, with their order: the highest priority first, then the oldest.
+    pending: BTreeMap<Str, (Reverse<i32>, Instant)>,
+    /// The need that is being looked at.
+    current: Option<(Need, Search)>,
+    /// When the round goes on; none between rounds.
+    next_step: Option<Instant>,
+    placeholders: Option<Placeholders>,
+    started: u64,
+}
+
+impl Rounds {
+    pub(super) fn new(settings: &RepairSettings) -> Self {
+        let placeholders = settings.placeholders.clone().filter(|_| !settings.dry_run);
+        Self {
+            agenda: Agenda::default(),
+            pending: BTreeMap::new(),
+            current: None,
+            next_step: None,
+            placeholders: placeholders.map(Placeholders::new),
+            started: 0,
+        }
+    }
+
+    pub(super) fn due(&self) -> Option<Instant> {
+        self.next_step.or(self.agenda.due())
+    }
+
+    pub(super) fn is_overdue(&self, now: Instant) -> bool {
+        self.due().is_some_and(|due| now.since(due) >= YIELDS_FOR)
+    }
+
+    pub(super) fn observe_pod(&mut self, change: &Change<api::Pod>, now: Instant) {
+        if self.placeholders.as_mut().is_some_and(|placeholders| placeholders.observe(change)) {
+            self.agenda.hurry(now);
+        }
+    }
+
+    pub(super) fn note_pending(&mut self, queued: &QueuedPod, now: Instant) {
+        let order = (Reverse(queued.pod.template.priority), queued.first_seen);
+        if self.pending.insert(queued.pod.uid.clone(), order).is_none() {
+            self.agenda.hurry(now);
+        } else {
+            self.agenda.note_change(now);
+        }
+    }
+
+    /// The pending pods for a new round. `is_open` tells whether repair should look at a pod, or
+    /// none if it is not pending any more.
+    pub(super) fn pending(&mut self, is_open: impl Fn(&Str) -> Option<bool>) -> Vec<Str> {
+        if self.next_step.is_some() {
+            return Vec::new();
+        }
+
+        self.pending.retain(|uid, _| is_open(uid).is_some());
+        let mut open: Vec<_> =
+            self.pending.iter().filter(|(uid, _)| is_open(uid) == Some(true)).collect();
+        open.sort_by_key(|(_, order)| **order);
+        open.into_iter().map(|(uid, _)| uid.clone()).collect()
+    }
+
+    /// Takes one small step. Returns a move that it has started.
+    pub(super) fn step(
+        &mut self,
+        pending: Vec<Str>,
+        moves: &mut Moves,
+        context: &Context<'_>,
+        calls: &mut OpenCalls,
+    ) -> Option<Move> {
+        let now = context.now;
+        if self.next_step.is_none() {
+            self.begin(pending, moves, context);
+            return None;
+        }
+
+        self.next_step = Some(now);
+        let next =
+            || self.agenda.round.pop_front().map(|need| (Search::begin(&need, context), need));
+        let current = self.current.take().map(|(need, search)| (search, need)).or_else(next);
+        let Some((mut search, need)) = current else {
+            self.next_step = None;
+            let due = self.placeholders.as_mut()?.reconcile(calls, now)?;
+            self.agenda.wake_at(due);
+            return None;
+        };
+
+        if !search.step(context) {
+            self.current = Some((need, search));
+            return None;
+        }
+        self.conclude(&need, search, moves, context, calls)
+    }
+
+    fn begin(&mut self, mut pending: Vec<Str>, moves: &mut Moves, context: &Context<'_>) {
+        if !self.agenda.check_changed(context) {
+            return;
+        }
+
+        pending.retain(|uid| context.cache.pod(uid).is_some_and(|pod| context.is_enabled_for(pod)));
+        let needs = self.agenda.begin_round(pending, context.now);
+        moves.retain_proposals(&needs, &context.cache.snapshot);
+        if let Some(placeholders) = &mut self.placeholders {
+            placeholders.retain(&needs);
+        }
+
+        let snapshot = &context.cache.snapshot;
+        self.agenda.round.retain(|need| {
+            !moves.active().any(|record| need.concerns(&record.wanted.spec.pod_uid, snapshot))
+        });
+        if is_wide_outage(&context.view()) {
+            self.agenda.round.clear();
+        }
+        self.next_step = Some(context.now);
+    }
+
+    /// Acts on the result of a search.
+    fn conclude(
+        &mut self,
+        need: &Need,
+        search: Search,
+        moves: &mut Moves,
+        context: &Context<'_>,
+        calls: &mut OpenCalls,
+    ) -> Option<Move> {
+        let now = context.now;
+        let is_solved = search.is_solved();
+        let Search { plan, request, may_change, .. } = search;
+        if let Some(placeholders) = &mut self.placeholders {
+            placeholders.set(need, request.filter(|_| !is_solved));
+        }
+        match (need, context.history.next_relief(now)) {
+            (Need::Spread(key), _) if !may_change => self.agenda.rest(key, now.plus(REST)),
+            (_, Some(relief)) if !is_solved => self.agenda.wake_at(relief),
+            _ => {}
+        }
+
+        let record = plan.and_then(|mut plan| {
+            plan.restriction =
+                plan.restriction.or(context.settings.dry_run.then_some(Restriction::DryRun));
+            let database = context.database_of(&plan.member)?;
+            self.started += 1;
+            let mut record =
+                Record::planned(&plan, database, context.node_of(&plan.member), self.started, now);
+            record.held = record.phase().is_active().then(|| first_holder(&plan.member, &record));
+            Some(record)
+        });
+        let (active, proposal) = match record {
+            Some(record) if record.phase().is_active() => (Some(record), None),
+            other => (None, other),
+        };
+        if let Some(new) = moves.renew_proposal(need, proposal, &context.cache.snapshot) {
+            moves.add(new, context, calls);
+        }
+
+        let record = active.filter(|record| moves.has_slot_for(&record.wanted))?;
+        if let Some(end) = context.history.pause_of(&record.wanted.pod(), now) {
+            self.agenda.wake_at(end);
+            return None;
+        }
+        if !record.wanted.spec.displaced.is_empty() {
+            self.next_step = Some(now.plus(DISPLACEMENT_PAUSE));
+        }
+
+        let started = record.wanted.clone();
+        moves.add(record, context, calls);
+        Some(started)
+    }
+}

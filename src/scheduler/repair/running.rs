@@ -1,0 +1,305 @@
+//! Takes one move through its phases. Each phase is stored before its step is taken, and all
+//! conditions are checked again just before an eviction.
+//!
+//! ```text
+//!  MakingRoom ─▶ Evicting ─▶ Returning ─▶ Succeeded
+//!      │            │            └──────▶ Failed
+//!      └────────────┴─▶ Cancelled
+//! ```
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::Context;
+use super::limits::is_wide_outage;
+use super::record::{Eviction, Record, Retention};
+use super::room::without;
+use crate::api::{MovePhase, MoveStatus};
+use crate::metrics;
+use crate::model::{Instant, Str};
+use crate::moves::{Next, groups_of, next_step};
+use crate::scheduler::binder::OpenCalls;
+use crate::scheduler::{EffectId, Op, Outcome, RepairOp, Reply};
+use crate::snapshot::PodInfo;
+
+/// How long a phase may wait to be stored.
+const STORING_MAX: Duration = Duration::from_secs(30);
+/// How long displaced pods may take to leave.
+const MAKING_ROOM_MAX: Duration = Duration::from_secs(10 * 60);
+/// How long a member may take to be ready again.
+const RETURNING_MAX: Duration = Duration::from_secs(60 * 60);
+/// When a fence without an answer is sent again.
+const FENCE_PAUSE: Duration = Duration::from_secs(5);
+
+/// A move, and what it acts on.
+pub(super) struct Running<'a> {
+    pub record: &'a mut Record,
+    pub context: &'a Context<'a>,
+    pub calls: &'a mut OpenCalls,
+}
+
+impl Running<'_> {
+    /// Takes over from an earlier leader. Only a member that may have left needs any more steps.
+    pub(super) fn adopt(&mut self) {
+        let now = self.context.now;
+        self.record.is_own = true;
+        match self.record.phase() {
+            MovePhase::MakingRoom => self.cancel("another replica of Quorate has taken over"),
+            MovePhase::Evicting => self.record.eviction = Eviction::InDoubt(None, now),
+            MovePhase::Returning => self.record.since = now,
+            _ => {}
+        }
+    }
+
+    /// Takes the next step. Returns when to look again if nothing happens.
+    pub(super) fn advance(&mut self) -> Option<Instant> {
+        let Context { domains, away, now, .. } = self.context;
+        let mut away = away.clone();
+        away.remove(&self.record.wanted.spec.pod_uid);
+        let next = next_step(&self.record.wanted, &self.context.view(), domains, &away);
+
+        if self.record.phase() == MovePhase::Evicting && self.member_on_node().is_none() {
+            self.enter(MovePhase::Returning, "the member has left its node");
+        }
+        let limit = match self.record.phase() {
+            MovePhase::Returning => RETURNING_MAX,
+            _ if self.record.eviction == Eviction::NotSent => STORING_MAX,
+            _ => MAKING_ROOM_MAX,
+        };
+        let deadline = self.record.since.plus(limit);
+
+        match (self.record.phase(), self.record.eviction.clone()) {
+            (MovePhase::Returning, _) => self.await_return(&next, deadline <= *now),
+            (_, Eviction::InDoubt(_, due)) => return Some(self.fence(due)),
+            (_, Eviction::Sent(_)) => return None,
+            _ => self.prepare(next, deadline <= *now),
+        }
+        self.record.phase().is_active().then_some(deadline)
+    }
+
+    /// Takes in an answer, if it is for one of the evictions of this move.
+    pub(super) fn on_reply(&mut self, reply: &Reply) {
+        let is_done = matches!(reply.outcome, Outcome::Applied(_));
+        match &mut self.record.eviction {
+            Eviction::Displacing(calls) => {
+                let Some((_, uid)) = calls.extract_if(.., |(id, _)| *id == reply.id).next() else {
+                    return;
+                };
+                self.on_displaced(&uid, reply);
+            }
+            Eviction::Sent(id) if *id == reply.id => match reply.outcome {
+                Outcome::Applied(_) => self.enter(MovePhase::Returning, "the member is evicted"),
+                Outcome::Unknown => {
+                    self.record.eviction = Eviction::InDoubt(None, self.context.now)
+                }
+                _ => self.cancel(&format!("the member was not evicted: {}", cause(reply))),
+            },
+            Eviction::InDoubt(Some(id), _) if *id == reply.id && is_done => match &reply.pod {
+                Some(pod) if pod.metadata.deletion_timestamp.is_none() => {
+                    self.cancel("the eviction had no answer, and was withdrawn");
+                }
+                _ => {}
+            },
+            _ => {}
+        }
+    }
+
+    /// The steps while the member is still where it was.
+    fn prepare(&mut self, next: Next, is_late: bool) {
+        let spec = &self.record.wanted.spec;
+        if next == Next::Finished && spec.from.is_empty() {
+            let node = self.member_on_node().map(|pod| self.context.node_of(&pod));
+            return match node.filter(|node| *node != spec.to) {
+                Some(other) => self.cancel(&format!("the member has gone to node {other}")),
+                None => self.enter(MovePhase::Succeeded, "the member has its node"),
+            };
+        }
+        if let Err(reason) = self.check(&next, is_late) {
+            return self.cancel(&reason);
+        }
+        if !self.record.is_stored() {
+            return;
+        }
+
+        match (next, self.record.phase()) {
+            (Next::Displace(pods), _) if self.record.eviction == Eviction::NotSent => {
+                let calls =
+                    pods.iter().map(|pod| (self.evict(pod, Str::default()), pod.uid.clone()));
+                self.record.eviction = Eviction::Displacing(calls.collect());
+            }
+            (Next::Evict(_), MovePhase::MakingRoom) => {
+                self.enter(MovePhase::Evicting, "the target has room");
+            }
+            (Next::Evict(pod), _) => {
+                let call = self.evict(&pod, pod.resource_version.clone());
+                self.record.eviction = Eviction::Sent(call);
+            }
+            _ => {}
+        }
+    }
+
+    /// Whether the move is still allowed and useful.
+    fn check(&self, next: &Next, is_late: bool) -> Result<(), String> {
+        let context = self.context;
+        let spec = &self.record.wanted.spec;
+        let require = |holds: bool, reason: &str| holds.then_some(()).ok_or(reason.to_owned());
+        let member = context.cache.pod(&spec.pod_uid).filter(|pod| !pod.terminating);
+        let member = member.ok_or("the member was deleted")?;
+
+        require(self.record.retention == Retention::Keep, "the move was deleted")?;
+        require(!is_late || self.record.is_stored(), "the move could not be stored")?;
+        require(!is_late, "the room was not free in time")?;
+        require(!is_wide_outage(&context.view()), "many nodes are down")?;
+        require(context.is_enabled_for(member), "a policy has turned repair off")?;
+
+        let priority = member.template.priority;
+        match next {
+            Next::Blocked(blocker) => Err(blocker.to_string()),
+            Next::Displace(pods) => require(
+                pods.iter().all(|pod| context.is_displaceable(pod, priority)),
+                "a pod on the target may not be evicted any more",
+            ),
+            Next::Evict(_) => {
+                context.restriction(member).map_or(Ok(()), |why| Err(why.to_string()))
+            }
+            Next::Wait | Next::Finished => Ok(()),
+        }?;
+        require(self.target_will_fit(member), "the target cannot take the member any more")
+    }
+
+    fn target_will_fit(&self, member: &Arc<PodInfo>) -> bool {
+        let context = self.context;
+        let spec = &self.record.wanted.spec;
+        let view = context.view();
+        let (Some(target), Some(framework), Some(pending)) =
+            (view.nodes().find(&spec.to), context.framework_of(member), &self.record.held)
+        else {
+            return false;
+        };
+
+        let is_displaced = |pod: &PodInfo| spec.displaced.iter().any(|other| other.uid == pod.uid);
+        let leaving = view.pods_on(target).filter(|pod| pod.terminating || is_displaced(pod));
+        (spec.from.is_empty() || context.is_better(member, target))
+            && framework.fits(pending, &view.with(without(leaving.chain([member]))), target)
+    }
+
+    fn on_displaced(&mut self, uid: &str, reply: &Reply) {
+        let pod = self.context.cache.pod(uid);
+        match reply.outcome {
+            Outcome::Applied(_) => {
+                metrics::repair_eviction("stateless");
+                // The event is for another tenant, so it does not name the database.
+                let text =
+                    format!("Evicted from node {} for a database", self.record.wanted.spec.to);
+                if let Some(pod) = pod {
+                    self.calls.record(
+                        pod,
+                        "Normal",
+                        "Displaced",
+                        "Repair",
+                        &text,
+                        self.context.now,
+                    );
+                }
+            }
+            // The watch shows whether the pod leaves.
+            Outcome::Unknown | Outcome::Refused { code: 404 | 409, .. } => {}
+            _ => self.cancel(&format!("a pod on the target was not evicted: {}", cause(reply))),
+        }
+    }
+
+    fn await_return(&mut self, next: &Next, is_late: bool) {
+        let object = &self.record.wanted;
+        let view = self.context.view();
+        let nodes = view.nodes();
+
+        if *next == Next::Finished {
+            let domains = &self.context.domains;
+            let database =
+                groups_of(&view, domains, &object.metadata.namespace, &object.spec.database);
+            let mut members = database.iter().flat_map(|group| group.pods.voters());
+            if members.any(|member| *nodes.name(member.node) == object.spec.to)
+                || database.iter().all(|group| !self.context.is_exposed(group))
+            {
+                self.enter(MovePhase::Succeeded, "all members are ready");
+            } else {
+                self.enter(MovePhase::Failed, "the member has not gone to the target");
+            }
+        } else if is_late {
+            self.enter(MovePhase::Failed, "not all members were ready again within an hour");
+        }
+    }
+
+    /// Changes the pod's version, so that an eviction in doubt fails if it arrives later.
+    fn fence(&mut self, due: Instant) -> Instant {
+        let now = self.context.now;
+        if now < due {
+            return due;
+        }
+
+        let object = &self.record.wanted;
+        let op = RepairOp::FenceEviction {
+            pod: object.pod(),
+            uid: object.spec.pod_uid.clone(),
+            token: format!("move {} ({})", object.metadata.name, now.0).into(),
+        };
+        let call = self.calls.send_unshared(Op::Repair(op), now);
+        self.record.eviction = Eviction::InDoubt(Some(call), now.plus(FENCE_PAUSE));
+        now.plus(FENCE_PAUSE)
+    }
+
+    fn evict(&mut self, pod: &PodInfo, resource_version: Str) -> EffectId {
+        let op = RepairOp::Evict { pod: pod.key.clone(), uid: pod.uid.clone(), resource_version };
+        self.calls.send_unshared(Op::Repair(op), self.context.now)
+    }
+
+    fn member_on_node(&self) -> Option<Arc<PodInfo>> {
+        let pod = self.context.cache.snapshot.pod(&self.record.wanted.spec.pod_uid);
+        pod.filter(|pod| !pod.terminating).cloned()
+    }
+
+    pub(super) fn cancel(&mut self, reason: &str) {
+        self.enter(MovePhase::Cancelled, reason);
+    }
+
+    fn enter(&mut self, phase: MovePhase, message: &str) {
+        if phase == MovePhase::Returning && self.record.may_have_evicted() {
+            metrics::repair_eviction("member");
+        }
+        self.record.wanted.status = MoveStatus { phase, message: message.into() };
+        self.record.since = self.context.now;
+        self.record.eviction = Eviction::NotSent;
+        if self.record.stored.is_some() {
+            self.record.write = None;
+        }
+
+        let (result, type_, reason) = match phase {
+            MovePhase::Succeeded => ("succeeded", "Normal", "MoveSucceeded"),
+            MovePhase::Cancelled => ("cancelled", "Normal", "MoveCancelled"),
+            MovePhase::Failed => ("failed", "Warning", "MoveFailed"),
+            _ => return,
+        };
+        metrics::move_ended(result);
+        self.report(type_, reason);
+    }
+
+    /// Writes the status to the log, and to an event about the member's pod.
+    pub(super) fn report(&mut self, type_: &str, reason: &str) {
+        let object = &self.record.wanted;
+        let text = format!("move {}: {}", object.metadata.name, object.status.message);
+        tracing::info!(pod = %object.pod(), reason, %text, "A move has changed.");
+
+        let cache = self.context.cache;
+        if let Some(pod) = cache.uid_of(&object.pod()).and_then(|uid| cache.pod(uid)) {
+            self.calls.record(pod, type_, reason, "Repair", &text, self.context.now);
+        }
+    }
+}
+
+pub(super) fn cause(reply: &Reply) -> String {
+    match reply.outcome {
+        Outcome::Refused { .. } if !reply.message.is_empty() => reply.message.to_string(),
+        Outcome::Refused { code, .. } => format!("the API server answered with code {code}"),
+        _ => "the API server could not be reached".to_owned(),
+    }
+}
