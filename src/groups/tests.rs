@@ -72,14 +72,17 @@ fn pod_of(text: &str) -> api::Pod {
 }
 
 #[test]
+#[ignore = "needs QUORATE_TEST_DATA"]
 fn rendered_pods_of_operators_belong_where_their_preset_says() {
     let presets = built_in().unwrap();
     let catalogue = Catalogue::new(&presets).unwrap();
-    let expected = std::fs::read_to_string(format!("{FOLDER}/fixtures/expected.yaml")).unwrap();
+    let data = std::env::var("QUORATE_TEST_DATA").unwrap();
+    let fixtures = format!("{data}/public/config/presets/fixtures");
+    let expected = std::fs::read_to_string(format!("{fixtures}/expected.yaml")).unwrap();
     let expected: Vec<Expected> = serde_saphyr::from_str(&expected).unwrap();
     let mut families = BTreeSet::new();
     for case in expected {
-        let text = std::fs::read_to_string(format!("{FOLDER}/fixtures/{}", case.file)).unwrap();
+        let text = std::fs::read_to_string(format!("{fixtures}/{}", case.file)).unwrap();
         let (preset, _) = case.file.split_once('/').unwrap();
         let pod = pod_of(&text);
         let found = memberships(&catalogue, &pod);
@@ -105,7 +108,7 @@ fn rendered_pods_of_operators_belong_where_their_preset_says() {
     assert!(verified.len() >= 6);
 }
 
-/// What `fixtures/schemas.yaml` has of one kind of custom resource.
+/// What `schemas.yaml` has of one kind of custom resource.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Schema {
@@ -140,8 +143,8 @@ fn typed(field: &str, value: Option<&Value>, found: &mut Vec<(String, &'static [
 
 #[test]
 fn every_field_of_a_remedy_exists_in_a_released_version_of_the_operator() {
-    let text = std::fs::read_to_string(format!("{FOLDER}/fixtures/schemas.yaml")).unwrap();
-    let schemas: Vec<Schema> = serde_saphyr::from_str(&text).unwrap();
+    let text = include_str!("../../tests/data/presets/schemas.yaml");
+    let schemas: Vec<Schema> = serde_saphyr::from_str(text).unwrap();
     let mut unused: BTreeSet<(&Str, &str)> = BTreeSet::new();
     for Schema { kind, source, version, licence, fields, .. } in &schemas {
         assert!(![source, version, licence].iter().any(|text| text.is_empty()), "{kind}");

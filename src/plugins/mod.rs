@@ -10,11 +10,9 @@ mod upstream;
 pub(crate) mod usable;
 
 #[cfg(test)]
-use self::tests::preempted;
+use self::tests::{fixture, preempted};
 pub(crate) use self::upstream::REASON_NO_SPACE;
 use crate::framework::Registry;
-#[cfg(test)]
-use crate::plugin::fixture;
 
 /// All plugins. Those of kube-scheduler run first.
 pub fn registry() -> Registry {

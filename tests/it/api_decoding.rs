@@ -19,6 +19,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
+use crate::public_data::public_data;
 use fields::{Fields, Report};
 
 const RETENTION: &str = "spec.persistentVolumeClaimRetentionPolicy";
@@ -33,7 +34,7 @@ const FOREIGN: [(&str, &[&str]); 4] = [
 ];
 
 fn data(folder: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data").join(folder)
+    public_data("public/tests/data").join(folder)
 }
 
 /// The files of a folder and its subfolders, except for those that describe their source.
@@ -202,6 +203,7 @@ fn assert_kept(counts: &BTreeMap<String, usize>, expected: &[(&str, usize)]) {
 }
 
 #[test]
+#[ignore = "needs QUORATE_TEST_DATA"]
 fn every_fixture_of_kubernetes_is_decoded_as_k8s_openapi_does() {
     let counts = compare_folder(&data("k8s-api-fixtures"));
     let kept = [
@@ -232,6 +234,7 @@ fn every_fixture_of_kubernetes_is_decoded_as_k8s_openapi_does() {
 }
 
 #[test]
+#[ignore = "needs QUORATE_TEST_DATA"]
 fn every_field_exists_in_the_newest_kubernetes() {
     let check = |file: &str, fields: Fields| {
         let path = data("k8s-api-fixtures/HEAD").join(format!("{file}.json"));
@@ -301,12 +304,14 @@ fn a_missing_or_changed_field_is_found() {
 }
 
 #[test]
+#[ignore = "needs QUORATE_TEST_DATA"]
 fn real_dumps_are_decoded_as_k8s_openapi_does() {
     let counts = compare_folder(&data("cluster-dumps"));
     assert_kept(&counts, &[("Node", 8), ("Pod", 6), ("StatefulSet", 1)]);
 }
 
 #[test]
+#[ignore = "needs QUORATE_TEST_DATA"]
 fn manifests_of_databases_are_decoded_as_k8s_openapi_does() {
     let counts = compare_folder(&data("db-manifests"));
     let kept = [
@@ -326,8 +331,23 @@ fn manifests_of_databases_are_decoded_as_k8s_openapi_does() {
 }
 
 #[test]
+#[ignore = "needs QUORATE_TEST_DATA"]
 fn a_manifest_without_names_is_rejected() {
     let path = data("refused/testing__kuttl__e2e__security-context__00-assert.yaml");
     let error = read_snapshot(&path).unwrap_err().to_string();
     assert!(error.ends_with("document 2: metadata.name is missing in this Job"), "{error}");
+}
+
+#[test]
+fn our_own_samples_are_decoded_as_k8s_openapi_does() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let counts = compare_folder(&root.join("tests/data/reports"));
+    for kind in ["Node", "Pod", "PersistentVolume", "PodDisruptionBudget", "StatefulSet"] {
+        assert!(counts[kind] >= 10, "{counts:?}");
+    }
+
+    for folder in ["psmdb", "pxc"] {
+        let counts = compare_folder(&root.join("simulations/golden-databases").join(folder));
+        assert_kept(&counts, &[("StatefulSet", 2)]);
+    }
 }

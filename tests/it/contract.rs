@@ -100,20 +100,41 @@ fn nodes_by_namespace(report: &Value) -> Vec<(String, BTreeMap<String, String>)>
 
 #[test]
 fn the_golden_databases_get_separate_hosts_and_disks_in_the_right_zones() {
-    let output = quorate(&["simulate", "simulations/golden-databases", "--output", "json"]);
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("simulations/golden-databases");
+    check_golden(&folder, Golden { files: 4, with_anti_affinity: 3, pods: 13, claims: 11 });
+}
+
+#[test]
+#[ignore = "needs QUORATE_TEST_DATA"]
+fn the_public_golden_databases_get_separate_hosts_and_disks_in_the_right_zones() {
+    let folder = crate::public_data::public_data("public/simulations/golden-databases");
+    check_golden(&folder, Golden { files: 193, with_anti_affinity: 87, pods: 510, claims: 409 });
+}
+
+/// The size of an experiment such as `simulations/golden-databases`.
+struct Golden {
+    files: usize,
+    with_anti_affinity: usize,
+    pods: usize,
+    claims: usize,
+}
+
+fn check_golden(folder: &Path, expected: Golden) {
+    let output = quorate(&["simulate", folder.to_str().unwrap(), "--output", "json"]);
     assert_eq!(output.status.code(), Some(0), "{}", String::from_utf8_lossy(&output.stderr));
     let report = json(&output);
-    assert_eq!((&report["placed"], &report["pending"]), (&510.into(), &0.into()));
-    let made = serde_json::json!({"bound": 409, "provisioned": 409, "pending": 0, "failures": 0});
+    assert_eq!((&report["placed"], &report["pending"]), (&expected.pods.into(), &0.into()));
+    let bound = expected.claims;
+    let made =
+        serde_json::json!({"bound": bound, "provisioned": bound, "pending": 0, "failures": 0});
     assert_eq!(report["runs"][0]["claims"], made);
 
     // There is one namespace for each file, in the order of the files.
     let namespaces = nodes_by_namespace(&report);
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("simulations/golden-databases");
     let files = ["psmdb", "pxc"].map(|name| std::fs::read_dir(folder.join(name)).unwrap());
     let mut files: Vec<_> = files.into_iter().flatten().map(|file| file.unwrap().path()).collect();
     files.sort();
-    assert_eq!((namespaces.len(), files.len()), (193, 193));
+    assert_eq!((namespaces.len(), files.len()), (expected.files, expected.files));
     let mut apart = 0;
     for (file, (namespace, nodes)) in files.iter().zip(&namespaces) {
         let text = std::fs::read_to_string(file).unwrap();
@@ -123,7 +144,7 @@ fn the_golden_databases_get_separate_hosts_and_disks_in_the_right_zones() {
             assert_eq!(hosts.len(), nodes.len(), "{namespace}: each member needs its own host");
         }
     }
-    assert_eq!(apart, 87);
+    assert_eq!(apart, expected.with_anti_affinity);
 
     let namespaces: BTreeMap<_, _> = namespaces.into_iter().collect();
     for claim in report["claims"].as_array().unwrap() {

@@ -32,7 +32,10 @@ mod contract;
 mod control_plane;
 mod corpora;
 #[cfg(feature = "kubernetes")]
+mod custom_plugin;
+#[cfg(feature = "kubernetes")]
 mod declared;
+mod demo;
 #[cfg(feature = "kubernetes")]
 mod deploy;
 mod do_no_harm;
@@ -50,6 +53,7 @@ mod leader_election;
 mod live_cluster;
 #[cfg(feature = "kubernetes")]
 mod operators;
+mod package;
 mod page;
 #[cfg(feature = "kubernetes")]
 mod pod_groups;
@@ -57,6 +61,7 @@ mod pod_groups;
 mod policies;
 #[cfg(feature = "kubernetes")]
 mod preemption;
+mod public_data;
 mod remedies;
 mod safe_advice;
 #[cfg(feature = "kubernetes")]

@@ -20,10 +20,9 @@ const HOST: &str = "kubernetes.io/hostname";
 const RACK: &str = "topology.kubernetes.io/rack";
 const ZONE: &str = "topology.kubernetes.io/zone";
 const POLICIES: &str = "/apis/quorate.dev/v1alpha1/clusterplacementpolicies";
-/// The rendered objects of the operators for MySQL and MongoDB.
-const PXC: &str = include_str!("../../config/presets/fixtures/percona-xtradb-cluster/pxc.yaml");
-const MONGOD: &str =
-    include_str!("../../config/presets/fixtures/percona-server-mongodb/mongod.yaml");
+/// StatefulSets with the labels of the operators for MySQL and MongoDB.
+const PXC: &str = include_str!("../../simulations/golden-databases/pxc/pxc.yaml");
+const MONGOD: &str = include_str!("../../simulations/golden-databases/psmdb/mongod.yaml");
 
 /// The policies, what each one selects, and the number of members.
 const GROUPS: [(&str, &str, &str, u64); 3] = [

@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use crate::command::quorate;
+use crate::public_data::public_data;
 
 const ZONE: &str = "topology.kubernetes.io/zone";
 const RACK: &str = "topology.kubernetes.io/rack";
@@ -40,8 +41,8 @@ fn fullest(report: &Value, level: &str, members: u64) -> u64 {
 
 /// The hash of all decisions in each simulation. A commit that changes a hash explains why.
 const DECISIONS: [(&str, &str); 7] = [
-    ("golden-databases", "ea58e1a74c00f536"),
-    ("openb", "40bc3a595a5e2d44"),
+    ("golden-databases", "7e83798854f15997"),
+    ("openb", "17fe090234bef1b0"),
     ("quickstart", "8113672afb239a3e"),
     ("sts-zonal-pv-corner", "e6bdafa23c020257"),
     ("three-zones-skewed", "7e534bd6f266a8da"),
@@ -53,6 +54,25 @@ const DECISIONS: [(&str, &str); 7] = [
 fn decisions_do_not_change_unnoticed() {
     let hashes = DECISIONS.map(|(name, _)| simulate(name, &[])["decisionsHash"].clone());
     assert_eq!(hashes, DECISIONS.map(|(_, hash)| Value::from(hash)));
+}
+
+#[test]
+#[ignore = "needs QUORATE_TEST_DATA"]
+fn decisions_on_public_data_do_not_change_unnoticed() {
+    let trace = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("openb");
+    std::fs::create_dir_all(&trace).unwrap();
+    let experiment = include_str!("../../simulations/openb/experiment.yaml");
+    std::fs::write(trace.join("experiment.yaml"), experiment).unwrap();
+    for (name, public) in [("nodes", "node_list_all_node"), ("pods", "pod_list_default")] {
+        let table = std::fs::read(public_data(&format!("alibaba-openb/openb_{public}.csv")));
+        std::fs::write(trace.join(format!("{name}.csv")), table.unwrap()).unwrap();
+    }
+
+    let hashes = [public_data("public/simulations/golden-databases"), trace].map(|folder| {
+        let output = quorate(&["simulate", folder.to_str().unwrap(), "--output", "json"]);
+        serde_json::from_slice::<Value>(&output.stdout).unwrap()["decisionsHash"].clone()
+    });
+    assert_eq!(hashes, ["ea58e1a74c00f536", "40bc3a595a5e2d44"]);
 }
 
 #[test]

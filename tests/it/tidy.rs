@@ -60,6 +60,10 @@ const EMPTY_WORDS: &[&str] = &["util", "utils", "helper", "helpers", "manager", 
 /// Marks of unfinished work.
 const UNFINISHED: &[&str] = &["TODO", "FIXME", "XXX", "#[ignore", "todo!", "unimplemented!"];
 
+/// The only reasons to ignore a test. `.ci/test` runs these tests if it has what they need.
+const IGNORED: &[&str] =
+    &["#[ignore = \"needs Chromium\"]", "#[ignore = \"needs QUORATE_TEST_DATA\"]"];
+
 struct Source {
     path: PathBuf,
     module: String,
@@ -159,7 +163,7 @@ fn files_have_a_description_and_a_meaningful_name() {
         for (index, line) in source.lines.iter().enumerate() {
             for mark in UNFINISHED.iter().filter(|mark| line.contains(*mark)) {
                 // This file contains the marks.
-                if !source.path.ends_with("tidy.rs") {
+                if !source.path.ends_with("tidy.rs") && !IGNORED.contains(&line.trim()) {
                     wrong.push(format!("{path}:{}: {mark}", index + 1));
                 }
             }

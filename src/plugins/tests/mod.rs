@@ -4,6 +4,7 @@ pub mod preempted;
 
 use super::registry;
 use crate::config::Point;
+pub use crate::plugin::fixture;
 
 #[test]
 fn every_plugin_can_be_built_without_arguments_and_has_what_its_points_say() {

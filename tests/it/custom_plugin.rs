@@ -1,0 +1,184 @@
+//! `examples/custom_plugin.rs` is the whole program with one more plugin.
+
+#[allow(dead_code, reason = "this only runs the unit test of the example")]
+#[path = "../../examples/custom_plugin.rs"]
+mod example;
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output};
+use std::sync::LazyLock;
+use std::time::{Duration, SystemTime};
+
+use k8s_openapi::api::core::v1::{Node, Pod};
+use serde_json::{Value, json};
+
+use crate::command::quorate;
+use crate::control_plane::{ADMIN, Process, Signal, borrow, node, pod, wait_for};
+
+const ROOT: &str = env!("CARGO_MANIFEST_DIR");
+const SOON: Duration = Duration::from_secs(60);
+const WEAR: &str = "example.com/disk-wear";
+
+/// `cargo test` builds the example, but not if it selects tests by name.
+static PROGRAM: LazyLock<PathBuf> = LazyLock::new(|| {
+    let folder = Path::new(env!("CARGO_BIN_EXE_quorate")).parent().unwrap();
+    let program = folder.join("examples/custom_plugin");
+    let sources = ["src", "examples/custom_plugin.rs"].map(|name| Path::new(ROOT).join(name));
+
+    if sources.iter().any(|source| last_change(source) > last_change(&program)) {
+        let profile = folder.file_name().unwrap().to_str().unwrap().replace("debug", "dev");
+        let mut build = Command::new(env!("CARGO"));
+        build.args(["build", "--example", "custom_plugin", "--profile", &profile]);
+        assert!(build.current_dir(ROOT).status().unwrap().success());
+    }
+    program
+});
+
+/// When a file, or any file in a folder, was last written.
+fn last_change(path: &Path) -> Option<SystemTime> {
+    match fs::read_dir(path) {
+        Ok(entries) => entries.filter_map(|entry| last_change(&entry.unwrap().path())).max(),
+        Err(_) => path.metadata().and_then(|file| file.modified()).ok(),
+    }
+}
+
+fn run(arguments: &[&str]) -> Output {
+    Command::new(&*PROGRAM).args(arguments).current_dir(ROOT).output().unwrap()
+}
+
+fn run_json(arguments: &[&str]) -> Value {
+    let output = run(&[arguments, &["--output", "json"]].concat());
+    serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"))
+}
+
+fn write(name: &str, text: &str) -> String {
+    let file = format!("{}/custom-plugin-{name}.yaml", env!("CARGO_TARGET_TMPDIR"));
+    fs::write(&file, text).unwrap();
+    file
+}
+
+/// The configuration in the guide, with another limit.
+fn config(name: &str, max_percent: u8) -> String {
+    let guide = include_str!("../../docs/plugins.md");
+    let text = guide.split("```yaml\n").nth(1).unwrap().split("```").next().unwrap();
+    let mut config: Value = serde_saphyr::from_str(text).unwrap();
+    config["profiles"][0]["pluginConfig"][0]["args"]["maxPercent"] = max_percent.into();
+    write(name, &config.to_string())
+}
+
+#[test]
+fn the_plugin_filters_scores_and_binds_on_a_real_api_server() {
+    let plane = borrow();
+    let cluster = plane.cluster();
+    for (name, wear) in [("n1", "85"), ("n2", "95")] {
+        cluster.create(&node(name).label(WEAR, wear).build());
+    }
+    let recording = plane.file("custom-plugin.recording").display().to_string();
+    let mut command = Command::new(&*PROGRAM);
+    command.args(["run", "--http-port=0", "--config", &config("run", 80), "--record", &recording]);
+    command.env("KUBECONFIG", plane.kubeconfig(ADMIN));
+    let mut daemon = Process::start("custom_plugin", command, plane.file("custom-plugin.log"));
+
+    // With the default limit of 90, n1 would fit.
+    cluster.create(&pod("default", "first").scheduler("quorate").build());
+    let message = wait_for("the condition of the pod", SOON, || {
+        cluster.get::<Pod>("default", "first")?.status?.conditions?.pop()?.message
+    });
+    assert!(message.contains("2 node(s) had a worn disk"), "{message}");
+
+    let set_wear = |node: &str, wear: &str| {
+        cluster.patch::<Node>("", node, &json!({"metadata": {"labels": {WEAR: wear}}}));
+    };
+    set_wear("n1", "70");
+    assert_eq!(cluster.wait_until_bound("default", "first", SOON), "n1");
+
+    // Once the second pod is bound to n2, the scheduler has seen both changes.
+    set_wear("n1", "0");
+    set_wear("n2", "80");
+    let on_n2 = json!({WEAR: "80"});
+    cluster
+        .create(&pod("default", "second").scheduler("quorate").spec("nodeSelector", on_n2).build());
+    assert_eq!(cluster.wait_until_bound("default", "second", SOON), "n2");
+
+    // The other plugins would spread these pods evenly.
+    for name in ["a", "b", "c", "d"] {
+        cluster.create(&pod("default", name).request("cpu", "100m").scheduler("quorate").build());
+        assert_eq!(cluster.wait_until_bound("default", name, SOON), "n1");
+    }
+
+    daemon.end(Signal::Term);
+    let replay = run_json(&["replay", &recording]);
+    assert!(replay["effects"].as_u64() >= Some(6) && replay["divergence"].is_null(), "{replay}");
+}
+
+/// Two of three members share zone a. Zone c has two empty nodes, with this wear.
+fn crowded(name: &str, wear: [&str; 2]) -> String {
+    let nodes = [("a1", "0"), ("a2", "0"), ("b1", "0"), ("c1", wear[0]), ("c2", wear[1])];
+    let nodes = nodes.map(|(name, wear)| {
+        let node = node(name).label("topology.kubernetes.io/zone", &name[..1]).label(WEAR, wear);
+        serde_json::to_value(node.build()).unwrap()
+    });
+
+    let labels = json!({"app": "db"});
+    let spec = json!({"schedulerName": "quorate", "containers": [{"name": "db"}]});
+    let set = json!({
+        "apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db", "uid": "db"},
+        "spec": {"replicas": 3, "selector": {"matchLabels": labels},
+            "template": {"metadata": {"labels": labels}, "spec": spec}},
+    });
+    let policy = json!({
+        "apiVersion": "quorate.dev/v1alpha1", "kind": "PlacementPolicy",
+        "metadata": {"name": "db"}, "spec": {"selector": {"matchLabels": labels}},
+    });
+    let members = [("db-0", "a1"), ("db-1", "a2"), ("db-2", "b1")].map(|(name, node)| {
+        let mut member = json!({
+            "apiVersion": "v1", "kind": "Pod", "spec": spec,
+            "metadata": {"name": name, "labels": labels, "ownerReferences": [{
+                "apiVersion": "apps/v1", "kind": "StatefulSet", "name": "db", "uid": "db",
+                "controller": true}]},
+            "status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]},
+        });
+        member["spec"]["nodeName"] = node.into();
+        member
+    });
+    let waiting = pod("default", "waiting").scheduler("quorate");
+    let waiting = waiting.spec("nodeSelector", json!({"topology.kubernetes.io/zone": "c"}));
+    let others = [set, policy, serde_json::to_value(waiting.build()).unwrap()];
+
+    let items = [&nodes[..], &members, &others].concat();
+    write(name, &json!({"apiVersion": "v1", "kind": "List", "items": items}).to_string())
+}
+
+#[test]
+fn simulate_and_plan_choose_the_node_that_the_plugin_prefers() {
+    let config = config("offline", 80);
+    for (wear, expected) in [(["10", "60"], "c1"), (["60", "10"], "c2")] {
+        let dump = crowded(expected, wear);
+        let simulated = run_json(&["simulate", "--snapshot", &dump, "--config", &config]);
+        assert_eq!(simulated["pods"][0]["node"], expected, "{simulated:#}");
+
+        let plan = run_json(&["plan", "--snapshot", &dump, "--config", &config]);
+        assert_eq!(plan["moves"][0]["to"], expected, "{plan:#}");
+    }
+}
+
+#[test]
+fn why_prints_the_advice_of_the_plugin() {
+    let dump = crowded("worn", ["85", "85"]);
+    let output = run(&["why", "waiting", "--snapshot", &dump, "--config", &config("why", 80)]);
+
+    let text = String::from_utf8_lossy(&output.stdout).to_lowercase();
+    assert!(text.contains("replace the disk of node c"), "{output:?}");
+}
+
+#[test]
+fn check_config_checks_the_arguments_of_the_plugin() {
+    let valid = config("valid", 80);
+    assert!(run(&["check-config", &valid]).status.success());
+    assert_eq!(quorate(&["check-config", &valid]).status.code(), Some(2));
+
+    let refused = run(&["check-config", &config("invalid", 101)]);
+    let error = String::from_utf8_lossy(&refused.stderr);
+    assert!(error.contains("maxPercent: 101: expected 0 to 100"), "{error}");
+}
