@@ -57,7 +57,7 @@ fn no_input_of_the_corpora_breaks_a_fuzz_target() {
 #[test]
 fn every_entry_is_a_fuzz_target_with_a_program() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz");
-    let manifest = fs::read_to_string(folder.join("Cargo.toml")).unwrap();
+    let manifest = fs::read_to_string(folder.join(".crate/Cargo.toml")).unwrap();
     for (name, _) in entries::ENTRIES {
         assert!(folder.join(format!("fuzz_targets/{name}.rs")).is_file(), "{name}");
         assert!(manifest.contains(&format!("name = \"{name}\"")), "{name}");
