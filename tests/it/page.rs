@@ -119,8 +119,9 @@ fn write(name: &str, page: &HtmlPage<'_>) -> PathBuf {
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn a_click_stops_the_databases_that_the_audit_names() {
-    let Some(mut browser) = Browser::start("clicks") else { return };
+    let mut browser = Browser::start("clicks");
     let cases = CASES.iter().map(|name| ((*name).to_owned(), Cluster::case(name)));
     let random = (0..RANDOM_CLUSTERS).map(|seed| (format!("random-{seed}"), Cluster::random(seed)));
     let sick = SICK.iter().map(|name| (name.replace('/', "-"), Cluster::read(&data(name))));
@@ -153,8 +154,9 @@ fn a_click_stops_the_databases_that_the_audit_names() {
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn the_page_draws_what_is_down_and_shows_nothing_unknown_as_safe() {
-    let Some(mut browser) = Browser::start("health") else { return };
+    let mut browser = Browser::start("health");
     for (name, signs, members_down, domains_down) in [
         ("day-two/zone-down", "✗!", 3, 1),
         ("inputs/node-missing", "!", 2, 0),
@@ -190,8 +192,9 @@ fn texts(value: &Value) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn the_page_fits_three_widths() {
-    let Some(mut browser) = Browser::start("widths") else { return };
+    let mut browser = Browser::start("widths");
     let cluster = Cluster::case(CASES[1]);
     let map = cluster.map();
     let report = cluster.audit(&[]);
@@ -206,8 +209,9 @@ fn the_page_fits_three_widths() {
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn the_keyboard_switches_domains_and_a_link_shows_the_same() {
-    let Some(mut browser) = Browser::start("keyboard") else { return };
+    let mut browser = Browser::start("keyboard");
     let map = hosts_and_database("db", "orders");
     let file = write("keyboard", &HtmlPage::new("Keyboard", "", &map, &[]));
     browser.open(&file, "", WIDTHS[2]);
@@ -261,8 +265,9 @@ fn hosts_and_database(namespace: &str, name: &str) -> Map {
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn names_cannot_change_the_page() {
-    let Some(mut browser) = Browser::start("names") else { return };
+    let mut browser = Browser::start("names");
     let findings = Cluster::case(CASES[1]).audit(&[]).findings;
     let finding = &findings[0];
     let clean = elements(&mut browser, finding, "orders");
@@ -310,8 +315,9 @@ fn elements(browser: &mut Browser, finding: &Finding, name: &str) -> Value {
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn two_placements_show_which_pods_move() {
-    let Some(mut browser) = Browser::start("placements") else { return };
+    let mut browser = Browser::start("placements");
     let before = hosts_and_database("db", "orders");
     let mut after = before.clone();
     after.databases[0].members[1].host = 2;

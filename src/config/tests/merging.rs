@@ -7,22 +7,27 @@ use serde_json::json;
 use super::*;
 use crate::config::{SchedulerConfiguration, resolve};
 
-const FILTERS: [&str; 9] = [
+const FILTERS: [&str; 13] = [
     "NodeName",
     "NodeUnschedulable",
     "TaintToleration",
     "NodeAffinity",
     "NodePorts",
     "NodeResourcesFit",
+    "VolumeRestrictions",
+    "NodeVolumeLimits",
+    "VolumeBinding",
+    "VolumeZone",
     "PodTopologySpread",
     "InterPodAffinity",
     "NodeDeclaredFeatures",
 ];
 
-const SCORES: [(&str, i64); 7] = [
+const SCORES: [(&str, i64); 8] = [
     ("TaintToleration", 3),
     ("NodeAffinity", 2),
     ("NodeResourcesFit", 1),
+    ("VolumeBinding", 1),
     ("PodTopologySpread", 2),
     ("InterPodAffinity", 2),
     ("NodeResourcesBalancedAllocation", 1),
@@ -58,14 +63,11 @@ fn the_default_name_of_a_profile_depends_on_the_kind_of_file() {
 
 #[test]
 fn unsupported_plugins_are_listed_if_kube_scheduler_would_run_them() {
-    let volumes = ["VolumeRestrictions", "NodeVolumeLimits", "VolumeBinding", "VolumeZone"];
-    let all = [&volumes[..], &["DynamicResources", "DefaultPreemption"]].concat();
-    assert_eq!(names(&profile("").unsupported), all);
-    assert_eq!(names(&profile("postFilter: {disabled: [{name: '*'}]}").unsupported), all[..5]);
-    let off = profile("multiPoint: {disabled: [{name: DefaultPreemption}, {name: VolumeZone}]}");
-    assert_eq!(names(&off.unsupported), [&volumes[..3], &["DynamicResources"]].concat());
+    assert_eq!(names(&profile("").unsupported), ["DynamicResources"]);
+    let off = profile("multiPoint: {disabled: [{name: DynamicResources}]}");
+    assert_eq!(names(&off.unsupported), Vec::<&str>::new());
     let gang = profile("permit: {enabled: [{name: GangScheduling}]}");
-    assert_eq!(names(&gang.unsupported), [&all[..], &["GangScheduling"]].concat());
+    assert_eq!(names(&gang.unsupported), ["DynamicResources", "GangScheduling"]);
     let own = "multiPoint: {disabled: [{name: '*'}], \
                enabled: [{name: PrioritySort}, {name: DefaultBinder}]}";
     assert_eq!(names(&profile(own).unsupported), Vec::<&str>::new());
@@ -137,7 +139,7 @@ fn arguments_stay_raw_without_their_type() {
         {name: NodeResourcesFit, args: {kind: NodeResourcesFitArgs, \
          apiVersion: kubescheduler.config.k8s.io/v1, scoringStrategy: {type: null}}}, \
         {name: NodeAffinity, args: null}, \
-        {name: VolumeBinding, args: {bindTimeoutSeconds: 1}}]}]";
+        {name: DynamicResources, args: {filterTimeout: 1s}}]}]";
     let profile = loaded(lines).unwrap().profiles.remove(0);
     let expected = json!({"scoringStrategy": {"type": null}});
     assert_eq!(profile.args, [("NodeResourcesFit".into(), expected)].into());

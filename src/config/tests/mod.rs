@@ -7,29 +7,17 @@ mod recorded;
 mod reference;
 mod validation;
 
+use std::sync::LazyLock;
+
 use super::{
     ConfigError, EffectiveConfiguration, EffectiveProfile, PluginPoints, Point, load, parse,
 };
 
-const CATALOG: [PluginPoints; 14] = {
-    use Point::*;
-    [
-        plugin("SchedulingGates", &[PreEnqueue], 0),
-        plugin("PrioritySort", &[QueueSort], 0),
-        plugin("NodeName", &[Filter], 0),
-        plugin("NodeUnschedulable", &[Filter], 0),
-        plugin("TaintToleration", &[Filter, Score], 3),
-        plugin("NodeAffinity", &[Filter, Score], 2),
-        plugin("NodePorts", &[Filter], 0),
-        plugin("NodeResourcesFit", &[Filter, Score], 1),
-        plugin("PodTopologySpread", &[Filter, Score], 2),
-        plugin("InterPodAffinity", &[Filter, Score], 2),
-        plugin("NodeResourcesBalancedAllocation", &[Score], 1),
-        plugin("ImageLocality", &[Score], 1),
-        plugin("NodeDeclaredFeatures", &[Filter], 0),
-        plugin("DefaultBinder", &[Bind], 0),
-    ]
-};
+/// The real plugins of the base `parity`.
+static CATALOG: LazyLock<Vec<PluginPoints>> = LazyLock::new(|| {
+    let plugins = crate::plugins::registry().catalog().into_iter();
+    plugins.filter(|plugin| plugin.base == super::Base::Parity).collect()
+});
 
 const fn plugin(name: &'static str, points: &'static [Point], default_weight: u32) -> PluginPoints {
     PluginPoints { name, points, default_weight, base: super::Base::Parity }

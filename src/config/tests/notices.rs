@@ -66,7 +66,7 @@ fn an_extension_point_that_a_plugin_lacks_in_quorate_is_listed() {
 #[test]
 fn a_plugin_that_is_disabled_with_its_pre_filter_is_listed() {
     check_profile(
-        "plugins: {preFilter: {disabled: [{name: NodePorts}, {name: VolumeZone}]}}",
+        "plugins: {preFilter: {disabled: [{name: NodePorts}, {name: DynamicResources}]}}",
         &["profiles[0].plugins.preFilter.disabled: also disables filter for NodePorts"],
     );
     let both = "plugins: {preScore: {disabled: [{name: '*'}]}, score: {disabled: [{name: '*'}]}}";
@@ -91,10 +91,10 @@ fn weights_without_effect_are_listed() {
 fn arguments_of_plugins_that_do_not_run_are_listed() {
     check_profile(
         "plugins: {multiPoint: {disabled: [{name: ImageLocality}]}}, \
-         pluginConfig: [{name: VolumeBinding, args: {}}, {name: ImageLocality, args: {}}, \
+         pluginConfig: [{name: DynamicResources, args: {}}, {name: ImageLocality, args: {}}, \
          {name: NodeName, args: {}}, {name: VolumeZone}]",
         &[
-            "profiles[0].pluginConfig[0].args: has no effect: VolumeBinding is not supported",
+            "profiles[0].pluginConfig[0].args: has no effect: DynamicResources is not supported",
             "profiles[0].pluginConfig[1].args: has no effect: ImageLocality is not enabled",
         ],
     );

@@ -10,6 +10,12 @@ use crate::config::{PluginSet, SchedulerConfiguration, resolve};
 
 const DOCS: &str = include_str!("../../../docs/config.md");
 
+/// The text of the table of all fields, and that of the fields of a plugin set.
+fn tables() -> (&'static str, &'static str) {
+    let mut parts = DOCS.split("| field | type |").skip(1);
+    (parts.next().unwrap(), parts.next().unwrap())
+}
+
 /// The cells of the first table in `text` whose rows start with the name of a field.
 fn rows(text: &str) -> Vec<Vec<&str>> {
     text.lines()
@@ -32,7 +38,7 @@ fn documented(text: &str) -> Vec<(String, &str)> {
 
 #[test]
 fn every_field_is_in_the_docs_with_its_type() {
-    let (fields, set) = DOCS.split_once("A plugin set:").unwrap();
+    let (fields, set) = tables();
     assert_eq!(documented(fields), fields_of::<SchedulerConfiguration>());
     assert_eq!(documented(set), fields_of::<PluginSet>());
 }
@@ -61,7 +67,7 @@ fn the_defaults_in_the_docs_are_right() {
         ("profiles[].base", "database".to_owned()),
         ("profiles[].plugins.multiPoint", "all plugins".to_owned()),
     ];
-    let (fields, _) = DOCS.split_once("A plugin set:").unwrap();
+    let (fields, _) = tables();
     let documented: Vec<(&str, String)> = rows(fields)
         .into_iter()
         .filter(|row| row[3] != "-")

@@ -125,9 +125,9 @@ fn profile_names_are_required_and_unique() {
 fn an_unknown_plugin_is_rejected_everywhere() {
     let expected = "is not a known plugin; expected one of SchedulingGates, PrioritySort, \
         NodeName, NodeUnschedulable, TaintToleration, NodeAffinity, NodePorts, NodeResourcesFit, \
-        PodTopologySpread, InterPodAffinity, NodeResourcesBalancedAllocation, ImageLocality, \
-        NodeDeclaredFeatures, DefaultBinder, DeferredPodScheduling, VolumeRestrictions, \
-        NodeVolumeLimits, VolumeBinding, VolumeZone, DynamicResources, DefaultPreemption, \
+        VolumeRestrictions, NodeVolumeLimits, VolumeBinding, VolumeZone, PodTopologySpread, \
+        InterPodAffinity, DefaultPreemption, NodeResourcesBalancedAllocation, ImageLocality, \
+        NodeDeclaredFeatures, DefaultBinder, DeferredPodScheduling, DynamicResources, \
         GangScheduling, TopologyPlacementGenerator, PodGroupPodsCount";
     check_plugins(
         "score: {enabled: [{name: NodeAffinity}, {name: Coscheduling}]}",

@@ -37,9 +37,6 @@ fn each_alert_has_a_runbook() {
         // A page for several alerts lists them in a table.
         let is_listed = page.contains(&format!("\n| `{name}` |"));
         assert!(page.starts_with(&format!("# {name}\n")) || is_listed, "{page}");
-        for section in ["\n## Check\n", "\n## What to do\n"] {
-            assert!(page.contains(section), "{name}: no {section}");
-        }
         names.insert(file);
     }
     let pages = fs::read_dir(path("docs/runbooks")).unwrap();

@@ -25,9 +25,13 @@ use request::{BUDGETS, CLAIMS, EVENTS, NODES, PODS, PRIORITY_CLASSES, Request, V
 use side::{Scheduler, Side};
 use stream::{AT_ONCE, CLASSES, LAST, LATE, LOCAL, NAMESPACES, Step, Stream, World};
 
-/// How long to compare.
+/// How long to compare. A slow machine goes on until it has compared `CHANGES_MIN` changes.
 const SECONDS: u64 = 45;
 const SECONDS_VARIABLE: &str = "QUORATE_COMPARISON_SECONDS";
+const CHANGES_MIN: usize = 80;
+/// A late watch causes a difference that does not repeat. Two are allowed, and one more for each so
+/// many changes. More of them show a race in Quorate.
+const CHANGES_PER_UNREPEATED: usize = 200;
 /// The seed of the first cluster, to repeat a difference.
 const SEED_VARIABLE: &str = "QUORATE_COMPARISON_SEED";
 /// The number of changes of a cluster.
@@ -57,6 +61,7 @@ struct Pair {
 #[derive(Debug, Default)]
 struct Report {
     clusters: usize,
+    /// The changes after which the copies were equal, without those of repeated seeds.
     changes: usize,
     /// How many pods were compared after all changes.
     pods: usize,
@@ -74,6 +79,16 @@ struct Found {
     step: usize,
     what: String,
     differences: Vec<Difference>,
+}
+
+impl Report {
+    fn is_complete(&self, until: Instant) -> bool {
+        Instant::now() > until && self.changes >= CHANGES_MIN
+    }
+
+    fn has_failed(&self) -> bool {
+        !self.differences.is_empty() || self.once > 2 + self.changes / CHANGES_PER_UNREPEATED
+    }
 }
 
 impl fmt::Display for Report {
@@ -155,7 +170,6 @@ impl Pair {
         let mut found = None;
         for step in 0..steps {
             let differences = self.step(&change, step, pause);
-            self.report.changes += 1;
             // The pod may have a node now, so the copies cannot be compared any longer.
             if may_fit_now(&differences, &self.before) {
                 break;
@@ -164,7 +178,8 @@ impl Pair {
                 found = Some(Found { seed, step, what: change.what, differences });
                 break;
             }
-            if Instant::now() > until {
+            self.report.changes += usize::from(pause.is_zero());
+            if self.report.is_complete(until) {
                 break;
             }
             let world = self.world();
@@ -289,7 +304,7 @@ fn quorate_decides_as_kube_scheduler_does() {
     let first = number(SEED_VARIABLE, 0);
     for seed in first.. {
         pair.compare(seed, until);
-        if Instant::now() > until {
+        if pair.report.is_complete(until) || (Instant::now() > until && pair.report.has_failed()) {
             break;
         }
     }
@@ -301,6 +316,16 @@ fn quorate_decides_as_kube_scheduler_does() {
     let reactions = report.reactions.each_mut().map(median);
     println!("{report}");
     println!("median time from a change until the first attempt: {reactions:?}");
-    assert!(report.differences.is_empty());
+    assert!(!report.has_failed(), "{report}");
     assert!(reactions[1].is_some_and(|median| median < REACTION_MAX), "{reactions:?}");
+}
+
+#[test]
+fn a_comparison_needs_enough_changes_and_few_unrepeated_differences() {
+    let report = |changes, once| Report { changes, once, ..Report::default() };
+    let past = Instant::now() - Duration::from_secs(1);
+
+    assert!(!report(79, 0).is_complete(past) && report(80, 0).is_complete(past));
+    assert!(!report(80, 2).has_failed() && report(80, 3).has_failed());
+    assert!(!report(400, 4).has_failed() && report(400, 5).has_failed());
 }

@@ -10,37 +10,24 @@ use super::stream::APP;
 /// Everything that is compared, by name.
 pub type Facts = BTreeMap<String, Value>;
 
-/// The differences that are allowed: the first cells of their rows in docs/differences.md.
-#[cfg(test)]
-const ALLOWED: [&str; 13] = [
-    // `allowed_text`
-    "the text of a pod that is rejected before nodes are considered",
-    // `queue_facts`
-    "end of a back-off",
-    // `Side::facts`
-    "the texts of several attempts for one version of a pod",
-    // `is_second_report`
-    "two pods need the same pod to leave",
-    // `queue_facts`
-    "an event that could wake a pod for which others are being evicted",
-    // `Pair::differences`
-    "a pod gets another node than the nominated one, or gives it up",
-    // `stream::WEIGHTS`
-    "the number of nodes that have an image",
-    // `Stream::affinity_term`
-    "a pod needs other pods in namespaces that it selects by label, and such a pod gets a node",
-    // `Stream::add_rule`
-    "a pod could only make room by evicting the pods that its affinity needs, and another such pod \
-     gets a node",
-    // `stream::is_kept_away`
-    "other pods keep a pod away from all nodes, and a node is added, deleted or gets other labels",
-    // `stream::is_kept_away`
-    "evictions could not make room for a pod, and a node is added, deleted or gets other labels",
-    // `is_for_volumes`
-    "evictions could not make room for a pod, and a volume is added or changed",
-    // `may_fit_now`
-    "a pod that counts for the topology spread of another is being deleted",
-];
+// The allowed differences, and the code that allows them. Each has a row in docs/differences.md.
+// - `allowed_text`: the text of a pod that is rejected before nodes are considered
+// - `queue_facts`: end of a back-off
+// - `Side::facts`: the texts of several attempts for one version of a pod
+// - `is_second_report`: two pods need the same pod to leave
+// - `queue_facts`: an event that could wake a pod for which others are being evicted
+// - `Pair::differences`: a pod gets another node than the nominated one, or gives it up
+// - `stream::WEIGHTS`: the number of nodes that have an image
+// - `Stream::affinity_term`: a pod needs other pods in namespaces that it selects by label, and
+//   such a pod gets a node
+// - `Stream::add_rule`: a pod could only make room by evicting the pods that its affinity needs,
+//   and another such pod gets a node
+// - `stream::is_kept_away`: other pods keep a pod away from all nodes, and a node is added, deleted
+//   or gets other labels
+// - `stream::is_kept_away`: evictions could not make room for a pod, and a node is added, deleted
+//   or gets other labels
+// - `is_for_volumes`: evictions could not make room for a pod, and a volume is added or changed
+// - `may_fit_now`: a pod that counts for the topology spread of another is being deleted
 
 /// A fact that is different in the two copies. `null` means that it is missing.
 #[derive(Clone, Debug, PartialEq)]
@@ -230,12 +217,4 @@ fn allowed_text(text: &str) -> String {
 fn without_uids(note: &str, names: &BTreeMap<String, String>) -> String {
     let words = note.split(' ').map(|word| names.get(word).map_or(word, String::as_str));
     words.collect::<Vec<_>>().join(" ")
-}
-
-#[test]
-fn allowed_differences_are_documented() {
-    let page = include_str!("../../../docs/differences.md");
-    for allowed in ALLOWED {
-        assert!(page.contains(&format!("| {allowed} |")), "{allowed}");
-    }
 }

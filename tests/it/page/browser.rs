@@ -34,13 +34,9 @@ pub struct Browser {
 }
 
 impl Browser {
-    /// Starts a browser; none if there is none. CI must have one.
-    pub fn start(name: &str) -> Option<Self> {
-        let Some(program) = find() else {
-            assert!(std::env::var_os("CI").is_none(), "expected Chromium on the PATH");
-            eprintln!("skipped: there is no Chromium on the PATH and {SETTING} is not set");
-            return None;
-        };
+    /// Starts a browser. The test fails if there is none.
+    pub fn start(name: &str) -> Self {
+        let program = find().unwrap_or_else(|| panic!("expected Chromium in PATH or {SETTING}"));
         let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("browser").join(name);
         _ = std::fs::remove_dir_all(&folder);
         std::fs::create_dir_all(&folder).unwrap();
@@ -61,7 +57,7 @@ impl Browser {
         let requests = File::options().write(true).open(&pipes[0]).unwrap();
         let answers = read(File::open(&pipes[1]).unwrap());
         let errors = Vec::new();
-        Some(Self { process, requests, answers, last_id: 0, session: None, errors })
+        Self { process, requests, answers, last_id: 0, session: None, errors }
     }
 
     /// Opens a file in a new page, and waits until its script has run.

@@ -28,8 +28,9 @@ const CLICKS: &str = "Math.min(...[...document.querySelectorAll('.card .switch')
   }))";
 
 #[test]
+#[ignore = "needs Chromium"]
 fn a_large_cluster_is_drawn_and_answers_at_once() {
-    let Some(mut browser) = Browser::start("large") else { return };
+    let mut browser = Browser::start("large");
     let file = write("large", &HtmlPage::new("Large", "", &large(), &[]));
     browser.open(&file, "", 1600);
     let paint = "performance.getEntriesByName('first-contentful-paint')[0].startTime";
