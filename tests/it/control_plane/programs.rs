@@ -5,6 +5,9 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use std::sync::OnceLock;
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::thread;
+use std::time::Duration;
 
 use clap::Parser;
 use xxhash_rust::xxh3::Xxh3;
@@ -13,7 +16,7 @@ use xxhash_rust::xxh3::Xxh3;
 pub const KUBERNETES_VERSION: &str = "v1.37.2";
 
 const GO_NEEDED: &str = "the integration tests run a real control plane, which they build from \
-    tests/control-plane with Go 1.26 or newer; install it from https://go.dev/dl and make sure \
+    tests/control-plane with Go 1.26 or newer; run .ci/test, which installs it, or make sure \
     that `go` is in PATH (a Go from 1.21 on fetches the release that it needs by itself)";
 
 /// The folder with the programs.
@@ -98,13 +101,28 @@ fn build(folder: &Path) -> PathBuf {
     if program.is_file() && fs::read_to_string(&stamp).is_ok_and(|found| found == wanted) {
         return program;
     }
-    say("building the control plane of the tests (some eight minutes the first time)");
+    say("building the control plane of the tests (over ten minutes the first time)");
     let fresh = folder.join("control-plane.new");
-    compile(&sources, &fresh);
+    with_progress(|| compile(&sources, &fresh));
     // Renaming does not affect test processes that still run the old file.
     fs::rename(&fresh, &program).unwrap();
     fs::write(&stamp, wanted).unwrap();
     program
+}
+
+/// Prints a line every minute until the work is done.
+fn with_progress(work: impl FnOnce()) {
+    let (running, ended) = mpsc::channel::<()>();
+    thread::spawn(move || {
+        let mut minutes = 0;
+        while ended.recv_timeout(Duration::from_secs(60)) == Err(RecvTimeoutError::Timeout) {
+            minutes += 1;
+            say(&format!("still building the control plane of the tests ({minutes} min)"));
+        }
+    });
+
+    work();
+    drop(running);
 }
 
 fn compile(sources: &Path, output: &Path) {
