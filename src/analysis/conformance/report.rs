@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::model::Str;
 
-/// The name and version of the report's form (`docs/conformance.md`).
+/// The name and version of the report's form (`tests/conformance/README.md`).
 pub const SCHEMA: &str = "quorate.dev/conformance/v1";
 
 /// How many differing answers a report shows of each topic.
