@@ -45,6 +45,10 @@ profiles:
 #          - {name: NodeAffinity}
 #          - {name: NodePorts}
 #          - {name: NodeResourcesFit}
+#          - {name: VolumeRestrictions}
+#          - {name: NodeVolumeLimits}
+#          - {name: VolumeBinding}
+#          - {name: VolumeZone}
 #          - {name: PodTopologySpread}
 #          - {name: InterPodAffinity}
 #          - {name: NodeDeclaredFeatures}
@@ -54,6 +58,7 @@ profiles:
 #          - {name: TaintToleration, weight: 3}
 #          - {name: NodeAffinity, weight: 2}
 #          - {name: NodeResourcesFit, weight: 1}
+#          - {name: VolumeBinding, weight: 1}
 #          - {name: PodTopologySpread, weight: 2}
 #          - {name: InterPodAffinity, weight: 2}
 #          - {name: NodeResourcesBalancedAllocation, weight: 1}

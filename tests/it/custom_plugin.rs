@@ -26,12 +26,8 @@ static PROGRAM: LazyLock<PathBuf> = LazyLock::new(|| {
     let program = folder.join("examples/custom_plugin");
     let sources = ["src", "examples/custom_plugin.rs"].map(|name| Path::new(ROOT).join(name));
 
-    if sources.iter().any(|source| last_change(source) > last_change(&program)) {
-        let profile = folder.file_name().unwrap().to_str().unwrap().replace("debug", "dev");
-        let mut build = Command::new(env!("CARGO"));
-        build.args(["build", "--example", "custom_plugin", "--profile", &profile]);
-        assert!(build.current_dir(ROOT).status().unwrap().success());
-    }
+    let is_current = sources.iter().all(|source| last_change(source) <= last_change(&program));
+    assert!(is_current, "the example is not up to date: cargo build --example custom_plugin");
     program
 });
 

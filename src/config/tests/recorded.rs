@@ -66,7 +66,11 @@ fn compare(recorded: &Recorded, text: &str) {
     assert_eq!(loaded.profiles.len(), recorded.profiles.len(), "{text}");
     for (profile, expected) in loaded.profiles.iter().zip(&recorded.profiles) {
         assert_eq!(&*profile.scheduler_name, expected.scheduler_name, "{text}");
-        assert_eq!(names(&profile.pre_enqueue), ours(&expected.pre_enqueue), "{text}");
+        // In kube-scheduler, DefaultPreemption holds back a pod whose victims are being deleted.
+        // Quorate's plugin has only the extension point postFilter.
+        let mut pre_enqueue = ours(&expected.pre_enqueue);
+        pre_enqueue.retain(|name| *name != "DefaultPreemption");
+        assert_eq!(names(&profile.pre_enqueue), pre_enqueue, "{text}");
         assert_eq!([&*profile.queue_sort], ours(&expected.queue_sort)[..], "{text}");
         assert_eq!(names(&profile.filter), ours(&expected.filter), "{text}");
         assert_eq!(names(&profile.bind), ours(&expected.bind), "{text}");
@@ -126,10 +130,12 @@ fn real_files_keep_their_arguments_and_have_the_right_notices() {
     let args = load("plugin-args").profiles.remove(0).args;
     let plugins: Vec<&str> = args.keys().map(|name| &**name).collect();
     let expected = [
+        "DefaultPreemption",
         "InterPodAffinity",
         "NodeAffinity",
         "NodeResourcesBalancedAllocation",
         "PodTopologySpread",
+        "VolumeBinding",
     ];
     assert_eq!(plugins, expected);
     assert_eq!(load("kubeadm").notices.len(), 5);
