@@ -34,7 +34,7 @@ const BOUND: &str = "Bound";
 #[derive(Debug, clap::Args)]
 pub struct ClusterArgs {
     /// The dump of a cluster: a file or a folder with Kubernetes objects, also compressed with
-    /// gzip. By default, the command reads the running cluster. It never writes to it.
+    /// gzip. By default, the command reads the running cluster.
     #[arg(long, value_name = "FILE|FOLDER")]
     snapshot: Option<PathBuf>,
     /// Read the built-in demo cluster.

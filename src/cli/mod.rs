@@ -1,5 +1,7 @@
 //! The command line: one file for each subcommand.
 
+#[cfg(feature = "kubernetes")]
+mod apply;
 mod audit;
 mod bench;
 mod check;
@@ -16,6 +18,7 @@ mod https;
 #[cfg(feature = "kubernetes")]
 mod leader;
 mod plan;
+mod planning;
 mod presets;
 mod program;
 mod quorums;
@@ -72,8 +75,9 @@ enum Command {
     /// Shows the changes that protect a database, and whether the API server accepts them. Changes
     /// nothing.
     Fix(fix::FixArgs),
-    /// Shows the fewest moves after which no single failure stops a database. Changes nothing.
-    Plan(plan::PlanArgs),
+    /// Shows the fewest moves after which no single failure stops a database. Makes them only
+    /// with --apply.
+    Plan(planning::PlanArgs),
     /// Checks how Quorate is installed: its pods, permissions, policies and scheduler names.
     Check(check::CheckArgs),
     /// Simulates how pods are scheduled, in a dump of a cluster or in an experiment.

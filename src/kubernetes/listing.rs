@@ -245,11 +245,11 @@ pub(super) fn with_client<T>(
     work: impl AsyncFnOnce(&Client) -> Result<T, ListError>,
 ) -> Result<T, ListError> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let done = async { work(&connect(access).await?).await };
+    let done = async { work(&reading(find_config(access).await?)?).await };
     runtime.map_err(ListError::Runtime)?.block_on(done.boxed_local())
 }
 
-async fn connect(access: &Access<'_>) -> Result<Client, ListError> {
+pub(super) async fn find_config(access: &Access<'_>) -> Result<Config, ListError> {
     let named = match access.kubeconfig {
         Some(path) => Kubeconfig::read_from(path).map(Some),
         None => Kubeconfig::from_env(),
@@ -258,17 +258,16 @@ async fn connect(access: &Access<'_>) -> Result<Client, ListError> {
         Some(named) => Ok(named),
         None => Kubeconfig::read(),
     };
-    let config = match found {
+    match found {
         Ok(found) => {
             let context = access.context.map(ToOwned::to_owned);
             let options = KubeConfigOptions { context, ..KubeConfigOptions::default() };
             let config = Config::from_custom_kubeconfig(found, &options).await;
-            config.map_err(ListError::kubeconfig)?
+            config.map_err(ListError::kubeconfig)
         }
         // Outside a pod, the user can only add the missing file.
-        Err(missing) => Config::incluster().map_err(|_| ListError::kubeconfig(missing))?,
-    };
-    Ok(reading(config)?)
+        Err(missing) => Config::incluster().map_err(|_| ListError::kubeconfig(missing)),
+    }
 }
 
 /// Lists a kind. If the version expires between two pages, the list starts again, because the other

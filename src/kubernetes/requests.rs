@@ -21,7 +21,7 @@ use crate::snapshot::{DISRUPTION_TARGET, PREEMPTION_BY_SCHEDULER};
 use crate::steps::url_segment;
 
 pub(super) const JSON: &str = "application/json";
-const MERGE_PATCH: &str = "application/merge-patch+json";
+pub(super) const MERGE_PATCH: &str = "application/merge-patch+json";
 const STRATEGIC_MERGE_PATCH: &str = "application/strategic-merge-patch+json";
 /// The longest note that the API server accepts.
 const NOTE_BYTES_MAX: usize = 1024;

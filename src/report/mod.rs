@@ -34,5 +34,7 @@ pub use overview::{Overview, if_lost_text};
 pub use plan::PlanText;
 pub use sarif::sarif;
 pub use screen::{Screen, Tone};
+#[cfg(feature = "kubernetes")]
+pub(crate) use steps::sentence;
 pub use table::table;
 pub use why::{Detail, waiting_text};

@@ -70,7 +70,7 @@ impl StepsText<'_> {
 
 /// With a capital letter and a full stop. JSON at the end gets none, so that it can be copied, and
 /// the names of pods stay as they are.
-pub(super) fn sentence(text: &str) -> String {
+pub(crate) fn sentence(text: &str) -> String {
     let stop = if text.ends_with(']') { "" } else { "." };
     let word = text.split(' ').next().unwrap_or_default();
     let is_name = word.contains(['-', '.']) || word.contains(|c: char| c.is_ascii_digit());

@@ -30,6 +30,16 @@ struct Argument {
     is_operand: bool,
 }
 
+/// What starts a command as a process.
+#[cfg(feature = "kubernetes")]
+pub(crate) struct Parts<'a> {
+    pub program: &'static str,
+    pub arguments: Vec<&'a str>,
+    pub stdin: Option<&'a str>,
+    /// Runs if the process fails.
+    pub fallback: Option<&'a Command>,
+}
+
 impl Command {
     /// `kubectl` with the words of a subcommand, such as `rollout status`.
     pub(crate) fn kubectl(subcommand: &'static str) -> Self {
@@ -105,11 +115,30 @@ impl Command {
         (self.program == QUORATE).then(|| self.words())
     }
 
+    /// None for a pipeline, which is more than one process.
+    #[cfg(feature = "kubernetes")]
+    pub(crate) fn parts(&self) -> Option<Parts<'_>> {
+        self.reader.is_none().then(|| Parts {
+            program: self.program,
+            arguments: self.connected_words(),
+            stdin: self.stdin.as_deref(),
+            fallback: self.fallback.as_deref(),
+        })
+    }
+
     pub(crate) fn connect(&mut self, flags: &[String]) {
         self.connection = flags.to_vec();
         for other in self.reader.iter_mut().chain(&mut self.fallback) {
             other.connect(flags);
         }
+    }
+
+    /// The arguments, with the flags that select the cluster.
+    fn connected_words(&self) -> Vec<&str> {
+        let mut words = self.words();
+        let end_of_flags = words.iter().position(|word| *word == "--").unwrap_or(words.len());
+        words.splice(end_of_flags..end_of_flags, self.connection.iter().map(String::as_str));
+        words
     }
 
     /// The arguments. If an operand looks like a flag, all operands follow `--`.
@@ -127,9 +156,7 @@ impl Command {
 
 impl fmt::Display for Command {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut words = self.words();
-        let end_of_flags = words.iter().position(|word| *word == "--").unwrap_or(words.len());
-        words.splice(end_of_flags..end_of_flags, self.connection.iter().map(String::as_str));
+        let mut words = self.connected_words();
         words.insert(0, self.program);
         let mut line = words.into_iter().map(quote).collect::<Vec<_>>().join(" ");
 

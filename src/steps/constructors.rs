@@ -4,8 +4,8 @@ use std::fmt::Display;
 
 use serde_json::json;
 
-use super::{Action, Command, Step, url_segment};
-use crate::model::{PodKey, Str};
+use super::{Action, Closing, Command, Step, url_segment};
+use crate::model::{NO_SCHEDULE, PodKey, Str};
 
 /// How long a command waits. A member may have to copy its data in this time.
 pub(crate) const WAIT_MAX: &str = "60m";
@@ -13,8 +13,8 @@ pub(crate) const WAIT_MAX: &str = "60m";
 /// How long a command waits for what should be true already.
 const CHECK_MAX: &str = "15s";
 
-/// The taint that keeps new pods off nodes where a cordon would do more.
-const CLOSED: &str = "quorate.dev/closed:NoSchedule";
+/// The key of the taint that keeps new pods off nodes where a cordon would do more.
+pub(crate) const CLOSED_KEY: &str = "quorate.dev/closed";
 
 impl Step {
     pub(crate) fn manual(text: impl Into<String>) -> Self {
@@ -47,6 +47,7 @@ impl Step {
     pub(crate) fn cordon(nodes: &[Str]) -> [Self; 2] {
         let names = nodes.join(" ");
         Self::closing(
+            Closing::Cordon,
             nodes,
             (format!("cordon {names}"), Command::kubectl("cordon").operands(nodes)),
             (format!("uncordon {names}"), Command::kubectl("uncordon").operands(nodes)),
@@ -56,17 +57,25 @@ impl Step {
     /// The steps that taint nodes and remove the taint.
     pub(crate) fn taint(nodes: &[Str]) -> [Self; 2] {
         let command = Command::kubectl("taint nodes").operands(nodes);
+        let taint = format!("{CLOSED_KEY}:{NO_SCHEDULE}");
         Self::closing(
+            Closing::Taint,
             nodes,
-            (format!("taint {}", nodes.join(" ")), command.clone().operand(CLOSED)),
-            ("remove the taint".to_owned(), command.operand(format_args!("{CLOSED}-"))),
+            (format!("taint {}", nodes.join(" ")), command.clone().operand(&taint)),
+            ("remove the taint".to_owned(), command.operand(format_args!("{taint}-"))),
         )
     }
 
-    fn closing(nodes: &[Str], close: (String, Command), open: (String, Command)) -> [Self; 2] {
+    fn closing(
+        closing: Closing,
+        nodes: &[Str],
+        close: (String, Command),
+        open: (String, Command),
+    ) -> [Self; 2] {
         let undo = Some(open.1.clone());
         let step = |(text, command): (String, Command), remove: bool| {
-            Self::new(Action::Taint { nodes: nodes.to_vec(), remove }, text).with([command])
+            Self::new(Action::Taint { nodes: nodes.to_vec(), remove, closing }, text)
+                .with([command])
         };
         [Self { undo, ..step(close, false) }, step(open, true)]
     }

@@ -10,6 +10,8 @@ use serde::Serialize;
 use serde_json::Value;
 
 pub use self::command::Command;
+#[cfg(feature = "kubernetes")]
+pub(crate) use self::constructors::CLOSED_KEY;
 pub(crate) use self::constructors::WAIT_MAX;
 pub(crate) use self::text::{printable, quote, url_segment};
 use crate::model::Str;
@@ -51,7 +53,12 @@ pub enum Action {
         spec: Option<Value>,
     },
     /// New pods are kept off nodes by a cordon or a taint, or are allowed there again.
-    Taint { nodes: Vec<Str>, remove: bool },
+    Taint {
+        nodes: Vec<Str>,
+        remove: bool,
+        #[serde(skip)]
+        closing: Closing,
+    },
     /// Nothing happens until a condition holds.
     Wait {
         /// The uids of the pods whose successors are ready afterwards.
@@ -70,6 +77,14 @@ pub enum Action {
         #[serde(skip_serializing_if = "Vec::is_empty")]
         hints: Vec<Command>,
     },
+}
+
+/// How new pods are kept off a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Closing {
+    Cordon,
+    /// Quorate's own taint, to which no operator reacts.
+    Taint,
 }
 
 impl Step {

@@ -1,5 +1,6 @@
 //! Breaks a real control plane, and runs the commands that Quorate prints in a shell.
 
+mod apply;
 mod rig;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};

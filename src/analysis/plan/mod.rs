@@ -4,6 +4,8 @@ mod crowding;
 mod obstacles;
 mod planner;
 mod report;
+#[cfg(feature = "kubernetes")]
+mod running;
 mod search;
 mod steering;
 #[cfg(test)]
@@ -13,6 +15,8 @@ mod trial;
 use std::collections::BTreeMap;
 
 pub use self::report::{AtRisk, Failures, Move, Plan, Remaining};
+#[cfg(feature = "kubernetes")]
+pub(crate) use self::running::RunningMove;
 pub use self::steering::Schedulers;
 
 use self::planner::Planner;

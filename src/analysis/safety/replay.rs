@@ -182,7 +182,7 @@ impl<'a> Replay<'a> {
                     self.restart(progress, pod, spec.as_ref())?;
                 }
             }
-            Action::Taint { nodes, remove } => {
+            Action::Taint { nodes, remove, .. } => {
                 for node in nodes.iter().filter_map(|name| self.view.nodes().find(name)) {
                     if *remove {
                         progress.closed.remove(node)

@@ -1,7 +1,9 @@
 //! A cluster of three zones with databases of three members, and a watched shell.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
+use std::env;
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt;
 use std::process::Command;
 use std::time::Duration;
 
@@ -16,7 +18,7 @@ use crate::control_plane::{
     ADMIN, Cluster, ControlPlane, Options, Process, block_on, node, pod, wait_for,
 };
 
-const TIMEOUT: Duration = Duration::from_secs(240);
+pub const TIMEOUT: Duration = Duration::from_secs(240);
 const QUORATE: &str = env!("CARGO_BIN_EXE_quorate");
 const ZONE: &str = "topology.kubernetes.io/zone";
 const OPERATOR_PATH: &str = "/apis/pxc.percona.com/v1/namespaces/default/perconaxtradbclusters";
@@ -28,6 +30,8 @@ pub enum Engine {
     Galera,
     /// Has no volumes, and its pods stay on a node that fails.
     ZooKeeper,
+    /// On zonal volumes, which only a person can replace.
+    PinnedZooKeeper,
 }
 
 pub struct BreakableCluster {
@@ -43,6 +47,7 @@ impl BreakableCluster {
             Options::default().apiserver_flag("--default-unreachable-toleration-seconds=1");
         let plane = ControlPlane::start(options);
         write_kubeconfig(&plane);
+        write_kubectl(&plane);
         let cluster = plane.cluster();
         for name in ["a1", "a2", "b1", "b2", "c1", "c2"] {
             cluster.create(&node(name).label(ZONE, &name[..1]).build());
@@ -184,6 +189,22 @@ impl BreakableCluster {
         result
     }
 
+    /// The line for a shell that runs `quorate plan --apply`.
+    pub fn apply_line(&self, flags: &str) -> String {
+        format!("'{QUORATE}' plan --apply --context test {flags}")
+    }
+
+    /// Runs kubectl with each of these arguments at the end of the first step of the next move.
+    pub fn during_first_step(&self, calls: &[&str]) {
+        let lines = calls.iter().map(|call| format!("kubectl --context test {call}\n"));
+        fs::write(self.plane.file("hook"), lines.collect::<String>()).unwrap();
+    }
+
+    /// Starts a program in the environment of the shell.
+    pub fn spawn(&self, line: &str) -> Process {
+        Process::start("sh", self.command(&format!("exec {line}")), self.plane.file("spawned.log"))
+    }
+
     /// Changes the cluster on behalf of the test.
     pub fn kubectl(&self, arguments: &str) {
         self.shell(&format!("kubectl --context test {arguments}")).unwrap();
@@ -198,19 +219,43 @@ impl BreakableCluster {
 
     /// The output of a script, as an error if it fails.
     fn shell(&self, script: &str) -> Result<String, String> {
-        let mut command = Command::new("sh");
-        command
-            .args(["-c", &format!("kubectl() {{ \"$0\" kubectl \"$@\"; }}\n{script}")])
-            .arg(Programs::get().command("kubectl").get_program())
-            .env("KUBECONFIG", self.plane.file("shell.kubeconfig"))
-            .env("HOME", self.plane.file("home"));
         let log = self.plane.file("shell.log");
-        let mut process = Process::start("sh", command, log.clone());
+        let mut process = Process::start("sh", self.command(script), log.clone());
 
         let status = wait_for(script, TIMEOUT, || process.exit_status());
         let output = fs::read_to_string(log).unwrap();
         if status.success() { Ok(output) } else { Err(output) }
     }
+
+    fn command(&self, script: &str) -> Command {
+        let path = format!("{}:{}", self.plane.file("bin").display(), env::var("PATH").unwrap());
+        let mut command = Command::new("sh");
+        command
+            .args(["-c", script])
+            .env("PATH", path)
+            .env("KUBECONFIG", self.plane.file("shell.kubeconfig"))
+            .env("HOME", self.plane.file("home"));
+        command
+    }
+}
+
+/// Puts `kubectl` into the folder `bin`. Before a dry run, it runs the file `hook` once.
+fn write_kubectl(plane: &ControlPlane) {
+    let program = Programs::get().command("kubectl").get_program().to_owned();
+    let script = format!(
+        "#!/bin/sh\n\
+         hook='{}'\n\
+         case \"$*\" in *dryRun*) test -f \"$hook\" && mv \"$hook\" \"$hook.sh\" && \
+         sh \"$hook.sh\" < /dev/null;; esac\n\
+         exec '{}' kubectl \"$@\"\n",
+        plane.file("hook").display(),
+        program.display()
+    );
+    let path = plane.file("bin/kubectl");
+
+    fs::create_dir(plane.file("bin")).unwrap();
+    fs::write(&path, script).unwrap();
+    fs::set_permissions(path, Permissions::from_mode(0o755)).unwrap();
 }
 
 /// The current context has an invalid token, so a command without `--context test` fails.
@@ -242,7 +287,7 @@ fn define_operator_kind(cluster: &Cluster) {
 fn stateful_set(name: &str, engine: Engine) -> Value {
     let (product, component) = match engine {
         Engine::Galera => ("percona-xtradb-cluster", "pxc"),
-        Engine::ZooKeeper => ("zookeeper", "zookeeper"),
+        Engine::ZooKeeper | Engine::PinnedZooKeeper => ("zookeeper", "zookeeper"),
     };
     let labels = json!({
         "app": name, "app.kubernetes.io/instance": name,
@@ -254,7 +299,7 @@ fn stateful_set(name: &str, engine: Engine) -> Value {
         "template": {"metadata": {"labels": labels}, "spec": {"containers": containers}},
     });
 
-    if engine == Engine::Galera {
+    if engine != Engine::ZooKeeper {
         spec["volumeClaimTemplates"] = json!([{"metadata": {"name": "data"}, "spec": {
             "storageClassName": "zonal", "accessModes": ["ReadWriteOnce"],
             "resources": {"requests": {"storage": "1Gi"}},
@@ -269,7 +314,7 @@ fn stateful_set(name: &str, engine: Engine) -> Value {
 /// Does what a scheduler does after it has chosen the node.
 fn bind(cluster: &Cluster, pod: &str, engine: Engine, node: &str) {
     wait_for(pod, TIMEOUT, || cluster.get::<Pod>("default", pod));
-    if engine == Engine::Galera {
+    if engine != Engine::ZooKeeper {
         let name = format!("data-{pod}");
         let annotations = json!({"volume.kubernetes.io/selected-node": node});
         let patch = json!({"metadata": {"annotations": annotations}});

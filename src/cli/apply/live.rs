@@ -1,0 +1,87 @@
+//! The running cluster, which is read again for each decision.
+
+use std::thread;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, ensure};
+
+use crate::analysis::plan::{Plan, PlanQuestion, plan};
+use crate::api::Objects;
+use crate::cli::planning::{PlanArgs, ask};
+use crate::framework::Registry;
+use crate::groups::{Catalogue, Preset, built_in};
+use crate::kubernetes::{LeftOut, Session, list_cluster};
+use crate::snapshot::Snapshot;
+
+/// How soon a signal is noticed.
+pub(super) const SHORT_PAUSE: Duration = Duration::from_millis(50);
+
+pub(super) struct Live<'a> {
+    pub session: Session,
+    pub args: &'a PlanArgs,
+    registry: &'a Registry,
+    presets: Vec<Preset>,
+}
+
+impl<'a> Live<'a> {
+    pub(super) fn connect(args: &'a PlanArgs, registry: &'a Registry) -> anyhow::Result<Self> {
+        let session = Session::start(&args.scope.cluster.access())?;
+        Ok(Self { session, args, registry, presets: built_in()? })
+    }
+
+    /// Answers a question about the cluster as it is now.
+    pub(super) fn look<T>(
+        &self,
+        answer: impl FnOnce(&PlanQuestion<'_>, &Objects) -> anyhow::Result<T>,
+    ) -> anyhow::Result<T> {
+        self.stop_if_interrupted()?;
+        let listed = list_cluster(&self.args.scope.cluster.access())
+            .context("failed to read the cluster")?;
+        let mut now = self.snapshot(&listed.objects)?;
+        let forbidden = listed.left_out.iter().filter(|kind| kind.is_forbidden());
+        now.forbidden = forbidden.map(LeftOut::resource).collect();
+
+        let objects = &listed.objects;
+        let result =
+            ask(self.args, self.registry, &self.presets, &now, &objects.pods, |question| {
+                answer(question, objects)
+            })?;
+        self.stop_if_interrupted()?;
+        Ok(result)
+    }
+
+    /// A new plan, and what `choose` finds in it.
+    pub(super) fn plan<T>(
+        &self,
+        choose: impl FnOnce(&Plan, &PlanQuestion<'_>) -> T,
+    ) -> anyhow::Result<(Plan, T)> {
+        self.look(|question, objects| {
+            let mut copy = self.snapshot(objects)?;
+            copy.forbidden.clone_from(&question.view.snapshot().forbidden);
+
+            let plan = plan(question, &mut copy);
+            let chosen = choose(&plan, question);
+            Ok((plan, chosen))
+        })
+    }
+
+    /// Sleeps. Fails at a signal.
+    pub(super) fn pause(&self, duration: Duration) -> anyhow::Result<()> {
+        let start = Instant::now();
+        while start.elapsed() < duration {
+            thread::sleep(SHORT_PAUSE);
+            self.stop_if_interrupted()?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn stop_if_interrupted(&self) -> anyhow::Result<()> {
+        ensure!(!self.session.is_interrupted(), "interrupted");
+        Ok(())
+    }
+
+    /// Does not repeat the warnings of the first plan.
+    fn snapshot(&self, objects: &Objects) -> anyhow::Result<Snapshot> {
+        Ok(Snapshot::from_objects(objects, Some(Catalogue::new(&self.presets)?)))
+    }
+}

@@ -1,0 +1,136 @@
+//! `quorate plan --apply`: makes the moves of a plan, one at a time.
+
+mod execution;
+mod live;
+mod subprocess;
+
+use std::collections::BTreeSet;
+use std::io::{self, IsTerminal};
+use std::process::ExitCode;
+use std::thread;
+
+use anyhow::bail;
+
+use self::execution::Execution;
+use self::live::Live;
+use super::cluster::warn;
+use super::planning::PlanArgs;
+use super::terminal::screen;
+use super::{FOUND, print};
+use crate::analysis::plan::{Move, Plan, PlanQuestion, RunningMove};
+use crate::framework::Registry;
+use crate::model::all_of;
+
+/// The number of pods or databases that a message names.
+const NAMES_SHOWN_MAX: usize = 5;
+
+/// Plans again after each move, because a pod can land on another node than expected. It makes no
+/// more moves than the plan that the user has seen.
+pub(super) fn run(
+    args: &PlanArgs,
+    registry: &Registry,
+    shown: &Plan,
+    question: &PlanQuestion<'_>,
+) -> anyhow::Result<ExitCode> {
+    let moves = shown.moves.iter().filter_map(|planned| RunningMove::new(planned, question));
+    let losing: Vec<_> = moves.filter(|one| one.gives_up_data).map(|one| one.pod()).collect();
+    if !losing.is_empty() && !args.yes && !io::stdin().is_terminal() {
+        bail!(
+            "--apply: these members would give up their data: {}. There is no terminal to ask, so \
+             nothing was changed. To agree, add --yes",
+            all_of(&losing, NAMES_SHOWN_MAX)
+        );
+    }
+
+    let live = Live::connect(args, registry)?;
+    match apply(&live, shown, args.yes) {
+        Ok(true) => Ok(ExitCode::SUCCESS),
+        Ok(false) => Ok(ExitCode::from(FOUND)),
+        Err(error) => {
+            warn(format_args!("stopped: {error:#}"));
+            Ok(ExitCode::from(FOUND))
+        }
+    }
+}
+
+/// Returns whether all databases are safe at the end.
+fn apply(live: &Live<'_>, shown: &Plan, yes: bool) -> anyhow::Result<bool> {
+    let total = shown.moves.len();
+    // Later moves of a database count on the earlier ones, so all of them are left out.
+    let mut skipped = BTreeSet::new();
+    let mut made = 0;
+
+    loop {
+        let (plan, next) = live.plan(|plan, question| {
+            let planned = plan.moves.iter().find(|one| !skipped.contains(&one.database))?;
+            Some((planned.clone(), RunningMove::new(planned, question)))
+        })?;
+        let Some((planned, running)) = next.filter(|_| made < total) else {
+            return Ok(summarize(&plan, made));
+        };
+
+        let Move { namespace, pod, from, to, database, text, .. } = &planned;
+        let Some(running) = running else {
+            begin(&format!("Skipping {database}: a person has to move {pod}."));
+            skipped.insert(planned.database);
+            continue;
+        };
+
+        begin(&format!("Move {} of {total}: {namespace}/{pod} from {from} to {to}.", made + 1));
+        let question = || format!("This gives up the data that {pod} has on {from}: {text}.");
+        if running.gives_up_data && !yes && !agrees(live, &question())? {
+            say("", &format!("Skipping {database}."));
+            skipped.insert(planned.database);
+            continue;
+        }
+
+        Execution::new(live, &running).run()?;
+        made += 1;
+    }
+}
+
+fn summarize(plan: &Plan, made: usize) -> bool {
+    let at_risk = plan.before.databases.iter().map(|one| &one.name);
+    let left: BTreeSet<&String> =
+        at_risk.chain(plan.remaining.iter().map(|one| &one.database)).collect();
+
+    let moves = if made == 1 { "1 move".to_owned() } else { format!("{made} moves") };
+    let result = match left.is_empty() {
+        true => "No move is left to make.".to_owned(),
+        false => {
+            format!("Not repaired: {}. Plan again to see why.", all_of(&left, NAMES_SHOWN_MAX))
+        }
+    };
+    begin(&format!("Made {moves}. {result}"));
+    left.is_empty()
+}
+
+/// Asks on standard error, which a user also sees if the output goes to a file.
+fn agrees(live: &Live<'_>, warning: &str) -> anyhow::Result<bool> {
+    if !io::stdin().is_terminal() {
+        return Ok(false);
+    }
+
+    let screen = screen();
+    let prompt = screen.guard(&screen.wrap("", warning)) + "Continue? [y/N] ";
+    io::Write::write_all(&mut io::stderr(), prompt.as_bytes())?;
+
+    // A signal does not end a blocked read, so another thread reads.
+    let reader = thread::spawn(|| io::stdin().lines().next());
+    while !reader.is_finished() {
+        live.pause(live::SHORT_PAUSE)?;
+    }
+    let answer = reader.join().ok().flatten().transpose()?.unwrap_or_default();
+    Ok(matches!(answer.trim().to_lowercase().as_str(), "y" | "yes"))
+}
+
+/// Starts a paragraph of the progress report.
+fn begin(text: &str) {
+    _ = print("\n");
+    say("", text);
+}
+
+/// Reports progress. A move must not stop halfway because nobody reads the output.
+fn say(indent: &str, text: &str) {
+    _ = print(&screen().wrap(indent, text));
+}

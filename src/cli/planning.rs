@@ -1,0 +1,70 @@
+//! The flags of `quorate plan`, and the question that they ask about a cluster.
+
+use std::path::PathBuf;
+
+use anyhow::Context;
+
+use super::PageOutput;
+use super::cluster::ScopeArgs;
+use crate::analysis::plan::{PlanQuestion, Schedulers};
+use crate::api::Pod;
+use crate::framework::{Framework, Registry};
+use crate::groups::Preset;
+use crate::scheduler::topology;
+use crate::sim::placer::{Placer, PlacerSettings};
+use crate::snapshot::Snapshot;
+
+#[derive(Debug, clap::Args)]
+pub struct PlanArgs {
+    #[command(flatten)]
+    pub(super) scope: ScopeArgs,
+    /// The configuration of Quorate. It applies to pods whose schedulerName is one of its profiles.
+    #[arg(long, value_name = "FILE")]
+    config: Option<PathBuf>,
+    /// The format of the output.
+    #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
+    pub(super) output: PageOutput,
+    /// Make the moves. Each step is checked against the cluster first. Needs kubectl.
+    #[cfg(feature = "kubernetes")]
+    #[arg(long, conflicts_with_all = ["snapshot", "demo", "output"])]
+    pub(super) apply: bool,
+    /// With --apply, do not ask before a member gives up its data.
+    #[cfg(feature = "kubernetes")]
+    #[arg(long, requires = "apply")]
+    pub(super) yes: bool,
+}
+
+/// Builds the question about a cluster from the flags, and answers it.
+pub(super) fn ask<T>(
+    args: &PlanArgs,
+    registry: &Registry,
+    presets: &[Preset],
+    cluster: &Snapshot,
+    pods: &[Pod],
+    answer: impl FnOnce(&PlanQuestion<'_>) -> anyhow::Result<T>,
+) -> anyhow::Result<T> {
+    let view = cluster.view();
+    let mut settings = PlacerSettings::read(args.config.as_deref(), registry)?;
+    if let Some(file) = &args.scope.infrastructure {
+        settings.declare(file, &view)?;
+    }
+
+    let configuration = settings.as_written()?;
+    let profiles = configuration.profiles.iter();
+    let quorate: Result<Vec<_>, _> =
+        profiles.map(|profile| Framework::new(profile, registry)).collect();
+    let parity = settings.with(Placer::Parity)?;
+    let parity = parity.profiles.first().context("there is no profile")?;
+
+    answer(&PlanQuestion {
+        view: &view,
+        schedulers: Schedulers {
+            kube_scheduler: &Framework::new(parity, registry)?,
+            quorate: &quorate?,
+        },
+        topology: &topology(&configuration)?,
+        presets,
+        pods,
+        namespace: args.scope.namespace.as_deref(),
+    })
+}

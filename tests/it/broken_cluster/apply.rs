@@ -1,0 +1,179 @@
+//! `quorate plan --apply`.
+
+use std::collections::BTreeSet;
+
+use k8s_openapi::api::core::v1::{Node, PersistentVolume, Pod};
+use kube::ResourceExt;
+use serde_json::json;
+
+use super::assert_nothing_is_left_behind;
+use super::rig::{BreakableCluster, Engine, TIMEOUT};
+use crate::command::quorate;
+use crate::control_plane::wait_for;
+
+/// Refuses every eviction, but no dry run of one.
+const NO_EVICTIONS: &str = "
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: {name: no-evictions}
+spec:
+  matchConstraints:
+    resourceRules:
+      - {apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods/eviction]}
+  validations: [{expression: request.dryRun, message: not today}]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: {name: no-evictions}
+spec: {policyName: no-evictions, validationActions: [Deny]}
+";
+
+#[test]
+fn a_plan_is_applied_only_to_a_running_cluster() {
+    let json = ["--output=json", "--kubeconfig=missing"];
+    for flags in [["--demo", "-A"], ["--snapshot", "missing.json"], json] {
+        let output = quorate(&[&["plan", "--apply"], &flags[..]].concat());
+        let error = String::from_utf8(output.stderr).unwrap();
+        assert_eq!(output.status.code(), Some(2));
+        assert!(error.contains("'--apply' cannot be used with"), "{error}");
+    }
+}
+
+#[test]
+fn apply_repairs_databases_but_asks_about_data_and_skips_manual_steps() {
+    let rig = BreakableCluster::start(&[
+        ("ledger", Engine::Galera, ["a1", "a2", "b1"]),
+        ("locks", Engine::ZooKeeper, ["a1", "a1", "a2"]),
+        ("notes", Engine::PinnedZooKeeper, ["a1", "b1", "b2"]),
+    ]);
+    let claims = rig.claims();
+    let pods = uids(&rig);
+
+    let refused = rig.run(&format!("{} < /dev/null; test $? = 2", rig.apply_line(""))).unwrap();
+    assert!(refused.contains("add --yes"), "{refused}");
+    assert_eq!(uids(&rig), pods);
+
+    // `script` of util-linux provides the terminal. The first question is about ledger.
+    let answers = r"printf 'n\ny\nyes\n'";
+    let line = format!("{answers} | script -qec \"{}\" /dev/null", rig.apply_line(""));
+    let asked = rig.run(&format!("{line}; test $? = 1")).unwrap();
+    println!("{asked}");
+    assert_eq!(asked.matches("Continue? [y/N]").count(), 3);
+    assert!(asked.contains("Made 2 moves. Not repaired: default/ledger"));
+    rig.check_map(&["✗ ledger ●● ● ·", "✓ locks ● ● ●", "✗ notes ● ●● ·"]);
+    assert_eq!(rig.claims(), claims);
+
+    let agreed = rig.run(&format!("{}; test $? = 1", rig.apply_line("--yes"))).unwrap();
+    assert!(agreed.contains("Skipping default/notes/ensemble: a person has to move"), "{agreed}");
+    assert_eq!(uids(&rig).intersection(&pods).count(), 9 - 3);
+    assert_eq!(zones(&rig, "ledger"), "abc");
+    assert_eq!(zones(&rig, "locks"), "abc");
+    assert_eq!(rig.claims().intersection(&claims).count(), 6 - 1);
+    assert_nothing_is_left_behind(&rig);
+
+    let volumes = rig.cluster.list::<PersistentVolume>("").into_iter().map(|volume| json!(volume));
+    let retained =
+        volumes.filter(|volume| volume["spec"]["persistentVolumeReclaimPolicy"] == "Retain");
+    let phases = retained.map(|volume| volume["status"]["phase"].clone());
+    assert_eq!(phases.collect::<Vec<_>>(), ["Released"]);
+}
+
+#[test]
+fn apply_removes_only_its_own_cordons_after_a_signal() {
+    let rig = needing_cordons();
+    let finalizers = |list: &str| {
+        let patch = format!(r#"'{{"metadata": {{"finalizers": {list}}}}}'"#);
+        for pod in rig.cluster.list::<Pod>("") {
+            rig.kubectl(&format!("patch pod {} --type merge --patch {patch}", pod.name_any()));
+        }
+    };
+
+    for signal in ["INT", "TERM"] {
+        // The evicted pod stays, so the move waits while its nodes are cordoned.
+        finalizers(r#"["example.com/hold"]"#);
+        rig.during_first_step(&["cordon b2"]);
+        let mut apply = rig.spawn(&rig.apply_line("--yes"));
+        rig.wait_for_pods(&[("Ready", 2), ("Terminating", 1)]);
+        assert_eq!(cordoned(&rig), ["a1", "a2", "b1", "b2"]);
+
+        rig.run(&format!("kill -{signal} {}", apply.id())).unwrap();
+        assert_eq!(apply.wait_for_exit(TIMEOUT).code(), Some(1));
+        println!("{}", apply.lines().join("\n"));
+        assert!(apply.lines().last().unwrap().ends_with("interrupted"));
+        assert_eq!(cordoned(&rig), ["b2"]);
+
+        rig.kubectl("uncordon b2");
+        finalizers("null");
+        rig.wait_for_pods(&[("Ready", 3)]);
+    }
+
+    rig.run(&rig.apply_line("--yes")).unwrap();
+    assert_eq!(zones(&rig, "locks"), "abc");
+    assert_nothing_is_left_behind(&rig);
+}
+
+#[test]
+fn apply_stops_if_a_member_is_down_or_moving_or_the_eviction_is_refused() {
+    let rig = needing_cordons();
+    let pods = uids(&rig);
+    let check = |expected: &str| {
+        let output = rig.run(&format!("{}; test $? = 1", rig.apply_line("--yes"))).unwrap();
+        assert!(output.lines().last().unwrap().contains(expected), "{output}");
+        assert_eq!(uids(&rig), pods);
+        assert_nothing_is_left_behind(&rig);
+    };
+
+    rig.during_first_step(&[
+        "annotate pod locks-2 stand-in.quorate.dev/crash=true",
+        "wait pod/locks-2 --for condition=Ready=false --timeout 2m",
+    ]);
+    check("step 2 of 6: not all members of default/locks");
+    rig.kubectl("annotate pod locks-2 stand-in.quorate.dev/crash-");
+    rig.wait_for_pods(&[("Ready", 3)]);
+
+    let moves = "/apis/quorate.dev/v1alpha1/namespaces/default/moves";
+    rig.cluster.apply(include_str!("../../../deploy/chart/crds/moves.yaml"));
+    rig.cluster.wait_until_served(moves);
+    let stored = json!({
+        "apiVersion": "quorate.dev/v1alpha1", "kind": "Move", "metadata": {"name": "other"},
+        "spec": {"database": "locks", "pod": "locks-0", "podUid": "x", "to": "c1"},
+        "status": {"phase": "Evicting"},
+    });
+    rig.cluster.post(moves, &stored).unwrap();
+    check("step 1 of 6: the scheduler is moving a member");
+    rig.kubectl("delete move other");
+
+    rig.cluster.apply(NO_EVICTIONS);
+    wait_for("the admission policy", TIMEOUT, || {
+        let eviction =
+            json!({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "x"}});
+        let answer = rig.cluster.post("/api/v1/namespaces/default/pods/x/eviction", &eviction);
+        answer.unwrap_err().to_string().contains("not today").then_some(())
+    });
+    check("step 3 of 6: failed to evict the pod");
+}
+
+/// kube-scheduler avoids zone c, so the plan has to cordon the other zones.
+fn needing_cordons() -> BreakableCluster {
+    let rig = BreakableCluster::start(&[("locks", Engine::ZooKeeper, ["a1", "a2", "b1"])]);
+    rig.kubectl("taint nodes c1 c2 busy:PreferNoSchedule");
+    rig
+}
+
+fn cordoned(rig: &BreakableCluster) -> Vec<String> {
+    let nodes = rig.cluster.list::<Node>("").into_iter();
+    let nodes = nodes.filter(|node| json!(node.spec)["unschedulable"] == true);
+    nodes.map(|node| node.name_any()).collect()
+}
+
+fn uids(rig: &BreakableCluster) -> BTreeSet<String> {
+    rig.cluster.list::<Pod>("").iter().filter_map(ResourceExt::uid).collect()
+}
+
+/// The zones that have members of a database, such as `ab`.
+fn zones(rig: &BreakableCluster, database: &str) -> String {
+    let pods = rig.cluster.list::<Pod>("").into_iter();
+    let members = pods.filter(|pod| pod.name_any().starts_with(database));
+    let zones = members.filter_map(|pod| pod.spec?.node_name?.chars().next());
+    zones.collect::<BTreeSet<_>>().into_iter().collect()
+}
