@@ -63,6 +63,8 @@ mod policies;
 mod preemption;
 mod public_data;
 mod remedies;
+#[cfg(feature = "kubernetes")]
+mod repair;
 mod safe_advice;
 #[cfg(feature = "kubernetes")]
 #[allow(dead_code, reason = "the longer scenarios run on demand: examples/chaos")]

@@ -62,7 +62,7 @@ fn render(values: &[&str]) -> Vec<(String, String)> {
 }
 
 /// The objects of the chart with these values.
-fn objects(values: &[&str]) -> Vec<Value> {
+pub fn objects(values: &[&str]) -> Vec<Value> {
     let manifests = render(values).into_iter();
     manifests.map(|(_, manifest)| serde_saphyr::from_str(&manifest).unwrap()).collect()
 }
