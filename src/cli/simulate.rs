@@ -30,14 +30,14 @@ const PENDING_SHOWN_MAX: usize = 10;
 #[command(group = clap::ArgGroup::new("input"))]
 pub struct SimulateArgs {
     /// The folder of an experiment, such as simulations/quickstart.
-    #[arg(group = "input", conflicts_with_all = ["config", "seed"], value_name = "FOLDER")]
+    #[arg(group = "input", conflicts_with = "config", value_name = "FOLDER")]
     experiment: Option<PathBuf>,
     /// The dump of a cluster: a file or a folder with Kubernetes objects. All its pending pods are
     /// scheduled, whatever their schedulerName.
     #[arg(long, group = "input", value_name = "FILE|FOLDER")]
     snapshot: Option<PathBuf>,
     /// Run a built-in experiment: Quorate and kube-scheduler place five databases in three racks.
-    #[arg(long, group = "input", conflicts_with_all = ["config", "seed"])]
+    #[arg(long, group = "input", conflicts_with = "config")]
     demo: bool,
     /// A configuration of Quorate or of kube-scheduler, for --snapshot. Experiments have their own.
     #[arg(long, requires = "snapshot", value_name = "FILE")]

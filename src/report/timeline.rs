@@ -20,10 +20,10 @@ const HEIGHT: f64 = 80.0;
 const DAY_SECONDS: f64 = 86_400.0;
 
 const HEADER: [&str; 7] =
-    ["strategy", "stopped", "exposed", "raw exposed", "pending", "evictions", "extra nodes"];
-const LEGEND: &str = "Times are hours, summed over databases, pending members or added nodes. A \
-    database is exposed while one more failure would stop it. Only the raw figure includes \
-    restarts and scripted outages.";
+    ["strategy", "stopped", "exposed", "raw", "pending", "evictions", "nodes"];
+const LEGEND: &str = "Times are hours, summed over databases, pending members or the nodes that \
+    the autoscaler has added. A database is exposed while one more failure would stop it. The \
+    raw exposure also includes restarts and scripted outages.";
 
 /// The exposure with one strategy.
 #[derive(Serialize)]
@@ -128,7 +128,8 @@ fn cells(row: &StrategyReport) -> [String; HEADER.len()] {
 }
 
 fn hours(seconds: u64) -> String {
-    format!("{:.1}", seconds as f64 / 3600.0)
+    let hours = seconds as f64 / 3600.0;
+    format!("{hours:.*}", usize::from(hours < 1000.0))
 }
 
 /// The mean number of exposed databases in each period.

@@ -80,6 +80,7 @@ mod stateful_sets;
 #[cfg(feature = "kubernetes")]
 mod storage;
 mod tidy;
+mod timeline;
 mod user_text;
 mod verdicts;
 #[cfg(feature = "kubernetes")]

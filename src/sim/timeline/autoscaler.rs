@@ -11,6 +11,7 @@ use super::nodes::Host;
 use super::world::{Timer, World};
 use crate::api::{self, Change, ObjectMeta};
 use crate::model::{Instant, OrderBy, PodKey, Str};
+use crate::placement::HOST;
 use crate::scheduler::Event;
 use crate::snapshot::{NodeInfo, PodInfo};
 
@@ -77,7 +78,7 @@ impl Pool {
         let old = node.metadata.name.clone();
         let name: Str = format!("{old}-added-{}", self.serial).into();
         let labels = node.metadata.labels.iter().map(|(key, value)| {
-            let is_name = *value == old || **key == *crate::placement::HOST;
+            let is_name = *value == old || **key == *HOST;
             (key.clone(), if is_name { name.clone() } else { value.clone() })
         });
         let labels = labels.collect();

@@ -1,7 +1,7 @@
 //! A model of the descheduler's RemovePodsViolatingTopologySpreadConstraint, with soft constraints
 //! and `nodeFit`.
 //!
-//! The real `nodeFit` ignores volumes, so it would evict a member with a zonal disk again and again.
+//! The real `nodeFit` ignores volumes, so it would evict a member with a zonal disk over and over.
 //! An expert excludes such pods. The model assumes that this is done perfectly: it evicts only
 //! members whose volumes reach a better domain.
 

@@ -1,6 +1,7 @@
 //! Reads `timeline.yaml`: what happens to a cluster over days.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -266,11 +267,24 @@ fn within(file: &Path, field: &str, value: u32, min: u32, max: u32) -> Result<()
 }
 
 fn positive<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Duration, D::Error> {
-    let written = GoDuration::deserialize(deserializer)?;
-    written.get().filter(|duration| !duration.is_zero()).ok_or_else(|| {
-        let value = written.to_string();
-        de::Error::invalid_value(de::Unexpected::Str(&value), &"a duration greater than zero")
-    })
+    deserializer.deserialize_str(PositiveDuration)
+}
+
+/// Rejects a duration while it is decoded, so that the error has its field.
+struct PositiveDuration;
+
+impl de::Visitor<'_> for PositiveDuration {
+    type Value = Duration;
+
+    fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("a duration greater than zero, such as 90s or 2h")
+    }
+
+    fn visit_str<E: de::Error>(self, text: &str) -> Result<Duration, E> {
+        let duration = GoDuration::parse(text).filter(|duration| duration.is_positive());
+        let refusal = || E::invalid_value(de::Unexpected::Str(text), &self);
+        duration.and_then(GoDuration::get).ok_or_else(refusal)
+    }
 }
 
 fn one() -> u32 {

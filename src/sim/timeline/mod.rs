@@ -90,8 +90,13 @@ impl<'a> Scenario<'a> {
         pods.iter_mut().for_each(|pod| admit(pod, &cluster.priority_classes));
 
         let offers = Offers {
-            databases: Offer::read_all(&timeline.databases.plans, file, "databases")?,
-            applications: Offer::read_all(&timeline.applications.plans, file, "applications")?,
+            databases: Offer::read_all(&timeline.databases.plans, file, "databases", &cluster)?,
+            applications: Offer::read_all(
+                &timeline.applications.plans,
+                file,
+                "applications",
+                &cluster,
+            )?,
         };
         let fill_percent = timeline.applications.fill_percent;
         let snapshot = Snapshot::from_objects(&cluster, Some(groups::built_in_catalogue()));

@@ -25,13 +25,20 @@ impl Offer {
         plans: &[Plan],
         file: &Path,
         section: &str,
+        cluster: &Objects,
     ) -> Result<Vec<Self>, SimulationError> {
-        let read =
-            |(index, plan)| Self::read(plan, file, &format!("{section}.plans[{index}].manifest"));
+        let read = |(index, plan)| {
+            Self::read(plan, file, &format!("{section}.plans[{index}].manifest"), cluster)
+        };
         plans.iter().enumerate().map(read).collect()
     }
 
-    fn read(plan: &Plan, file: &Path, field: &str) -> Result<Self, SimulationError> {
+    fn read(
+        plan: &Plan,
+        file: &Path,
+        field: &str,
+        cluster: &Objects,
+    ) -> Result<Self, SimulationError> {
         let path = file.with_file_name("").join(&plan.manifest);
         let mut text = read_text(&path)?;
         for (key, value) in &plan.values {
@@ -54,7 +61,27 @@ impl Offer {
         if offer.requests.milli_cpu <= 0 && offer.requests.memory <= 0 {
             return Err(refuse("a pod that requests CPU or memory").into());
         }
+        if let Some(missing) = offer.missing_class(pod, cluster) {
+            return Err(refuse(&format!("{missing} in the cluster or in manifests")).into());
+        }
         Ok(offer)
+    }
+
+    /// A StorageClass or a PriorityClass that the plan names and the cluster does not have.
+    fn missing_class(&self, pod: &api::Pod, cluster: &Objects) -> Option<String> {
+        let mut admitted = pod.clone();
+        admit(&mut admitted, &cluster.priority_classes);
+        let priority_class = &pod.spec.priority_class_name;
+        if admitted.spec.priority.is_none() && !priority_class.is_empty() {
+            return Some(format!("the PriorityClass {}", quoted(priority_class)));
+        }
+
+        let sets = self.objects.stateful_sets.iter();
+        let claims = sets.flat_map(|set| &set.spec.volume_claim_templates);
+        let mut names = claims.filter_map(|claim| claim.spec.storage_class_name.as_ref());
+        let exists = |name: &Str| cluster.storage_classes.iter().any(|c| c.metadata.name == *name);
+        let missing = names.find(|name| !name.is_empty() && !exists(name))?;
+        Some(format!("the StorageClass {}", quoted(missing)))
     }
 
     /// What this many pods request.

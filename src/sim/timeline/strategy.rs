@@ -66,7 +66,7 @@ impl Strategy {
             Self::HardSpread => "hard spread",
             Self::Descheduler => "descheduler",
             Self::Database => "Quorate",
-            Self::Repair => "Quorate and repair",
+            Self::Repair => "Quorate + repair",
         }
     }
 

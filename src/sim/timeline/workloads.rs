@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::kubelet::{is_ready, set_ready, timestamp};
+use super::primaries::remove_role;
 use super::script::{Controller, Replica};
 use super::world::{PodId, Timer, World};
 use crate::api::{self, Change, DEFAULT_SCHEDULER, Object, ObjectChange};
@@ -156,7 +157,7 @@ impl<'a> World<'a> {
         if let Some(membership) = replica.memberships.first() {
             pod.spec.scheduler_name = self.schedulers.for_members.clone();
             self.strategy.constrain(&mut pod, membership, self.script);
-            super::primaries::remove_role(&mut pod, membership);
+            remove_role(&mut pod, membership);
         }
         pod
     }
