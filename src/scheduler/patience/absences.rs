@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::model::{Instant, Str, Taint};
+use crate::model::{CORDONED, Instant, Str, Taint};
 use crate::placement::ZONE;
 use crate::scheduler::Scheduler;
 use crate::snapshot::{NodeInfo, NodeSet, View};
@@ -60,7 +60,7 @@ impl Scheduler {
         }
 
         let is_newly_closed = is_closed(new) && !old.is_some_and(is_closed) && self.synced;
-        if new.is_not_ready() || has_taint(new, Taint::is_starting) || is_newly_closed {
+        if new.is_not_ready() || has_taint(new, is_of_condition) || is_newly_closed {
             absences.away.entry(new.name.clone()).or_insert(now);
         } else if !is_closed(new) && absences.away.remove(&new.name).is_some() {
             self.report_return(&new.name, now);
@@ -89,6 +89,12 @@ impl Scheduler {
 /// Whether a person or an autoscaler keeps new pods off the node.
 fn is_closed(node: &NodeInfo) -> bool {
     node.is_cordoned() || has_taint(node, Taint::is_leaving)
+}
+
+/// Such a taint can outlast its cause: that of a node that was out of service stays until a person
+/// removes it.
+fn is_of_condition(taint: &Taint) -> bool {
+    taint.is_passing() && !taint.is_leaving() && &*taint.key != CORDONED
 }
 
 fn has_taint(node: &NodeInfo, is_of_class: fn(&Taint) -> bool) -> bool {

@@ -104,6 +104,8 @@ fn members_return_to_a_zone_after_its_outage() {
     assert!(databases.iter().all(|name| rig.evictions(name).is_empty()));
 
     shell(&rig.plane, "kubectl annotate nodes c1 c2 stand-in.quorate.dev/off-");
+    // As Kubernetes documents it, the taint is removed only after the nodes have recovered.
+    shell(&rig.plane, "kubectl wait nodes c1 c2 --for condition=Ready --timeout 4m");
     shell(&rig.plane, "kubectl taint nodes c1 c2 node.kubernetes.io/out-of-service-");
     rig.wait_for_zones(&databases, SAFE);
 
