@@ -9,7 +9,7 @@ spec:
   shortDescription: Find databases that one failure would stop
   description: |
     Quorate shows which databases would stop if a single host, rack or zone failed, and what to change.
-    It only reads, and needs no installation in the cluster.
+    It only reads, unless you run `plan --apply`, and needs no installation in the cluster.
   platforms:
     - selector: { matchLabels: { os: linux, arch: amd64 } }
       uri: URL/quorate-TAG-linux-amd64.tar.gz
