@@ -1,15 +1,13 @@
 //! `quorate simulate`: simulates the scheduler with an experiment, with a dump, or with faults.
 
-use std::io::IsTerminal;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::{Context, anyhow, bail};
 use clap::ValueEnum;
 use comfy_table::Table;
-use indicatif::{ProgressBar, ProgressStyle};
 
-use super::terminal::screen;
+use super::terminal::{progress_bar, screen};
 use super::{
     FOUND, Output, PageOutput, demo, faults, new_table, print, print_json, quorums, timeline,
 };
@@ -168,15 +166,6 @@ fn page(report: &SimulationReport) -> anyhow::Result<String> {
         Placement { title: &titles[1], map: our_map },
     ];
     Ok(HtmlPage::comparing(&report.simulation, placements).render()?)
-}
-
-/// A progress bar, if standard error is a terminal.
-pub(super) fn progress_bar(template: &str) -> ProgressBar {
-    if !std::io::stderr().is_terminal() {
-        return ProgressBar::hidden();
-    }
-    let style = ProgressStyle::with_template(template);
-    ProgressBar::new(0).with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()))
 }
 
 fn text(report: &SimulationReport) -> String {

@@ -7,7 +7,7 @@ use std::thread;
 
 use anyhow::{Context, anyhow};
 
-use super::terminal::screen;
+use super::terminal::{progress_bar, screen};
 use super::{FOUND, PageOutput, print, print_json};
 use crate::framework::Registry;
 use crate::model::{CollectSorted, OrderBy};
@@ -52,7 +52,7 @@ fn play(
     strategies: &[Strategy],
     registry: &Registry,
 ) -> anyhow::Result<Vec<StrategyReport>> {
-    let bar = super::simulate::progress_bar("{bar:40} {percent} %, {eta} left");
+    let bar = progress_bar("{bar:40} {percent} %, {eta} left");
     bar.set_length(u64::from(scenario.days()) * strategies.len() as u64);
 
     // The last strategies take longest, so they start first.

@@ -198,8 +198,8 @@ fn a_pending_member_preempts_a_lower_priority_or_gets_a_new_node() {
 #[test]
 fn stateless_pods_leave_a_dead_node_and_the_node_that_they_needed_is_removed() {
     let events = format!(
-        "autoscaler: {{extraNodes: 1}}\noutages: [{}]\napplications:\n  fillPercent: 70\n  plans:\n  \
-         - {{name: web, manifest: '{CATALOG}/plans/batch.yaml', replicas: [5], \
+        "autoscaler: {{extraNodes: 1}}\noutages: [{}]\napplications:\n  fillPercent: 70\n  \
+         plans:\n  - {{name: web, manifest: '{CATALOG}/plans/batch.yaml', replicas: [5], \
          values: {{cpu: '1', memory: 1Gi}}}}",
         outage("a", "2h")
     );

@@ -1,25 +1,13 @@
 //! Timelines: days in the life of a cluster, played with several strategies.
 //!
 //! `file` reads a timeline, `draw` turns it into a `script`, and a `world` plays the script with
-//! one strategy while the `judge` counts.
+//! one strategy while its judge counts.
 
-mod autoscaler;
-mod budgets;
-mod descheduler;
-mod drains;
 mod draw;
 mod file;
-mod judge;
-mod kubelet;
-mod nodes;
 mod plans;
-mod primaries;
-mod report;
-mod schedulers;
 mod script;
-mod storage;
 mod strategy;
-mod workloads;
 mod world;
 
 use std::path::Path;
@@ -28,11 +16,10 @@ use self::draw::{Demand, Offers, draw_disruptions};
 pub(crate) use self::file::FILE_NAME;
 use self::file::{Timeline, invalid};
 use self::plans::Offer;
-pub(crate) use self::report::{OutageReport, StrategyReport, TimelineReport};
-use self::schedulers::Schedulers;
 use self::script::{Script, Scripted};
 pub(crate) use self::strategy::Strategy;
-use self::world::World;
+pub(crate) use self::world::{OutageReport, StrategyReport, TimelineReport};
+use self::world::{Schedulers, World};
 use super::error::SimulationError;
 use super::simulation::Simulation;
 use crate::api::{self, Object, ObjectMeta, Objects};
@@ -83,7 +70,7 @@ impl<'a> Scenario<'a> {
             return Err(invalid(file, "nodes", "none", "a cluster with nodes").into());
         }
         equip(&mut cluster, &timeline, file)?;
-        cluster.pods.retain(|pod| !pod.is_terminal() && !kubelet::is_terminating(pod));
+        cluster.pods.retain(|pod| !pod.is_terminal() && pod.metadata.deletion_timestamp.is_none());
         let mut missing = missing_pods(&mut cluster)?;
         let mut pods = std::mem::take(&mut cluster.pods);
         pods.append(&mut missing);
@@ -137,7 +124,7 @@ impl<'a> Scenario<'a> {
             _ => None,
         });
         TimelineReport {
-            schema: report::SCHEMA,
+            schema: world::SCHEMA,
             simulation: self.simulation.name.clone(),
             seed: self.simulation.seed,
             days: self.timeline.days,

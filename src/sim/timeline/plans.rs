@@ -48,7 +48,7 @@ impl Offer {
         let refuse = |expected: &str| {
             invalid(file, field, quoted(&plan.manifest.to_string_lossy()), expected)
         };
-        let objects = decode(&text, Format::guess(&text))
+        let objects = decode(&text, Format::Yaml)
             .map_err(|error| refuse(&format!("valid objects with these values ({error})")))?;
         let mut offer = Self { plan: plan.clone(), requests: Resources::default(), objects };
 

@@ -2,7 +2,7 @@
 
 use jiff::Timestamp;
 
-use super::world::{PodId, Timer, World};
+use super::{PodId, Timer, World};
 use crate::api::{self, Object, PodCondition, requests};
 use crate::model::Instant;
 use crate::offline::expand::ephemeral_claims;

@@ -6,8 +6,7 @@ use std::time::Duration;
 use xxhash_rust::xxh3::Xxh3;
 
 use super::autoscaler;
-use super::strategy::Strategy;
-use super::world::{PodId, World};
+use super::{PodId, World};
 use crate::api::DEFAULT_SCHEDULER;
 use crate::framework::{Framework, ProfileError, Registry};
 use crate::model::{Instant, Str};
@@ -18,13 +17,14 @@ use crate::scheduler::{
 use crate::sim::error::SimulationError;
 use crate::sim::placer::{Placer, PlacerSettings};
 use crate::sim::rules::{Ruling, rule};
+use crate::sim::timeline::strategy::Strategy;
 
 /// As in the daemon.
 const CREDIT: Credit = Credit { binds: 32 };
 /// Longer than the back-off of a pod.
 const BACKOFF_OVER: Duration = Duration::from_secs(60);
 
-pub(super) struct Schedulers {
+pub(crate) struct Schedulers {
     /// kube-scheduler comes first.
     running: Vec<Running>,
     /// The schedulerName of members.

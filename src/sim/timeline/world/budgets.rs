@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::kubelet::is_ready;
-use super::world::{PodId, World};
+use super::{PodId, World};
 use crate::api::disruption::PodDisruptionBudgetStatus;
 use crate::api::{Object, PodDisruptionBudget};
 use crate::model::{PodKey, Selector, Str};

@@ -5,15 +5,15 @@ use std::time::Duration;
 
 use serde::Serialize;
 
+use super::World;
 use super::judge::Totals;
-use super::strategy::Strategy;
-use super::world::World;
 use crate::groups;
 use crate::model::{CollectSorted, Str};
 use crate::placement::Topology;
 use crate::sim::databases::Databases;
+use crate::sim::timeline::strategy::Strategy;
 
-pub(super) const SCHEMA: &str = "quorate.dev/simulate-timeline/v1";
+pub(crate) const SCHEMA: &str = "quorate.dev/simulate-timeline/v1";
 
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -91,7 +91,11 @@ pub(crate) struct Counts {
 }
 
 impl StrategyReport {
-    pub(super) fn of(mut world: World<'_>, topology: &Topology, seed: u64) -> Self {
+    pub(in crate::sim::timeline) fn of(
+        mut world: World<'_>,
+        topology: &Topology,
+        seed: u64,
+    ) -> Self {
         let plans = world.judge.by_plan.iter();
         let plans: BTreeMap<Str, DatabaseTimes> =
             plans.map(|(plan, totals)| (plan.clone(), DatabaseTimes::of(totals))).collect_sorted();

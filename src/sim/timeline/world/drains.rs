@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::kubelet::is_terminating;
 use super::nodes::taint;
-use super::world::{Timer, World};
+use super::{Timer, World};
 use crate::api;
 use crate::model::{CORDONED, Instant, NO_SCHEDULE, Str};
 

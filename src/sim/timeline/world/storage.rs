@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::workloads::claim_names;
-use super::world::{Timer, World};
+use super::{Timer, World};
 use crate::api::{self, Change, ObjectChange, Objects};
 use crate::model::{NodeTerms, PodKey};
 use crate::scheduler::Event;

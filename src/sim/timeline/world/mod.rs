@@ -3,23 +3,37 @@
 //! The other files of this module add one controller each. Calls and watch events take no time, and
 //! the clock jumps from one timer to the next.
 
+mod autoscaler;
+mod budgets;
+mod descheduler;
+mod drains;
+mod judge;
+mod kubelet;
+mod nodes;
+mod primaries;
+mod report;
+mod schedulers;
+mod storage;
+mod workloads;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rustc_hash::FxHashMap;
 
-use super::autoscaler::Autoscaler;
-use super::budgets::Budgets;
-use super::descheduler;
-use super::drains::Drain;
+use self::autoscaler::Autoscaler;
+use self::budgets::Budgets;
+use self::drains::Drain;
+use self::judge::Judge;
+use self::nodes::Host;
+use self::report::Counts;
+pub(super) use self::report::SCHEMA;
+pub(crate) use self::report::{OutageReport, StrategyReport, TimelineReport};
+pub(super) use self::schedulers::Schedulers;
+use self::workloads::Slot;
 use super::file::{Timeline, Times};
-use super::judge::Judge;
-use super::nodes::Host;
-use super::report::Counts;
-use super::schedulers::Schedulers;
 use super::script::{Script, Scripted};
 use super::strategy::Strategy;
-use super::workloads::Slot;
 use crate::api::{self, Change, ObjectChange};
 use crate::groups::GroupKey;
 use crate::model::{Instant, PodKey, Str};
@@ -34,36 +48,36 @@ use crate::snapshot::Snapshot;
 const TURN: Duration = Duration::from_millis(1);
 
 pub(super) struct World<'a> {
-    pub script: &'a Script,
-    pub times: Times,
-    pub strategy: Strategy,
-    pub now: Instant,
+    script: &'a Script,
+    times: Times,
+    strategy: Strategy,
+    now: Instant,
     end: Instant,
     timers: Agenda<Timer>,
-    pub api: ApiServer,
-    pub schedulers: Schedulers,
+    api: ApiServer,
+    schedulers: Schedulers,
     /// What the controllers see: all objects, except for pending pods.
-    pub cluster: Snapshot,
+    cluster: Snapshot,
     /// When an object last changed.
-    pub changed_at: Instant,
-    pub hosts: BTreeMap<Str, Host>,
-    pub drains: BTreeMap<Str, Drain>,
+    changed_at: Instant,
+    hosts: BTreeMap<Str, Host>,
+    drains: BTreeMap<Str, Drain>,
     /// The state of each replica of the script.
-    pub slots: Vec<Slot>,
+    slots: Vec<Slot>,
     /// The replica of each pod, by uid.
-    pub owners: FxHashMap<Str, usize>,
-    pub pending: BTreeSet<PodKey>,
-    pub budgets: Budgets,
+    owners: FxHashMap<Str, usize>,
+    pending: BTreeSet<PodKey>,
+    budgets: Budgets,
     /// The databases that may need another primary.
-    pub elections: BTreeSet<&'a GroupKey>,
-    pub autoscaler: Autoscaler,
+    elections: BTreeSet<&'a GroupKey>,
+    autoscaler: Autoscaler,
     /// When the descheduler last ran.
-    pub descheduled_at: Instant,
-    pub judge: Judge<'a>,
-    pub counts: Counts,
+    descheduled_at: Instant,
+    judge: Judge<'a>,
+    counts: Counts,
 }
 
-pub(super) enum Timer {
+enum Timer {
     /// The event at this position of the script.
     Scripted(usize),
     /// The controller of a replica creates its pod.
@@ -101,13 +115,13 @@ pub(super) enum Timer {
 
 /// A pod, as opposed to a later one with the same name.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct PodId {
-    pub key: PodKey,
-    pub uid: Str,
+struct PodId {
+    key: PodKey,
+    uid: Str,
 }
 
 impl PodId {
-    pub fn of(pod: &api::Pod) -> Self {
+    fn of(pod: &api::Pod) -> Self {
         Self { key: pod.metadata.key(), uid: pod.metadata.uid.clone() }
     }
 }
@@ -181,24 +195,24 @@ impl<'a> World<'a> {
         self.judge.finish(self.now);
     }
 
-    pub fn after(&mut self, delay: Duration, timer: Timer) {
+    fn after(&mut self, delay: Duration, timer: Timer) {
         self.timers.push(self.now.plus(delay), timer);
     }
 
     /// The pod, if it still exists.
-    pub fn pod(&self, id: &PodId) -> Option<&api::Pod> {
+    fn pod(&self, id: &PodId) -> Option<&api::Pod> {
         self.api.pod(&id.key).filter(|pod| pod.metadata.uid == id.uid)
     }
 
     /// The pods on a node.
-    pub fn pods_on(&self, node: &str) -> Vec<PodId> {
+    fn pods_on(&self, node: &str) -> Vec<PodId> {
         let view = self.cluster.view();
         let pods = view.nodes().find(node).into_iter().flat_map(|node| view.pods_on(node));
         pods.map(|pod| PodId { key: pod.key.clone(), uid: pod.uid.clone() }).collect()
     }
 
     /// Sends a watch event to the schedulers and to the controllers.
-    pub fn publish(&mut self, event: Event) {
+    fn publish(&mut self, event: Event) {
         let Event::Object(change) = &event else { return };
         self.changed_at = self.now;
 

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::kubelet::is_terminating;
-use super::world::{PodId, Timer, World};
+use super::{PodId, Timer, World};
 use crate::api;
 use crate::model::Str;
 use crate::placement::{HOST, ZONE};

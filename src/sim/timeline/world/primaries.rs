@@ -1,6 +1,6 @@
 //! The operators of databases: they choose a primary, and write its role into a label.
 
-use super::world::{PodId, World};
+use super::{PodId, World};
 use crate::api;
 use crate::groups::{GroupKey, Membership, Role, Rule};
 use crate::model::Str;

@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use super::kubelet::{is_ready, set_ready, timestamp};
 use super::primaries::remove_role;
-use super::script::{Controller, Replica};
-use super::world::{PodId, Timer, World};
+use super::{PodId, Timer, World};
 use crate::api::{self, Change, DEFAULT_SCHEDULER, Object, ObjectChange};
 use crate::model::{Instant, Str};
 use crate::offline::expand::ephemeral_claims;
 use crate::scheduler::Event;
+use crate::sim::timeline::script::{Controller, Replica};
 
 /// From the deletion of a pod until its controller creates the next one. Pending pods can take
 /// the room meanwhile.

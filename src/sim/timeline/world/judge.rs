@@ -7,11 +7,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::script::Script;
 use crate::api::{Change, ObjectChange};
 use crate::groups::{self, GroupKey};
 use crate::model::{CollectSorted, Instant, Str};
 use crate::placement::{FailureDomains, GroupStanding, State, Topology, levels_of};
+use crate::sim::timeline::script::Script;
 use crate::snapshot::{Member, Snapshot};
 
 /// The number of equal periods for which the exposure is recorded.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::kubelet::{is_terminating, set_ready};
-use super::world::{PodId, Timer, World};
+use super::{PodId, Timer, World};
 use crate::api::{self, NodeCondition, Objects};
 use crate::model::{CollectSorted, NO_EXECUTE, NO_SCHEDULE, Str, Taint};
 use crate::scheduler::Event;

@@ -6,13 +6,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::drains::Purpose;
-use super::file::AutoscalerSettings;
 use super::nodes::Host;
-use super::world::{Timer, World};
+use super::{Timer, World};
 use crate::api::{self, Change, ObjectMeta};
 use crate::model::{Instant, OrderBy, PodKey, Str};
 use crate::placement::HOST;
 use crate::scheduler::Event;
+use crate::sim::timeline::file::AutoscalerSettings;
 use crate::snapshot::{NodeInfo, PodInfo};
 
 /// `--scan-interval`.
