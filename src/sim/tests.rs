@@ -1,5 +1,9 @@
 //! Small clusters, simulated from start to end: who waits, for how long, and who does not.
 
+mod repair;
+mod site;
+mod waiting;
+
 use std::path::Path;
 use std::time::Duration;
 

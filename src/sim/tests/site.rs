@@ -1,0 +1,215 @@
+//! A small cluster in which a test plays the controllers and the kubelets, one step at a time.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use crate::api::{self, Change, Kind, Move, MovePhase, Object, ObjectChange};
+use crate::config::resolve;
+use crate::model::{Instant, PodKey, Str};
+use crate::placement::{HOST, ZONE};
+use crate::plugins::registry;
+use crate::scheduler::{Credit, Effect, Event, Op, RepairOp, RepairSettings, Reply, Scheduler};
+use crate::sim::api_server::ApiServer;
+use crate::testing::storage::{claim, class, volume};
+use crate::testing::{NodeBuilder, PodBuilder, node, pod};
+
+pub const MINUTE: Duration = Duration::from_secs(60);
+
+pub struct Site {
+    pub api: ApiServer,
+    /// Calls that match get no answer and have no effect. They are kept in `lost`.
+    pub loses: fn(&Op) -> bool,
+    pub lost: Vec<Effect>,
+    pub calls: Vec<Op>,
+    pub moves: BTreeMap<PodKey, Move>,
+    scheduler: Scheduler,
+    repair: Option<RepairSettings>,
+    /// All that the watches have shown, for a new leader.
+    seen: Vec<Event>,
+    now: Instant,
+}
+
+/// A node whose zone is the first letter of its name.
+pub fn host(name: &str, cpus: &str) -> NodeBuilder {
+    node(name)
+        .labels(&[(HOST, name), (ZONE, &name[..1])])
+        .allocatable(&[("cpu", cpus), ("pods", "50")])
+}
+
+/// A member of the etcd `db` that asks for two CPUs.
+pub fn member(ordinal: u32) -> PodBuilder {
+    let labels = [
+        ("app.kubernetes.io/name", "etcd"),
+        ("app.kubernetes.io/component", "etcd"),
+        ("app.kubernetes.io/instance", "db"),
+    ];
+    pod(&format!("db-{ordinal}"))
+        .labels(&labels)
+        .owner("StatefulSet", "db")
+        .scheduler_name("quorate")
+        .requests(&[("cpu", "2")])
+}
+
+/// A stateless pod of one CPU.
+pub fn web(name: &str, node: &str) -> PodBuilder {
+    let pod = pod(name).namespace("web").labels(&[("app", "web")]).owner("ReplicaSet", "web");
+    ready(pod.scheduler_name(api::DEFAULT_SCHEDULER).requests(&[("cpu", "1")]).on(node), true)
+}
+
+pub fn ready(pod: PodBuilder, is_ready: bool) -> PodBuilder {
+    let status = if is_ready { "True" } else { "False" };
+    let condition = json!([{"type": "Ready", "status": status}]);
+    pod.with(|pod| pod.status.conditions = serde_json::from_value(condition).unwrap())
+}
+
+impl Site {
+    /// The nodes `a1`, `a2` and `b1` have 8 CPUs. The StatefulSet `db` wants three members.
+    pub fn new(repair: Option<RepairSettings>) -> Self {
+        let mut site = Self {
+            api: ApiServer::default(),
+            loses: |_| false,
+            lost: Vec::new(),
+            calls: Vec::new(),
+            moves: BTreeMap::new(),
+            scheduler: scheduler(repair.clone()),
+            repair,
+            seen: Vec::new(),
+            now: Instant::default(),
+        };
+        site.see(Event::Synced);
+        for name in ["a1", "a2", "b1"] {
+            site.add_node(host(name, "8"));
+        }
+
+        let template = member(0).build();
+        site.see_json(
+            Some(Kind::StatefulSet),
+            json!({
+                "metadata": {"name": "db", "namespace": "default", "uid": "db"},
+                "spec": {"replicas": 3, "template": template},
+            }),
+        );
+        site
+    }
+
+    pub fn see(&mut self, event: Event) {
+        match &event {
+            Event::Object(ObjectChange::Move(Change::Upsert(object))) => {
+                self.moves.insert(object.key(), Move::clone(object));
+            }
+            Event::Object(ObjectChange::Move(gone)) => _ = self.moves.remove(&gone.key()),
+            _ => {}
+        }
+        self.seen.push(event.clone());
+        self.scheduler.observe(self.now, event);
+    }
+
+    pub fn see_json(&mut self, kind: Option<Kind>, object: Value) {
+        self.see(Event::Object(ObjectChange::from_json(kind, &object.to_string()).unwrap()));
+    }
+
+    pub fn add_node(&mut self, node: NodeBuilder) {
+        self.see(Event::upsert(node.build()));
+    }
+
+    /// Creates or changes a pod.
+    pub fn set(&mut self, pod: PodBuilder) {
+        let event = self.api.update(pod.build());
+        self.see(event);
+    }
+
+    pub fn add_policy(&mut self, mut spec: Value) {
+        spec["selector"] = json!({"matchLabels": {"app.kubernetes.io/instance": "db"}});
+        let policy = json!({"metadata": {"name": "db", "namespace": "default"}, "spec": spec});
+        self.see_json(Some(Kind::PlacementPolicy), policy);
+    }
+
+    /// Adds the claim `data-N` with a volume that these zones reach, or all if there are none.
+    pub fn add_volume(&mut self, ordinal: u32, zones: &[&str]) {
+        let name = format!("data-{ordinal}");
+        let mut disk = volume(&name).class("disks").of(&name, &name);
+        if !zones.is_empty() {
+            disk = disk.reached_from(ZONE, zones);
+        }
+        self.see(Event::upsert(class("disks", "example.com").build()));
+        self.see(Event::upsert(disk.build()));
+        self.see(Event::upsert(claim(&name).class("disks").bound_to(&name).build()));
+    }
+
+    /// Another replica takes over, and knows only what the watches show.
+    pub fn change_leader(&mut self) {
+        self.scheduler = scheduler(self.repair.clone());
+        self.seen.iter().for_each(|event| self.scheduler.observe(self.now, event.clone()));
+    }
+
+    /// Lets time pass. Deleted pods go at once, and no volume is ever provisioned.
+    pub fn pass(&mut self, time: Duration) {
+        let end = self.now.plus(time);
+        loop {
+            let mut effects = Vec::new();
+            let wake = self.scheduler.advance(self.now, Credit { binds: 32 }, &mut effects);
+            if effects.is_empty() {
+                self.now = self.now.max(wake.unwrap_or(end).min(end));
+                if self.now == end && wake.is_none_or(|wake| wake > end) {
+                    return;
+                }
+            }
+
+            for effect in effects {
+                self.calls.push(effect.op.clone());
+                if (self.loses)(&effect.op) || matches!(effect.op, Op::Write { .. }) {
+                    self.lost.push(effect);
+                } else {
+                    self.carry_out(&effect);
+                }
+            }
+        }
+    }
+
+    pub fn carry_out(&mut self, effect: &Effect) {
+        let result = self.api.call(&effect.op);
+        self.answer(Reply { pod: result.pod, ..Reply::new(effect.id, result.outcome) });
+        result.event.into_iter().for_each(|event| self.see(event));
+    }
+
+    pub fn answer(&mut self, reply: Reply) {
+        self.scheduler.observe(self.now, Event::Reply(reply));
+    }
+
+    /// The node that a pod of the default namespace has or is about to get; empty if none.
+    pub fn node_of(&self, name: &str) -> Str {
+        let cache = self.scheduler.cache();
+        let uid = cache.uid_of(&PodKey::new("default", name));
+        let node = uid.and_then(|uid| cache.snapshot.node_of(uid));
+        node.map(|node| cache.snapshot.nodes().name(node).clone()).unwrap_or_default()
+    }
+
+    /// The names of the pods that Quorate has tried to evict or to preempt.
+    pub fn evicted(&self) -> Vec<&str> {
+        let names = self.calls.iter().filter_map(|op| match op {
+            Op::Repair(RepairOp::Evict { pod, .. }) | Op::MarkVictim { pod, .. } => {
+                Some(&*pod.name)
+            }
+            _ => None,
+        });
+        names.collect()
+    }
+
+    pub fn phases(&self) -> Vec<MovePhase> {
+        let mut phases: Vec<_> = self.moves.values().map(|object| object.status.phase).collect();
+        phases.sort();
+        phases
+    }
+}
+
+fn scheduler(repair: Option<RepairSettings>) -> Scheduler {
+    let registry = registry();
+    let configuration = resolve(&Default::default(), &registry.catalog()).unwrap();
+    let scheduler = Scheduler::new(&configuration, &registry, 7).unwrap();
+    match repair {
+        Some(settings) => scheduler.with_repair(settings),
+        None => scheduler,
+    }
+}

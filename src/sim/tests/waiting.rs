@@ -1,0 +1,204 @@
+//! What a new member does if no safe node has room.
+
+use serde_json::json;
+
+use super::site::{MINUTE, Site, host, member, ready, web};
+use crate::placement::ZONE;
+use crate::scheduler::{Event, RepairSettings};
+use crate::testing::PodBuilder;
+use crate::testing::storage::{claim, class};
+
+/// Members run on `a1` and `b1`, with zonal disks or with disks that all zones reach.
+pub fn two_members(repair: Option<RepairSettings>, is_zonal: bool) -> Site {
+    let mut site = Site::new(repair);
+    for (ordinal, node) in [(0, "a1"), (1, "b1")] {
+        site.add_volume(ordinal, &[&node[..1]][..usize::from(is_zonal)]);
+        site.set(running(ordinal, node, true));
+    }
+    site.see(Event::upsert(claim("data-2").class("disks").build()));
+    site
+}
+
+fn running(ordinal: u32, node: &str, is_ready: bool) -> PodBuilder {
+    ready(member(ordinal).claim(&format!("data-{ordinal}")).on(node), is_ready)
+}
+
+pub fn third() -> PodBuilder {
+    member(2).claim("data-2")
+}
+
+/// Adds the node `c1`, which two pods fill.
+pub fn fill_zone_c(site: &mut Site, change: impl Fn(PodBuilder) -> PodBuilder) {
+    site.add_node(host("c1", "2"));
+    for name in ["web-1", "web-2"] {
+        site.set(change(web(name, "c1")));
+    }
+}
+
+fn immovable(pod: PodBuilder) -> PodBuilder {
+    pod.node_selector(&[(ZONE, "c")])
+}
+
+/// Creates the third member. Returns the whole minutes until it has a node, at most 1,500.
+fn minutes_waited(site: &mut Site) -> u32 {
+    site.set(third());
+    site.pass(MINUTE / 60);
+    let has_node = |_: &u32| {
+        !site.node_of("db-2").is_empty() || {
+            site.pass(MINUTE);
+            false
+        }
+    };
+    (0..1_500).find(has_node).unwrap()
+}
+
+fn expect_zone_c(site: &mut Site) {
+    let zones = json!([{"matchLabelExpressions": [{"key": ZONE, "values": ["a", "b", "c"]}]}]);
+    let class = class("disks", "example.com")
+        .with(|class| class.allowed_topologies = serde_json::from_value(zones).unwrap());
+    site.see(Event::upsert(class.build()));
+}
+
+#[test]
+fn a_member_preempts_in_the_safe_zone_although_it_fits_elsewhere() {
+    for is_zonal in [true, false] {
+        let mut site = two_members(None, is_zonal);
+        fill_zone_c(&mut site, |pod| pod.priority(-1));
+        site.set(web("web-3", "a2").priority(-9));
+
+        assert_eq!(minutes_waited(&mut site), 0);
+        assert_eq!((&*site.node_of("db-2"), site.evicted()), ("c1", vec!["web-1", "web-2"]));
+    }
+}
+
+#[test]
+fn a_member_that_may_not_preempt_waits_instead() {
+    let mut site = two_members(None, true);
+    fill_zone_c(&mut site, |pod| pod.priority(-1));
+    site.set(third().with(|pod| pod.spec.preemption_policy = Some("Never".into())));
+    site.pass(4 * MINUTE);
+    assert_eq!((&*site.node_of("db-2"), site.evicted()), ("", vec![]));
+}
+
+#[test]
+fn only_a_member_that_its_volume_would_pin_waits_for_a_full_zone() {
+    for (is_zonal, minutes) in [(true, 5), (false, 0)] {
+        let mut site = two_members(None, is_zonal);
+        fill_zone_c(&mut site, |pod| pod);
+        assert_eq!(minutes_waited(&mut site), minutes);
+        assert_eq!((&*site.node_of("db-2"), site.evicted()), ("a2", vec![]));
+    }
+}
+
+#[test]
+fn a_member_waits_only_for_an_empty_zone_that_is_expected() {
+    let check = |objects: &[serde_json::Value], minutes: u32| {
+        let mut site = two_members(None, true);
+        objects.iter().for_each(|object| site.see_json(None, object.clone()));
+        assert_eq!(minutes_waited(&mut site), minutes, "{objects:?}");
+    };
+    let machines = |cluster: &str, zone: &str| {
+        json!({
+            "apiVersion": "cluster.x-k8s.io/v1beta2", "kind": "MachineDeployment",
+            "metadata": {"name": format!("{cluster}-{zone}")},
+            "spec": {"clusterName": cluster, "template": {"spec": {"failureDomain": zone}}},
+        })
+    };
+    let pool = |operator: &str| {
+        let requirements = json!([{"key": ZONE, "operator": operator, "values": ["a", "c"]}]);
+        json!({
+            "apiVersion": "karpenter.sh/v1", "kind": "NodePool", "metadata": {"name": "default"},
+            "spec": {"template": {"spec": {"requirements": requirements}}},
+        })
+    };
+
+    check(&[], 0);
+    check(&[machines("this", "a"), machines("this", "c")], 5);
+    check(&[machines("this", "a"), machines("other", "c")], 0);
+    check(&[pool("In")], 5);
+    check(&[pool("NotIn")], 0);
+}
+
+#[test]
+fn a_member_takes_the_first_node_of_the_zone_that_its_class_names() {
+    let mut site = two_members(None, true);
+    expect_zone_c(&mut site);
+    site.set(third());
+    site.pass(2 * MINUTE);
+
+    site.add_node(host("c1", "8"));
+    site.pass(MINUTE / 4);
+    assert_eq!(site.node_of("db-2"), "c1");
+}
+
+#[test]
+fn nobody_waits_again_for_a_zone_that_has_stayed_empty() {
+    let mut site = two_members(None, true);
+    expect_zone_c(&mut site);
+    assert_eq!(minutes_waited(&mut site), 5);
+
+    site.set(third().uid("second"));
+    site.pass(MINUTE / 60);
+    assert_eq!(site.node_of("db-2"), "a2");
+}
+
+#[test]
+fn with_repair_a_member_waits_for_a_day_unless_a_policy_says_otherwise() {
+    let check = |policy: Option<serde_json::Value>, minutes: u32| {
+        let mut site = two_members(Some(RepairSettings::default()), true);
+        fill_zone_c(&mut site, immovable);
+        policy.into_iter().for_each(|policy| site.add_policy(policy));
+        assert_eq!(minutes_waited(&mut site), minutes);
+    };
+    check(None, 24 * 60);
+    check(Some(json!({"patience": "10m"})), 10);
+    check(Some(json!({"repair": "Disabled"})), 5);
+}
+
+#[test]
+fn a_wait_ends_when_another_member_is_in_danger() {
+    let check = |after_minutes: u32, trouble: fn(&mut Site)| {
+        let mut site = two_members(Some(RepairSettings::default()), true);
+        fill_zone_c(&mut site, immovable);
+        site.set(third());
+        site.pass(after_minutes * MINUTE);
+        assert_eq!(site.node_of("db-2"), "");
+
+        trouble(&mut site);
+        site.pass(MINUTE / 4);
+        assert_eq!(site.node_of("db-2"), "a2");
+    };
+    check(1, |site| site.set(running(1, "b1", false)));
+    check(60, |site| site.set(running(1, "b1", false)));
+    check(60, |site| site.add_node(host("b1", "8").unschedulable()));
+}
+
+#[test]
+fn members_that_are_starting_count_only_for_five_minutes() {
+    let mut site = Site::new(Some(RepairSettings::default()));
+    for (ordinal, node) in [(0, "a1"), (1, "b1")] {
+        site.add_volume(ordinal, &[&node[..1]]);
+        site.set(running(ordinal, node, false));
+    }
+    site.see(Event::upsert(claim("data-2").class("disks").build()));
+    fill_zone_c(&mut site, immovable);
+    assert_eq!(minutes_waited(&mut site), 5);
+}
+
+#[test]
+fn a_required_level_lets_a_member_return_to_its_volume_but_get_no_new_one() {
+    for (has_volume, node) in [(true, "a2"), (false, "")] {
+        let mut site = two_members(None, true);
+        fill_zone_c(&mut site, immovable);
+        site.add_policy(json!({"levels": [
+            {"key": ZONE, "mode": "Required"}, {"key": "kubernetes.io/hostname"},
+        ]}));
+        if has_volume {
+            site.add_volume(2, &["a"]);
+        }
+
+        site.set(third());
+        site.pass(10 * MINUTE);
+        assert_eq!(site.node_of("db-2"), node);
+    }
+}
