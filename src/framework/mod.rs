@@ -40,7 +40,8 @@ pub use merge_patch::merged;
 pub use normalize::{Normalize, min_and_max};
 pub use plugin::{
     BetterNodes, BindPlugin, Binding, Filter, PreBindPlugin, PreEnqueuePlugin, Prepared, Progress,
-    QueueSortPlugin, ReadyFilter, ReservePlugin, SCORE_MAX, Score, SetPlugin, Subject, Write,
+    QueueSortPlugin, ReadyFilter, ReservePlugin, SCORE_MAX, SaferPlaces, Score, SetPlugin, Subject,
+    Write,
 };
 pub use post_filter::{
     Candidate, FailedAttempt, KnownEvictions, PostFilterPlugin, PostFiltered, Protection,
@@ -48,7 +49,6 @@ pub use post_filter::{
 };
 pub use refusals::{Refusals, StatusId};
 pub use registry::{ArgsError, Instance, Registration, Registry, decode_args};
-pub use safer::SaferPlaces;
 pub use scoring::{BriefColumn, Keep, ScoreColumn};
 pub use status::{Code, Status};
 pub use unsupported::{Unsupported, unsupported, unsupported_field};

@@ -8,7 +8,6 @@ use serde::{Deserialize, Serialize};
 use super::advice::{Advice, BlockedPod, Proposal};
 use super::cluster_event::{ClusterEvent, Hint};
 use super::refusals::Refusals;
-use super::safer::SaferPlaces;
 use super::status::Status;
 use crate::model::{Instant, PodKey, Str};
 use crate::snapshot::volumes::ClaimInfo;
@@ -140,6 +139,37 @@ pub struct BetterNodes {
     pub nodes: NodeSet,
     /// How long the pod waits at most.
     pub patience: Duration,
+}
+
+/// The places that would be safer for a pod than the best node that takes it now.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct SaferPlaces {
+    /// They may be full or away. The pod may preempt others there.
+    pub nodes: NodeSet,
+    /// Zones that have no node yet, but are expected to get one.
+    pub zones: Vec<Str>,
+    /// Whether a new volume would tie the pod to its place. Only then it waits.
+    pub is_pinned: bool,
+    /// Those of `nodes` to which the pod could not move later.
+    pub out_of_reach: NodeSet,
+    /// Whether the places are safer only once the database is scaled down.
+    pub is_precaution: bool,
+    /// How long the pod waits at most.
+    pub patience: Duration,
+}
+
+impl From<BetterNodes> for SaferPlaces {
+    fn from(BetterNodes { nodes, patience }: BetterNodes) -> Self {
+        Self {
+            out_of_reach: nodes.clone(),
+            nodes,
+            zones: Vec::new(),
+            is_pinned: true,
+            is_precaution: false,
+            patience,
+        }
+    }
 }
 
 /// A filter for one pod.

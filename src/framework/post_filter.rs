@@ -137,10 +137,7 @@ impl FailedAttempt<'_> {
     /// The best of these nodes, in the eyes of the plugins that compare nodes. Pods that have only
     /// a nominated node yet count on it.
     pub fn best_of(&self, nodes: &NodeSet) -> Result<NodeSet, CycleError> {
-        let nominated = self.view.nominated(self.pod).into_iter();
-        let added = nominated.flat_map(|(node, pods)| pods.into_iter().map(move |pod| (pod, node)));
-        let view = self.view.with(Overlay { added: added.collect(), ..Overlay::default() });
-        self.filters.best_of(self.pod, &view, nodes)
+        self.filters.best_of(self.pod, &self.view.with_nominated(self.pod), nodes)
     }
 
     /// The pods that must stay, by their uid, with the plugin that decided this. `pods` are on one

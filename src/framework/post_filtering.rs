@@ -36,10 +36,11 @@ impl Framework {
         contained(name, || plugin.post_filter(&attempt))?.map(Some)
     }
 
-    /// The nodes that are left if only the filters run that compare nodes.
+    /// The nodes that are left if only the filters run that compare nodes. Pods that have only a
+    /// nominated node yet count on it.
     pub(crate) fn safest(&self, pod: &PodInfo, view: &View<'_>, nodes: &NodeSet) -> NodeSet {
         let filters = Relevant { framework: self, positions: Vec::new() };
-        filters.best_of(pod, view, nodes).unwrap_or_default()
+        filters.best_of(pod, &view.with_nominated(pod), nodes).unwrap_or_default()
     }
 
     /// Whether the pod would fit on this node if all pods of lower priority left it.

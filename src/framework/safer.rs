@@ -1,38 +1,14 @@
 //! Questions about nodes that would be better for a pod, but do not take it now.
 
-use std::time::Duration;
-
 use super::attempt::contained;
 use super::diagnosis::Diagnosis;
 use super::framework::Framework;
-use super::plugin::BetterNodes;
+use super::plugin::{BetterNodes, SaferPlaces};
 use crate::model::Str;
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
 
 /// If so many nodes refuse a pod even when they are empty, the others are not tried.
 const EMPTIED_MAX: usize = 32;
-
-/// The places that would be safer for a pod than the best node that takes it now.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct SaferPlaces {
-    /// They may be full or away. The pod may preempt others there.
-    pub nodes: NodeSet,
-    /// Zones that have no node yet, but are expected to get one.
-    pub zones: Vec<Str>,
-    /// Whether a new volume would tie the pod to its place. Only then it waits.
-    pub is_pinned: bool,
-    /// Those of `nodes` to which the pod could not move later.
-    pub out_of_reach: NodeSet,
-    /// How long the pod waits at most.
-    pub patience: Duration,
-}
-
-impl From<BetterNodes> for SaferPlaces {
-    fn from(BetterNodes { nodes, patience }: BetterNodes) -> Self {
-        Self { out_of_reach: nodes.clone(), nodes, zones: Vec::new(), is_pinned: true, patience }
-    }
-}
 
 impl Framework {
     /// The places that are safer than `node`, with the plugin that says so. `away` are the nodes

@@ -8,23 +8,24 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use self::absences::Absences;
-pub(crate) use self::need::is_needed;
-use self::need::is_proven_spare;
+pub(crate) use self::need::need_for;
+use self::need::{NeededTo, is_proven_spare};
 use super::Scheduler;
 use super::cycle::Decision;
-use crate::api::RepairPolicy;
 use crate::framework::{Framework, SaferPlaces};
 use crate::metrics;
 use crate::model::{Instant, Str};
 use crate::queue::QueuedPod;
-use crate::snapshot::{NodeSet, PodInfo};
+use crate::snapshot::{NodeIndex, NodeSet, PodInfo};
 
 /// A longer wait needs proof that the database serves without the member.
 const UNPROVEN_WAIT_MAX: Duration = Duration::from_secs(5 * 60);
 /// The default patience while repair works on a safe place.
 const PATIENCE_WITH_REPAIR: Duration = Duration::from_secs(24 * 60 * 60);
-/// How long a member that would not wait otherwise lets its victims take to leave.
-const PREEMPTION_WAIT_MAX: Duration = Duration::from_secs(2 * 60);
+/// How long a member that would not wait otherwise lets pods take to leave for it.
+const BRIEF_WAIT_MAX: Duration = Duration::from_secs(2 * 60);
+/// How long such a member lets repair search for room.
+const SEARCH_WAIT_MAX: Duration = Duration::from_secs(10);
 /// So many nodes an event names.
 const NAMED_MAX: usize = 3;
 
@@ -50,6 +51,10 @@ pub(super) struct Wait {
     pub zones: Vec<Str>,
     /// Safe nodes that are down, starting or cordoned.
     away: Vec<Str>,
+    /// The node that the member would take otherwise.
+    pub instead: NodeIndex,
+    /// The member waits only for room that repair can make at once.
+    pub is_brief: bool,
     since: Instant,
     patience: Duration,
     /// When the pod is tried again at the latest.
@@ -78,7 +83,10 @@ impl Patience {
     }
 
     pub(super) fn report(&self, now: Instant) {
-        let long = self.waits.values().filter(|wait| now.since(wait.since) >= UNPROVEN_WAIT_MAX);
+        let long = self
+            .waits
+            .values()
+            .filter(|wait| !wait.is_brief && now.since(wait.since) >= UNPROVEN_WAIT_MAX);
         metrics::members_waiting_long(long.count());
     }
 }
@@ -95,24 +103,27 @@ impl Scheduler {
         let pod = &queued.pod;
         let view = self.cache.snapshot.view();
         let away = self.patience.absences.nodes(&view);
-        let node = view.nodes().find(&decision.node);
-        let safer = node.and_then(|node| framework.safer_places(pod, &view, node, &away));
-        let Some((plugin, safer)) = safer else { return false };
+        let Some(node) = view.nodes().find(&decision.node) else { return false };
+        let Some((plugin, safer)) = framework.safer_places(pod, &view, node, &away) else {
+            return false;
+        };
 
         self.give_up_empty_zones(&pod.uid, now);
-        let wait = self.wait_for(queued, framework, &safer, now);
         let since = *self.patience.held_since.entry(pod.uid.clone()).or_insert(now);
-        let until = wait.as_ref().map_or(since.plus(PREEMPTION_WAIT_MAX), |wait| wait.until);
-        let message = match &wait {
+        let wait = self.wait_for(queued, framework, (node, &safer), now);
+        let lasting = wait.as_ref().filter(|wait| !wait.is_brief);
+        let until = lasting.map_or(since.plus(BRIEF_WAIT_MAX), |wait| wait.until);
+        let message = match lasting {
             Some(wait) => self.describe(wait, &decision.node),
-            None => format!("node {} would crowd a failure domain of the database.", decision.node),
+            None => "waiting briefly for room in a failure domain that is safer for the database."
+                .to_owned(),
         };
 
         let is_preempting = now < until
             && self.preempt_among(pod, framework, &safer.nodes, (&plugin, &message), now);
         if !is_preempting && wait.is_none() {
             let absences = &mut self.patience.absences;
-            if safer.is_pinned {
+            if safer.is_pinned && !safer.is_precaution {
                 absences.note_placed(&pod.uid, &safer.out_of_reach, &self.cache.snapshot.view());
             }
             return false;
@@ -125,6 +136,7 @@ impl Scheduler {
         } else {
             self.give_up_nomination(pod, now);
             self.binder.calls.report_failure(pod, "Unschedulable", &message, now);
+            let until = wait.as_ref().map_or(until, |wait| wait.until);
             self.queue.wait_until(&pod.uid, plugin, until, now);
         }
         self.patience.waits.extend(wait.map(|wait| (pod.uid.clone(), wait)));
@@ -137,7 +149,7 @@ impl Scheduler {
         &self,
         queued: &QueuedPod,
         framework: &Framework,
-        safer: &SaferPlaces,
+        (instead, safer): (NodeIndex, &SaferPlaces),
         now: Instant,
     ) -> Option<Wait> {
         let pod = &queued.pod;
@@ -149,10 +161,29 @@ impl Scheduler {
 
         let view = self.cache.snapshot.view();
         let domains = self.domains.domains(&view);
+        let need = need_for(pod, &view, &domains, &self.patience.failed);
+        if need == Some(NeededTo::Serve) {
+            return None;
+        }
+
+        let full = framework.full_nodes(pod, &view, &safer.out_of_reach);
+        let mut wait = Wait {
+            full,
+            zones: Vec::new(),
+            away: Vec::new(),
+            instead,
+            is_brief: need.is_some() || safer.is_precaution,
+            since,
+            patience,
+            until: now,
+        };
+        if wait.is_brief {
+            wait.until = self.end_of_brief_wait(queued).filter(|_| !wait.full.is_empty())?;
+            return (now < wait.until).then_some(wait);
+        }
+
         let proof_due = since.plus(UNPROVEN_WAIT_MAX);
-        if is_needed(pod, &view, &domains, &self.patience.failed)
-            || (proof_due <= now && !is_proven_spare(pod, &view, &domains))
-        {
+        if proof_due <= now && !is_proven_spare(pod, &view, &domains) {
             return None;
         }
 
@@ -163,29 +194,33 @@ impl Scheduler {
             (now < until).then(|| (name.clone(), until))
         });
         let (away, returns_by): (Vec<Str>, Vec<Instant>) = absent.unzip();
-        let full = framework.full_nodes(pod, &view, &safer.out_of_reach);
         let empty_zones = &self.patience.empty_zones;
-        let mut zones = safer.zones.clone();
-        zones.retain(|zone| empty_zones.get(zone).is_none_or(|waited| *waited < patience));
+        let is_expected = |zone: &&Str| empty_zones.get(*zone).is_none_or(|time| *time < patience);
+        wait.zones = safer.zones.iter().filter(is_expected).cloned().collect();
+        wait.away = away;
 
-        let end = if full.is_empty() && zones.is_empty() {
+        let end = if wait.full.is_empty() && wait.zones.is_empty() {
             returns_by.into_iter().max()?
         } else {
             since.plus(patience)
         };
-        let until = if now < proof_due { end.min(proof_due) } else { end };
-        Some(Wait { full, zones, away, since, patience, until })
+        wait.until = if now < proof_due { end.min(proof_due) } else { end };
+        Some(wait)
+    }
+
+    /// A volume pins a member for good, so even one that a new database needs lets repair try to
+    /// make room first.
+    fn end_of_brief_wait(&self, queued: &QueuedPod) -> Option<Instant> {
+        let since = self.patience.held_since.get(&queued.pod.uid)?;
+        let is_helped = self.steered(queued).is_some();
+        let time = if is_helped { BRIEF_WAIT_MAX } else { SEARCH_WAIT_MAX };
+        self.repairs_for(&queued.pod).then(|| since.plus(time))
     }
 
     fn patience_of(&self, pod: &PodInfo, stated: Duration) -> Duration {
         let memberships = self.cache.snapshot.view().memberships(pod);
-        let is_default = memberships.iter().all(|membership| {
-            let definition = &membership.definition;
-            !definition.patience_is_set && definition.repair == RepairPolicy::Enabled
-        });
-
-        let is_repaired = !memberships.is_empty() && self.repairs();
-        if is_repaired && is_default { PATIENCE_WITH_REPAIR } else { stated }
+        let is_set = memberships.iter().any(|membership| membership.definition.patience_is_set);
+        if self.repairs_for(pod) && !is_set { PATIENCE_WITH_REPAIR } else { stated }
     }
 
     /// Ends the wait of a pod. If it has lasted to its end, nobody waits as long for its zones.

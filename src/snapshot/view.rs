@@ -194,6 +194,13 @@ impl<'a> View<'a> {
         nodes.collect()
     }
 
+    /// This view with the pods that this one has to yield to on their nominated nodes.
+    pub(crate) fn with_nominated(&self, pod: &PodInfo) -> View<'a> {
+        let nominated = self.nominated(pod).into_iter();
+        let added = nominated.flat_map(|(node, pods)| pods.into_iter().map(move |pod| (pod, node)));
+        self.with(Overlay { added: added.collect(), ..Overlay::default() })
+    }
+
     /// The pods with claims that wait for a node and are managed by whoever manages this one.
     pub fn waiting_siblings(&self, pod: &PodInfo) -> Vec<&'a Arc<PodInfo>> {
         let owned =

@@ -8,7 +8,7 @@ use crate::model::Str;
 use crate::placement::{FailureDomains, Topology};
 use crate::plugins::REASON_NO_SPACE;
 use crate::plugins::absence::{Absence, Outage};
-use crate::scheduler::is_needed;
+use crate::scheduler::need_for;
 use crate::snapshot::volumes::ClaimInfo;
 use crate::snapshot::{NodeSet, PodInfo};
 use crate::steps::{Command, Step};
@@ -100,8 +100,8 @@ fn patience(question: &ExplainQuestion<'_>, pod: &PodInfo, best: &Str) -> Option
 
     let (plugin, safer) = question.framework.safer_places(pod, view, table.find(best)?, &away)?;
     let domains = FailureDomains::of(view, &Topology::default());
-    let waits = safer.is_pinned && !safer.patience.is_zero();
-    if !waits || is_needed(pod, view, &domains, &BTreeSet::new()) {
+    let waits = safer.is_pinned && !safer.is_precaution && !safer.patience.is_zero();
+    if !waits || need_for(pod, view, &domains, &BTreeSet::new()).is_some() {
         return None;
     }
 

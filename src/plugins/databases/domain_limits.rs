@@ -8,6 +8,7 @@ use std::rc::Rc;
 use serde_json::json;
 
 use super::reach::{has_volume, reaching_claims_of};
+use super::shrinking::{CrowdedAfterShrinking, crowded_after_shrinking};
 use crate::framework::{
     Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Prepared, Proposal, ReadyFilter,
     Refusals, Status, StorageEvent,
@@ -28,6 +29,8 @@ const NAMED_MAX: usize = 5;
 /// The domains that may not take the pod, level by level, the widest first.
 pub struct DomainLimits {
     levels: Vec<FullDomains>,
+    /// Avoided only among the nodes that `levels` leave.
+    after_shrinking: Vec<CrowdedAfterShrinking>,
 }
 
 /// The domains of one level that have as many members of a group as they may have.
@@ -77,7 +80,7 @@ pub fn limit_domains<'a>(
     kind: UnitKind,
 ) -> Prepared<ReadyFilter<'a>> {
     let limits = DomainLimits::of(pod, view, memo, kind);
-    if limits.levels.is_empty() {
+    if limits.levels.is_empty() && limits.after_shrinking.is_empty() {
         return Prepared::Skip;
     }
     Prepared::filter(limits)
@@ -161,37 +164,50 @@ impl DomainLimits {
         let memberships = view.memberships(pod);
         let mut counted = voting(&memberships, view, kind).peekable();
         if counted.peek().is_none() {
-            return Self { levels: Vec::new() };
+            return Self { levels: Vec::new(), after_shrinking: Vec::new() };
         }
         let domains = memo.domains(view);
         let mut usable = eligible_nodes(pod, view);
         usable.union_with(away);
         let demands = demands(pod.template.requests.iter(), view);
         let has_room = |node: &NodeIndex| demands.iter().all(|one| one.left(*node) >= one.request);
-        let groups = counted.map(|membership| GroupOfPod {
-            units: Units::beside(&pod.uid, membership, &view.group_to_join(pod, membership)),
-            membership: membership.clone(),
-        });
-        let mut levels: Vec<FullDomains> = groups
-            .flat_map(|group| group.full_domains(view, &domains, &usable, &has_room))
-            .collect();
+
+        let mut levels = Vec::new();
+        let mut after_shrinking = Vec::new();
+        for membership in counted {
+            let group = view.group_to_join(pod, membership);
+            let units = Units::beside(&pod.uid, membership, &group);
+            let others = GroupOfPod { units, membership: membership.clone() };
+            levels.extend(others.full_domains(view, &domains, &usable, &has_room));
+            if kind == UnitKind::Voters {
+                let group = (membership, &*group);
+                after_shrinking.extend(crowded_after_shrinking(pod, group, &domains, &usable));
+            }
+        }
+
         let_return_to_volume(&mut levels, pod, view);
         levels.order_by_key(|level| level.position);
-        Self { levels }
+        Self { levels, after_shrinking }
     }
 
     /// Leaves out the levels with domains that are narrower than those of `key`.
     pub fn leave_out_narrower_than(&mut self, key: &str, domains: &FailureDomains) {
         let position = |key: &str| domains.levels.iter().position(|level| &*level.key == key);
         let widest = position(key);
-        self.levels.retain(|level| position(&level.level) <= widest || widest.is_none());
+        let stays = |level: &str| position(level) <= widest || widest.is_none();
+        self.levels.retain(|level| stays(&level.level));
+        self.after_shrinking.retain(|level| stays(&level.level));
     }
 
     /// Whether one node keeps more limits than another, and all that the other keeps.
     pub fn prefer(&self, one: NodeIndex, other: NodeIndex) -> bool {
-        let breaks = |level: &FullDomains| (level.nodes.contains(one), level.nodes.contains(other));
-        self.levels.iter().map(breaks).all(|(one, other)| other || !one)
-            && self.levels.iter().map(breaks).any(|(one, other)| other && !one)
+        breaks_fewer(self.levels.iter().map(|level| &level.nodes), one, other)
+    }
+
+    /// Whether two nodes are equally safe now, and the first is safer once the group shrinks.
+    pub fn prefer_for_shrinking(&self, one: NodeIndex, other: NodeIndex) -> bool {
+        self.levels.iter().all(|level| level.nodes.contains(one) == level.nodes.contains(other))
+            && breaks_fewer(self.after_shrinking.iter().map(|level| &level.nodes), one, other)
     }
 
     /// The levels that are kept if the pod has to go to one of these nodes.
@@ -222,11 +238,30 @@ impl Filter for DomainLimits {
                 asked.difference_with(&refused);
             }
         }
+
+        for CrowdedAfterShrinking { nodes, size, .. } in &self.after_shrinking {
+            let refused: NodeSet = nodes.intersection(&asked).collect();
+            if !refused.is_empty() && !asked.is_subset(nodes) {
+                let reason = format!("node(s) that would be unsafe after scaling down to {size}");
+                refusals.refuse_set(&refused, Status::unschedulable(reason));
+                asked.difference_with(&refused);
+            }
+        }
     }
 
     fn compares_nodes(&self) -> bool {
         true
     }
+}
+
+/// Whether `one` is in fewer of these sets than `other`, and only in those that `other` is in too.
+fn breaks_fewer<'a>(
+    closed: impl Iterator<Item = &'a NodeSet> + Clone,
+    one: NodeIndex,
+    other: NodeIndex,
+) -> bool {
+    let mut breaks = closed.map(|nodes| (nodes.contains(one), nodes.contains(other)));
+    breaks.clone().all(|(one, other)| other || !one) && breaks.any(|(one, other)| other && !one)
 }
 
 /// A required level gives way if it refuses all nodes that reach the volumes of the pod. To keep

@@ -10,6 +10,7 @@ mod quorum_spread;
 mod reach;
 mod room_look_ahead;
 mod safer_places;
+mod shrinking;
 mod topology_memo;
 
 pub(super) use self::reach::reaching_claims_of;

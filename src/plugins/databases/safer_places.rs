@@ -38,44 +38,55 @@ pub(super) fn safer_places(
     let domains = memo.domains(view);
     let usable = usable_nodes(pod, view);
     let mut limits = DomainLimits::with(pod, view, memo, kind, &usable);
-    let preferred =
-        |limits: &DomainLimits| usable.iter().filter(|other| limits.prefer(*other, node)).collect();
-    let nodes: NodeSet = preferred(&limits);
+    let safer = |limits: &DomainLimits| -> NodeSet {
+        usable.iter().filter(|other| limits.prefer(*other, node)).collect()
+    };
+    let mut nodes = safer(&limits);
 
     let mut zones = expected_zones(pod, view, node);
-    if !crowded.iter().any(|group| group.gains_from(zones.len(), node, &domains, &usable)) {
+    if !zones.is_empty()
+        && !crowded.iter().any(|group| group.gains_from(zones.len(), node, &domains, &usable))
+    {
         zones.clear();
-    }
-    if nodes.is_empty() && zones.is_empty() {
-        return None;
     }
 
     // A volume that a whole zone reaches does not keep its member on one host.
     let pinned_by = pinning_level(pod, view, &domains);
-    let out_of_reach = pinned_by.as_ref().map_or_else(NodeSet::default, |level| {
+    let mut out_of_reach = NodeSet::default();
+    let mut is_precaution = false;
+    if let Some(level) = &pinned_by {
         limits.leave_out_narrower_than(level, &domains);
-        preferred(&limits)
-    });
-    Some(SaferPlaces { nodes, zones, is_pinned: pinned_by.is_some(), out_of_reach, patience })
+        out_of_reach = safer(&limits);
+        is_precaution = nodes.is_empty() && zones.is_empty();
+    }
+    if is_precaution {
+        nodes = usable.iter().filter(|other| limits.prefer_for_shrinking(*other, node)).collect();
+        out_of_reach = nodes.clone();
+    }
+
+    let is_pinned = pinned_by.is_some();
+    (!nodes.is_empty() || !zones.is_empty()).then_some(SaferPlaces {
+        nodes,
+        zones,
+        is_pinned,
+        out_of_reach,
+        is_precaution,
+        patience,
+    })
 }
 
 impl Others<'_> {
-    /// The most members that a domain should have.
-    fn limit(&self) -> u32 {
-        let tolerance = self.units.tolerance;
-        self.membership.definition.max_members.map_or(tolerance, |max| tolerance.min(max))
-    }
-
-    /// No placement protects a group that cannot lose a member.
+    /// Whether the node shares a domain with another member. No placement protects a group that
+    /// cannot lose a member, and a single zone may be joined by an expected one.
     fn is_crowded_at(&self, node: NodeIndex, domains: &FailureDomains) -> bool {
-        let limit = self.limit();
-        let levels = levels_of(&self.membership.definition, domains);
+        let levels = levels_of(&self.membership.definition, domains).into_iter();
+        let mut levels = levels.filter(|(level, _)| level.column.len() > 1 || level.key == ZONE);
         let mut declared = domains.declared.iter().filter(|domain| domain.hosts.contains(node));
 
-        let is_crowded = levels.iter().any(|(level, _)| self.overfills(level, node, limit))
+        let is_shared = levels.any(|(level, _)| self.overfills(level, node, 1))
             || declared
-                .any(|domain| self.units.overfill(self.units.on(&domain.hosts).into_iter(), limit));
-        limit > 0 && is_crowded
+                .any(|domain| self.units.overfill(self.units.on(&domain.hosts).into_iter(), 1));
+        self.units.tolerance > 0 && is_shared
     }
 
     fn overfills(&self, level: &LevelDomains, node: NodeIndex, limit: u32) -> bool {

@@ -9,14 +9,24 @@ use crate::snapshot::{Member, PodInfo, View};
 /// A member that is not ready counts as starting if it is at most this much older than the pod.
 const STARTUP_SECONDS: u32 = 5 * 60;
 
-/// Whether a database cannot start or serve without this pending pod. Members that are still
-/// starting count as working, unless their uids are among `failed`.
-pub(crate) fn is_needed(
+/// What a database needs a pending member for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum NeededTo {
+    /// Too few members have a node yet.
+    Start,
+    /// Other members are down.
+    Serve,
+}
+
+/// None if all groups of a pending pod can do without it. Members that are still starting count as
+/// working, unless their uids are among `failed`. So do those for which room is being made.
+pub(crate) fn need_for(
     pod: &PodInfo,
     view: &View<'_>,
     domains: &FailureDomains,
     failed: &BTreeSet<Str>,
-) -> bool {
+) -> Option<NeededTo> {
+    let view = &view.with_nominated(pod);
     let is_lost = |member: &&Member| match Health::of(view, &member.pod, member.node) {
         Health::Down(DownReason::NotReady) => {
             failed.contains(&member.pod.uid)
@@ -25,10 +35,13 @@ pub(crate) fn is_needed(
         health => health.is_down(),
     };
 
-    groups(pod, view, domains, State::Placement).iter().any(|group| {
+    let needs = groups(pod, view, domains, State::Placement).into_iter().filter_map(|group| {
         let lost = group.pods.voters().filter(is_lost).map(|member| member.pod.uid.clone());
-        group.stops_without(&lost.collect())
-    })
+        let lost: BTreeSet<Str> = lost.collect();
+        let need = if lost.is_empty() { NeededTo::Start } else { NeededTo::Serve };
+        group.stops_without(&lost).then_some(need)
+    });
+    needs.max()
 }
 
 /// Whether the database is known to serve without this pending pod, and no other member is down or

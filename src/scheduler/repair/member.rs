@@ -8,7 +8,7 @@ use crate::api::RepairPolicy;
 use crate::groups::Rule;
 use crate::placement::GroupStanding;
 use crate::safety::{Exposure, is_known_place};
-use crate::snapshot::{NodeIndex, Overlay, PodInfo};
+use crate::snapshot::{NodeIndex, Overlay, PodInfo, View};
 
 /// Programs that start sealed.
 const SEALED: [&str; 3] = ["vault", "vault-enterprise", "openbao"];
@@ -33,13 +33,9 @@ pub(super) enum Restriction {
 }
 
 impl Context<'_> {
-    /// Whether no policy keeps repair from acting for this member.
+    /// Whether a pod is a member of ours for which repair may act.
     pub(super) fn is_enabled_for(&self, pod: &PodInfo) -> bool {
-        let memberships = self.view().memberships(pod);
-        memberships.iter().any(|membership| membership.voter)
-            && memberships.iter().all(|member| member.definition.repair == RepairPolicy::Enabled)
-            && pod.template.pod_group.is_none()
-            && self.framework_of(pod).is_some()
+        self.framework_of(pod).is_some() && is_enabled(pod, &self.view())
     }
 
     /// None if the member returns unaided with its data.
@@ -87,6 +83,15 @@ impl Context<'_> {
             .filter_map(|membership| GroupStanding::of(&view, &self.domains, &membership.key))
             .collect()
     }
+}
+
+/// Whether a pod is a voter, and no policy turns repair off for it. The pods of a PodGroup are
+/// placed together, so repair leaves them alone.
+pub(super) fn is_enabled(pod: &PodInfo, view: &View<'_>) -> bool {
+    let memberships = view.memberships(pod);
+    memberships.iter().any(|membership| membership.voter)
+        && memberships.iter().all(|member| member.definition.repair == RepairPolicy::Enabled)
+        && pod.template.pod_group.is_none()
 }
 
 /// If a group has a primary and nothing tells which member it is, it can be any.

@@ -76,9 +76,10 @@ impl Scheduler {
         self.repair.as_ref().map(|repair| &repair.settings)
     }
 
-    /// Whether repair acts, and does not only propose.
-    pub(super) fn repairs(&self) -> bool {
+    /// Whether repair acts for this member, and does not only propose.
+    pub(super) fn repairs_for(&self, pod: &PodInfo) -> bool {
         self.repair.as_ref().is_some_and(|repair| !repair.settings.dry_run)
+            && member::is_enabled(pod, &self.cache.snapshot.view())
     }
 
     /// Takes in a change before the cache does.
@@ -90,6 +91,8 @@ impl Scheduler {
 
         match change {
             ObjectChange::Move(change) => {
+                // A move that ends lets the next one start.
+                agenda.hurry(now);
                 if let Some(foreign) = repair.moves.observe(change.clone(), now) {
                     repair.history.add(foreign, now);
                 }

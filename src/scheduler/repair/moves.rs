@@ -140,11 +140,13 @@ impl Moves {
 
     pub(super) fn on_reply(&mut self, reply: &Reply, context: &Context<'_>, calls: &mut OpenCalls) {
         self.is_changed = true;
+        // After a conflict or a 429, the write is simply sent again.
+        let is_refused =
+            matches!(reply.outcome, Outcome::Refused { code, .. } if code != 409 && code != 429);
+
         for record in self.records.values_mut() {
             let is_write = record.write.is_some_and(|(id, _)| id == reply.id);
-            if is_write
-                && matches!(reply.outcome, Outcome::Refused { code, .. } if code != 409 && code != 429)
-            {
+            if is_write && is_refused {
                 let cause = cause(reply);
                 tracing::warn!(r#move = %record.wanted.key(), %cause, "A move was not stored.");
                 if record.stored.is_none() && record.phase().is_active() {
@@ -174,6 +176,9 @@ impl Moves {
             }
             if !has_ended(record) || record.stored.is_some() {
                 times.extend(record.store(calls, now));
+            }
+            if has_ended(record) && record.retention == Retention::Keep {
+                times.push(record.since.plus(DAY));
             }
         }
 

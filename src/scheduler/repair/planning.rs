@@ -13,7 +13,7 @@ use crate::model::Str;
 use crate::moves::{groups_of, may_leave};
 use crate::placement::{GroupStanding, ZONE};
 use crate::plugins::usable::{expected_zones, new_claims, usable_nodes};
-use crate::scheduler::is_needed;
+use crate::scheduler::need_for;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo};
 
 /// The most members of one group that are tried.
@@ -84,8 +84,16 @@ impl Search {
         let framework = context.framework_of(pod)?;
         self.may_change = true;
         if let Some(wait) = context.patience.wait_of(&pod.uid) {
-            self.request = context.request(pod, &wait.full, wait.zones.clone());
-            return self.add_targets(pod, &wait.full, context);
+            // Another member may have taken a safe domain since the wait began.
+            let mut nodes = wait.full.clone();
+            nodes.insert(wait.instead);
+            let safest = framework.safest(pod, &view, &nodes);
+            let full = if safest.contains(wait.instead) { NodeSet::default() } else { safest };
+
+            if !wait.is_brief {
+                self.request = context.request(pod, &full, wait.zones.clone());
+            }
+            return self.add_targets(pod, &full, context);
         }
 
         let mut usable = usable_nodes(pod, &view);
@@ -99,7 +107,7 @@ impl Search {
             self.request = context.request(pod, &safest, expected_zones(pod, &view, unsafe_node));
         }
         let is_new = new_claims(pod, &view).next().is_some();
-        if !is_new || is_needed(pod, &view, &context.domains, &BTreeSet::new()) {
+        if !is_new || need_for(pod, &view, &context.domains, &BTreeSet::new()).is_some() {
             self.add_targets(pod, &framework.full_nodes(pod, &view, &usable), context);
         }
         Some(())

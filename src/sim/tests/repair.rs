@@ -117,7 +117,10 @@ fn a_move_that_needs_a_person_is_only_proposed_and_withdrawn_when_it_is_made() {
 
     check(crowded(RepairSettings { dry_run: true, ..Default::default() }, |pod| pod), "dry run");
     check(changed(|pod| with_empty_dir(pod, "data")), "emptyDir");
-    check(changed(|pod| pod.image("hashicorp/vault:1.20")), "unsealed");
+    check(
+        changed(|pod| pod.with(|pod| pod.spec.containers[0].image = "hashicorp/vault:1.20".into())),
+        "unsealed",
+    );
     check(changed(|pod| annotated(pod, "karpenter.sh/do-not-disrupt", "true")), "annotation");
 
     let mut zonal = usual();
@@ -170,7 +173,7 @@ fn an_eviction_without_an_answer_cannot_succeed_after_its_move_is_cancelled() {
         site.pass(MINUTE * 3 / 4);
         doubt(&mut site);
         site.pass(MINUTE / 60);
-        assert_eq!(site.phases(), [Cancelled]);
+        assert!(site.phases().contains(&Cancelled), "{:?}", site.phases());
 
         let late = site.lost[0].clone();
         site.carry_out(&late);

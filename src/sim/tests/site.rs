@@ -83,15 +83,16 @@ impl Site {
             site.add_node(host(name, "8"));
         }
 
-        let template = member(0).build();
-        site.see_json(
-            Some(Kind::StatefulSet),
-            json!({
-                "metadata": {"name": "db", "namespace": "default", "uid": "db"},
-                "spec": {"replicas": 3, "template": template},
-            }),
-        );
+        site.scale(3);
         site
+    }
+
+    pub fn scale(&mut self, replicas: u32) {
+        let set = json!({
+            "metadata": {"name": "db", "namespace": "default", "uid": "db"},
+            "spec": {"replicas": replicas, "template": member(0).build()},
+        });
+        self.see_json(Some(Kind::StatefulSet), set);
     }
 
     pub fn see(&mut self, event: Event) {

@@ -202,3 +202,37 @@ fn a_required_level_lets_a_member_return_to_its_volume_but_get_no_new_one() {
         assert_eq!(site.node_of("db-2"), node);
     }
 }
+
+#[test]
+fn the_first_three_of_five_members_get_a_zone_each_if_room_can_be_made_at_once() {
+    let check = |repair: bool, change: fn(PodBuilder) -> PodBuilder, zone: &str| {
+        let mut site = two_members(repair.then(RepairSettings::default), true);
+        site.scale(5);
+        fill_zone_c(&mut site, change);
+        site.set(third());
+        site.pass(MINUTE / 4);
+        assert_eq!(&site.node_of("db-2")[..1], zone);
+    };
+    check(false, |pod| pod.priority(-1), "c");
+    check(true, |pod| pod, "c");
+    check(true, immovable, "a");
+    check(false, |pod| pod, "a");
+}
+
+#[test]
+fn a_member_that_a_new_database_needs_waits_only_for_room_that_repair_makes_at_once() {
+    let check = |change: fn(PodBuilder) -> PodBuilder, node: &str| {
+        let mut site = Site::new(Some(RepairSettings::default()));
+        site.add_node(host("b1", "0"));
+        fill_zone_c(&mut site, change);
+        site.add_volume(0, &["a"]);
+        site.set(running(0, "a1", false));
+        site.see(Event::upsert(claim("data-1").class("disks").build()));
+
+        site.set(member(1).claim("data-1"));
+        site.pass(MINUTE / 4);
+        assert_eq!(site.node_of("db-1"), node);
+    };
+    check(|pod| pod, "c1");
+    check(immovable, "a2");
+}

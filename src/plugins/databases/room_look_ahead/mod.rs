@@ -45,6 +45,11 @@ impl SetPlugin for RoomLookAhead {
         pod: &'a PodInfo,
         view: &'a View<'a>,
     ) -> Prepared<ReadyFilter<'a>> {
+        // Others cannot have the room that was made or is held for this pod.
+        if view.snapshot().is_nominated(&pod.uid, &pod.nominated_node) {
+            return Prepared::Skip;
+        }
+
         match view.waiting(pod).next() {
             Some(_) => Prepared::filter(LeaveRoom { pod, view, memo: &self.memo }),
             None => Prepared::Skip,
