@@ -127,6 +127,7 @@ fn rbac(names: &[String], presets: &[Preset]) -> anyhow::Result<String> {
     }
     if names.is_empty() {
         kinds = Catalogue::new(presets)?.declaring_kinds();
+        kinds.extend(crate::groups::ResourceKind::node_pools());
     }
     documents(permissions::manifests(&kinds))
 }

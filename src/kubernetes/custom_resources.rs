@@ -73,7 +73,7 @@ impl CustomResources {
                 tracing::info!(
                     kind,
                     role,
-                    "Not allowed to watch a custom resource with the size of databases."
+                    "Not allowed to watch a custom resource with sizes of databases or zones."
                 );
             }
         }
