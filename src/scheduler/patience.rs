@@ -219,8 +219,10 @@ impl Scheduler {
 
     fn patience_of(&self, pod: &PodInfo, stated: Duration) -> Duration {
         let memberships = self.cache.snapshot.view().memberships(pod);
-        let is_set = memberships.iter().any(|membership| membership.definition.patience_is_set);
-        if self.repairs_for(pod) && !is_set { PATIENCE_WITH_REPAIR } else { stated }
+        // A guessed rule gives no proof for a longer wait.
+        let mut definitions = memberships.iter().map(|membership| &membership.definition);
+        let is_fixed = definitions.any(|one| one.patience_is_set || one.rule_is_guess);
+        if self.repairs_for(pod) && !is_fixed { PATIENCE_WITH_REPAIR } else { stated }
     }
 
     /// Ends the wait of a pod. If it has lasted to its end, nobody waits as long for its zones.

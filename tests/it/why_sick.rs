@@ -93,8 +93,8 @@ fn a_required_level_is_relaxed_first_only_if_no_node_can_help() {
     check(&case("day-two/required-two-zones"), &[], &wanted, &["Preferred"]);
 
     let file = case("day-two/required-added-later");
-    let wanted = ["under PlacementPolicy zones", "Preferred", "all databases of the policy"];
-    check(&file, &[], &wanted, &["delete"]);
+    // The policy lets the member return to its volume, so nothing has to change.
+    check(&file, &[], &["q/z0-2", "fits on"], &["delete", "Preferred"]);
     check(&file, &["q/z0-2"], &[], &["add a node"]);
 }
 
