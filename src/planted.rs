@@ -105,6 +105,7 @@ pub enum Bug {
 }
 
 impl Bug {
+    /// All bugs that a run without repair finds.
     pub const ALL: [Self; 48] = [
         Self::ForgetOnTimeout,
         Self::NoRecheck,
@@ -156,6 +157,14 @@ impl Bug {
         Self::EvictTwice,
     ];
 
+    /// The bugs that only a run with repair finds.
+    pub(crate) const IN_REPAIR: [Self; 0] = [];
+
+    /// The bugs of both kinds of runs.
+    pub(crate) fn every() -> impl Iterator<Item = Self> {
+        Self::ALL.into_iter().chain(Self::IN_REPAIR)
+    }
+
     /// The name on the command line.
     pub fn name(self) -> String {
         let mut name = String::new();
@@ -169,7 +178,7 @@ impl Bug {
     }
 
     pub fn of_name(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|bug| bug.name() == name)
+        Self::every().find(|bug| bug.name() == name)
     }
 }
 
@@ -221,7 +230,7 @@ mod tests {
     #[test]
     fn the_names_of_bugs_are_unique() {
         assert_eq!(Bug::ForgetOnTimeout.name(), "forget_on_timeout");
-        for bug in Bug::ALL {
+        for bug in Bug::every() {
             assert_eq!(Bug::of_name(&bug.name()), Some(bug));
         }
         assert_eq!(Bug::of_name("all"), None);

@@ -9,7 +9,9 @@ use serde::Serialize;
 
 use super::{FOUND, Output, new_table, print, print_json};
 use crate::config::{EffectiveConfiguration, SchedulerConfiguration, resolve};
-use crate::faults::{Campaign, CampaignReport, FAULTS, FaultSet, SCHEMA, Setup, Violation};
+use crate::faults::{
+    Campaign, CampaignReport, FAULTS, FaultSet, RepairCounts, SCHEMA, Setup, Violation,
+};
 use crate::framework::Registry;
 use crate::planted::{Bug, PLANTED};
 use crate::plugins::registry;
@@ -23,6 +25,9 @@ pub struct FaultsArgs {
     /// The seeds for --faults, such as 0..2000, which does not include 2000.
     #[arg(long, hide = true, requires = "faults", value_name = "A..B")]
     seeds: Option<SeedRange>,
+    /// With --faults: simulate databases, and run Quorate with repair.
+    #[arg(long, hide = true, requires = "faults")]
+    repair: bool,
     /// Plant a bug, or `all` of them one after the other. Needs the cargo feature `planted`.
     #[arg(long, hide = true, requires = "faults", value_name = "BUG|all")]
     plant: Option<String>,
@@ -30,6 +35,14 @@ pub struct FaultsArgs {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct SeedRange(std::ops::Range<u64>);
+
+#[derive(Debug, Serialize)]
+struct FaultsReport {
+    #[serde(flatten)]
+    campaign: CampaignReport,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    repair: Option<RepairCounts>,
+}
 
 /// How many seeds were needed to find each planted bug.
 #[derive(Debug, Serialize)]
@@ -52,6 +65,7 @@ struct FoundBug {
 
 struct Runner<'a> {
     faults: FaultSet,
+    repair: bool,
     seeds: std::ops::Range<u64>,
     configuration: &'a EffectiveConfiguration,
     registry: &'a Registry,
@@ -63,7 +77,13 @@ pub fn run(args: &FaultsArgs, output: Output) -> anyhow::Result<ExitCode> {
     };
     let registry = registry();
     let configuration = resolve(&SchedulerConfiguration::default(), &registry.catalog())?;
-    let runner = Runner { faults, seeds, configuration: &configuration, registry: &registry };
+    let runner = Runner {
+        faults,
+        repair: args.repair,
+        seeds,
+        configuration: &configuration,
+        registry: &registry,
+    };
     match args.plant.as_deref() {
         None => runner.run_once(None, output),
         Some(_) if !PLANTED => anyhow::bail!(
@@ -71,7 +91,7 @@ pub fn run(args: &FaultsArgs, output: Output) -> anyhow::Result<ExitCode> {
         ),
         Some("all") => runner.run_all(output),
         Some(name) => {
-            let names = || Bug::ALL.map(Bug::name).join(", ");
+            let names = || Bug::every().map(Bug::name).collect::<Vec<_>>().join(", ");
             let bug = Bug::of_name(name)
                 .ok_or_else(|| anyhow::anyhow!("--plant: {name:?}: expected all, {}", names()))?;
             runner.run_once(Some(bug), output)
@@ -86,7 +106,7 @@ impl Runner<'_> {
             Output::Json => print_json(&report)?,
             Output::Text => print(&text(&report))?,
         }
-        let failed = report.violated > 0;
+        let failed = report.campaign.violated > 0;
         Ok(if failed { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
     }
 
@@ -98,8 +118,9 @@ impl Runner<'_> {
             seeds: self.seeds.end.saturating_sub(self.seeds.start),
             planted: Vec::new(),
         };
-        for bug in Bug::ALL {
-            let report = self.report(Some(bug))?;
+        let bugs: &[Bug] = if self.repair { &Bug::IN_REPAIR } else { &Bug::ALL };
+        for &bug in bugs {
+            let report = self.report(Some(bug))?.campaign;
             let violation = report.violations.into_iter().next();
             let seeds_needed = violation.as_ref().map(|v| v.seed - self.seeds.start + 1);
             found.planted.push(FoundBug { bug: bug.name(), seeds_needed, violation });
@@ -112,7 +133,7 @@ impl Runner<'_> {
         Ok(if missed { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
     }
 
-    fn report(&self, bug: Option<Bug>) -> anyhow::Result<CampaignReport> {
+    fn report(&self, bug: Option<Bug>) -> anyhow::Result<FaultsReport> {
         let campaign = Campaign {
             setup: Setup { configuration: self.configuration, registry: self.registry },
             faults: self.faults,
@@ -122,7 +143,13 @@ impl Runner<'_> {
             until_broken: bug.is_some(),
         };
         let bar = progress_bar(self.seeds.end.saturating_sub(self.seeds.start), bug);
-        let report = campaign.run(|done| bar.set_position(done))?;
+        let progress = |done| bar.set_position(done);
+        let report = if self.repair {
+            let (campaign, counts) = campaign.run_with_repair(progress)?;
+            FaultsReport { campaign, repair: Some(counts) }
+        } else {
+            FaultsReport { campaign: campaign.run(progress)?, repair: None }
+        };
         bar.finish_and_clear();
         Ok(report)
     }
@@ -140,7 +167,7 @@ fn progress_bar(seeds: u64, bug: Option<Bug>) -> ProgressBar {
     bar.with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()))
 }
 
-fn text(report: &CampaignReport) -> String {
+fn text(FaultsReport { campaign: report, repair }: &FaultsReport) -> String {
     let mut table = new_table(&["fault", "times", "what happens"], 1..2);
     for ((name, times), (_, _, what)) in report.injected.iter().zip(FAULTS) {
         table.add_row([name.to_owned(), times.to_string(), what.to_owned()]);
@@ -152,6 +179,7 @@ fn text(report: &CampaignReport) -> String {
         report.repeated,
         table.trim_fmt(),
     );
+    text.extend(repair.as_ref().map(repair_text));
     for violation in &report.violations {
         text += &violation_text(violation);
     }
@@ -161,6 +189,26 @@ fn text(report: &CampaignReport) -> String {
         many => format!("{many} seeds broke a promise"),
     };
     text + &format!("\n{violated}\ndecisionsHash {}\n", report.decisions_hash)
+}
+
+fn repair_text(counts: &RepairCounts) -> String {
+    let mut table = new_table(&["repair", "times"], 1..2);
+    for (what, times) in [
+        ("seeds with moves", counts.seeds_with_moves),
+        ("moves started", counts.started),
+        ("moves succeeded", counts.succeeded),
+        ("moves cancelled", counts.cancelled),
+        ("moves failed", counts.failed),
+        ("moves proposed", counts.proposed),
+        ("members evicted", counts.members_evicted),
+        ("members preempted", counts.members_preempted),
+        ("stateless pods evicted", counts.stateless_evicted),
+        ("fences of evictions", counts.fences),
+        ("placeholders created", counts.placeholders),
+    ] {
+        table.add_row([what.to_owned(), times.to_string()]);
+    }
+    format!("\n{}\n", table.trim_fmt())
 }
 
 fn violation_text(violation: &Violation) -> String {

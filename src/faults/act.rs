@@ -2,7 +2,7 @@
 
 use super::fault::Fault;
 use crate::api;
-use crate::model::{Instant, PodKey};
+use crate::model::{Instant, PodKey, Str};
 use crate::sim::volumes::Order;
 
 /// Something that somebody other than the scheduler does, or that strikes.
@@ -49,4 +49,24 @@ pub enum Act {
     ReleaseClaim(PodKey),
     /// Somebody deletes a disk, unless it is bound.
     DropDisk(PodKey),
+    Controller(ControllerAct),
+}
+
+/// Something that happens only in a run with repair.
+#[derive(Clone, Debug)]
+pub enum ControllerAct {
+    /// A user creates the database at this position of the plan.
+    CreateDatabase(usize),
+    /// The controllers of the workload with this name and of its budget look at it.
+    Reconcile(Str),
+    /// kube-scheduler tries its pending pods.
+    SchedulePending,
+    /// The readiness probe of the pod with this uid succeeds.
+    BecomeReady(PodKey, Str),
+    /// The container of a member restarts.
+    Crash(PodKey),
+    /// These nodes are not ready for a while.
+    Outage(Vec<PodKey>),
+    /// The autoscaler adds a node for this placeholder pod.
+    AddNode(PodKey),
 }

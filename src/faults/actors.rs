@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::act::Act;
+use super::controllers::set_ready;
 use super::disks;
 use super::events::WorldEvent;
 use super::fault::Fault;
@@ -27,7 +28,7 @@ impl World<'_> {
     /// Writes what is there from the start, and plans what comes.
     pub(super) fn populate(&mut self) {
         self.list_disks();
-        for class in disks::classes() {
+        for class in self.plan.classes() {
             self.write(Writer::Other, StoredObject::Class(Arc::new(class)), None);
         }
         self.write(Writer::Other, StoredObject::Driver(Arc::new(disks::driver())), None);
@@ -37,6 +38,7 @@ impl World<'_> {
         for pod in self.plan.pods.clone() {
             self.create(pod);
         }
+        self.create_workloads();
         for (at, act) in std::mem::take(&mut self.plan.acts) {
             self.push(at, WorldEvent::Act(act));
         }
@@ -83,6 +85,7 @@ impl World<'_> {
             Act::DropClaims(pod) => self.drop_claims(&pod),
             Act::ReleaseClaim(claim) => self.release_claim(&claim),
             Act::DropDisk(disk) => self.drop_disk(&disk),
+            Act::Controller(act) => self.control(act),
             Act::Forget => self.replicas.iter_mut().for_each(|replica| replica.forget(0)),
         }
     }
@@ -106,7 +109,7 @@ impl World<'_> {
         }
     }
 
-    fn create(&mut self, pod: api::Pod) {
+    pub(super) fn create(&mut self, pod: api::Pod) {
         if self.pod(&pod.key()).is_none() {
             self.claims_come(&pod.key());
             self.write(Writer::Other, StoredObject::Pod(Arc::new(pod)), None);
@@ -174,7 +177,7 @@ impl World<'_> {
         }
     }
 
-    fn bind_by_other(&mut self, key: &PodKey, node: &str) {
+    pub(super) fn bind_by_other(&mut self, key: &PodKey, node: &str) {
         self.change(key, |pod| {
             if pod.spec.node_name.is_empty() && pod.metadata.deletion_timestamp.is_none() {
                 pod.spec.node_name = node.into();
@@ -201,16 +204,27 @@ impl World<'_> {
         let Some(node) = self.history.nodes.get(&PodKey::new("", &*pod.spec.node_name)) else {
             return;
         };
+        // A kubelet that is back may be asked twice.
+        if self.plan.workloads.is_some() && &*pod.status.phase != "Pending" {
+            return;
+        }
         let running = self.history.pods.values().filter(|other| {
             other.spec.node_name == pod.spec.node_name && &*other.status.phase == "Running"
         });
         let taken =
             running.fold(ResourceSum::of_pod(pod), |sum, pod| sum.plus(ResourceSum::of_pod(pod)));
         let fits = taken.fits(ResourceSum::of_node(node));
+        let has_probe = fits && pod.metadata.controller().is_some();
         self.change(key, |pod| {
             pod.status.phase = if fits { "Running" } else { "Failed" }.into();
             pod.status.reason = if fits { "" } else { "OutOfcpu" }.into();
+            if has_probe {
+                set_ready(pod, false);
+            }
         });
+        if has_probe {
+            self.will_be_ready(key);
+        }
     }
 
     fn finish(&mut self, key: &PodKey) {

@@ -10,7 +10,7 @@ use xxhash_rust::xxh3::Xxh3;
 
 use super::checker::Broken;
 use super::fault::{FaultSet, Injected};
-use super::outcome::RunOutcome;
+use super::outcome::{RepairCounts, RunOutcome};
 use super::plan::Scope;
 use super::run::run;
 use super::shrink::shrink;
@@ -83,6 +83,25 @@ pub struct Violation {
 impl Campaign<'_> {
     /// Runs all seeds. `progress` is told how many are done.
     pub fn run(&self, progress: impl Fn(u64) + Sync) -> Result<CampaignReport, ProfileError> {
+        self.report(&self.run_seeds(false, progress)?, false)
+    }
+
+    /// The same for clusters with databases, in which Quorate runs with repair.
+    pub(crate) fn run_with_repair(
+        &self,
+        progress: impl Fn(u64) + Sync,
+    ) -> Result<(CampaignReport, RepairCounts), ProfileError> {
+        let results = self.run_seeds(true, progress)?;
+        let mut counts = RepairCounts::default();
+        results.values().for_each(|outcome| counts.add(&outcome.repair));
+        Ok((self.report(&results, true)?, counts))
+    }
+
+    fn run_seeds(
+        &self,
+        repair: bool,
+        progress: impl Fn(u64) + Sync,
+    ) -> Result<BTreeMap<u64, RunOutcome>, ProfileError> {
         let next = AtomicU64::new(self.seeds.start);
         let end = AtomicU64::new(self.seeds.end);
         let results: Mutex<BTreeMap<u64, RunOutcome>> = Mutex::default();
@@ -94,7 +113,7 @@ impl Campaign<'_> {
                 if seed >= end.load(Ordering::SeqCst) {
                     break;
                 }
-                match self.run_seed(seed) {
+                match self.run_seed(seed, repair) {
                     Ok(outcome) => {
                         if self.until_broken && outcome.broken.is_some() {
                             end.fetch_min(seed + 1, Ordering::SeqCst);
@@ -121,11 +140,11 @@ impl Campaign<'_> {
         let end = end.into_inner();
         let mut results = results.into_inner().unwrap_or_else(PoisonError::into_inner);
         results.retain(|seed, _| *seed < end);
-        self.report(&results)
+        Ok(results)
     }
 
-    fn run_seed(&self, seed: u64) -> Result<RunOutcome, ProfileError> {
-        let scope = Scope { faults: self.faults, ..Scope::default() };
+    fn run_seed(&self, seed: u64, repair: bool) -> Result<RunOutcome, ProfileError> {
+        let scope = Scope { faults: self.faults, repair, ..Scope::default() };
         let mut outcome = run(self.setup, seed, &scope, false)?;
         if is_repeated(seed) && outcome.broken.is_none() {
             let again = run(self.setup, seed, &scope, false)?;
@@ -137,7 +156,11 @@ impl Campaign<'_> {
         Ok(outcome)
     }
 
-    fn report(&self, results: &BTreeMap<u64, RunOutcome>) -> Result<CampaignReport, ProfileError> {
+    fn report(
+        &self,
+        results: &BTreeMap<u64, RunOutcome>,
+        repair: bool,
+    ) -> Result<CampaignReport, ProfileError> {
         let mut injected = Injected::default();
         let mut hash = Xxh3::new();
         for outcome in results.values() {
@@ -147,8 +170,9 @@ impl Campaign<'_> {
         let broken = results.iter().filter(|(_, outcome)| outcome.broken.is_some());
         plant(self.bug);
         let told = broken.clone().take(TOLD_MAX);
-        let violations: Result<Vec<Violation>, ProfileError> =
-            told.filter_map(|(seed, outcome)| self.violation(*seed, outcome).transpose()).collect();
+        let violations: Result<Vec<Violation>, ProfileError> = told
+            .filter_map(|(seed, outcome)| self.violation(*seed, repair, outcome).transpose())
+            .collect();
         plant(None);
         Ok(CampaignReport {
             schema: SCHEMA,
@@ -167,16 +191,20 @@ impl Campaign<'_> {
     fn violation(
         &self,
         seed: u64,
+        repair: bool,
         outcome: &RunOutcome,
     ) -> Result<Option<Violation>, ProfileError> {
         let Some(broken) = &outcome.broken else {
             return Ok(None);
         };
-        let small = shrink(self.setup, seed, outcome)?;
+        let small = shrink(self.setup, seed, repair, outcome)?;
         let faults = small.as_ref().map_or(outcome.faults, |small| small.scope.faults);
         let plant = self.bug.map(|bug| format!(" --plant {}", bug.name())).unwrap_or_default();
-        let command =
-            format!("quorate simulate --faults {faults} --seeds {seed}..{}{plant}", seed + 1);
+        let repair = if repair { " --repair" } else { "" };
+        let command = format!(
+            "quorate simulate --faults {faults}{repair} --seeds {seed}..{}{plant}",
+            seed + 1
+        );
         Ok(Some(Violation {
             seed,
             invariant: broken.invariant,

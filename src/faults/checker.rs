@@ -16,6 +16,11 @@
 //! | S12 | a claim is not promised to a node while its pod may land on another |
 //! | S13 | nor to one whose driver says that it has no room |
 //! | S14 | no pod is evicted twice, or for a pod that does not need its room or cannot use it |
+//! | S15 | no eviction and no preemption stops a database |
+//! | S16 | a member is moved only while all others are up, and no move starts in a zone outage |
+//! | S17 | no pod is evicted without a stored Move |
+//! | S18 | only pods that may be moved or displaced are evicted |
+//! | S19 | moves do not repeat without end |
 //! | T1 | a tenant whose pods make trouble delays nobody else |
 //! | L1 | once faults end, every pod that fits somewhere is bound, if need be after evictions |
 //! | L2 | no pod is lost: what waits in the API waits in the queue |
@@ -23,9 +28,13 @@
 //! | L4 | then nothing is written or listed any more |
 //! | L5 | a process that is asked to stop ends within 10 s |
 //! | L6 | a process with nothing to do keeps no core busy |
+//! | L7 | once faults end, every move ends |
+//! | L8 | and every easy repair is made |
 
 mod delays;
+mod easy_repairs;
 mod evictions;
+mod repair;
 mod selection;
 mod succession;
 
@@ -34,15 +43,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use self::delays::BindingDelays;
+pub use self::easy_repairs::{may_wait, unfinished_repair};
+use self::repair::{RepairRecord, is_placeholder};
 use super::history::{History, StoredObject, StoredWrite, Writer};
 use super::lease::RENEW_DEADLINE;
 use super::mirror::Mirror;
 use super::pods::OURS;
-use super::scene::{PodOnNode, ResourceSum, Scene};
+use super::scene::{PodOnNode, ResourceSum, Scene, holds};
 use crate::api;
 use crate::lease;
 use crate::model::{Instant, PodKey, Str};
-use crate::scheduler::{AuditResults, Effect, EffectId, Op, Outcome, Reply};
+use crate::scheduler::{AuditResults, Effect, EffectId, Op, Outcome, RepairOp, Reply};
 use rustc_hash::FxHashMap;
 
 /// A picture older than this must not be decided on.
@@ -68,6 +79,7 @@ pub struct Broken {
 pub struct Checker {
     pub mirrors: BTreeMap<usize, Mirror>,
     pub delays: BindingDelays,
+    pub repair: RepairRecord,
     posts: Vec<Post>,
     /// The last binding of each pod that a process decided, since it was started.
     latest: BTreeMap<(usize, Str), PostId>,
@@ -161,10 +173,20 @@ impl Checker {
                 return self.check_scope(sent.process, pod, uid, false);
             }
             Op::Write { write } => return self.check_selection(sent, write, history),
+            Op::DeletePod { pod, .. } if is_placeholder(pod) => return,
             Op::MarkVictim { pod, uid, .. } | Op::DeletePod { pod, uid } => {
+                if matches!(sent.effect.op, Op::DeletePod { .. }) {
+                    self.check_preemption(sent.process, pod);
+                }
                 return self.check_eviction(sent.process, pod, uid, history);
             }
-            Op::GetPod { .. } | Op::Record { .. } | Op::Repair(_) => return,
+            Op::Repair(op) => {
+                if let RepairOp::Evict { pod, .. } = op {
+                    self.check_age(sent, pod, "evicted");
+                }
+                return self.check_repair(sent.process, op);
+            }
+            Op::GetPod { .. } | Op::Record { .. } => return,
         };
         let uid = if uid.is_empty() { self.uid_of(sent.process, key) } else { uid };
         self.check_succession(sent.process, key, history);
@@ -259,6 +281,7 @@ impl Checker {
 
     /// Something was written.
     pub fn wrote(&mut self, write: &StoredWrite, post: Option<PostId>, history: &History) {
+        self.note_repair(write);
         if let Some((text, about)) = history.stores().broken_by(write) {
             self.report("S10", text, &[&about]);
         }
@@ -301,15 +324,20 @@ impl Checker {
         if !mirror.is_some_and(Mirror::is_listed) {
             return self.report("S2", format!("{key} was bound before all was listed"), &[]);
         }
-        let heard = mirror.and_then(Mirror::heard);
-        let age = heard.map_or(Duration::MAX, |heard| sent.now.since(heard));
-        if age > STALE_AFTER + STALE_GRACE {
-            let text = format!("{key} was bound on a picture {} s old", age.as_secs());
-            self.report("S6", text, &[&key.name]);
-        }
+        self.check_age(sent, key, "bound");
         let patience = self.patience.get(&sent.process);
         if patience.is_some_and(|(until, since)| sent.now > *since && sent.now < *until) {
             self.report("S8", format!("{key} was bound while 429 asked for patience"), &[]);
+        }
+    }
+
+    /// A pod is neither bound nor evicted on the basis of an old state.
+    fn check_age(&mut self, sent: Wanted<'_>, key: &PodKey, action: &str) {
+        let heard = self.mirrors.get(&sent.process).and_then(Mirror::heard);
+        let age = heard.map_or(Duration::MAX, |heard| sent.now.since(heard));
+        if age > STALE_AFTER + STALE_GRACE {
+            let text = format!("{key} was {action} on a picture {} s old", age.as_secs());
+            self.report("S6", text, &[&key.name]);
         }
     }
 
@@ -468,11 +496,6 @@ impl Checker {
         let pod = self.mirrors.get(&process).and_then(|mirror| mirror.pods.get(key));
         pod.map(|pod| pod.metadata.uid.clone()).unwrap_or_default()
     }
-}
-
-/// Whether a pod takes room: those that have ended do not.
-pub fn holds(pod: &api::Pod) -> bool {
-    !matches!(&*pod.status.phase, "Succeeded" | "Failed")
 }
 
 impl Post {

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::disks::{LOCAL, POOLED, ZONAL};
+use super::disks::{LOCAL, NETWORK, POOLED, ZONAL};
 use super::history::{History, StoredObject, StoredWrite};
 use super::pods::ZONE;
 use super::scene::milli;
@@ -89,6 +89,7 @@ impl Stores<'_> {
             }
             match claim.spec.storage_class_name.as_deref() {
                 Some(ZONAL) if node.metadata.labels.contains_key(ZONE) => None,
+                Some(NETWORK) => None,
                 Some(POOLED) if self.has_room(claim, node) => None,
                 Some(LOCAL | POOLED) if self.has_disk(claim, node) => None,
                 _ => Some(format!("there is no volume for {}", key.name)),

@@ -14,6 +14,8 @@ pub const LOCAL: &str = "local";
 pub const ZONAL: &str = "zonal";
 /// The class of volumes that a driver takes from the pool of a zone. It says how much is left.
 pub const POOLED: &str = "pooled";
+/// The class of volumes that all zones reach. Only runs with repair have it.
+pub const NETWORK: &str = "network";
 const POOLS: &str = "pools.example.com";
 /// As many zones as any plan has.
 const ZONES: u64 = 5;

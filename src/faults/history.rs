@@ -15,6 +15,10 @@ pub const CHANGING: [Kind; 5] = [
     Kind::CsiStorageCapacity,
 ];
 
+/// In a run with repair, these kinds are late in place of those above.
+pub const CHANGING_IN_REPAIR: [Kind; 5] =
+    [Kind::Pod, Kind::Node, Kind::PersistentVolumeClaim, Kind::PodDisruptionBudget, Kind::Move];
+
 #[derive(Clone, Debug, PartialEq)]
 pub enum StoredObject {
     Pod(Arc<api::Pod>),
@@ -24,6 +28,10 @@ pub enum StoredObject {
     Capacity(Arc<api::CsiStorageCapacity>),
     Class(Arc<api::StorageClass>),
     Driver(Arc<api::CsiDriver>),
+    StatefulSet(Arc<api::StatefulSet>),
+    ReplicaSet(Arc<api::ReplicaSet>),
+    Budget(Arc<api::PodDisruptionBudget>),
+    Move(Arc<api::Move>),
 }
 
 /// Who wrote.
@@ -55,7 +63,9 @@ pub struct History {
     pub claims: BTreeMap<PodKey, Arc<api::PersistentVolumeClaim>>,
     pub volumes: BTreeMap<PodKey, Arc<api::PersistentVolume>>,
     pub capacities: BTreeMap<PodKey, Arc<api::CsiStorageCapacity>>,
-    /// Classes and drivers, which are there from the start.
+    pub budgets: BTreeMap<PodKey, Arc<api::PodDisruptionBudget>>,
+    pub moves: BTreeMap<PodKey, Arc<api::Move>>,
+    /// Classes, drivers and workloads, which never change.
     others: BTreeMap<(Kind, PodKey), StoredObject>,
 }
 
@@ -69,6 +79,10 @@ impl StoredObject {
             Self::Capacity(_) => Kind::CsiStorageCapacity,
             Self::Class(_) => Kind::StorageClass,
             Self::Driver(_) => Kind::CsiDriver,
+            Self::StatefulSet(_) => Kind::StatefulSet,
+            Self::ReplicaSet(_) => Kind::ReplicaSet,
+            Self::Budget(_) => Kind::PodDisruptionBudget,
+            Self::Move(_) => Kind::Move,
         }
     }
 
@@ -81,6 +95,10 @@ impl StoredObject {
             Self::Capacity(capacity) => &capacity.metadata,
             Self::Class(class) => &class.metadata,
             Self::Driver(driver) => &driver.metadata,
+            Self::StatefulSet(set) => &set.metadata,
+            Self::ReplicaSet(set) => &set.metadata,
+            Self::Budget(budget) => &budget.metadata,
+            Self::Move(plan) => &plan.metadata,
         }
     }
 
@@ -96,6 +114,17 @@ impl StoredObject {
             }
             Self::Class(class) => Change::upsert(api::StorageClass::clone(class)).into(),
             Self::Driver(driver) => Change::upsert(api::CsiDriver::clone(driver)).into(),
+            Self::StatefulSet(set) => Change::upsert(api::StatefulSet::clone(set)).into(),
+            Self::ReplicaSet(set) => Change::upsert(api::ReplicaSet::clone(set)).into(),
+            Self::Budget(budget) => Change::upsert(api::PodDisruptionBudget::clone(budget)).into(),
+            Self::Move(plan) => Change::upsert(api::Move::clone(plan)).into(),
+        }
+    }
+
+    pub fn pod(&self) -> Option<&api::Pod> {
+        match self {
+            Self::Pod(pod) => Some(pod),
+            _ => None,
         }
     }
 
@@ -118,6 +147,10 @@ impl StoredObject {
             Self::Capacity(capacity) => &mut Arc::make_mut(capacity).metadata,
             Self::Class(class) => &mut Arc::make_mut(class).metadata,
             Self::Driver(driver) => &mut Arc::make_mut(driver).metadata,
+            Self::StatefulSet(set) => &mut Arc::make_mut(set).metadata,
+            Self::ReplicaSet(set) => &mut Arc::make_mut(set).metadata,
+            Self::Budget(budget) => &mut Arc::make_mut(budget).metadata,
+            Self::Move(plan) => &mut Arc::make_mut(plan).metadata,
         };
         meta.resource_version = revision.to_string().into();
         self
@@ -136,6 +169,13 @@ impl History {
     /// The version of the last write.
     pub fn revision(&self) -> u64 {
         self.log.len() as u64
+    }
+
+    /// The pods that have the same controller as this one.
+    pub fn siblings<'a>(&'a self, pod: &api::Pod) -> impl Iterator<Item = &'a api::Pod> + use<'a> {
+        let owner = pod.metadata.controller().cloned();
+        let pods = self.pods.values().map(|pod| &**pod);
+        pods.filter(move |other| owner.is_some() && other.metadata.controller() == owner.as_ref())
     }
 
     /// The writes after a revision, oldest first.
@@ -166,7 +206,16 @@ impl History {
             StoredObject::Capacity(capacity) => {
                 self.capacities.insert(key.clone(), capacity.clone()).map(StoredObject::Capacity)
             }
-            StoredObject::Class(_) | StoredObject::Driver(_) => {
+            StoredObject::Budget(budget) => {
+                self.budgets.insert(key.clone(), budget.clone()).map(StoredObject::Budget)
+            }
+            StoredObject::Move(plan) => {
+                self.moves.insert(key.clone(), plan.clone()).map(StoredObject::Move)
+            }
+            StoredObject::Class(_)
+            | StoredObject::Driver(_)
+            | StoredObject::StatefulSet(_)
+            | StoredObject::ReplicaSet(_) => {
                 self.others.insert((kind, key.clone()), object.clone())
             }
         };
@@ -181,6 +230,7 @@ impl History {
             Kind::PersistentVolumeClaim => self.claims.remove(key).map(StoredObject::Claim),
             Kind::PersistentVolume => self.volumes.remove(key).map(StoredObject::Volume),
             Kind::CsiStorageCapacity => self.capacities.remove(key).map(StoredObject::Capacity),
+            Kind::Move => self.moves.remove(key).map(StoredObject::Move),
             _ => self.others.remove(&(kind, key.clone())),
         };
         let old = Some(old?);
@@ -204,6 +254,10 @@ impl History {
                 Kind::CsiStorageCapacity => {
                     self.capacities.values().cloned().map(StoredObject::Capacity).collect()
                 }
+                Kind::PodDisruptionBudget => {
+                    self.budgets.values().cloned().map(StoredObject::Budget).collect()
+                }
+                Kind::Move => self.moves.values().cloned().map(StoredObject::Move).collect(),
                 _ => {
                     let others = self.others.iter().filter(|((of, _), _)| *of == kind);
                     others.map(|(_, object)| object.clone()).collect()

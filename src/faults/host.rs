@@ -44,6 +44,8 @@ pub struct ProcessHost {
     /// For kinds that the API servers of the model do not have. They answer at once and without
     /// faults, so that such a kind does not change what happens with a seed.
     spare_dice: Dice,
+    /// Whether the API servers have the kind Move.
+    pub has_moves: bool,
 }
 
 /// What a turn leads to.
@@ -88,6 +90,7 @@ impl ProcessHost {
             awaited: FxHashSet::default(),
             dice: Dice::new(seed, &format!("process {seat}.{incarnation}")),
             spare_dice: Dice::new(seed, "missing kinds"),
+            has_moves: false,
         }
     }
 
@@ -160,7 +163,7 @@ impl ProcessHost {
         self.write_conditions(&mut turn);
         for (feed, kind) in self.feeds.iter_mut().zip(Kind::WATCHED) {
             let mut asks = Vec::new();
-            if kind.is_gated() {
+            if kind.is_gated() && !(*kind == Kind::Move && self.has_moves) {
                 feed.drive(now, &mut || self.spare_dice.number(), &mut asks);
                 for ask in asks {
                     let missing = Heard::Failed(Failure::with_code(404, "NotFound"));

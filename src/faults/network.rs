@@ -13,7 +13,7 @@ use super::quiet::EVICTED_AGAIN_WITHIN;
 use super::world::{ProcessEnd, World};
 use crate::model::PodKey;
 use crate::process::{failure_of, may_leave};
-use crate::scheduler::{CALL_DEADLINE, Effect, Op, Outcome, Reply};
+use crate::scheduler::{CALL_DEADLINE, Effect, Op, Outcome, RepairOp, Reply};
 use crate::sim::rules::{Ruling, key_of};
 
 /// A call outlives its process by no more than this: the connection is closed with the process, and
@@ -21,6 +21,9 @@ use crate::sim::rules::{Ruling, key_of};
 const ORPHAN_MAX: Duration = CALL_DEADLINE;
 /// How late a call arrives at least if it is late, in milliseconds.
 const LATE_MS_MIN: u64 = 1_000;
+/// How late an eviction arrives at most, in milliseconds. It has to be fenced, so the simulation
+/// lets it outlive its process and the lease.
+const EVICTION_LATE_MS_MAX: u64 = 60_000;
 /// How much later a copy of a call arrives at most, or a call is carried out after its answer, in
 /// milliseconds.
 const AGAIN_MS_MAX: u64 = 10_000;
@@ -47,7 +50,7 @@ impl World<'_> {
         self.tell(|| format!("process {} sends {:?}", who.seat, effect.op));
         let Effect { id, op, .. } = effect;
         let admission = Admission::NotAsked;
-        let end = self.end_due(who.seat);
+        let end = self.end_due(who.seat).or_else(|| self.end_during_move(&op));
         let fate = match end {
             Some(ProcessEnd::AskedToStop) if self.loses_connection() => CallFate::AnsweredEarly,
             _ => CallFate::Answered,
@@ -66,13 +69,14 @@ impl World<'_> {
     /// The call is on its way, and something may strike it.
     fn travel(&mut self, mut call: CallInFlight) {
         let mut at = self.arrival();
-        if self.strikes(Fault::LostRequest) {
+        if self.strikes_call(Fault::LostRequest, &call.op) {
             self.inject(Fault::LostRequest, || format!("{:?}", call.op));
             self.checker.arrived(call.post, false);
             return;
         }
-        if self.strikes(Fault::LateLanding) {
-            let most = self.plan.late_ms_max();
+        if self.strikes_call(Fault::LateLanding, &call.op) {
+            let most =
+                if is_eviction(&call.op) { EVICTION_LATE_MS_MAX } else { self.plan.late_ms_max() };
             let late = self.fault_dice(Fault::LateLanding).millis(LATE_MS_MIN, most);
             self.inject(Fault::LateLanding, || format!("{late:?}: {:?}", call.op));
             at = at.plus(late);
@@ -97,7 +101,7 @@ impl World<'_> {
     }
 
     fn fate(&mut self, op: &Op) -> CallFate {
-        if self.strikes(Fault::LostReply) {
+        if self.strikes_call(Fault::LostReply, op) {
             self.inject(Fault::LostReply, || format!("{op:?}"));
             return CallFate::Lost;
         }
@@ -135,7 +139,7 @@ impl World<'_> {
     pub(super) fn arrive(&mut self, call: CallInFlight) {
         let seat = &self.seats[call.who.seat];
         let orphan = seat.host.as_ref().is_none_or(|p| p.incarnation != call.who.incarnation);
-        if orphan && self.now.since(seat.died) > ORPHAN_MAX {
+        if orphan && self.now.since(seat.died) > ORPHAN_MAX && !is_eviction(&call.op) {
             self.checker.arrived(call.post, false);
             return;
         }
@@ -154,8 +158,15 @@ impl World<'_> {
         if let Op::Write { write } = &call.op {
             return self.arrive_at_storage(&call, write);
         }
-        let key = key_of(&call.op).cloned().unwrap_or_default();
-        if self.is_kept_by_webhook(&call, &key) {
+        match (&call.op, key_of(&call.op)) {
+            (Op::Repair(op), None) => self.arrive_at_repair(&call, op),
+            (_, key) => self.arrive_at_pod(&call, key.cloned().unwrap_or_default()),
+        }
+    }
+
+    /// A call about a pod is carried out.
+    fn arrive_at_pod(&mut self, call: &CallInFlight, key: PodKey) {
+        if self.is_kept_by_webhook(call, &key) {
             return;
         }
         match call.op {
@@ -179,26 +190,31 @@ impl World<'_> {
                 self.write(Writer::Quorate(call.who.seat), object, call.post);
                 Outcome::Applied(None)
             }
+            Ruling::Deleted if is_eviction(&call.op) && !self.take_from_budget(&key) => {
+                Outcome::Refused { code: 429, retry_after: None }
+            }
             Ruling::Deleted => {
+                self.checker.removes(&call.op, &key, &self.history);
                 self.mark_deleted(&key);
                 Outcome::Applied(None)
             }
         };
         self.checker.arrived(call.post, landed && matches!(call.op, Op::Bind { .. }));
-        // The API server answers a binding with a Status, not with the pod.
-        let told = outcome == Outcome::Applied(None) && !matches!(call.op, Op::Bind { .. });
+        // The API server answers a binding or an eviction with a Status, not with the pod.
+        let has_pod = !matches!(call.op, Op::Bind { .. }) && !is_eviction(&call.op);
+        let told = outcome == Outcome::Applied(None) && has_pod;
         let pod = self.pod(&key).filter(|_| told).cloned();
         match call.fate {
             CallFate::Lost => {}
-            CallFate::Hidden => self.hide(&call),
-            CallFate::Corrupt => self.reply(&call, outcome, None),
+            CallFate::Hidden => self.hide(call),
+            CallFate::Corrupt => self.reply(call, outcome, None),
             _ => {
                 let version = pod.as_ref().map(|pod| pod.metadata.resource_version.clone());
                 let outcome = match outcome {
                     Outcome::Applied(_) => Outcome::Applied(version),
                     other => other,
                 };
-                self.reply(&call, outcome, pod.map(Box::new));
+                self.reply(call, outcome, pod.map(Box::new));
             }
         }
     }
@@ -297,4 +313,8 @@ impl World<'_> {
     fn loses_connection(&mut self) -> bool {
         self.fault_dice(Fault::Crash).permille(CONNECTION_LOST_PERMILLE)
     }
+}
+
+fn is_eviction(op: &Op) -> bool {
+    matches!(op, Op::Repair(RepairOp::Evict { .. }))
 }

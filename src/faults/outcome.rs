@@ -1,5 +1,7 @@
 //! What comes of a run.
 
+use serde::Serialize;
+
 use super::checker::Broken;
 use super::fault::{FaultSet, Injected};
 use crate::framework::ProfileError;
@@ -10,10 +12,44 @@ pub struct RunOutcome {
     /// The faults that this seed takes.
     pub faults: FaultSet,
     pub injected: Injected,
+    pub repair: RepairCounts,
     pub broken: Option<Broken>,
     /// Of everything that was written and decided.
     pub hash: String,
     pub trace: Vec<String>,
+}
+
+/// What Quorate has done in runs with repair. It shows that the runs have reached moves.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct RepairCounts {
+    pub seeds_with_moves: u64,
+    pub started: u64,
+    pub succeeded: u64,
+    pub cancelled: u64,
+    pub failed: u64,
+    pub proposed: u64,
+    pub members_evicted: u64,
+    pub members_preempted: u64,
+    pub stateless_evicted: u64,
+    pub fences: u64,
+    pub placeholders: u64,
+}
+
+impl RepairCounts {
+    pub fn add(&mut self, other: &Self) {
+        self.seeds_with_moves += other.seeds_with_moves;
+        self.started += other.started;
+        self.succeeded += other.succeeded;
+        self.cancelled += other.cancelled;
+        self.failed += other.failed;
+        self.proposed += other.proposed;
+        self.members_evicted += other.members_evicted;
+        self.members_preempted += other.members_preempted;
+        self.stateless_evicted += other.stateless_evicted;
+        self.fences += other.fences;
+        self.placeholders += other.placeholders;
+    }
 }
 
 impl RunOutcome {

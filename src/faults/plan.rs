@@ -2,16 +2,19 @@
 //! follows from the seed.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
-use super::act::Act;
+use super::act::{Act, ControllerAct};
 use super::dice::Dice;
 use super::disks;
 use super::fault::{Fault, FaultSet};
 use super::pods::{self, RelatedPods};
 use super::tenant::{AMONG_FAULTS, TenantBehavior, Webhook};
+use super::workloads::{self, Workloads};
 use crate::api::{self, Object as _};
 use crate::model::{CollectSorted, Instant, OrderBy, PodKey};
+use crate::testing::storage::class;
 
 /// How long faults strike.
 pub const FAULTS_LAST: Duration = Duration::from_secs(240);
@@ -49,6 +52,8 @@ pub struct RunPlan {
     pub claims: BTreeMap<String, Vec<api::PersistentVolumeClaim>>,
     /// What the API server asks about the bindings of a tenant's pods.
     pub webhook: Option<Webhook>,
+    /// Databases and stateless pods. Quorate runs with repair if there are any.
+    pub workloads: Option<Arc<Workloads>>,
     pub acts: Vec<(Instant, Act)>,
 }
 
@@ -58,6 +63,8 @@ pub struct Scope {
     pub faults: FaultSet,
     /// Pods, by name, that do not come.
     pub without: BTreeSet<String>,
+    /// Whether the cluster has databases, and Quorate repairs them.
+    pub repair: bool,
 }
 
 impl RunPlan {
@@ -65,8 +72,11 @@ impl RunPlan {
     pub fn new(seed: u64, scope: &Scope) -> Self {
         let mut dice = Dice::new(seed, "plan");
         let faults = choose(seed, scope.faults);
-        let nodes = pods::nodes(&mut dice);
-        let members = pods::pods(&mut dice, &nodes);
+        let nodes = if scope.repair { workloads::nodes(&mut dice) } else { pods::nodes(&mut dice) };
+        let members = match scope.repair {
+            true => workloads::urgent_pods(&mut dice, &nodes),
+            false => pods::pods(&mut dice, &nodes),
+        };
         let disks = disks::volumes(seed, &nodes);
         let mut plan = Self {
             seed,
@@ -84,9 +94,13 @@ impl RunPlan {
             pools: disks::pools(seed),
             claims: BTreeMap::new(),
             webhook: None,
+            workloads: None,
             acts: Vec::new(),
         };
         plan.add_pods(members, scope);
+        if scope.repair {
+            plan.add_workloads();
+        }
         plan.drop_storage();
         plan.flap_nodes();
         plan.strike();
@@ -101,6 +115,11 @@ impl RunPlan {
     pub fn let_in_tenant(&mut self, trouble: TenantBehavior, scope: &Scope) {
         self.webhook = trouble.webhook;
         self.acts.extend(trouble.acts.into_iter().filter(|(_, act)| comes(act, scope)));
+    }
+
+    pub fn classes(&self) -> Vec<api::StorageClass> {
+        let network = || class(disks::NETWORK, "network.example.com").build();
+        disks::classes().into_iter().chain(self.workloads.is_some().then(network)).collect()
     }
 
     /// Between which rates clocks run, in a thousandth of the right one. An election bears clocks
@@ -194,6 +213,38 @@ impl RunPlan {
         }
     }
 
+    /// Adds databases and stateless pods, and the crashes, deletions and outages that hit them.
+    fn add_workloads(&mut self) {
+        let workloads = Workloads::new(self.seed, &self.nodes, &self.pods);
+        let mut dice = Dice::new(self.seed, "accidents");
+        let mut acts = Vec::new();
+
+        for (position, database) in workloads.databases.iter().enumerate() {
+            if database.nodes.is_empty() {
+                acts.push(Act::Controller(ControllerAct::CreateDatabase(position)));
+            }
+            for member in database.member_keys() {
+                if dice.permille(200) {
+                    acts.push(Act::Controller(ControllerAct::Crash(member)));
+                } else if dice.permille(80) {
+                    acts.push(Act::Delete(member));
+                }
+            }
+        }
+
+        if let Some(node) = dice.pick(&self.nodes).filter(|_| dice.permille(400)) {
+            let label = if dice.permille(400) { pods::ZONE } else { pods::HOST };
+            let domain = node.metadata.labels.get(label);
+            let failed = self.nodes.iter().filter(|node| node.metadata.labels.get(label) == domain);
+            acts.push(Act::Controller(ControllerAct::Outage(failed.map(api::Node::key).collect())));
+        }
+
+        for act in acts {
+            self.acts.push((Instant(0).plus(dice.millis(0, millis(FAULTS_LAST))), act));
+        }
+        self.workloads = Some(Arc::new(workloads));
+    }
+
     /// Some claims are deleted under their pods, be they waiting or running, and some disks.
     fn drop_storage(&mut self) {
         let mut dice = Dice::new(self.seed, "dropped");
@@ -271,7 +322,7 @@ mod tests {
     use super::*;
 
     fn scope(faults: FaultSet) -> Scope {
-        Scope { faults, without: BTreeSet::new() }
+        Scope { faults, ..Scope::default() }
     }
 
     #[test]

@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::checker::{Checker, holds};
+use super::checker::{Checker, may_wait};
 use super::claims::Stores;
+use super::history::History;
 use super::host::ProcessHost;
 use super::pods::OURS;
-use super::scene::{PodOnNode, ResourceSum, Scene};
+use super::scene::{PodOnNode, ResourceSum, Scene, holds};
 use super::tenant::{is_full, is_hopeless};
 use super::world::World;
 use crate::api;
@@ -60,8 +61,37 @@ impl World<'_> {
         while self.checker.broken.is_none() && self.now < self.may_wait_until {
             self.run_until(self.may_wait_until)?;
         }
+        if self.plan.workloads.is_some() {
+            return self.settle_with_repair();
+        }
+        self.settle()?;
+        self.stay_quiet(QUIET, 0)?;
+        self.let_attempts_end()?;
+        self.check_end();
+        Ok(())
+    }
+
+    /// Repair may try again after a long pause. The cluster then was not quiet, and settles again.
+    fn settle_with_repair(&mut self) -> Result<(), ProfileError> {
+        while self.checker.broken.is_none() {
+            self.let_repairs_end()?;
+            let changes = self.checker.repair.changes;
+            self.settle()?;
+            if changes == self.checker.repair.changes {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Everything has come right, and each pending pod is tried once more.
+    fn settle(&mut self) -> Result<(), ProfileError> {
+        let changes = self.checker.repair.changes;
         self.let_writes_be_shown()?;
         self.let_attempts_end()?;
+        if changes != self.checker.repair.changes {
+            return Ok(());
+        }
         self.check_end();
         self.part_waiting_pods()?;
         let waiting = self.history.pods.values().filter(|pod| pod.spec.node_name.is_empty());
@@ -71,11 +101,7 @@ impl World<'_> {
             u64::from(!is_hopeless(pod)) + u64::from(!pod.status.nominated_node_name.is_empty())
         });
         let writes = writes.sum();
-        self.stay_quiet(SETTLE, writes)?;
-        self.stay_quiet(QUIET, 0)?;
-        self.let_attempts_end()?;
-        self.check_end();
-        Ok(())
+        self.stay_quiet(SETTLE, writes)
     }
 
     /// From now on, pods may wait for so long although they fit.
@@ -99,7 +125,11 @@ impl World<'_> {
         let written = self.writes_by_us;
         let revision = self.history.revision();
         let lists = self.lists_read();
+        let changes = self.checker.repair.changes;
         self.run_until(self.now.plus(time))?;
+        if changes != self.checker.repair.changes {
+            return Ok(());
+        }
         let more = self.writes_by_us - written;
         let listed = self.lists_read() - lists;
         let turns = self.turns - turns;
@@ -172,15 +202,11 @@ impl World<'_> {
             .filter(|pod| pod.spec.node_name.is_empty())
             .partition(|pod| &*pod.spec.scheduler_name == OURS);
         let others = others.len();
-        let placed =
-            self.history.pods.values().filter(|pod| !pod.spec.node_name.is_empty() && holds(pod));
-        let placed =
-            placed.map(|pod| PodOnNode { pod, node: &pod.spec.node_name, doubtful: false });
-        let scene = Scene { nodes: &self.history.nodes, placed: placed.collect() };
+        let scene = self.history.scene();
         for seat in &self.seats {
             if let Some(host) = &seat.host {
                 let stores = self.history.stores();
-                check_liveness(&mut self.checker, host, &waiting, (&scene, stores));
+                check_liveness(&mut self.checker, host, &waiting, (&scene, &self.history));
                 check_stores(&mut self.checker, host, stores);
                 check_queue(&mut self.checker, host, &waiting);
                 check_stop(&mut self.checker, host, self.now);
@@ -190,20 +216,25 @@ impl World<'_> {
     }
 }
 
-/// L1: no pod that waits fits anywhere, nor would it without pods of lower priority.
+/// L1: no pod that waits fits anywhere, nor would it without pods of lower priority. Members of
+/// databases may be protected, so nobody has a right to their room.
 fn check_liveness(
     checker: &mut Checker,
     host: &ProcessHost,
     waiting: &[&api::Pod],
-    (scene, stores): (&Scene<'_>, Stores<'_>),
+    (scene, history): (&Scene<'_>, &History),
 ) {
+    let workloads = checker.repair.workloads.clone().unwrap_or_default();
+    let is_usable = |pod: &api::Pod, node: &api::Node| {
+        history.stores().hopeless(pod, node).is_none() && !may_wait(&workloads, history, pod, node)
+    };
     let free = waiting.iter().filter(|pod| {
         let may_be_bound = pod.spec.scheduling_gates.is_empty() && !is_full(pod);
         may_be_bound && pod.metadata.deletion_timestamp.is_none()
     });
     for pod in free {
         let fits = |(key, node): &(&PodKey, &Arc<api::Node>)| {
-            scene.refuses(pod, &key.name).is_none() && stores.hopeless(pod, node).is_none()
+            scene.refuses(pod, &key.name).is_none() && is_usable(pod, node)
         };
         if let Some((node, _)) = scene.nodes.iter().find(fits) {
             let name = &pod.metadata.name;
@@ -213,11 +244,13 @@ fn check_liveness(
             let text = format!("{name} waits and fits on {}; it was told {told:?}", node.name);
             return checker.report("L1", text, &[name, &node.name]);
         }
-        let more_important = |placed: &&PodOnNode<'_>| placed.pod.priority() >= pod.priority();
+        let more_important = |placed: &&PodOnNode<'_>| {
+            placed.pod.priority() >= pod.priority() || workloads.database_of(placed.pod).is_some()
+        };
         let placed = scene.placed.iter().filter(more_important).copied().collect();
         let without = Scene { nodes: scene.nodes, placed };
         let can_fit = |(key, node): &(&PodKey, &Arc<api::Node>)| {
-            without.refuses(pod, &key.name).is_none() && stores.hopeless(pod, node).is_none()
+            without.refuses(pod, &key.name).is_none() && is_usable(pod, node)
         };
         if let Some((node, _)) = scene.nodes.iter().find(can_fit) {
             let name = &pod.metadata.name;

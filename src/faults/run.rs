@@ -17,7 +17,7 @@ pub fn run(
     let timed = || timed::run(setup, seed, scope, traced);
     let ordinary = || play(setup, seed, scope, traced);
     match scope.faults {
-        faults if !timed::is_timed(seed, faults) => ordinary(),
+        faults if scope.repair || !timed::is_timed(seed, faults) => ordinary(),
         timed::ALONE => timed()?.then(ordinary),
         _ => ordinary()?.then(timed),
     }
@@ -37,6 +37,7 @@ fn play(
     Ok(RunOutcome {
         faults,
         injected: world.injected,
+        repair: world.checker.repair.counts,
         broken: world.checker.broken.clone(),
         hash: world.hash(),
         trace: world.trace(),

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use super::history::History;
 use crate::api;
 use crate::model::{LabelSelector, Labels, PodKey, Str};
 
@@ -73,7 +74,25 @@ impl ResourceSum {
     }
 }
 
-impl Scene<'_> {
+impl History {
+    /// The nodes and their pods as they are.
+    pub fn scene(&self) -> Scene<'_> {
+        Scene::of(&self.nodes, &self.pods)
+    }
+}
+
+impl<'a> Scene<'a> {
+    /// The nodes, with those of the pods that take room on them.
+    pub fn of(
+        nodes: &'a BTreeMap<PodKey, Arc<api::Node>>,
+        pods: &'a BTreeMap<PodKey, Arc<api::Pod>>,
+    ) -> Self {
+        let placed = pods.values().filter(|pod| !pod.spec.node_name.is_empty() && holds(pod));
+        let placed =
+            placed.map(|pod| PodOnNode { pod, node: &pod.spec.node_name, doubtful: false });
+        Self { nodes, placed: placed.collect() }
+    }
+
     /// Why the node must not take the pod: the invariant and the reason. The pod itself must not be
     /// among those placed.
     pub fn refuses(&self, pod: &api::Pod, node_name: &str) -> Option<(&'static str, String)> {
@@ -215,6 +234,28 @@ impl Scene<'_> {
         let itself = matches(constraint.label_selector.as_ref(), &pod.metadata.labels);
         domains.get(own).copied().unwrap_or(0) + i64::from(itself) - least
     }
+}
+
+/// Whether a pod takes room: those that have ended do not.
+pub fn holds(pod: &api::Pod) -> bool {
+    !matches!(&*pod.status.phase, "Succeeded" | "Failed")
+}
+
+pub fn is_ready(pod: &api::Pod) -> bool {
+    let mut conditions = pod.status.conditions.iter();
+    conditions.any(|condition| &*condition.type_ == "Ready" && &*condition.status == "True")
+}
+
+pub fn is_node_ready(node: &api::Node) -> bool {
+    node.status.conditions.iter().all(|condition| &*condition.status == "True")
+}
+
+/// Whether a member works: it is ready, is not being deleted, and its node is ready.
+pub fn is_up(pod: &api::Pod, nodes: &BTreeMap<PodKey, Arc<api::Node>>) -> bool {
+    let node = nodes.get(&PodKey::new("", pod.spec.node_name.clone()));
+    is_ready(pod)
+        && pod.metadata.deletion_timestamp.is_none()
+        && node.is_some_and(|node| is_node_ready(node))
 }
 
 /// Thousandths of an amount, read from its text.

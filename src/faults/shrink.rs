@@ -38,13 +38,14 @@ struct Shrinker<'a> {
 pub fn shrink(
     setup: Setup<'_>,
     seed: u64,
+    repair: bool,
     outcome: &RunOutcome,
 ) -> Result<Option<Small>, ProfileError> {
     let Some(broken) = &outcome.broken else {
         return Ok(None);
     };
     let mut search = Shrinker { setup, seed, invariant: broken.invariant, runs: 0 };
-    let mut scope = Scope { faults: outcome.faults, ..Scope::default() };
+    let mut scope = Scope { faults: outcome.faults, repair, ..Scope::default() };
     if !search.breaks(&scope)? {
         return Ok(None);
     }
@@ -91,7 +92,7 @@ impl Shrinker<'_> {
                 let part = left[from..left.len().min(from + step)].to_vec();
                 let more: BTreeSet<String> = part.iter().cloned().collect_sorted();
                 let without = scope.without.union(&more).cloned().collect_sorted();
-                let smaller = Scope { faults: scope.faults, without };
+                let smaller = Scope { without, ..*scope };
                 if self.breaks(&smaller)? {
                     *scope = smaller;
                     left.retain(|name| !more.contains(name));

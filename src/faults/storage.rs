@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use super::act::Act;
 use super::claims;
-use super::disks;
 use super::events::{CallFate, CallInFlight, WorldEvent};
 use super::fault::Fault;
 use super::history::{StoredObject, StoredWrite, Writer};
@@ -173,7 +172,7 @@ impl World<'_> {
     fn claims_follow(&mut self, write: &StoredWrite) {
         let Some(StoredObject::Pod(pod)) = &write.old else { return };
         let names: Vec<PodKey> = claims::names(pod).collect();
-        if names.is_empty() {
+        if names.is_empty() || self.is_member(pod) {
             return;
         }
         if self.dice.others.permille(DROPPED_PERMILLE) {
@@ -259,8 +258,12 @@ impl World<'_> {
     /// The disks that are there from the start.
     pub(super) fn list_disks(&mut self) {
         let mut objects = Objects::default();
-        objects.storage_classes = disks::classes();
+        objects.storage_classes = self.plan.classes();
         objects.persistent_volumes = self.plan.disks.clone();
+        for database in self.plan.workloads.iter().flat_map(|workloads| &workloads.databases) {
+            let volumes = (0..database.size).filter_map(|ordinal| database.volume(ordinal));
+            objects.persistent_volumes.extend(volumes);
+        }
         objects.csi_storage_capacities = self.plan.pools.clone();
         self.storage = Storage::new(&objects);
         let disks: Vec<Event> = self.storage.list().collect();

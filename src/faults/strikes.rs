@@ -7,7 +7,7 @@ use super::act::Act;
 use super::clock::RIGHT;
 use super::events::WorldEvent;
 use super::fault::Fault;
-use super::history::CHANGING;
+use super::history::{CHANGING, CHANGING_IN_REPAIR};
 use super::messages::Message;
 use super::replica::Line;
 use super::world::{ProcessEnd, World};
@@ -55,6 +55,7 @@ impl World<'_> {
     /// everything runs.
     pub fn heal(&mut self) {
         self.healed = true;
+        self.checker.repair.is_healed = true;
         self.tell(|| "all faults end".to_owned());
         let now = self.now;
         self.late.clear();
@@ -144,8 +145,9 @@ impl World<'_> {
     }
 
     fn delay_kind(&mut self) {
+        let kinds = if self.plan.workloads.is_some() { CHANGING_IN_REPAIR } else { CHANGING };
         let dice = self.fault_dice(Fault::ReorderedKinds);
-        let kind = dice.pick(&CHANGING).copied().unwrap_or(Kind::Pod);
+        let kind = dice.pick(&kinds).copied().unwrap_or(Kind::Pod);
         let late = dice.millis(LATE_MS.0, LATE_MS.1);
         let lasts = dice.millis(LATE_LASTS_MS.0, LATE_LASTS_MS.1);
         self.inject(Fault::ReorderedKinds, || format!("{} by {late:?}", kind.plural()));

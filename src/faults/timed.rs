@@ -7,7 +7,7 @@ use std::time::Duration;
 use super::act::Act;
 use super::dice::Dice;
 use super::fault::{Fault, FaultSet};
-use super::outcome::RunOutcome;
+use super::outcome::{RepairCounts, RunOutcome};
 use super::plan::{self, RunPlan, Scope};
 use super::pods::OURS;
 use super::tenant::{AMONG_TIMED, TenantBehavior};
@@ -53,6 +53,7 @@ pub fn run(
     Ok(RunOutcome {
         faults: ALONE,
         injected: beside.injected,
+        repair: RepairCounts::default(),
         broken: broken.or_else(delayed),
         hash: without.hash() + &beside.hash(),
         trace: beside.trace(),
@@ -93,6 +94,7 @@ pub fn plan(seed: u64, scope: &Scope, faults: FaultSet) -> RunPlan {
         pools: Vec::new(),
         claims: BTreeMap::new(),
         webhook: None,
+        workloads: None,
         acts,
     };
     if faults.contains(Fault::Tenant) {

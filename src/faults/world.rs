@@ -18,6 +18,7 @@ use super::host::{ProcessHost, Turn};
 use super::lease::{LeaseObject, candidacy};
 use super::plan::RunPlan;
 use super::replica::ServerReplica;
+use super::scene::is_ready;
 use crate::api;
 use crate::api::Kind;
 use crate::config::EffectiveConfiguration;
@@ -109,6 +110,7 @@ pub(super) struct WorldDice {
     pub others: Dice,
     /// Whether a pod gets a node while others are evicted for it.
     pub evictions: Dice,
+    pub workloads: Dice,
 }
 
 impl<'a> World<'a> {
@@ -120,6 +122,7 @@ impl<'a> World<'a> {
             faults: faults.collect(),
             others: Dice::new(seed, "others"),
             evictions: Dice::new(seed, "evictions"),
+            workloads: Dice::new(seed, "controllers"),
         };
         let seats = plan.seats;
         let replicas = (0..plan.replicas).map(|_| ServerReplica::default()).collect();
@@ -151,6 +154,7 @@ impl<'a> World<'a> {
             hash: Xxh3::new(),
             trace: traced.then(Vec::new),
         };
+        world.checker.repair.workloads = world.plan.workloads.clone();
         world.populate();
         for seat in 0..seats {
             world.start(seat)?;
@@ -203,8 +207,13 @@ impl<'a> World<'a> {
 
     /// Whether a fault strikes at a message.
     pub(super) fn strikes(&mut self, fault: Fault) -> bool {
+        self.strikes_at(fault, self.plan.permille)
+    }
+
+    /// Whether a fault strikes that hits so many messages in a thousand.
+    pub(super) fn strikes_at(&mut self, fault: Fault, permille: u64) -> bool {
         let may = !self.healed && self.plan.faults.contains(fault);
-        may && self.dice.faults[fault as usize].permille(self.plan.permille)
+        may && self.dice.faults[fault as usize].permille(permille)
     }
 
     pub(super) fn fault_dice(&mut self, fault: Fault) -> &mut Dice {
@@ -246,6 +255,7 @@ impl<'a> World<'a> {
         }
         self.kubelet_sees(write);
         self.controllers_see(write);
+        self.workloads_see(write);
     }
 
     fn happen(&mut self, what: WorldEvent) -> Result<(), ProfileError> {
@@ -282,7 +292,10 @@ impl<'a> World<'a> {
     /// Starts a process on an empty seat.
     pub(super) fn start(&mut self, seat: usize) -> Result<(), ProfileError> {
         let seed = self.plan.seed;
-        let scheduler = Scheduler::new(self.setup.configuration, self.setup.registry, seed)?;
+        let mut scheduler = Scheduler::new(self.setup.configuration, self.setup.registry, seed)?;
+        if let Some(workloads) = &self.plan.workloads {
+            scheduler = scheduler.with_repair(workloads.repair_settings());
+        }
         let now = self.now;
         let clock = self.new_clock();
         let Some(place) = self.seats.get_mut(seat).filter(|place| place.host.is_none()) else {
@@ -294,7 +307,8 @@ impl<'a> World<'a> {
         let election =
             (self.plan.seats > 1).then(|| Election::new(candidacy(seat, place.incarnation)));
         let own = clock.read(now);
-        place.host = Some(ProcessHost::new(who, clock, own, scheduler, election, seed));
+        let host = place.host.insert(ProcessHost::new(who, clock, own, scheduler, election, seed));
+        host.has_moves = self.plan.workloads.is_some();
         self.checker.started(seat);
         self.tell(|| format!("process {seat} starts"));
         self.turn_by(seat, now);
@@ -417,15 +431,28 @@ fn describe(write: &super::history::StoredWrite) -> String {
         Some(StoredObject::Capacity(room)) => {
             format!("{by:?} writes capacity {key} @{revision}: {:?}", room.capacity)
         }
-        Some(StoredObject::Class(_) | StoredObject::Driver(_)) => {
+        Some(StoredObject::Move(plan)) => {
+            format!("{by:?} writes move {key} @{revision}: {:?} {:?}", plan.status, plan.spec)
+        }
+        Some(StoredObject::Budget(budget)) => {
+            let allowed = budget.status.disruptions_allowed;
+            format!("{by:?} writes budget {key} @{revision}: allows {allowed:?}")
+        }
+        Some(
+            StoredObject::Class(_)
+            | StoredObject::Driver(_)
+            | StoredObject::StatefulSet(_)
+            | StoredObject::ReplicaSet(_),
+        ) => {
             format!("{by:?} writes {} {key} @{revision}", write.kind.plural())
         }
         Some(StoredObject::Pod(pod)) => format!(
-            "{by:?} writes pod {key} @{revision}: uid {} on {:?} nominated {:?} {}{}",
+            "{by:?} writes pod {key} @{revision}: uid {} on {:?} nominated {:?} {}{}{}",
             pod.metadata.uid,
             &*pod.spec.node_name,
             &*pod.status.nominated_node_name,
             pod.status.phase,
+            if is_ready(pod) { ", ready" } else { "" },
             if pod.metadata.deletion_timestamp.is_some() { ", going" } else { "" },
         ),
     }

@@ -56,7 +56,7 @@ impl Checker {
             Scene { nodes: &mirror.nodes, placed }.surely_takes(pod, node)
         };
         let obstacle = |pod: &&api::Pod| self.obstacle(process, pod, node, history);
-        let why = if waiting.iter().all(has_room) {
+        let why = if waiting.iter().all(has_room) && !self.repair.is_target(node) {
             "has room there already".to_owned()
         } else if let Some(obstacles) = waiting.iter().map(obstacle).collect::<Option<Vec<_>>>() {
             format!("cannot use the room: {}", obstacles.join(", "))

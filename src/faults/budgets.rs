@@ -1,0 +1,71 @@
+//! PodDisruptionBudgets: their controller, and their check in the Eviction API. A budget has the
+//! name of its workload.
+
+use std::sync::Arc;
+
+use super::history::{StoredObject, Writer};
+use super::scene::is_ready;
+use super::world::World;
+use crate::api::{self, CountOrPercent};
+use crate::model::PodKey;
+
+impl World<'_> {
+    pub(super) fn create_budget(&mut self, budget: Option<api::PodDisruptionBudget>) {
+        if let Some(budget) = budget {
+            self.write_budget(budget);
+        }
+    }
+
+    /// Writes the status of the budget of a workload with this pod template.
+    pub(super) fn update_budget(&mut self, template: &api::Pod, replicas: usize) {
+        let Some(old) = self.budget_of(template) else { return };
+        let Some(CountOrPercent::Count(max_unavailable)) = old.spec.max_unavailable else { return };
+        let is_healthy =
+            |pod: &&api::Pod| is_ready(pod) && pod.metadata.deletion_timestamp.is_none();
+        let healthy = self.history.siblings(template).filter(is_healthy).count();
+        let healthy = u32::try_from(healthy).unwrap_or(0);
+        let expected = u32::try_from(replicas).unwrap_or(0);
+        let desired = expected.saturating_sub(max_unavailable.unsigned_abs());
+
+        let mut budget = old.clone();
+        budget.status.observed_generation = Some(budget.metadata.generation);
+        budget.status.expected_pods = Some(expected);
+        budget.status.desired_healthy = Some(desired);
+        budget.status.current_healthy = Some(healthy);
+        budget.status.disruptions_allowed = Some(healthy.saturating_sub(desired));
+        if budget != *old {
+            self.write_budget(budget);
+        }
+    }
+
+    /// Whether the budget of a pod allows its eviction. If so, the eviction counts at once. The
+    /// status can be a few seconds old, as in a real cluster.
+    pub(super) fn take_from_budget(&mut self, key: &PodKey) -> bool {
+        let Some(pod) = self.pod(key) else { return true };
+        let Some(budget) = self.budget_of(pod) else { return true };
+        let status = &budget.status;
+        let is_spare = !is_ready(pod) && status.current_healthy >= status.desired_healthy;
+        if &*pod.status.phase != "Running" || is_spare {
+            return true;
+        }
+
+        let Some(left) = status.disruptions_allowed.and_then(|allowed| allowed.checked_sub(1))
+        else {
+            return false;
+        };
+        let mut budget = budget.clone();
+        budget.status.disruptions_allowed = Some(left);
+        self.write_budget(budget);
+        true
+    }
+
+    fn budget_of(&self, pod: &api::Pod) -> Option<&api::PodDisruptionBudget> {
+        let owner = pod.metadata.controller()?;
+        let key = PodKey::new(pod.metadata.namespace.clone(), owner.name.clone());
+        self.history.budgets.get(&key).map(|budget| &**budget)
+    }
+
+    fn write_budget(&mut self, budget: api::PodDisruptionBudget) {
+        self.write(Writer::Other, StoredObject::Budget(Arc::new(budget)), None);
+    }
+}

@@ -1,0 +1,156 @@
+//! L7 and L8: after the faults, each move ends, and each easy repair is made.
+//!
+//! A repair is easy if one step solves the whole problem: a single member goes to a node that has
+//! room, or that has room after a single stateless pod without a budget has left.
+
+use std::collections::BTreeMap;
+
+use super::Broken;
+use super::repair::{is_placeholder, must_stay};
+use crate::api;
+use crate::faults::history::History;
+use crate::faults::pods::ZONE;
+use crate::faults::scene::{Scene, is_node_ready, is_up};
+use crate::faults::workloads::{Database, Disk, Workloads};
+use crate::model::{PodKey, Str};
+
+/// What repair still has to do in this cluster, as the promise that would be broken without it.
+pub fn unfinished_repair(workloads: &Workloads, history: &History) -> Option<Broken> {
+    let broken = |invariant, text, name: &Str| {
+        Some(Broken { invariant, text, about: vec![name.to_string()] })
+    };
+
+    if let Some(plan) = history.moves.values().find(|plan| plan.status.phase.is_active()) {
+        let text = format!("the move of {} stays {:?}", plan.spec.pod, plan.status.phase);
+        return broken("L7", text, &plan.spec.pod);
+    }
+    let mut placeholders = history.pods.iter().filter(|(key, _)| is_placeholder(key));
+    if let Some((key, _)) = placeholders.find(|(_, pod)| !pod.spec.node_name.is_empty()) {
+        return broken("L7", format!("the placeholder {key} keeps its node"), &key.name);
+    }
+
+    if !history.nodes.values().all(|node| is_node_ready(node)) {
+        return None;
+    }
+    let search = Search { workloads, history, scene: history.scene() };
+    let (member, how) = workloads.databases.iter().find_map(|set| search.easy_repair(set))?;
+    let name = &member.metadata.name;
+    broken("L8", format!("{name} is not repaired, although it could go to {how}"), name)
+}
+
+/// Whether a member may wait for a better node than this one: its new volume would keep it in a
+/// zone that has another member.
+pub fn may_wait(
+    workloads: &Workloads,
+    history: &History,
+    pod: &api::Pod,
+    node: &api::Node,
+) -> bool {
+    let Some(database) = workloads.database_of(pod) else { return false };
+    let zone = node.metadata.labels.get(ZONE);
+    let stores = history.stores();
+
+    // A member without a node counts where its volume is.
+    let is_in_zone = |member: &api::Pod| match node_of(history, member) {
+        Some(other) => other.metadata.labels.get(ZONE) == zone,
+        None => stores.unready(member, node).is_none(),
+    };
+    database.disk == Disk::Zonal
+        && stores.unready(pod, node).is_some()
+        && history.siblings(pod).any(is_in_zone)
+}
+
+struct Search<'a> {
+    workloads: &'a Workloads,
+    history: &'a History,
+    scene: Scene<'a>,
+}
+
+impl<'a> Search<'a> {
+    /// A member, and the description of a node that solves the problem of the database.
+    fn easy_repair(&self, database: &Database) -> Option<(&'a api::Pod, String)> {
+        let members: Vec<&api::Pod> = self.history.siblings(&database.template).collect();
+        let down = members.iter().filter(|pod| !is_up(pod, &self.history.nodes));
+        let candidates: Vec<&api::Pod> = match down.collect::<Vec<_>>()[..] {
+            _ if members.len() < database.size => return None,
+            [pending] if is_waiting(pending) => vec![pending],
+            [] if database.disk == Disk::Network && !database.is_sealed => {
+                let nodes = members.iter().filter_map(|pod| node_of(self.history, pod));
+                if survives_any_zone(database, nodes) {
+                    return None;
+                }
+                members.clone()
+            }
+            _ => return None,
+        };
+
+        candidates.into_iter().find_map(|member| {
+            let others = members.iter().filter(|other| other.metadata.uid != member.metadata.uid);
+            let others: Vec<_> = others.filter_map(|pod| node_of(self.history, pod)).collect();
+            let mut targets = self.history.nodes.values().map(|node| &**node).filter(|node| {
+                !others.contains(node)
+                    && survives_any_zone(database, others.iter().copied().chain([*node]))
+                    && self.history.stores().hopeless(member, node).is_none()
+            });
+            Some((member, targets.find_map(|node| self.room_on(member, &node.metadata.name))?))
+        })
+    }
+
+    fn room_on(&self, member: &api::Pod, node: &Str) -> Option<String> {
+        if self.scene.refuses(member, node).is_none() {
+            return (!self.is_contested(&self.scene, member, node)).then(|| node.to_string());
+        }
+
+        // A pending pod of another scheduler could take the room each time that it is made.
+        let mut pending = self.history.pods.values().filter(|pod| pod.spec.node_name.is_empty());
+        if pending.any(|pod| self.workloads.app_of(pod).is_some()) {
+            return None;
+        }
+
+        let on_node = self.scene.placed.iter().filter(|placed| placed.node == node);
+        let displaced = on_node.map(|placed| placed.pod).find(|pod| {
+            let mut placed = self.scene.placed.clone();
+            placed.retain(|other| other.pod.metadata.uid != pod.metadata.uid);
+            let without = Scene { nodes: self.scene.nodes, placed };
+            let mut others = self.history.nodes.keys().filter(|other| other.name != *node);
+
+            self.workloads.app_of(pod).is_some_and(|app| app.max_unavailable.is_none())
+                && must_stay(pod, member.priority()).is_none()
+                && without.refuses(member, node).is_none()
+                && !self.is_contested(&without, member, node)
+                && others.any(|other| without.refuses(pod, &other.name).is_none())
+        })?;
+        Some(format!("{node} in place of {}", displaced.metadata.name))
+    }
+
+    /// Whether Quorate may keep the room on a node for another pending pod, which waits for a
+    /// volume or a gate.
+    fn is_contested(&self, scene: &Scene<'_>, member: &api::Pod, node: &Str) -> bool {
+        self.history.pods.values().any(|pod| {
+            pod.spec.node_name.is_empty()
+                && pod.spec.scheduler_name == member.spec.scheduler_name
+                && pod.metadata.uid != member.metadata.uid
+                && pod.priority() >= member.priority()
+                && scene.refuses(pod, node).is_none()
+        })
+    }
+}
+
+fn is_waiting(pod: &api::Pod) -> bool {
+    pod.spec.node_name.is_empty()
+        && pod.spec.scheduling_gates.is_empty()
+        && pod.metadata.deletion_timestamp.is_none()
+}
+
+/// Whether a database with members on these nodes survives the failure of any one zone.
+fn survives_any_zone<'a>(database: &Database, nodes: impl Iterator<Item = &'a api::Node>) -> bool {
+    let mut members: BTreeMap<Option<&Str>, usize> = BTreeMap::new();
+    for node in nodes {
+        *members.entry(node.metadata.labels.get(ZONE)).or_default() += 1;
+    }
+    members.values().all(|lost| database.size - lost >= database.needed)
+}
+
+fn node_of<'a>(history: &'a History, pod: &api::Pod) -> Option<&'a api::Node> {
+    history.nodes.get(&PodKey::new("", pod.spec.node_name.clone())).map(|node| &**node)
+}

@@ -1,0 +1,423 @@
+//! S15 to S19: what Quorate may do to databases, and to the pods that make room for them.
+//!
+//! A decision is judged by what its process has been told. Its effect is judged again when the call
+//! arrives: a member that has crashed since is not the fault of Quorate, but a member that any of
+//! its processes has removed always is.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use super::Checker;
+use crate::api::{self, MovePhase, Object as _};
+use crate::faults::history::{History, StoredObject, StoredWrite, Writer};
+use crate::faults::mirror::Mirror;
+use crate::faults::outcome::RepairCounts;
+use crate::faults::pods::ZONE;
+use crate::faults::repair::PLACEHOLDER_NAMESPACE;
+use crate::faults::scene::{Scene, is_node_ready, is_ready, is_up};
+use crate::faults::workloads::{DO_NOT_EVICT, Database, Disk, Workloads};
+use crate::model::{PodKey, Str};
+use crate::scheduler::{Op, RepairOp};
+
+/// How many moves may start for one member after the faults have ended.
+const LATE_MOVES_MAX: u32 = 4;
+
+/// What the checker remembers about repair.
+#[derive(Debug, Default)]
+pub struct RepairRecord {
+    /// None in a run without repair.
+    pub workloads: Option<Arc<Workloads>>,
+    pub counts: RepairCounts,
+    /// How often a Move was written, a placeholder was created, or a pod of a workload changed.
+    pub changes: u64,
+    /// The faults have ended.
+    pub is_healed: bool,
+    /// The members that Quorate has removed, and whose replacement has not been ready yet.
+    removed: BTreeMap<PodKey, Removal>,
+    /// For each pod that a process has decided to remove, the members that it knew to be down.
+    known_down: BTreeMap<Str, BTreeSet<PodKey>>,
+    /// The uids of the pods whose eviction a stored Move has announced, with that Move.
+    announced: BTreeMap<Str, Arc<api::Move>>,
+    /// The target of each move that a process has begun, until its end is stored.
+    targets: BTreeMap<PodKey, Str>,
+    /// How many moves have started for each member since the faults ended.
+    late_moves: BTreeMap<PodKey, u32>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Removal {
+    Moved,
+    Preempted,
+}
+
+/// A promise and how it is broken.
+type Verdict = Result<(), (&'static str, String)>;
+
+impl Checker {
+    /// A process decides on a call of repair.
+    pub(super) fn check_repair(&mut self, process: usize, op: &RepairOp) {
+        let Some(mirror) = self.mirrors.get(&process) else { return };
+        let (key, verdict) = match op {
+            RepairOp::Evict { pod, uid, .. } => (pod.clone(), self.repair.evicts(mirror, pod, uid)),
+            RepairOp::CreateMove { object } if object.status.phase.is_active() => {
+                self.repair.targets.insert(object.key(), object.spec.to.clone());
+                (object.pod(), self.repair.starts(mirror, object))
+            }
+            RepairOp::FenceEviction { .. } => return self.repair.counts.fences += 1,
+            _ => return,
+        };
+        self.judge(&key, verdict);
+    }
+
+    /// A process decides to delete the victim of a preemption.
+    pub(super) fn check_preemption(&mut self, process: usize, key: &PodKey) {
+        let Some(mirror) = self.mirrors.get(&process) else { return };
+        let verdict = self.repair.preempts(mirror, key);
+        self.judge(key, verdict);
+    }
+
+    /// A call of Quorate is about to remove a pod.
+    pub fn removes(&mut self, op: &Op, key: &PodKey, history: &History) {
+        let is_move = matches!(op, Op::Repair(_));
+        let removal = if is_move { Removal::Moved } else { Removal::Preempted };
+        let verdict = self.repair.removes(removal, key, history);
+        self.judge(key, verdict);
+    }
+
+    pub(super) fn note_repair(&mut self, write: &StoredWrite) {
+        match (&write.old, &write.new) {
+            (old, Some(StoredObject::Move(new))) => {
+                let old = match old {
+                    Some(StoredObject::Move(old)) => Some(old.status.phase),
+                    _ => None,
+                };
+                let verdict = self.repair.stores(old, new);
+                self.judge(&new.pod(), verdict);
+            }
+            (None, Some(StoredObject::Pod(_))) if write.by != Writer::Other => {
+                self.repair.counts.placeholders += 1;
+                self.repair.changes += 1;
+            }
+            (old, Some(StoredObject::Pod(new))) => {
+                self.repair.sees_pod(old.as_ref().and_then(StoredObject::pod), new);
+            }
+            _ => {}
+        }
+    }
+
+    fn judge(&mut self, pod: &PodKey, verdict: Verdict) {
+        let Err((invariant, text)) = verdict else { return };
+        let workloads = self.repair.workloads.clone().unwrap_or_default();
+        let mut databases = workloads.databases.iter();
+        let database = databases.find(|database| database.member_keys().any(|key| key == *pod));
+
+        let members: Vec<PodKey> = database.into_iter().flat_map(Database::member_keys).collect();
+        let about: Vec<&str> = members.iter().chain([pod]).map(|key| &*key.name).collect();
+        self.report(invariant, format!("{pod} {text}"), &about);
+    }
+}
+
+impl RepairRecord {
+    /// Whether a move may hold room on this node.
+    pub(super) fn is_target(&self, node: &Str) -> bool {
+        self.targets.values().any(|target| target == node)
+    }
+
+    /// Judges the plan of a new move.
+    fn starts(&self, mirror: &Mirror, plan: &api::Move) -> Verdict {
+        if let Some(zone) = failed_zone(mirror) {
+            return Err(("S16", format!("gets a move while all nodes of {zone} are not ready")));
+        }
+
+        // The member and the pods that are being deleted will leave their room to others.
+        let mut scene = Scene::of(&mirror.nodes, &mirror.pods);
+        scene.placed.retain(|placed| {
+            let meta = &placed.pod.metadata;
+            meta.deletion_timestamp.is_none() && meta.uid != plan.spec.pod_uid
+        });
+        for displaced in &plan.spec.displaced {
+            let key = PodKey::new(displaced.namespace.clone(), displaced.name.clone());
+            let Some(pod) = mirror.pods.get(&key) else { continue };
+            let mut others = mirror.nodes.keys().filter(|node| node.name != plan.spec.to);
+            if !others.any(|node| scene.refuses(pod, &node.name).is_none()) {
+                return Err(("S18", format!("displaces {key}, which fits on no other node")));
+            }
+        }
+        Ok(())
+    }
+
+    /// Judges the decision to evict a member or a stateless pod.
+    fn evicts(&self, mirror: &Mirror, key: &PodKey, uid: &Str) -> Verdict {
+        let workloads = self.workloads.clone().unwrap_or_default();
+        let Some(plan) = self.announced.get(uid) else {
+            return Err(("S17", "is evicted before a stored Move says so".into()));
+        };
+        let Some(pod) = mirror.pods.get(key).filter(|pod| pod.metadata.uid == *uid) else {
+            return Err(("S18", "is evicted although it is known to be gone".into()));
+        };
+
+        if plan.spec.pod_uid != *uid {
+            let mut databases = workloads.databases.iter();
+            let database = databases.find(|set| set.member_keys().any(|key| key == plan.pod()));
+            let priority = database.map_or(i32::MIN, |database| database.template.priority());
+            return match must_stay(pod, priority) {
+                Some(reason) => Err(("S18", format!("is displaced although it {reason}"))),
+                None => Ok(()),
+            };
+        }
+
+        let Some(database) = workloads.database_of(pod) else {
+            return Err(("S18", "is moved although it is no member".into()));
+        };
+        if database.is_sealed || database.disk == Disk::EmptyDir {
+            return Err(("S18", "is moved although it cannot return on its own".into()));
+        }
+        let target = mirror.nodes.get(&PodKey::new("", plan.spec.to.clone()));
+        if let Some(reason) = target.and_then(|node| mirror.stores().hopeless(pod, node)) {
+            return Err(("S18", format!("is moved to {}, but {reason}", plan.spec.to)));
+        }
+
+        let down = down_members(database, key, &mirror.nodes, &mirror.pods);
+        match down.first() {
+            Some(other) => Err(("S16", format!("is moved while {other} is known to be down"))),
+            None => Ok(()),
+        }
+    }
+
+    /// Judges the decision to preempt a pod, if it is a member.
+    fn preempts(&mut self, mirror: &Mirror, key: &PodKey) -> Verdict {
+        let workloads = self.workloads.clone().unwrap_or_default();
+        let Some(pod) = mirror.pods.get(key) else { return Ok(()) };
+        let Some(database) = workloads.database_of(pod) else { return Ok(()) };
+
+        let down = down_members(database, key, &mirror.nodes, &mirror.pods);
+        if is_up(pod, &mirror.nodes) && database.size - down.len() == database.needed {
+            return Err(("S15", format!("is preempted while {} known to be down", list(&down))));
+        }
+        self.known_down.insert(pod.metadata.uid.clone(), down);
+        Ok(())
+    }
+
+    /// Judges the removal of a pod at the moment when it happens.
+    fn removes(&mut self, removal: Removal, key: &PodKey, history: &History) -> Verdict {
+        let workloads = self.workloads.clone().unwrap_or_default();
+        let Some(pod) = history.pods.get(key) else { return Ok(()) };
+        let Some(database) = workloads.database_of(pod) else {
+            self.counts.stateless_evicted += u64::from(removal == Removal::Moved);
+            return Ok(());
+        };
+
+        let others = self.removed.iter().filter(|(other, _)| *other != key);
+        let others: BTreeMap<PodKey, Removal> = others
+            .filter(|(other, _)| database.member_keys().any(|member| member == **other))
+            .map(|(other, removal)| (other.clone(), *removal))
+            .collect();
+        self.removed.insert(key.clone(), removal);
+
+        let down = down_members(database, key, &history.nodes, &history.pods);
+        let known = self.known_down.remove(&pod.metadata.uid).unwrap_or_default();
+        let blamed: BTreeSet<PodKey> =
+            down.intersection(&known).chain(others.keys()).cloned().collect();
+        if is_up(pod, &history.nodes) && database.size - blamed.len() <= database.needed {
+            return Err(("S15", format!("is removed while {} down: it stops", list(&blamed))));
+        }
+
+        if removal == Removal::Preempted {
+            self.counts.members_preempted += 1;
+            return Ok(());
+        }
+        self.counts.members_evicted += 1;
+
+        if let Some((other, _)) = others.iter().find(|(_, how)| **how == Removal::Moved) {
+            return Err(("S16", format!("is moved before {other} is back from its own move")));
+        }
+        let is_stored = history.moves.values().any(|plan| {
+            plan.spec.pod_uid == pod.metadata.uid && plan.status.phase == MovePhase::Evicting
+        });
+        match is_stored {
+            true => Ok(()),
+            false => {
+                Err(("S17", "is evicted while no stored Move is in the phase Evicting".into()))
+            }
+        }
+    }
+
+    /// Notes a write of a Move that had the phase `old`.
+    fn stores(&mut self, old: Option<MovePhase>, plan: &Arc<api::Move>) -> Verdict {
+        let phase = plan.status.phase;
+        self.changes += 1;
+        if old == Some(phase) {
+            return Ok(());
+        }
+
+        match phase {
+            MovePhase::Proposed => self.counts.proposed += 1,
+            MovePhase::MakingRoom => {
+                let displaced = plan.spec.displaced.iter();
+                self.announced.extend(displaced.map(|pod| (pod.uid.clone(), plan.clone())));
+            }
+            MovePhase::Evicting => {
+                _ = self.announced.insert(plan.spec.pod_uid.clone(), plan.clone())
+            }
+            MovePhase::Returning => {}
+            MovePhase::Succeeded => self.counts.succeeded += 1,
+            MovePhase::Cancelled => self.counts.cancelled += 1,
+            MovePhase::Failed => self.counts.failed += 1,
+        }
+        if !phase.is_active() {
+            self.targets.remove(&plan.key());
+        }
+        if !phase.is_active() || old.is_some_and(MovePhase::is_active) {
+            return Ok(());
+        }
+
+        self.counts.started += 1;
+        self.counts.seeds_with_moves = 1;
+        let moves = self.late_moves.entry(plan.pod()).or_default();
+        *moves += u32::from(self.is_healed);
+        match *moves > LATE_MOVES_MAX {
+            true => Err(("S19", format!("gets {moves} moves after the faults have ended"))),
+            false => Ok(()),
+        }
+    }
+
+    fn sees_pod(&mut self, old: Option<&api::Pod>, new: &api::Pod) {
+        let is_leaving = new.metadata.deletion_timestamp.is_some();
+        if is_ready(new) && !is_leaving {
+            self.removed.remove(&new.key());
+        }
+
+        let is_same = old.is_some_and(|old| {
+            old.spec.node_name == new.spec.node_name
+                && is_ready(old) == is_ready(new)
+                && old.metadata.deletion_timestamp.is_some() == is_leaving
+        });
+        self.changes += u64::from(!is_same && new.metadata.controller().is_some());
+    }
+}
+
+pub(super) fn is_placeholder(key: &PodKey) -> bool {
+    *key.namespace == *PLACEHOLDER_NAMESPACE
+}
+
+/// Why a pod must not be displaced for a member with this priority.
+pub(super) fn must_stay(pod: &api::Pod, priority: i32) -> Option<&'static str> {
+    let has_annotation = |(key, value): &(&str, &str)| {
+        pod.metadata.annotations.get(*key).is_some_and(|found| **found == **value)
+    };
+
+    if pod.metadata.controller().is_none_or(|owner| &*owner.kind != "ReplicaSet") {
+        Some("belongs to no ReplicaSet")
+    } else if pod.priority() > priority {
+        Some("has a higher priority")
+    } else if !pod.spec.volumes.is_empty() {
+        Some("has data")
+    } else {
+        DO_NOT_EVICT.iter().any(has_annotation).then_some("has a do-not-evict annotation")
+    }
+}
+
+/// The members that are missing or not up, apart from `except`.
+fn down_members(
+    database: &Database,
+    except: &PodKey,
+    nodes: &BTreeMap<PodKey, Arc<api::Node>>,
+    pods: &BTreeMap<PodKey, Arc<api::Pod>>,
+) -> BTreeSet<PodKey> {
+    let others = database.member_keys().filter(|key| key != except);
+    others.filter(|key| !pods.get(key).is_some_and(|pod| is_up(pod, nodes))).collect()
+}
+
+/// A zone of several nodes, none of which is ready.
+fn failed_zone(mirror: &Mirror) -> Option<&Str> {
+    let mut zones: BTreeMap<&Str, Vec<bool>> = BTreeMap::new();
+    for node in mirror.nodes.values() {
+        zones.entry(node.metadata.labels.get(ZONE)?).or_default().push(is_node_ready(node));
+    }
+    let mut failed =
+        zones.into_iter().filter(|(_, ready)| ready.len() > 1 && !ready.contains(&true));
+    failed.next().map(|(zone, _)| zone)
+}
+
+/// "a is", or "a and b are".
+fn list(members: &BTreeSet<PodKey>) -> String {
+    let names: Vec<&str> = members.iter().map(|key| &*key.name).collect();
+    format!("{} {}", names.join(" and "), if names.len() == 1 { "is" } else { "are" })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::faults::controllers::set_ready;
+    use crate::faults::workloads::new_node;
+    use crate::testing::pod;
+
+    /// What happens to a member of a database that needs two of three.
+    #[derive(Clone, Copy)]
+    enum Step {
+        Crashes(usize),
+        IsReady(usize),
+        /// A process that knows the current state decides to preempt the member.
+        Decided(usize),
+        /// The call arrives.
+        Removed(usize),
+    }
+
+    fn check(steps: &[Step], expected: Option<&str>) {
+        let database = Database {
+            name: "db".into(),
+            size: 3,
+            needed: 2,
+            disk: Disk::Network,
+            is_sealed: false,
+            has_budget: false,
+            template: pod("db").owner("StatefulSet", "db").on("node").build(),
+            nodes: Vec::new(),
+        };
+        let workloads = Workloads { databases: vec![database.clone()], ..Workloads::default() };
+        let mut record = RepairRecord { workloads: Some(workloads.into()), ..Default::default() };
+        let mut history = History::default();
+        history.put(Writer::Other, StoredObject::Node(new_node("node", "zone").into()));
+
+        let start = [0, 1, 2].map(Step::IsReady);
+        let verdict = start.iter().chain(steps).try_for_each(|step| {
+            let (Step::Crashes(ordinal)
+            | Step::IsReady(ordinal)
+            | Step::Decided(ordinal)
+            | Step::Removed(ordinal)) = *step;
+            let mut member = database.member(ordinal);
+            member.metadata.uid = member.metadata.name.clone();
+
+            match step {
+                Step::Decided(_) => {
+                    let mut mirror = Mirror::default();
+                    mirror.nodes = history.nodes.clone();
+                    mirror.pods = history.pods.clone();
+                    return record.preempts(&mirror, &member.key());
+                }
+                Step::Removed(_) => record.removes(Removal::Preempted, &member.key(), &history)?,
+                _ => {}
+            }
+            set_ready(&mut member, matches!(step, Step::IsReady(_)));
+            record.sees_pod(None, &member);
+            history.put(Writer::Other, StoredObject::Pod(member.into()));
+            Ok(())
+        });
+        assert_eq!(verdict.err().map(|(promise, _)| promise), expected);
+    }
+
+    #[test]
+    fn a_crash_counts_against_quorate_only_if_it_came_before_the_decision() {
+        use Step::{Crashes, Decided, Removed};
+        check(&[Decided(0), Crashes(1), Removed(0)], None);
+        check(&[Crashes(1), Decided(0), Removed(0)], Some("S15"));
+        check(&[Crashes(0), Decided(0), Removed(0)], None);
+    }
+
+    #[test]
+    fn a_member_that_quorate_has_removed_counts_until_it_is_ready_again() {
+        use Step::{Decided, IsReady, Removed};
+        check(&[Decided(0), Decided(1), Removed(1), Removed(0)], Some("S15"));
+        check(&[Decided(0), Decided(1), Removed(1), IsReady(1), Removed(0)], None);
+    }
+}

@@ -1,0 +1,332 @@
+//! The controllers of a run with repair: StatefulSets, ReplicaSets, kube-scheduler, readiness
+//! probes and an autoscaler. Each acts a little later than the write that it sees.
+
+use std::sync::Arc;
+
+use super::act::{Act, ControllerAct};
+use super::events::WorldEvent;
+use super::history::{StoredObject, StoredWrite, Writer};
+use super::pods::{FOREIGN, ZONE};
+use super::repair::PLACEHOLDER_NAMESPACE;
+use super::scene::{PodOnNode, holds, is_node_ready, is_ready};
+use super::workloads::{Database, StatelessApp, Workloads, new_node};
+use super::world::World;
+use crate::api::{self, Kind, Object as _};
+use crate::model::{PodKey, Str, Taint};
+
+/// How long a controller takes to react, in milliseconds: while there are faults, and afterwards.
+/// The second one is shorter than any grace period, so that the replacement of a displaced pod
+/// then does not take the room that has just been made.
+const REACTION_MS: (u64, u64) = (10, 3_000);
+const HEALED_REACTION_MS: (u64, u64) = (10, 80);
+/// How long a pod takes to become ready, in milliseconds.
+const MEMBER_START_MS: (u64, u64) = (2_000, 40_000);
+const STATELESS_START_MS: (u64, u64) = (500, 5_000);
+/// How long the first member of some databases is not ready at the start, in milliseconds. This
+/// spreads moves over the time of the faults.
+const FIRST_START_MS: (u64, u64) = (5_000, 180_000);
+/// How long a node is not ready, and how long the autoscaler takes for a new one, in milliseconds.
+const OUTAGE_MS: (u64, u64) = (10_000, 90_000);
+const NEW_NODE_MS: (u64, u64) = (20_000, 60_000);
+/// How many nodes the autoscaler adds at most.
+const NEW_NODES_MAX: usize = 2;
+
+impl World<'_> {
+    /// Creates the workloads that exist from the start.
+    pub(super) fn create_workloads(&mut self) {
+        let Some(workloads) = self.plan.workloads.clone() else { return };
+        for database in workloads.databases.iter().filter(|database| !database.nodes.is_empty()) {
+            self.create_database(database);
+        }
+
+        for app in &workloads.stateless {
+            self.write(Writer::Other, StoredObject::ReplicaSet(Arc::new(app.replica_set())), None);
+            self.create_budget(app.budget());
+            for node in &app.nodes {
+                let pod = self.new_replica(app);
+                self.create(running(pod, node, true));
+            }
+        }
+    }
+
+    pub(super) fn control(&mut self, act: ControllerAct) {
+        let Some(workloads) = self.plan.workloads.clone() else { return };
+        match act {
+            ControllerAct::CreateDatabase(position) => {
+                self.create_database(&workloads.databases[position]);
+            }
+            ControllerAct::Reconcile(name) => self.reconcile(&workloads, &name),
+            ControllerAct::SchedulePending => self.schedule_pending(&workloads),
+            ControllerAct::BecomeReady(key, uid) => self.become_ready(&key, &uid),
+            ControllerAct::Crash(key) => self.crash(&key),
+            ControllerAct::Outage(nodes) => nodes.iter().for_each(|node| self.fail_node(node)),
+            ControllerAct::AddNode(placeholder) => self.add_node(&placeholder),
+        }
+    }
+
+    /// Plans the reactions to a write.
+    pub(super) fn workloads_see(&mut self, write: &StoredWrite) {
+        let Some(workloads) = self.plan.workloads.clone() else { return };
+        match (&write.old, &write.new) {
+            (old, Some(StoredObject::Node(node))) => {
+                let was_ready = matches!(old, Some(StoredObject::Node(old)) if is_node_ready(old));
+                if !was_ready && is_node_ready(node) {
+                    self.restart_pods(&node.metadata.name);
+                }
+                self.react(ControllerAct::SchedulePending);
+            }
+            (Some(StoredObject::Pod(old)), None) => self.see_pod(&workloads, Some(old), None),
+            (old, Some(StoredObject::Pod(new))) => {
+                self.see_pod(&workloads, old.as_ref().and_then(StoredObject::pod), Some(new));
+            }
+            (_, Some(StoredObject::Move(new))) => self.disturb_move(&workloads, new),
+            _ => {}
+        }
+    }
+
+    /// The container of a member restarts.
+    pub(super) fn crash(&mut self, key: &PodKey) {
+        if !self.healed && self.pod(key).is_some_and(is_ready) {
+            self.tell(|| format!("{key} crashes"));
+            self.change(key, |pod| set_ready(pod, false));
+            self.will_be_ready(key);
+        }
+    }
+
+    /// A kubelet has admitted a pod. Its readiness probe fails at first.
+    pub(super) fn will_be_ready(&mut self, key: &PodKey) {
+        let Some(pod) = self.pod(key) else { return };
+        let uid = pod.metadata.uid.clone();
+        let (least, most) = if self.is_member(pod) { MEMBER_START_MS } else { STATELESS_START_MS };
+        self.control_later(least, most, ControllerAct::BecomeReady(key.clone(), uid));
+    }
+
+    pub(super) fn is_member(&self, pod: &api::Pod) -> bool {
+        self.plan.workloads.as_ref().is_some_and(|all| all.database_of(pod).is_some())
+    }
+
+    /// Plans an act between `least` and `most` milliseconds from now.
+    pub(super) fn control_later(&mut self, least: u64, most: u64, act: ControllerAct) {
+        let at = self.now.plus(self.dice.workloads.millis(least, most));
+        self.push(at, WorldEvent::Act(Act::Controller(act)));
+    }
+
+    fn react(&mut self, act: ControllerAct) {
+        let (least, most) = if self.healed { HEALED_REACTION_MS } else { REACTION_MS };
+        self.control_later(least, most, act);
+    }
+
+    fn see_pod(&mut self, workloads: &Workloads, old: Option<&api::Pod>, new: Option<&api::Pod>) {
+        let Some(pod) = new.or(old) else { return };
+        let state = |pod: &api::Pod| (is_active(pod), is_ready(pod));
+        if old.map(state) != new.map(state)
+            && let Some(owner) = pod.metadata.controller()
+        {
+            self.react(ControllerAct::Reconcile(owner.name.clone()));
+        }
+
+        let is_created = old.is_none() && pod.spec.node_name.is_empty();
+        if is_created && workloads.app_of(pod).is_some() || new.is_none() {
+            self.react(ControllerAct::SchedulePending);
+        }
+        if is_created
+            && workloads.has_autoscaler
+            && *pod.metadata.namespace == *PLACEHOLDER_NAMESPACE
+        {
+            self.control_later(NEW_NODE_MS.0, NEW_NODE_MS.1, ControllerAct::AddNode(pod.key()));
+        }
+    }
+
+    fn create_database(&mut self, database: &Database) {
+        let set = StoredObject::StatefulSet(Arc::new(database.stateful_set()));
+        self.write(Writer::Other, set, None);
+        self.create_budget(database.budget());
+
+        for ordinal in 0..database.size {
+            self.storage.resume_at(self.history.revision());
+            let claim = database.claim(ordinal).and_then(|claim| self.storage.create_claim(claim));
+            self.carry(Writer::Other, claim);
+
+            let member = self.new_member(database, ordinal);
+            let Some(node) = database.nodes.get(ordinal) else {
+                self.create(member);
+                continue;
+            };
+            let starts_late = ordinal == 0 && self.dice.workloads.permille(600);
+            if starts_late {
+                let ready = ControllerAct::BecomeReady(member.key(), member.metadata.uid.clone());
+                self.control_later(FIRST_START_MS.0, FIRST_START_MS.1, ready);
+            }
+            self.create(running(member, &node.metadata.name, !starts_late));
+        }
+    }
+
+    /// Replaces the missing pods of a workload, and updates its budget.
+    fn reconcile(&mut self, workloads: &Workloads, name: &Str) {
+        if let Some(database) = workloads.databases.iter().find(|set| set.name == *name) {
+            for (ordinal, key) in database.member_keys().enumerate() {
+                match self.pod(&key).map(holds) {
+                    Some(true) => {}
+                    Some(false) => self.remove(Kind::Pod, &key),
+                    None => {
+                        let member = self.new_member(database, ordinal);
+                        self.create(member);
+                    }
+                }
+            }
+            self.update_budget(&database.template, database.size);
+        }
+
+        if let Some(app) = workloads.stateless.iter().find(|app| app.name == *name) {
+            let active = self.history.siblings(&app.template).filter(|pod| is_active(pod)).count();
+            for _ in active..app.nodes.len() {
+                let pod = self.new_replica(app);
+                self.create(pod);
+            }
+            self.update_budget(&app.template, app.nodes.len());
+        }
+    }
+
+    fn new_member(&mut self, database: &Database, ordinal: usize) -> api::Pod {
+        self.uids += 1;
+        let mut member = database.member(ordinal);
+        member.metadata.uid = format!("{}.{}", member.metadata.name, self.uids).into();
+        member
+    }
+
+    fn new_replica(&mut self, app: &StatelessApp) -> api::Pod {
+        self.uids += 1;
+        let mut pod = app.template.clone();
+        pod.metadata.name = format!("{}-{}", app.name, self.uids).into();
+        pod.metadata.uid = format!("{}.0", pod.metadata.name).into();
+        pod
+    }
+
+    /// kube-scheduler binds the pending pods of ReplicaSets to any node with room. It respects
+    /// nominations, but knows nothing about the room that Quorate holds for a move.
+    fn schedule_pending(&mut self, workloads: &Workloads) {
+        let pending = self.history.pods.values().filter(|pod| {
+            pod.spec.node_name.is_empty()
+                && &*pod.spec.scheduler_name == FOREIGN
+                && workloads.app_of(pod).is_some()
+        });
+
+        for pod in pending.cloned().collect::<Vec<_>>() {
+            let mut scene = self.history.scene();
+            let nominated = self.history.pods.values().filter(|other| {
+                !other.status.nominated_node_name.is_empty() && other.priority() >= pod.priority()
+            });
+            scene.placed.extend(nominated.map(|other| PodOnNode {
+                pod: other,
+                node: &other.status.nominated_node_name,
+                doubtful: false,
+            }));
+
+            let nodes = self.history.nodes.keys().map(|key| &key.name);
+            let nodes: Vec<&Str> =
+                nodes.filter(|node| scene.refuses(&pod, node).is_none()).collect();
+            if let Some(node) = self.dice.workloads.pick(&nodes).map(|node| Str::clone(node)) {
+                self.bind_by_other(&pod.key(), &node);
+            }
+        }
+    }
+
+    fn become_ready(&mut self, key: &PodKey, uid: &Str) {
+        let Some(pod) = self.pod(key).filter(|pod| pod.metadata.uid == *uid && is_active(pod))
+        else {
+            return;
+        };
+        let node = self.history.nodes.get(&PodKey::new("", pod.spec.node_name.clone()));
+        let Some(node) = node.filter(|node| is_node_ready(node)) else { return };
+
+        // A member that cannot mount its volume never starts, so somebody deletes it.
+        if self.is_member(pod) && self.history.stores().unready(pod, node).is_some() {
+            return self.mark_deleted(key);
+        }
+        self.change(key, |pod| set_ready(pod, true));
+    }
+
+    /// A node stops reporting for a while, and its pods are marked as not ready.
+    fn fail_node(&mut self, key: &PodKey) {
+        let Some(healthy) = self.history.nodes.get(key).cloned() else { return };
+        if self.healed || !self.away.insert(key.name.clone()) {
+            return;
+        }
+
+        let mut node = api::Node::clone(&healthy);
+        node.status.conditions.iter_mut().for_each(|ready| ready.status = "Unknown".into());
+        node.spec.taints.push(Taint {
+            key: "node.kubernetes.io/unreachable".into(),
+            value: Str::default(),
+            effect: "NoSchedule".into(),
+        });
+        self.write(Writer::Other, StoredObject::Node(Arc::new(node)), None);
+
+        for pod in self.pods_on(&key.name).into_iter().filter(|pod| is_ready(pod)) {
+            self.change(&pod.key(), |pod| set_ready(pod, false));
+        }
+
+        let back = self.now.plus(self.dice.workloads.millis(OUTAGE_MS.0, OUTAGE_MS.1));
+        self.push(back, WorldEvent::Act(Act::Restore(Box::new(api::Node::clone(&healthy)))));
+    }
+
+    /// The kubelet of a node is back.
+    fn restart_pods(&mut self, node: &Str) {
+        for pod in self.pods_on(node) {
+            match &*pod.status.phase {
+                "Running" => self.will_be_ready(&pod.key()),
+                "Pending" => {
+                    let admit = Act::Admit(pod.key(), pod.metadata.uid.to_string());
+                    self.push(self.now, WorldEvent::Act(admit));
+                }
+                _ => {}
+            }
+        }
+    }
+
+    /// The autoscaler adds a node in a zone that the placeholder asks for, and the pod lands there.
+    fn add_node(&mut self, placeholder: &PodKey) {
+        let added = self.history.nodes.keys().filter(|key| key.name.starts_with("added")).count();
+        let zone = self.pod(placeholder).filter(|pod| pod.spec.node_name.is_empty());
+        let Some(zone) = zone.and_then(required_zone).filter(|_| added < NEW_NODES_MAX) else {
+            return;
+        };
+
+        let name = format!("added-{added}");
+        self.write(Writer::Other, StoredObject::Node(Arc::new(new_node(&name, &zone))), None);
+        self.bind_by_other(placeholder, &name);
+    }
+
+    fn pods_on(&self, node: &Str) -> Vec<Arc<api::Pod>> {
+        self.history.pods.values().filter(|pod| pod.spec.node_name == *node).cloned().collect()
+    }
+}
+
+pub(super) fn set_ready(pod: &mut api::Pod, is_ready: bool) {
+    pod.status.conditions.retain(|condition| &*condition.type_ != "Ready");
+    pod.status.conditions.push(api::PodCondition {
+        type_: "Ready".into(),
+        status: if is_ready { "True" } else { "False" }.into(),
+        ..api::PodCondition::default()
+    });
+}
+
+/// Whether a pod counts as a replica of its controller.
+fn is_active(pod: &api::Pod) -> bool {
+    holds(pod) && pod.metadata.deletion_timestamp.is_none()
+}
+
+fn running(mut pod: api::Pod, node: &Str, is_ready: bool) -> api::Pod {
+    pod.spec.node_name = node.clone();
+    pod.status.phase = "Running".into();
+    set_ready(&mut pod, is_ready);
+    pod
+}
+
+/// The first zone that the required node affinity of a pod names.
+fn required_zone(pod: &api::Pod) -> Option<Str> {
+    let required = pod.spec.affinity.as_ref()?.node_affinity.as_ref()?.required.as_ref()?;
+    let mut expressions =
+        required.node_selector_terms.iter().flat_map(|term| &term.match_expressions);
+    expressions.find(|term| &*term.key == ZONE && &*term.operator == "In")?.values.first().cloned()
+}

@@ -1,0 +1,177 @@
+//! The calls of repair at the API server, the bad luck that is aimed at moves, and the wait for
+//! their end.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::act::{Act, ControllerAct};
+use super::checker::unfinished_repair;
+use super::events::{CallFate, CallInFlight, WorldEvent};
+use super::fault::Fault;
+use super::history::{StoredObject, Writer};
+use super::plan::FAULTS_LAST;
+use super::pods::FOREIGN;
+use super::scene::ResourceSum;
+use super::workloads::{Workloads, urgent_pod};
+use super::world::{ProcessEnd, World};
+use crate::api::{self, Kind, MovePhase, Object as _};
+use crate::framework::ProfileError;
+use crate::model::{Instant, PodKey};
+use crate::scheduler::{Op, Outcome, PlaceholderSettings, RepairOp, RepairSettings};
+
+pub const PLACEHOLDER_NAMESPACE: &str = "placeholders";
+
+/// A run has few evictions, so faults strike so many in a thousand of them.
+const EVICTION_FAULT_PERMILLE: u64 = 250;
+/// So many in a thousand other calls of repair are the last one of their process.
+const LAST_CALL_PERMILLE: u64 = 50;
+/// So many in a thousand steps of a move meet a crash of a member, and so many a preemption.
+const CRASH_PERMILLE: u64 = 120;
+const PREEMPTION_PERMILLE: u64 = 80;
+/// How long after the step this happens, in milliseconds.
+const DISTURBANCE_MS: (u64, u64) = (0, 3_000);
+/// How long after the end of the faults all moves are over, and all easy repairs are made.
+const REPAIRED_WITHIN: Duration = Duration::from_secs(3 * 3600);
+/// Repair has ended if no member and no Move has changed for so long.
+const IDLE_FOR: Duration = Duration::from_secs(60);
+
+impl Workloads {
+    pub fn repair_settings(&self) -> RepairSettings {
+        let placeholders = self.has_placeholders.then(|| PlaceholderSettings {
+            namespace: PLACEHOLDER_NAMESPACE.into(),
+            image: "pause".into(),
+            priority_class: "".into(),
+        });
+        RepairSettings { placeholders, ..RepairSettings::default() }
+    }
+}
+
+impl World<'_> {
+    /// A call arrives that writes a Move or creates a placeholder.
+    pub(super) fn arrive_at_repair(&mut self, call: &CallInFlight, op: &RepairOp) {
+        let outcome = match self.apply_repair(Writer::Quorate(call.who.seat), op) {
+            Ok(()) => Outcome::Applied(Some(self.history.revision().to_string().into())),
+            Err(code) => Outcome::Refused { code, retry_after: None },
+        };
+        match call.fate {
+            CallFate::Lost => {}
+            CallFate::Hidden => self.hide(call),
+            _ => self.reply(call, outcome, None),
+        }
+    }
+
+    /// Whether a fault strikes a call on its way.
+    pub(super) fn strikes_call(&mut self, fault: Fault, op: &Op) -> bool {
+        match op {
+            Op::Repair(RepairOp::Evict { .. }) => self.strikes_at(fault, EVICTION_FAULT_PERMILLE),
+            _ => self.strikes(fault),
+        }
+    }
+
+    /// How the process ends, if its end begins with this call of repair.
+    pub(super) fn end_during_move(&mut self, op: &Op) -> Option<ProcessEnd> {
+        let permille = match op {
+            Op::Repair(RepairOp::Evict { .. }) => EVICTION_FAULT_PERMILLE,
+            Op::Repair(_) => LAST_CALL_PERMILLE,
+            _ => return None,
+        };
+        if !self.strikes_at(Fault::Crash, permille) {
+            return None;
+        }
+        let is_killed = self.fault_dice(Fault::Crash).permille(500);
+        Some(if is_killed { ProcessEnd::Killed } else { ProcessEnd::AskedToStop })
+    }
+
+    /// Just after a step of a move, another member crashes, or an urgent pod needs its node.
+    pub(super) fn disturb_move(&mut self, workloads: &Workloads, step: &api::Move) {
+        let is_early = matches!(step.status.phase, MovePhase::MakingRoom | MovePhase::Evicting);
+        let database = self.pod(&step.pod()).and_then(|pod| workloads.database_of(pod));
+        let Some(database) = database.filter(|_| is_early && !self.healed) else { return };
+        let others: Vec<PodKey> = database.member_keys().filter(|key| *key != step.pod()).collect();
+        let Some(other) = self.dice.workloads.pick(&others) else { return };
+
+        let (least, most) = DISTURBANCE_MS;
+        if self.dice.workloads.permille(CRASH_PERMILLE) {
+            self.control_later(least, most, ControllerAct::Crash(other.clone()));
+        }
+        if self.dice.workloads.permille(PREEMPTION_PERMILLE) {
+            let at = self.now.plus(self.dice.workloads.millis(least, most));
+            let Some(pod) = self.preemptor_of(other) else { return };
+            let end = at.plus(self.dice.workloads.millis(20_000, 60_000));
+            self.push(end, WorldEvent::Act(Act::Delete(pod.key())));
+            self.push(at, WorldEvent::Act(Act::Create(Box::new(pod))));
+        }
+    }
+
+    /// Runs until repair has nothing left to do. L7 and L8 are broken if that takes too long.
+    pub(super) fn let_repairs_end(&mut self) -> Result<(), ProfileError> {
+        let Some(workloads) = self.plan.workloads.clone() else { return Ok(()) };
+        let deadline = FAULTS_LAST + REPAIRED_WITHIN;
+
+        while self.checker.broken.is_none() {
+            let changes = self.checker.repair.changes;
+            self.run_until(self.now.plus(IDLE_FOR))?;
+
+            let unfinished = unfinished_repair(&workloads, &self.history);
+            let is_idle = changes == self.checker.repair.changes && self.now >= self.may_wait_until;
+            if is_idle && unfinished.is_none() {
+                break;
+            }
+            if self.now.since(Instant(0)) > deadline {
+                match unfinished {
+                    Some(broken) => _ = self.checker.broken.get_or_insert(broken),
+                    None => self.checker.report("L7", "repair never comes to rest".into(), &[]),
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// An urgent pod that fits on the node of a member only if the member leaves.
+    fn preemptor_of(&mut self, member: &PodKey) -> Option<api::Pod> {
+        self.uids += 1;
+        let member = self.pod(member)?;
+        let node = self.history.nodes.get(&PodKey::new("", member.spec.node_name.clone()))?;
+        let cpu = ResourceSum::of_node(node).cpu - ResourceSum::of_pod(member).cpu + 100;
+        let name = format!("urgent-{}", self.uids);
+        Some(urgent_pod(&name, u64::try_from(cpu).ok()?, Some(&node.metadata.name)))
+    }
+
+    fn apply_repair(&mut self, by: Writer, op: &RepairOp) -> Result<(), u16> {
+        self.uids += 1;
+        let object = match op {
+            RepairOp::CreateMove { object } if self.history.moves.contains_key(&object.key()) => {
+                return Err(409);
+            }
+            RepairOp::CreateMove { object } => {
+                let mut object = api::Move::clone(object);
+                object.metadata.uid = format!("move-{}", self.uids).into();
+                StoredObject::Move(Arc::new(object))
+            }
+            RepairOp::UpdateMove { key, resource_version, status } => {
+                let stored = self.history.moves.get(key).ok_or(404_u16)?;
+                if stored.metadata.resource_version != *resource_version {
+                    return Err(409);
+                }
+                let object = api::Move { status: status.clone(), ..api::Move::clone(stored) };
+                StoredObject::Move(Arc::new(object))
+            }
+            RepairOp::DeleteMove { key } => {
+                self.history.moves.get(key).ok_or(404_u16)?;
+                self.remove(Kind::Move, key);
+                return Ok(());
+            }
+            RepairOp::CreatePlaceholder { pod, .. } if self.pod(pod).is_some() => return Err(409),
+            RepairOp::CreatePlaceholder { manifest, .. } => {
+                let mut pod: api::Pod = api::from_value(manifest).map_err(|_| 422_u16)?;
+                pod.metadata.uid = format!("{}.{}", pod.metadata.name, self.uids).into();
+                pod.spec.scheduler_name = FOREIGN.into();
+                pod.status.phase = "Pending".into();
+                StoredObject::Pod(Arc::new(pod))
+            }
+            RepairOp::Evict { .. } | RepairOp::FenceEviction { .. } => return Err(404),
+        };
+        self.write(by, object, None);
+        Ok(())
+    }
+}
