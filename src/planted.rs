@@ -102,11 +102,51 @@ pub enum Bug {
     EvictForNobody,
     /// A pod that is leaving is evicted again.
     EvictTwice,
+    /// A binding is repeated although a 429 or an old state forbids new calls.
+    RepostAtOnce,
+    /// A victim is evicted although the room is no longer needed, or no longer helps.
+    EvictWithoutRecheck,
+    /// A member is moved although another one is down.
+    MoveWhileDown,
+    /// Two members of a database are moved at the same time.
+    TwoMovesAtOnce,
+    /// An eviction without an answer counts as refused, and is not fenced.
+    SkipEvictionFence,
+    /// A new leader cancels a move without fencing its eviction.
+    LeadWithoutFence,
+    /// A pod is evicted before its Move is stored.
+    EvictBeforeStored,
+    /// The eviction of a member has no resourceVersion, so that a fence does not stop it.
+    EvictAnyVersion,
+    /// The eviction of a member always fails, so that its move starts again and again.
+    EvictOldVersion,
+    /// Members are moved that lose their data, or that have to be unsealed.
+    MoveAnyMember,
+    /// Moves start while a zone is down.
+    MoveInOutage,
+    /// Pods are displaced whatever their priority, data and annotations.
+    DisplaceAnyPod,
+    /// Pods are displaced that fit on no other node.
+    DisplaceToNowhere,
+    /// No move starts.
+    NeverRepair,
+    /// A move stays in the phase Returning.
+    NeverEndMove,
+    /// Preemption does not protect databases.
+    PreemptQuorum,
+    /// Preemption does not know which members are being moved.
+    PreemptDuringMove,
+    /// A member is deleted for a preemption although another one has gone down since the decision.
+    PreemptWithoutRecheck,
+    /// The deletion of a victim that had no answer is forgotten when nobody needs the room.
+    ForgetLostDeletion,
+    /// Preemption counts a member as up that has a node, but has not started yet.
+    TrustStartingMember,
 }
 
 impl Bug {
     /// All bugs that a run without repair finds.
-    pub const ALL: [Self; 48] = [
+    pub const ALL: [Self; 50] = [
         Self::ForgetOnTimeout,
         Self::NoRecheck,
         Self::SkipFence,
@@ -155,14 +195,39 @@ impl Bug {
         Self::OverlookRenewal,
         Self::EvictForNobody,
         Self::EvictTwice,
+        Self::RepostAtOnce,
+        Self::EvictWithoutRecheck,
     ];
 
     /// The bugs that only a run with repair finds.
-    pub(crate) const IN_REPAIR: [Self; 0] = [];
+    pub(crate) const IN_REPAIR: [Self; 14] = [
+        Self::MoveWhileDown,
+        Self::SkipEvictionFence,
+        Self::LeadWithoutFence,
+        Self::EvictBeforeStored,
+        Self::EvictAnyVersion,
+        Self::EvictOldVersion,
+        Self::MoveAnyMember,
+        Self::MoveInOutage,
+        Self::DisplaceAnyPod,
+        Self::DisplaceToNowhere,
+        Self::NeverRepair,
+        Self::NeverEndMove,
+        Self::PreemptQuorum,
+        Self::TrustStartingMember,
+    ];
+
+    /// Bugs for runs with repair that no known seed finds. They can be planted by name.
+    const NOT_FOUND: [Self; 4] = [
+        Self::TwoMovesAtOnce,
+        Self::PreemptDuringMove,
+        Self::PreemptWithoutRecheck,
+        Self::ForgetLostDeletion,
+    ];
 
     /// The bugs of both kinds of runs.
     pub(crate) fn every() -> impl Iterator<Item = Self> {
-        Self::ALL.into_iter().chain(Self::IN_REPAIR)
+        Self::ALL.into_iter().chain(Self::IN_REPAIR).chain(Self::NOT_FOUND)
     }
 
     /// The name on the command line.

@@ -1,5 +1,8 @@
 //! Runs postFilter plugins, and the filters for them on nodes without some of their pods.
 
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
 use super::attempt::{CycleError, contained};
 use super::diagnosis::Diagnosis;
 use super::framework::Framework;
@@ -41,6 +44,23 @@ impl Framework {
     pub(crate) fn safest(&self, pod: &PodInfo, view: &View<'_>, nodes: &NodeSet) -> NodeSet {
         let filters = Relevant { framework: self, positions: Vec::new() };
         filters.best_of(pod, &view.with_nominated(pod), nodes).unwrap_or_default()
+    }
+
+    /// Whether one of these victims must stay, if the `leaving` pods go. A plugin that fails
+    /// protects them all.
+    pub(crate) fn protects(
+        &self,
+        view: &View<'_>,
+        victims: &[Arc<PodInfo>],
+        leaving: &BTreeSet<Str>,
+    ) -> bool {
+        let mut others = leaving.clone();
+        others.retain(|uid| victims.iter().all(|victim| victim.uid != *uid));
+
+        self.victims.iter().any(|(name, plugin)| {
+            let protected = contained(name, || plugin.protected(view, victims, &others));
+            !protected.is_ok_and(|protected| protected.is_empty())
+        })
     }
 
     /// Whether the pod would fit on this node if all pods of lower priority left it.

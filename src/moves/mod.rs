@@ -8,6 +8,7 @@ use crate::api::Move;
 use crate::groups::GroupKey;
 use crate::model::Str;
 use crate::placement::{FailureDomains, GroupStanding, Health};
+use crate::planted::{Bug, planted};
 use crate::safety::{Blocker, keeps_claims, members_are_up, serves_without};
 use crate::snapshot::{PodInfo, View};
 
@@ -84,7 +85,9 @@ pub(crate) fn may_leave(
     away: &BTreeSet<Str>,
 ) -> Result<(), Blocker> {
     let name = || pod.key.name.clone();
-    are_ready(view, database, away)?;
+    if !planted(Bug::MoveWhileDown) {
+        are_ready(view, database, away)?;
+    }
 
     let mut own = database.iter().filter(|group| group.pods.members.contains_key(&pod.uid));
     let first = own.next().ok_or_else(|| Blocker::Guess(name()))?;

@@ -7,7 +7,8 @@
 //! The nomination is written first. If the leader changes in between, the next one knows for which
 //! node the pod waits. All writes can be repeated without harm, so a write without an answer is
 //! sent again. An eviction ends when the watch shows that the pod is deleted. Just before each
-//! call, the scheduler checks whether the room is still needed.
+//! call, the scheduler checks whether the room is still needed, and whether the victims may still
+//! leave.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -29,6 +30,10 @@ const CANNOT_LEAVE: &str = "node(s) with pods that cannot be evicted";
 /// How long to wait before a call without an answer is sent again.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
+/// How long a deletion without an answer may still be carried out. It is twice the time after which
+/// the API server gives up a request.
+const DELETION_IN_DOUBT_FOR: Duration = Duration::from_secs(2 * 60);
+
 /// All pods that are being evicted.
 #[derive(Debug, Default)]
 pub(super) struct Evictions {
@@ -36,6 +41,9 @@ pub(super) struct Evictions {
     rounds: BTreeMap<Str, Round>,
     /// The victims, by uid, until they are deleted.
     victims: BTreeMap<Str, EvictedPod>,
+    /// The pods whose deletion had no answer, by uid. They may be deleted until then, even if
+    /// nobody needs their room any more.
+    unanswered: BTreeMap<Str, Instant>,
     /// The pods that the API server does not let go, by uid, until then.
     refused: BTreeMap<Str, (Instant, Protection)>,
     /// Quorate is not allowed to evict any pod, as far as it knows until then.
@@ -124,6 +132,20 @@ impl Evictions {
         }
     }
 
+    /// The uids of the pods that an earlier call may still delete.
+    pub(super) fn unanswered(&self, now: Instant) -> impl Iterator<Item = &Str> {
+        self.unanswered.iter().filter(move |(_, until)| **until > now).map(|(uid, _)| uid)
+    }
+
+    /// The victims that have yet to be evicted for a pod.
+    pub(super) fn victims_of(&self, uid: &str) -> Vec<Arc<PodInfo>> {
+        self.victims
+            .values()
+            .filter(|victim| victim.state != RoundState::Leaving && victim.wanted_by.contains(uid))
+            .map(|victim| victim.pod.clone())
+            .collect()
+    }
+
     /// Whether some victims of a pod have yet to be evicted.
     pub(super) fn is_running(&self, uid: &str) -> bool {
         self.rounds.contains_key(uid)
@@ -179,6 +201,7 @@ impl Evictions {
     pub(super) fn forget(&mut self, uid: &str) -> Vec<EndedRound> {
         self.end(uid);
         self.refused.remove(uid);
+        self.unanswered.remove(uid);
         match self.victims.remove(uid) {
             Some(_) => self.evicted(),
             None => Vec::new(),
@@ -273,6 +296,11 @@ impl Evictions {
     ) -> Vec<EndedRound> {
         let Some(victim) = self.victims.get_mut(uid) else { return Vec::new() };
         let RoundState::Calling(_, step) = victim.state else { return Vec::new() };
+        let is_lost = step == EvictionStep::Delete && reply.outcome == Outcome::Unknown;
+        if is_lost && !planted(Bug::ForgetLostDeletion) {
+            self.unanswered.insert(uid.clone(), now.plus(DELETION_IN_DOUBT_FOR));
+        }
+
         victim.state = match &reply.outcome {
             Outcome::Applied(_) if step == EvictionStep::Mark => {
                 RoundState::Due(now, EvictionStep::Delete)

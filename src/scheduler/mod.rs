@@ -167,7 +167,7 @@ impl Scheduler {
             self.update_holds(now);
             self.continue_bindings(&mut load, now);
             if self.evictions.next_due().is_some_and(|due| due <= now) {
-                self.end_needless_rounds();
+                self.end_needless_rounds(now);
                 self.evictions.go_on(&mut self.binder.calls, now);
             }
             self.queue.release(|origin| load.room_of(origin));

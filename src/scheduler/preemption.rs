@@ -7,9 +7,10 @@ use std::sync::Arc;
 use super::Scheduler;
 use super::evictions::{EndedRound, Round, RoundResult};
 use super::report::Refusal;
-use crate::framework::{Candidate, Diagnosis, Framework, PostFiltered};
+use crate::framework::{Candidate, Diagnosis, Framework, KnownEvictions, PostFiltered};
 use crate::metrics;
 use crate::model::{Instant, Str};
+use crate::planted::{Bug, planted};
 use crate::snapshot::{NodeSet, PodInfo};
 
 const RUNNING: &str = "preemption: waiting for the preemption for this pod to be finished";
@@ -92,6 +93,17 @@ impl Scheduler {
         true
     }
 
+    /// The uids of the pods that preemption or a move is removing, although the watch may not show
+    /// it yet. A member also counts while a deletion without an answer may still arrive.
+    pub(super) fn leaving(&self, now: Instant) -> BTreeSet<Str> {
+        let groups = self.cache.snapshot.groups();
+        let members = self.evictions.unanswered(now).filter(|uid| !groups.of_known(uid).is_empty());
+
+        let mut leaving = self.evictions.known(now).leaving;
+        leaving.extend(members.cloned().chain(self.moving()));
+        leaving
+    }
+
     fn look_for_room(
         &self,
         pod: &PodInfo,
@@ -106,8 +118,7 @@ impl Scheduler {
             return Help { message: format!("preemption: {reason}"), ..Help::default() };
         }
         let view = self.cache.snapshot.view();
-        let mut evictions = self.evictions.known(now);
-        evictions.leaving.extend(self.moving());
+        let evictions = KnownEvictions { leaving: self.leaving(now), ..self.evictions.known(now) };
         match framework.post_filter(pod, &view, diagnosis, &evictions, self.seed) {
             Ok(None) => Help::default(),
             Ok(Some(result)) => {
@@ -206,15 +217,23 @@ impl Scheduler {
     }
 
     /// Evicts nobody else for pods that have room by now, or that cannot use it any more: somebody
-    /// else may have taken the disk that they need, or the node may be cordoned.
-    pub(super) fn end_needless_rounds(&mut self) {
+    /// else may have taken the disk that they need, or the node may be cordoned. The same
+    /// holds if a victim is protected by now, because another member of its database is down.
+    pub(super) fn end_needless_rounds(&mut self, now: Instant) {
+        if planted(Bug::EvictWithoutRecheck) {
+            return;
+        }
         let view = self.cache.snapshot.view();
+        let leaving = self.leaving(now);
+
         let helps = |(uid, node): &(&Str, &Str)| {
             let pod = self.cache.pod(uid)?;
             let framework = self.frameworks.get(&pod.template.scheduler_name)?;
             let node = view.nodes().find(node)?;
             let has_room = framework.fits(pod, &view, node);
-            Some(!has_room && framework.fits_after_evictions(pod, &view, node))
+            let is_protected = framework.protects(&view, &self.evictions.victims_of(uid), &leaving)
+                && !planted(Bug::PreemptWithoutRecheck);
+            Some(!has_room && !is_protected && framework.fits_after_evictions(pod, &view, node))
         };
         let rounds = self.evictions.rounds();
         let needless = rounds.filter(|round| helps(round) == Some(false));

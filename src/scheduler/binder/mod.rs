@@ -26,6 +26,7 @@ use super::event::Reply;
 use crate::cache::Cache;
 use crate::metrics;
 use crate::model::{Instant, Str};
+use crate::planted::{Bug, planted};
 use crate::snapshot::{PodInfo, Volumes};
 
 /// Sees pods onto their nodes.
@@ -118,7 +119,8 @@ impl Binder {
         let mut due = Vec::new();
         for (uid, binding) in &self.bindings {
             let Some(until) = binding.post_due() else { continue };
-            if until <= now && self.has_room(load, now) && load.full_of(&binding.pod).is_none() {
+            let has_room = self.has_room(load, now) && load.full_of(&binding.pod).is_none();
+            if until <= now && (has_room || planted(Bug::RepostAtOnce)) {
                 load.add(&binding.pod);
                 due.push(uid.clone());
             }

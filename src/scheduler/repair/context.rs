@@ -10,6 +10,7 @@ use crate::cache::Cache;
 use crate::framework::Framework;
 use crate::model::{Instant, Str};
 use crate::placement::{FailureDomains, GroupStanding};
+use crate::planted::{Bug, planted};
 use crate::safety::Exposure;
 use crate::scheduler::patience::Patience;
 use crate::snapshot::{PodInfo, View};
@@ -56,7 +57,7 @@ impl<'a> Context<'a> {
 
     /// Whether a pod belongs to no database, and may make room for one of this priority.
     pub(super) fn is_displaceable(&self, pod: &PodInfo, priority: i32) -> bool {
-        self.specs.is_displaceable(pod, priority)
+        (self.specs.is_displaceable(pod, priority) || planted(Bug::DisplaceAnyPod))
             && self.cache.snapshot.groups().of_known(&pod.uid).is_empty()
     }
 }

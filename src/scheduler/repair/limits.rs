@@ -7,6 +7,7 @@ use std::time::Duration;
 use crate::api::Move;
 use crate::model::{Instant, PodKey, Str};
 use crate::placement::ZONE;
+use crate::planted::{Bug, planted};
 use crate::snapshot::{NodeIndex, View};
 
 pub(super) const DAY: Duration = Duration::from_secs(24 * 60 * 60);
@@ -83,7 +84,7 @@ pub(super) fn is_wide_outage(view: &View<'_>) -> bool {
     let table = view.nodes();
     let is_down = |node: &NodeIndex| table.info(*node).is_not_ready();
     let down = table.present().iter().filter(is_down).count();
-    if down == 0 {
+    if down == 0 || planted(Bug::MoveInOutage) {
         return false;
     }
 

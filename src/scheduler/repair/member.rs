@@ -7,6 +7,7 @@ use super::room::without;
 use crate::api::RepairPolicy;
 use crate::groups::Rule;
 use crate::placement::GroupStanding;
+use crate::planted::{Bug, planted};
 use crate::safety::{Exposure, is_known_place};
 use crate::snapshot::{NodeIndex, Overlay, PodInfo, View};
 
@@ -40,6 +41,9 @@ impl Context<'_> {
 
     /// None if the member returns unaided with its data.
     pub(super) fn restriction(&self, pod: &PodInfo) -> Option<Restriction> {
+        if planted(Bug::MoveAnyMember) {
+            return None;
+        }
         let groups = self.groups_of(pod);
         let spec = self.specs.get(&pod.uid);
         let is_sealed = SEALED.contains(&&*pod.template.program)

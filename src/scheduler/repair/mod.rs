@@ -220,8 +220,7 @@ impl Scheduler {
     }
 
     fn turn(&mut self, now: Instant) -> Option<Turn<'_>> {
-        let mut away = self.evictions.known(now).leaving;
-        away.extend(self.moving());
+        let away = self.leaving(now);
 
         let Repair { settings, specs, history, moves, rounds } = self.repair.as_mut()?;
         let context = Context {

@@ -10,6 +10,7 @@ use super::running::{Running, cause};
 use crate::api::{Change, Move, MovePhase, Object};
 use crate::metrics;
 use crate::model::{Instant, PodKey, Str};
+use crate::planted::{Bug, planted};
 use crate::scheduler::binder::OpenCalls;
 use crate::scheduler::{Outcome, Reply};
 use crate::snapshot::Snapshot;
@@ -67,7 +68,8 @@ impl Moves {
 
     /// The uids of the members that are leaving.
     pub(super) fn leaving(&self) -> impl Iterator<Item = Str> {
-        let evicting = self.active().filter(|record| record.may_have_evicted());
+        let forgets = planted(Bug::TwoMovesAtOnce) || planted(Bug::PreemptDuringMove);
+        let evicting = self.active().filter(move |record| record.may_have_evicted() && !forgets);
         evicting.map(|record| record.wanted.spec.pod_uid.clone())
     }
 
@@ -89,7 +91,8 @@ impl Moves {
             active.iter().filter(|one| one.metadata.namespace == *namespace).collect();
 
         let conflicts = beside.iter().any(|other| {
-            let is_same_database = other.spec.database == new.spec.database;
+            let is_same_database =
+                other.spec.database == new.spec.database && !planted(Bug::TwoMovesAtOnce);
             other.spec.pod_uid == new.spec.pod_uid
                 || (is_same_database && !new.spec.from.is_empty())
         });

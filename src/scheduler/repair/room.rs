@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::Context;
 use crate::framework::{Framework, Keep};
+use crate::planted::{Bug, planted};
 use crate::plugins::demands::demands;
 use crate::scheduler::cycle::highest;
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
@@ -133,7 +134,9 @@ impl RoomSearch<'_> {
         after.added.push((Arc::new(terminating), target));
         let nodes =
             favourites(self.framework, &successor, &self.context.view().with(after.clone()));
-        let Some(node) = nodes.first().filter(|_| !nodes.contains(&target)) else { return false };
+        let Some(node) = nodes.first().filter(|_| !nodes.contains(&target)) else {
+            return planted(Bug::DisplaceToNowhere);
+        };
 
         after.added.push((Arc::new(successor), *node));
         *elsewhere = after;

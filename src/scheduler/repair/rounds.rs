@@ -15,6 +15,7 @@ use super::record::Record;
 use super::{Context, RepairSettings};
 use crate::api::{self, Change, Move};
 use crate::model::{Instant, Str};
+use crate::planted::{Bug, planted};
 use crate::queue::QueuedPod;
 use crate::scheduler::binder::OpenCalls;
 
@@ -137,7 +138,7 @@ impl Rounds {
         self.agenda.round.retain(|need| {
             !moves.active().any(|record| need.concerns(&record.wanted.spec.pod_uid, snapshot))
         });
-        if is_wide_outage(&context.view()) {
+        if is_wide_outage(&context.view()) || planted(Bug::NeverRepair) {
             self.agenda.round.clear();
         }
         self.next_step = Some(context.now);

@@ -18,6 +18,7 @@ use crate::api::{MovePhase, MoveStatus};
 use crate::metrics;
 use crate::model::{Instant, Str};
 use crate::moves::{Next, groups_of, next_step};
+use crate::planted::{Bug, planted};
 use crate::scheduler::binder::OpenCalls;
 use crate::scheduler::{EffectId, Op, Outcome, RepairOp, Reply};
 use crate::snapshot::PodInfo;
@@ -45,6 +46,7 @@ impl Running<'_> {
         self.record.is_own = true;
         match self.record.phase() {
             MovePhase::MakingRoom => self.cancel("another replica of Quorate has taken over"),
+            MovePhase::Evicting if planted(Bug::LeadWithoutFence) => self.cancel("planted"),
             MovePhase::Evicting => self.record.eviction = Eviction::InDoubt(None, now),
             MovePhase::Returning => self.record.since = now,
             _ => {}
@@ -69,6 +71,7 @@ impl Running<'_> {
         let deadline = self.record.since.plus(limit);
 
         match (self.record.phase(), self.record.eviction.clone()) {
+            (MovePhase::Returning, _) if planted(Bug::NeverEndMove) => return None,
             (MovePhase::Returning, _) => self.await_return(&next, deadline <= *now),
             (_, Eviction::InDoubt(_, due)) => return Some(self.fence(due)),
             (_, Eviction::Sent(_)) => return None,
@@ -89,7 +92,7 @@ impl Running<'_> {
             }
             Eviction::Sent(id) if *id == reply.id => match reply.outcome {
                 Outcome::Applied(_) => self.enter(MovePhase::Returning, "the member is evicted"),
-                Outcome::Unknown => {
+                Outcome::Unknown if !planted(Bug::SkipEvictionFence) => {
                     self.record.eviction = Eviction::InDoubt(None, self.context.now)
                 }
                 _ => self.cancel(&format!("the member was not evicted: {}", cause(reply))),
@@ -117,7 +120,7 @@ impl Running<'_> {
         if let Err(reason) = self.check(&next, is_late) {
             return self.cancel(&reason);
         }
-        if !self.record.is_stored() {
+        if !self.record.is_stored() && !planted(Bug::EvictBeforeStored) {
             return;
         }
 
@@ -131,7 +134,12 @@ impl Running<'_> {
                 self.enter(MovePhase::Evicting, "the target has room");
             }
             (Next::Evict(pod), _) => {
-                let call = self.evict(&pod, pod.resource_version.clone());
+                let version = match () {
+                    () if planted(Bug::EvictAnyVersion) => Str::default(),
+                    () if planted(Bug::EvictOldVersion) => "1".into(),
+                    () => pod.resource_version.clone(),
+                };
+                let call = self.evict(&pod, version);
                 self.record.eviction = Eviction::Sent(call);
             }
             _ => {}
@@ -164,10 +172,10 @@ impl Running<'_> {
             }
             Next::Wait | Next::Finished => Ok(()),
         }?;
-        require(self.target_will_fit(member), "the target cannot take the member any more")
+        require(self.target_will_fit(member, next), "the target cannot take the member any more")
     }
 
-    fn target_will_fit(&self, member: &Arc<PodInfo>) -> bool {
+    fn target_will_fit(&self, member: &Arc<PodInfo>, next: &Next) -> bool {
         let context = self.context;
         let spec = &self.record.wanted.spec;
         let view = context.view();
@@ -179,8 +187,16 @@ impl Running<'_> {
 
         let is_displaced = |pod: &PodInfo| spec.displaced.iter().any(|other| other.uid == pod.uid);
         let leaving = view.pods_on(target).filter(|pod| pod.terminating || is_displaced(pod));
+        let after = view.with(without(leaving.chain([member])));
+
+        // Filters that compare nodes could send the member elsewhere. They look at all nodes, so
+        // they run only before the eviction.
+        let is_chosen = || {
+            framework.filter(pending, &after).is_ok_and(|found| found.feasible.contains(&target))
+        };
         (spec.from.is_empty() || context.is_better(member, target))
-            && framework.fits(pending, &view.with(without(leaving.chain([member]))), target)
+            && framework.fits(pending, &after, target)
+            && (!matches!(next, Next::Evict(_)) || is_chosen())
     }
 
     fn on_displaced(&mut self, uid: &str, reply: &Reply) {

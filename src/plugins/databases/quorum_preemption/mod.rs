@@ -12,6 +12,7 @@ use crate::framework::{ClusterEvent, Hint, Instance, Protection, Registration, V
 use crate::groups::{GroupKey, Membership, Preemption};
 use crate::model::Str;
 use crate::placement::{GroupStanding, TopologyMemo};
+use crate::planted::{Bug, planted};
 use crate::snapshot::{PodInfo, View};
 
 pub const NAME: &str = "QuorumPreemption";
@@ -53,9 +54,9 @@ impl VictimPlugin for QuorumPreemption {
                 let group = groups
                     .entry(key)
                     .or_insert_with(|| GroupStanding::of(view, &self.memo.domains(view), key));
-                group.as_ref().is_some_and(|group| group.stops_without(&leaving))
+                group.as_ref().is_some_and(|group| stops_without(group, &leaving))
             });
-            if let Some(membership) = stopped {
+            if let Some(membership) = stopped.filter(|_| !planted(Bug::PreemptQuorum)) {
                 leaving.remove(&pod.uid);
                 let GroupKey { namespace, cluster, .. } = &membership.key;
                 let consequence = format!("Database {namespace}/{cluster} would stop.").into();
@@ -90,6 +91,17 @@ impl VictimPlugin for QuorumPreemption {
             _ => false,
         })
     }
+}
+
+/// If some members report that they are ready, those without a report are still starting. This
+/// includes a member that has only just got its node.
+fn stops_without(group: &GroupStanding<'_>, leaving: &BTreeSet<Str>) -> bool {
+    let mut lost = leaving.clone();
+    if group.pods.voters().any(|member| member.pod.ready) && !planted(Bug::TrustStartingMember) {
+        let starting = group.pods.voters().filter(|member| !member.pod.ready);
+        lost.extend(starting.map(|member| member.pod.uid.clone()));
+    }
+    group.stops_without(&lost)
 }
 
 /// The groups in which a pod on a node votes.
