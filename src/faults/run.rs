@@ -1,5 +1,8 @@
 //! One seed from start to end, and what is told of it.
 
+#[cfg(test)]
+mod planted_bugs;
+
 use super::outcome::RunOutcome;
 use super::plan::{RunPlan, Scope};
 use super::timed;
@@ -49,21 +52,24 @@ mod tests {
     use super::*;
     use crate::config::resolve;
     use crate::faults::fault::{FaultSet, Injected};
-    use crate::faults::{FAULTS, Fault};
-    use crate::planted::{Bug, plant};
+    use crate::faults::{FAULTS, RepairCounts};
     use crate::plugins::registry;
 
     /// Seeds that are run with all faults, in about a second.
     const SEEDS: u64 = 120;
-    /// Seeds within which a planted bug has to be found.
-    const SEEDS_TO_FIND: u64 = 100;
+    /// The same for runs with repair.
+    const SEEDS_WITH_REPAIR: u64 = 40;
 
-    fn run_seeds(seeds: impl Iterator<Item = u64>, faults: FaultSet) -> Vec<(u64, RunOutcome)> {
+    pub(super) fn run_seed(seed: u64, scope: &Scope) -> RunOutcome {
         let registry = registry();
         let configuration = resolve(&Default::default(), &registry.catalog()).unwrap();
         let setup = Setup { configuration: &configuration, registry: &registry };
+        run(setup, seed, scope, false).unwrap()
+    }
+
+    fn run_seeds(seeds: impl Iterator<Item = u64>, faults: FaultSet) -> Vec<(u64, RunOutcome)> {
         let scope = Scope { faults, ..Scope::default() };
-        seeds.map(|seed| (seed, run(setup, seed, &scope, false).unwrap())).collect()
+        seeds.map(|seed| (seed, run_seed(seed, &scope))).collect()
     }
 
     /// No promise is broken; returns how often faults struck.
@@ -90,23 +96,19 @@ mod tests {
     }
 
     #[test]
-    fn seeds_that_found_a_bug_hold() {
-        // What they found, in this order: an answer brought back a pod that was gone (three seeds);
-        // a binding was posted again in spite of a 429; one was posted again by a process that had
-        // stood still, on an old picture; room that was set aside for a pod which another scheduler
-        // bound elsewhere woke nobody (two); a 429 was overlooked where nobody waited for the
-        // answer any more (two); the checker looked while a write was on its way to the cache; a
-        // node that had been away was still set aside for a pod that does not fit there; a pod was
-        // evicted although the room had just become free; one was evicted from a node that it had
-        // never reached; a node changed so that evictions would help, which woke nobody.
-        let seeds = [21, 28, 33, 12, 0, 1178, 1956, 1585, 5390, 1695, 1522, 574, 1846, 1224];
-        check_holds(seeds.into_iter(), FaultSet::all().without(Fault::Tenant));
-        // Beside a tenant: a pod was not bound, and kept another node that had been nominated for
-        // it; a pod was evicted although somebody else had taken the disk that the other pod
-        // needed; a claim was assigned again after the driver had reported less storage; a pod got
-        // storage late that the driver had long had time to report; nobody else was evicted after
-        // three webhooks had refused evictions.
-        check_holds([11126, 4590, 5537, 9837, 20235].into_iter(), FaultSet::all());
+    fn with_repair_every_promise_holds_and_moves_reach_each_step() {
+        let scope = Scope { faults: FaultSet::all(), repair: true, ..Scope::default() };
+        let mut counts = RepairCounts::default();
+        for seed in 0..SEEDS_WITH_REPAIR {
+            let outcome = run_seed(seed, &scope);
+            assert_eq!(outcome.broken, None, "seed {seed}, faults {}", outcome.faults);
+            counts.add(&outcome.repair);
+        }
+
+        let RepairCounts { succeeded, cancelled, proposed, fences, placeholders, .. } = counts;
+        let removed = [counts.members_evicted, counts.members_preempted, counts.stateless_evicted];
+        assert!(!removed.contains(&0), "{counts:?}");
+        assert!(![succeeded, cancelled, proposed, fences, placeholders].contains(&0), "{counts:?}");
     }
 
     #[test]
@@ -129,45 +131,5 @@ mod tests {
         let first = hashes();
         assert_eq!(first, hashes());
         assert_ne!(first[0], first[1]);
-    }
-
-    #[test]
-    fn bugs_that_let_a_tenant_delay_others_are_found() {
-        for bug in [Bug::ShareNothing, Bug::TrustNominations] {
-            plant(Some(bug));
-            let found = (0..SEEDS_TO_FIND).find_map(|seed| {
-                let (_, outcome) = run_seeds(seed..seed + 1, timed::ALONE).remove(0);
-                outcome.broken
-            });
-            plant(None);
-            assert_eq!(found.map(|broken| broken.invariant), Some("T1"), "{}", bug.name());
-        }
-    }
-
-    #[test]
-    fn planted_bugs_are_found() {
-        let bugs = [
-            (Bug::ForgetOnTimeout, "S"),
-            (Bug::SkipFence, "S"),
-            (Bug::AssumeNothing, "S"),
-            (Bug::DropDelete, ""),
-            (Bug::IgnoreGates, "S5"),
-            (Bug::SleepThroughEvents, "T1"),
-            (Bug::ListKeepsTheDead, "S9"),
-            (Bug::SendLate, "S6"),
-            (Bug::HastyAudit, "S9"),
-            (Bug::EvictTwice, "S14"),
-        ];
-        for (bug, invariant) in bugs {
-            plant(Some(bug));
-            let found = (0..SEEDS_TO_FIND).find_map(|seed| {
-                let (_, outcome) = run_seeds(seed..seed + 1, FaultSet::all()).remove(0);
-                outcome.broken
-            });
-            plant(None);
-            let broken = found.map(|broken| broken.invariant).unwrap_or_default();
-            assert!(!broken.is_empty(), "{} was not found", bug.name());
-            assert!(broken.starts_with(invariant), "{} broke {broken}", bug.name());
-        }
     }
 }

@@ -1,0 +1,123 @@
+//! Tests that the simulation finds each planted bug, with a recorded seed for each.
+//!
+//! A change of the generator or of the scheduler can give a seed another meaning. The test then
+//! searches for a new one, which is slow, and prints the line to put into the table.
+
+use std::io::Write;
+
+use super::tests::run_seed;
+use crate::faults::fault::FaultSet;
+use crate::faults::plan::Scope;
+use crate::planted::{Bug, plant};
+
+/// A bug is lost if none of so many seeds finds it.
+const SEEDS_TO_SEARCH: u64 = 3_000;
+
+/// For each bug, a seed that finds it with all faults, and the promise that it breaks.
+const FINDINGS: &[(Bug, u64, &str)] = &[
+    (Bug::ForgetOnTimeout, 0, "S2"),
+    (Bug::NoRecheck, 1, "S3"),
+    (Bug::SkipFence, 0, "S2"),
+    (Bug::FenceUnchanged, 0, "S2"),
+    (Bug::NoPreconditions, 0, "S1"),
+    (Bug::RefusedFenceIsFailure, 83, "S3"),
+    (Bug::ServerErrorIsRefusal, 0, "S2"),
+    (Bug::GiveUpLookup, 83, "S3"),
+    (Bug::LoseFenceReply, 0, "L1"),
+    (Bug::AssumeNothing, 0, "S3"),
+    (Bug::LeakReservation, 0, "S3"),
+    (Bug::LeakOnDelete, 0, "L3"),
+    (Bug::IgnoreForeignPods, 0, "L3"),
+    (Bug::KeepNomination, 1, "S14"),
+    (Bug::SilentRollBack, 175, "L1"),
+    (Bug::SleepThroughEvents, 1, "T1"),
+    (Bug::LoseFailedPod, 0, "L1"),
+    (Bug::IgnoreGates, 0, "S5"),
+    (Bug::BindDeleting, 0, "S5"),
+    (Bug::IgnoreRelabel, 1, "S3"),
+    (Bug::GhostNode, 20, "S3"),
+    (Bug::DropDelete, 0, "S9"),
+    (Bug::ListKeepsTheDead, 4, "S9"),
+    (Bug::FirstPageIsAll, 7, "S2"),
+    (Bug::ResumeExpired, 0, "L4"),
+    (Bug::IgnoreBookmark, 0, "L4"),
+    (Bug::HastyAudit, 2, "S9"),
+    (Bug::ShareNothing, 1, "T1"),
+    (Bug::TrustNominations, 1, "T1"),
+    (Bug::SendLate, 7, "S6"),
+    (Bug::IgnoreRetryAfter, 0, "S8"),
+    (Bug::BindWhileStale, 10, "S6"),
+    (Bug::BindAfterLeaseLoss, 4, "S6"),
+    (Bug::LeadAtOnce, 7, "S7"),
+    (Bug::BindBeforeClaims, 1, "S11"),
+    (Bug::IgnoreVolumeTopology, 1, "S11"),
+    (Bug::KeepClaimDecisions, 4, "L1"),
+    (Bug::OverlookEnd, 0, "L4"),
+    (Bug::ReadOldAnswers, 10, "S6"),
+    (Bug::CatchUpWithNothing, 7, "S7"),
+    (Bug::SyncedAtFirstList, 1, "S2"),
+    (Bug::LeakSlot, 0, "L2"),
+    (Bug::LoseStop, 17, "L5"),
+    (Bug::ReleaseInDoubt, 47, "S7"),
+    (Bug::WakeInThePast, 0, "L6"),
+    (Bug::OverlookRenewal, 2, "L1"),
+    (Bug::EvictForNobody, 78, "S14"),
+    (Bug::EvictTwice, 1, "S14"),
+    (Bug::RepostAtOnce, 29, "S8"),
+    (Bug::EvictWithoutRecheck, 78, "S14"),
+    // These need a run with repair.
+    (Bug::MoveWhileDown, 0, "S16"),
+    (Bug::SkipEvictionFence, 21, "S17"),
+    (Bug::LeadWithoutFence, 216, "S15"),
+    (Bug::EvictBeforeStored, 0, "S17"),
+    (Bug::EvictAnyVersion, 21, "S17"),
+    (Bug::EvictOldVersion, 1, "S19"),
+    (Bug::MoveAnyMember, 3, "S18"),
+    (Bug::MoveInOutage, 47, "S16"),
+    (Bug::DisplaceAnyPod, 1, "S18"),
+    (Bug::DisplaceToNowhere, 4, "S18"),
+    (Bug::NeverRepair, 2, "L8"),
+    (Bug::NeverEndMove, 0, "L7"),
+    (Bug::PreemptQuorum, 5, "S15"),
+    (Bug::TrustStartingMember, 11, "S15"),
+];
+
+/// Each bug breaks its promise, and the same seed keeps all promises without the bug.
+fn check(bugs: &[Bug], repair: bool) {
+    let scope = Scope { faults: FaultSet::all(), repair, ..Scope::default() };
+    let mut seeds = std::collections::BTreeSet::new();
+
+    for bug in bugs {
+        let finding = FINDINGS.iter().find(|(other, ..)| other == bug);
+        let &(_, recorded, promise) = finding.unwrap_or_else(|| panic!("{bug:?} has no seed"));
+        let breaks = |seed: &u64| {
+            run_seed(*seed, &scope).broken.is_some_and(|broken| broken.invariant == promise)
+        };
+
+        plant(Some(*bug));
+        let found = [recorded].into_iter().chain(0..SEEDS_TO_SEARCH).find(breaks);
+        plant(None);
+
+        let seed = found.unwrap_or_else(|| panic!("no seed breaks {promise} with {bug:?}"));
+        if seed != recorded {
+            // Unlike `eprintln`, this also shows if the test passes.
+            let line = format!("(Bug::{bug:?}, {seed}, {promise:?}),");
+            writeln!(std::io::stderr(), "{}: record the new seed: {line}", file!()).unwrap();
+        }
+        seeds.insert(seed);
+    }
+
+    for seed in seeds {
+        assert_eq!(run_seed(seed, &scope).broken, None, "seed {seed} without a planted bug");
+    }
+}
+
+#[test]
+fn each_bug_in_scheduling_is_found() {
+    check(&Bug::ALL, false);
+}
+
+#[test]
+fn each_bug_in_repair_is_found() {
+    check(&Bug::IN_REPAIR, true);
+}
