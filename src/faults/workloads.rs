@@ -176,8 +176,10 @@ impl Database {
     }
 
     pub fn stateful_set(&self) -> api::StatefulSet {
-        let mut set = api::StatefulSet::default();
-        set.metadata = metadata(&self.name, &self.template);
+        let mut set = api::StatefulSet {
+            metadata: metadata(&self.name, &self.template),
+            ..Default::default()
+        };
         set.spec.replicas = i32::try_from(self.size).ok();
         set.spec.selector = Some(selector(&[(INSTANCE, &self.name)]));
         set.spec.template = Some(pod_template(&self.template));
@@ -272,8 +274,10 @@ impl Database {
 
 impl StatelessApp {
     pub fn replica_set(&self) -> api::ReplicaSet {
-        let mut set = api::ReplicaSet::default();
-        set.metadata = metadata(&self.name, &self.template);
+        let mut set = api::ReplicaSet {
+            metadata: metadata(&self.name, &self.template),
+            ..Default::default()
+        };
         set.spec.replicas = i32::try_from(self.nodes.len()).ok();
         set.spec.selector = Some(selector(&[(INSTANCE, &self.name)]));
         set.spec.template = Some(pod_template(&self.template));
@@ -424,8 +428,8 @@ fn pod_template(pod: &api::Pod) -> api::PodTemplate {
 
 /// A budget without a status. It has the name of its workload.
 fn budget(name: &Str, template: &api::Pod, max_unavailable: usize) -> api::PodDisruptionBudget {
-    let mut budget = api::PodDisruptionBudget::default();
-    budget.metadata = metadata(name, template);
+    let mut budget =
+        api::PodDisruptionBudget { metadata: metadata(name, template), ..Default::default() };
     budget.spec.selector = Some(selector(&[(INSTANCE, name)]));
     budget.spec.max_unavailable =
         i32::try_from(max_unavailable).ok().map(api::CountOrPercent::Count);

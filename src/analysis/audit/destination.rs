@@ -176,8 +176,7 @@ fn make_room(pod: &PodInfo, view: &View<'_>, wanted: &NodeSet, occupied: &NodeSe
         text += &format!(", or move stateless pods away: {}", words::names(&names));
     }
     if others.iter().any(|other| other.template.priority < pod.template.priority) {
-        text += " (under a Required level, Quorate preempts those with a lower priority for a new \
-                 member)";
+        text += " (Quorate preempts those with a lower priority for a new member)";
     }
     text
 }
