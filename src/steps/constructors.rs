@@ -118,14 +118,20 @@ impl Command {
             .flag("--timeout", CHECK_MAX)
     }
 
-    /// Fails unless all these pods are ready. kubectl looks at one after the other, so after a
-    /// long wait the first could be down again.
-    pub(crate) fn are_ready(namespace: &str, pods: impl IntoIterator<Item = impl Display>) -> Self {
-        Self::kubectl("wait")
-            .namespace(namespace)
-            .operands(pods.into_iter().map(|name| format!("pod/{name}")))
-            .flag("--for", "condition=Ready")
-            .flag("--timeout", CHECK_MAX)
+    /// Fails unless all these pods are ready, and none is being deleted. kubectl looks at one after
+    /// the other, so after a long wait the first could be down again.
+    pub(crate) fn are_ready(
+        namespace: &str,
+        pods: impl IntoIterator<Item = impl Display>,
+    ) -> [Self; 2] {
+        let pods = pods.into_iter().map(|name| format!("pod/{name}"));
+        let wait = Self::kubectl("wait").namespace(namespace).operands(pods);
+
+        // A pod can stay ready while it shuts down. kubectl cannot wait for a field to be absent,
+        // but it fails if a path matches two fields.
+        let stay = format!("jsonpath={{.metadata['namespace','deletionTimestamp']}}={namespace}");
+        ["condition=Ready", &stay]
+            .map(|condition| wait.clone().flag("--for", condition).flag("--timeout", CHECK_MAX))
     }
 
     /// Selects by node, because a successor with the same name may exist already.

@@ -127,6 +127,19 @@ fn a_sequence_stops_if_the_cluster_has_changed_since_it_was_printed() {
 }
 
 #[test]
+fn a_sequence_stops_if_another_member_is_shutting_down_but_still_ready() {
+    let rig = BreakableCluster::start(&[("ledger", Engine::Galera, ["a1", "a2", "b1"])]);
+    let script = rig.scripts("plan").join("\n");
+    let claims = rig.claims();
+
+    rig.kubectl(r#"patch pod ledger-2 --patch '{"metadata":{"finalizers":["example.com/slow"]}}'"#);
+    rig.kubectl("delete pod ledger-2 --wait=false");
+    let output = rig.run(&script).unwrap_err();
+    assert!(output.contains("more than one value"), "{output}");
+    assert_eq!(rig.claims(), claims);
+}
+
+#[test]
 fn no_claim_stays_half_deleted_if_the_new_pod_is_faster_than_the_commands() {
     let rig = BreakableCluster::start(&[("ledger", Engine::Galera, ["a1", "a2", "b1"])]);
     let script = rig.scripts("plan").join("\n");

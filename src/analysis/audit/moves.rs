@@ -199,10 +199,10 @@ impl Relocation<'_> {
             let pending = Command::check(&pod.key, "pod", "jsonpath={.status.phase}=Pending");
             let text = format!("check that {} still waits, and the others are ready", pod.key.name);
             let proof = self.proof(self.others().filter(|_| !is_lost(self.view, pod)));
-            return Step::wait(text).with([ready]).with(proof).with([pending]);
+            return Step::wait(text).with(ready).with(proof).with([pending]);
         }
         Step::wait("check that all members are ready, and that budgets allow an eviction")
-            .with([ready])
+            .with(ready)
             .with(self.proof(self.others().chain([self.member])))
             .with([Command::try_eviction(&pod.key)])
     }

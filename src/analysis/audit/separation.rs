@@ -103,7 +103,7 @@ impl<'s> Separation<'s, '_> {
         let ready = Command::are_ready(&self.group.key.namespace, members);
         steps.push(
             Step::wait("check that all members are ready, because the next step restarts them")
-                .with([ready]),
+                .with(ready),
         );
         steps.extend(rule.steps.clone());
         rule.with_steps(steps)

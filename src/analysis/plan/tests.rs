@@ -104,9 +104,9 @@ fn one_move_repairs_a_host_a_rack_and_a_zone_at_once() {
     assert_eq!(plan.before.databases[0].domains, ["zone b", "host b1"]);
     assert!(plan.remaining.is_empty());
     let commands = &plan.moves[0].commands;
-    assert!(commands[2].ends_with("/namespaces/default/pods/zk-2/eviction -f -"), "{commands:?}");
+    assert!(commands[3].ends_with("/namespaces/default/pods/zk-2/eviction -f -"), "{commands:?}");
     assert_eq!(
-        commands[4..],
+        commands[5..],
         [
             "kubectl wait --namespace default pod/zk-2 --for create --timeout 60m",
             "kubectl wait --namespace default pod/zk-2 --for condition=Ready --timeout 60m",
@@ -183,7 +183,7 @@ fn nodes_that_kube_scheduler_prefers_are_cordoned_during_the_move() {
     assert_eq!(moves(&plan), ["zk-1 a1 c1"]);
     assert_eq!(plan.moves[0].cordoned, ["a2"]);
     let commands = &plan.moves[0].commands;
-    assert_eq!(commands[2], "kubectl cordon a2");
+    assert_eq!(commands[3], "kubectl cordon a2");
     assert_eq!(commands[commands.len() - 3], "kubectl uncordon a2");
 }
 
