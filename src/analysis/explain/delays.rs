@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use super::{Best, ExplainQuestion, SuggestedChange, volumes};
 use crate::framework::describe;
-use crate::model::Str;
+use crate::model::{CORDONED, Str};
 use crate::placement::{FailureDomains, Topology};
 use crate::plugins::REASON_NO_SPACE;
 use crate::plugins::absence::{Absence, Outage};
 use crate::scheduler::need_for;
 use crate::snapshot::volumes::ClaimInfo;
-use crate::snapshot::{NodeSet, PodInfo};
+use crate::snapshot::{NodeInfo, NodeSet, PodInfo};
 use crate::steps::{Command, Step};
 
 /// The reason of the events in which a scheduler explains a refusal.
@@ -94,7 +94,9 @@ fn patience(question: &ExplainQuestion<'_>, pod: &PodInfo, best: &Str) -> Option
     // Quorate waits only for recent cordons. The condition of the pod shows that it does.
     let away = table.present().iter().filter(|node| {
         let node = table.info(*node);
-        Absence::of(node).is_some() || (node.is_cordoned() && pod.unscheduled.is_some())
+        Absence::of(node).is_some()
+            || lingering_taint(node).is_some()
+            || (node.is_cordoned() && pod.unscheduled.is_some())
     });
     let away: NodeSet = away.collect();
 
@@ -110,7 +112,10 @@ fn patience(question: &ExplainQuestion<'_>, pod: &PodInfo, best: &Str) -> Option
     let wanted = if let Some(outage) = Outage::of(view, &absent) {
         outage.cause()
     } else if let Some(node) = absent.iter().next() {
-        format!("node {} is cordoned", table.name(node))
+        match lingering_taint(table.info(node)) {
+            Some(key) => format!("node {} has the taint {key}", table.name(node)),
+            None => format!("node {} is cordoned", table.name(node)),
+        }
     } else if let Some(node) = full.iter().next() {
         format!("node {} has no room", table.name(node))
     } else {
@@ -128,4 +133,10 @@ fn patience(question: &ExplainQuestion<'_>, pod: &PodInfo, best: &Str) -> Option
     );
     let steps = vec![Step::wait(text).with([describe("pod", &pod.key)])];
     Some(SuggestedChange::new(&plugin, cause, steps, 0))
+}
+
+/// The key of a taint that a person or the kubelet has yet to remove, other than a cordon.
+fn lingering_taint(node: &NodeInfo) -> Option<&Str> {
+    let passing = node.taints.iter().filter(|taint| taint.repels() && taint.is_passing());
+    passing.map(|taint| &taint.key).find(|key| *key != CORDONED)
 }

@@ -72,6 +72,7 @@ pub(super) fn verdicts(
             found.push(StageVerdict::of_all(names.into(), reason.into(), &outside));
         }
         feasible.iter().for_each(|node| passing.remove(*node));
+        add_comparisons(&mut found, &mut passing, framework, pod, view)?;
         if !passing.is_empty() {
             found.push(StageVerdict::of_all(
                 NOMINATED_PODS.into(),
@@ -81,6 +82,35 @@ pub(super) fn verdicts(
         }
     }
     Ok(found)
+}
+
+/// Takes those nodes out of `passing` that a filter refuses only because others are better.
+fn add_comparisons(
+    found: &mut Vec<StageVerdict>,
+    passing: &mut NodeSet,
+    framework: &Framework,
+    pod: &PodInfo,
+    view: &View<'_>,
+) -> Result<(), CycleError> {
+    let mut open = passing.clone();
+    view.nominated(pod).iter().for_each(|(node, _)| open.remove(*node));
+
+    for (plugin, refusals) in framework.filter(pod, view)?.diagnosis.refusals {
+        for (node, status) in refusals.iter().filter(|(node, _)| open.contains(*node)) {
+            let position = found.iter().position(|verdict| verdict.plugin == plugin);
+            let position = position.unwrap_or_else(|| {
+                let reason = status.message().into();
+                found.push(StageVerdict::of_all(plugin.clone(), reason, &NodeSet::default()));
+                found.len() - 1
+            });
+
+            let verdict = &mut found[position];
+            verdict.nodes.insert(node);
+            verdict.reasons.entry(status.message().into()).or_default().insert(node);
+            passing.remove(node);
+        }
+    }
+    Ok(())
 }
 
 /// A cordoned node also has a taint. Both are one cause.
