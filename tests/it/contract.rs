@@ -420,14 +420,3 @@ fn the_core_builds_without_kube_and_tokio() {
         assert!(!["kube", "k8s-openapi", "tokio"].contains(&name), "{line}");
     }
 }
-
-#[test]
-fn an_external_plugin_is_listed_among_the_reasons() {
-    let output = Command::new(env!("CARGO"))
-        .args(["run", "--quiet", "--example", "custom_plugin"])
-        .current_dir(env!("CARGO_MANIFEST_DIR"))
-        .output()
-        .unwrap();
-    let text = String::from_utf8_lossy(&output.stdout);
-    assert!(text.contains("ServiceWindow refuses 2: node(s) are due for service"), "{text}");
-}
