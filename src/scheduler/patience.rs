@@ -110,7 +110,14 @@ impl Scheduler {
 
         self.give_up_empty_zones(&pod.uid, now);
         let since = *self.patience.held_since.entry(pod.uid.clone()).or_insert(now);
-        let wait = self.wait_for(queued, framework, (node, &safer), now);
+        let mut wait = self.wait_for(queued, framework, (node, &safer), now);
+        if let Some(wait) = &mut wait
+            && let Some(best) =
+                framework.safest(pod, &self.cache.snapshot.view(), &wait.full).iter().next()
+            && self.would_wait_at(pod, framework, best, now).is_some()
+        {
+            wait.full = NodeSet::default();
+        }
         let lasting = wait.as_ref().filter(|wait| !wait.is_brief);
         let until = lasting.map_or(since.plus(BRIEF_WAIT_MAX), |wait| wait.until);
         let message = match lasting {
@@ -141,6 +148,23 @@ impl Scheduler {
         }
         self.patience.waits.extend(wait.map(|wait| (pod.uid.clone(), wait)));
         true
+    }
+
+    /// The plugin for which a member would go on waiting even if this node had room. To evict pods
+    /// there would only let others take their place, again and again.
+    pub(super) fn would_wait_at(
+        &self,
+        pod: &PodInfo,
+        framework: &Framework,
+        node: NodeIndex,
+        now: Instant,
+    ) -> Option<Str> {
+        let view = self.cache.snapshot.view();
+        let away = self.patience.absences.nodes(&view);
+        let (plugin, safer) = framework.safer_places(pod, &view, node, &away)?;
+
+        let wait = self.wait_for(self.queue.get(&pod.uid)?, framework, (node, &safer), now)?;
+        (!wait.is_brief).then_some(plugin)
     }
 
     /// None if the member does not wait: it can move later, its database needs it, or nothing safe

@@ -14,6 +14,8 @@ use crate::planted::{Bug, planted};
 use crate::snapshot::{NodeSet, PodInfo};
 
 const RUNNING: &str = "preemption: waiting for the preemption for this pod to be finished";
+const UNSAFE: &str = "preemption: it would only make room on a node that the pod does not take \
+    while it waits for a safer one.";
 
 /// What preemption does for a pod.
 #[derive(Default)]
@@ -123,6 +125,13 @@ impl Scheduler {
             Ok(None) => Help::default(),
             Ok(Some(result)) => {
                 metrics::preemption_attempt();
+                if let PostFiltered::Found { candidates, .. } = &result
+                    && let Some(best) = candidates.first()
+                    && let Some(plugin) = self.would_wait_at(pod, framework, best.node, now)
+                {
+                    let message = UNSAFE.to_owned();
+                    return Help { message, rejectors: [plugin].into(), ..Help::default() };
+                }
                 let message = result.message().to_owned();
                 match result {
                     PostFiltered::Found { candidates, .. } => {

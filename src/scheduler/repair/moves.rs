@@ -86,7 +86,13 @@ impl Moves {
     /// A target takes one move at a time.
     pub(super) fn has_slot_for(&self, new: &Move) -> bool {
         let namespace = &new.metadata.namespace;
-        let active: Vec<&Move> = self.active().map(|record| &record.wanted).collect();
+        // A new leader would take a move whose end is not stored for one in progress.
+        let is_open = |record: &&Record| {
+            record.phase().is_active()
+                || record.stored.as_ref().is_some_and(|(_, status)| status.phase.is_active())
+        };
+        let active: Vec<&Move> =
+            self.records.values().filter(is_open).map(|record| &record.wanted).collect();
         let beside: Vec<_> =
             active.iter().filter(|one| one.metadata.namespace == *namespace).collect();
 

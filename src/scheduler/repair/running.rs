@@ -239,7 +239,8 @@ impl Running<'_> {
             {
                 self.enter(MovePhase::Succeeded, "all members are ready");
             } else {
-                self.enter(MovePhase::Failed, "the member has not gone to the target");
+                let reason = "the target could not take the member, which is ready on another node";
+                self.enter(MovePhase::Failed, reason);
             }
         } else if is_late {
             self.enter(MovePhase::Failed, "not all members were ready again within an hour");

@@ -236,3 +236,22 @@ fn a_member_that_a_new_database_needs_waits_only_for_room_that_repair_makes_at_o
     check(|pod| pod, "c1");
     check(immovable, "a2");
 }
+
+#[test]
+fn nobody_is_preempted_on_a_node_that_the_member_would_not_take() {
+    for has_room_elsewhere in [true, false] {
+        let mut site = two_members(None, true);
+        expect_zone_c(&mut site);
+        site.set(web("large", "a2").requests(&[("cpu", "8")]).priority(-1));
+        if !has_room_elsewhere {
+            ["a1", "b1"].into_iter().for_each(|name| site.add_node(host(name, "2")));
+        }
+
+        site.set(third());
+        site.pass(4 * MINUTE);
+        assert_eq!(site.evicted(), [""; 0]);
+
+        site.pass(2 * MINUTE);
+        assert_ne!(site.node_of("db-2"), "");
+    }
+}
