@@ -68,7 +68,7 @@ const FINDINGS: &[(Bug, u64, &str)] = &[
     // These need a run with repair.
     (Bug::MoveWhileDown, 0, "S16"),
     (Bug::SkipEvictionFence, 21, "S17"),
-    (Bug::LeadWithoutFence, 216, "S15"),
+    (Bug::LeadWithoutFence, 1190, "S15"),
     (Bug::EvictBeforeStored, 0, "S17"),
     (Bug::EvictAnyVersion, 21, "S17"),
     (Bug::EvictOldVersion, 1, "S19"),
