@@ -8,6 +8,7 @@ parts:
     - {key: app.kubernetes.io/name, operator: In, values: [elasticsearch, opensearch]}
   cluster: app.kubernetes.io/instance
   initialPrimary: none
+  engine: elasticsearch
   rule: majority
   why: Master-eligible nodes elect a master by majority.
   remedy:
@@ -21,6 +22,7 @@ parts:
     - {key: app.kubernetes.io/name, operator: In, values: [elasticsearch, opensearch]}
   cluster: app.kubernetes.io/instance
   initialPrimary: none
+  engine: elasticsearch
   rule: copies
   replicationFactor: 2
   needed: 1

@@ -8,6 +8,7 @@ parts:
       app.kubernetes.io/component: controller-eligible
   cluster: app.kubernetes.io/instance
   initialPrimary: none
+  engine: kafka
   rule: majority
   why: >-
     The KRaft controllers are one Raft group. Unless controllerOnly is set, they are also
@@ -21,6 +22,7 @@ parts:
     matchLabels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: broker}
   cluster: app.kubernetes.io/instance
   initialPrimary: none
+  engine: kafka
   rule: copies
   replicationFactor: 3
   needed: 2

@@ -8,6 +8,7 @@ parts:
     - {key: app.kubernetes.io/component, operator: In, values: [mongodb, arbiter, hidden]}
   cluster: app.kubernetes.io/instance
   initialPrimary: ordinal0
+  engine: mongodb
   rule: majority
   why: A replica set elects its primary by majority. The arbiter votes too.
   remedy:
@@ -30,6 +31,7 @@ parts:
   cluster: app.kubernetes.io/instance
   part: [shard]
   initialPrimary: ordinal0
+  engine: mongodb
   rule: majority
   why: Each shard is a replica set. The arbiter votes too.
   remedy:
@@ -43,6 +45,7 @@ parts:
       app.kubernetes.io/component: configsvr
   cluster: app.kubernetes.io/instance
   initialPrimary: ordinal0
+  engine: mongodb
   rule: majority
   why: The config servers are a replica set.
   remedy:

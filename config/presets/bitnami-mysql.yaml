@@ -10,6 +10,7 @@ parts:
   cluster: app.kubernetes.io/instance
   initialPrimary: label
   initialPrimaryLabel: {key: app.kubernetes.io/component, value: primary}
+  engine: mysql
   rule: promotion
   why: >-
     Each secondary has the data, but nothing promotes one automatically: you have to do it.

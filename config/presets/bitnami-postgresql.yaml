@@ -10,6 +10,7 @@ parts:
   cluster: app.kubernetes.io/instance
   initialPrimary: label
   initialPrimaryLabel: {key: app.kubernetes.io/component, value: primary}
+  engine: postgresql
   rule: promotion
   why: >-
     Each read replica has the data, but nothing promotes one automatically: you have to do it.

@@ -8,6 +8,7 @@ parts:
     - {key: batch.kubernetes.io/job-name, operator: DoesNotExist}
   cluster: app.kubernetes.io/instance
   initialPrimary: none
+  engine: redis
   rule: copies
   replicationFactor: 2
   needed: 1

@@ -6,6 +6,7 @@ parts:
     matchLabels: {app.kubernetes.io/name: redis, app.kubernetes.io/component: node}
   cluster: app.kubernetes.io/instance
   initialPrimary: ordinal0
+  engine: redis
   rule: majority
   why: >-
     With sentinel.enabled, each node runs a server and a sentinel. A failover needs a majority
@@ -22,6 +23,7 @@ parts:
   cluster: app.kubernetes.io/instance
   initialPrimary: label
   initialPrimaryLabel: {key: app.kubernetes.io/component, value: master}
+  engine: redis
   rule: promotion
   why: >-
     Without sentinels, each replica has the data, but nothing promotes one automatically: you

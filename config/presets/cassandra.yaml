@@ -8,6 +8,7 @@ parts:
     - {key: app.kubernetes.io/name, operator: DoesNotExist}
     - {key: cassandra.datastax.com/cluster, operator: DoesNotExist}
   initialPrimary: none
+  engine: cassandra
   rule: copies
   replicationFactor: 3
   needed: 2

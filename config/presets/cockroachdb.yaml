@@ -8,6 +8,7 @@ parts:
       app.kubernetes.io/component: cockroachdb
   cluster: app.kubernetes.io/instance
   initialPrimary: none
+  engine: cockroachdb
   rule: copies
   replicationFactor: 3
   needed: 2
@@ -26,6 +27,7 @@ parts:
     matchExpressions:
     - {key: app.kubernetes.io/name, operator: DoesNotExist}
   initialPrimary: none
+  engine: cockroachdb
   rule: copies
   replicationFactor: 3
   needed: 2

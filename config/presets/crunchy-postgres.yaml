@@ -12,6 +12,10 @@ parts:
   initialPrimary: none
   rule: promotion
   size: {field: "spec.instances[].replicas"}
+  synchronous:
+    mode: spec.patroni.dynamicConfiguration.synchronous_mode
+    strict: spec.patroni.dynamicConfiguration.synchronous_mode_strict
+    replicas: [spec.patroni.dynamicConfiguration.synchronous_node_count]
   why: >-
     Patroni keeps its leader lock in the Kubernetes API, and replication is asynchronous by
     default. So any instance of any instance set can lead.

@@ -1,10 +1,17 @@
 name: kubeadm-etcd
-title: etcd of the control plane (kubeadm)
+title: etcd of the control plane (kubeadm, OpenShift)
 parts:
 - name: members
   match:
     matchLabels: {component: etcd, tier: control-plane}
   cluster: tier
+  initialPrimary: none
+  rule: majority
+  why: The etcd of the control plane is one Raft group.
+- name: openshift
+  match:
+    matchLabels: {app: etcd, etcd: "true", k8s-app: etcd}
+  cluster: k8s-app
   initialPrimary: none
   rule: majority
   why: The etcd of the control plane is one Raft group.

@@ -24,6 +24,7 @@ parts:
     - {key: pod-template-hash, operator: DoesNotExist}
     - {key: batch.kubernetes.io/job-name, operator: DoesNotExist}
   initialPrimary: none
+  engine: minio
   rule: erasureCoding
   why: >-
     Each object is split into parts on the drives of all servers, including spare parts. By

@@ -6,6 +6,7 @@ parts:
     matchLabels: {app.kubernetes.io/name: nats, app.kubernetes.io/component: nats}
   cluster: app.kubernetes.io/instance
   initialPrimary: none
+  engine: nats
   rule: majority
   why: >-
     The meta group of JetStream is one Raft group of all servers. A stream has its own group of

@@ -31,6 +31,11 @@ parts:
   rule: copies
   replicationFactor: 3
   needed: 2
+  copiesFrom:
+    resource: {group: kafka.strimzi.io, kind: Kafka, plural: kafkas}
+    replicationFactor: spec.kafka.config.default.replication.factor
+    needed: spec.kafka.config.min.insync.replicas
+    apartBy: spec.kafka.rack.topologyKey
   size: {field: spec.replicas, name: strimzi.io/pool-name}
   why: >-
     In the examples, a partition has 3 replicas and min.insync.replicas 2, so writes with

@@ -8,6 +8,7 @@ parts:
     - {key: release, operator: Exists}
   cluster: release
   initialPrimary: none
+  engine: yugabytedb
   rule: majority
   why: The masters are one Raft group with as many members as the replication factor.
   remedy:
@@ -20,6 +21,7 @@ parts:
     - {key: release, operator: Exists}
   cluster: release
   initialPrimary: none
+  engine: yugabytedb
   rule: copies
   replicationFactor: 3
   needed: 2
@@ -36,6 +38,7 @@ parts:
     - {key: release, operator: Exists}
   cluster: release
   initialPrimary: none
+  engine: yugabytedb
   rule: majority
   why: The masters are one Raft group with as many members as the replication factor.
   remedy:
@@ -48,6 +51,7 @@ parts:
     - {key: release, operator: Exists}
   cluster: release
   initialPrimary: none
+  engine: yugabytedb
   rule: copies
   replicationFactor: 3
   needed: 2

@@ -11,6 +11,10 @@ parts:
   initialPrimary: ordinal0
   rule: promotion
   size: {field: spec.numberOfInstances}
+  synchronous:
+    mode: spec.patroni.synchronous_mode
+    strict: spec.patroni.synchronous_mode_strict
+    replicas: [spec.patroni.synchronous_node_count]
   why: >-
     Patroni keeps its leader lock in the Kubernetes API, and replication is asynchronous by
     default. So any instance can lead.

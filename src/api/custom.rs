@@ -72,9 +72,24 @@ impl CustomResource {
         self.value(path).and_then(Value::as_str) == Some(value)
     }
 
-    fn value(&self, path: &str) -> Option<&Value> {
-        let mut fields = path.strip_prefix(SPEC)?.split('.');
-        fields.try_fold(&self.spec, |value, field| value.get(field))
+    /// The number at this path, also if it is written as a text.
+    pub(crate) fn setting(&self, path: &str) -> Option<u32> {
+        let value = self.value(path)?;
+        u32::try_from(value.as_u64().or_else(|| value.as_str()?.parse().ok())?).ok()
+    }
+
+    /// The last field can have dots, as `spec.kafka.config.min.insync.replicas` has.
+    pub(crate) fn value(&self, path: &str) -> Option<&Value> {
+        let mut rest = path.strip_prefix(SPEC)?;
+        let mut value = &self.spec;
+        loop {
+            if let Some(found) = value.get(rest) {
+                return Some(found);
+            }
+            let (field, inner) = rest.split_once('.')?;
+            value = value.get(field)?;
+            rest = inner;
+        }
     }
 
     /// Whether [`number`](Self::number) understands a path.
@@ -221,7 +236,8 @@ fn numbers<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Value, D::Error
 const NAMES: [&str; 2] = ["name", "component"];
 
 /// Texts that are kept beside numbers: they decide what the numbers mean.
-const SETTINGS: [&str; 1] = ["dataDurability"];
+const SETTINGS: [&str; 4] =
+    ["dataDurability", "default.replication.factor", "min.insync.replicas", "topologyKey"];
 
 /// Drops everything but numbers, switches and the names of what has them in lists. Returns whether
 /// there are any.

@@ -19,6 +19,7 @@ pub mod pod_group;
 pub mod policy;
 pub mod priority_class;
 pub mod requests;
+pub(crate) mod settings;
 mod size;
 pub mod storage;
 pub mod volume;
@@ -48,6 +49,7 @@ pub use policy::{
     PlacementPolicyStatus, PolicyKeys, Preemption, Primaries, RepairPolicy,
 };
 pub use priority_class::PriorityClass;
+pub use settings::Variable;
 pub use storage::{
     CsiDriver, CsiNode, CsiStorageCapacity, DEFAULT_CLASS, PersistentVolume, StorageClass,
     VolumeAttachment,

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::amounts::{ResourceList, ResourceRequirements, amounts};
 use super::meta::{ObjectMeta, is_false, optional_time, str_is_empty, text_map};
+use super::settings::{self, Variable};
 use super::volume::{ResourceClaimRef, Volume, VolumeMount};
 use crate::model::{
     LabelSelector, NodeSelector, PreferredSchedulingTerm, Str, Toleration, null_as_default,
@@ -106,6 +107,13 @@ pub struct Container {
     pub restart_policy_rules: Vec<RestartRule>,
     #[serde(deserialize_with = "null_as_default", skip_serializing_if = "Vec::is_empty")]
     pub volume_mounts: Vec<VolumeMount>,
+    /// Only the settings of databases are kept of this and the next two fields.
+    #[serde(deserialize_with = "settings::variables", skip_serializing_if = "Vec::is_empty")]
+    pub env: Vec<Variable>,
+    #[serde(deserialize_with = "settings::words", skip_serializing_if = "Vec::is_empty")]
+    pub command: Vec<Str>,
+    #[serde(deserialize_with = "settings::words", skip_serializing_if = "Vec::is_empty")]
+    pub args: Vec<Str>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -287,11 +295,20 @@ impl PodSpec {
     /// The image of the main container, without its registry and version: the first container that
     /// mounts one of these volumes, or the first one.
     pub fn program(&self, is_data: impl Fn(&Str) -> bool) -> Str {
+        self.main_container(is_data).map_or("", Container::program).into()
+    }
+
+    pub(crate) fn main_container(&self, is_data: impl Fn(&Str) -> bool) -> Option<&Container> {
         let mounts = |one: &&Container| one.volume_mounts.iter().any(|mount| is_data(&mount.name));
-        let main = self.containers.iter().find(mounts).or(self.containers.first());
-        let image = main.map_or("", |container| &*container.image);
-        let name = image.rsplit('/').next().unwrap_or(image);
-        name.split(['@', ':']).next().unwrap_or(name).into()
+        self.containers.iter().find(mounts).or(self.containers.first())
+    }
+}
+
+impl Container {
+    /// The image, without its registry and version.
+    pub(crate) fn program(&self) -> &str {
+        let name = self.image.rsplit('/').next().unwrap_or(&self.image);
+        name.split(['@', ':']).next().unwrap_or(name)
     }
 }
 

@@ -78,6 +78,50 @@ pub struct PlacementPolicySpec {
     pub preemption: Option<Preemption>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub repair: Option<RepairPolicy>,
+    /// What the database needs, if one rule cannot say it. All of them must hold.
+    #[serde(deserialize_with = "null_as_default", skip_serializing_if = "Vec::is_empty")]
+    pub requirements: Vec<PolicyRequirement>,
+    /// The databases without which it does not serve.
+    #[serde(deserialize_with = "null_as_default", skip_serializing_if = "Vec::is_empty")]
+    pub depends_on: Vec<PolicyDependency>,
+    /// The node label by which the database itself keeps copies of the same data apart.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub copies_apart_by: Option<Str>,
+}
+
+/// Some pods of a database, and how many of them it needs.
+#[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct PolicyRequirement {
+    #[serde(deserialize_with = "null_as_default")]
+    pub name: Str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub selector: Option<LabelSelector>,
+    /// The names of the pods, where no label tells them from the others.
+    #[serde(deserialize_with = "null_as_default", skip_serializing_if = "Vec::is_empty")]
+    pub pods: Vec<Str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rule: Option<Str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replication_factor: Option<u32>,
+    /// Without a rule, the number of pods that the database needs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub needed: Option<u32>,
+    /// `stops`, `readOnly` or `unreachable`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub outage: Option<Str>,
+}
+
+/// Another database.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct PolicyDependency {
+    /// Its name without the namespace, or that of one part: `events` or `events/zookeeper`.
+    #[serde(deserialize_with = "null_as_default")]
+    pub name: Str,
+    /// Only a ClusterPlacementPolicy can set it. By default that of the pods.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub namespace: Option<Str>,
 }
 
 /// The labels that describe the role of a pod in its database.

@@ -69,7 +69,7 @@ mod tests {
             role: Some(RoleLabel { key: "x".into(), primary: vec!["x".into()] }),
             initial_primary: text(),
             initial_primary_label: Some(LabelValue { key: "x".into(), value: "x".into() }),
-            voters: Some(selector),
+            voters: Some(selector.clone()),
             rule: text(),
             replication_factor: Some(3),
             needed: Some(2),
@@ -81,6 +81,20 @@ mod tests {
             patience: text(),
             preemption: Some(Preemption::Allow),
             repair: Some(crate::api::RepairPolicy::Disabled),
+            requirements: vec![crate::api::policy::PolicyRequirement {
+                name: "x".into(),
+                selector: Some(selector),
+                pods: vec!["x".into()],
+                rule: text(),
+                replication_factor: Some(3),
+                needed: Some(2),
+                outage: text(),
+            }],
+            depends_on: vec![crate::api::policy::PolicyDependency {
+                name: "x".into(),
+                namespace: text(),
+            }],
+            copies_apart_by: text(),
         };
         serde_json::to_value(spec).unwrap()
     }

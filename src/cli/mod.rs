@@ -2,6 +2,7 @@
 
 #[cfg(feature = "kubernetes")]
 mod apply;
+mod assumptions;
 mod audit;
 mod bench;
 mod check;
@@ -19,6 +20,7 @@ mod https;
 mod leader;
 mod plan;
 mod planning;
+mod preset_files;
 mod presets;
 mod program;
 mod quorums;
@@ -36,6 +38,7 @@ mod why;
 
 use std::collections::BTreeSet;
 use std::ffi::OsString;
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Arg, ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum};
@@ -59,6 +62,10 @@ pub const BAD_INPUT: u8 = 2;
 pub struct Cli {
     #[command(flatten)]
     audit: audit::AuditArgs,
+    /// A file with a preset of your own, or a folder with such files. It replaces a built-in preset
+    /// of the same name.
+    #[arg(long, global = true, value_name = "FILE|FOLDER", display_order = 100)]
+    presets: Vec<PathBuf>,
     #[command(subcommand)]
     command: Option<Command>,
 }
@@ -78,6 +85,8 @@ enum Command {
     /// Shows the fewest moves after which no single failure stops a database. Makes them only
     /// with --apply.
     Plan(planning::PlanArgs),
+    /// Shows what a database needs, what of this is read or assumed, and how to correct it.
+    Assumptions(assumptions::AssumptionsArgs),
     /// Checks how Quorate is installed: its pods, permissions, policies and scheduler names.
     Check(check::CheckArgs),
     /// Simulates how pods are scheduled, in a dump of a cluster or in an experiment.
@@ -87,7 +96,7 @@ enum Command {
     Run(run::RunArgs),
     /// Checks a configuration file and prints the plugins that run at each extension point.
     CheckConfig(check_config::CheckConfigArgs),
-    /// Lists the database operators that Quorate knows.
+    /// Lists the database operators and engines that Quorate knows.
     Presets(presets::PresetsArgs),
     /// Prints the CustomResourceDefinitions of PlacementPolicy, ClusterPlacementPolicy and Move.
     Crds,
@@ -148,7 +157,9 @@ impl Cli {
             anyhow::bail!("two plugins have the name {}", plugin.name);
         }
 
+        preset_files::load(&self.presets)?;
         match self.command.unwrap_or(Command::Audit(self.audit)) {
+            Command::Assumptions(args) => assumptions::run(&args),
             Command::Audit(args) => audit::run(&args),
             Command::Check(args) => check::run(&args),
             Command::CheckConfig(args) => check_config::run(&args, registry),

@@ -7,13 +7,13 @@ use std::slice;
 use anyhow::{Context, bail};
 use clap::Subcommand;
 use serde::Serialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::{Output, new_table, print, print_json, terminal};
 use crate::groups::admission::{self, Stamp};
 use crate::groups::{
-    Catalogue, DeclaringResource, Preset, PresetPart, SchedulerField, VerifiedBy, built_in, file,
-    permissions,
+    Catalogue, DeclaringResource, ENGINES, Preset, PresetPart, SchedulerField, VerifiedBy,
+    built_in, file, permissions,
 };
 use crate::model::{LabelSelector, Str};
 use crate::placement::ZONE;
@@ -30,6 +30,13 @@ pub struct PresetsArgs {
 
 #[derive(Debug, Subcommand)]
 enum PresetsCommand {
+    /// Lists the engines that Quorate finds by their images, and which of them are tested against
+    /// real processes.
+    Engines {
+        /// The format of the output.
+        #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
+        output: Output,
+    },
     /// Prints the file of a preset.
     Show {
         /// The name of the preset.
@@ -93,12 +100,19 @@ pub fn run(args: &PresetsArgs) -> anyhow::Result<ExitCode> {
             let text = file(name).with_context(|| unknown(name))?;
             print(text)?;
         }
+        (Some(PresetsCommand::Engines { output: Output::Text }), _) => print(&engines())?,
+        (Some(PresetsCommand::Engines { output: Output::Json }), _) => {
+            let engines = ENGINES.iter().map(|one| {
+                json!({"name": one.name, "title": one.title, "images": one.images, "tested": one.tested})
+            });
+            print_json(&engines.collect::<Vec<_>>())?;
+        }
         (Some(PresetsCommand::Admission(args)), _) => print(&stamping(args, &presets)?)?,
         (Some(PresetsCommand::Rbac { names }), _) => print(&rbac(names, &presets)?)?,
         (None, Output::Json) => {
             print_json(&presets.iter().map(ListedPreset::of).collect::<Vec<_>>())?;
         }
-        (None, Output::Text) => print(&list(&presets))?,
+        (None, Output::Text) => print(&format!("{}\n{}", list(&presets), engines()))?,
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -187,6 +201,16 @@ fn list(presets: &[Preset]) -> String {
         fixed.join(", ")
     );
     format!("{}\n\n{}", table.trim_fmt(), terminal::screen().wrap("", &admission))
+}
+
+fn engines() -> String {
+    let mut table = new_table(&["engine", "databases", "tested"], 0..0);
+    for engine in ENGINES {
+        table.add_row([engine.name, engine.title, if engine.tested { "yes" } else { "no" }]);
+    }
+    let note = "Engines are found by their images, in any chart. For those that are tested, the \
+                verdicts are compared with real processes that are killed.";
+    format!("{}\n\n{}", table.trim_fmt(), terminal::screen().wrap("", note))
 }
 
 fn verified(by: VerifiedBy) -> &'static str {

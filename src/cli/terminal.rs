@@ -32,7 +32,7 @@ pub fn screen() -> Screen {
 
 /// How to call the program again, with these flags for the cluster.
 pub fn invocation(cluster: Vec<String>) -> Invocation {
-    Invocation::new(program(), cluster)
+    Invocation::new(program(), cluster.into_iter().chain(super::preset_files::flags()).collect())
 }
 
 /// The program as the user has typed it.

@@ -1,5 +1,6 @@
 //! What shows to which groups a pod belongs.
 
+use super::engines::Software;
 use crate::api::OwnerReference;
 use crate::model::{Labels, Str};
 
@@ -18,6 +19,9 @@ pub struct MemberCandidate<'a> {
     pub has_claims: bool,
     /// Whether the pod ends when its work is done.
     pub runs_once: bool,
+    pub(crate) software: Option<&'a Software>,
+    /// How many pods its StatefulSet asks for.
+    pub(crate) replicas: Option<u32>,
 }
 
 impl<'a> MemberCandidate<'a> {

@@ -1,5 +1,7 @@
 //! All definitions of groups, and which of them a pod falls under.
 
+mod needs;
+
 use std::cell::RefCell;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -12,6 +14,7 @@ use super::candidate::MemberCandidate;
 use super::definition::{Definition, InitialPrimary, ResourceKind, Source};
 use super::guess::{self, Guess};
 use super::membership::{GroupKey, Membership, Primary};
+use super::need::Need;
 use super::policy::{CheckPolicy, Policy, PolicyError};
 use super::preset::{OwnerKind, Preset, PresetError};
 use super::rule::Rule;
@@ -38,6 +41,8 @@ pub struct Catalogue {
     /// Definitions with a policy over them, by their places; the definition's is none for pods
     /// that no preset knows.
     overlaid: RefCell<Overlaid>,
+    /// The definitions of requirements, by the address of the definition that they are made of.
+    stated: RefCell<FxHashMap<(usize, Need), Arc<Definition>>>,
 }
 
 /// The definitions of a preset, for the pods of objects of one kind.
@@ -89,6 +94,7 @@ impl Default for Catalogue {
             unknown: Arc::new(Definition::unknown()),
             policies: Vec::new(),
             overlaid: RefCell::default(),
+            stated: RefCell::default(),
         }
     }
 }
@@ -149,7 +155,8 @@ impl Catalogue {
                 Err(error) => refused.push((source, namespace, error)),
             }
         }
-        (Self { policies: used, overlaid: RefCell::default(), ..self.clone() }, refused)
+        let overlaid = RefCell::default();
+        (Self { policies: used, overlaid, stated: RefCell::default(), ..self.clone() }, refused)
     }
 
     /// The groups of a pod. Mostly there is one or none.
@@ -163,6 +170,11 @@ impl Catalogue {
             policy.covers(candidate.namespace, candidate.namespace_labels)
                 && policy.selector.matches(candidate.labels)
         });
+        self.with_needs(candidate, policy, self.packaged(candidate, policy))
+    }
+
+    /// The groups of a pod by its labels and owners alone.
+    fn packaged(&self, candidate: MemberCandidate<'_>, policy: Option<usize>) -> Vec<Membership> {
         let MatchedDefinitions { places, labels } = self.find(candidate);
         let Some(first) = places.first() else {
             return self.unknown(candidate, policy);
@@ -218,8 +230,11 @@ impl Catalogue {
     /// The kinds of custom resources from which presets read sizes.
     pub fn declaring_kinds(&self) -> BTreeSet<ResourceKind> {
         let known = self.definitions.iter().filter(|definition| !definition.rule_is_guess);
-        let sizes = known.filter_map(|definition| definition.size_from.as_ref());
-        sizes.map(|size| size.resource.clone()).collect_sorted()
+        let kinds = known.flat_map(|definition| {
+            let size = definition.size_from.iter().map(|size| &size.resource);
+            size.chain(definition.copies_from.iter().map(|copies| &copies.resource))
+        });
+        kinds.cloned().collect_sorted()
     }
 
     /// The definitions of the presets.

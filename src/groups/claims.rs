@@ -82,6 +82,8 @@ impl Catalogue {
             program: &"".into(),
             has_claims: true,
             runs_once: false,
+            software: None,
+            replicas: None,
         });
         memberships.iter_mut().for_each(|one| one.member = member.name.clone());
         memberships

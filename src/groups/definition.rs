@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::remedy::PresetRemedy;
 use super::rule::Rule;
+use super::terms::Terms;
 use crate::api::{CustomResource, LevelRule, Preemption, Primaries, RepairPolicy};
 use crate::model::{Operator, Requirement, Selector, Str};
 
@@ -42,6 +43,7 @@ pub struct Definition {
     pub synchronous: Option<Synchronous>,
     /// Nobody who knows these pods has said that this is the rule.
     pub rule_is_guess: bool,
+    pub(crate) is_rule_of_policy: bool,
     /// Why this rule, in a sentence.
     pub why: Str,
     pub remedy: PresetRemedy,
@@ -65,6 +67,8 @@ pub struct Definition {
     pub preemption: Preemption,
     /// What the database keeps copies of the same data apart by.
     pub copies_apart_by: CopyUnit,
+    pub(crate) copies_from: Option<CopiesFrom>,
+    pub(crate) terms: Terms,
 }
 
 /// Two copies of the same data never share one of these.
@@ -91,7 +95,12 @@ impl Definition {
 
     /// The rule for so many voters; a guess from their number where nothing is known of the pods.
     pub fn rule_for(&self, size: u32) -> Rule {
-        if self.source == Source::Owner && size == 2 { Rule::Promotion } else { self.rule }
+        if self.is_unknown() && size == 2 { Rule::Promotion } else { self.rule }
+    }
+
+    /// Whether no preset, engine or policy knows the pods.
+    pub(crate) fn is_unknown(&self) -> bool {
+        self.source == Source::Owner && self.terms.engine.is_none()
     }
 
     /// The definition for pods that match no preset and no policy.
@@ -113,6 +122,7 @@ impl Definition {
             switched_rules: Vec::new(),
             synchronous: None,
             rule_is_guess: true,
+            is_rule_of_policy: false,
             why: "no preset knows these pods; the rule is a guess from their number".into(),
             remedy: PresetRemedy::default(),
             desired_size: None,
@@ -122,6 +132,8 @@ impl Definition {
             primaries: Primaries::default(),
             scatter_width: None,
             copies_apart_by: CopyUnit::Member,
+            copies_from: None,
+            terms: Terms::default(),
             patience: PATIENCE_DEFAULT,
             patience_is_set: false,
             repair: RepairPolicy::default(),
@@ -176,9 +188,28 @@ pub struct SizeField {
 pub struct Synchronous {
     /// The paths of the number of replicas; the largest number counts.
     pub replicas: Vec<Str>,
+    /// The switch of Patroni's synchronous mode. The number is then 1 by default, and only these
+    /// replicas can be promoted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mode: Option<Str>,
+    /// The switch with which writes wait for them in that mode.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub strict: Option<Str>,
     /// A setting with which writes go on without them, as PATH=VALUE.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unless: Option<Str>,
+}
+
+/// The fields for the rule `copies`, in a custom resource with the name of the cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct CopiesFrom {
+    pub resource: ResourceKind,
+    pub replication_factor: Str,
+    pub needed: Str,
+    /// The field with the node label by which the database keeps copies apart.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub apart_by: Option<Str>,
 }
 
 /// A kind of custom resources, as objects and as URLs and roles call it.

@@ -1,22 +1,27 @@
 //! Replica groups: the pods among which a quorum is counted, and by which rule.
 //!
-//! A pod's groups are found by presets, one data file per operator, by policies of the cluster's
-//! own, or, where neither knows the pod, from its owners and labels.
+//! Each group is one requirement of a database. A pod's groups are found by presets, one data file
+//! per operator, by the engine that its image shows, by policies of the cluster's own, or, where
+//! none knows the pod, from its owners and labels.
 
 pub mod admission;
 mod candidate;
 mod catalogue;
 mod claims;
 mod definition;
+mod engines;
 mod evidence;
 mod guess;
 mod membership;
+mod need;
 pub mod permissions;
 mod policy;
 mod preset;
 mod presets;
 mod remedy;
+mod requirements;
 mod rule;
+mod terms;
 #[cfg(test)]
 mod tests;
 
@@ -24,19 +29,24 @@ pub use candidate::MemberCandidate;
 pub use catalogue::{Catalogue, ordinal};
 pub use claims::{ClaimSet, Claimed, ClaimedMember};
 pub use definition::{
-    CopyUnit, Definition, InitialPrimary, ResourceKind, Role, SizeField, Source, Synchronous,
+    CopiesFrom, CopyUnit, Definition, InitialPrimary, ResourceKind, Role, SizeField, Source,
+    Synchronous,
 };
+pub(crate) use engines::{Address, Check, ENGINES, Engine, SENTINELS, Software};
 pub use evidence::{Verification, VerifiedBy};
 pub use membership::{GroupKey, Membership, Primary};
 pub use policy::{LEVELS_MAX, MEMBERS_MAX, PolicyError};
 pub use preset::{
     DeclaringResource, OwnerKind, PartSize, Preset, PresetError, PresetPart, SchedulerField,
 };
+pub(crate) use presets::add_own;
 pub use presets::{built_in, built_in_catalogue, file};
 pub use remedy::{
     CaughtUp, OwnedBudget, PLACEHOLDERS, PresetRemedy, RemedyObject, Replacement, Setting,
 };
 pub use rule::{Rule, RuleError};
+pub(crate) use terms::{Applies, Backend, Counting};
+pub use terms::{Fact, Origin, Outage};
 
 pub use crate::api::{
     ClusterPlacementPolicy, LevelRule, Mode, PlacementPolicy, PlacementPolicySpec, PolicyKeys,

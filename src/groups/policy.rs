@@ -6,8 +6,10 @@ use serde::Deserialize;
 use serde::de::{IntoDeserializer, value};
 
 use super::definition::{Definition, InitialPrimary, Role, Source};
+use super::requirements::{self, Stated};
 use super::rule::{Rule, RuleError, RuleName};
-use crate::api::{ClusterPlacementPolicy, PlacementPolicy, PlacementPolicySpec};
+use super::terms::Terms;
+use crate::api::{ClusterPlacementPolicy, PlacementPolicy, PlacementPolicySpec, PolicyKeys};
 use crate::model::{GoDuration, LabelSelector, Selector, SelectorError, Str};
 
 /// A policy may name this many levels; there are not as many kinds of failure domains.
@@ -40,6 +42,7 @@ pub(super) struct Policy {
     initial_primary: Option<InitialPrimary>,
     voters: Option<Selector>,
     patience: Option<Duration>,
+    pub requirements: Vec<Stated>,
     spec: PlacementPolicySpec,
 }
 
@@ -53,6 +56,15 @@ impl CheckPolicy for PlacementPolicy {
         if self.spec.namespace_selector.is_some() {
             let expected = "none: a PlacementPolicy applies only to its own namespace";
             return Err(invalid("namespaceSelector", "a selector".to_owned(), expected));
+        }
+        let mut named = self.spec.depends_on.iter().enumerate();
+        let is_foreign = |name: &&Str| **name != self.metadata.namespace;
+        let foreign =
+            named.find_map(|(at, one)| Some((at, one.namespace.iter().find(is_foreign)?)));
+        if let Some((index, name)) = foreign {
+            let expected = "none: only a ClusterPlacementPolicy can name another namespace";
+            let field = format!("dependsOn[{index}].namespace");
+            return Err(invalid(&field, format!("{name:?}"), expected));
         }
         let mut policy = Policy::new(&self.spec, Source::Policy(self.metadata.name.clone()))?;
         policy.namespace = Some(self.metadata.namespace.clone());
@@ -93,6 +105,7 @@ impl Policy {
             initial_primary: initial_primary(spec)?,
             voters,
             patience: patience(spec)?,
+            requirements: requirements::check(spec)?,
             spec: spec.clone(),
         })
     }
@@ -103,6 +116,17 @@ impl Policy {
             Some(own) => own == namespace,
             None => self.namespaces.matches(labels),
         }
+    }
+
+    /// Whether the policy has a rule for all its pods.
+    pub fn has_rule(&self) -> bool {
+        self.rule.is_some()
+    }
+
+    /// Whether it says itself which pods count together.
+    pub fn describes_members(&self) -> bool {
+        let spec = &self.spec;
+        spec.keys != PolicyKeys::default() || spec.voters.is_some() || spec.desired_size.is_some()
     }
 
     /// The definition of pods that no preset knows.
@@ -143,6 +167,7 @@ impl Policy {
             },
             synchronous: base.synchronous.clone().filter(|_| self.rule.is_none()),
             rule_is_guess: base.rule_is_guess && self.rule.is_none(),
+            is_rule_of_policy: self.rule.is_some(),
             why: match self.rule {
                 Some(_) => "set by the policy".into(),
                 None => base.why.clone(),
@@ -156,6 +181,11 @@ impl Policy {
             patience_is_set: self.patience.is_some(),
             repair: spec.repair.unwrap_or(base.repair),
             preemption: spec.preemption.unwrap_or(base.preemption),
+            terms: Terms {
+                apart_by: spec.copies_apart_by.clone(),
+                backends: requirements::backends(spec),
+                ..base.terms.clone()
+            },
             ..base.clone()
         }
     }
@@ -252,6 +282,6 @@ fn check_levels(spec: &PlacementPolicySpec) -> Result<(), PolicyError> {
     Ok(())
 }
 
-fn invalid(field: &str, value: String, expected: &str) -> PolicyError {
+pub(super) fn invalid(field: &str, value: String, expected: &str) -> PolicyError {
     PolicyError::Invalid { field: field.to_owned(), value, expected: expected.to_owned() }
 }

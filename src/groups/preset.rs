@@ -3,12 +3,14 @@
 use serde::{Deserialize, Serialize};
 
 use super::definition::{
-    CopyUnit, Definition, InitialPrimary, PATIENCE_DEFAULT, ResourceKind, Role, SizeField, Source,
-    Synchronous,
+    CopiesFrom, CopyUnit, Definition, InitialPrimary, PATIENCE_DEFAULT, ResourceKind, Role,
+    SizeField, Source, Synchronous,
 };
+use super::engines::Engine;
 use super::evidence::{Verification, VerifiedBy};
 use super::remedy::PresetRemedy;
 use super::rule::{Rule, RuleError, RuleName};
+use super::terms::Terms;
 use crate::api::meta::is_false;
 use crate::api::{self, Preemption, Primaries};
 use crate::model::{LabelSelector, SelectorError, Str};
@@ -89,6 +91,12 @@ pub struct PresetPart {
     /// What the database keeps copies of the same data apart by.
     #[serde(default)]
     pub copies_apart_by: CopyUnit,
+    /// Where a custom resource has the numbers of the rule `copies`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub copies_from: Option<CopiesFrom>,
+    /// The engine whose requirements replace the rule.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub engine: Option<Str>,
 }
 
 /// A rule for databases whose resource has a switch on.
@@ -263,6 +271,7 @@ impl Preset {
             switched_rules: switched.map_err(wrong_rule)?,
             synchronous: part.synchronous.clone(),
             rule_is_guess: self.verified.by == VerifiedBy::Guess,
+            is_rule_of_policy: false,
             why: part.why.clone(),
             remedy: part.remedy.clone(),
             desired_size: None,
@@ -272,6 +281,8 @@ impl Preset {
             primaries: Primaries::default(),
             scatter_width: None,
             copies_apart_by: part.copies_apart_by,
+            copies_from: part.copies_from.clone(),
+            terms: Terms { engine: self.engine(index, part)?, ..Terms::default() },
             patience: PATIENCE_DEFAULT,
             patience_is_set: false,
             repair: api::RepairPolicy::default(),
@@ -285,6 +296,15 @@ impl Preset {
             return Err(self.invalid(format!("parts[{index}].remedy"), value, expected));
         }
         Ok(definition)
+    }
+
+    fn engine(&self, index: usize, part: &PresetPart) -> Result<Option<&'static str>, PresetError> {
+        let Some(name) = &part.engine else { return Ok(None) };
+        let engine = Engine::named(name).ok_or_else(|| {
+            let expected = "an engine that `quorate presets` lists";
+            self.invalid(format!("parts[{index}].engine"), name.clone(), expected)
+        })?;
+        Ok(Some(engine.name))
     }
 
     fn size_from(&self, index: usize, part: &PresetPart) -> Result<Option<SizeField>, PresetError> {

@@ -5,14 +5,30 @@ use std::sync::OnceLock;
 use super::catalogue::Catalogue;
 use super::preset::{Preset, PresetError};
 
-/// All presets, by their names.
+/// The presets of the user, with their files.
+static OWN: OnceLock<Vec<(Preset, String)>> = OnceLock::new();
+
+/// Adds presets for the rest of this process. Only the first call counts, and it must come before
+/// any preset is used.
+pub(crate) fn add_own(presets: Vec<(Preset, String)>) {
+    _ = OWN.set(presets);
+}
+
+/// All presets: those of the user first, so that they win a tie, then the others by their names.
 pub fn built_in() -> Result<Vec<Preset>, PresetError> {
-    FILES.iter().map(|(name, text)| Preset::parse(name, text)).collect()
+    let shipped = FILES.iter().filter(|(name, _)| own().all(|(preset, _)| preset.name != *name));
+    let own = own().map(|(preset, _)| Ok(preset.clone()));
+    own.chain(shipped.map(|(name, text)| Preset::parse(name, text))).collect()
 }
 
 /// The file of a preset, as it is.
 pub fn file(name: &str) -> Option<&'static str> {
-    FILES.iter().find(|(own, _)| *own == name).map(|(_, text)| *text)
+    let own = own().map(|(preset, text)| (&*preset.name, text.as_str()));
+    own.chain(FILES.iter().copied()).find(|(own, _)| *own == name).map(|(_, text)| text)
+}
+
+fn own() -> impl Iterator<Item = &'static (Preset, String)> {
+    OWN.get().into_iter().flatten()
 }
 
 /// The groups that the presets know.

@@ -23,6 +23,8 @@ fn memberships(catalogue: &Catalogue, pod: &api::Pod) -> Vec<Membership> {
         program: &pod.spec.program(|_| false),
         has_claims: false,
         runs_once: false,
+        software: None,
+        replicas: None,
     })
 }
 

@@ -50,7 +50,7 @@ impl Availability {
         definition: &Definition,
         units: &Units,
     ) -> Self {
-        let mut broken = units.incomplete_racks(group, definition);
+        let mut broken = units.incomplete_racks(group);
         let missing = match units.kind {
             UnitKind::Voters | UnitKind::Racks => {
                 units.missing(group, definition).saturating_sub(number(broken.len()))

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use super::infrastructure::{
     Declaration, DeclaredDomain, Infrastructure, InfrastructureError, LevelDeclaration,
 };
+use super::platforms;
 use crate::model::Str;
 use crate::snapshot::{Domain, NodeIndex, NodeSet, TopologyColumn, View};
 
@@ -90,8 +91,14 @@ impl Topology {
 }
 
 impl FailureDomains {
-    /// The domains of a view. Levels that no node knows are left out.
+    /// The domains of a view. Levels that no node knows are left out. Those of platforms count
+    /// unless a user has declared the levels.
     pub fn of(view: &View<'_>, topology: &Topology) -> Self {
+        if topology.levels == Topology::default().levels
+            && let Some(levels) = platforms::levels(view)
+        {
+            return Self { levels, declared: topology.infrastructure.domains(view) };
+        }
         let levels = (0..topology.levels.len()).map(|index| LevelDomains {
             key: topology.levels[index].key.clone(),
             column: view.topology_path(&topology.path(index)),

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use super::domains::LevelDomains;
+use super::domains::{LevelDomains, ZONE};
 use crate::api::OwnerReference;
 use crate::groups::{Definition, GroupKey, Mode, ResourceKind};
 use crate::model::{CollectSorted, PodKey, Str, all_of};
@@ -13,8 +13,12 @@ use crate::snapshot::{Group, NodeIndex, PodInfo, View};
 const NAMES_MAX: usize = 4;
 
 /// The kinds that can change the members, the size or the rule of any database.
-const DEFINING_KINDS: [&str; 3] =
-    ["statefulsets.apps", "placementpolicies.quorate.dev", "clusterplacementpolicies.quorate.dev"];
+const DEFINING_KINDS: [&str; 4] = [
+    "nodes",
+    "statefulsets.apps",
+    "placementpolicies.quorate.dev",
+    "clusterplacementpolicies.quorate.dev",
+];
 /// The kinds that show where the data is.
 const STORAGE_KINDS: [&str; 2] = ["persistentvolumeclaims", "persistentvolumes"];
 
@@ -32,6 +36,14 @@ pub enum Gap {
     Forbidden(BTreeSet<Str>),
     /// Volumes have a single copy that is not tied to the host of their member.
     DataLocation,
+    /// The database needs the one with this name or address, which was not found.
+    Dependency(Str),
+    /// Nothing says whether the pods of a StatefulSet have a quorum.
+    Quorum,
+    /// All members are in one zone, and releases of the same chart are in the others.
+    Release,
+    /// These nodes have a number in the place of a zone.
+    Zone(BTreeSet<Str>),
 }
 
 impl Gap {
@@ -56,7 +68,16 @@ impl Gap {
         gaps.extend(nodes_where(&|node| !present.contains(node)).map(Self::Nodes));
         for (level, _) in levels {
             let nodes = nodes_where(&|node| present.contains(node) && level.domain(node).is_none());
-            gaps.extend(nodes.map(|nodes| Self::Label { key: level.key.clone(), nodes }));
+            let is_labelled = |name: &Str| {
+                let node = view.nodes().find(name);
+                node.is_some_and(|node| view.nodes().info(node).labels.contains_key(&level.key))
+            };
+            gaps.extend(nodes.map(|nodes| {
+                match level.key == ZONE && nodes.iter().all(is_labelled) {
+                    true => Self::Zone(nodes),
+                    false => Self::Label { key: level.key.clone(), nodes },
+                }
+            }));
         }
         gaps.extend(missing_owner(view, key, group, definition));
         gaps.extend(forbidden_kinds(view, group, definition));
@@ -81,6 +102,17 @@ impl fmt::Display for Gap {
                 "Longhorn keeps only one copy of a volume, on any host, so one host may have the \
                  data of several members",
             ),
+            Self::Dependency(name) if name.is_empty() => {
+                f.write_str("it needs another database, whose address is not in the pod")
+            }
+            Self::Dependency(name) => write!(f, "it needs {name}, which is no known database"),
+            Self::Quorum => f.write_str("nothing says whether it needs a majority of its pods"),
+            Self::Release => f.write_str(
+                "it is in one zone, and may be one part of a database with a release in each zone",
+            ),
+            Self::Zone(nodes) => {
+                write!(f, "the zone of {} is a fault domain in any zone", names(nodes))
+            }
             Self::Forbidden(kinds) => write!(f, "you may not list {}", names(kinds)),
             Self::CustomResource { resource, .. } => {
                 write!(f, "the custom resource that owns the pods ({resource}) is missing")

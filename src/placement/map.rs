@@ -3,11 +3,13 @@
 //!
 //! A database stops if hosts fail that together have more than `can_lose` of its units.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
-use super::{ClusterStanding, FailureDomains, GroupStanding, HOST, LevelStanding, State, UnitKind};
+use super::{
+    ClusterStanding, FailureDomains, Gap, GroupStanding, HOST, LevelStanding, State, UnitKind,
+};
 use crate::model::Str;
 use crate::snapshot::{Member, NodeIndex, View};
 
@@ -154,10 +156,15 @@ impl Database {
             cluster: group.key.cluster.clone(),
             name: group.key.to_string(),
             size: group.size,
-            can_lose: group.tolerance,
+            can_lose: match group.doubt {
+                Some(Gap::Quorum) if !group.is_down() => {
+                    group.availability.up.placed().saturating_sub(1)
+                }
+                _ => group.tolerance,
+            },
             unit: group.units.kind.name(),
             is_tolerant: group.is_tolerant(),
-            is_down: group.is_down(),
+            is_down: group.is_down() || group.serves().is_no(),
             rule_is_guess: group.definition.rule_is_guess,
             members: members.collect(),
             waiting,
@@ -191,13 +198,24 @@ fn numbers<T: Ord>(values: impl Iterator<Item = T>) -> Vec<usize> {
 }
 
 fn stops_without(group: &GroupStanding<'_>) -> Vec<StoppingDomains> {
-    let of_level = |level: &LevelStanding| StoppingDomains {
-        level: level.key.clone(),
-        domains: level.lost_by.clone(),
+    if !group.is_tolerant() {
+        return Vec::new();
+    }
+    let needed = || std::iter::once(group).chain(&group.dependencies);
+    let of_level = |level: &LevelStanding| {
+        let own = level.lost_by.iter().filter(|domain| group.surely_stops(level, domain));
+        let others = group.dependencies.iter().flat_map(|other| &other.levels);
+        let others = others.filter(|other| other.key == level.key).flat_map(|one| &one.lost_by);
+        StoppingDomains { level: level.key.clone(), domains: distinct(own.chain(others)) }
     };
-    let levels = group.stopping_levels().map(of_level);
-    let declared =
-        StoppingDomains { level: DECLARED.into(), domains: group.lost_by_declared.clone() };
-    let all = levels.chain(Some(declared).filter(|_| group.is_tolerant()));
+    let declared = distinct(needed().flat_map(|group| &group.lost_by_declared));
+    let declared = StoppingDomains { level: DECLARED.into(), domains: declared };
+    let all = group.levels.iter().map(of_level).chain([declared]);
     all.filter(|level| !level.domains.is_empty()).collect()
+}
+
+/// Each name once, in the same order.
+fn distinct<'a>(names: impl Iterator<Item = &'a Str>) -> Vec<Str> {
+    let mut seen = BTreeSet::new();
+    names.filter(|name| seen.insert(*name)).cloned().collect()
 }

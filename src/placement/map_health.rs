@@ -6,6 +6,7 @@ use serde::Serialize;
 
 use super::map::{Database, Map};
 use super::{ClusterStanding, DownReason, FailureDomains, Gap, GroupStanding, Serves};
+use crate::groups::Outage;
 use crate::model::{CollectSorted, Str};
 use crate::snapshot::View;
 
@@ -30,6 +31,10 @@ pub struct DatabaseHealth {
     pub counted_as_lost: BTreeSet<Str>,
     /// What is not known, a clause each.
     pub unknown: Vec<String>,
+    /// What clients see if the group lacks members.
+    pub outage: Outage,
+    /// The groups of other databases without which it does not serve.
+    pub depends_on: Vec<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -58,6 +63,8 @@ static WELL: DatabaseHealth = DatabaseHealth {
     down: BTreeMap::new(),
     counted_as_lost: BTreeSet::new(),
     unknown: Vec::new(),
+    outage: Outage::Stops,
+    depends_on: Vec::new(),
 };
 
 impl MapHealth {
@@ -143,6 +150,8 @@ impl DatabaseHealth {
                 .map(|member| member.pod.key.name.clone())
                 .collect_sorted(),
             unknown: group.gaps.iter().map(Gap::to_string).collect(),
+            outage: group.definition.terms.outage,
+            depends_on: group.dependencies.iter().map(|other| other.key.to_string()).collect(),
         }
     }
 }

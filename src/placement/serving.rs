@@ -51,8 +51,27 @@ impl fmt::Display for Serves {
 }
 
 impl GroupStanding<'_> {
-    /// Whether the database serves without the pods with these uids.
+    /// Whether the database serves without the pods with these uids. They can also be those of a
+    /// database that it needs.
     pub fn serves_without(&self, state: State, uids: &BTreeSet<Str>) -> Serves {
+        self.verdict(state, uids).1
+    }
+
+    /// The answer, and the group that decides it: this one, or one of its dependencies.
+    pub(crate) fn verdict(&self, state: State, uids: &BTreeSet<Str>) -> (&Self, Serves) {
+        let mut worst = (self, Serves::Yes);
+        for group in std::iter::once(self).chain(&self.dependencies) {
+            match group.holds_without(state, uids) {
+                answer @ Serves::No(_) => return (group, answer),
+                answer @ Serves::Unknown(_) if worst.1.is_yes() => worst = (group, answer),
+                Serves::Yes | Serves::Unknown(_) => {}
+            }
+        }
+        worst
+    }
+
+    /// Whether this one requirement holds.
+    fn holds_without(&self, state: State, uids: &BTreeSet<Str>) -> Serves {
         let leaving = self.units_of(uids);
         let (lost, doubtful) = match state {
             State::Now => {
@@ -68,6 +87,13 @@ impl GroupStanding<'_> {
         let Units { kind, size, tolerance, .. } = self.units;
         let working = size.saturating_sub(lost);
         if lost > tolerance {
+            match &self.doubt {
+                Some(Gap::Quorum) if working == 0 => {}
+                Some(_) if self.is_stateless_guess() && !self.is_down() => return Serves::Yes,
+                Some(doubt) => return Serves::Unknown(doubt.clone()),
+                None => {}
+            }
+
             // Missing nodes alone do not prove an outage, because the dump may be incomplete.
             let unmet = UnmetRequirement { kind, working, needed: self.needed(), size };
             return self

@@ -8,6 +8,7 @@ use super::availability::{Availability, State};
 use super::domains::{FailureDomains, LevelDomains};
 use super::gaps::Gap;
 use super::quota::Quota;
+use super::relations::{self, Dependencies};
 use super::risk::GroupHosts;
 use super::units::Units;
 use crate::groups::{Definition, GroupKey, Mode, Rule};
@@ -40,6 +41,10 @@ pub struct GroupStanding<'a> {
     pub availability: Availability,
     /// What is not known about the group.
     pub gaps: Vec<Gap>,
+    /// Why the database may serve although the group lacks members.
+    pub(crate) doubt: Option<Gap>,
+    /// The groups of the databases without which it does not serve, also indirectly.
+    pub(crate) dependencies: Vec<GroupStanding<'a>>,
 }
 
 /// One group at one level.
@@ -79,14 +84,33 @@ impl<'a> GroupStanding<'a> {
         key: &GroupKey,
         state: State,
     ) -> Option<Self> {
+        let mut standing = Self::alone(view, domains, key, state)?;
+        let Dependencies { groups, gaps } = Dependencies::of(view, domains, &standing, state);
+        standing.dependencies = groups;
+        standing.doubt = relations::doubt(view, domains, &standing);
+        if state == State::Now {
+            standing.gaps.extend(gaps);
+            standing.gaps.extend(standing.open_doubt());
+        }
+        Some(standing)
+    }
+
+    /// Without what other databases mean to the group.
+    pub(super) fn alone(
+        view: &View<'a>,
+        domains: &FailureDomains,
+        key: &GroupKey,
+        state: State,
+    ) -> Option<Self> {
         if view.snapshot().groups().is_helper(key) {
             return None;
         }
-        let group = view.group(key);
+        let mut group = view.group(key);
         let definition = group.definition()?.clone();
         let eligible = eligible(view, &group);
         let (size, size_source) = group.size(&definition);
-        let units = Units::of(&group, &definition);
+        let units = node_racks(view, &mut group, &definition)
+            .unwrap_or_else(|| Units::of(&group, &definition));
         let rule = group.rule(&definition, units.size);
         let levels = levels_of(&definition, domains);
 
@@ -126,6 +150,8 @@ impl<'a> GroupStanding<'a> {
             units,
             availability,
             gaps,
+            doubt: None,
+            dependencies: Vec::new(),
             eligible,
             definition,
             pods: group,
@@ -237,6 +263,23 @@ impl LevelStanding {
     pub fn members_in(&self, domain: Domain) -> Option<&DomainMembers> {
         self.members.iter().find(|there| there.domain == domain)
     }
+}
+
+/// The racks of a database that keeps copies apart by a node label. Each member of `group` then has
+/// the value of its node as its rack.
+fn node_racks(
+    view: &View<'_>,
+    group: &mut Cow<'_, Group>,
+    definition: &Definition,
+) -> Option<Units> {
+    let label = group.apart_by(definition).filter(|_| group.racks().len() < 2)?;
+    let mut racked = Group::clone(group);
+    for member in racked.members.values_mut() {
+        member.membership.rack = view.nodes().info(member.node).labels.get(label).cloned();
+    }
+    let units = Units::of_node_racks(&racked, definition)?;
+    *group = Cow::Owned(racked);
+    Some(units)
 }
 
 /// The domains of a level that have more than `tolerance` of these units.

@@ -38,12 +38,15 @@ pub struct Units {
     placed: Vec<(NodeIndex, Unit)>,
     /// What the member counts as that is to come, if one is.
     own: Unit,
+    /// How many racks count as missing, if a member gets its rack from its node.
+    unplaced: Option<u32>,
 }
 
 impl UnitKind {
     /// What is counted in a group to which a member is to come.
     pub fn of(group: &Group, membership: &Membership) -> Self {
-        match membership.definition.rack.is_some() && racks(group, Some(membership)).len() > 1 {
+        let has_racks = membership.definition.rack.is_some() || membership.rack.is_some();
+        match has_racks && racks(group, Some(membership)).len() > 1 {
             true => Self::Racks,
             false => Self::Voters,
         }
@@ -91,6 +94,29 @@ impl Units {
         }
     }
 
+    /// The racks of a database that takes them from the nodes of its members, which have them in
+    /// their memberships. None if it tolerates the loss of no rack, or has every copy everywhere.
+    pub(super) fn of_node_racks(group: &Group, definition: &Definition) -> Option<Self> {
+        let (members, _) = group.size(definition);
+        let Rule::Copies { factor, needed } = group.rule(definition, members) else { return None };
+        let mut units = Self::new(group, definition, group.voters(), None);
+        if units.kind != UnitKind::Racks || members <= factor {
+            return None;
+        }
+
+        // Nothing shows the rack of a missing member. If the others are even, and one more rack
+        // could have all that are missing, it most likely has.
+        let missing = members.saturating_sub(number(units.placed.len()));
+        let mut sizes: BTreeMap<Unit, u32> = BTreeMap::new();
+        units.placed.iter().for_each(|(_, unit)| *sizes.entry(*unit).or_default() += 1);
+        let largest = sizes.values().copied().max().unwrap_or(0);
+        let is_one_rack = missing <= largest && sizes.values().all(|size| *size == largest);
+        units.unplaced = Some(if is_one_rack { missing.min(1) } else { missing });
+        units.size += u32::from(missing > 0 && is_one_rack);
+        units.tolerance = (factor - needed) / factor.div_ceil(units.size);
+        (units.tolerance > 0).then_some(units)
+    }
+
     /// Hosts instead of voters: as many as there are, and at least one for each copy.
     fn into_hosts(self, group: &Group, definition: &Definition, copies: u32) -> Self {
         let hosts = self.placed.iter().map(|(node, _)| (*node, number(node.index())));
@@ -103,29 +129,27 @@ impl Units {
     /// How many of them are missing now. A rack or a host counts as missing while one of its
     /// members is missing.
     pub fn missing(&self, group: &Group, definition: &Definition) -> u32 {
+        if let Some(unplaced) = self.unplaced {
+            return unplaced;
+        }
         let absent = self.size.saturating_sub(self.placed());
         let members = group.size(definition).0.saturating_sub(number(self.placed.len()));
         match self.kind {
             UnitKind::Voters => absent,
             UnitKind::Hosts => absent.saturating_add(members),
             UnitKind::Racks => {
-                let incomplete = number(self.incomplete_racks(group, definition).len());
+                let incomplete = number(self.incomplete_racks(group).len());
                 absent.saturating_add(incomplete).max(members.min(1))
             }
         }
     }
 
     /// The racks that have a member on a node, and another one that waits for a node.
-    pub(super) fn incomplete_racks(
-        &self,
-        group: &Group,
-        definition: &Definition,
-    ) -> BTreeSet<Unit> {
-        let Some(key) = definition.rack.as_ref().filter(|_| self.kind == UnitKind::Racks) else {
+    pub(super) fn incomplete_racks(&self, group: &Group) -> BTreeSet<Unit> {
+        if self.kind != UnitKind::Racks {
             return BTreeSet::new();
-        };
-        let waiting: BTreeSet<&Str> =
-            group.waiting.values().filter_map(|pod| pod.labels.get(key)).collect_sorted();
+        }
+        let waiting: BTreeSet<&Str> = group.waiting_racks().collect_sorted();
         self.of_voters(group)
             .filter(|(member, _)| member.membership.rack.iter().any(|rack| waiting.contains(rack)))
             .map(|(_, unit)| unit)
@@ -172,6 +196,7 @@ impl Units {
                 tolerance: tolerance(group, definition, number(racks.len())),
                 placed: placed.collect(),
                 own: unit(to_come.and_then(|membership| membership.rack.as_ref())),
+                unplaced: None,
             };
         }
         let placed: Vec<(NodeIndex, Unit)> = voters.map(|member| member.node).zip(0..).collect();
@@ -179,7 +204,7 @@ impl Units {
         let least = if to_come.is_some() { own.saturating_add(1) } else { 0 };
         let size = group.size(definition).0.max(least);
         let tolerance = tolerance(group, definition, size);
-        Self { kind: UnitKind::Voters, size, tolerance, placed, own }
+        Self { kind: UnitKind::Voters, size, tolerance, placed, own, unplaced: None }
     }
 
     /// How many stand on nodes.

@@ -6,6 +6,7 @@ use rustc_hash::FxHashMap;
 
 use super::headline::word;
 use super::screen::{Screen, Tone};
+use crate::groups::Outage;
 use crate::model::{CollectSorted, Str};
 use crate::placement::map::{Database, Map};
 use crate::placement::{HOST, MapHealth, Rating};
@@ -123,7 +124,12 @@ fn stops(map: &Map, health: &MapHealth, database: &Database) -> String {
     match health.rating(map, database) {
         Rating::Down => "has no quorum now".to_owned(),
         Rating::Fragile if map.hosts.len() == 1 => "the only host".to_owned(),
-        Rating::Fragile => ANY_HOST.to_owned(),
+        Rating::Fragile => match (health.database(&database.name).outage, &*database.members) {
+            (Outage::ReadOnly | Outage::Unreachable, [only]) => {
+                format!("{} {}", word(HOST), map.hosts[only.host].name)
+            }
+            _ => ANY_HOST.to_owned(),
+        },
         Rating::AtRisk => {
             let down = &health.database(&database.name).down;
             let domains = smallest(map, database);

@@ -1,5 +1,6 @@
 //! Renders results for people. The analysis decides what is true; this module decides how it reads.
 
+mod assumptions;
 mod audit_v1;
 mod caveats;
 mod check;
@@ -20,6 +21,7 @@ mod table;
 pub(crate) mod timeline;
 mod why;
 
+pub(crate) use assumptions::assumptions_text;
 pub(crate) use audit_v1::audit_v1;
 pub(crate) use check::{AdvisedCheck, advised_text};
 pub use check::{Check, CheckState, check_text};

@@ -9,6 +9,7 @@ use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
 use super::steps::StepsText;
 use crate::analysis::audit::{AuditReport, Finding, IfLost, LostGroup, Severity, Unknown};
+use crate::groups::Outage;
 use crate::model::{CollectSorted, OrderBy, all_of, counted};
 use crate::placement::map::{Database, Map};
 use crate::steps::{Action, Command, Step};
@@ -42,6 +43,7 @@ impl Overview<'_> {
             text += &format!("\n{}", if_lost_text(if_lost, self.map.namespace.as_deref(), screen));
         }
         text += &self.databases();
+        text += &self.guesses();
         text += &self.findings();
         text += &self.accepted();
         if self.is_verbose {
@@ -61,6 +63,25 @@ impl Overview<'_> {
         let shown = &databases[..shown.min(databases.len())];
         let text = format!("\n{}", grid(self.map, &self.report.health, shown, self.screen));
         text + &self.more(databases.len() - shown.len(), "database")
+    }
+
+    /// What the guessed rules of known engines assume, a line for each database.
+    fn guesses(&self) -> String {
+        let mut guesses: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+        for group in self.report.groups.iter().filter(|group| group.basis.engine.is_some()) {
+            if let Some(guess) = &group.basis.guess {
+                let database = format!("{}/{}", group.namespace, group.cluster);
+                guesses.entry(database).or_default().push(guess);
+            }
+        }
+        let Some(first) = guesses.keys().next() else { return String::new() };
+
+        let shown = if self.is_verbose { guesses.len() } else { NAMES_SHOWN_MAX };
+        let lines = guesses.iter().take(shown).map(|(database, guesses)| {
+            self.screen.wrap("", &format!("Assumed for {database}: {}.", guesses.join("; ")))
+        });
+        let command = Command::quorate("assumptions").operand(first);
+        format!("\n{}  {}\n", lines.collect::<String>(), self.invocation.line(&command))
     }
 
     fn findings(&self) -> String {
@@ -189,10 +210,17 @@ pub fn if_lost_text(if_lost: &IfLost, namespace: Option<&str>, screen: &Screen) 
     let answer = format!("{down}If {}{hosts} failed, {result}.", lost.join(" and "));
     let mut text = screen.wrap("", &answer);
     for group in &if_lost.groups {
-        let LostGroup { left, needed, unit, .. } = group;
+        let LostGroup { group: name, left, needed, unit, outage, dependency, .. } = group;
         let left = counted(*left as usize, unit);
-        let line = format!("{} would have {left} left, and needs {needed}.", group.group);
+        let line = match (dependency, outage) {
+            (Some(other), _) => format!("{name} needs {other}, which would stop."),
+            (None, Outage::Stops) => format!("{name} would have {left} left, and needs {needed}."),
+            (None, outage) => format!("Without {name}, the database {}.", outage.clause()),
+        };
         text += &screen.wrap("  ", &line);
+    }
+    for (name, guess) in if_lost.assumed.iter().take(DATABASES_SHOWN_MAX) {
+        text += &screen.wrap("", &format!("Assumed for {name}: {guess}."));
     }
     text + &gaps_text(if_lost.unknown.iter(), screen)
 }

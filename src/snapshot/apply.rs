@@ -159,17 +159,20 @@ impl Snapshot {
         }
         let labels = self.namespace_labels(&object.namespace);
         self.groups.find_sets(&object.namespace, &owners, &labels);
-        for owner in owners {
-            let placed = self.pods.owned_by(&owner);
-            for (pod, node) in placed {
-                self.groups.remove(&pod.uid, node);
-                self.groups.place(&pod, node, &labels);
-            }
-            let waiting = self.waiting.get(&(object.namespace.clone(), owner));
-            for pod in waiting.into_iter().flat_map(BTreeMap::values) {
-                self.groups.unset_waiting(&pod.uid);
-                self.groups.set_waiting(pod, &labels);
-            }
+        owners.into_iter().for_each(|owner| self.regroup_pods(&object.namespace, owner));
+    }
+
+    /// Finds the groups of the pods of one owner again.
+    pub(super) fn regroup_pods(&mut self, namespace: &Str, owner: Str) {
+        let labels = self.namespace_labels(namespace);
+        for (pod, node) in self.pods.owned_by(&owner) {
+            self.groups.remove(&pod.uid, node);
+            self.groups.place(&pod, node, &labels);
+        }
+        let waiting = self.waiting.get(&(namespace.clone(), owner));
+        for pod in waiting.into_iter().flat_map(BTreeMap::values) {
+            self.groups.unset_waiting(&pod.uid);
+            self.groups.set_waiting(pod, &labels);
         }
     }
 

@@ -3,12 +3,66 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::api::{CustomResource, LabelValues, Object, ObjectMeta};
-use crate::groups::{MEMBERS_MAX, ResourceKind, SizeField, Synchronous};
+use crate::groups::{
+    CopiesFrom, Counting, Definition, Fact, GroupKey, MEMBERS_MAX, ResourceKind, Rule, SizeField,
+    Synchronous,
+};
 use crate::model::{PodKey, Str};
 
 /// The custom resources of a cluster by their names, which objects of several kinds may share.
 #[derive(Debug, Default)]
 pub(super) struct Declarations(BTreeMap<PodKey, Vec<CustomResource>>);
+
+/// What the custom resource of a database says about the rule of one group.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Settings {
+    pub rule: Option<Rule>,
+    pub counting: Option<Counting>,
+    pub apart_by: Option<Str>,
+    pub facts: Vec<Fact>,
+}
+
+impl Settings {
+    fn add_synchronous(&mut self, object: &CustomResource, fields: &Synchronous) {
+        let numbers = fields.replicas.iter().filter_map(|path| Some((object.setting(path)?, path)));
+        let number = numbers.max().filter(|(count, _)| *count > 0);
+        let goes_on = fields.unless.as_ref().is_some_and(|setting| object.has_setting(setting));
+        let mode = fields.mode.as_ref().filter(|mode| object.is_on(mode));
+
+        if let Some(mode) = mode {
+            let count = number.map_or(1, |(count, _)| count);
+            let strict = fields.strict.as_ref().filter(|strict| object.is_on(strict));
+            self.counting = Some(Counting::Standbys { count, is_strict: strict.is_some() });
+            self.facts.push(Fact::read("only a synchronous standby can be promoted", mode));
+            self.facts.extend(strict.map(|path| Fact::read("writes wait for that standby", path)));
+        } else if let Some((count, path)) = number.filter(|_| fields.mode.is_none() && !goes_on) {
+            self.counting = Some(Counting::AtLeast(count.saturating_add(1)));
+            self.facts.push(Fact::read(format!("a write waits for {count} of the replicas"), path));
+        }
+    }
+
+    fn add_copies(&mut self, object: &CustomResource, fields: &CopiesFrom, base: &Definition) {
+        if let Some(path) = &fields.apart_by
+            && let Some(label) = object.value(path).and_then(|label| label.as_str())
+        {
+            self.apart_by = Some(label.into());
+            self.facts.push(Fact::read(format!("copies are kept apart by {label}"), path));
+        }
+
+        // A rule of a policy comes first.
+        let is_open = !base.is_rule_of_policy;
+        let Rule::Copies { factor, needed } = base.rule else { return };
+        let mut read = |path: &Str, what: &str| {
+            let number = object.setting(path).filter(|number| *number > 0 && is_open)?;
+            self.facts.push(Fact::read(format!("{what} {number}"), path));
+            Some(number)
+        };
+        let factor = read(&fields.replication_factor, "the number of copies is").unwrap_or(factor);
+        let needed = read(&fields.needed, "the number of copies that a write needs is")
+            .unwrap_or(needed.min(factor - 1).max(1));
+        self.rule = is_open.then_some(Rule::Copies { factor, needed: needed.min(factor) });
+    }
+}
 
 impl Declarations {
     /// Takes in an object. Returns whether it says anything new: most changes are of a status.
@@ -65,25 +119,25 @@ impl Declarations {
         namesakes.filter(|one| resource.is_of(one)).any(|one| one.is_on(path))
     }
 
-    /// How many replicas have to confirm each write, by the objects of these names.
-    pub(super) fn confirming_replicas(
-        &self,
-        namespace: &Str,
-        names: &BTreeSet<&Str>,
-        resource: &ResourceKind,
-        fields: &Synchronous,
-    ) -> u32 {
-        let keys = names.iter().map(|name| PodKey::new(namespace.clone(), (*name).clone()));
-        let namesakes = keys.filter_map(|key| self.0.get(&key)).flatten();
-        let goes_on = |one: &CustomResource| {
-            fields.unless.as_ref().is_some_and(|setting| one.has_setting(setting))
+    /// What the objects with the name of a group's database say about its rule.
+    pub(super) fn settings(&self, key: &GroupKey, definition: &Definition) -> Option<Settings> {
+        let object = |kind: &ResourceKind| {
+            let namesakes = self.named(&PodKey::new(key.namespace.clone(), key.cluster.clone()));
+            namesakes.iter().find(|one| kind.is_of(one))
         };
-        let demanding = namesakes.filter(|one| resource.is_of(one) && !goes_on(one));
-        let none = |_: &str| BTreeSet::new();
-        let number = |one: &CustomResource| {
-            fields.replicas.iter().filter_map(|path| one.number(path, &none)).max()
-        };
-        demanding.filter_map(number).max().unwrap_or(0)
+        let mut settings = Settings::default();
+        if let Some((fields, size)) =
+            definition.synchronous.as_ref().zip(definition.size_from.as_ref())
+            && let Some(object) = object(&size.resource)
+        {
+            settings.add_synchronous(object, fields);
+        }
+        if let Some(fields) = &definition.copies_from
+            && let Some(object) = object(&fields.resource)
+        {
+            settings.add_copies(object, fields, definition);
+        }
+        (!settings.facts.is_empty()).then_some(settings)
     }
 
     /// How many voters the objects of these names ask for together, in a group whose members have

@@ -4,9 +4,11 @@ mod claims;
 mod controllers;
 mod group;
 mod peers;
+mod relations;
 mod sets;
 #[cfg(test)]
 mod tests;
+mod wanted;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -27,9 +29,7 @@ use super::node_set::NodeIndex;
 use super::per_node::PerNode;
 use super::pod_info::PodInfo;
 use crate::api;
-use crate::groups::{
-    Catalogue, GroupKey, MemberCandidate, Membership, Primaries, ResourceKind, Source,
-};
+use crate::groups::{Catalogue, GroupKey, MemberCandidate, Membership, Primaries, ResourceKind};
 use crate::model::{Labels, PodKey, Str};
 
 /// All groups; none without a catalogue.
@@ -58,6 +58,8 @@ impl Groups {
         let Some(catalogue) = &self.catalogue else {
             return Vec::new();
         };
+        let owner = pod.template.owner.as_ref().filter(|owner| &*owner.kind == "StatefulSet");
+        let set = owner.map(|owner| PodKey::new(pod.key.namespace.clone(), owner.name.clone()));
         catalogue.memberships(MemberCandidate {
             namespace: &pod.key.namespace,
             namespace_labels,
@@ -67,6 +69,8 @@ impl Groups {
             program: &pod.template.program,
             has_claims: pod.has_claims(),
             runs_once: pod.template.runs_once,
+            software: pod.template.software.as_deref(),
+            replicas: set.and_then(|set| self.replicas(&set)),
         })
     }
 
@@ -101,24 +105,20 @@ impl Groups {
 
     /// Whether pods that no preset knows are no group of a database, but help one: routers without
     /// data of their own, say, or a host for backups. Their siblings show that, so that it is found
-    /// when somebody asks.
+    /// when somebody asks. A requirement that does not apply is no group either.
     pub fn is_helper(&self, key: &GroupKey) -> bool {
-        let is_guess = |group: &&Group| {
-            group.definition().is_some_and(|definition| definition.source == Source::Owner)
-        };
+        if self.is_idle(key) {
+            return true;
+        }
+        let is_guess =
+            |group: &&Group| group.definition().is_some_and(|definition| definition.is_unknown());
         let Some(group) = self.by_key.get(key).filter(is_guess) else {
             return false;
         };
         if &*key.controller == "StatefulSet" {
             return false;
         }
-        let none = Str::default();
-        let first =
-            GroupKey { part: none.clone(), preset: none.clone(), controller: none, ..key.clone() };
-        let is_sibling =
-            |other: &GroupKey| other.namespace == key.namespace && other.cluster == key.cluster;
-        let siblings = self.by_key.range(first..).take_while(|(other, _)| is_sibling(other));
-        siblings.filter(|(other, _)| *other != key).any(|(_, other)| group.helps(other))
+        self.siblings(key).any(|(_, other)| !other.is_entry_point() && group.helps(other))
     }
 
     /// The groups behind this one, in their order; all of them where there is none.
@@ -213,7 +213,7 @@ impl Groups {
         }
         for membership in memberships.iter().filter(|membership| membership.voter) {
             let group = self.by_key.entry(membership.key.clone()).or_default();
-            group.waiting.insert(pod.uid.clone(), pod.clone());
+            group.wait(pod, membership);
             group.planned.get_or_insert_with(|| membership.definition.clone());
             group.read_declared(&membership.key, &self.declarations);
         }
@@ -225,7 +225,7 @@ impl Groups {
         let memberships = self.of_waiting.remove(uid);
         for membership in memberships.iter().flat_map(|memberships| memberships.iter()) {
             if let Some(group) = self.by_key.get_mut(&membership.key) {
-                group.waiting.remove(uid);
+                group.stop_waiting(uid);
                 group.read_declared(&membership.key, &self.declarations);
             }
             self.drop_if_empty(&membership.key);
@@ -234,10 +234,10 @@ impl Groups {
 
     /// The pods that the StatefulSets of a group ask for, whether they are there or not.
     pub fn replicas_of<'a>(&'a self, key: &'a GroupKey) -> impl Iterator<Item = Replica<'a>> {
-        let names = self.by_key.get(key).into_iter().flat_map(|group| group.sets.keys());
-        names.flat_map(move |name| {
+        let sets = self.by_key.get(key).into_iter().flat_map(|group| &group.sets);
+        sets.flat_map(move |(name, rack)| {
             let set = self.sets.get(&PodKey::new(key.namespace.clone(), name.clone()));
-            set.into_iter().flat_map(|set| set.pods(name))
+            set.into_iter().flat_map(move |set| set.pods(name, key, rack.as_ref()))
         })
     }
 
@@ -272,21 +272,6 @@ impl Groups {
             self.add_set(key, set, namespace_labels);
         }
         true
-    }
-
-    /// Forgets a StatefulSet. Returns its uid if it was known.
-    pub(super) fn remove_stateful_set(&mut self, key: &PodKey) -> Option<Str> {
-        let set = self.sets.remove(key)?;
-        let name = key.name.clone();
-        for key in &set.wanted {
-            if let Some(group) = self.by_key.get_mut(key) {
-                group.wanted = group.wanted.saturating_sub(set.replicas);
-                group.sets.remove(&name);
-            }
-            self.count_primaries(key);
-            self.drop_if_empty(key);
-        }
-        Some(set.uid)
     }
 
     /// Takes in who controls an object that may own pods. Returns the uids of the objects whose
@@ -366,24 +351,9 @@ impl Groups {
             program: &set.program,
             has_claims: set.has_claims(),
             runs_once: false,
+            software: set.software.as_deref(),
+            replicas: Some(set.replicas),
         })
-    }
-
-    fn add_set(&mut self, key: PodKey, mut set: Set, namespace_labels: &Labels) {
-        let memberships = self.memberships_of_set((&key, &set), &key.name, namespace_labels);
-        let voting = memberships.into_iter().filter(|membership| membership.voter);
-        for membership in voting {
-            let group = self.by_key.entry(membership.key.clone()).or_default();
-            group.wanted = group.wanted.saturating_add(set.replicas);
-            group.planned = Some(membership.definition);
-            group.read_declared(&membership.key, &self.declarations);
-            if set.replicas > 0 {
-                group.sets.insert(key.name.clone(), membership.rack);
-            }
-            self.count_primaries(&membership.key);
-            set.wanted.push(membership.key);
-        }
-        self.sets.insert(key, set);
     }
 
     /// Counts the primaries of a group anew, of which one may be foreseen instead of another.

@@ -263,9 +263,13 @@ impl Snapshot {
         self.set_controller(&set.metadata);
         let key = api::Object::key(set);
         let selector = &set.spec.selector;
-        let old = self.owners.stateful_sets.insert(key, selector.clone());
+        let old = self.owners.stateful_sets.insert(key.clone(), selector.clone());
         let labels = labels_of(&self.namespaces, &set.metadata.namespace);
-        self.groups.set_stateful_set(set, &labels) || old.as_ref() != Some(selector)
+        let is_new = self.groups.set_stateful_set(set, &labels);
+        if is_new && self.groups.reads_replicas(&key) {
+            self.regroup_pods(&key.namespace, set.metadata.uid.clone());
+        }
+        is_new || old.as_ref() != Some(selector)
     }
 
     /// Returns whether the StatefulSet was known.

@@ -6,6 +6,7 @@ use super::pod_volumes::{Exclusive, PodVolume};
 use super::terms::PodTerms;
 use crate::api;
 use crate::api::requests::{self, Usage};
+use crate::groups::Software;
 use crate::model::{Labels, PodKey, Resources, Str};
 
 /// A pod, decoded once: what it asks for, and what it takes away from its node.
@@ -60,6 +61,7 @@ pub struct Template {
     pub pod_group: Option<Str>,
     /// The image of the main container, without its registry and version.
     pub program: Str,
+    pub(crate) software: Option<Arc<Software>>,
     /// Whether the pod ends when its work is done.
     pub runs_once: bool,
     /// What the pod asks for.
@@ -172,15 +174,17 @@ impl PodInfo {
 impl Template {
     fn of(pod: &api::Pod) -> Self {
         let pending = pod.spec.node_name.is_empty();
+        let is_data = |name: &Str| {
+            let mut volumes = pod.spec.volumes.iter();
+            volumes.any(|one| one.name == *name && one.persistent_volume_claim.is_some())
+        };
         Self {
             priority: pod.priority(),
             scheduler_name: pod.spec.scheduler_name.clone(),
             owner: pod.metadata.controller().cloned(),
             pod_group: pod.spec.pod_group().cloned(),
-            program: pod.spec.program(|name| {
-                let mut volumes = pod.spec.volumes.iter();
-                volumes.any(|one| one.name == *name && one.persistent_volume_claim.is_some())
-            }),
+            program: pod.spec.program(is_data),
+            software: Software::of(&pod.spec, is_data),
             runs_once: matches!(&*pod.spec.restart_policy, "Never" | "OnFailure"),
             requests: requests::requests(pod),
             scored_requests: pending.then(|| requests::scored_requests(pod)),

@@ -49,7 +49,7 @@ impl Domain {
 
 impl TopologyColumn {
     /// Builds the column from the label value of each node, in the order of the nodes.
-    pub(super) fn new<'a>(values_of_nodes: impl Iterator<Item = Option<&'a Str>>) -> Self {
+    pub(crate) fn new<'a>(values_of_nodes: impl Iterator<Item = Option<&'a Str>>) -> Self {
         let mut column = Self::default();
         for (node, value) in values_of_nodes.enumerate() {
             let domain = value.map(|value| column.find(value).unwrap_or_else(|| column.add(value)));

@@ -14,7 +14,7 @@ use super::{
     VolumesView, manager,
 };
 use crate::api::requests::Usage;
-use crate::groups::{GroupKey, Membership};
+use crate::groups::{Applies, GroupKey, Membership};
 use crate::model::{CollectSorted, Labels, Resources, Str};
 
 /// A cluster to decide on. Every question that an overlay may bear on takes it into account.
@@ -90,7 +90,11 @@ impl<'a> View<'a> {
             [] => groups.memberships(pod, &self.namespace_labels(&pod.key.namespace)),
             known => known.to_vec(),
         };
-        if own.is_empty() { self.memberships_by_claim(pod) } else { own }
+        let mut all = if own.is_empty() { self.memberships_by_claim(pod) } else { own };
+        all.retain(|one| {
+            one.definition.terms.applies == Applies::Always || !groups.is_idle(&one.key)
+        });
+        all
     }
 
     /// The nodes with primaries, and how many each has. The overlay is left aside.

@@ -297,6 +297,108 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.all(level, self.exists_one(other, other.key == level.key))
                       message: each level can be listed only once
+                requirements:
+                  type: array
+                  description: What the database needs, if one rule cannot say it. All of them must hold.
+                  maxItems: 32
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [name]
+                  items:
+                    type: object
+                    required: [name]
+                    properties:
+                      name:
+                        type: string
+                        minLength: 1
+                        maxLength: 63
+                        description: The name of this part of the database in reports.
+                      selector:
+                        type: object
+                        description: Selects the pods among those of the policy. By default all.
+                        x-kubernetes-map-type: atomic
+                        properties:
+                          matchLabels:
+                            type: object
+                            maxProperties: 16
+                            additionalProperties:
+                              type: string
+                              maxLength: 63
+                              pattern: '^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$'
+                          matchExpressions:
+                            type: array
+                            maxItems: 16
+                            x-kubernetes-list-type: atomic
+                            items:
+                              type: object
+                              required: [key, operator]
+                              properties:
+                                key:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 317
+                                  pattern: '^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$'
+                                operator:
+                                  type: string
+                                  enum: [In, NotIn, Exists, DoesNotExist]
+                                values:
+                                  type: array
+                                  maxItems: 64
+                                  x-kubernetes-list-type: atomic
+                                  items:
+                                    type: string
+                                    maxLength: 63
+                                    pattern: '^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$'
+                      pods:
+                        type: array
+                        description: The names of the pods, where no label tells them from the others.
+                        maxItems: 64
+                        x-kubernetes-list-type: set
+                        items:
+                          type: string
+                          maxLength: 253
+                      rule:
+                        type: string
+                        description: How many of the pods the database needs. By default a majority, or as many as needed says.
+                        enum: [majority, promotion, copies, untolerant]
+                      replicationFactor:
+                        type: integer
+                        format: int32
+                        minimum: 1
+                        maximum: 1024
+                        description: For the rule copies, the number of copies of each piece of data.
+                      needed:
+                        type: integer
+                        format: int32
+                        minimum: 1
+                        maximum: 1024
+                        description: The number of copies that the database needs. Without a rule, the number of pods.
+                      outage:
+                        type: string
+                        description: What clients see without these pods.
+                        enum: [stops, readOnly, unreachable]
+                dependsOn:
+                  type: array
+                  description: The databases without which this one does not serve.
+                  maxItems: 8
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    required: [name]
+                    properties:
+                      name:
+                        type: string
+                        minLength: 1
+                        maxLength: 317
+                        description: The name of the database or of one part, without the namespace.
+                      namespace:
+                        type: string
+                        maxLength: 63
+                        description: Only a ClusterPlacementPolicy can set it. By default the namespace of the pods.
+                copiesApartBy:
+                  type: string
+                  minLength: 1
+                  maxLength: 317
+                  description: The node label by which the database itself keeps copies of the same data apart.
                 maxMembers:
                   type: integer
                   format: int32

@@ -6,7 +6,7 @@ use super::pinned::pinned;
 use super::remedies::Remedies;
 use super::report::{Finding, FindingKind, PrimariesReport, Remedy, Severity};
 use super::separation::Separation;
-use super::{AuditQuestion, incomplete, outages, returning, shortfalls, words};
+use super::{AuditQuestion, dependencies, incomplete, outages, returning, shortfalls, spot, words};
 use crate::analysis::policy_status::{PolicyProblem, policy_of};
 use crate::analysis::safety::Replay;
 use crate::model::{CollectSorted, OrderBy, PodKey, Str};
@@ -97,10 +97,29 @@ impl<'a> Findings<'a> {
             self.found.extend(group.gaps.iter().map(|gap| incomplete::of_group(group, gap)));
             self.found.extend(shortfalls::too_few_hosts(group, &self.remedies));
             self.found.extend(shortfalls::untolerant(group, &self.remedies));
+            self.found.extend(dependencies::findings(group));
+            self.found.extend(spot::finding(self.view, group));
             if group.is_tolerant() {
+                let first = self.found.len();
                 self.add_levels(group);
+                self.weigh_doubt(group, first);
                 self.add_declared(placement);
                 self.found.extend(returning::finding(self.view, self.domains, group));
+            }
+        }
+    }
+
+    /// The findings from `first` on say that a domain stops a group. With a doubt, it only may.
+    fn weigh_doubt(&mut self, group: &GroupStanding<'_>, first: usize) {
+        for finding in self.found.split_off(first) {
+            let is_sure =
+                |domain: &Str| group.levels.iter().any(|level| group.surely_stops(level, domain));
+            if group.doubt.is_none() || finding.domains.iter().any(is_sure) {
+                self.found.push(finding);
+            } else if !group.is_stateless_guess() {
+                let text = finding.text.replacen("the database stops", "the database may stop", 1);
+                let severity = Severity::Medium;
+                self.found.push(Finding { text, severity, takes_quorum: false, ..finding });
             }
         }
     }
@@ -177,7 +196,9 @@ impl<'a> Findings<'a> {
                 )));
             }
         }
-        let known = |key: &Str| self.domains.level(key).is_some();
+        let levels = &self.domains.levels;
+        let known =
+            |key: &Str| levels.iter().any(|one| words::level(&one.key) == words::level(key));
         let absent = topology.levels.iter().map(|level| &level.key).filter(|key| !known(key));
         let absent = words::any_of(absent);
         if !absent.is_empty() && !self.view.nodes().present().is_empty() {
@@ -300,7 +321,13 @@ impl<'a> Findings<'a> {
             let fix = Command::quorate("fix").operand(&group.key);
             return Step::inspect("get the steps for this database", fix).into();
         }
-        Separation { remedies: &self.remedies, replay: &self.replay, group, level }.remedy()
+        let remedy =
+            Separation { remedies: &self.remedies, replay: &self.replay, group, level }.remedy();
+        // Where the members of a requirement are a guess, changing them may be all that it takes.
+        let terms = &group.definition.terms;
+        let Some(advice) = terms.advice.filter(|_| terms.subset.is_some()) else { return remedy };
+        let steps = [vec![Step::manual(advice)], remedy.steps.clone()].concat();
+        remedy.with_steps(steps)
     }
 
     /// What keeps members together, if it is their volumes.

@@ -19,12 +19,16 @@ impl Gate {
     pub(crate) fn fails(self, report: &AuditReport, finding: &Finding) -> bool {
         match self {
             Self::Risk => finding.takes_quorum,
-            Self::Placement => matches!(
-                finding.kind,
-                FindingKind::QuorumInDomain
-                    | FindingKind::Infeasible
-                    | FindingKind::QuorumInDeclaredDomain
-            ),
+            Self::Placement => {
+                finding.takes_quorum
+                    && matches!(
+                        finding.kind,
+                        FindingKind::QuorumInDomain
+                            | FindingKind::Dependency
+                            | FindingKind::Infeasible
+                            | FindingKind::QuorumInDeclaredDomain
+                    )
+            }
             Self::Down => {
                 finding.severity == Severity::Critical
                     && finding.group.iter().any(|group| report.health.is_down(group))

@@ -36,6 +36,12 @@ fn remedy(gap: &Gap) -> String {
         Gap::DataLocation => "raise numberOfReplicas of the volumes in Longhorn, or use \
                               dataLocality: strict-local for new ones"
             .to_owned(),
+        Gap::Dependency(_) => "if it runs in this cluster, name it in spec.dependsOn of a policy; \
+                               another namespace needs a ClusterPlacementPolicy"
+            .to_owned(),
+        Gap::Quorum => "set spec.rule in a PlacementPolicy for these pods".to_owned(),
+        Gap::Release => "check on the database that it has a copy in each zone".to_owned(),
+        Gap::Zone(_) => "move the members to node pools that have availability zones".to_owned(),
         Gap::Forbidden(_) => "get the permission to list them in all namespaces".to_owned(),
     }
 }

@@ -7,10 +7,12 @@ use std::str::FromStr;
 use super::AuditQuestion;
 use super::report::{DomainReport, IfLost, LostGroup, PairReport};
 use super::words;
+use crate::groups::{Origin, Outage};
 use crate::model::{CollectSorted, Str};
 use crate::placement::risk::Losses;
 use crate::placement::{
     FailureDomains, Gap, GroupStanding, HOST, LevelDomains, RACK, REGION, Serves, State, ZONE,
+    platforms,
 };
 use crate::snapshot::{Domain, NodeSet};
 
@@ -60,7 +62,7 @@ impl FromStr for Loss {
             "zone" => ZONE,
             "region" => REGION,
             "domain" => return Ok(Self::Declared(value.into())),
-            other => other,
+            other => platforms::label(other).unwrap_or(other),
         };
         Ok(Self::Labelled { key: key.into(), value: value.into() })
     }
@@ -115,35 +117,71 @@ fn outcome(lost: &[Loss], hosts: &NodeSet, groups: &[GroupStanding<'_>]) -> IfLo
         groups: Vec::new(),
         down: Vec::new(),
         unknown: BTreeMap::new(),
+        assumed: BTreeMap::new(),
     };
 
     for group in groups {
         let name = group.key.to_string();
         let uids: BTreeSet<Str> = group
-            .pods
-            .voters()
+            .needed_voters()
             .filter(|member| hosts.contains(member.node))
             .map(|member| member.pod.uid.clone())
             .collect_sorted();
-        match group.serves_without(State::Now, &uids) {
-            Serves::No(_) if group.serves().is_no() => outcome.down.push(name),
-            Serves::No(unmet) => outcome.groups.push(LostGroup {
+        match group.verdict(State::Now, &uids) {
+            (_, Serves::No(_)) if group.serves().is_no() => outcome.down.push(name),
+            (short, Serves::No(unmet)) => outcome.groups.push(LostGroup {
                 group: name,
-                placed: group.units.placed(),
-                lost: u32::try_from(group.availability.up.on(hosts).len()).unwrap_or(u32::MAX),
-                can_lose: group.tolerance,
+                placed: short.units.placed(),
+                lost: u32::try_from(short.availability.up.on(hosts).len()).unwrap_or(u32::MAX),
+                can_lose: short.tolerance,
                 left: unmet.working,
                 needed: unmet.needed,
-                unit: words::unit(group),
+                unit: words::unit(short),
+                outage: outage(group, short, groups, hosts),
+                dependency: (short.key != group.key).then(|| short.key.to_string()),
             }),
-            Serves::Unknown(gap) => _ = outcome.unknown.insert(name, gap.to_string()),
-            Serves::Yes => {
+            (_, Serves::Unknown(gap)) => _ = outcome.unknown.insert(name, gap.to_string()),
+            (_, Serves::Yes) => {
                 let gap = group.gaps.iter().find(|gap| matters(gap, lost, !uids.is_empty()));
-                outcome.unknown.extend(gap.map(|gap| (name, gap.to_string())));
+                outcome.unknown.extend(gap.map(|gap| (name.clone(), gap.to_string())));
+                outcome
+                    .assumed
+                    .extend(guess(group).filter(|_| !uids.is_empty()).map(|g| (name, g)));
             }
         }
     }
     outcome
+}
+
+/// What clients see. A replica can only be promoted, and a new pooler only helps, if the rest of
+/// the database is left.
+fn outage(
+    group: &GroupStanding<'_>,
+    short: &GroupStanding<'_>,
+    groups: &[GroupStanding<'_>],
+    hosts: &NodeSet,
+) -> Outage {
+    let own = group.definition.terms.outage;
+    let stops = |other: &GroupStanding<'_>| {
+        other.key.namespace == group.key.namespace
+            && other.key.cluster == group.key.cluster
+            && other.definition.terms.outage == Outage::Stops
+            && other.availability.up.on(hosts).len() > other.tolerance as usize
+    };
+    let is_milder = own != Outage::Stops && short.key == group.key && !groups.iter().any(stops);
+    if is_milder { own } else { Outage::Stops }
+}
+
+/// What a guessed rule assumes.
+pub(super) fn guess(group: &GroupStanding<'_>) -> Option<String> {
+    let definition = &group.definition;
+    let mut facts = definition.terms.facts.iter().filter(|fact| fact.origin != Origin::Read);
+    let text = facts.next_back().map(|fact| fact.text.clone());
+    definition.rule_is_guess.then(|| match text {
+        Some(text) => text,
+        None if group.is_stateless_guess() => "one of its pods is enough".to_owned(),
+        None => format!("it can lose {} of {}", group.units.tolerance, words::all(group)),
+    })
 }
 
 /// Whether a group that seems to survive the losses may stop because of what is not known.
@@ -151,7 +189,12 @@ fn matters(gap: &Gap, lost: &[Loss], loses_members: bool) -> bool {
     match gap {
         // These members count as lost already.
         Gap::Nodes(_) => false,
-        Gap::DataLocation => true,
+        // The database can only be better off than the rule says.
+        Gap::Quorum | Gap::Release => false,
+        Gap::DataLocation | Gap::Dependency(_) => true,
+        Gap::Zone(_) => {
+            lost.iter().any(|loss| !matches!(loss, Loss::Labelled { key, .. } if key == HOST))
+        }
         Gap::Label { key: missing, .. } => lost.iter().any(|loss| match loss {
             Loss::Labelled { key, .. } => key == missing,
             Loss::Declared(_) => true,
@@ -175,7 +218,8 @@ fn labelled(
         hosts.insert(node);
         return Ok(hosts);
     }
-    if let Some(level) = domains.level(key) {
+    let namesake = || domains.levels.iter().find(|one| words::level(&one.key) == words::level(key));
+    if let Some(level) = domains.level(key).or_else(namesake) {
         level.column.add_nodes(domain_of(level, loss, value)?, &mut hosts);
         return Ok(hosts);
     }

@@ -1,8 +1,10 @@
 //! Which single failure takes which quorum, and what is to be done about it.
 
 mod accepted;
+mod basis;
 mod budgets;
 mod charts;
+mod dependencies;
 mod destination;
 mod drain;
 mod drains;
@@ -33,12 +35,14 @@ mod selectors;
 mod separation;
 mod shortfalls;
 mod sizes;
+mod spot;
 #[cfg(test)]
 mod tests;
 mod unknown;
 mod words;
 
 pub use accepted::Acceptances;
+pub use basis::Basis;
 pub(crate) use destination::{CLOSED_MAX, Obstacle};
 pub use drain::{DrainReport, DrainStep, DrainedNode, drain};
 pub use field_change::{FieldChange, Operation};

@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
+use super::basis::Basis;
 pub use super::remedy::Remedy;
 use super::unknown::Unknown;
 use super::words;
-use crate::groups::{Mode, Primary, Rule, Source};
+use crate::groups::{Mode, Outage, Primary, Rule, Source};
 use crate::model::{CollectSorted, OrderBy, Str};
 use crate::placement::risk::{Risk, together};
 use crate::placement::{
@@ -115,6 +116,8 @@ pub enum FindingKind {
     UnknownLevel,
     MembersDown,
     Incomplete,
+    Dependency,
+    Spot,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -180,6 +183,7 @@ pub struct GroupReport {
     pub lost_by_declared: Vec<Str>,
     pub lost_by_pairs: HostPairs,
     pub primary: Option<PrimaryReport>,
+    pub basis: Basis,
     #[serde(flatten)]
     pub health: DatabaseHealth,
 }
@@ -283,6 +287,8 @@ pub struct IfLost {
     pub down: Vec<String>,
     /// The groups that may stop, with what is not known about them.
     pub unknown: BTreeMap<String, String>,
+    /// The groups that lose members and survive by a guess, with what it assumes.
+    pub assumed: BTreeMap<String, String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -299,6 +305,9 @@ pub struct LostGroup {
     /// What the numbers count: `member`, `rack` or `host`.
     #[serde(skip)]
     pub unit: &'static str,
+    pub outage: Outage,
+    /// The group of another database that lacks members. The numbers are then about that one.
+    pub dependency: Option<String>,
 }
 
 impl Finding {
@@ -324,6 +333,8 @@ impl AuditReport {
     /// Points all commands at one cluster.
     pub(crate) fn connect(&mut self, flags: &[String]) {
         let accepted = self.accepted.iter_mut().map(|accepted| &mut accepted.finding);
+        let checks = self.groups.iter_mut().filter_map(|group| group.basis.check.as_mut());
+        checks.for_each(|check| check.connect(flags));
         self.findings.iter_mut().chain(accepted).for_each(|finding| finding.remedy.connect(flags));
     }
 
@@ -381,6 +392,7 @@ impl GroupReport {
             lost_by_declared: group.lost_by_declared.clone(),
             lost_by_pairs: HostPairs::of(view, group),
             primary: PrimaryReport::of(view, group),
+            basis: Basis::of(group),
             health: DatabaseHealth::of(view, group),
         }
     }

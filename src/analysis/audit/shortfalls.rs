@@ -3,6 +3,7 @@
 use super::remedies::Remedies;
 use super::report::{Finding, FindingKind, Severity};
 use super::words;
+use crate::groups::Outage;
 use crate::placement::{GroupStanding, HOST, UnitKind};
 
 /// What is wrong with a group whose copies of the same data need more hosts than it has.
@@ -30,6 +31,15 @@ pub(super) fn too_few_hosts(group: &GroupStanding<'_>, remedies: &Remedies<'_>) 
 
 /// What is wrong with a group of several members that can lose none.
 pub(super) fn untolerant(group: &GroupStanding<'_>, remedies: &Remedies<'_>) -> Option<Finding> {
+    let terms = &group.definition.terms;
+    if group.units.size == 1 && terms.outage != Outage::Stops {
+        let pod = &group.pods.voters().next()?.pod.key.name;
+        return Some(Finding {
+            text: format!("without {pod}, the database {}", terms.outage.clause()),
+            remedy: remedies.tolerate(group),
+            ..Finding::about(group, Severity::Medium, FindingKind::Untolerant)
+        });
+    }
     if group.units.size < 2 || group.units.tolerance > 0 {
         return None;
     }

@@ -7,7 +7,7 @@ use super::charts::budget_note;
 use super::objects::{Target, changed, command};
 use super::remedies::{GroupObject, Remedies};
 use super::report::Remedy;
-use super::words;
+use super::{basis, words};
 use crate::groups::Rule;
 use crate::placement::{GroupStanding, HOST, UnitKind};
 
@@ -59,9 +59,16 @@ impl Remedies<'_> {
     /// What would have to be there for a level that no placement can keep.
     pub(super) fn feasible(&self, group: &GroupStanding<'_>, level: &str, domains: u32) -> Remedy {
         let size = group.units.size;
-        let needed = size.div_ceil(group.units.tolerance.max(1));
+        let is_aware = group.pods.apart_by(&group.definition).is_some_and(|own| **own == *level);
+        let copies = match group.rule {
+            Rule::Copies { factor, .. } if factor < size && level != HOST => Some(factor),
+            _ => None,
+        };
+        let spread = copies.filter(|_| is_aware).unwrap_or(size);
+        let needed = spread.div_ceil(group.units.tolerance.max(1));
         let missing = needed.saturating_sub(domains);
         let members = match group.units.kind {
+            _ if spread < size => format!("{spread} copies need"),
             UnitKind::Voters => format!("{size} members need"),
             UnitKind::Racks => format!("{size} racks need"),
             // Its coordinators may need more hosts than its copies.
@@ -75,6 +82,17 @@ impl Remedies<'_> {
             _ => format!("nodes in {missing} more {word}"),
         };
         let nodes = format!("add {more} ({members} {domains_needed})");
+        let awareness = basis::engine(group).and_then(|engine| engine.awareness).filter(|_| {
+            let fits = copies.is_some_and(|copies| copies <= domains);
+            fits && !is_aware && group.units.kind == UnitKind::Voters
+        });
+        let nodes = match awareness {
+            Some(how) => format!(
+                "let the database keep its copies apart: {how}. If it does, set \
+                 spec.copiesApartBy: {level} in a PlacementPolicy. Otherwise, {nodes}"
+            ),
+            None => nodes,
+        };
         let sizes = self.fitting_sizes(group, domains);
         let Some(most) = sizes.last() else { return nodes.into() };
         let run: Vec<String> = sizes.iter().map(ToString::to_string).collect();
@@ -85,7 +103,8 @@ impl Remedies<'_> {
     fn fitting_sizes(&self, group: &GroupStanding<'_>, domains: u32) -> Vec<u32> {
         let size = group.size;
         let rule = group.rule;
-        let is_fixed = group.units.kind != UnitKind::Voters;
+        let is_fixed =
+            group.units.kind != UnitKind::Voters || group.definition.terms.advice.is_some();
         if is_fixed || rule == Rule::MastersMajority || domains == 0 {
             return Vec::new();
         }
@@ -96,6 +115,9 @@ impl Remedies<'_> {
 
     /// How a group gets to tolerate a loss.
     pub(super) fn tolerate(&self, group: &GroupStanding<'_>) -> Remedy {
+        if let Some(advice) = group.definition.terms.advice {
+            return advice.to_owned().into();
+        }
         let units = &group.units;
         let more = (units.size + 1..=units.size + 2).find(|size| group.rule.tolerance(*size) > 0);
         match more {

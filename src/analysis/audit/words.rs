@@ -13,7 +13,7 @@ pub fn level(key: &str) -> &str {
         RACK => "rack",
         ZONE => "zone",
         REGION => "region",
-        other => other,
+        other => crate::placement::platforms::word(other).unwrap_or(other),
     }
 }
 

@@ -41,6 +41,7 @@ pub(super) fn documents(text: &str) -> Vec<Document<'_>> {
     let mut start = 0;
     let mut lines_before = 0;
     let mut has_content = false;
+    let mut has_separator = false;
     let mut offset = 0;
     for (index, line) in text.split_inclusive('\n').enumerate() {
         // Directives and comments belong to the next document.
@@ -48,11 +49,16 @@ pub(super) fn documents(text: &str) -> Vec<Document<'_>> {
             documents.extend(text.get(start..offset).map(|text| Document { text, lines_before }));
             (start, lines_before, has_content) = (offset, index, false);
         }
+        // `helm template` prints documents that have only comments.
+        if is_separator(line) && std::mem::replace(&mut has_separator, true) && !has_content {
+            (start, lines_before) = (offset, index);
+        }
         has_content |= has_more_than_marks(line);
         offset += line.len();
         if line.trim_end() == END && has_content {
             documents.extend(text.get(start..offset).map(|text| Document { text, lines_before }));
             (start, lines_before, has_content) = (offset, index + 1, false);
+            has_separator = false;
         }
     }
     if has_content {

@@ -13,14 +13,14 @@ use crate::framework::{
     Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Prepared, Proposal, ReadyFilter,
     Refusals, Status, StorageEvent,
 };
-use crate::groups::{LevelRule, Membership, Mode, Source};
+use crate::groups::{Definition, LevelRule, Membership, Mode, Rule, Source};
 use crate::model::{OrderBy, Str};
 use crate::placement::{
     FailureDomains, HOST, LevelDomains, Quota, TopologyMemo, Unit, UnitKind, Units, levels_of,
 };
 use crate::plugins::demands::demands;
 use crate::plugins::eligibility::eligible_nodes;
-use crate::snapshot::{Domain, NodeIndex, NodeInfo, NodeSet, PodInfo, View};
+use crate::snapshot::{Domain, Group, NodeIndex, NodeInfo, NodeSet, PodInfo, View};
 use crate::steps::Command;
 
 /// So many domains a refusal names.
@@ -70,6 +70,8 @@ struct Position {
 struct GroupOfPod {
     membership: Membership,
     units: Units,
+    /// The level by which the database itself keeps copies apart, and the number of copies.
+    own_level: Option<(Str, u32)>,
 }
 
 /// The filter for the groups in which a pod votes and that count members of this kind.
@@ -177,7 +179,8 @@ impl DomainLimits {
         for membership in counted {
             let group = view.group_to_join(pod, membership);
             let units = Units::beside(&pod.uid, membership, &group);
-            let others = GroupOfPod { units, membership: membership.clone() };
+            let own_level = own_level(&group, &membership.definition, &units);
+            let others = GroupOfPod { units, own_level, membership: membership.clone() };
             levels.extend(others.full_domains(view, &domains, &usable, &has_room));
             if kind == UnitKind::Voters {
                 let group = (membership, &*group);
@@ -321,13 +324,7 @@ impl GroupOfPod {
         let levels = levels_of(definition, domains);
         let mut full = full_declared(&group, domains, &levels);
         for (number, (level, mode)) in levels.into_iter().enumerate() {
-            let quota = Quota::new(units.size, units.tolerance, level.count(usable));
-            // What is required holds as it is, whether it can be had or not.
-            let limit = match mode {
-                Mode::Required => units.tolerance.max(1),
-                Mode::Preferred => quota.members_max,
-            };
-            let limit = definition.max_members.map_or(limit, |max| limit.min(max));
+            let limit = group.limit(level, mode, usable);
             let found = units.by_domain(level);
             let by_domain = found.chunk_by(|(one, _), (other, _)| one == other);
             let overfilled = by_domain
@@ -371,6 +368,25 @@ impl GroupOfPod {
         full
     }
 
+    /// How many members, or racks, a domain of the level may have.
+    fn limit(&self, level: &LevelDomains, mode: Mode, usable: &NodeSet) -> u32 {
+        let units = &self.units;
+        let count = level.count(usable);
+        let quota = Quota::new(units.size, units.tolerance, count);
+        let limit = match (&self.own_level, mode) {
+            // Once each copy has a domain, more members in one of them take no second copy.
+            (Some((key, copies)), _) if *key == level.key => {
+                let used = units.by_domain(level).chunk_by(|one, other| one.0 == other.0).count();
+                let wanted = if mode == Mode::Required { *copies } else { count.min(*copies) };
+                if used < wanted as usize { units.tolerance.max(1) } else { quota.members_max }
+            }
+            // What is required holds as it is, whether it can be had or not.
+            (_, Mode::Required) => units.tolerance.max(1),
+            (_, Mode::Preferred) => quota.members_max,
+        };
+        self.membership.definition.max_members.map_or(limit, |max| limit.min(max))
+    }
+
     /// The policy that requires a level for the group, and the command that makes it preferred.
     fn requiring_policy(&self, level: &str) -> Option<(String, Command)> {
         let Membership { definition, key, .. } = &self.membership;
@@ -398,6 +414,12 @@ impl GroupOfPod {
         };
         Some((kind, object.flag("--type", "merge").flag("--patch", patch)))
     }
+}
+
+fn own_level(group: &Group, definition: &Definition, units: &Units) -> Option<(Str, u32)> {
+    let label = group.apart_by(definition).filter(|_| units.kind == UnitKind::Voters)?;
+    let Rule::Copies { factor, .. } = group.rule(definition, units.size) else { return None };
+    Some((label.clone(), factor))
 }
 
 /// The domains without a rack, if there are only as many of them as racks that have no member yet.
@@ -498,7 +520,7 @@ impl FullDomains {
         if self.is_unlabelled() {
             return format!("the nodes with room have no label {}", self.level);
         }
-        let GroupOfPod { membership, units } = &*self.group;
+        let GroupOfPod { membership, units, .. } = &*self.group;
         let members = match units.kind {
             UnitKind::Voters => "members",
             kind => kind.name(),
@@ -514,7 +536,7 @@ impl FullDomains {
 
     /// What a domain of the level may have.
     fn maximum(&self) -> String {
-        let GroupOfPod { membership, units } = &*self.group;
+        let GroupOfPod { membership, units, .. } = &*self.group;
         let kind = units.kind.name();
         format!("{} of the {} {kind} of {}", self.limit, units.size, membership.key)
     }

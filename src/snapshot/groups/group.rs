@@ -4,12 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::groups::{
-    Definition, GroupKey, InitialPrimary, MEMBERS_MAX, Membership, Primary, Rule, ordinal,
+    Counting, Definition, Fact, GroupKey, InitialPrimary, MEMBERS_MAX, Membership, Primary, Rule,
+    ordinal,
 };
 use crate::model::{CollectSorted, Str};
-use crate::snapshot::declarations::Declarations;
+use crate::snapshot::declarations::{Declarations, Settings};
 use crate::snapshot::node_set::NodeIndex;
 use crate::snapshot::pod_info::PodInfo;
+
+/// Of a larger group, only so many members are asked for its settings.
+const ASKED_MAX: usize = 32;
 
 /// One group as it stands.
 #[derive(Clone, Debug, Default)]
@@ -26,8 +30,14 @@ pub struct Group {
     declared: Option<u32>,
     /// The rule that custom resources choose; none where they do not.
     switched: Option<Rule>,
-    /// How many replicas have to confirm each write.
-    confirming_replicas: u32,
+    /// What else custom resources say about the rule.
+    settings: Option<Box<Settings>>,
+    /// The definition of the member whose settings say most, such as a primary.
+    stated: Option<Arc<Definition>>,
+    /// How many members without data its StatefulSets ask for, if these change the rule.
+    pub(super) arbiters: u32,
+    /// The racks of the voters that wait, by their uid.
+    waiting_racks: BTreeMap<Str, Str>,
     /// What is made of members to come: of those that wait, or of templates.
     pub(super) planned: Option<Arc<Definition>>,
     /// How many of the members are primaries by the word of their operator.
@@ -62,7 +72,8 @@ impl Group {
     /// The definition of most members; all have the same but while a policy changes.
     pub fn definition(&self) -> Option<&Arc<Definition>> {
         let member = self.members.values().next();
-        member.map(|member| &member.membership.definition).or(self.planned.as_ref())
+        let placed = member.map(|member| &member.membership.definition);
+        self.stated.as_ref().or(placed).or(self.planned.as_ref())
     }
 
     /// The members that vote.
@@ -72,12 +83,24 @@ impl Group {
 
     /// The racks that the database was told, as far as voters and templates say.
     pub fn racks(&self) -> BTreeSet<&Str> {
-        let Some(key) = self.definition().and_then(|definition| definition.rack.as_ref()) else {
-            return BTreeSet::new();
-        };
         let placed = self.voters().filter_map(|member| member.membership.rack.as_ref());
-        let waiting = self.waiting.values().filter_map(|pod| pod.labels.get(key));
-        placed.chain(waiting).chain(self.sets.values().flatten()).collect_sorted()
+        placed.chain(self.waiting_racks()).chain(self.sets.values().flatten()).collect_sorted()
+    }
+
+    /// The racks of the voters that wait.
+    pub(crate) fn waiting_racks(&self) -> impl Iterator<Item = &Str> {
+        self.waiting_racks.values()
+    }
+
+    /// The node label by which the database itself keeps copies apart.
+    pub(crate) fn apart_by<'a>(&'a self, definition: &'a Definition) -> Option<&'a Str> {
+        let declared = self.settings.as_ref().and_then(|settings| settings.apart_by.as_ref());
+        definition.terms.apart_by.as_ref().or(declared)
+    }
+
+    /// What custom resources say about the rule.
+    pub(crate) fn declared_facts(&self) -> &[Fact] {
+        self.settings.as_ref().map_or(&[], |settings| &settings.facts)
     }
 
     /// The primary: a live one if there is one, else the one that is foreseen.
@@ -96,13 +119,19 @@ impl Group {
 
     /// The rule for so many voters.
     pub fn rule(&self, definition: &Definition, size: u32) -> Rule {
-        if definition.synchronous.is_some() && self.confirming_replicas > 0 {
-            // Writes need the primary and these replicas.
-            let needed = self.confirming_replicas.saturating_add(1).min(size);
-            return Rule::Copies { factor: size, needed };
-        }
-        let is_known = !definition.switched_rules.is_empty();
-        self.switched.filter(|_| is_known).unwrap_or_else(|| definition.rule_for(size))
+        let definition = self.stated.as_deref().unwrap_or(definition);
+        let settings = self.settings.as_deref();
+        let rule = self.switched.filter(|_| !definition.switched_rules.is_empty());
+        let rule = rule.or(settings.and_then(|settings| settings.rule));
+        let counting = settings.and_then(|settings| settings.counting);
+
+        let counting = counting.unwrap_or(definition.terms.counting);
+        let arbiters = match counting {
+            Counting::WriteMajority { .. } => self.members.len() - self.voters().count(),
+            _ => 0,
+        };
+        let arbiters = self.arbiters.max(u32::try_from(arbiters).unwrap_or(u32::MAX));
+        counting.rule(rule.unwrap_or_else(|| definition.rule_for(size)), size, arbiters)
     }
 
     /// How many voters there are to be, and who says so.
@@ -126,6 +155,9 @@ impl Group {
         if of_sets > 0 {
             return (of_sets, SizeSource::StatefulSet);
         }
+        if let Some(least) = definition.terms.subset {
+            return (seen.max(least), SizeSource::Ordinals);
+        }
         let last = self.voting_pods().filter(|pod| set_of(pod).is_some());
         let last = last.filter_map(|pod| ordinal(&pod.key.name)).max();
         let named = last.map_or(0, |last| last.saturating_add(1));
@@ -147,8 +179,10 @@ impl Group {
     pub(super) fn read_declared(&mut self, key: &GroupKey, declarations: &Declarations) {
         self.declared = None;
         self.switched = None;
-        self.confirming_replicas = 0;
-        let Some(definition) = self.definition() else { return };
+        self.stated = self.most_stated();
+        self.settings = None;
+        let Some(definition) = self.definition().cloned() else { return };
+        self.settings = declarations.settings(key, &definition).map(Box::new);
         let Some(field) = &definition.size_from else { return };
         let names = match &field.name {
             Some(label) => {
@@ -161,23 +195,37 @@ impl Group {
             declarations.is_on(&key.namespace, &names, &field.resource, switch)
         });
         let switched = switched.map(|(_, rule)| *rule);
-        let confirming = definition.synchronous.as_ref().map(|fields| {
-            declarations.confirming_replicas(&key.namespace, &names, &field.resource, fields)
-        });
         let values = |label: &str| -> BTreeSet<&Str> {
             self.voting_pods().filter_map(|pod| pod.labels.get(label)).collect_sorted()
         };
         let declared = declarations.size(&key.namespace, names, field, &values);
         self.declared = declared;
         self.switched = switched;
-        self.confirming_replicas = confirming.unwrap_or(0);
+    }
+
+    /// None unless an engine reads the settings of the members.
+    fn most_stated(&self) -> Option<Arc<Definition>> {
+        let placed = self.members.values().map(|member| &member.membership.definition);
+        let all = self.planned.iter().chain(placed.take(ASKED_MAX));
+        let stated = all.take_while(|definition| definition.terms.engine.is_some());
+        stated.max_by_key(|definition| definition.terms.weight()).cloned()
+    }
+
+    pub(super) fn wait(&mut self, pod: &Arc<PodInfo>, membership: &Membership) {
+        self.waiting.insert(pod.uid.clone(), pod.clone());
+        self.waiting_racks.extend(membership.rack.clone().map(|rack| (pod.uid.clone(), rack)));
+    }
+
+    pub(super) fn stop_waiting(&mut self, uid: &str) {
+        self.waiting.remove(uid);
+        self.waiting_racks.remove(uid);
     }
 
     /// A member stands on a node. It waits no more.
     pub(in crate::snapshot) fn add(&mut self, member: Member) {
         let uid = member.pod.uid.clone();
         self.remove(&uid);
-        self.waiting.remove(&uid);
+        self.stop_waiting(&uid);
         self.live += u32::from(member.membership.primary == Primary::Live);
         if let Some(owner) = voting_set(&member)
             && self.first_owner.as_ref().is_none_or(|first| owner < first)
@@ -212,7 +260,7 @@ impl Group {
         is_alone || (!has_claims(self) && has_claims(other))
     }
 
-    fn pods(&self) -> impl Iterator<Item = &Arc<PodInfo>> {
+    pub(super) fn pods(&self) -> impl Iterator<Item = &Arc<PodInfo>> {
         self.members.values().map(|member| &member.pod).chain(self.waiting.values())
     }
 
@@ -221,7 +269,7 @@ impl Group {
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.members.is_empty() && self.waiting.is_empty() && self.wanted == 0
+        self.members.is_empty() && self.waiting.is_empty() && self.wanted == 0 && self.arbiters == 0
     }
 
     /// The first by name of the StatefulSets with voters. The others are named after it: those of

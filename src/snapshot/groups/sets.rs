@@ -1,7 +1,9 @@
 //! What groups need to know of StatefulSets.
 
+use std::sync::Arc;
+
 use crate::api;
-use crate::groups::{ClaimedMember, Definition, GroupKey};
+use crate::groups::{ClaimedMember, Definition, GroupKey, Software};
 use crate::model::{Labels, Str};
 
 /// One StatefulSet.
@@ -13,13 +15,24 @@ pub(super) struct Set {
     pub uid: Str,
     /// The image of the main container of its pods, without its registry and version.
     pub program: Str,
+    pub software: Option<Arc<Software>>,
     /// Whether a new template restarts all its pods, one at a time.
     pub restarts_in_turn: bool,
     /// The ordinal of its first pod.
     first: u32,
     claims: Vec<ClaimName>,
     /// The groups to which it adds its replicas.
-    pub wanted: Vec<GroupKey>,
+    pub wanted: Vec<Wanted>,
+}
+
+/// What a StatefulSet adds to one group.
+#[derive(Clone, Debug)]
+pub(super) struct Wanted {
+    pub key: GroupKey,
+    pub voters: u32,
+    pub arbiters: u32,
+    /// The positions of its pods in the group; none if all are.
+    pub only: Option<Box<[u32]>>,
 }
 
 /// How a claim of a pod to come is called.
@@ -36,6 +49,7 @@ enum ClaimName {
 pub struct Replica<'a> {
     pub name: String,
     set: &'a Set,
+    rack: Option<&'a Str>,
 }
 
 impl Set {
@@ -56,6 +70,7 @@ impl Set {
             replicas: replicas(set),
             uid: set.metadata.uid.clone(),
             program: template.spec.program(is_made),
+            software: Software::of(&template.spec, is_made),
             restarts_in_turn: set.spec.update_strategy.as_ref().is_none_or(|strategy| {
                 let is = |field: &str, default: u32| {
                     strategy["rollingUpdate"].get(field).is_none_or(|value| *value == default)
@@ -75,6 +90,7 @@ impl Set {
             && self.labels == other.labels
             && self.claims == other.claims
             && self.program == other.program
+            && self.software == other.software
             && self.uid == other.uid
     }
 
@@ -90,10 +106,23 @@ impl Set {
             .any(|claim| matches!(claim, ClaimName::Template(own) if **own == *template))
     }
 
-    /// Its pods, by its own name.
-    pub fn pods<'a>(&'a self, name: &'a Str) -> impl Iterator<Item = Replica<'a>> {
-        let ordinals = (0..self.replicas).map(|number| self.first.saturating_add(number));
-        ordinals.map(move |ordinal| Replica { name: format!("{name}-{ordinal}"), set: self })
+    /// The name of the pod at a position, by the name of the StatefulSet.
+    pub fn pod(&self, name: &str, position: u32) -> String {
+        format!("{name}-{}", self.first.saturating_add(position))
+    }
+
+    /// Its pods in one group, where they have this rack.
+    pub fn pods<'a>(
+        &'a self,
+        name: &'a Str,
+        key: &GroupKey,
+        rack: Option<&'a Str>,
+    ) -> impl Iterator<Item = Replica<'a>> + use<'a> {
+        let wanted = self.wanted.iter().find(|wanted| wanted.key == *key);
+        let only = wanted.and_then(|wanted| wanted.only.as_deref());
+        (0..self.replicas)
+            .filter(move |position| only.is_none_or(|only| only.contains(position)))
+            .map(move |position| Replica { name: self.pod(name, position), set: self, rack })
     }
 }
 
@@ -101,6 +130,7 @@ impl Replica<'_> {
     /// The member of a group that it is or will be.
     pub fn member(&self, definition: &Definition) -> ClaimedMember {
         let rack = definition.rack.as_ref().and_then(|key| self.set.labels.get(key));
+        let rack = rack.or(self.rack);
         ClaimedMember { name: self.name.as_str().into(), rack: rack.cloned(), voter: true }
     }
 

@@ -76,6 +76,7 @@ impl Report {
 
     fn part(&mut self, ours: &Value, theirs: &Value, path: &str) {
         match (ours, theirs) {
+            _ if is_filtered(path) => {}
             (Value::Object(ours), Value::Object(theirs)) => {
                 for (name, value) in ours {
                     let theirs = theirs.get(name).unwrap_or(&Value::Null);
@@ -94,7 +95,7 @@ impl Report {
     }
 
     fn kept(&mut self, fields: &Fields, text: &Value, ours: &Value, path: &str) {
-        if is_default(text) {
+        if is_default(text) || is_filtered(path) {
             return;
         }
         if ours.is_null() {
@@ -124,6 +125,11 @@ impl Report {
             self.problems.push(format!("{path} has {ours} and not {theirs}"));
         }
     }
+}
+
+/// Of these fields of a container, only the settings of databases are kept.
+fn is_filtered(path: &str) -> bool {
+    ["].env", "].command", "].args"].iter().any(|field| path.ends_with(field))
 }
 
 fn joined(path: &str, name: &str) -> String {

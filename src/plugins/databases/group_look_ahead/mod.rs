@@ -1,6 +1,7 @@
 //! GroupLookAhead: a member goes nowhere from where the rest of its group could not follow.
 
 mod capacity;
+mod overlap;
 mod siblings;
 #[cfg(test)]
 mod tests;
@@ -68,6 +69,9 @@ impl SetPlugin for GroupLookAhead {
         view: &'a View<'a>,
     ) -> Prepared<ReadyFilter<'a>> {
         let memberships = view.memberships(pod);
+        if let Some(dead_ends) = overlap::dead_ends(pod, &memberships, view, &self.memo) {
+            return Prepared::filter(dead_ends);
+        }
         let mut counted = voting(&memberships, view, UnitKind::Voters);
         let rest = counted.next().and_then(|membership| self.rest(pod, membership, view));
         match rest {

@@ -2,9 +2,13 @@
 
 const DATABASES_FIRST = 30;
 const UNITS = { voters: "member", racks: "rack", hosts: "host" };
+const OUTAGES = {
+  readOnly: "would be read-only until someone promotes a replica",
+  unreachable: "would be unreachable until a pod is replaced",
+};
 
 /** The state of a database. Lower ranks come first. */
-function standing(database, lost, hosts) {
+function standing(database, lost, stops, hosts) {
   const { canLose, unit, isDown, mayServe, isTolerant, stopsWithout, unknown } = database;
   const warning = (text) => ({ rank: 4, sign: "!", kind: "risky", text });
   const doubt = unknown.length > 0 && warning(`not known: ${unknown.join("; ")}`);
@@ -12,7 +16,12 @@ function standing(database, lost, hosts) {
   if (isDown && mayServe) return doubt;
   if (isDown) return { rank: 1, sign: "✗", kind: "stopped", text: "is down" };
   if (lost > canLose) {
-    const text = `would stop: it loses ${units(lost)} and can lose ${canLose}`;
+    const outage = OUTAGES[database.outage] ?? "would stop";
+    const text = `${outage}: it loses ${units(lost)} and can lose ${canLose}`;
+    return { rank: 0, sign: "✗", kind: "stopped", text };
+  }
+  if (stops) {
+    const text = `would stop: it needs ${names(database.dependsOn)}`;
     return { rank: 0, sign: "✗", kind: "stopped", text };
   }
   if (lost > 0) {
@@ -45,7 +54,9 @@ class DatabaseList {
 
   show(placement, filter, outcome) {
     const rows = placement.map.databases.map((database, index) => {
-      return { database, index, ...standing(database, outcome.lost[index], placement.map.hosts) };
+      const { hosts } = placement.map;
+      const state = standing(database, outcome.lost[index], outcome.stops(index), hosts);
+      return { database, index, ...state };
     });
     const shown = rows.filter(({ index }) => filter.database(index));
     const worst = ({ database }) => -database.stopsWithout.length;

@@ -17,10 +17,12 @@ function outcomeOf(placement, domains) {
   return {
     failed,
     lost,
-    /** Whether the database works now and would stop. */
+    /** Whether the database works now and would stop, also for lack of another one. */
     stops(index) {
-      const { canLose, isDown } = placement.map.databases[index];
-      return !isDown && lost[index] > canLose;
+      const { databases } = placement.map;
+      const { isDown, dependsOn } = databases[index];
+      const needed = [index, ...dependsOn.flatMap((name) => placement.places.get(name) ?? [])];
+      return !isDown && needed.some((one) => lost[one] > databases[one].canLose);
     },
   };
 }

@@ -35,7 +35,8 @@ function addHealth({ hosts, databases }, health) {
 
   const byName = new Map(Object.entries(health.databases));
   for (const database of databases) {
-    const { serves, down = {}, countedAsLost, unknown = [] } = byName.get(database.name) ?? {};
+    const known = byName.get(database.name) ?? {};
+    const { serves, down = {}, countedAsLost, unknown = [], dependsOn = [], outage } = known;
     const reasons = new Map(Object.entries(down));
     const lost = new Set(countedAsLost);
     for (const member of database.members) {
@@ -45,7 +46,7 @@ function addHealth({ hosts, databases }, health) {
     }
     // The others are on nodes that the map does not have.
     const stranded = [...reasons].map(([pod, { node }]) => ({ pod, down: `${node} is missing` }));
-    Object.assign(database, { unknown, stranded, mayServe: serves === null });
+    Object.assign(database, { unknown, stranded, dependsOn, outage, mayServe: serves === null });
   }
 }
 

@@ -1,0 +1,158 @@
+//! What the verdict on a group rests on, how to check it, and how to correct it.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::{losses, words};
+use crate::groups::{Check, Engine, Fact, Origin, Outage, Rule};
+use crate::model::{CollectSorted, Str};
+use crate::placement::GroupStanding;
+use crate::snapshot::{PodInfo, SizeSource};
+use crate::steps::{Command, url_segment};
+
+/// Labels that differ from pod to pod, or from version to version.
+const CHANGING: [&str; 6] = ["hash", "pod-name", "pod-index", "version", "chart", "role"];
+
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct Basis {
+    pub engine: Option<&'static str>,
+    /// How many of what the database needs: `2 of 3 members`.
+    pub needs: String,
+    pub facts: Vec<Fact>,
+    /// The assumption that makes the rule a guess.
+    pub guess: Option<String>,
+    /// Shows on the database whether the assumptions hold.
+    pub check: Option<Command>,
+    /// The entry of `spec.requirements` that says the same.
+    pub requirement: Value,
+    /// The labels that all members have, for the selector of a policy.
+    #[serde(skip)]
+    pub(crate) labels: BTreeMap<Str, Str>,
+    /// The other fields that the policy needs to say the same.
+    #[serde(skip)]
+    pub(crate) settings: BTreeMap<&'static str, Value>,
+}
+
+impl Basis {
+    pub(super) fn of(group: &GroupStanding<'_>) -> Self {
+        let mut pods: Vec<&PodInfo> = group.voters().into_iter().map(|one| &*one.pod).collect();
+        pods.extend(group.pods.waiting.values().map(|pod| &**pod));
+        let engine = engine(group);
+        Self {
+            engine: engine.map(|engine| engine.name),
+            needs: format!("{} of {}", group.needed(), words::all(group)),
+            facts: facts(group),
+            guess: losses::guess(group),
+            check: engine.zip(pods.first()).and_then(|(engine, pod)| check(engine, pod)),
+            requirement: requirement(group, &pods),
+            labels: shared_labels(&pods),
+            settings: settings(group),
+        }
+    }
+}
+
+/// The engine of a group, also if an operator's preset has the rule.
+pub(super) fn engine(group: &GroupStanding<'_>) -> Option<&'static Engine> {
+    let by_image =
+        || group.pods.voters().find_map(|one| one.pod.template.software.as_ref()?.engine());
+    group.definition.terms.engine.and_then(Engine::named).or_else(by_image)
+}
+
+fn facts(group: &GroupStanding<'_>) -> Vec<Fact> {
+    let definition = &group.definition;
+    let size = format!("it has {}", crate::model::counted(group.size as usize, "member"));
+    let mut facts = vec![match (group.size_source, &definition.size_from) {
+        (SizeSource::Policy, _) => Fact::read(size, "spec.desiredSize of the policy"),
+        (SizeSource::CustomResource, Some(from)) => Fact::read(size, &from.field),
+        (SizeSource::StatefulSet, _) => Fact::read(size, "spec.replicas of its StatefulSets"),
+        _ => Fact::assumed(format!("{size}, as its pods suggest")),
+    }];
+
+    facts.extend(group.pods.declared_facts().iter().cloned());
+    if definition.is_rule_of_policy {
+        let policy = definition.source.name().cloned().unwrap_or_default();
+        facts.push(Fact::read(words::rule(group), &format!("the policy {policy}")));
+    } else if definition.is_unknown() {
+        facts.push(Fact::unknown("how many of its pods it needs", None));
+    } else if definition.terms.facts.is_empty() && group.pods.declared_facts().is_empty() {
+        facts.push(Fact::assumed("it has the default settings of its operator or chart"));
+    }
+    facts.extend(definition.terms.facts.iter().cloned());
+    facts.extend(group.gaps.iter().map(|gap| Fact::unknown(gap.to_string(), None)));
+    facts.sort_by_key(|fact| (fact.origin != Origin::Read, fact.origin == Origin::Unknown));
+    facts
+}
+
+fn check(engine: &Engine, pod: &PodInfo) -> Option<Command> {
+    let namespace = &pod.key.namespace;
+    match engine.check {
+        Check::None => None,
+        Check::Exec(words) => {
+            let mut exec =
+                Command::kubectl("exec").namespace(namespace).object("pod", &pod.key.name);
+            if let Some(software) = &pod.template.software {
+                exec = exec.flag("--container", software.container());
+            }
+            Some(exec.args(["--"]).args(words))
+        }
+        Check::Get(port, path) => {
+            let [namespace, name] = [namespace, &pod.key.name].map(|text| url_segment(text));
+            let url = format!("/api/v1/namespaces/{namespace}/pods/{name}:{port}/proxy{path}");
+            Some(Command::kubectl("get").flag("--raw", url))
+        }
+    }
+}
+
+fn requirement(group: &GroupStanding<'_>, pods: &[&PodInfo]) -> Value {
+    let name = group.key.part.replace('/', "-");
+    let mut requirement = match group.rule {
+        Rule::Majority | Rule::MastersMajority => json!({"rule": "majority"}),
+        Rule::Promotion => json!({"rule": "promotion"}),
+        Rule::Untolerant => json!({"rule": "untolerant"}),
+        Rule::Copies { factor, needed } => {
+            json!({"rule": "copies", "replicationFactor": factor, "needed": needed})
+        }
+        Rule::ErasureCoding => json!({"needed": group.needed()}),
+    };
+    requirement["name"] = json!(if name.is_empty() { "members" } else { &name });
+    if group.definition.terms.subset.is_some() || shared_labels(pods).is_empty() {
+        requirement["pods"] = pods.iter().map(|pod| json!(pod.key.name)).collect();
+    } else {
+        requirement["selector"] = json!({"matchLabels": shared_labels(pods)});
+    }
+    if group.definition.terms.outage != Outage::Stops {
+        requirement["outage"] = json!(group.definition.terms.outage);
+    }
+    requirement
+}
+
+fn settings(group: &GroupStanding<'_>) -> BTreeMap<&'static str, Value> {
+    let mut settings = BTreeMap::new();
+    if let Some(label) = group.pods.apart_by(&group.definition) {
+        settings.insert("copiesApartBy", json!(label));
+    }
+    let own = group.dependencies.iter().filter(|one| one.key.namespace == group.key.namespace);
+    let names: Vec<Value> =
+        own.map(|one| json!({"name": format!("{}/{}", one.key.cluster, one.key.part)})).collect();
+    if !names.is_empty() {
+        settings.insert("dependsOn", json!(names));
+    }
+    settings
+}
+
+fn shared_labels(pods: &[&PodInfo]) -> BTreeMap<Str, Str> {
+    let labels = pods.first().into_iter().flat_map(|first| first.labels.iter());
+    labels
+        .filter(|(key, value)| {
+            // A role that is switched on does not change, as the role of a primary does.
+            &***value == "true" && key.ends_with("-role")
+                || !CHANGING.iter().any(|word| key.ends_with(word))
+        })
+        .filter(|(key, value)| pods.iter().all(|pod| pod.labels.get(key) == Some(value)))
+        .map(|(key, value)| (key.clone(), value.clone()))
+        .collect_sorted()
+}

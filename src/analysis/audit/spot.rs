@@ -1,0 +1,53 @@
+//! Databases on nodes that a cloud can take away, often several at the same time.
+
+use std::collections::BTreeSet;
+
+use super::report::{Finding, FindingKind, Severity};
+use super::words;
+use crate::model::{CollectSorted, Labels, Str};
+use crate::placement::GroupStanding;
+use crate::snapshot::{Member, View};
+
+const SPOT_LABELS: [(&str, &str); 8] = [
+    ("karpenter.sh/capacity-type", "spot"),
+    ("eks.amazonaws.com/capacityType", "SPOT"),
+    ("cloud.google.com/gke-spot", "true"),
+    ("cloud.google.com/gke-preemptible", "true"),
+    ("kubernetes.azure.com/scalesetpriority", "spot"),
+    ("kubernetes.azure.com/priority", "spot"),
+    ("oci.oraclecloud.com/oke-is-preemptible", "true"),
+    ("node.kubernetes.io/lifecycle", "spot"),
+];
+
+/// A finding if the database stops without its members on spot nodes.
+pub(super) fn finding(view: &View<'_>, group: &GroupStanding<'_>) -> Option<Finding> {
+    let label = |member: &Member| spot_label(&view.nodes().info(member.node).labels);
+    let on_spot: Vec<&Member> = group.pods.voters().filter(|one| label(one).is_some()).collect();
+    let (key, value) = label(on_spot.first()?)?;
+    if !group.is_lost_with(&on_spot) || group.is_stateless_guess() {
+        return None;
+    }
+
+    let nodes: BTreeSet<&Str> =
+        on_spot.iter().map(|member| view.nodes().name(member.node)).collect_sorted();
+    Some(Finding {
+        text: format!(
+            "the database {} without its spot nodes {}, which the cloud can take away at any time \
+             and together ({})",
+            group.definition.terms.outage.clause(),
+            words::names(nodes.iter().copied()),
+            words::rule(group),
+        ),
+        remedy: format!(
+            "keep at least {} on nodes without the label {key}={value}, with a node affinity",
+            words::units(group, group.needed()),
+        )
+        .into(),
+        domains: nodes.into_iter().cloned().collect(),
+        ..Finding::about(group, Severity::Medium, FindingKind::Spot)
+    })
+}
+
+fn spot_label(labels: &Labels) -> Option<(&'static str, &'static str)> {
+    SPOT_LABELS.into_iter().find(|(key, value)| labels.get(key).is_some_and(|own| **own == **value))
+}

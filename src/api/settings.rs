@@ -1,0 +1,228 @@
+//! The variables and arguments of containers that say how a database replicates. All others are
+//! dropped while a pod is decoded, because they may contain passwords.
+
+use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::Value;
+
+use crate::model::{Str, null_as_default};
+
+/// A container keeps this many variables, and as many words of its command and of its arguments.
+const SETTINGS_MAX: usize = 32;
+/// A longer value counts as unknown. The longest useful ones are lists of hosts.
+const VALUE_BYTES_MAX: usize = 4096;
+
+#[rustfmt::skip]
+const VARIABLES: &[&str] = &[
+    "CASSANDRA_DATACENTER", "CASSANDRA_DC", "CASSANDRA_RACK",
+    "DATABASES_HOST", "DB_HOST",
+    "ELASTICSEARCH_NODE_ROLES",
+    "ETCD3_HOST", "ETCD3_HOSTS", "ETCD_HOST", "ETCD_HOSTS",
+    "KAFKA_BROKER_RACK", "KAFKA_CFG_BROKER_RACK", "KAFKA_CFG_DEFAULT_REPLICATION_FACTOR",
+    "KAFKA_CFG_MIN_INSYNC_REPLICAS", "KAFKA_CFG_PROCESS_ROLES", "KAFKA_CFG_ZOOKEEPER_CONNECT",
+    "KAFKA_DEFAULT_REPLICATION_FACTOR", "KAFKA_MIN_INSYNC_REPLICAS", "KAFKA_PROCESS_ROLES",
+    "KAFKA_ZOOKEEPER_CONNECT",
+    "MARIADB_GALERA_CLUSTER_ADDRESS", "MARIADB_MASTER_HOST", "MARIADB_REPLICATION_MODE",
+    "MINIO_STORAGE_CLASS_STANDARD",
+    "MONGODB_REPLICA_SET_MODE", "MONGODB_SHARDING_MODE",
+    "MYSQL_MASTER_HOST", "MYSQL_REPLICATION_MODE",
+    "OPENSEARCH_NODE_ROLES",
+    "PATRONI_CONFIGURATION", "PATRONI_CONSUL_HOST", "PATRONI_ETCD3_HOST", "PATRONI_ETCD3_HOSTS",
+    "PATRONI_ETCD_HOST", "PATRONI_ETCD_HOSTS", "PATRONI_NAME", "PATRONI_SCOPE",
+    "PATRONI_ZOOKEEPER_HOSTS",
+    "PGPOOL_BACKEND_NODES",
+    "POSTGRESQL_HOST", "POSTGRESQL_MASTER_HOST", "POSTGRESQL_NUM_SYNCHRONOUS_REPLICAS",
+    "POSTGRESQL_REPLICATION_MODE", "POSTGRESQL_SYNCHRONOUS_COMMIT_MODE",
+    "POSTGRES_MASTER_HOST", "POSTGRES_NUM_SYNCHRONOUS_REPLICAS", "POSTGRES_REPLICATION_MODE",
+    "POSTGRES_SYNCHRONOUS_COMMIT_MODE",
+    "REDIS_CLUSTER_REPLICAS", "REDIS_MASTER_HOST", "REDIS_NODES", "REDIS_REPLICATION_MODE",
+    "REDIS_SENTINEL_QUORUM",
+    "REPMGR_PARTNER_NODES",
+    "SPILO_CONFIGURATION",
+    "VALKEY_CLUSTER_REPLICAS", "VALKEY_NODES", "VALKEY_PRIMARY_HOST", "VALKEY_REPLICATION_MODE",
+    "VALKEY_SENTINEL_QUORUM",
+    "ZOOKEEPER_HOSTS",
+    "cluster.routing.allocation.awareness.attributes", "discovery.seed_hosts", "node.attr.zone",
+    "node.data", "node.master", "node.roles",
+];
+
+/// Variables with a whole configuration of Patroni. Only [`PATRONI_KEYS`] are kept of it.
+const PATRONI_DOCUMENTS: [&str; 2] = ["PATRONI_CONFIGURATION", "SPILO_CONFIGURATION"];
+const PATRONI_KEYS: [&str; 3] =
+    ["synchronous_mode", "synchronous_mode_strict", "synchronous_node_count"];
+
+/// Flags with a value. They are kept with two dashes, and with dashes for underscores.
+#[rustfmt::skip]
+const FLAGS: &[&str] = &[
+    "--cluster-enabled", "--min-replicas-to-write", "--replicaof", "--slaveof",
+    "--group-replication-group-name", "--wsrep-cluster-address",
+    "--locality", "--placement-zone", "--replication-factor",
+    "--target", "--distributor.replication-factor", "--ingester.ring.replication-factor",
+    "--ingester.availability-zone", "--ingester.ring.instance-availability-zone",
+    "--store-gateway.sharding-ring.instance-availability-zone",
+];
+
+const SENTINEL_FLAG: &str = "--sentinel";
+
+/// Programs that share an image with others.
+#[rustfmt::skip]
+const PROGRAMS: &[&str] = &[
+    "clickhouse-keeper", "mongos", "patroni", "redis-sentinel", "valkey-sentinel", "yb-master",
+    "yb-tserver",
+];
+
+/// An environment variable.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub struct Variable {
+    pub name: Str,
+    /// Empty if it comes from a Secret, a ConfigMap or a field of the pod.
+    #[serde(skip_serializing_if = "str::is_empty")]
+    pub value: Str,
+}
+
+/// Manifests often have a number or a boolean where the API wants a string.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct AnyVariable {
+    name: Value,
+    value: Value,
+}
+
+/// Whether the decoder keeps the variable, flag or program of this name.
+pub(crate) fn is_kept(name: &str) -> bool {
+    name == SENTINEL_FLAG || [VARIABLES, FLAGS, PROGRAMS].iter().any(|names| names.contains(&name))
+}
+
+pub(super) fn variables<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<Variable>, D::Error> {
+    let all: Vec<Option<AnyVariable>> = null_as_default(from)?;
+    let kept = all.iter().flatten().filter_map(|AnyVariable { name, value }| {
+        let name = name.as_str().filter(|name| VARIABLES.contains(name))?;
+        let value = match PATRONI_DOCUMENTS.contains(&name) {
+            true => patroni_settings(&text(value)),
+            false => text(value),
+        };
+        Some(Variable { name: name.into(), value: limited(&value).into() })
+    });
+    Ok(kept.take(SETTINGS_MAX).collect())
+}
+
+/// Keeps `--flag=value`, `VARIABLE=value` and names of programs, also from a shell script.
+pub(super) fn words<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<Str>, D::Error> {
+    let all: Vec<Value> = null_as_default(from)?;
+    let texts: Vec<String> = all.iter().map(text).collect();
+    let mut words = texts
+        .iter()
+        .flat_map(|text| text.lines())
+        .filter(|line| !line.trim_start().starts_with('#'))
+        .flat_map(|line| line.split_whitespace().enumerate())
+        .map(|(position, word)| (position, unquoted(word)))
+        .peekable();
+
+    let mut kept: Vec<Str> = Vec::new();
+    let mut previous = "";
+    while let Some((position, word)) = words.next().filter(|_| kept.len() < SETTINGS_MAX) {
+        let starts_command = position == 0 || ["exec", "&&", "--"].contains(&previous);
+        let next = words.peek().map(|(_, next)| *next).filter(|next| !next.starts_with('-'));
+        kept.extend(setting(word, next, starts_command).map(Str::from));
+        previous = word;
+    }
+    Ok(kept)
+}
+
+fn setting(word: &str, next: Option<&str>, starts_command: bool) -> Option<String> {
+    let (name, value) = word.split_once('=').map_or((word, None), |(n, v)| (n, Some(v)));
+    if word == SENTINEL_FLAG {
+        return Some(word.to_owned());
+    }
+    if name.starts_with('-') {
+        let name = name.trim_start_matches('-').replace('_', "-");
+        let flag = format!("--{}", name.trim_start_matches("loose-"));
+        let value = limited(unquoted(value.or(next).unwrap_or_default()));
+        return FLAGS.contains(&&*flag).then(|| format!("{flag}={value}"));
+    }
+    if let Some(value) = value {
+        let is_kept = VARIABLES.contains(&name) && !PATRONI_DOCUMENTS.contains(&name);
+        return is_kept.then(|| format!("{name}={}", limited(unquoted(value))));
+    }
+
+    let program = word.rsplit('/').next().unwrap_or(word);
+    (starts_command && PROGRAMS.contains(&program)).then(|| program.to_owned())
+}
+
+/// The settings for synchronous replication in YAML or JSON, as `key: value` pairs.
+fn patroni_settings(document: &str) -> String {
+    let is_separator = |c: char| !c.is_ascii_alphanumeric() && c != '_';
+    let words: Vec<&str> = document
+        .lines()
+        .filter(|line| !line.trim_start().starts_with('#'))
+        .flat_map(|line| line.split(is_separator))
+        .filter(|word| !word.is_empty())
+        .collect();
+    let pairs = words.windows(2).filter(|pair| PATRONI_KEYS.contains(&pair[0]));
+    pairs.map(|pair| pair.join(": ")).collect::<Vec<_>>().join("\n")
+}
+
+fn text(value: &Value) -> String {
+    match value {
+        Value::String(text) => text.clone(),
+        Value::Number(_) | Value::Bool(_) => value.to_string(),
+        _ => String::new(),
+    }
+}
+
+/// Also removes the parentheses of a shell array, as in `ARGS+=("--replicaof" "db-0")`.
+fn unquoted(word: &str) -> &str {
+    let word = word.split_once("=(").map_or(word, |(_, first)| first);
+    word.trim_matches(['"', '\'', ';', '\\'])
+}
+
+/// An address with an `@` may contain a password.
+fn limited(value: &str) -> &str {
+    if value.len() > VALUE_BYTES_MAX || value.contains('@') { "" } else { value }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use crate::api::Container;
+
+    /// What is kept must also survive a recording.
+    fn check(mut container: Value, field: &str, expected: Value) {
+        for _ in 0..2 {
+            let decoded: Container = serde_json::from_value(container).unwrap();
+            container = serde_json::to_value(decoded).unwrap();
+            assert_eq!(container[field], expected);
+            assert!(!container.to_string().contains("hunter2"), "{container}");
+        }
+    }
+
+    #[test]
+    fn only_named_variables_are_kept() {
+        let spilo = "password: hunter2\n#synchronous_node_count: 2\nsynchronous_mode: true";
+        let env = json!([
+            {"name": "POSTGRES_PASSWORD", "value": "hunter2"},
+            {"name": "DB_HOST", "value": "admin:hunter2@db"},
+            {"name": "REDIS_CLUSTER_REPLICAS", "value": 1},
+            {"name": "KAFKA_BROKER_RACK", "valueFrom": {"secretKeyRef": {"name": "hunter2"}}},
+            {"name": "SPILO_CONFIGURATION", "value": spilo},
+            null,
+        ]);
+        let expected = json!([
+            {"name": "DB_HOST"},
+            {"name": "REDIS_CLUSTER_REPLICAS", "value": "1"},
+            {"name": "KAFKA_BROKER_RACK"},
+            {"name": "SPILO_CONFIGURATION", "value": "synchronous_mode: true"},
+        ]);
+        check(json!({"env": env}), "env", expected);
+    }
+
+    #[test]
+    fn only_named_arguments_are_kept_also_of_a_script() {
+        let script = "# exec patroni\nredis-cli -h redis-sentinel -a hunter2\n\
+                      export KAFKA_BROKER_RACK=\"$ZONE\"\nexec /bin/mongos --placement_zone=a \\";
+        let args = json!(["--replicaof", "db-0", 6379, "--requirepass", "hunter2", script]);
+        let expected =
+            json!(["--replicaof=db-0", "KAFKA_BROKER_RACK=$ZONE", "mongos", "--placement-zone=a"]);
+        check(json!({"args": args}), "args", expected);
+    }
+}

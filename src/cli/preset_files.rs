@@ -1,0 +1,73 @@
+//! `--presets`: reads the preset files of the user.
+
+use std::fs::{self, File};
+use std::io::Read;
+use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
+
+use anyhow::{Context, bail};
+
+use crate::groups::{self, Preset};
+
+/// The built-in presets have a few kilobytes.
+const FILE_BYTES_MAX: u64 = 1 << 20;
+
+static PATHS: OnceLock<Vec<PathBuf>> = OnceLock::new();
+
+/// Adds the presets in these files and folders to those of this process.
+pub(super) fn load(paths: &[PathBuf]) -> anyhow::Result<()> {
+    let mut presets: Vec<(Preset, String)> = Vec::new();
+    for path in paths {
+        for file in files(path).with_context(|| format!("--presets: {}", path.display()))? {
+            let (preset, text) =
+                read(&file).with_context(|| format!("--presets: {}", file.display()))?;
+            if presets.iter().any(|(other, _)| other.name == preset.name) {
+                bail!(
+                    "--presets: {}: name: {} is in another file too",
+                    file.display(),
+                    preset.name
+                );
+            }
+            presets.push((preset, text));
+        }
+    }
+
+    groups::add_own(presets);
+    _ = PATHS.set(paths.to_vec());
+    Ok(())
+}
+
+/// The flags that load the same presets again.
+pub(super) fn flags() -> impl Iterator<Item = String> {
+    let paths = PATHS.get().into_iter().flatten();
+    paths.flat_map(|path| ["--presets".to_owned(), path.display().to_string()])
+}
+
+fn files(path: &Path) -> anyhow::Result<Vec<PathBuf>> {
+    if !path.is_dir() {
+        return Ok(vec![path.to_owned()]);
+    }
+    let entries = fs::read_dir(path)?.map(|entry| Ok(entry?.path()));
+    let mut files = entries.collect::<anyhow::Result<Vec<PathBuf>>>()?;
+    files.retain(|file| file.extension().is_some_and(|ending| ending == "yaml" || ending == "yml"));
+    if files.is_empty() {
+        bail!("the folder has no YAML file");
+    }
+    files.sort();
+    Ok(files)
+}
+
+fn read(file: &Path) -> anyhow::Result<(Preset, String)> {
+    let mut text = String::new();
+    File::open(file)?.take(FILE_BYTES_MAX + 1).read_to_string(&mut text)?;
+    if text.len() as u64 > FILE_BYTES_MAX {
+        bail!("the file is larger than {FILE_BYTES_MAX} bytes");
+    }
+
+    let name = file.file_stem().unwrap_or_default().to_string_lossy();
+    let preset = Preset::parse(&name, &text)?;
+    if preset.name.is_empty() {
+        bail!("name: expected a name");
+    }
+    Ok((preset, text))
+}

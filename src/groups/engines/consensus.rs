@@ -1,0 +1,91 @@
+//! Engines whose servers are one consensus group.
+
+use super::server::{Server, quorum_of_copies};
+use super::{Check, Engine, UNTESTED};
+use crate::groups::Rule;
+use crate::groups::need::Need;
+
+pub(super) const ETCD: Engine = Engine {
+    name: "etcd",
+    title: "etcd",
+    images: &["etcd"],
+    tested: true,
+    check: Check::Exec(&["etcdctl", "member", "list"]),
+    needs: |_| majority("members", "The members are one Raft group.", "no member is a learner"),
+    ..UNTESTED
+};
+
+pub(super) const ZOOKEEPER: Engine = Engine {
+    name: "zookeeper",
+    title: "ZooKeeper",
+    images: &["zookeeper", "cp-zookeeper", "kubernetes-zookeeper"],
+    check: Check::Exec(&["zkCli.sh", "config"]),
+    needs: |_| {
+        majority(
+            "ensemble",
+            "A write needs a majority of the ensemble.",
+            "no server is an observer",
+        )
+    },
+    ..UNTESTED
+};
+
+pub(super) const CONSUL: Engine = Engine {
+    name: "consul",
+    title: "Consul",
+    images: &["consul", "consul-enterprise"],
+    check: Check::Exec(&["consul", "operator", "raft", "list-peers"]),
+    needs: |_| majority("servers", "The servers are one Raft group.", "all servers vote"),
+    ..UNTESTED
+};
+
+pub(super) const VAULT: Engine = Engine {
+    name: "vault",
+    title: "Vault, OpenBao",
+    images: &["vault", "vault-enterprise", "openbao", "openbao-ubi"],
+    check: Check::Get(8200, "/v1/sys/seal-status"),
+    needs: |_| {
+        let why = "With integrated storage, the servers are one Raft group. With other storage, \
+                   one server would be enough, so a majority is the safe assumption.";
+        majority("servers", why, "the servers use integrated storage")
+    },
+    ..UNTESTED
+};
+
+pub(super) const NATS: Engine = Engine {
+    name: "nats",
+    title: "NATS",
+    images: &["nats", "nats-server"],
+    tested: true,
+    check: Check::Get(8222, "/jsz?streams=true&config=true"),
+    awareness: Some("tag each server with its zone, and set unique_tag for JetStream"),
+    needs: nats,
+    ..UNTESTED
+};
+
+pub(super) const RABBITMQ: Engine = Engine {
+    name: "rabbitmq",
+    title: "RabbitMQ",
+    images: &["rabbitmq"],
+    check: Check::Exec(&["rabbitmqctl", "list_queues", "name", "type", "members"]),
+    needs: |_| {
+        let why = "A quorum queue needs a majority of its replicas, which can be on any nodes.";
+        let nodes = Need::main("nodes", quorum_of_copies(3), why);
+        vec![nodes.assuming("all queues are quorum queues with 3 replicas")]
+    },
+    ..UNTESTED
+};
+
+fn majority(name: &str, why: &'static str, assumption: &str) -> Vec<Need> {
+    vec![Need::main(name, Rule::Majority, why).assuming(assumption)]
+}
+
+fn nats(_: &Server<'_>) -> Vec<Need> {
+    let meta = "The meta group of JetStream is one Raft group of all servers.";
+    let stream = "Each stream is a Raft group, whose replicas can be on any servers.";
+    let assumption = "JetStream is on, and each stream has 3 replicas";
+    vec![
+        Need::main("servers", Rule::Majority, meta).assuming(assumption),
+        Need::further("streams", quorum_of_copies(3), stream).assuming(assumption),
+    ]
+}

@@ -1,0 +1,63 @@
+//! Kafka, with KRaft or with ZooKeeper.
+
+use super::server::Server;
+use super::{Check, Engine, UNTESTED};
+use crate::groups::Rule;
+use crate::groups::need::Need;
+use crate::groups::terms::Fact;
+
+pub(super) const KAFKA: Engine = Engine {
+    name: "kafka",
+    title: "Kafka",
+    images: &["kafka", "kafka-native", "cp-kafka", "cp-server"],
+    check: Check::Exec(&["kafka-topics.sh", "--bootstrap-server=localhost:9092", "--describe"]),
+    awareness: Some("set broker.rack to the zone, and reassign the partitions"),
+    suffixes: &["controller", "controllers", "broker", "brokers"],
+    needs,
+    ..UNTESTED
+};
+
+const ZOOKEEPER: &[&str] = &["KAFKA_CFG_ZOOKEEPER_CONNECT", "KAFKA_ZOOKEEPER_CONNECT"];
+
+fn needs(server: &Server<'_>) -> Vec<Need> {
+    let (roles, fact) = roles(server);
+    let why = "The KRaft controllers are one Raft group.";
+    let controllers = Need::main("controllers", Rule::Majority, why).with(fact.clone());
+    match (roles.contains("controller"), roles.contains("broker")) {
+        (true, true) => vec![controllers, brokers(server).with(fact).into_further()],
+        (true, false) => vec![controllers],
+        (false, _) => vec![server.with_backend(brokers(server), ZOOKEEPER, "ZooKeeper")],
+    }
+}
+
+fn roles<'a>(server: &Server<'a>) -> (&'a str, Fact) {
+    let text = |roles: &str| format!("the roles of {} are {roles}", server.workload);
+    let setting = server.setting(&["KAFKA_CFG_PROCESS_ROLES", "KAFKA_PROCESS_ROLES"]);
+    if let Some(setting) = setting.filter(|setting| setting.literal().is_some()) {
+        return (setting.value, Fact::read(text(setting.value), setting.name));
+    }
+
+    let is_broker =
+        server.setting(ZOOKEEPER).is_some() || server.role(&["broker", "brokers"]).is_some();
+    let roles = if is_broker { "broker" } else { "controller,broker" };
+    (roles, Fact::assumed(text(roles)))
+}
+
+fn brokers(server: &Server<'_>) -> Need {
+    let (factor, copies) = server.number(
+        &["KAFKA_CFG_DEFAULT_REPLICATION_FACTOR", "KAFKA_DEFAULT_REPLICATION_FACTOR"],
+        3,
+        |factor| format!("the replication factor of each topic is {factor}"),
+    );
+    let factor = factor.max(1);
+    let (needed, in_sync) = server.number(
+        &["KAFKA_CFG_MIN_INSYNC_REPLICAS", "KAFKA_MIN_INSYNC_REPLICAS"],
+        (factor - 1).clamp(1, 2),
+        |needed| format!("producers use acks=all, and min.insync.replicas is {needed}"),
+    );
+
+    let rule = Rule::Copies { factor, needed: needed.clamp(1, factor) };
+    let why = "A partition needs enough replicas in sync. Only Kafka knows which brokers hold it.";
+    let need = Need::main("brokers", rule, why).with(copies).with(in_sync);
+    server.with_rack(need, &["KAFKA_CFG_BROKER_RACK", "KAFKA_BROKER_RACK"])
+}

@@ -1,0 +1,103 @@
+//! What database engines need to serve, whichever chart packages them. An engine is found by the
+//! image of the main container.
+
+mod consensus;
+mod kafka;
+mod mongodb;
+mod redis;
+mod rings;
+mod search;
+mod server;
+mod sharded;
+mod sql;
+
+pub(crate) use redis::SENTINELS;
+pub(super) use server::Server;
+pub(crate) use server::{Address, Software};
+
+use super::need::Need;
+
+/// One database program, or a family of them.
+#[derive(Debug)]
+pub(crate) struct Engine {
+    pub name: &'static str,
+    pub title: &'static str,
+    /// The names of its images, without registry and version. A final `*` matches any ending.
+    pub images: &'static [&'static str],
+    /// Whether its verdicts are compared with real processes that are killed.
+    pub tested: bool,
+    /// What shows the assumptions, as a command in a pod or as a query.
+    pub check: Check,
+    /// How to make it keep copies in different zones.
+    pub awareness: Option<&'static str>,
+    /// The endings by which the names of the workloads of one database differ.
+    pub(super) suffixes: &'static [&'static str],
+    /// The requirements in which a pod counts, the main one first.
+    pub(super) needs: fn(&Server<'_>) -> Vec<Need>,
+}
+
+/// How a user sees on the database whether the assumptions hold.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Check {
+    None,
+    /// The words of a command that runs in a member.
+    Exec(&'static [&'static str]),
+    /// A path of the member's HTTP port.
+    Get(u16, &'static str),
+}
+
+/// The defaults for the fields of an engine.
+const UNTESTED: Engine = Engine {
+    name: "",
+    title: "",
+    images: &[],
+    tested: false,
+    check: Check::None,
+    awareness: None,
+    suffixes: &[],
+    needs: |_| Vec::new(),
+};
+
+/// All engines, by name.
+pub(crate) const ENGINES: &[Engine] = &[
+    sharded::CASSANDRA,
+    sharded::CLICKHOUSE,
+    sharded::COCKROACHDB,
+    consensus::CONSUL,
+    search::ELASTICSEARCH,
+    consensus::ETCD,
+    rings::GRAFANA,
+    kafka::KAFKA,
+    sharded::MINIO,
+    mongodb::MONGODB,
+    sql::MYSQL,
+    consensus::NATS,
+    sql::POOLER,
+    sql::POSTGRESQL,
+    consensus::RABBITMQ,
+    redis::REDIS,
+    consensus::VAULT,
+    sharded::YUGABYTEDB,
+    consensus::ZOOKEEPER,
+];
+
+impl Engine {
+    pub fn named(name: &str) -> Option<&'static Self> {
+        ENGINES.iter().find(|engine| engine.name == name)
+    }
+
+    /// `image` has no registry and no version.
+    pub fn of_image(image: &str) -> Option<&'static Self> {
+        let matches = |pattern: &&str| match pattern.strip_suffix('*') {
+            Some(start) => image.starts_with(start) && !image.contains("operator"),
+            None => *pattern == image,
+        };
+        ENGINES.iter().find(|engine| engine.images.iter().any(matches))
+    }
+
+    pub(super) fn needs_of(&self, server: &Server<'_>) -> Vec<Need> {
+        let mut needs = (self.needs)(server);
+        needs.iter_mut().for_each(|need| need.terms.engine = Some(self.name));
+        needs
+    }
+}

@@ -1,0 +1,158 @@
+//! Redis and Valkey: plain replication, Sentinel and Cluster.
+
+use super::server::{Process, Server};
+use super::sql::{ROLES, Replication, with_confirming};
+use super::{Check, Engine, UNTESTED};
+use crate::groups::need::Need;
+use crate::groups::terms::{Applies, Counting, Fact};
+use crate::groups::{MEMBERS_MAX, Rule};
+
+pub(super) const REDIS: Engine = Engine {
+    name: "redis",
+    title: "Redis, Valkey, with Sentinel or Cluster",
+    images: &[
+        "redis",
+        "redis-cluster",
+        "redis-sentinel",
+        "redis-stack",
+        "redis-stack-server",
+        "valkey",
+        "valkey-cluster",
+        "valkey-sentinel",
+    ],
+    tested: true,
+    check: Check::Exec(&["redis-cli", "info", "replication"]),
+    suffixes: ROLES,
+    needs,
+    ..UNTESTED
+};
+
+/// The part that makes a fixed primary replaceable.
+pub(crate) const SENTINELS: &str = "sentinels";
+
+const CLUSTER_BUS_PORT: i32 = 16379;
+const SENTINEL_PORT: i32 = 26379;
+/// `redis-cli --cluster create` refuses fewer.
+const MASTERS_MIN: u32 = 3;
+
+const CHANGE_PAIRS: &str = "see with CLUSTER NODES which replica follows which master. CLUSTER \
+    REPLICATE changes that, and CLUSTER FAILOVER makes a replica the master";
+
+fn needs(server: &Server<'_>) -> Vec<Need> {
+    if is_cluster(server) {
+        return cluster(server);
+    }
+
+    let confirming = server.setting(&["--min-replicas-to-write"]);
+    let (sentinels, servers): (Vec<&Process>, Vec<&Process>) =
+        server.processes().iter().partition(|process| is_sentinel(process));
+    let is_node = !server.preset.is_empty() && server.role(&["node"]).is_some();
+    if is_node || (!sentinels.is_empty() && !servers.is_empty()) {
+        let need = failover("sentinel-nodes", sentinels.first().copied());
+        return vec![if confirming.is_some() { with_confirming(need, confirming) } else { need }];
+    }
+    if !sentinels.is_empty() || server.role(&["sentinel", SENTINELS]).is_some() {
+        let mut need = failover(SENTINELS, sentinels.first().copied());
+        need.database = server.workload.starts_with("sentinel").then(|| "redis".into());
+        return vec![need];
+    }
+
+    let replication = Replication {
+        name: "replicas",
+        modes: &["REDIS_REPLICATION_MODE", "VALKEY_REPLICATION_MODE"],
+        sources: &["--replicaof", "--slaveof", "REDIS_MASTER_HOST", "VALKEY_PRIMARY_HOST"],
+        failover: "run three sentinels, which promote a replica automatically",
+    };
+    replication.needs(server, confirming)
+}
+
+fn is_sentinel(process: &Process) -> bool {
+    process.image.ends_with("-sentinel")
+        || &*process.name == "sentinel"
+        || process.ports == [SENTINEL_PORT]
+        || process.setting(&["--sentinel", "redis-sentinel", "valkey-sentinel"]).is_some()
+}
+
+fn is_cluster(server: &Server<'_>) -> bool {
+    let signs =
+        ["REDIS_NODES", "VALKEY_NODES", "REDIS_CLUSTER_REPLICAS", "VALKEY_CLUSTER_REPLICAS"];
+    let is_named = |name: &str| name.ends_with("redis-cluster") || name.ends_with("valkey-cluster");
+    match server.setting(&["--cluster-enabled"]) {
+        Some(enabled) => enabled.value != "no",
+        None => {
+            server.setting(&signs).is_some()
+                || [server.image(), server.preset, server.workload].into_iter().any(is_named)
+                || server.processes().iter().any(|one| one.ports.contains(&CLUSTER_BUS_PORT))
+        }
+    }
+}
+
+fn failover(name: &str, sentinel: Option<&Process>) -> Need {
+    let need = Need::main(name, Rule::Majority, "A failover needs a majority of the sentinels.");
+    let mut need = need.assuming("the master can be on any pod, so each loss may need a failover");
+
+    let names = ["REDIS_SENTINEL_QUORUM", "VALKEY_SENTINEL_QUORUM"];
+    let setting = sentinel.and_then(|process| process.setting(&names));
+    let Some((field, quorum)) = setting.and_then(|one| Some((one.name, one.number()?))) else {
+        return need;
+    };
+    need.terms.counting = Counting::AtLeast(quorum);
+    need.with(Fact::read(format!("{quorum} sentinels have to agree on a failure"), field))
+}
+
+/// The requirements of the layout that `redis-cli --cluster create` makes of the pods in the order
+/// of their ordinals. No label shows the real one.
+fn cluster(server: &Server<'_>) -> Vec<Need> {
+    let listed = server.setting(&["REDIS_NODES", "VALKEY_NODES"]).and_then(|nodes| {
+        let hosts = nodes.value.split([' ', ',']).filter(|host| !host.is_empty());
+        u32::try_from(hosts.count()).ok()
+    });
+    let size = server.replicas.or(listed).filter(|size| *size <= MEMBERS_MAX).unwrap_or(0);
+    let (replicas, fact) = server.number(
+        &["REDIS_CLUSTER_REPLICAS", "VALKEY_CLUSTER_REPLICAS"],
+        u32::from(size == 0 || size >= 2 * MASTERS_MIN),
+        |count| format!("each master is followed by {count} of the other pods"),
+    );
+    if replicas == 0 {
+        let why = "Each pod is a master, and no other has its slots.";
+        let mut need = Need::main("nodes", Rule::Untolerant, why).with(fact);
+        need.terms.advice = Some("give each master a replica");
+        return vec![need];
+    }
+
+    let masters = size / replicas.saturating_add(1);
+    let Some(ordinal) = server.ordinal().filter(|own| *own < size && masters >= MASTERS_MIN) else {
+        let why = "A shard needs one of its pods. No label shows the shard, so any pods could \
+                   belong together.";
+        return vec![Need::main("nodes", Rule::Copies { factor: 2, needed: 1 }, why)];
+    };
+
+    let guessed = |name: &str, rule, why, size: usize, assumption: String| {
+        let mut need = Need::further(name, rule, why).with(fact.clone()).guessing(&assumption);
+        need.terms.applies = Applies::Always;
+        need.terms.subset = u32::try_from(size).ok();
+        need.terms.advice = Some(CHANGE_PAIRS);
+        need
+    };
+    let own = shard_of(ordinal, size, masters, replicas);
+    let pods = (0..size).filter(|other| shard_of(*other, size, masters, replicas) == own);
+    let pods: Vec<String> = pods.map(|ordinal| ordinal.to_string()).collect();
+    let text = format!("pods {} have the same slots, as at creation", pods.join(" and "));
+    let why = "A shard needs its master or one of its replicas.";
+    let shard = guessed(&format!("shard-{own}"), Rule::Promotion, why, pods.len(), text);
+    if ordinal >= masters {
+        return vec![shard];
+    }
+
+    let text = format!("pods 0 to {} are the masters, as at creation", masters - 1);
+    let why = "A failover needs a majority of the masters.";
+    vec![guessed("masters", Rule::Majority, why, masters as usize, text), shard]
+}
+
+/// The first pods are the masters. Each takes its replicas from the others in order, after the
+/// first of these has moved to the end. Pods that are left over go to the first masters.
+fn shard_of(ordinal: u32, size: u32, masters: u32, replicas: u32) -> u32 {
+    let Some(position) = ordinal.checked_sub(masters) else { return ordinal };
+    let position = position.checked_sub(1).unwrap_or(size - masters - 1);
+    position.checked_sub(masters * replicas).map_or(position / replicas, |extra| extra % masters)
+}

@@ -1,0 +1,95 @@
+//! Elasticsearch and OpenSearch.
+
+use super::server::{Address, Server, stem};
+use super::{Check, Engine, UNTESTED};
+use crate::groups::Rule;
+use crate::groups::need::Need;
+use crate::groups::terms::Fact;
+
+pub(super) const ELASTICSEARCH: Engine = Engine {
+    name: "elasticsearch",
+    title: "Elasticsearch, OpenSearch",
+    images: &["elasticsearch", "elasticsearch-oss", "opensearch"],
+    check: Check::Get(9200, "/_cat/shards"),
+    awareness: Some("set cluster.routing.allocation.awareness.attributes to the zone"),
+    suffixes: GROUPS,
+    needs,
+    ..UNTESTED
+};
+
+const MASTERS: &[&str] = &["master", "masters", "manager", "managers", "cluster_manager"];
+#[rustfmt::skip]
+const GROUPS: &[&str] = &[
+    "master", "masters", "manager", "managers", "data", "hot", "warm", "cold", "nodes",
+];
+
+fn needs(server: &Server<'_>) -> Vec<Need> {
+    let (is_master, has_data, fact) = roles(server);
+    let why = "Master-eligible nodes elect a master by majority.";
+    let masters = Need::main("masters", Rule::Majority, why).with(fact.clone());
+    let data = data(server).with(fact);
+    let mut needs = match (is_master, has_data) {
+        (true, true) => vec![masters, data.into_further()],
+        (true, false) => vec![masters],
+        (false, true) => vec![data],
+        (false, false) => Vec::new(),
+    };
+
+    // Each group of nodes can be a release of its own, but all discover the same masters.
+    let seeds = server.setting(&["discovery.seed_hosts"]).and_then(|seeds| seeds.literal());
+    let database = seeds.map(|seeds| stem(Address::parse(seeds).workload(), GROUPS));
+    needs.iter_mut().for_each(|need| need.database = database.map(Into::into));
+    needs
+}
+
+/// Whether the node is master-eligible, and whether it has data.
+fn roles(server: &Server<'_>) -> (bool, bool, Fact) {
+    let found = |is_master: bool, has_data: bool, field: Option<&str>| {
+        let roles = match (is_master, has_data) {
+            (true, true) => "vote and have data",
+            (true, false) => "vote and have no data",
+            (false, _) => "do not vote",
+        };
+        let text = format!("the nodes of {} {roles}", server.workload);
+        let fact = field.map_or(Fact::assumed(&text), |field| Fact::read(&text, field));
+        (is_master, has_data, fact)
+    };
+
+    let names = ["node.roles", "ELASTICSEARCH_NODE_ROLES", "OPENSEARCH_NODE_ROLES"];
+    if let Some(setting) = server.setting(&names).filter(|setting| setting.literal().is_some()) {
+        let mut roles = setting.value.split(|c: char| !c.is_ascii_alphabetic() && c != '_');
+        let is_master = roles.clone().any(|role| MASTERS.contains(&role));
+        return found(is_master, roles.any(|role| role.starts_with("data")), Some(setting.name));
+    }
+    if let Some(setting) = server.setting(&["node.master", "node.data"]) {
+        let is_on = |name| server.setting(&[name]).is_none_or(|one| one.value != "false");
+        return found(is_on("node.master"), is_on("node.data"), Some(setting.name));
+    }
+
+    // Other charts than Bitnami's call a group with all roles `master`.
+    let is_data = server.role(&["data", "hot", "warm", "cold"]).is_some();
+    let is_idle = server.role(&["client", "coordinating", "coordinating-only", "ingest"]).is_some();
+    let is_dedicated = server.is_bitnami() && server.role(MASTERS).is_some();
+    found(!is_data && !is_idle, !is_idle && !is_dedicated, None)
+}
+
+fn data(server: &Server<'_>) -> Need {
+    let rule = Rule::Copies { factor: 2, needed: 1 };
+    let mut need =
+        Need::main("data", rule, "By default, a shard has two copies, and one is enough.")
+            .assuming("each index has one replica");
+
+    let Some(setting) = server.setting(&["cluster.routing.allocation.awareness.attributes"]) else {
+        return need;
+    };
+    if setting.value.contains("zone") && server.setting(&["node.attr.zone"]).is_some() {
+        return server.with_rack(need, &["node.attr.zone"]);
+    }
+    let (label, domains) = match setting.value {
+        value if value.contains("zone") => ("topology.kubernetes.io/zone", "zones"),
+        value if value.contains("k8s_node_name") => ("kubernetes.io/hostname", "hosts"),
+        _ => return need,
+    };
+    need.terms.apart_by = Some(label.into());
+    need.with(Fact::read(format!("the copies of a shard are in different {domains}"), setting.name))
+}

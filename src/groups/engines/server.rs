@@ -1,0 +1,280 @@
+//! What an engine may read of a pod.
+
+use std::sync::Arc;
+
+use super::Engine;
+use crate::api::{self, settings};
+use crate::groups::Rule;
+use crate::groups::need::Need;
+use crate::groups::ordinal;
+use crate::groups::terms::{Applies, Backend, Fact, Outage};
+use crate::model::{Labels, Str};
+
+/// The labels by which charts and operators name the role of a pod.
+const ROLE_LABELS: [&str; 2] = ["app.kubernetes.io/component", "component"];
+/// What the names of Services add to those of their StatefulSets.
+const SERVICE_SUFFIXES: [&str; 9] =
+    ["-headless", "-hl", "-hs", "-cs", "-client", "-svc", "-service", "-discovery", "-rw"];
+/// The labels by which operators name the database of a pooler.
+const DATABASE_LABELS: [&str; 4] = [
+    "cnpg.io/cluster",
+    "cluster-name",
+    "postgres-operator.crunchydata.com/cluster",
+    "stackgres.io/cluster-name",
+];
+/// The charts and operators whose databases have the name of their release.
+const RELEASE_NAMES: [&str; 5] = [
+    "postgresql-ha",
+    "mongodb-sharded",
+    "percona-server-mongodb",
+    "percona-xtradb-cluster",
+    "percona-server",
+];
+
+/// The containers of a pod that may run a database, the main one first.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Software(Vec<Process>);
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Process {
+    pub name: Str,
+    /// Without registry and version.
+    pub image: Str,
+    is_bitnami: bool,
+    pub ports: Vec<i32>,
+    /// Arguments before variables, which they override.
+    settings: Vec<(Str, Str)>,
+}
+
+/// A pod that runs an engine.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::groups) struct Server<'a> {
+    pub software: Option<&'a Software>,
+    pub labels: &'a Labels,
+    pub pod: &'a str,
+    /// The name of its StatefulSet or Deployment.
+    pub workload: &'a str,
+    /// How many pods its StatefulSet asks for.
+    pub replicas: Option<u32>,
+    /// The preset that knows the pod; empty if none does.
+    pub preset: &'a str,
+}
+
+/// A variable or an argument that a container has.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Setting<'a> {
+    pub name: &'a str,
+    pub value: &'a str,
+}
+
+/// The first host in a list of addresses.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Address<'a> {
+    pub host: &'a str,
+    /// The Service, or the pod.
+    pub name: &'a str,
+    /// None if it is that of the client.
+    pub namespace: Option<&'a str>,
+}
+
+impl Software {
+    /// None if the pod shows no sign of a database. `is_data` tells the volumes with its data.
+    pub fn of(spec: &api::PodSpec, is_data: impl Fn(&Str) -> bool) -> Option<Arc<Self>> {
+        let main = spec.main_container(&is_data)?;
+        let is_known = |container: &api::Container| Engine::of_image(container.program()).is_some();
+        let has_data = || main.volume_mounts.iter().any(|mount| is_data(&mount.name));
+        if !is_known(main) && (main.env.is_empty() && main.args.is_empty() || !has_data()) {
+            return None;
+        }
+
+        let sidecars =
+            spec.containers.iter().filter(|other| other.name != main.name && is_known(other));
+        Some(Arc::new(Self(std::iter::once(main).chain(sidecars).map(Process::of).collect())))
+    }
+
+    pub fn engine(&self) -> Option<&'static Engine> {
+        Engine::of_image(&self.0.first()?.image)
+    }
+
+    /// The name of the main container.
+    pub fn container(&self) -> &str {
+        self.0.first().map_or("", |process| &process.name)
+    }
+}
+
+impl Process {
+    fn of(container: &api::Container) -> Self {
+        let words = container.command.iter().chain(&container.args).map(|word| {
+            let (name, value) = word.split_once('=').unwrap_or((word, ""));
+            (name.into(), value.into())
+        });
+        let variables = container.env.iter().map(|one| (one.name.clone(), one.value.clone()));
+        Self {
+            name: container.name.clone(),
+            image: container.program().into(),
+            is_bitnami: container.image.contains("bitnami"),
+            ports: container.ports.iter().map(|port| port.container_port).collect(),
+            settings: words.chain(variables).collect(),
+        }
+    }
+
+    /// The first of these settings that the container has.
+    pub fn setting(&self, names: &[&str]) -> Option<Setting<'_>> {
+        debug_assert!(names.iter().all(|name| settings::is_kept(name)), "{names:?}");
+        let found = self.settings.iter().find(|(name, _)| names.contains(&&**name));
+        found.map(|(name, value)| Setting { name, value })
+    }
+}
+
+impl<'a> Setting<'a> {
+    /// None if the value is only known in the running pod.
+    pub fn literal(self) -> Option<&'a str> {
+        Some(self.value).filter(|value| !value.is_empty() && !value.contains(['$', '`']))
+    }
+
+    pub fn number(self) -> Option<u32> {
+        self.value.trim().parse().ok()
+    }
+}
+
+impl<'a> Server<'a> {
+    pub(super) fn processes(&self) -> &'a [Process] {
+        self.software.map_or(&[], |software| &software.0)
+    }
+
+    /// The image of the main container.
+    pub(super) fn image(&self) -> &'a str {
+        self.processes().first().map_or("", |process| &process.image)
+    }
+
+    pub(super) fn is_bitnami(&self) -> bool {
+        self.preset.starts_with("bitnami")
+            || self.processes().first().is_some_and(|process| process.is_bitnami)
+    }
+
+    /// The first of these settings that the main container has.
+    pub(super) fn setting(&self, names: &[&str]) -> Option<Setting<'a>> {
+        self.processes().first()?.setting(names)
+    }
+
+    pub(super) fn label(&self, key: &str) -> &'a str {
+        self.labels.get(key).map_or("", |value| value)
+    }
+
+    pub(super) fn ordinal(&self) -> Option<u32> {
+        ordinal(self.pod).filter(|_| self.pod != self.workload)
+    }
+
+    /// Where a label, or else the end of the workload's name, gives the pod one of these roles.
+    pub(super) fn role(&self, roles: &[&str]) -> Option<&'static str> {
+        let last = self.workload.rsplit('-').next().unwrap_or_default();
+        let label = ROLE_LABELS.into_iter().find(|key| roles.contains(&self.label(key)));
+        label.or(roles.contains(&last).then_some("the name of the StatefulSet"))
+    }
+
+    /// A number from a setting, or else the default, with the fact that says which.
+    pub(super) fn number(
+        &self,
+        names: &[&str],
+        default: u32,
+        text: impl Fn(u32) -> String,
+    ) -> (u32, Fact) {
+        match self.setting(names).map(|setting| (setting.name, setting.number())) {
+            Some((name, Some(number))) => (number, Fact::read(text(number), name)),
+            Some((name, None)) => (default, Fact::unknown(text(default), Some(name))),
+            None => (default, Fact::assumed(text(default))),
+        }
+    }
+
+    /// Adds the database whose address one of these settings has.
+    pub(super) fn with_backend(&self, mut need: Need, names: &[&str], what: &str) -> Need {
+        let Some(setting) = self.setting(names) else { return need };
+        let host = Address::parse(setting.value).host;
+        if ["localhost", "127.0.0.1"].contains(&host) {
+            return need;
+        }
+        need.terms.backends.push(Backend::Address(host.into()));
+        need.with(Fact::read(format!("it needs {what}"), setting.name))
+    }
+
+    /// Adds the rack that a setting gives the pod. One that differs from pod to pod is taken for
+    /// the zone of the node.
+    pub(super) fn with_rack(&self, mut need: Need, names: &[&str]) -> Need {
+        let Some(setting) = self.setting(names) else { return need };
+        let Some(rack) = setting.literal() else {
+            need.terms.apart_by = Some("topology.kubernetes.io/zone".into());
+            let text = format!("{} is the zone of the node, and keeps copies apart", setting.name);
+            return need.assuming(&text);
+        };
+        need.rack = Some(rack.into());
+        need.with(Fact::read("copies of the same data are in different racks", setting.name))
+    }
+
+    /// The requirement of a pod through which clients connect. `address` names the database.
+    pub(super) fn entry_point(&self, name: &str, address: Option<Setting<'_>>) -> Need {
+        let mut need = Need::further(name, Rule::Promotion, "Clients need one of these pods.");
+        need.terms.applies = Applies::BeforeDatabase;
+        need.terms.outage = Outage::Unreachable;
+        need.terms.advice = Some("run two of these pods, in different failure domains");
+
+        let is_release = RELEASE_NAMES.contains(&self.label("app.kubernetes.io/name"));
+        let release = is_release.then_some("app.kubernetes.io/instance");
+        let labelled = DATABASE_LABELS.into_iter().chain(release).map(|key| self.label(key));
+        let addressed = address.map(|setting| Address::parse(setting.value).workload());
+        need.database = labelled
+            .chain(addressed.map(|name| name.trim_end_matches("-primary")))
+            .find(|name| !name.is_empty() && !name.contains('$'))
+            .map(Str::from);
+        need.assuming("clients connect only through these pods")
+    }
+
+    /// The name of the database: that of the workload without its rack and its role.
+    pub(in crate::groups) fn database(&self, engine: &Engine, need: &Need) -> Str {
+        if let Some(name) = &need.database {
+            return name.clone();
+        }
+        let name = need.rack.as_ref().and_then(|rack| without_suffix(self.workload, rack));
+        stem(name.unwrap_or(self.workload), engine.suffixes).into()
+    }
+}
+
+impl<'a> Address<'a> {
+    /// Understands `db:2379,…`, `http://db-0.db.shop.svc/path`, `'db'` and Pgpool's `0:db:5432`.
+    pub fn parse(list: &'a str) -> Self {
+        let is_separator = |c: char| c.is_whitespace() || ",'\"[]".contains(c);
+        let first = list.split(is_separator).find(|word| !word.is_empty()).unwrap_or_default();
+        let first = first.split_once("://").map_or(first, |(_, rest)| rest);
+        let mut fields = first.split([':', '/']);
+        let host = fields.find(|field| field.parse::<u32>().is_err()).unwrap_or_default();
+
+        let mut labels = host.split('.');
+        let name = labels.next().unwrap_or_default();
+        let namespace = labels.nth(usize::from(ordinal(name).is_some()));
+        Self { host, name, namespace: namespace.filter(|name| !name.contains('$')) }
+    }
+
+    /// The likely name of the StatefulSet behind it.
+    pub fn workload(&self) -> &'a str {
+        match self.name.rsplit_once('-') {
+            Some((set, _)) if ordinal(self.name).is_some() => set,
+            _ => SERVICE_SUFFIXES
+                .iter()
+                .find_map(|suffix| self.name.strip_suffix(suffix))
+                .unwrap_or(self.name),
+        }
+    }
+}
+
+/// A name without the first of these last words that it has.
+pub(super) fn stem<'a>(name: &'a str, suffixes: &[&str]) -> &'a str {
+    suffixes.iter().find_map(|suffix| without_suffix(name, suffix)).unwrap_or(name)
+}
+
+fn without_suffix<'a>(name: &'a str, word: &str) -> Option<&'a str> {
+    name.strip_suffix(word)?.strip_suffix('-')
+}
+
+/// The rule of data that has this many copies, of which a majority has to confirm a write.
+pub(super) fn quorum_of_copies(factor: u32) -> Rule {
+    Rule::Copies { factor: factor.max(1), needed: factor / 2 + 1 }
+}

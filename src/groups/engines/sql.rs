@@ -1,0 +1,247 @@
+//! PostgreSQL, MySQL and their poolers, and replication from a fixed primary.
+
+use super::server::{Address, Server, Setting, stem};
+use super::{Check, Engine, UNTESTED};
+use crate::groups::Rule;
+use crate::groups::need::Need;
+use crate::groups::terms::{Applies, Counting, Fact, Outage};
+
+pub(super) const POSTGRESQL: Engine = Engine {
+    name: "postgresql",
+    title: "PostgreSQL, with Patroni or repmgr",
+    images: &[
+        "postgres",
+        "postgresql",
+        "postgresql-repmgr",
+        "spilo*",
+        "patroni*",
+        "postgis",
+        "pgvector",
+        "timescaledb",
+        "timescaledb-ha",
+        "percona-distribution-postgresql",
+        "crunchy-postgres",
+    ],
+    tested: true,
+    check: Check::Exec(&[
+        "psql",
+        "--username=postgres",
+        "--command=select pg_is_in_recovery(), current_setting('synchronous_standby_names')",
+    ]),
+    suffixes: ROLES,
+    needs: postgresql,
+    ..UNTESTED
+};
+
+pub(super) const MYSQL: Engine = Engine {
+    name: "mysql",
+    title: "MySQL, MariaDB, with Galera or group replication",
+    images: &[
+        "mysql",
+        "mysql-server",
+        "mariadb",
+        "mariadb-galera",
+        "percona",
+        "percona-server",
+        "percona-xtradb-cluster",
+    ],
+    check: Check::Exec(&["mysql", "--execute=show replica status; show status like 'wsrep_c%'"]),
+    suffixes: ROLES,
+    needs: mysql,
+    ..UNTESTED
+};
+
+pub(super) const POOLER: Engine = Engine {
+    name: "pooler",
+    title: "PgBouncer, Pgpool-II, ProxySQL and other entry points",
+    images: &[
+        "pgbouncer",
+        "percona-pgbouncer",
+        "crunchy-pgbouncer",
+        "pgpool",
+        "pgpool2",
+        "pgcat",
+        "odyssey",
+        "proxysql",
+        "proxysql2",
+        "maxscale",
+        "mysql-router",
+        "community-router",
+    ],
+    suffixes: &["pgbouncer", "pgpool", "pooler", "proxysql", "maxscale", "router"],
+    needs: |server| {
+        let names = ["PGPOOL_BACKEND_NODES", "POSTGRESQL_HOST", "DB_HOST", "DATABASES_HOST"];
+        vec![server.entry_point("pooler", server.setting(&names))]
+    },
+    ..UNTESTED
+};
+
+const PRIMARY: &[&str] = &["primary", "master", "source", "leader"];
+const REPLICA: &[&str] =
+    &["read", "replica", "replicas", "slave", "slaves", "secondary", "standby", "follower"];
+/// The endings of the names of StatefulSets with a primary, its replicas or their helpers.
+#[rustfmt::skip]
+pub(super) const ROLES: &[&str] = &[
+    "primary", "master", "source", "leader", "read-replica", "read", "replica", "replicas", "slave",
+    "slaves", "secondary", "standby", "follower", "witness", "sentinel", "sentinels",
+];
+
+#[rustfmt::skip]
+const PATRONI_STORES: &[&str] = &[
+    "PATRONI_ETCD3_HOSTS", "PATRONI_ETCD3_HOST", "PATRONI_ETCD_HOSTS", "PATRONI_ETCD_HOST",
+    "PATRONI_CONSUL_HOST", "PATRONI_ZOOKEEPER_HOSTS", "ETCD3_HOSTS", "ETCD3_HOST", "ETCD_HOSTS",
+    "ETCD_HOST", "ZOOKEEPER_HOSTS",
+];
+
+/// The settings by which an engine replicates from a fixed primary.
+pub(super) struct Replication {
+    /// The part with the primary and all replicas.
+    pub name: &'static str,
+    pub modes: &'static [&'static str],
+    /// The settings with the address of the primary.
+    pub sources: &'static [&'static str],
+    /// How to get an automatic failover.
+    pub failover: &'static str,
+}
+
+impl Replication {
+    /// The requirements of a pod. `confirming` says how many replicas a write waits for.
+    pub fn needs(&self, server: &Server<'_>, confirming: Option<Setting<'_>>) -> Vec<Need> {
+        let why = "Each replica has the data, but nothing promotes one automatically.";
+        let mut all = with_confirming(Need::main(self.name, Rule::Promotion, why), confirming);
+        let (is_primary, fact) = self.role(server);
+        if !is_primary {
+            // The name of such a StatefulSet does not connect it with its primary.
+            if server.preset.is_empty() && stem(server.workload, ROLES) == server.workload {
+                all = server.with_backend(all, self.source(server).as_slice(), "its primary");
+            }
+            return vec![all];
+        }
+
+        let why = "Only the primary takes writes, and nothing promotes a replica.";
+        let mut primary = Need::further("primary", Rule::Untolerant, why);
+        primary.terms.applies = Applies::WithoutFailover;
+        primary.terms.outage = Outage::ReadOnly;
+        primary.terms.advice = Some(self.failover);
+        primary.terms.subset = Some(1);
+        let primary = match fact {
+            Some(fact) => primary.with(fact),
+            None => primary.guessing("the first pod is the primary, and the others follow it"),
+        };
+        vec![all, primary.assuming("no program outside these pods promotes a replica")]
+    }
+
+    /// The setting that names the primary, if its value is known.
+    fn source<'a>(&self, server: &Server<'a>) -> Option<&'a str> {
+        let setting = server.setting(self.sources)?;
+        setting.literal().map(|_| setting.name)
+    }
+
+    /// Whether the pod is the primary, and what says so.
+    fn role(&self, server: &Server<'_>) -> (bool, Option<Fact>) {
+        let read = |is_primary: bool, field: &str| {
+            (is_primary, Some(Fact::read(format!("{} has the primary", server.workload), field)))
+        };
+        if let Some(mode) = server.setting(self.modes).filter(|mode| mode.literal().is_some()) {
+            return read(PRIMARY.contains(&mode.value), mode.name);
+        }
+        if let Some(field) = server.role(PRIMARY) {
+            return read(true, field);
+        }
+        if let Some(field) = server.role(REPLICA) {
+            return read(false, field);
+        }
+        match server.setting(self.sources).filter(|source| source.literal().is_some()) {
+            Some(source) => read(Address::parse(source.value).name == server.pod, source.name),
+            None => (server.ordinal().is_none_or(|ordinal| ordinal == 0), None),
+        }
+    }
+}
+
+/// Adds that a write needs the primary and as many replicas as a setting says.
+pub(super) fn with_confirming(mut need: Need, setting: Option<Setting<'_>>) -> Need {
+    let Some(setting) = setting else { return need.assuming("replication is asynchronous") };
+    let count = setting.number().unwrap_or(1);
+    need.terms.counting = Counting::AtLeast(count.saturating_add(1));
+
+    let text = format!("a write waits for {count} of the replicas");
+    need.with(match setting.number() {
+        Some(_) => Fact::read(text, setting.name),
+        None => Fact::unknown(text, Some(setting.name)),
+    })
+}
+
+fn postgresql(server: &Server<'_>) -> Vec<Need> {
+    let image = server.image();
+    let signs = ["patroni", "PATRONI_SCOPE", "PATRONI_NAME", "PATRONI_CONFIGURATION"];
+    if ["spilo", "patroni", "timescaledb-ha"].iter().any(|name| image.starts_with(name))
+        || server.setting(&signs).or(server.setting(PATRONI_STORES)).is_some()
+    {
+        return vec![patroni(server)];
+    }
+
+    let modes = ["POSTGRES_SYNCHRONOUS_COMMIT_MODE", "POSTGRESQL_SYNCHRONOUS_COMMIT_MODE"];
+    let waits = server.setting(&modes).is_none_or(|mode| !["off", "local"].contains(&mode.value));
+    let confirming = server
+        .setting(&["POSTGRES_NUM_SYNCHRONOUS_REPLICAS", "POSTGRESQL_NUM_SYNCHRONOUS_REPLICAS"])
+        .filter(|_| waits);
+    if image.ends_with("repmgr") || server.setting(&["REPMGR_PARTNER_NODES"]).is_some() {
+        let why = "repmgr can promote a standby that does not reach the primary. To avoid two \
+                   primaries, a majority is assumed, including the witness.";
+        return vec![with_confirming(Need::main("instances", Rule::Majority, why), confirming)];
+    }
+
+    let replication = Replication {
+        name: "instances",
+        modes: &["POSTGRES_REPLICATION_MODE", "POSTGRESQL_REPLICATION_MODE"],
+        sources: &["POSTGRES_MASTER_HOST", "POSTGRESQL_MASTER_HOST"],
+        failover: "use Patroni or an operator, which promotes a replica automatically",
+    };
+    replication.needs(server, confirming)
+}
+
+fn patroni(server: &Server<'_>) -> Need {
+    let need = Need::main("instances", Rule::Promotion, "Patroni promotes a replica that is left.");
+    let mut need = server.with_backend(need, PATRONI_STORES, "the store with its leader lock");
+    if need.terms.backends.is_empty() {
+        need = need.assuming("the leader lock is in the Kubernetes API");
+    }
+
+    let document = server.setting(&["SPILO_CONFIGURATION", "PATRONI_CONFIGURATION"]);
+    let value = |key: &str| {
+        document?.value.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix(": "))
+    };
+    let is_on = |key| value(key).is_some_and(|value| ["true", "on", "quorum"].contains(&value));
+    let Some(document) = document.filter(|_| is_on("synchronous_mode")) else {
+        return need.assuming("replication is asynchronous");
+    };
+    let count = value("synchronous_node_count").and_then(|count| count.parse().ok()).unwrap_or(1);
+    need.terms.counting = Counting::Standbys { count, is_strict: is_on("synchronous_mode_strict") };
+    need.with(Fact::read("only a synchronous standby can be promoted", document.name))
+}
+
+fn mysql(server: &Server<'_>) -> Vec<Need> {
+    let image = server.image();
+    let signs = [
+        "MARIADB_GALERA_CLUSTER_ADDRESS",
+        "--wsrep-cluster-address",
+        "--group-replication-group-name",
+    ];
+    let is_named = |name: &str| name.contains("galera") || name.contains("xtradb");
+    let field = server.setting(&signs).map(|setting| setting.name);
+    let names = [image, server.workload, server.preset];
+    let has_port = server.processes().iter().any(|process| process.ports.contains(&4567));
+    if field.is_some() || has_port || names.into_iter().any(is_named) {
+        let text = "the servers use Galera or group replication";
+        let need = Need::main("nodes", Rule::Majority, "Only a majority of the servers commits.");
+        return vec![need.with(field.map_or(Fact::assumed(text), |field| Fact::read(text, field)))];
+    }
+
+    let replication = Replication {
+        name: "servers",
+        modes: &["MYSQL_REPLICATION_MODE", "MARIADB_REPLICATION_MODE"],
+        sources: &["MYSQL_MASTER_HOST", "MARIADB_MASTER_HOST"],
+        failover: "use Galera, group replication or an operator that promotes a replica",
+    };
+    replication.needs(server, None)
+}

@@ -1,0 +1,99 @@
+//! One requirement of a database, as an engine or a policy states it for one pod.
+
+use super::definition::{Definition, InitialPrimary};
+use super::rule::Rule;
+use super::terms::{Applies, Fact, Origin, Terms};
+use crate::model::Str;
+
+/// A requirement in which a pod counts. It becomes a group.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Need {
+    /// The part of the database, such as `brokers`.
+    pub name: Str,
+    /// It takes the place of the group that a preset has found for the pod.
+    pub is_main: bool,
+    pub rule: Rule,
+    pub is_guess: bool,
+    pub why: &'static str,
+    pub terms: Terms,
+    pub voter: bool,
+    pub rack: Option<Str>,
+    /// The name of the database, if that of the pod's workload does not show it.
+    pub database: Option<Str>,
+}
+
+impl Need {
+    pub fn main(name: &str, rule: Rule, why: &'static str) -> Self {
+        Self {
+            name: name.into(),
+            is_main: true,
+            rule,
+            is_guess: false,
+            why,
+            terms: Terms::default(),
+            voter: true,
+            rack: None,
+            database: None,
+        }
+    }
+
+    /// One more requirement for the same pod.
+    pub fn further(name: &str, rule: Rule, why: &'static str) -> Self {
+        Self::main(name, rule, why).into_further()
+    }
+
+    pub fn into_further(mut self) -> Self {
+        self.is_main = false;
+        self.terms.applies = Applies::UnlessImplied;
+        self
+    }
+
+    /// Adds a fact. A rule that rests on something unknown is a guess.
+    pub fn with(mut self, fact: Fact) -> Self {
+        self.is_guess |= fact.origin == Origin::Unknown;
+        self.terms.facts.push(fact);
+        self
+    }
+
+    pub fn assuming(self, text: &str) -> Self {
+        self.with(Fact::assumed(text))
+    }
+
+    /// Adds an assumption that is often wrong.
+    pub fn guessing(self, text: &str) -> Self {
+        Self { is_guess: true, ..self.assuming(text) }
+    }
+
+    /// The definition of its group. `base` says how the pods are packaged and placed.
+    pub(super) fn over(&self, base: &Definition) -> Definition {
+        let mut terms = self.terms.clone();
+        if terms.applies == Applies::Always {
+            terms.backends.extend(base.terms.backends.iter().cloned());
+        }
+        terms.apart_by = base.terms.apart_by.clone().or(terms.apart_by);
+
+        let own = Definition {
+            rule: self.rule,
+            rule_is_guess: self.is_guess,
+            is_rule_of_policy: terms.engine.is_none(),
+            why: self.why.into(),
+            terms,
+            ..base.clone()
+        };
+        if self.is_main {
+            return own;
+        }
+        Definition {
+            part: self.name.clone(),
+            role: None,
+            initial_primary: InitialPrimary::None,
+            voters: None,
+            switched_rules: Vec::new(),
+            synchronous: None,
+            copies_from: None,
+            desired_size: None,
+            size_from: None,
+            ..own
+        }
+    }
+}

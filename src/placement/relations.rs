@@ -1,0 +1,123 @@
+//! What other groups mean for the verdict on one: those that it needs, and those of which it may
+//! be a part.
+
+use std::collections::BTreeSet;
+
+use super::availability::State;
+use super::domains::{FailureDomains, ZONE};
+use super::gaps::Gap;
+use super::standing::{GroupStanding, LevelStanding};
+use crate::groups::{Backend, GroupKey};
+use crate::model::Str;
+use crate::snapshot::{Domain, Group, Member, View};
+
+/// A database needs at most this many other groups, also indirectly.
+const DEPENDENCIES_MAX: usize = 64;
+/// With fewer, no database survives the loss of one.
+const RELEASES_MIN: usize = 3;
+
+/// The groups without which a database does not serve.
+#[derive(Default)]
+pub(super) struct Dependencies<'a> {
+    pub groups: Vec<GroupStanding<'a>>,
+    /// Those that were not found.
+    pub gaps: Vec<Gap>,
+}
+
+impl<'a> Dependencies<'a> {
+    pub fn of(
+        view: &View<'a>,
+        domains: &FailureDomains,
+        client: &GroupStanding<'a>,
+        state: State,
+    ) -> Self {
+        let mut found = Self::default();
+        let mut open = vec![(client.key.clone(), client.definition.clone())];
+        while let Some((key, definition)) = open.pop() {
+            for backend in &definition.terms.backends {
+                let behind = view.snapshot().groups().behind(&key, backend, view.owners());
+                if behind.is_empty() {
+                    found.gaps.push(Gap::Dependency(name(backend)));
+                }
+                for key in behind {
+                    let is_new = *key != client.key && found.groups.iter().all(|g| g.key != *key);
+                    if is_new
+                        && found.groups.len() < DEPENDENCIES_MAX
+                        && let Some(group) = GroupStanding::alone(view, domains, key, state)
+                    {
+                        open.push((group.key.clone(), group.definition.clone()));
+                        found.groups.push(group);
+                    }
+                }
+            }
+        }
+        found
+    }
+}
+
+impl GroupStanding<'_> {
+    /// The voters whose loss can stop the database: its own, and those of its dependencies.
+    pub(crate) fn needed_voters(&self) -> impl Iterator<Item = &Member> {
+        std::iter::once(self).chain(&self.dependencies).flat_map(|group| group.pods.voters())
+    }
+
+    /// Whether it is known that the database stops with a domain that takes the group's quorum.
+    pub(crate) fn surely_stops(&self, level: &LevelStanding, domain: &str) -> bool {
+        let has_all = |members: u32| members >= self.availability.up.placed();
+        match self.doubt {
+            None => true,
+            Some(Gap::Quorum) => {
+                level.members.iter().any(|there| *there.name == *domain && has_all(there.members))
+            }
+            Some(_) => false,
+        }
+    }
+
+    /// Pods without volumes are unlikely to have a quorum.
+    pub(crate) fn is_stateless_guess(&self) -> bool {
+        self.doubt == Some(Gap::Quorum) && !self.pods.voters().any(|one| one.pod.has_claims())
+    }
+
+    /// The doubt, if it decides whether one failure domain stops the database.
+    pub(super) fn open_doubt(&self) -> Option<Gap> {
+        let is_open = |level: &LevelStanding| {
+            level.lost_by.iter().any(|domain| !self.surely_stops(level, domain))
+        };
+        self.doubt.clone().filter(|_| !self.is_stateless_guess() && self.levels.iter().any(is_open))
+    }
+}
+
+/// Why a database may serve although this group lacks members.
+pub(super) fn doubt(
+    view: &View<'_>,
+    domains: &FailureDomains,
+    group: &GroupStanding<'_>,
+) -> Option<Gap> {
+    if group.definition.is_unknown() && &*group.key.controller == "StatefulSet" {
+        let is_alone = |pod| view.snapshot().groups().owners(pod).len() == 1;
+        return group.pods.voters().all(|member| is_alone(&member.pod)).then_some(Gap::Quorum);
+    }
+    if !group.definition.terms.spans_releases {
+        return None;
+    }
+
+    let zones = domains.level(ZONE)?;
+    let only_zone = |group: &Group| {
+        let mut all = group.voters().map(|member| zones.domain(member.node));
+        let first = all.next()??;
+        all.all(|zone| zone == Some(first)).then_some(first)
+    };
+    let own = only_zone(&group.pods)?;
+    let is_alike = |key: &GroupKey| key.preset == group.key.preset && key.part == group.key.part;
+    let alike = view.snapshot().groups().iter().filter(|(key, _)| is_alike(key));
+    let zones: BTreeSet<Domain> =
+        alike.filter_map(|(_, other)| only_zone(other)).chain([own]).collect();
+    (zones.len() >= RELEASES_MIN).then_some(Gap::Release)
+}
+
+fn name(backend: &Backend) -> Str {
+    match backend {
+        Backend::Named { namespace: Some(namespace), name } => format!("{namespace}/{name}").into(),
+        Backend::Named { name, .. } | Backend::Address(name) => name.clone(),
+    }
+}

@@ -1,0 +1,154 @@
+//! Looks ahead in a database whose requirements share some pods. In a Redis Cluster, the masters
+//! need different zones, and so does each pair: a replica can take the last zone of its master.
+
+use std::collections::BTreeMap;
+
+use super::REASON;
+use crate::framework::{Filter, Refusals, Status};
+use crate::groups::Membership;
+use crate::placement::{LevelDomains, TopologyMemo, levels_of};
+use crate::plugins::eligibility::eligible_nodes;
+use crate::snapshot::{Domain, NodeIndex, NodeSet, PodInfo, View};
+
+/// A level with more domains hardly has dead ends.
+const DOMAINS_MAX: usize = 8;
+/// Larger databases are not searched.
+const PODS_MAX: usize = 64;
+/// A search that takes longer counts as successful.
+const STEPS_MAX: u32 = 2_000;
+
+/// For each level, the widest first, the nodes from where the other pods could not follow.
+pub(super) struct DeadEnds(Vec<NodeSet>);
+
+/// The pods of a database, by number, and what its requirements allow.
+#[derive(Default)]
+struct Puzzle {
+    numbers: BTreeMap<String, usize>,
+    nodes: Vec<Option<NodeIndex>>,
+    /// The pods of each requirement, and how many of them one domain may have.
+    limits: Vec<(Vec<usize>, usize)>,
+}
+
+/// None unless the pod is in a requirement that has only some pods of its StatefulSet.
+pub(super) fn dead_ends(
+    pod: &PodInfo,
+    memberships: &[Membership],
+    view: &View<'_>,
+    memo: &TopologyMemo,
+) -> Option<DeadEnds> {
+    let own = memberships.iter().find(|one| one.definition.terms.subset.is_some())?;
+    let puzzle = Puzzle::of(pod, own, view);
+    let number = *puzzle.numbers.get(&*pod.key.name)?;
+    if puzzle.limits.len() < 2 || puzzle.nodes.len() > PODS_MAX {
+        return None;
+    }
+
+    let usable = eligible_nodes(pod, view);
+    let domains = memo.domains(view);
+    let levels = levels_of(&own.definition, &domains);
+    let dead = levels.iter().filter_map(|(level, _)| puzzle.dead_ends(number, level, &usable));
+    Some(DeadEnds(dead.collect()))
+}
+
+impl Puzzle {
+    fn of(pod: &PodInfo, own: &Membership, view: &View<'_>) -> Self {
+        let groups = view.snapshot().groups();
+        let mut puzzle = Self::default();
+        for key in groups.siblings(&own.key).map(|(key, _)| key).chain([&own.key]) {
+            let group = view.group_to_join(pod, &Membership { key: key.clone(), ..own.clone() });
+            let Some(definition) = group.definition().filter(|_| !groups.is_helper(key)) else {
+                continue;
+            };
+            let (size, _) = group.size(definition);
+            let tolerance = group.rule(definition, size).tolerance(size);
+            if tolerance == 0 || size as usize > PODS_MAX {
+                continue;
+            }
+
+            let placed = group.voters().map(|one| (one.pod.key.name.to_string(), Some(one.node)));
+            let waiting = group.waiting.values().map(|pod| (pod.key.name.to_string(), None));
+            let wanted = groups.replicas_of(key).map(|replica| (replica.name, None));
+            let mut pods: Vec<usize> =
+                placed.chain(waiting).chain(wanted).map(|pod| puzzle.add(pod)).collect();
+            pods.sort_unstable();
+            pods.dedup();
+            puzzle.limits.push((pods, tolerance as usize));
+        }
+        puzzle
+    }
+
+    fn add(&mut self, (name, node): (String, Option<NodeIndex>)) -> usize {
+        let number = *self.numbers.entry(name).or_insert(self.nodes.len());
+        if number == self.nodes.len() {
+            self.nodes.push(node);
+        }
+        number
+    }
+
+    fn dead_ends(&self, own: usize, level: &LevelDomains, usable: &NodeSet) -> Option<NodeSet> {
+        if level.count(usable) as usize > DOMAINS_MAX {
+            return None;
+        }
+        let is_usable =
+            |domain: &Domain| level.column.nodes(*domain).iter().any(|n| usable.contains(*n));
+        let domains: Vec<Domain> = level.column.domains().filter(is_usable).collect();
+
+        let mut dead = NodeSet::default();
+        for domain in &domains {
+            let mut places: Vec<Option<Domain>> =
+                self.nodes.iter().map(|node| level.domain((*node)?)).collect();
+            places[own] = Some(*domain);
+            let mut steps = STEPS_MAX;
+            if !self.fits(own, &places) || !self.completes(&mut places, &domains, &mut steps) {
+                level.column.add_nodes(*domain, &mut dead);
+            }
+        }
+        Some(dead)
+    }
+
+    /// Whether the domain of a pod has no more members of its requirements than they allow.
+    fn fits(&self, pod: usize, places: &[Option<Domain>]) -> bool {
+        self.limits.iter().filter(|(pods, _)| pods.contains(&pod)).all(|(pods, limit)| {
+            pods.iter().filter(|other| places[**other] == places[pod]).count() <= *limit
+        })
+    }
+
+    /// Whether all pods without a domain can get one. Those in most requirements go first.
+    fn completes(
+        &self,
+        places: &mut [Option<Domain>],
+        domains: &[Domain],
+        steps: &mut u32,
+    ) -> bool {
+        let requirements =
+            |pod: &usize| self.limits.iter().filter(|one| one.0.contains(pod)).count();
+        let open = (0..places.len()).filter(|pod| places[*pod].is_none());
+        let Some(pod) = open.max_by_key(requirements).filter(|_| *steps > 0) else { return true };
+        *steps -= 1;
+
+        let is_found = domains.iter().any(|domain| {
+            places[pod] = Some(*domain);
+            self.fits(pod, places) && self.completes(places, domains, steps)
+        });
+        places[pod] = None;
+        is_found
+    }
+}
+
+impl Filter for DeadEnds {
+    fn filter(&self, nodes: &NodeSet, refusals: &mut Refusals) {
+        let mut left = nodes.clone();
+        // Where no node leaves a way, this member has to go somewhere all the same.
+        for dead in &self.0 {
+            let refused: NodeSet = dead.intersection(&left).collect();
+            if !refused.is_empty() && !left.is_subset(dead) {
+                refusals.refuse_set(&refused, Status::unschedulable(REASON));
+                left.difference_with(&refused);
+            }
+        }
+    }
+
+    fn compares_nodes(&self) -> bool {
+        true
+    }
+}

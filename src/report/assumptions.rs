@@ -1,0 +1,81 @@
+//! What the verdict on a database rests on, for people.
+
+use std::collections::BTreeSet;
+
+use serde_json::{Value, json};
+
+use super::invocation::Invocation;
+use super::screen::{Screen, Tone};
+use crate::analysis::audit::GroupReport;
+use crate::groups::{Fact, Origin};
+use crate::steps::printable;
+
+/// The requirements of one database with their facts, the checks, and a policy that says the same.
+pub(crate) fn assumptions_text(
+    groups: &[&GroupReport],
+    invocation: &Invocation,
+    screen: &Screen,
+) -> String {
+    let mut text = String::new();
+    for group in groups {
+        let name = [&group.namespace, &group.cluster, &group.part].map(|word| &**word).join("/");
+        let needs = format!("{} needs {}.", name.trim_end_matches('/'), group.basis.needs);
+        text += &screen.paint(Tone::Headline, screen.wrap("", &needs).trim_end());
+        text += "\n";
+        let outage = format!("Otherwise, the database {}.", group.health.outage.clause());
+        text += &screen.wrap("  ", &outage);
+        for other in &group.health.depends_on {
+            text += &screen.wrap("  ", &format!("It also needs {other}."));
+        }
+        text.extend(group.basis.facts.iter().map(|fact| screen.wrap("  ", &sentence(fact))));
+        text += "\n";
+    }
+
+    let mut engines = BTreeSet::new();
+    let checked = groups.iter().filter(|group| engines.insert(group.basis.engine));
+    let checks: Vec<String> = checked
+        .filter_map(|group| Some(format!("  {}\n", invocation.line(group.basis.check.as_ref()?))))
+        .collect();
+    if !checks.is_empty() {
+        text += &screen.wrap("", "To check the assumptions (add credentials if it needs them):");
+        text += &(checks.concat() + "\n");
+    }
+    if let Some(policy) = policy(groups).and_then(|one| serde_saphyr::to_string(&one).ok()) {
+        text += &screen.wrap("", "To correct them, edit this policy and apply it:");
+        text.extend(policy.lines().map(|line| format!("  {}\n", printable(line))));
+    }
+    text
+}
+
+fn sentence(fact: &Fact) -> String {
+    let text = &fact.text;
+    match (fact.origin, &fact.field) {
+        (Origin::Read, Some(field)) => format!("Read from {field}: {text}."),
+        (Origin::Unknown, Some(field)) => format!("Guessed, as {field} has no value here: {text}."),
+        (Origin::Unknown, None) => format!("Not known: {text}."),
+        (Origin::Assumed | Origin::Read, _) => format!("Assumed: {text}."),
+    }
+}
+
+/// None if no label selects all pods of the database.
+fn policy(groups: &[&GroupReport]) -> Option<Value> {
+    let first = groups.first()?;
+    let mut labels = first.basis.labels.clone();
+    labels.retain(|key, value| groups.iter().all(|one| one.basis.labels.get(key) == Some(value)));
+
+    let mut spec = json!({
+        "selector": {"matchLabels": labels},
+        "requirements": groups.iter().map(|one| &one.basis.requirement).collect::<Vec<_>>(),
+    });
+    for (field, value) in groups.iter().flat_map(|group| &group.basis.settings) {
+        spec[*field] = value.clone();
+    }
+    (!labels.is_empty()).then(|| {
+        json!({
+            "apiVersion": "quorate.dev/v1alpha1",
+            "kind": "PlacementPolicy",
+            "metadata": {"name": first.cluster, "namespace": first.namespace},
+            "spec": spec,
+        })
+    })
+}
