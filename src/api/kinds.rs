@@ -92,6 +92,7 @@ struct KindNames {
     group: &'static str,
     version: &'static str,
     plural: &'static str,
+    is_namespaced: bool,
     need: Need,
 }
 
@@ -233,7 +234,7 @@ macro_rules! object {
 with_kinds!(define);
 
 const fn row(
-    (name, group, version, plural, _): (
+    (name, group, version, plural, is_namespaced): (
         &'static str,
         &'static str,
         &'static str,
@@ -242,7 +243,7 @@ const fn row(
     ),
     need: Need,
 ) -> KindNames {
-    KindNames { name, group, version, plural, need }
+    KindNames { name, group, version, plural, is_namespaced, need }
 }
 
 impl Watched for CustomResource {
@@ -283,6 +284,16 @@ impl Kind {
     /// The name in URLs and roles: `statefulsets`.
     pub const fn plural(self) -> &'static str {
         self.row().plural
+    }
+
+    pub const fn is_namespaced(self) -> bool {
+        self.row().is_namespaced
+    }
+
+    /// The `apiVersion` in manifests: `apps/v1`.
+    pub fn api_version(self) -> String {
+        let KindNames { group, version, .. } = self.row();
+        if group.is_empty() { version.to_owned() } else { format!("{group}/{version}") }
     }
 
     pub const fn need(self) -> Need {

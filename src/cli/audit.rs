@@ -7,14 +7,15 @@ use std::process::ExitCode;
 use anyhow::{Context, anyhow};
 use clap::ValueEnum;
 
-use super::cluster::{Cluster, ScopeArgs, snapshot, warn};
+use super::cluster::{Cluster, ScopeArgs, lacks_nodes, snapshot, warn};
 use super::terminal::screen;
 use super::{FOUND, print, print_json};
-use crate::analysis::audit::{Acceptances, AuditQuestion, AuditReport, Gate, Loss, audit};
+use crate::analysis::audit::{
+    Acceptances, AuditQuestion, AuditReport, FindingKind, Gate, Loss, audit,
+};
 use crate::framework::Framework;
 use crate::groups::built_in;
-use crate::model::{Str, yaml_problem};
-use crate::offline::infrastructure::read_topology;
+use crate::model::{Str, decode_file, yaml_problem};
 use crate::placement::FailureDomains;
 use crate::placement::map::Map;
 use crate::plugins::registry;
@@ -77,7 +78,11 @@ pub fn run(args: &AuditArgs) -> anyhow::Result<ExitCode> {
     let accepted: Vec<String> = named.keys().cloned().collect();
     let mut audited = ask(&args.scope, named, |question| {
         let report = audit(&AuditQuestion { lost: &lost, seed: args.seed, ..*question });
-        Ok(Audited { report: report.context("--if-lost")?, map: map(question) })
+        let mut report = report.context("--if-lost")?;
+        if lacks_nodes(&question.view.snapshot().forbidden) {
+            withhold_advice(&mut report);
+        }
+        Ok(Audited { report, map: map(question) })
     })?;
     audited.report.connect(&args.scope.invocation().connection());
     let Audited { map, report } = &audited;
@@ -119,6 +124,17 @@ pub fn run(args: &AuditArgs) -> anyhow::Result<ExitCode> {
     Ok(if fails { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
 }
 
+/// Without the nodes, nothing can be said about their labels, or about where a member could go.
+fn withhold_advice(report: &mut AuditReport) {
+    use FindingKind::{Incomplete, OneDomainOnly, PrimariesPileUp, UnknownLevel};
+    report
+        .findings
+        .retain(|one| !matches!(one.kind, OneDomainOnly | PrimariesPileUp | UnknownLevel));
+    for finding in report.findings.iter_mut().filter(|finding| finding.kind != Incomplete) {
+        finding.remedy = "get the right to list nodes, and run the audit again".to_owned().into();
+    }
+}
+
 /// Reads failure domains such as `zone=a`.
 pub fn losses(texts: &[String]) -> anyhow::Result<Vec<Loss>> {
     let losses: Result<Vec<Loss>, _> = texts.iter().map(|text| text.parse()).collect();
@@ -140,12 +156,22 @@ pub fn ask<T>(
     accepted: BTreeMap<String, Str>,
     answer: impl FnOnce(&AuditQuestion<'_>) -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
-    let Cluster { objects, has_budgets, forbidden, .. } = scope.read()?;
+    ask_about(scope, scope.read()?, accepted, answer)
+}
+
+/// The same for a cluster that was read before.
+pub(super) fn ask_about<T>(
+    scope: &ScopeArgs,
+    cluster: Cluster,
+    accepted: BTreeMap<String, Str>,
+    answer: impl FnOnce(&AuditQuestion<'_>) -> anyhow::Result<T>,
+) -> anyhow::Result<T> {
+    let Cluster { objects, has_budgets, forbidden, .. } = cluster;
     let presets = built_in()?;
     let mut snapshot = snapshot(&objects, &presets)?;
     snapshot.forbidden = forbidden;
     let view = snapshot.view();
-    let topology = read_topology(scope.infrastructure.as_deref(), &view)?;
+    let topology = scope.topology(&view)?;
     // After an eviction, the pod can go to all nodes that kube-scheduler would accept.
     let registry = registry();
     let settings = PlacerSettings::read(None, &registry)?.with(Placer::Parity)?;
@@ -175,7 +201,8 @@ fn map(question: &AuditQuestion<'_>) -> Map {
 
 fn read_accepted(file: &Path) -> anyhow::Result<BTreeMap<String, Str>> {
     let name = file.display();
-    let text = std::fs::read_to_string(file).with_context(|| format!("--accept: {name}"))?;
+    let text =
+        std::fs::read(file).and_then(decode_file).with_context(|| format!("--accept: {name}"))?;
     serde_saphyr::from_str(&text).map_err(|error| {
         let problem = yaml_problem(&error);
         anyhow!("--accept: {name}: expected lines such as `shop/queue: the reason`: {problem}")

@@ -10,7 +10,7 @@ use std::process::ExitCode;
 
 use serde::Serialize;
 
-use super::audit::ask;
+use super::audit::ask_about;
 use super::cluster::ScopeArgs;
 use super::terminal::screen;
 use super::{FOUND, Output, print, print_json};
@@ -41,14 +41,17 @@ struct CheckReport<'a> {
 }
 
 pub fn run(args: &CheckArgs) -> anyhow::Result<ExitCode> {
-    let mut checks = ask(&args.scope, BTreeMap::new(), |question| {
-        let policies = policies(&audit(question)?.findings);
+    let cluster = args.scope.read()?;
+    let mistakes = cluster.objects.mistakes.clone();
+    let mut checks = ask_about(&args.scope, cluster, BTreeMap::new(), |question| {
+        let forbidden = &question.view.snapshot().forbidden;
+        let policies = policies(&audit(question)?.findings, &mistakes, forbidden);
         let unserved = unserved(question.view, question.pods);
 
         #[cfg(feature = "kubernetes")]
         if !args.scope.cluster.is_dump() {
             let installed =
-                installed::Installed::read(&args.scope.cluster.access(), question.pods)?;
+                installed::Installed::read(args.scope.cluster.connection()?, question.pods)?;
             let mut checks = installed.checks();
             checks.extend([policies, scheduler_names(&installed.overdue(unserved))]);
             return Ok(checks);
@@ -70,9 +73,15 @@ pub fn run(args: &CheckArgs) -> anyhow::Result<ExitCode> {
 }
 
 /// Policies that are invalid or have no effect.
-fn policies(findings: &[Finding]) -> AdvisedCheck {
+fn policies(findings: &[Finding], mistakes: &[String], forbidden: &[Str]) -> AdvisedCheck {
     let wrong = findings.iter().filter(|finding| finding.kind == FindingKind::Policy);
-    let wrong: Vec<&str> = wrong.map(|finding| &*finding.text).collect();
+    let wrong: Vec<&str> =
+        wrong.map(|finding| &finding.text).chain(mistakes).map(String::as_str).collect();
+    if wrong.is_empty()
+        && forbidden.iter().any(|kind| kind.ends_with("placementpolicies.quorate.dev"))
+    {
+        return AdvisedCheck::unknown("policies", "you may not list them");
+    }
     if wrong.is_empty() {
         return AdvisedCheck::good("policies", "none is invalid or unused");
     }

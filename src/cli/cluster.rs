@@ -1,54 +1,57 @@
 //! The cluster that a command is about: a dump, or the API server of a running cluster.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Arguments;
 use std::io::{self, Write};
 use std::path::PathBuf;
 
-#[cfg(feature = "kubernetes")]
-use anyhow::Context;
 use anyhow::bail;
+use serde_json::json;
 
-use super::demo;
-use super::terminal::invocation;
 #[cfg(feature = "kubernetes")]
-use crate::api::Kind;
-use crate::api::Objects;
+use super::connection::ConnectionArgs;
+use super::demo;
+use super::terminal::{invocation, program};
+use crate::api::{Objects, from_value};
 use crate::groups::{Catalogue, Preset, PresetError};
 #[cfg(feature = "kubernetes")]
-use crate::kubernetes::{Access, LeftOut, list_cluster, list_failed_creations};
-use crate::model::Str;
-use crate::offline::input::read_snapshot;
+use crate::kubernetes::Connection;
+use crate::model::{CollectSorted, Str, all_of};
+use crate::offline::infrastructure::{absent_levels, read_topology};
+use crate::offline::input::{Dump, read_dump};
+use crate::placement::{HOST, Topology};
 use crate::report::Invocation;
-use crate::snapshot::Snapshot;
+use crate::snapshot::{Snapshot, View};
 use crate::steps::printable;
 
-/// What a dump should have.
+/// What a dump of kubectl should have.
 const DUMPED: &str = "nodes,pods,namespaces,statefulsets,replicasets,pdb,pv,pvc,storageclasses,\
                       csidrivers,csistoragecapacities,events";
-/// kubectl refuses a whole command if one of its kinds is not installed.
-const DUMPED_IF_INSTALLED: &str = "placementpolicies,clusterplacementpolicies";
+
+/// The names of what a user may not list.
+const NODES: &str = "nodes";
+pub(super) const OTHER_PODS: &str = "pods of other namespaces";
+/// Stands for the nodes that a user cannot see, and that have none of the visible pods.
+const OTHER_HOSTS: &str = "other";
+
+/// How many forbidden kinds a warning names.
+const KINDS_SHOWN_MAX: usize = 6;
 
 /// The phase of a claim that has a volume.
 const BOUND: &str = "Bound";
 
 #[derive(Debug, clap::Args)]
 pub struct ClusterArgs {
-    /// The dump of a cluster: a file or a folder with Kubernetes objects, also compressed with
-    /// gzip. By default, the command reads the running cluster.
+    /// The dump of a cluster: a file, a folder, a tar or zip archive, or - for standard input. By
+    /// default, the command reads the running cluster.
     #[arg(long, value_name = "FILE|FOLDER")]
     snapshot: Option<PathBuf>,
     /// Read the built-in demo cluster.
     #[arg(long, conflicts_with = "snapshot")]
     demo: bool,
-    /// The kubeconfig file. By default the one in KUBECONFIG, or else ~/.kube/config, or else the
-    /// ServiceAccount of the pod.
     #[cfg(feature = "kubernetes")]
-    #[arg(long, conflicts_with_all = ["snapshot", "demo"], value_name = "FILE")]
-    kubeconfig: Option<PathBuf>,
-    /// The context of the kubeconfig. By default its current one.
-    #[cfg(feature = "kubernetes")]
-    #[arg(long, conflicts_with_all = ["snapshot", "demo"], value_name = "NAME")]
-    context: Option<String>,
+    #[command(flatten)]
+    live: ConnectionArgs,
 }
 
 /// The databases that a command is about, and their failure domains.
@@ -77,46 +80,72 @@ pub struct Cluster {
     pub has_volumes: bool,
     /// The kinds that the user may not list.
     pub forbidden: Vec<Str>,
+    /// The `apiVersion` of each group of custom resources, as far as it is known.
+    pub versions: BTreeMap<Str, Str>,
+}
+
+impl Cluster {
+    pub(super) fn new(objects: Objects, forbidden: Vec<Str>) -> Self {
+        let has = |kind: &str| forbidden.iter().all(|forbidden| **forbidden != *kind);
+        let has_budgets = has("poddisruptionbudgets.policy");
+        let has_volumes = has("persistentvolumeclaims") && has("persistentvolumes");
+        Self { objects, has_budgets, has_volumes, forbidden, versions: BTreeMap::new() }
+    }
+
+    /// Without the right to list nodes, the pods still show which of them share a host.
+    fn infer_hosts(&mut self) -> anyhow::Result<()> {
+        let names = self.objects.pods.iter().map(|pod| &*pod.spec.node_name);
+        let names: BTreeSet<&str> = names.chain([OTHER_HOSTS]).collect_sorted();
+        let room = json!({"cpu": "1M", "memory": "1Ei", "ephemeral-storage": "1Ei", "pods": "1M"});
+        for name in names.into_iter().filter(|name| !name.is_empty()) {
+            let metadata = json!({"name": name, "labels": {HOST: name}});
+            let node = json!({"metadata": metadata, "status": {"allocatable": room}});
+            self.objects.nodes.push(from_value(&node)?);
+        }
+
+        // Whether a drain completes depends on the other nodes.
+        self.has_budgets = false;
+        Ok(())
+    }
 }
 
 impl ScopeArgs {
     /// Reads the cluster.
     pub fn read(&self) -> anyhow::Result<Cluster> {
-        self.checked(self.cluster.read()?)
+        self.checked(self.cluster.read(self.namespace.as_deref(), false)?)
     }
 
     /// Also reads the events that show why controllers cannot create pods.
     pub fn read_with_events(&self) -> anyhow::Result<Cluster> {
-        self.checked(self.cluster.read_with_events()?)
+        self.checked(self.cluster.read(self.namespace.as_deref(), true)?)
+    }
+
+    /// The failure domains. A declared level that no node has is reported.
+    pub fn topology(&self, view: &View<'_>) -> anyhow::Result<Topology> {
+        let topology = read_topology(self.infrastructure.as_deref(), view)?;
+        for (index, key) in absent_levels(&topology, view) {
+            warn(format_args!("--infrastructure: levels[{index}]: no node has the label {key}"));
+        }
+        Ok(topology)
     }
 
     /// Rejects a namespace that does not exist, and a dump from which nothing can be said.
     fn checked(&self, mut cluster: Cluster) -> anyhow::Result<Cluster> {
-        let objects = &cluster.objects;
         let source = self.cluster.source();
-        if self.cluster.snapshot.is_some() {
-            let advice = format!(
-                "Create it with: kubectl get {DUMPED} -A -o json (add {DUMPED_IF_INSTALLED} and \
-                 the custom resources of your databases, if they are installed)"
-            );
-            if objects.nodes.is_empty() {
-                bail!("{source} has no nodes. {advice}");
-            }
-            // A StatefulSet without pods is a database that is down.
-            let has_databases = !objects.pods.is_empty() || !objects.stateful_sets.is_empty();
-            if !has_databases && objects.custom_resources.is_empty() {
-                bail!("{source} has no pods. {advice}");
-            }
-            if let Some(missing) = missing_storage(objects) {
-                warn(format_args!("{source} has no {missing}, so the result ignores volumes"));
-                cluster.has_volumes = false;
-            }
+        if lacks_nodes(&cluster.forbidden) && cluster.objects.nodes.is_empty() {
+            cluster.infer_hosts()?;
         }
+        // `quorate dump` says what it has left out.
+        if self.cluster.snapshot.is_some() && cluster.objects.dump.is_none() {
+            check_dump(&mut cluster, &source)?;
+        }
+
         let objects = &cluster.objects;
         let mut namespaces = objects.pods.iter().map(|pod| &pod.metadata.namespace);
         if let Some(name) = self.namespace.as_deref()
             && !objects.namespaces.iter().any(|one| *one.metadata.name == *name)
             && !namespaces.any(|one| **one == *name)
+            && cluster.forbidden.iter().all(|kind| &**kind != "namespaces")
         {
             bail!("--namespace: there is no namespace {name} in {source}");
         }
@@ -141,15 +170,17 @@ impl ClusterArgs {
 
         let dump = self.snapshot.iter().flat_map(|dump| flag("--snapshot", dump.display()));
         #[cfg(feature = "kubernetes")]
-        let dump = dump
-            .chain(self.kubeconfig.iter().flat_map(|file| flag("--kubeconfig", file.display())))
-            .chain(self.context.iter().flat_map(|name| flag("--context", name)));
+        let dump = dump.chain(self.live.flags());
         dump.collect()
     }
 
     #[cfg(feature = "kubernetes")]
     pub fn is_dump(&self) -> bool {
         self.demo || self.snapshot.is_some()
+    }
+
+    pub(super) fn has_snapshot(&self) -> bool {
+        self.snapshot.is_some()
     }
 
     /// Where the cluster comes from, in a few words.
@@ -161,81 +192,103 @@ impl ClusterArgs {
             return dump.display().to_string();
         }
         #[cfg(feature = "kubernetes")]
-        if let Some(context) = &self.context {
+        if let Some(context) = &self.live.context {
             return context.clone();
         }
         "the current cluster".to_owned()
     }
 
-    pub fn read(&self) -> anyhow::Result<Cluster> {
-        let objects = match &self.snapshot {
-            Some(dump) => read_snapshot(dump)?,
-            None if self.demo => demo::cluster()?,
-            None => return self.list(),
+    /// `namespace` is the one to read if the user may not read all.
+    pub fn read(&self, namespace: Option<&str>, with_events: bool) -> anyhow::Result<Cluster> {
+        let cluster = match &self.snapshot {
+            Some(path) => {
+                let objects = warned(read_dump(path)?);
+                let forbidden = objects.dump.clone().unwrap_or_default().forbidden;
+                Cluster::new(objects, forbidden)
+            }
+            None if self.demo => Cluster::new(demo::cluster()?, Vec::new()),
+            None => self.list(namespace, with_events)?,
         };
-        Ok(Cluster { objects, has_budgets: true, has_volumes: true, forbidden: Vec::new() })
-    }
 
-    /// Also reads the events that show why controllers cannot create pods.
-    #[cfg(feature = "kubernetes")]
-    pub fn read_with_events(&self) -> anyhow::Result<Cluster> {
-        let mut cluster = self.read()?;
-        if !self.is_dump() {
-            let events = list_failed_creations(&self.access());
-            let events = events.context("failed to read the events of the running cluster")?;
-            warn_of(&events.left_out);
-            cluster.objects.events = events.objects.events;
+        if !cluster.forbidden.is_empty() {
+            let kinds = all_of(&cluster.forbidden, KINDS_SHOWN_MAX);
+            let effect = match lacks_nodes(&cluster.forbidden) {
+                true => "only hosts are checked, and no zones",
+                false => "the result is incomplete",
+            };
+            warn(format_args!("you may not list {kinds}, so {effect}"));
         }
         Ok(cluster)
     }
 
-    #[cfg(not(feature = "kubernetes"))]
-    pub fn read_with_events(&self) -> anyhow::Result<Cluster> {
-        self.read()
+    #[cfg(feature = "kubernetes")]
+    pub(super) fn connection(&self) -> anyhow::Result<&Connection> {
+        self.live.connect()
     }
 
     #[cfg(feature = "kubernetes")]
-    fn list(&self) -> anyhow::Result<Cluster> {
-        let listed = list_cluster(&self.access())
-            .context("failed to read the running cluster; to read a dump, use --snapshot")?;
-        let has =
-            |kind: Kind| listed.left_out.iter().all(|left_out| *left_out.path != *kind.path());
-        let has_budgets = has(Kind::PodDisruptionBudget);
-        let has_volumes = has(Kind::PersistentVolumeClaim) && has(Kind::PersistentVolume);
-        warn_of(&listed.left_out);
-        let forbidden = listed
-            .left_out
-            .iter()
-            .filter(|kind| kind.is_forbidden())
-            .map(LeftOut::resource)
-            .collect();
-        Ok(Cluster { objects: listed.objects, has_budgets, has_volumes, forbidden })
-    }
-
-    /// How to reach the API server.
-    #[cfg(feature = "kubernetes")]
-    pub fn access(&self) -> Access<'_> {
-        Access { kubeconfig: self.kubeconfig.as_deref(), context: self.context.as_deref() }
+    fn list(&self, namespace: Option<&str>, with_events: bool) -> anyhow::Result<Cluster> {
+        self.live.list(namespace, with_events)
     }
 
     #[cfg(not(feature = "kubernetes"))]
-    fn list(&self) -> anyhow::Result<Cluster> {
-        anyhow::bail!("expected --snapshot: this build cannot connect to a cluster")
+    fn list(&self, _: Option<&str>, _: bool) -> anyhow::Result<Cluster> {
+        bail!("expected --snapshot: this build cannot connect to a cluster")
     }
 }
 
-/// One line for the kinds that are not installed, and one for each that the user may not list.
-#[cfg(feature = "kubernetes")]
-fn warn_of(left_out: &[LeftOut]) {
-    let (forbidden, absent): (Vec<_>, Vec<_>) =
-        left_out.iter().partition(|kind| kind.is_forbidden());
-    if let Some(first) = absent.first() {
-        let names: Vec<&str> = absent.iter().map(|kind| kind.plural()).collect();
-        warn(format_args!("skipped {}: {}", names.join(", "), first.reason));
+/// Prints what was skipped or misspelled in a dump.
+pub(super) fn warned(dump: Dump) -> Objects {
+    dump.warnings
+        .iter()
+        .chain(&dump.objects.mistakes)
+        .for_each(|text| warn(format_args!("{text}")));
+    dump.objects
+}
+
+pub(super) fn lacks_nodes(forbidden: &[Str]) -> bool {
+    forbidden.iter().any(|kind| &**kind == NODES)
+}
+
+/// For commands that say where a pod can run.
+pub(super) fn require_nodes(forbidden: &[Str]) -> anyhow::Result<()> {
+    if lacks_nodes(forbidden) {
+        bail!(
+            "this command needs the right to list nodes, which the ClusterRole quorate-reader of \
+             the chart has. Without it, `{} audit` and `what-if lose` check hosts",
+            program()
+        );
     }
-    for kind in forbidden {
-        warn(format_args!("ignored {}: {}", kind.path, kind.reason));
+    Ok(())
+}
+
+/// Checks a dump that another tool has written.
+fn check_dump(cluster: &mut Cluster, source: &str) -> anyhow::Result<()> {
+    let objects = &cluster.objects;
+    let advice = format!(
+        "Create it with `{} dump > dump.json`. `kubectl get {DUMPED} -A -o json` works too, if you \
+         add placementpolicies and the custom resources of databases where they are installed",
+        program()
+    );
+    if objects.nodes.is_empty() {
+        bail!("{source} has no nodes. {advice}");
     }
+    // A StatefulSet without pods is a database that is down.
+    let has_databases = !objects.pods.is_empty() || !objects.stateful_sets.is_empty();
+    if !has_databases && objects.custom_resources.is_empty() {
+        bail!("{source} has no pods. {advice}");
+    }
+
+    let namespaces: BTreeSet<&str> =
+        objects.pods.iter().map(|pod| &*pod.metadata.namespace).collect_sorted();
+    if namespaces.iter().eq(&["default"]) && objects.namespaces.len() > 1 {
+        warn(format_args!("{source} has only pods of namespace default: did kubectl lack -A?"));
+    }
+    if let Some(missing) = missing_storage(objects) {
+        warn(format_args!("{source} has no {missing}, so the result ignores volumes"));
+        cluster.has_volumes = false;
+    }
+    Ok(())
 }
 
 /// The kind of storage that pods use and a dump lacks.

@@ -7,7 +7,7 @@ use anyhow::bail;
 use serde::Serialize;
 
 use super::audit::ask;
-use super::cluster::ScopeArgs;
+use super::cluster::{ScopeArgs, require_nodes};
 use super::suggestion::suggestion;
 use super::terminal::screen;
 use super::{FOUND, Output, print, print_json};
@@ -51,8 +51,10 @@ struct CheckedFix<'a> {
 }
 
 pub fn run(args: &FixArgs) -> anyhow::Result<ExitCode> {
-    let (database, mut findings) =
-        ask(&args.scope, BTreeMap::new(), |question| examine(question, &args.database))?;
+    let (database, mut findings) = ask(&args.scope, BTreeMap::new(), |question| {
+        require_nodes(&question.view.snapshot().forbidden)?;
+        examine(question, &args.database)
+    })?;
     let connection = args.scope.invocation().connection();
     findings.iter_mut().for_each(|finding| finding.remedy.connect(&connection));
 
@@ -122,7 +124,7 @@ impl CheckedFix<'_> {
     fn ask(&mut self, scope: &ScopeArgs) -> anyhow::Result<()> {
         let change = self.finding.remedy.change.as_ref();
         let Some(change) = change.filter(|_| !scope.cluster.is_dump()) else { return Ok(()) };
-        let tried = crate::kubernetes::try_change(&scope.cluster.access(), change)?;
+        let tried = crate::kubernetes::try_change_on(scope.cluster.connection()?, change)?;
         self.patch = tried.patch;
         self.accepted = Some(tried.rejected.is_none());
         self.rejected = tried.rejected;

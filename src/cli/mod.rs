@@ -10,8 +10,11 @@ mod check_config;
 mod cluster;
 mod completion;
 mod conformance;
+#[cfg(feature = "kubernetes")]
+mod connection;
 mod crds;
 mod demo;
+mod dump;
 mod faults;
 mod fix;
 #[cfg(feature = "kubernetes")]
@@ -89,6 +92,8 @@ enum Command {
     Assumptions(assumptions::AssumptionsArgs),
     /// Checks how Quorate is installed: its pods, permissions, policies and scheduler names.
     Check(check::CheckArgs),
+    /// Writes all that these commands read from a cluster, without secrets, for --snapshot.
+    Dump(dump::DumpArgs),
     /// Simulates how pods are scheduled, in a dump of a cluster or in an experiment.
     Simulate(simulate::SimulateArgs),
     /// Runs the scheduler in a cluster.
@@ -167,6 +172,7 @@ impl Cli {
             Command::Completion(args) => completion::run(&args),
             Command::Conformance(args) => conformance::run(&args),
             Command::Crds => crds::run(),
+            Command::Dump(args) => dump::run(&args),
             Command::Fix(args) => fix::run(&args),
             Command::Presets(args) => presets::run(&args),
             Command::Man => completion::man(),

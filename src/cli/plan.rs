@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use super::cluster::{Cluster, snapshot};
+use super::cluster::{Cluster, require_nodes, snapshot};
 use super::planning::{PlanArgs, ask};
 use super::terminal::screen;
 use super::{FOUND, PageOutput, print, print_json};
@@ -17,6 +17,7 @@ use crate::snapshot::View;
 
 pub fn run(args: &PlanArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let Cluster { objects, forbidden, .. } = args.scope.read()?;
+    require_nodes(&forbidden)?;
     let presets = built_in()?;
     let mut today = snapshot(&objects, &presets)?;
     let mut copy = snapshot(&objects, &presets)?;

@@ -7,12 +7,14 @@ use anyhow::{Context, anyhow, bail};
 use clap::ValueEnum;
 use comfy_table::Table;
 
+use super::cluster::warned;
 use super::terminal::{progress_bar, screen};
 use super::{
     FOUND, Output, PageOutput, demo, faults, new_table, print, print_json, quorums, timeline,
 };
 use crate::framework::Registry;
 use crate::model::plain;
+use crate::offline::input::read_strictly;
 use crate::report::Tone;
 use crate::report::page::{HtmlPage, Placement};
 use crate::sim::placer::Placer;
@@ -87,7 +89,11 @@ pub fn run(args: &SimulateArgs, registry: &Registry) -> anyhow::Result<ExitCode>
     }
     let mut simulation = match (&args.experiment, &args.snapshot) {
         (Some(folder), _) => Simulation::of_experiment(folder, registry)?,
-        (None, Some(dump)) => Simulation::of_snapshot(dump, args.config.as_deref(), 0, registry)?,
+        (None, Some(dump)) => {
+            let name = dump.file_name().unwrap_or_default().to_string_lossy().into_owned();
+            let objects = warned(read_strictly(dump)?);
+            Simulation::of_objects(name, objects, args.config.as_deref(), 0, registry)?
+        }
         (None, None) if args.demo => demo::experiment(registry)?,
         (None, None) => bail!("expected the folder of an experiment, --snapshot or --demo"),
     };

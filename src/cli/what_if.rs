@@ -5,8 +5,8 @@ use std::process::ExitCode;
 
 use serde::Serialize;
 
-use super::audit::{ask, examine, losses};
-use super::cluster::ScopeArgs;
+use super::audit::{ask_about, examine, losses};
+use super::cluster::{ScopeArgs, require_nodes};
 use super::terminal::screen;
 use super::{Output, print, print_json};
 use crate::analysis::audit::{DrainReport, IfLost, drain};
@@ -92,10 +92,25 @@ fn lose(args: &LoseArgs) -> anyhow::Result<ExitCode> {
 }
 
 fn drain_nodes(args: &DrainArgs) -> anyhow::Result<ExitCode> {
-    let report = ask(&args.scope, BTreeMap::new(), |question| Ok(drain(question, &args.nodes)?))?;
+    let cluster = args.scope.read()?;
+    require_nodes(&cluster.forbidden)?;
+    let objects = &cluster.objects;
+    let is_foreign_dump = args.scope.cluster.has_snapshot() && objects.dump.is_none();
+    let may_lack_budgets = is_foreign_dump && objects.pod_disruption_budgets.is_empty();
+
+    let report = ask_about(&args.scope, cluster, BTreeMap::new(), |question| {
+        Ok(drain(question, &args.nodes)?)
+    })?;
     match args.output {
         Output::Json => print_json(&Drained { schema: DRAIN_SCHEMA, report: &report })?,
-        Output::Text => print(&drain_text(&report, &screen()))?,
+        Output::Text => {
+            print(&drain_text(&report, &screen()))?;
+            if may_lack_budgets {
+                print(
+                    "\nThe dump has no PodDisruptionBudgets. Any in the cluster can block the drain.\n",
+                )?;
+            }
+        }
     }
     Ok(ExitCode::SUCCESS)
 }

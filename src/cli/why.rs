@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use anyhow::{Context, bail};
 use serde::Serialize;
 
-use super::cluster::{Cluster, ScopeArgs, snapshot};
+use super::cluster::{Cluster, ScopeArgs, require_nodes, snapshot, warn};
 use super::suggestion::suggestion;
 use super::terminal::screen;
 use super::{Output, print, print_json};
@@ -17,8 +17,7 @@ use crate::framework::{Framework, Registry};
 use crate::groups::{Preset, built_in};
 use crate::model::Str;
 use crate::offline::admission::admit;
-use crate::offline::expand::missing_pods;
-use crate::offline::infrastructure::read_topology;
+use crate::offline::expand::missing_pods_within_limits;
 use crate::placement::map::Map;
 use crate::placement::{FailureDomains, MapHealth};
 use crate::report::{Detail, waiting_text};
@@ -75,8 +74,12 @@ struct WaitingReport {
 
 pub fn run(args: &WhyArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let Cluster { mut objects, has_volumes, forbidden, .. } = args.scope.read_with_events()?;
+    require_nodes(&forbidden)?;
     forget_replaced_claims(&mut objects);
-    let mut missing = missing_pods(&mut objects)?;
+    let (mut missing, too_large) = missing_pods_within_limits(&mut objects)?;
+    for workload in too_large {
+        warn(format_args!("ignored the missing pods of {workload}: it asks for too many"));
+    }
     if args.pod.is_none() {
         // The others are not created yet, because their controller waits.
         missing.retain(|pod| refusal(&objects.events, pod).is_some());
@@ -105,7 +108,7 @@ pub fn run(args: &WhyArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
                 Output::Json => print_json(&report)?,
                 Output::Text => {
                     let view = snapshot.view();
-                    let topology = read_topology(args.scope.infrastructure.as_deref(), &view)?;
+                    let topology = args.scope.topology(&view)?;
                     let domains = FailureDomains::of(&view, &topology);
                     let map = Map::of(&view, &domains, Some(&report.namespace));
                     let detail = Detail { report: &report, map: &map, is_verbose: args.verbose };

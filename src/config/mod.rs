@@ -41,9 +41,10 @@ pub const TEXT_BYTES_MAX: usize = 1 << 20;
 
 /// Reads the text of a file. Stops when it is too long.
 pub fn read(source: impl Read) -> io::Result<String> {
-    let mut text = String::new();
-    source.take(TEXT_BYTES_MAX as u64 + 1).read_to_string(&mut text)?;
-    Ok(text)
+    // In UTF-16, a text takes up to twice as many bytes.
+    let mut bytes = Vec::new();
+    source.take(2 * TEXT_BYTES_MAX as u64 + 2).read_to_end(&mut bytes)?;
+    crate::model::decode_file(bytes)
 }
 
 /// Reads a configuration file, YAML or JSON.

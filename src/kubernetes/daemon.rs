@@ -23,8 +23,8 @@ use tokio_rustls::TlsAcceptor;
 
 use super::calls::CallSender;
 use super::certificate::{self, CertificateError, CertificateFiles};
-use super::client::{Clients, ConnectError};
 use super::clock::Clock;
+use super::connection::{Clients, ConnectError};
 use super::connections;
 use super::custom_resources::CustomResources;
 use super::driver::{Driver, DriverEnd, Inbox, Outbox};
@@ -134,8 +134,6 @@ struct ElectionHandle {
 
 /// Runs until SIGTERM, SIGINT or the loss of the lease. Returns the hash of all decisions.
 pub fn run(scheduler: Scheduler, options: Options) -> Result<String, DaemonError> {
-    // An error means that a provider is already installed.
-    _ = rustls::crypto::ring::default_provider().install_default();
     metrics::enable_timing();
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(WORKERS)
@@ -153,7 +151,7 @@ async fn schedule(scheduler: Scheduler, options: Options) -> Result<String, Daem
     let health = Arc::new(Health::default());
     let (tasks, mut died) = Tasks::new();
     let stop = stop_signal(&tasks).map_err(DaemonError::Runtime)?;
-    let clients = Clients::new(options.kubeconfig.as_deref()).await?;
+    let clients = Clients::new(options.kubeconfig).await?;
     let recorder = options.record.map(|record| create_recording(record, &scheduler)).transpose()?;
     let endpoints = Endpoints { health: health.clone(), clock, readers: None };
     if options.http_port != 0 {

@@ -4,6 +4,7 @@ use http::Method;
 use kube::Client;
 use serde::Serialize;
 
+use super::connection::Connection;
 use super::discovery;
 use super::listing::{Access, ListError, with_client};
 use super::requests;
@@ -25,7 +26,14 @@ pub struct Tried {
 
 /// Tries a change with a dry run: the API server checks it and stores nothing.
 pub fn try_change(access: &Access<'_>, change: &FieldChange) -> Result<Tried, ListError> {
-    with_client(access, async |client| {
+    try_change_on(&access.connect()?, change)
+}
+
+pub(crate) fn try_change_on(
+    connection: &Connection,
+    change: &FieldChange,
+) -> Result<Tried, ListError> {
+    with_client(connection, async |client| {
         let path = format!("{} {}", change.kind, change.name);
         tried(client, change).await.map_err(|source| ListError::of(&path, source))
     })

@@ -13,6 +13,7 @@ use tokio::sync::mpsc::error::SendError;
 use tokio::sync::mpsc::{OwnedPermit, Sender};
 
 use super::clock::Clock;
+use super::connection::describe;
 use super::elector::{self, Standings};
 use super::health::Health;
 use super::pages::read_page;
@@ -165,7 +166,13 @@ impl FeedRunner {
         self.feed.hear(now, number, heard, rand::random());
         if let Some(error) = error.filter(|_| !self.feed.watch().is_absent()) {
             let kind = &*self.source.name;
-            tracing::warn!(kind, %error, "A list or watch failed.");
+            let error = describe(&error);
+            // Older API servers refuse streaming lists. The feed then lists in pages.
+            if error.contains("sendInitialEvents") {
+                tracing::debug!(kind, error, "The API server has no streaming lists.");
+            } else {
+                tracing::warn!(kind, error, "A list or watch failed.");
+            }
         }
     }
 

@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 
 pub(crate) use self::objects::{InstalledObjects, SchedulerDeployment};
 use self::repair::InstalledRepair;
+use super::connection::Connection;
 use super::listing::{Access, ListError, with_client};
 use super::untyped::{ask_json, ask_list, items};
 use super::{requests, reviews};
@@ -76,25 +77,28 @@ struct Permission {
 }
 
 pub fn read_installation(access: &Access<'_>) -> Result<Installation, ListError> {
-    inspect_installation(access).map(|(installation, _)| installation)
+    inspect_installation(&access.connect()?).map(|(installation, _)| installation)
 }
 
 /// What runs, and the objects that say what should run.
 pub(crate) fn inspect_installation(
-    access: &Access<'_>,
+    connection: &Connection,
 ) -> Result<(Installation, InstalledObjects), ListError> {
-    with_client(access, async |client| {
+    with_client(connection, async |client| {
         let failed = |what: &'static str| move |source| ListError::of(what, source);
         let version =
             ask_json(client, requests::read("/version")).await.map_err(failed("/version"))?;
         let version = text(&version["gitVersion"]).unwrap_or_default();
-        let pods = ask_list(client, OUR_PODS, "items").await.map_err(failed("pods"))?;
+        let pods = list_if_allowed(client, OUR_PODS).await?;
+        let may_list_pods = pods.is_some();
+        let pods = pods.unwrap_or_default();
         let repair = pods.iter().find_map(InstalledRepair::of);
         let pods: Vec<SchedulerPod> = pods.iter().map(SchedulerPod::of).collect();
 
         let mut objects = InstalledObjects::read(client).await?;
         let leases = list_if_allowed(client, LEASES).await?;
         objects.may_list_leases = leases.is_some();
+        objects.may_list_pods = may_list_pods;
         objects.repairs = repair.is_some();
         let leader = leases
             .iter()

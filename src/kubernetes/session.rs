@@ -11,8 +11,8 @@ use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 use tokio::signal::unix::{SignalKind, signal};
 
-use super::client::reading;
-use super::listing::{Access, ListError, find_config};
+use super::connection::{Connection, Purpose, describe};
+use super::listing::ListError;
 use super::requests::{self, MERGE_PATCH, Written};
 use super::untyped::{ask_json, items};
 use crate::model::NO_SCHEDULE;
@@ -46,7 +46,7 @@ pub(crate) enum WriteError {
 }
 
 impl Session {
-    pub(crate) fn start(access: &Access<'_>) -> Result<Self, ListError> {
+    pub(crate) fn start(connection: &Connection) -> Result<Self, ListError> {
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(1)
             .enable_all()
@@ -65,9 +65,7 @@ impl Session {
             }
 
             // An eviction is only repeated after a new look at the cluster.
-            let mut config = find_config(access).await?;
-            config.default_retry = false;
-            Ok::<_, ListError>(reading(config)?)
+            Ok::<_, ListError>(connection.client(Purpose::Control)?)
         })?;
         Ok(Self { client, is_interrupted, runtime })
     }
@@ -129,7 +127,7 @@ impl Session {
             Ok(Err(kube::Error::Api(status))) if (400..500).contains(&status.code) => {
                 Err(WriteError::Refused { code: status.code, message: status.message })
             }
-            Ok(Err(error)) => Err(WriteError::Unanswered(error.to_string())),
+            Ok(Err(error)) => Err(WriteError::Unanswered(describe(&error))),
             Err(_) => Err(WriteError::Unanswered("the API server did not answer".to_owned())),
         }
     }

@@ -2,6 +2,7 @@
 
 mod decode;
 mod duration;
+mod encoding;
 mod ids;
 mod instant;
 mod labels;
@@ -19,6 +20,7 @@ mod version;
 use arcstr::ArcStr;
 pub(crate) use decode::null_as_default;
 pub use duration::GoDuration;
+pub(crate) use encoding::{decode_file, decode_text, first_nul};
 pub use ids::{PodKey, Uid};
 pub use instant::Instant;
 pub use labels::Labels;

@@ -56,6 +56,26 @@ pub fn missing_pods(objects: &mut Objects) -> Result<Vec<api::Pod>, ExpandError>
     Ok(pods)
 }
 
+/// The same, but leaves out the workloads that ask for too many pods, so that one tenant does not
+/// end the answer for all. Also returns their names.
+pub(crate) fn missing_pods_within_limits(
+    objects: &mut Objects,
+) -> Result<(Vec<api::Pod>, Vec<String>), ExpandError> {
+    let wanted: Vec<Option<i32>> = numbers::counts(objects).map(|(_, count)| *count).collect();
+    let limit = numbers::largest_affordable(&wanted);
+    let mut too_large = Vec::new();
+    for (metadata, count) in numbers::counts(objects) {
+        if count.is_some_and(|count| !(0..=limit).contains(&count)) {
+            *count = Some(0);
+            too_large.push(metadata.key().to_string());
+        }
+    }
+
+    let pods = missing_pods(objects);
+    numbers::counts(objects).zip(wanted).for_each(|((_, count), wanted)| *count = wanted);
+    Ok((pods?, too_large))
+}
+
 /// The existing pods.
 #[derive(Default)]
 struct Existing {

@@ -3,14 +3,17 @@
 use std::path::{Path, PathBuf};
 
 use serde_json::Value;
+use strsim::damerau_levenshtein;
 
 use crate::api::{self, FieldProblem};
-use crate::model::yaml_problem;
+use crate::model::{Str, decode_file, plain, yaml_problem};
+
 use crate::placement::{Declaration, InfrastructureError, Topology};
 use crate::snapshot::View;
 
 const API_VERSION: &str = "quorate.dev/v1alpha1";
 const KIND: &str = "Infrastructure";
+const SELECTOR_FIELDS: [&str; 2] = ["matchLabels", "matchExpressions"];
 
 /// An error in the file. The message contains the file, the field and the value.
 #[derive(Debug, thiserror::Error)]
@@ -50,12 +53,70 @@ pub fn read_declared(
     path: &Path,
     view: &View<'_>,
 ) -> Result<InfrastructureFile, InfrastructureFileError> {
-    let text = std::fs::read_to_string(path)
+    let text = std::fs::read(path)
+        .and_then(decode_file)
         .map_err(|source| InfrastructureFileError::Read { path: path.to_owned(), source })?;
     let declared = parse(&text, path)?;
     let fits = declared.topology.infrastructure.check_against(view);
     fits.map_err(|source| InfrastructureFileError::declaration(path, source))?;
+    check_levels(&declared.topology, view, path)?;
     Ok(declared)
+}
+
+/// The keys of the declared levels that no node has, with their positions.
+pub(crate) fn absent_levels<'a>(
+    topology: &'a Topology,
+    view: &'a View<'_>,
+) -> impl Iterator<Item = (usize, &'a Str)> {
+    let is_default = topology.levels == Topology::default().levels;
+    let keys = topology.levels.iter().map(|level| &level.key).enumerate();
+    keys.filter(move |(_, key)| !is_default && !label_keys(view).any(|known| known == *key))
+}
+
+fn label_keys<'a>(view: &'a View<'_>) -> impl Iterator<Item = &'a Str> {
+    let nodes = view.nodes().present().to_vec().into_iter();
+    nodes.flat_map(|node| view.nodes().info(node).labels.iter().map(|(key, _)| key))
+}
+
+/// A misspelled level would hide the risks of the real one.
+fn check_levels(
+    topology: &Topology,
+    view: &View<'_>,
+    path: &Path,
+) -> Result<(), InfrastructureFileError> {
+    for (index, key) in absent_levels(topology, view) {
+        let is_declared = |known: &Str| topology.levels.iter().any(|level| level.key == *known);
+        let is_similar = |known: &&Str| {
+            damerau_levenshtein(&known.to_lowercase(), &key.to_lowercase()) <= 2
+                && !is_declared(known)
+        };
+        if let Some(meant) = label_keys(view).find(is_similar) {
+            return Err(InfrastructureFileError::Field {
+                path: path.to_owned(),
+                field: format!("levels[{index}].key"),
+                problem: format!("no node has the label {}: try {meant}", plain(key)),
+            });
+        }
+    }
+    Ok(())
+}
+
+/// A selector ignores unknown fields, and would then select all hosts.
+fn check_selectors(written: &Value, path: &Path) -> Result<(), InfrastructureFileError> {
+    for (index, host) in written["hosts"].as_array().into_iter().flatten().enumerate() {
+        let mut fields = host["selector"].as_object().into_iter().flat_map(|fields| fields.keys());
+        if let Some(field) = fields.find(|field| !SELECTOR_FIELDS.contains(&field.as_str())) {
+            return Err(InfrastructureFileError::Field {
+                path: path.to_owned(),
+                field: format!("hosts[{index}].selector"),
+                problem: format!(
+                    "unknown field `{}`, expected `matchLabels` or `matchExpressions`",
+                    plain(field)
+                ),
+            });
+        }
+    }
+    Ok(())
 }
 
 impl InfrastructureFileError {
@@ -82,6 +143,7 @@ fn parse(text: &str, path: &Path) -> Result<InfrastructureFile, InfrastructureFi
     // The name of the object is not used.
     fields.remove("metadata");
     let written = Value::Object(fields);
+    check_selectors(&written, path)?;
     let declaration: Declaration = api::from_value(&written).map_err(|error| {
         let FieldProblem { path: field, problem } = error;
         InfrastructureFileError::Field { path: path.to_owned(), field, problem }

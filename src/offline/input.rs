@@ -1,16 +1,16 @@
-//! Reads the objects of a cluster from a dump, a manifest, an export, or a folder with several
-//! files.
+//! Reads the objects of a cluster from a dump, a manifest, an export, an archive, a folder or
+//! standard input.
 
-use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-use flate2::read::MultiGzDecoder;
 use thiserror::Error;
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::api::decode::{DecodeError, Format, Objects, decode};
-use crate::model::{OrderBy, Str};
+use self::sources::{Opened, is_hidden, list_files};
+use crate::api::Kind;
+use crate::api::decode::{Conflict, DecodeError, DumpFile, Objects, decode_dump};
+use crate::model::{Str, all_of, counted};
 
 /// The maximum size of a file: enough for 250,000 pods of 16 KiB, as kubectl prints them.
 const FILE_BYTES_MAX: u64 = 4 << 30;
@@ -21,7 +21,14 @@ const FOLDER_DEPTH_MAX: usize = 32;
 /// The maximum length of a namespace, which is a DNS label.
 const NAMESPACE_BYTES_MAX: usize = 63;
 
-const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
+/// How many files or objects a warning names, and how many warnings of one sort are shown.
+const NAMES_SHOWN_MAX: usize = 3;
+const WARNINGS_MAX: usize = 10;
+
+/// In folders and archives, files with these endings are read.
+const MANIFESTS: [&str; 5] = ["json", "jsonl", "ndjson", "yaml", "yml"];
+/// Files with these endings are read if they start like Kubernetes objects.
+const OUTPUTS: [&str; 3] = ["", "txt", "out"];
 
 #[derive(Debug, Error)]
 pub enum InputError {
@@ -44,45 +51,240 @@ pub enum InputError {
     Empty { path: PathBuf },
 }
 
-/// Reads a file, or all manifests in a folder and its subfolders. Files can be compressed with
-/// gzip.
-pub fn read_snapshot(path: &Path) -> Result<Objects, InputError> {
-    read_files(path, |_, _| Ok(()))
+/// The objects of a dump, and what the user should know about it.
+pub(crate) struct Dump {
+    pub(crate) objects: Objects,
+    pub(crate) warnings: Vec<String>,
 }
 
-/// Does the same, but puts the objects of each file into their own namespace. It is named after the
-/// path of the file below `root`.
+type Change<'a> = dyn Fn(&Path, &mut Objects) -> Result<(), DecodeError> + 'a;
+
+struct Reader<'a> {
+    change: &'a Change<'a>,
+    objects: Objects,
+    /// What was skipped because it is invalid, and copies of which the newest is not known.
+    doubts: Vec<InputError>,
+    warnings: Vec<String>,
+    /// The objects whose copies differ.
+    differing: Vec<String>,
+    empty_files: Vec<PathBuf>,
+    other_files: Vec<PathBuf>,
+    files_read: usize,
+}
+
+/// Reads a file, an archive, or all manifests in a folder and its subfolders. Any invalid object is
+/// an error.
+pub fn read_snapshot(path: &Path) -> Result<Objects, InputError> {
+    Ok(read_strictly(path)?.objects)
+}
+
+/// The same with warnings.
+pub(crate) fn read_strictly(path: &Path) -> Result<Dump, InputError> {
+    Reader::read(path, &|_, _| Ok(()))?.without_doubts()?.finish(path)
+}
+
+/// The same, but skips invalid objects that do not concern databases.
+pub(crate) fn read_dump(path: &Path) -> Result<Dump, InputError> {
+    Reader::read(path, &|_, _| Ok(()))?.finish(path)
+}
+
+/// Does the same as [`read_snapshot`], but puts the objects of each file into their own namespace.
+/// It is named after the path of the file below `root`.
 pub fn read_isolated(root: &Path, path: &Path) -> Result<Objects, InputError> {
-    read_files(&root.join(path), |file, objects| {
+    let isolate = |file: &Path, objects: &mut Objects| {
         let below = file.strip_prefix(root).unwrap_or(file);
         objects.move_to_namespace(&namespace_of(&below.to_string_lossy()))
-    })
+    };
+    let path = root.join(path);
+    Ok(Reader::read(&path, &isolate)?.without_doubts()?.finish(&path)?.objects)
 }
 
-fn read_files(
-    path: &Path,
-    change: impl Fn(&Path, &mut Objects) -> Result<(), DecodeError>,
-) -> Result<Objects, InputError> {
-    let mut files = Vec::new();
-    if path.is_dir() {
-        list_manifests(path, 0, &mut files)?;
-        if files.is_empty() {
-            return Err(InputError::NoFiles { path: path.to_owned() });
+/// The text of a file, decompressed if necessary.
+pub fn read_text(path: &Path) -> Result<String, InputError> {
+    Opened::file(path)?.text(path)
+}
+
+impl<'a> Reader<'a> {
+    fn read(path: &Path, change: &'a Change<'a>) -> Result<Self, InputError> {
+        let mut reader = Self {
+            change,
+            objects: Objects::with_copies(),
+            doubts: Vec::new(),
+            warnings: Vec::new(),
+            differing: Vec::new(),
+            empty_files: Vec::new(),
+            other_files: Vec::new(),
+            files_read: 0,
+        };
+        if path.is_dir() {
+            reader.add_folder(path)?;
+        } else if let Some(objects) = long_list::read(path) {
+            reader.add(path, DumpFile { objects, ..DumpFile::default() })?;
+        } else {
+            reader.add_file(path)?;
         }
-    } else {
-        files.push(path.to_owned());
+
+        let conflicts = reader.objects.merge_copies();
+        reader.note(conflicts, InputError::Duplicate);
+        Ok(reader)
     }
-    let mut objects = Objects::default();
-    for file in files {
-        let mut found = read_file(&file)?;
-        found.set_source(&file.to_string_lossy());
-        let added = change(&file, &mut found).and_then(|()| objects.extend(found));
-        added.map_err(|error| InputError::Duplicate(Box::new(error)))?;
+
+    fn add_folder(&mut self, folder: &Path) -> Result<(), InputError> {
+        let mut files = Vec::new();
+        list_files(folder, 0, &mut files)?;
+        for file in files {
+            // A pipe or a device in a folder would block.
+            if !is_candidate(&file) || (file.exists() && !file.is_file()) {
+                self.other_files.push(file);
+            } else if let Some(objects) = long_list::read(&file) {
+                self.add(&file, DumpFile { objects, ..DumpFile::default() })?;
+            } else {
+                self.add_member(&file, Opened::file(&file))?;
+            }
+        }
+
+        if self.files_read == 0 {
+            return Err(InputError::NoFiles { path: folder.to_owned() });
+        }
+        Ok(())
     }
-    if objects.is_empty() {
-        return Err(InputError::Empty { path: path.to_owned() });
+
+    fn add_file(&mut self, path: &Path) -> Result<(), InputError> {
+        let opened = Opened::file(path)?;
+        if !opened.is_archive() {
+            return self.add_text(path, &opened.text(path)?);
+        }
+
+        opened.visit_members(path, &mut |member: PathBuf, content: &mut dyn Read| {
+            if member.strip_prefix(path).is_ok_and(|name| name.iter().any(is_hidden)) {
+                return Ok(());
+            }
+            if !is_candidate(&member) {
+                self.other_files.push(member);
+                return Ok(());
+            }
+            self.add_member(&member, Opened::new(&member, content))
+        })
     }
-    Ok(objects)
+
+    /// Adds one of several files.
+    fn add_member(
+        &mut self,
+        path: &Path,
+        opened: Result<Opened<'_>, InputError>,
+    ) -> Result<(), InputError> {
+        let is_manifest = MANIFESTS.contains(&&*ending(path));
+        match opened {
+            Ok(opened)
+                if is_manifest || (opened.mentions("apiVersion") && !opened.is_archive()) =>
+            {
+                let may_matter = opened.mentions("kind") || implied_kind(path).is_some();
+                match opened.text(path) {
+                    Err(error @ InputError::NotText { .. }) if !may_matter => {
+                        self.doubts.push(error)
+                    }
+                    text => self.add_text(path, &text?)?,
+                }
+            }
+            Err(error) if is_manifest => return Err(error),
+            _ => self.other_files.push(path.to_owned()),
+        }
+        Ok(())
+    }
+
+    fn add_text(&mut self, path: &Path, text: &str) -> Result<(), InputError> {
+        if text.trim_start_matches('\u{feff}').trim().is_empty() {
+            self.files_read += 1;
+            self.empty_files.push(path.to_owned());
+            return Ok(());
+        }
+
+        let file = decode_dump(text, implied_kind(path));
+        self.add(path, file.map_err(|error| invalid(path, Box::new(error)))?)
+    }
+
+    fn add(&mut self, path: &Path, file: DumpFile) -> Result<(), InputError> {
+        let DumpFile { mut objects, skipped, mut warnings } = file;
+        self.files_read += 1;
+        if objects.is_empty() && skipped.is_empty() && warnings.is_empty() {
+            self.other_files.push(path.to_owned());
+        }
+        if objects.is_page {
+            warnings.push("the list is incomplete: it is one page of several".to_owned());
+        }
+        self.warnings.extend(warnings.iter().map(|text| format!("{}: {text}", path.display())));
+        self.doubts.extend(skipped.into_iter().map(|error| invalid(path, Box::new(error))));
+        self.note(objects.merge_copies(), |error| invalid(path, error));
+
+        objects.set_source(&path.to_string_lossy());
+        let added = (self.change)(path, &mut objects).and_then(|()| self.objects.extend(objects));
+        added.map_err(|error| InputError::Duplicate(Box::new(error)))
+    }
+
+    fn note(&mut self, conflicts: Vec<Conflict>, doubt: impl Fn(Box<DecodeError>) -> InputError) {
+        for Conflict { error, is_ordered } in conflicts {
+            if let DecodeError::Duplicate { object, .. } = &error {
+                self.differing.push(object.to_string());
+            }
+            self.doubts.extend((!is_ordered).then(|| doubt(Box::new(error))));
+        }
+    }
+
+    fn without_doubts(mut self) -> Result<Self, InputError> {
+        if self.doubts.is_empty() { Ok(self) } else { Err(self.doubts.swap_remove(0)) }
+    }
+
+    fn finish(mut self, path: &Path) -> Result<Dump, InputError> {
+        let mut skipped = self.doubts.into_iter().filter(|doubt| !doubt.is_about_copies());
+        if self.objects.is_empty() {
+            return Err(skipped.next().unwrap_or(InputError::Empty { path: path.to_owned() }));
+        }
+
+        let mut warnings = first_few(self.warnings);
+        warnings.extend(first_few(skipped.map(|error| format!("skipped {error}")).collect()));
+        let names = |files: &[PathBuf]| {
+            let below = files.iter().map(|file| file.strip_prefix(path).unwrap_or(file).display());
+            all_of(below, NAMES_SHOWN_MAX)
+        };
+        if !self.empty_files.is_empty() {
+            let count = counted(self.empty_files.len(), "empty file");
+            warnings.push(format!("objects may be missing: {count}: {}", names(&self.empty_files)));
+        }
+        self.other_files.retain(|file| ending(file) != "md");
+        if !self.other_files.is_empty() {
+            let count = counted(self.other_files.len(), "file");
+            let names = names(&self.other_files);
+            warnings.push(format!("skipped {count} without Kubernetes objects: {names}"));
+        }
+        if !self.differing.is_empty() {
+            let names = all_of(&self.differing, NAMES_SHOWN_MAX);
+            warnings.push(format!("the copies of {names} differ; the newest or last one counts"));
+        }
+        Ok(Dump { objects: self.objects, warnings })
+    }
+}
+
+impl InputError {
+    fn is_about_copies(&self) -> bool {
+        match self {
+            Self::Duplicate(error) | Self::Decode { source: error, .. } => {
+                matches!(**error, DecodeError::Duplicate { .. })
+            }
+            _ => false,
+        }
+    }
+}
+
+fn invalid(path: &Path, source: Box<DecodeError>) -> InputError {
+    InputError::Decode { path: path.to_owned(), source }
+}
+
+fn first_few(mut warnings: Vec<String>) -> Vec<String> {
+    if warnings.len() > WARNINGS_MAX {
+        let more = warnings.split_off(WARNINGS_MAX - 1).len();
+        warnings.push(format!("and {more} more of this sort"));
+    }
+    warnings
 }
 
 /// Turns a path into a valid name for a namespace. A long name is cut off and ends with a hash.
@@ -100,89 +302,43 @@ fn namespace_of(path: &str) -> Str {
     name.into()
 }
 
-/// Lists files sorted by name, so that the order of the objects does not depend on the file system.
-fn list_manifests(folder: &Path, depth: usize, files: &mut Vec<PathBuf>) -> Result<(), InputError> {
-    if depth > FOLDER_DEPTH_MAX {
-        return Err(InputError::TooDeep { path: folder.to_owned() });
+/// The ending of a name in lower case, before `.gz`.
+fn ending(path: &Path) -> String {
+    let name = path.file_name().unwrap_or_default().to_string_lossy().to_ascii_lowercase();
+    let name = name.strip_suffix(".gz").unwrap_or(&name);
+    name.rsplit_once('.').map_or("", |(_, ending)| ending).to_owned()
+}
+
+/// Whether one of several files may have objects.
+fn is_candidate(path: &Path) -> bool {
+    // Support bundles have lists of messages.
+    if path.to_string_lossy().ends_with("-errors.json") {
+        return false;
     }
-    let failed = |source| InputError::Read { path: folder.to_owned(), source };
-    let mut entries = fs::read_dir(folder)
-        .and_then(|entries| entries.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>())
-        .map_err(failed)?;
-    entries.order_by(Ord::cmp);
-    for path in entries {
-        let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        // Names with a dot belong to version control or to mounted ConfigMaps.
-        if name.starts_with('.') {
-            continue;
-        }
-        if path.is_dir() {
-            list_manifests(&path, depth + 1, files)?;
-        } else if format_of(&name).is_some() && !is_kustomization(&name) {
-            files.push(path);
-        }
+
+    let ending = ending(path);
+    let is_kustomization = path.file_stem().is_some_and(|stem| stem == "kustomization");
+    !is_kustomization && (MANIFESTS.contains(&&*ending) || OUTPUTS.contains(&&*ending))
+}
+
+/// The kind of the objects in `cluster-resources/nodes.json` or `cluster-resources/pods/NAME.json`
+/// of a support bundle.
+fn implied_kind(path: &Path) -> Option<Kind> {
+    let mut parts = path.iter().skip_while(|part| *part != "cluster-resources").skip(1);
+    let first = Path::new(parts.next()?).file_stem()?.to_str()?.replace('-', "");
+    if parts.count() > 1 {
+        return None;
     }
-    Ok(())
-}
 
-fn read_file(path: &Path) -> Result<Objects, InputError> {
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
-    let format = format_of(&name);
-    if format != Some(Format::Yaml)
-        && let Some(objects) = long_list::read(path)
-    {
-        return Ok(objects);
-    }
-    let text = read_text(path)?;
-    let format = format.unwrap_or_else(|| Format::guess(&text));
-    decode(&text, format)
-        .map_err(|error| InputError::Decode { path: path.to_owned(), source: Box::new(error) })
-}
-
-/// The text of a file, decompressed if necessary.
-pub fn read_text(path: &Path) -> Result<String, InputError> {
-    let failed = |source| InputError::Read { path: path.to_owned(), source };
-    let bytes = File::open(path).and_then(|file| read_bytes(file, FILE_BYTES_MAX));
-    let bytes = bytes
-        .map_err(failed)?
-        .ok_or_else(|| InputError::TooLarge { path: path.to_owned(), bytes_max: FILE_BYTES_MAX })?;
-    String::from_utf8(bytes).map_err(|error| InputError::NotText {
-        path: path.to_owned(),
-        offset: error.utf8_error().valid_up_to(),
-    })
-}
-
-/// The bytes, decompressed if necessary; none if there are more than `bytes_max`.
-fn read_bytes(source: impl Read + Send, bytes_max: u64) -> io::Result<Option<Vec<u8>>> {
-    let mut bytes = Vec::new();
-    unpacked(source)?.take(bytes_max.saturating_add(1)).read_to_end(&mut bytes)?;
-    Ok((bytes.len() as u64 <= bytes_max).then_some(bytes))
-}
-
-/// The source, or its decompressed content.
-fn unpacked<'a>(mut source: impl Read + Send + 'a) -> io::Result<Box<dyn Read + Send + 'a>> {
-    let mut start = Vec::new();
-    source.by_ref().take(GZIP_MAGIC.len() as u64).read_to_end(&mut start)?;
-    let is_packed = start == GZIP_MAGIC;
-    let whole = io::Cursor::new(start).chain(source);
-    Ok(if is_packed { Box::new(MultiGzDecoder::new(whole)) } else { Box::new(whole) })
-}
-
-/// The format according to the name of the file.
-fn format_of(name: &str) -> Option<Format> {
-    let name = name.strip_suffix(".gz").unwrap_or(name);
-    match name.rsplit_once('.')?.1 {
-        "json" => Some(Format::Json),
-        "yaml" | "yml" => Some(Format::Yaml),
-        _ => None,
-    }
-}
-
-/// A kustomization.yaml is not a manifest.
-fn is_kustomization(name: &str) -> bool {
-    matches!(name, "kustomization.yaml" | "kustomization.yml")
+    let plural = match first.as_str() {
+        "pvs" => "persistentvolumes",
+        "pvcs" => "persistentvolumeclaims",
+        other => other,
+    };
+    Kind::ALL.iter().copied().find(|kind| kind.plural() == plural)
 }
 
 mod long_list;
+mod sources;
 #[cfg(test)]
 mod tests;

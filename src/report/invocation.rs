@@ -30,7 +30,9 @@ impl Invocation {
     pub(crate) fn connection(&self) -> Vec<String> {
         self.cluster
             .chunks(2)
-            .filter(|flag| matches!(flag[0].as_str(), "--context" | "--kubeconfig"))
+            .filter(|flag| {
+                matches!(flag[0].as_str(), "--context" | "--kubeconfig" | "--as" | "--as-group")
+            })
             .flatten()
             .cloned()
             .collect()

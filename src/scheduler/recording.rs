@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::Xxh3;
 
 #[cfg(feature = "kubernetes")]
-pub(crate) use self::annotations::redacted;
+pub(crate) use self::annotations::{redacted, remove_unread};
 use super::{Credit, Effect, Event, RepairSettings, Scheduler, topology};
 use crate::api::decode::from_json;
 use crate::config::{self, ConfigError, EffectiveConfiguration, SchedulerConfiguration};

@@ -214,11 +214,11 @@ impl Experiment {
 
 /// Reads the text of an experiment or a timeline.
 pub(super) fn read_document(file: &Path) -> Result<String, ExperimentError> {
-    let mut text = String::new();
+    let mut bytes = Vec::new();
     File::open(file)
-        .and_then(|source| source.take(FILE_BYTES_MAX + 1).read_to_string(&mut text))
-        .map_err(|source| ExperimentError::Read { path: file.to_owned(), source })?;
-    Ok(text)
+        .and_then(|source| source.take(2 * FILE_BYTES_MAX + 2).read_to_end(&mut bytes))
+        .and_then(|_| crate::model::decode_file(bytes))
+        .map_err(|source| ExperimentError::Read { path: file.to_owned(), source })
 }
 
 /// Decodes an experiment or a timeline, and rejects unknown fields.

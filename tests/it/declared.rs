@@ -111,7 +111,7 @@ fn the_audit_and_the_daemon_read_the_declared_size() {
     assert_nothing_forbidden(&plane);
     let (size, source, error) = audited(&plane, QUORATE);
     assert_eq!((size, source), (json!(2), json!("ordinals")));
-    assert!(error.contains("ignored /apis/postgresql.cnpg.io/v1/clusters"), "{error}");
+    assert!(error.contains("clusters.postgresql.cnpg.io, so the result is incomplete"), "{error}");
 
     let role = quorate(&["presets", "rbac", "cloudnative-pg"]);
     cluster.apply(&String::from_utf8(role.stdout).unwrap());

@@ -209,7 +209,7 @@ fn a_user_without_permissions_gets_an_error_in_one_line() {
     let output = quorate(&["audit", "--kubeconfig", &file]);
     assert_eq!(output.status.code(), Some(2));
     let error = error(&output);
-    assert!(error.contains("failed to list /api/v1/nodes"), "{error}");
+    assert!(error.contains("failed to list /api/v1/namespaces/default/pods"), "{error}");
     assert!(error.contains("forbidden"), "{error}");
     assert_eq!(error.lines().count(), 1, "{error}");
 }

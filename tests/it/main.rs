@@ -27,6 +27,8 @@ mod comparison;
 #[cfg(feature = "kubernetes")]
 #[path = "../compatibility/mod.rs"]
 mod compatibility;
+#[cfg(feature = "kubernetes")]
+mod connection;
 mod contract;
 #[cfg(feature = "kubernetes")]
 mod control_plane;

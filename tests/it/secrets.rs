@@ -87,12 +87,14 @@ fn a_failed_renewal_names_only_the_plugin() {
 
 #[test]
 fn a_proxy_is_named_without_its_password() {
-    let (_server, address) = listen();
-    let mut config = kubeconfig(&address, "true");
-    for scheme in ["http://", "ftp://", ""] {
+    let (server, address) = listen();
+    // A proxy that hangs up.
+    std::thread::spawn(move || server.incoming().for_each(drop));
+    let mut config = kubeconfig(&address, r#"echo '{"status": {"token": "t"}}'"#);
+    for (scheme, shown) in [("http://", "http://"), ("ftp://", "ftp://"), ("", "http://")] {
         let proxy = format!("{scheme}me:{SECRET}@{address}");
         config["clusters"][0]["cluster"]["proxy-url"] = proxy.into();
-        check("proxy", &config, &format!("proxy {scheme}{address}"));
+        check("proxy", &config, &format!("proxy {shown}{address}"));
     }
 }
 

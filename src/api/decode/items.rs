@@ -68,10 +68,11 @@ impl ItemList {
 
     /// Decodes the last items, and the text after them.
     pub fn last_part(&self, text: &str) -> Option<ListPart> {
-        let (part, after) = self.read(text)?;
+        let (mut part, after) = self.read(text)?;
         // Without its items, the document must still be a list.
         let rest = format!("{}{}", self.before, after?);
         let list: List<'_> = serde_json::from_str(&rest).ok()?;
+        part.objects.is_page = list.is_page();
         list.is_one().then_some(part)
     }
 

@@ -4,10 +4,15 @@
 //! kube-scheduler-simulator. As in Kubernetes, YAML is first converted to JSON, so that both have
 //! the same meaning.
 
+mod copies;
+mod dump;
 mod error;
 mod items;
 mod objects;
+mod own_kinds;
 mod path;
+mod pieces;
+mod scalars;
 mod strict;
 #[cfg(test)]
 mod tests;
@@ -20,9 +25,13 @@ use serde::de::{DeserializeOwned, Error as _, IgnoredAny, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::value::RawValue;
 
+pub(crate) use dump::{DumpFile, decode_dump};
 pub use error::{DecodeError, FieldProblem, ObjectName, TextLocation};
 pub use items::{ItemList, ListPart, Seam};
+pub(crate) use objects::Conflict;
 pub use objects::Objects;
+pub(crate) use own_kinds::DumpInfo;
+pub(crate) use pieces::LOGS_START;
 use strict::Strictly;
 
 use crate::model::plain;
@@ -118,6 +127,8 @@ struct List<'a> {
     kind: Option<String>,
     #[serde(borrow, default, deserialize_with = "even_null")]
     items: Option<Option<Vec<&'a RawValue>>>,
+    #[serde(default)]
+    metadata: serde_json::Value,
 }
 
 /// The default kind of the items in a list.
@@ -147,6 +158,11 @@ fn add_document(
 }
 
 impl List<'_> {
+    /// Whether the API server has more items.
+    fn is_page(&self) -> bool {
+        self.metadata["continue"].as_str().is_some_and(|token| !token.is_empty())
+    }
+
     /// Whether it is a list. A List without `items` is empty.
     fn is_one(&self) -> bool {
         let kind = self.kind.as_deref().and_then(|kind| kind.strip_suffix("List"));

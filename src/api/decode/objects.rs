@@ -3,16 +3,18 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
-use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use serde_json::value::RawValue;
 
 use super::error::{DecodeError, ObjectName, TextLocation};
-use super::typed;
+use super::own_kinds::{self, DumpInfo};
+use super::{copies, to_value, typed};
 use crate::api::kinds::with_kinds;
 use crate::api::{
     Change, ClusterPlacementPolicy, CsiDriver, CsiNode, CsiStorageCapacity, CustomResource,
-    DaemonSet, Deployment, Event, Job, Move, Namespace, Node, Object, ObjectChange,
+    DaemonSet, Deployment, Event, Job, Kind, Move, Namespace, Node, Object, ObjectChange,
     PersistentVolume, PersistentVolumeClaim, PlacementPolicy, Pod, PodDisruptionBudget, PodGroup,
     PriorityClass, ReplicaSet, ReplicationController, Service, StatefulSet, StorageClass,
     VolumeAttachment, Watched,
@@ -23,14 +25,57 @@ use crate::model::{PodKey, Str};
 const DEFAULT_NAMESPACE: &str = "default";
 
 /// A kind that has a list in [`Objects`].
-trait ListedKind: Object + DeserializeOwned {
+trait ListedKind: Object + DeserializeOwned + Serialize {
     fn list(objects: &mut Objects) -> &mut Vec<Self>;
 }
 
 /// Decodes an object, and adds it to the list of its kind.
 type Add = fn(&mut Objects, &str, TextLocation) -> Result<usize, DecodeError>;
 
+/// An object whose copies differ.
+#[derive(Debug)]
+pub(crate) struct Conflict {
+    /// Names the object and two of its places.
+    pub(crate) error: DecodeError,
+    /// Whether resource versions show which copy is the newest.
+    pub(crate) is_ordered: bool,
+}
+
 impl Objects {
+    /// No objects yet. Until `merge_copies` is called, an object can be added several times.
+    pub(crate) fn with_copies() -> Self {
+        Self { copies: Some(BTreeMap::new()), ..Self::default() }
+    }
+
+    /// Keeps one copy of each object, and returns those whose copies differ.
+    pub(crate) fn merge_copies(&mut self) -> Vec<Conflict> {
+        let mut conflicts = Vec::new();
+        let Some(mut copies) = self.copies.take() else { return conflicts };
+        let differing = if copies.is_empty() { Vec::new() } else { self.merge_lists() };
+        for (kind, key, is_ordered) in differing {
+            let id = (kind, key.clone());
+            if let Some((first, second)) = self.places.get(&id).cloned().zip(copies.remove(&id)) {
+                let PodKey { namespace, name } = key;
+                let object = Box::new(ObjectName { kind: kind.into(), namespace, name });
+                let error = DecodeError::Duplicate { object, first, second };
+                conflicts.push(Conflict { error, is_ordered });
+            }
+        }
+
+        // Custom resources of different kinds can have one name.
+        let identity = |one: &CustomResource| (one.group.clone(), one.kind.clone(), one.key());
+        let mut newest = BTreeMap::new();
+        for (index, resource) in self.custom_resources.iter().enumerate() {
+            let copy = (copies::version(resource), index);
+            let known = newest.entry(identity(resource)).or_insert(copy);
+            *known = copy.max(*known);
+        }
+        let mut indexes = 0..;
+        self.custom_resources
+            .retain(|one| newest.get(&identity(one)).map(|(_, index)| *index) == indexes.next());
+        conflicts
+    }
+
     /// Whether there are no objects.
     pub fn is_empty(&self) -> bool {
         self.places.is_empty() && self.other.is_empty()
@@ -56,6 +101,11 @@ impl Objects {
             self.register_uid(uid, key)?;
         }
         self.append_lists(&mut other);
+        self.mistakes.append(&mut other.mistakes);
+        self.is_page |= other.is_page;
+        if let Some(mut info) = other.dump {
+            self.dump.get_or_insert_default().forbidden.append(&mut info.forbidden);
+        }
         self.custom_resources.append(&mut other.custom_resources);
         for (kind, count) in other.other {
             *self.other.entry(kind).or_default() += count;
@@ -92,6 +142,12 @@ impl Objects {
         }
         let (text, length): (&RawValue, usize) =
             typed(text).map_err(|problem| problem.at(place, None))?;
+        if group == Some(own_kinds::GROUP) && kind == DumpInfo::KIND {
+            self.dump = Some(serde_json::from_str(text.get()).unwrap_or_default());
+            return Ok(length);
+        }
+        let mistake = own_kinds::misspelled_kind(group, kind);
+        self.mistakes.extend(mistake.filter(|mistake| self.mistakes.last() != Some(mistake)));
         self.custom_resources.extend(CustomResource::read(group, kind, text));
         *self.other.entry(kind.into()).or_default() += 1;
         Ok(length)
@@ -109,6 +165,7 @@ impl Objects {
                 entry.insert(key);
                 Ok(())
             }
+            Entry::Occupied(entry) if *entry.get() == key => Ok(()),
             Entry::Occupied(entry) => {
                 let name = |key: &PodKey| {
                     let PodKey { namespace, name } = key.clone();
@@ -135,6 +192,10 @@ impl Objects {
                 Ok(())
             }
             Entry::Occupied(entry) => {
+                if let Some(copies) = &mut self.copies {
+                    copies.insert(entry.key().clone(), place);
+                    return Ok(());
+                }
                 let (_, PodKey { namespace, name }) = entry.key().clone();
                 let kind = kind.into();
                 let object = Box::new(ObjectName { kind, namespace, name });
@@ -173,6 +234,12 @@ fn add<T: ListedKind>(
         return Err(DecodeError::NameMissing { place, kind: T::KIND });
     }
     objects.register(T::KIND, object.key(), place)?;
+    if [PlacementPolicy::KIND, ClusterPlacementPolicy::KIND].contains(&T::KIND) {
+        let text = text.get(..length).unwrap_or_default();
+        let name = name_in::<T>(text);
+        let fields = own_kinds::unknown_fields(text, &object).into_iter();
+        objects.mistakes.extend(fields.map(|path| format!("{name}: unknown field {path}")));
+    }
     let uid = &object.meta().uid;
     if T::KIND == Pod::KIND && !uid.is_empty() {
         objects.register_uid(uid.clone(), object.key())?;
@@ -221,9 +288,30 @@ macro_rules! define {
             pub other: BTreeMap<Str, usize>,
             places: BTreeMap<(&'static str, PodKey), TextLocation>,
             pods_by_uid: BTreeMap<Str, PodKey>,
+            /// The place of the last copy of objects that occur again; none if that is an error.
+            copies: Option<BTreeMap<(&'static str, PodKey), TextLocation>>,
+            /// Misspelled kinds, and unknown fields of policies.
+            pub(crate) mistakes: Vec<String>,
+            /// Whether a list is one page of several.
+            pub(crate) is_page: bool,
+            /// Present if `quorate dump` has written the objects.
+            pub(crate) dump: Option<DumpInfo>,
         }
 
         impl Objects {
+            /// All objects but custom resources, with the fields that Quorate reads.
+            pub(crate) fn values(&self) -> impl Iterator<Item = (Kind, serde_json::Result<Value>)> {
+                [$($(values(Kind::$kind, &self.$list),)+)+].into_iter().flatten()
+            }
+
+            fn merge_lists(&mut self) -> Vec<(&'static str, PodKey, bool)> {
+                let mut differing = Vec::new();
+                $($(for (key, is_ordered) in copies::merge(&mut self.$list) {
+                    differing.push(($kind::KIND, key, is_ordered));
+                })+)+
+                differing
+            }
+
             fn append_lists(&mut self, other: &mut Self) {
                 $($(self.$list.append(&mut other.$list);)+)+
             }
@@ -247,6 +335,13 @@ macro_rules! define {
 }
 
 with_kinds!(define);
+
+fn values<T: Serialize>(
+    kind: Kind,
+    list: &[T],
+) -> Box<dyn Iterator<Item = (Kind, serde_json::Result<Value>)> + '_> {
+    Box::new(list.iter().map(move |object| (kind, to_value(object))))
+}
 
 fn changes<T: Watched>(list: &[T]) -> Box<dyn Iterator<Item = ObjectChange> + '_> {
     Box::new(list.iter().map(|one| Change::upsert(one.clone()).into()))

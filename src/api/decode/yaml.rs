@@ -6,6 +6,7 @@ use serde::de::{DeserializeSeed, MapAccess, SeqAccess, Visitor};
 use serde::{Deserializer, Serialize};
 
 use super::error::{DecodeError, TextLocation};
+use super::scalars::with_quoted_texts;
 use crate::model::plain;
 
 /// The maximum depth of serde_json.
@@ -67,7 +68,7 @@ pub(super) fn documents(text: &str) -> Vec<Document<'_>> {
     documents
 }
 
-fn is_separator(line: &str) -> bool {
+pub(super) fn is_separator(line: &str) -> bool {
     after_separator(line).is_some()
 }
 
@@ -81,11 +82,20 @@ fn has_more_than_marks(line: &str) -> bool {
     !(content.is_empty() || content.starts_with(['#', '%']) || content == END)
 }
 
-impl Document<'_> {
+impl<'a> Document<'a> {
+    pub(super) fn text(&self) -> &'a str {
+        self.text
+    }
+
+    /// The same document in a text that has more lines before it.
+    pub(super) fn after(self, lines: usize) -> Self {
+        Self { lines_before: self.lines_before + lines, ..self }
+    }
+
     pub(super) fn to_json(&self) -> Result<Vec<u8>, YamlError> {
         let mut json = Json(Vec::new());
         serde_saphyr::with_deserializer_from_str_with_options(
-            self.text,
+            &with_quoted_texts(self.text),
             options(self.text.len()),
             |deserializer| json.deserialize(deserializer),
         )

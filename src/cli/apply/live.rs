@@ -10,7 +10,7 @@ use crate::api::Objects;
 use crate::cli::planning::{PlanArgs, ask};
 use crate::framework::Registry;
 use crate::groups::{Catalogue, Preset, built_in};
-use crate::kubernetes::{LeftOut, Session, list_cluster};
+use crate::kubernetes::{LeftOut, Reach, Session, list_objects};
 use crate::snapshot::Snapshot;
 
 /// How soon a signal is noticed.
@@ -25,7 +25,7 @@ pub(super) struct Live<'a> {
 
 impl<'a> Live<'a> {
     pub(super) fn connect(args: &'a PlanArgs, registry: &'a Registry) -> anyhow::Result<Self> {
-        let session = Session::start(&args.scope.cluster.access())?;
+        let session = Session::start(args.scope.cluster.connection()?)?;
         Ok(Self { session, args, registry, presets: built_in()? })
     }
 
@@ -35,8 +35,9 @@ impl<'a> Live<'a> {
         answer: impl FnOnce(&PlanQuestion<'_>, &Objects) -> anyhow::Result<T>,
     ) -> anyhow::Result<T> {
         self.stop_if_interrupted()?;
-        let listed = list_cluster(&self.args.scope.cluster.access())
-            .context("failed to read the cluster")?;
+        let listed = list_objects(self.args.scope.cluster.connection()?, Reach::Whole)
+            .context("failed to read the cluster")?
+            .cluster;
         let mut now = self.snapshot(&listed.objects)?;
         let forbidden = listed.left_out.iter().filter(|kind| kind.is_forbidden());
         now.forbidden = forbidden.map(LeftOut::resource).collect();

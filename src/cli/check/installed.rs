@@ -8,8 +8,8 @@ use super::{NAMES_SHOWN_MAX, definitions, start_scheduler};
 use crate::api::{Object, Pod};
 use crate::config::SCHEDULER_NAME;
 use crate::kubernetes::{
-    Access, Installation, InstalledObjects, Leader, ListError, SchedulerDeployment, SchedulerPod,
-    inspect_installation,
+    Connection, Installation, InstalledObjects, Leader, ListError, SchedulerDeployment,
+    SchedulerPod, inspect_installation,
 };
 use crate::model::{PodKey, Str, all_of};
 use crate::report::AdvisedCheck;
@@ -28,8 +28,8 @@ pub(super) struct Installed<'a> {
 }
 
 impl<'a> Installed<'a> {
-    pub(super) fn read(access: &Access<'_>, pods: &'a [Pod]) -> Result<Self, ListError> {
-        let (running, objects) = inspect_installation(access)?;
+    pub(super) fn read(connection: &Connection, pods: &'a [Pod]) -> Result<Self, ListError> {
+        let (running, objects) = inspect_installation(connection)?;
         let assigned = objects.admission.iter().flatten().map(|policy| &*policy.scheduler_name);
         let names: BTreeSet<&str> = assigned.chain([SCHEDULER_NAME]).collect();
         let users = pods
@@ -46,6 +46,9 @@ impl<'a> Installed<'a> {
 
         if let Some(pod) = self.running.pods.first() {
             checks.extend([self.leader(pod), self.permissions()]);
+        } else if !self.objects.may_list_pods {
+            let text = "you may not list the pods of all namespaces";
+            checks = vec![AdvisedCheck::unknown(SCHEDULER, text)];
         } else if checks.is_empty() {
             checks.extend(self.without_pods());
         }

@@ -23,6 +23,7 @@ pub(crate) struct InstalledObjects {
     /// The CustomResourceDefinitions of Quorate.
     pub(crate) definitions: Option<Vec<Value>>,
     pub(crate) may_list_leases: bool,
+    pub(crate) may_list_pods: bool,
     /// Whether a pod of the scheduler runs with `--repair`.
     pub(crate) repairs: bool,
 }
@@ -51,6 +52,7 @@ impl InstalledObjects {
             admission: admission(client).await?,
             definitions: definitions(client).await?,
             may_list_leases: false,
+            may_list_pods: false,
             repairs: false,
         })
     }

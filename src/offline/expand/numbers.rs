@@ -3,8 +3,9 @@
 use thiserror::Error;
 
 use super::has_sets;
-use crate::api::Object;
 use crate::api::decode::Objects;
+use crate::api::{Object, ObjectMeta};
+use crate::model::OrderBy;
 
 /// The maximum number of pods of a workload. More is probably a mistake, and too much for a
 /// simulation.
@@ -55,6 +56,32 @@ pub(super) fn check(objects: &Objects) -> Result<(), ExpandError> {
         numbers.add(set, i64::try_from(objects.nodes.len()).unwrap_or(i64::MAX))?;
     }
     Ok(())
+}
+
+/// The fields with numbers of pods. ReplicaSets come last, because more can be added.
+pub(super) fn counts(
+    objects: &mut Objects,
+) -> impl Iterator<Item = (&ObjectMeta, &mut Option<i32>)> {
+    let Objects { stateful_sets, deployments, jobs, replica_sets, .. } = objects;
+    let jobs = jobs.iter_mut().flat_map(|job| {
+        [(&job.metadata, &mut job.spec.parallelism), (&job.metadata, &mut job.spec.completions)]
+    });
+    jobs.chain(stateful_sets.iter_mut().map(|set| (&set.metadata, &mut set.spec.replicas)))
+        .chain(deployments.iter_mut().map(|set| (&set.metadata, &mut set.spec.replicas)))
+        .chain(replica_sets.iter_mut().map(|set| (&set.metadata, &mut set.spec.replicas)))
+}
+
+/// The largest number for which all workloads up to that size have few enough pods together.
+pub(super) fn largest_affordable(counts: &[Option<i32>]) -> i32 {
+    let mut counts: Vec<i32> = counts.iter().flatten().map(|count| (*count).max(0)).collect();
+    counts.order_by(Ord::cmp);
+
+    let mut total = 0;
+    let too_large = counts.into_iter().find(|count| {
+        total += i64::from(*count);
+        total > PODS_MAX / 2
+    });
+    too_large.map_or(REPLICAS_MAX, |count| (count - 1).min(REPLICAS_MAX))
 }
 
 impl Numbers<'_> {

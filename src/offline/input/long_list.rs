@@ -7,7 +7,8 @@ use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 use std::thread;
 
-use super::{FILE_BYTES_MAX, unpacked};
+use super::FILE_BYTES_MAX;
+use super::sources::unpacked;
 use crate::api::Objects;
 use crate::api::decode::{ItemList, ListPart, Seam};
 use crate::model::OrderBy;
@@ -31,13 +32,12 @@ struct SplitList<'a> {
 /// The objects of a file with one large list. Returns nothing if the file has another form or an
 /// error. Then the caller reads it as a whole, which reports the error.
 pub(super) fn read(path: &Path) -> Option<Objects> {
-    let file = File::open(path).ok()?;
-    let about = file.metadata().ok()?;
+    let about = path.metadata().ok()?;
     // Only a regular file can be read twice.
     if !about.is_file() || about.len() < PART_BYTES as u64 {
         return None;
     }
-    let mut source = unpacked(file).ok()?.take(FILE_BYTES_MAX);
+    let mut source = unpacked(File::open(path).ok()?).ok()?.take(FILE_BYTES_MAX);
     let mut start = Vec::new();
     source.by_ref().take(PART_BYTES as u64).read_to_end(&mut start).ok()?;
     let text = start.utf8_chunks().next()?.valid();

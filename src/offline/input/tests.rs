@@ -1,5 +1,6 @@
 //! Tests how files are read.
 
+use std::fs;
 use std::io::Write;
 
 use flate2::Compression;
@@ -7,6 +8,7 @@ use flate2::write::GzEncoder;
 use serde_json::json;
 
 use super::*;
+use crate::api::{Format, decode};
 
 /// A folder for a test, which is deleted at its end.
 struct Folder(PathBuf);
@@ -156,7 +158,7 @@ fn a_large_dump_gives_the_same_objects_as_a_small_one() {
 #[test]
 fn the_error_for_an_object_in_two_files_names_both() {
     let folder = Folder::new("twice");
-    folder.write("one.yaml", pod("a"));
+    folder.write("one.yaml", pod("a") + "spec: {nodeName: n1}\n");
     folder.write("two.yaml", pod("b") + "---\n" + &pod("a"));
     assert_eq!(
         error(&folder, &folder.0),
@@ -175,16 +177,129 @@ fn links_that_form_a_circle_are_rejected() {
     assert!(message.ends_with("folders are nested deeper than 32"), "{message}");
 }
 
+fn json_pod(name: &str) -> String {
+    json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}}).to_string()
+}
+
+/// The pods of a dump, and its warnings.
+#[track_caller]
+fn check_dump(path: &Path, pods: &[&str], warnings: &[&str]) {
+    let dump = read_dump(path).unwrap();
+    assert_eq!(names(&dump.objects), pods);
+    let found: Vec<&String> = dump.warnings.iter().chain(&dump.objects.mistakes).collect();
+    assert_eq!(found.len(), warnings.len(), "{found:#?}");
+    for (found, expected) in found.iter().zip(warnings) {
+        assert!(found.contains(expected), "{found}");
+    }
+}
+
 #[test]
-fn a_file_that_is_too_large_when_decompressed_is_rejected() {
-    let zeros = gzip(&"0".repeat(1 << 20));
-    assert!(zeros.len() < 1 << 16);
-    assert_eq!(read_bytes(&zeros[..], 1 << 16).unwrap(), None);
-    assert_eq!(read_bytes(&zeros[..], 1 << 20).unwrap().map(|bytes| bytes.len()), Some(1 << 20));
-    assert_eq!(read_bytes(&b"12345"[..], 4).unwrap(), None);
-    assert_eq!(read_bytes(&b"1234"[..], 4).unwrap().as_deref(), Some(&b"1234"[..]));
-    assert_eq!(read_bytes(&b""[..], 4).unwrap().as_deref(), Some(&b""[..]));
-    assert_eq!(read_bytes(&b"1"[..], 4).unwrap().as_deref(), Some(&b"1"[..]));
+fn outputs_that_were_appended_or_mixed_with_messages_are_read() {
+    let folder = Folder::new("appended");
+    let check = |text: String, warnings: &[&str]| {
+        check_dump(&folder.write("dump.json", &text), &["a", "b"], warnings);
+        let wide: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        check_dump(&folder.write("wide.json", wide), &["a", "b"], warnings);
+    };
+    let [a, b] = ["a", "b"].map(json_pod);
+    check(pod("a") + &pod("b"), &[]);
+    check(format!("{}{b}", pod("a")), &[]);
+    check(format!("\u{feff}{a}\r\n\u{feff}{}", pod("b")), &[]);
+    check(format!("[{a}, {b}]"), &[]);
+    check(format!("{a}{b}{a}"), &[]);
+    check(format!("---\n{{\n  kind: Pod, metadata: {{name: a}},\n}}\n---\nnull\n---\n{b}"), &[]);
+    check(format!("{a}\n==== START logs for x ====\n{{ oops\n==== END logs for x ====\n{b}"), &[]);
+    check(format!("Warning: old: very\n{a}\n{b}"), &["skipped line 1: \"Warning: old: very\""]);
+    check(format!("{a}\nswitched to prod\n{b}"), &["skipped line 2"]);
+
+    let others =
+        "---\nkind: ConfigMap\ndata: {a: 1, a: 2}\n---\nkind: Job\nmetadata: {generateName: j}\n";
+    check(
+        format!("{}{others}---\n{}", pod("a"), pod("b")),
+        &["a Job with generateName", "duplicate"],
+    );
+    let page =
+        format!(r#"{{"kind": "List", "metadata": {{"continue": "x"}}, "items": [{a}, {b}]}}"#);
+    check(page, &["the list is incomplete"]);
+}
+
+#[test]
+fn what_would_change_the_result_is_not_skipped() {
+    let folder = Folder::new("needed");
+    folder.write("good.yaml", pod("a"));
+    for (text, expected) in [
+        ("apiVersion: v1\nitems:\n- kind: Pod\n  metadata: {name: b}\n", "seems to be cut off"),
+        (r#"{"apiVersion": "v1", "items": [{"kind": "Pod", "meta"#, "EOF"),
+        ("kind: Pod\nmetadata: {name: b, name: c}\n", "duplicate"),
+        ("kind: Node\nmetadata: {name: b}\nspec: 5\n", "Node b: spec"),
+    ] {
+        folder.write("other.yaml", text);
+        let error = read_dump(&folder.0).err().unwrap().to_string();
+        assert!(error.contains("other.yaml") && error.contains(expected), "{error}");
+    }
+}
+
+#[test]
+fn the_newest_of_differing_copies_counts() {
+    let folder = Folder::new("copies");
+    for (file, version) in [("1.yaml", 9), ("2.yaml", 10), ("3.yaml", 8)] {
+        let more = format!("  resourceVersion: '{version}'\nspec: {{nodeName: n{version}}}\n");
+        folder.write(file, pod("a") + &more);
+    }
+    check_dump(&folder.0, &["a"], &["the copies of Pod default/a differ"]);
+    assert_eq!(&*read_snapshot(&folder.0).unwrap().pods[0].spec.node_name, "n10");
+}
+
+#[test]
+fn a_bundle_is_read_as_a_folder_and_as_an_archive() {
+    let folder = Folder::new("bundle");
+    let files = [
+        ("b/Chart.yaml", "apiVersion: v2\nname: chart\n".to_owned()),
+        ("b/cluster-resources/pods/shop.json", r#"[{"metadata": {"name": "a"}}]"#.to_owned()),
+        ("b/failed.json", String::new()),
+        ("b/more.JSONL", json_pod("b")),
+        ("b/out.txt", pod("c")),
+        ("b/pod.log", pod("d")),
+        ("b/report.json", r#"{"nodes": 3, "pods": [{"name": "e"}]}"#.to_owned()),
+    ];
+    let mut tar = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::fast()));
+    let mut zip = zip::ZipWriter::new(io::Cursor::new(Vec::new()));
+    for (name, content) in &files {
+        tar.append_path_with_name(folder.write(name, content), name).unwrap();
+        zip.start_file(*name, zip::write::SimpleFileOptions::default()).unwrap();
+        zip.write_all(content.as_bytes()).unwrap();
+    }
+    let tar = folder.write("b.tgz", tar.into_inner().unwrap().finish().unwrap());
+    let zip = folder.write("b.zip", zip.finish().unwrap().into_inner());
+
+    for path in [folder.0.join("b"), tar, zip] {
+        check_dump(&path, &["a", "b", "c"], &["failed.json", "skipped 3 files without"]);
+    }
+    let xz = folder.write("b.tar.xz", b"\xfd7zXZ\0\0");
+    assert!(error(&folder, &xz).ends_with("xz: unpack it first"));
+}
+
+#[test]
+fn typing_mistakes_in_policies_are_named() {
+    let folder = Folder::new("mistakes");
+    let check = |version: &str, kind: &str, spec: &str, expected: &[&str]| {
+        let policy =
+            format!("apiVersion: {version}\nkind: {kind}\nmetadata: {{name: p}}\nspec: {spec}\n");
+        check_dump(&folder.write("all.yaml", pod("a") + &policy), &["a"], expected);
+    };
+    let [ours, kind] = ["quorate.dev/v1alpha1", "PlacementPolicy"];
+    check(
+        ours,
+        kind,
+        "{selector: {matchLabels: {}}, keys: {}, levels: [{key: a}], rule: null}",
+        &[],
+    );
+    check(ours, kind, "{levels: [{key: a, mod: Required}]}", &["unknown field spec.levels[0].mod"]);
+    check(ours, kind, "{keys: {clustr: a}}", &["unknown field spec.keys.clustr"]);
+    check(ours, "Placementpolicy", "{}", &["expected PlacementPolicy of quorate.dev/v1alpha1"]);
+    check("quorate.io/v1alpha1", kind, "{}", &["expected PlacementPolicy of quorate.dev/v1alpha1"]);
+    check(ours, "Infrastructure", "{}", &["--infrastructure"]);
+    check("other.example/v1", kind, "{}", &[]);
 }
 
 #[test]

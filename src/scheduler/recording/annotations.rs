@@ -1,5 +1,5 @@
-//! Keeps the annotations that Quorate does not read out of recordings. They can contain secrets:
-//! `kubectl apply` stores the whole manifest in one, with all environment variables.
+//! Keeps the annotations that Quorate does not read out of recordings and dumps. They can contain
+//! secrets: `kubectl apply` stores the whole manifest in one, with all environment variables.
 
 use serde_json::{Map, Value};
 
@@ -15,14 +15,14 @@ const PADDING: &str = "quorate.dev/padding";
 /// An event as it is recorded. It leads to the same decisions as the whole event.
 pub(crate) fn redacted(event: &Event) -> serde_json::Result<Value> {
     let mut event = serde_json::to_value(event)?;
-    visit(&mut event);
+    remove_unread(&mut event);
     Ok(event)
 }
 
 /// Finds annotations at any depth, because templates of pods and claims have them too.
-fn visit(value: &mut Value) {
+pub(crate) fn remove_unread(value: &mut Value) {
     match value {
-        Value::Array(items) => items.iter_mut().for_each(visit),
+        Value::Array(items) => items.iter_mut().for_each(remove_unread),
         Value::Object(fields) => {
             if let Some(Value::Object(annotations)) = fields.get_mut("annotations") {
                 retain_read(annotations);
@@ -31,7 +31,7 @@ fn visit(value: &mut Value) {
             if let Some(Value::Object(attributes)) = fields.get_mut("volumeAttributes") {
                 attributes.retain(|key, _| key == CsiVolume::COPIES);
             }
-            fields.values_mut().for_each(visit);
+            fields.values_mut().for_each(remove_unread);
         }
         _ => {}
     }

@@ -1,0 +1,209 @@
+//! Decodes a file of a dump. What does not concern databases is skipped and reported. An invalid
+//! pod, node or policy is still an error, because the result would be wrong without it.
+
+use serde::Deserialize;
+use serde_json::Value;
+use serde_json::value::RawValue;
+
+use super::error::{DecodeError, TextLocation};
+use super::pieces::{self, Piece};
+use super::{EXPORT, ItemKind, List, Objects, add_export, add_object, group_of, items, object};
+use crate::api::{Kind, Need};
+use crate::model::quoted;
+
+/// The content of one file. Its objects can have copies until [`Objects::merge_copies`] is called.
+#[derive(Debug, Default)]
+pub(crate) struct DumpFile {
+    pub(crate) objects: Objects,
+    /// Why documents and objects were skipped.
+    pub(crate) skipped: Vec<DecodeError>,
+    pub(crate) warnings: Vec<String>,
+}
+
+struct Decoder {
+    file: DumpFile,
+    /// The kind of objects that name none.
+    implied: Option<Kind>,
+}
+
+/// The fields that show what a document is. Other files can use these names for anything.
+#[derive(Default, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+struct Shape<'a> {
+    api_version: Value,
+    kind: Value,
+    metadata: Value,
+    #[serde(borrow)]
+    items: Option<&'a RawValue>,
+}
+
+/// `implied` is the kind that the name of the file shows. Support bundles leave it out of objects.
+pub(crate) fn decode_dump(text: &str, implied: Option<Kind>) -> Result<DumpFile, DecodeError> {
+    // Most dumps are a single list, for which there is a faster way.
+    if let Some(objects) = items::only_list(text.trim_start_matches('\u{feff}')) {
+        return Ok(DumpFile { objects, ..DumpFile::default() });
+    }
+
+    let file = DumpFile { objects: Objects::with_copies(), ..DumpFile::default() };
+    let mut decoder = Decoder { file, implied };
+    let mut documents = 0;
+    for piece in pieces::split(text) {
+        documents += usize::from(!matches!(piece, Piece::Message { .. }));
+        decoder.add_piece(piece, TextLocation::of_document(documents))?;
+    }
+    Ok(decoder.file)
+}
+
+impl Decoder {
+    fn add_piece(&mut self, piece: Piece<'_>, place: TextLocation) -> Result<(), DecodeError> {
+        match piece {
+            Piece::Json(json) => self.add_document(json, place),
+            Piece::Yaml(document) => match document.to_json() {
+                Ok(json) => self.add_document(&String::from_utf8_lossy(&json), place),
+                Err(error) => self.skip_unless_needed(document.text(), error.at(place)),
+            },
+            Piece::Message { number, text } => {
+                self.file.warnings.push(format!("skipped line {number}: {}", quoted(text)));
+                Ok(())
+            }
+            Piece::Broken { text, lines_before, error } => {
+                let mut error = DecodeError::json(place, &error);
+                if let DecodeError::Syntax { line, .. } = &mut error {
+                    *line += lines_before;
+                }
+                self.skip_unless_needed(text, error)
+            }
+        }
+    }
+
+    fn skip_unless_needed(&mut self, text: &str, error: DecodeError) -> Result<(), DecodeError> {
+        if self.implied.is_some() || names_needed_kind(text) {
+            return Err(error);
+        }
+        self.file.skipped.push(error);
+        Ok(())
+    }
+
+    fn add_document(&mut self, json: &str, place: TextLocation) -> Result<(), DecodeError> {
+        if json == "null" {
+            return Ok(());
+        }
+        if json.starts_with('[') {
+            return self.add_array(json, &place);
+        }
+        let shape: Shape<'_> = match object(json, &place) {
+            Ok(shape) => shape,
+            Err(error) => return self.skip_unless_needed(json, error),
+        };
+
+        let kind = shape.kind.as_str();
+        if kind.is_some_and(|kind| kind.ends_with("List")) {
+            let list: List<'_> = object(json, &place)?;
+            if list.is_one() {
+                return self.add_list(list, &place);
+            }
+        }
+        if !shape.kind.is_null() || shape.metadata["name"].is_string() {
+            return self.add_item(json, place, self.implied_kind());
+        }
+
+        match shape.items.map(RawValue::get) {
+            Some(items) if self.implied.is_some() => self.add_array(items, &place),
+            // kubectl writes the kind of a list after its items.
+            Some(items) if names_needed_kind(items) || shape.api_version == "v1" => {
+                let problem = "kind is missing, so the list seems to be cut off".to_owned();
+                Err(DecodeError::Field { place, object: None, path: String::new(), problem })
+            }
+            _ if is_export(json) => add_export(&mut self.file.objects, json, place),
+            _ if shape.metadata.is_object() && shape.api_version.is_string() => {
+                Err(DecodeError::KindMissing { place })
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// An array as `jq .items` prints it. Other arrays have no objects.
+    fn add_array(&mut self, json: &str, place: &TextLocation) -> Result<(), DecodeError> {
+        let items: Vec<&RawValue> = serde_json::from_str(json).unwrap_or_default();
+        if !items.is_empty() && !items.iter().any(|item| item.get().starts_with('{')) {
+            self.file
+                .skipped
+                .push(DecodeError::NotAnObject { place: place.clone(), found: "a list" });
+        }
+        for (index, item) in items.into_iter().enumerate() {
+            let Ok(shape) = object::<Shape<'_>>(item.get(), place) else { continue };
+            let place = place.item("items", index);
+            if shape.items.is_some() && shape.kind.is_string() {
+                self.add_document(item.get(), place)?;
+            } else if shape.metadata.is_object()
+                && (shape.kind.is_string() || self.implied.is_some())
+            {
+                self.add_item(item.get(), place, self.implied_kind())?;
+            }
+        }
+        Ok(())
+    }
+
+    fn add_list(&mut self, list: List<'_>, place: &TextLocation) -> Result<(), DecodeError> {
+        self.file.objects.is_page |= list.is_page();
+
+        let group = list.api_version.as_deref().map(group_of);
+        let kind = list.kind.as_deref().and_then(|kind| kind.strip_suffix("List"));
+        let kind = kind.filter(|kind| !kind.is_empty()).map(|kind| ItemKind { group, kind });
+        let kind = kind.or(self.implied_kind());
+        for (index, item) in list.items.iter().flatten().flatten().enumerate() {
+            self.add_item(item.get(), place.item("items", index), kind)?;
+        }
+        Ok(())
+    }
+
+    fn add_item(
+        &mut self,
+        json: &str,
+        place: TextLocation,
+        item_kind: Option<ItemKind<'_>>,
+    ) -> Result<(), DecodeError> {
+        let Err(error) = add_object(&mut self.file.objects, json, place.clone(), item_kind) else {
+            return Ok(());
+        };
+
+        let shape: Shape<'_> = serde_json::from_str(json).unwrap_or_default();
+        let kind = shape.kind.as_str().or(item_kind.map(|implied| implied.kind));
+        match error {
+            // The API server chooses the name, so the object does not exist yet.
+            DecodeError::NameMissing { kind, .. } if shape.metadata["generateName"].is_string() => {
+                self.file.warnings.push(format!("{place}: skipped a {kind} with generateName"));
+            }
+            DecodeError::NotAnObject { .. } => self.file.skipped.push(error),
+            _ if kind.is_some_and(|kind| !is_needed(kind)) => self.file.skipped.push(error),
+            _ => return Err(error),
+        }
+        Ok(())
+    }
+
+    fn implied_kind(&self) -> Option<ItemKind<'static>> {
+        self.implied.map(|kind| ItemKind { group: Some(kind.group()), kind: kind.name() })
+    }
+}
+
+/// Whether objects of a kind, or of a list, can change what is said about a database.
+fn is_needed(kind: &str) -> bool {
+    let kind = kind.strip_suffix("List").unwrap_or(kind);
+    kind.is_empty() || Kind::ALL.iter().any(|own| own.name() == kind && own.need() != Need::Filed)
+}
+
+/// Looks for `kind: NAME` in a text that cannot be parsed.
+fn names_needed_kind(text: &str) -> bool {
+    let is_padding = |c: char| matches!(c, '"' | '\'' | ' ');
+    text.split("kind").skip(1).any(|after| {
+        let value = after.trim_start_matches(is_padding).strip_prefix(':').unwrap_or_default();
+        let mut words = value.trim_start_matches(is_padding).split(|c: char| !c.is_alphanumeric());
+        words.next().is_some_and(|name| !name.is_empty() && is_needed(name))
+    })
+}
+
+/// Whether a document is an export of kube-scheduler-simulator. Reports also have `nodes` or `pods`.
+fn is_export(json: &str) -> bool {
+    let document: Value = serde_json::from_str(json).unwrap_or_default();
+    EXPORT.iter().any(|(name, ..)| document[name][0]["metadata"].is_object())
+}

@@ -1,0 +1,168 @@
+//! Splits what shells and tools leave in one file: outputs that were appended, in JSON or YAML,
+//! with warnings and logs between them.
+
+use serde_json::value::RawValue;
+
+use super::yaml::{self, Document};
+
+const BOM: char = '\u{feff}';
+
+/// The lines around the logs in the output of `kubectl cluster-info dump`.
+pub(crate) const LOGS_START: &str = "==== START logs for ";
+const LOGS_END: &str = "==== END logs for ";
+
+/// How kubectl, Helm and shells start messages that can end up in their output.
+const MESSAGES: [&str; 10] = [
+    "Warning:",
+    "WARNING:",
+    "Error from server",
+    "Error:",
+    "error:",
+    "Pulled:",
+    "Digest:",
+    "No resources found",
+    "Cluster info dumped to",
+    "Request log error:",
+];
+
+/// If a text in brackets fails as JSON within this many bytes, it may be YAML in flow style.
+const FLOW_STYLE_BYTES_MAX: usize = 1 << 16;
+
+pub(super) enum Piece<'a> {
+    Json(&'a str),
+    Yaml(Document<'a>),
+    /// A line that belongs to no document.
+    Message {
+        number: usize,
+        text: &'a str,
+    },
+    /// Invalid JSON, which ends the text. The line of the error counts from the start of the piece.
+    Broken {
+        text: &'a str,
+        lines_before: usize,
+        error: serde_json::Error,
+    },
+}
+
+struct Splitter<'a> {
+    rest: &'a str,
+    lines_before: usize,
+    pieces: Vec<Piece<'a>>,
+}
+
+pub(super) fn split(text: &str) -> Vec<Piece<'_>> {
+    let mut splitter = Splitter { rest: text, lines_before: 0, pieces: Vec::new() };
+    while !splitter.rest.is_empty() {
+        splitter.next_piece();
+    }
+    splitter.pieces
+}
+
+impl<'a> Splitter<'a> {
+    fn next_piece(&mut self) {
+        self.rest = self.rest.trim_start_matches(BOM);
+        let start = self.rest.trim_start_matches([' ', '\t', '\r']);
+        if start.starts_with(['{', '[']) {
+            return self.json();
+        }
+
+        let line = self.rest.split_inclusive('\n').next().unwrap_or_default();
+        if start.is_empty() || start.starts_with('\n') {
+            self.take(line.len());
+        } else if line.starts_with(LOGS_START) {
+            // Without its end, the log may hide documents that follow it.
+            match self.rest.find(LOGS_END) {
+                Some(end) => {
+                    self.take(end);
+                    self.take(self.rest.find('\n').unwrap_or(self.rest.len()));
+                }
+                None => self.message(self.rest.len()),
+            }
+        } else if is_message(line) || self.is_line_above_json(line) {
+            self.message(line.len());
+        } else {
+            self.yaml();
+        }
+    }
+
+    fn is_line_above_json(&self, line: &str) -> bool {
+        let next = self.rest[line.len()..].split('\n').next().unwrap_or_default();
+        !line.starts_with(['-', '#']) && !line.trim_end().ends_with(':') && starts_json(next)
+    }
+
+    fn take(&mut self, bytes: usize) -> &'a str {
+        let (taken, rest) = self.rest.split_at(bytes);
+        self.rest = rest;
+        self.lines_before += taken.bytes().filter(|byte| *byte == b'\n').count();
+        taken
+    }
+
+    fn message(&mut self, bytes: usize) {
+        let number = self.lines_before + 1;
+        let text = self.take(bytes).lines().next().unwrap_or_default().trim();
+        self.pieces.push(Piece::Message { number, text });
+    }
+
+    fn json(&mut self) {
+        let mut values = serde_json::Deserializer::from_str(self.rest).into_iter::<&RawValue>();
+        match values.next() {
+            Some(Err(error)) if self.may_be_flow_style(&error) => self.yaml(),
+            Some(Err(error)) => {
+                let lines_before = self.lines_before;
+                let text = std::mem::take(&mut self.rest);
+                self.pieces.push(Piece::Broken { text, lines_before, error });
+            }
+            value => {
+                self.pieces.extend(value.and_then(Result::ok).map(|json| Piece::Json(json.get())));
+                self.take(values.byte_offset());
+            }
+        }
+    }
+
+    fn may_be_flow_style(&self, error: &serde_json::Error) -> bool {
+        let lines = self.rest.split_inclusive('\n').take(error.line().saturating_sub(1));
+        let offset = lines.map(str::len).sum::<usize>() + error.column();
+        let has_quoted_key =
+            self.rest.trim_start().trim_start_matches(['{', '[']).trim_start().starts_with('"');
+        !error.is_eof()
+            && (!has_quoted_key || self.rest.len() < FLOW_STYLE_BYTES_MAX)
+            && offset < FLOW_STYLE_BYTES_MAX
+    }
+
+    /// Takes YAML up to the start of something else. A document has `apiVersion` and `kind` once,
+    /// so a repetition starts another output that was appended without `---`.
+    fn yaml(&mut self) {
+        let mut length = 0;
+        let mut seen = [false; 2];
+        for line in self.rest.split_inclusive('\n') {
+            if yaml::is_separator(line) {
+                seen = [false; 2];
+            }
+            let key = ["apiVersion:", "kind:"].iter().position(|key| line.starts_with(key));
+            let is_other = line.starts_with([BOM]) || line.starts_with(LOGS_START);
+            let is_repeated = key.is_some() && seen == [true; 2];
+            if length > 0 && (is_other || is_repeated || is_message(line) || starts_json(line)) {
+                break;
+            }
+            key.into_iter().for_each(|key| seen[key] = true);
+            length += line.len();
+        }
+
+        let lines_before = self.lines_before;
+        let documents = yaml::documents(self.take(length));
+        self.pieces.extend(documents.into_iter().map(|one| Piece::Yaml(one.after(lines_before))));
+    }
+}
+
+fn starts_json(line: &str) -> bool {
+    matches!(line.trim_end(), "{" | "[") || line.starts_with("{\"") || line.starts_with("[{\"")
+}
+
+fn is_message(line: &str) -> bool {
+    // client-go logs lines such as `W0102 15:04:05.000000 1 warnings.go:70] text`.
+    let is_logged = matches!(
+        line.as_bytes(),
+        [b'I' | b'W' | b'E', b'0'..=b'1', b'0'..=b'9', b'0'..=b'3', b'0'..=b'9', b' ', ..]
+    );
+    is_logged || MESSAGES.iter().any(|start| line.starts_with(start))
+}

@@ -1,0 +1,102 @@
+//! The flags that say how to reach the API server, with the names that they have in kubectl.
+
+use std::path::PathBuf;
+use std::sync::OnceLock;
+use std::time::Duration;
+
+use anyhow::Context;
+
+use super::cluster::{Cluster, OTHER_PODS, warn};
+use crate::kubernetes::{ConnectOptions, Connection, LeftOut, Listing, Reach};
+use crate::kubernetes::{list_events, list_objects};
+use crate::model::GoDuration;
+
+#[derive(Debug, clap::Args)]
+pub struct ConnectionArgs {
+    /// The kubeconfig file. By default those in KUBECONFIG, or else ~/.kube/config, or else the
+    /// ServiceAccount of the pod.
+    #[arg(long, conflicts_with_all = ["snapshot", "demo"], value_name = "FILE")]
+    kubeconfig: Option<PathBuf>,
+    /// The context of the kubeconfig. By default its current one.
+    #[arg(long, conflicts_with_all = ["snapshot", "demo"], value_name = "NAME")]
+    pub context: Option<String>,
+    /// The user to impersonate.
+    #[arg(long = "as", conflicts_with_all = ["snapshot", "demo"], value_name = "USER")]
+    as_user: Option<String>,
+    /// A group to impersonate. Repeat the flag for several.
+    #[arg(long, requires = "as_user", value_name = "GROUP")]
+    as_group: Vec<String>,
+    /// How long to wait for each answer of the API server. 0 means for ever [default: 60s].
+    #[arg(long, conflicts_with_all = ["snapshot", "demo"], value_name = "DURATION",
+        value_parser = timeout)]
+    request_timeout: Option<Duration>,
+    /// All requests of a command share one login.
+    #[arg(skip)]
+    connection: OnceLock<Connection>,
+}
+
+impl ConnectionArgs {
+    /// The flags that select the same cluster and user again, each followed by its value.
+    pub fn flags(&self) -> Vec<String> {
+        let kubeconfig = self.kubeconfig.as_ref().map(|file| file.display().to_string());
+        let single = [
+            ("--kubeconfig", kubeconfig),
+            ("--context", self.context.clone()),
+            ("--as", self.as_user.clone()),
+        ];
+        let groups = self.as_group.iter().map(|group| ("--as-group", Some(group.clone())));
+        let flags = single.into_iter().chain(groups);
+        flags.filter_map(|(name, value)| Some([name.to_owned(), value?])).flatten().collect()
+    }
+
+    pub fn connect(&self) -> anyhow::Result<&Connection> {
+        if let Some(connection) = self.connection.get() {
+            return Ok(connection);
+        }
+
+        let connection = Connection::new(&ConnectOptions {
+            kubeconfig: self.kubeconfig.clone(),
+            context: self.context.clone(),
+            as_user: self.as_user.clone(),
+            as_groups: self.as_group.clone(),
+            request_timeout: self.request_timeout,
+            ignores_home: false,
+        })
+        .context("failed to read the running cluster; to read a dump, use --snapshot")?;
+        Ok(self.connection.get_or_init(|| connection))
+    }
+
+    /// Lists all that the user may see. Without the right to list all pods, that is one namespace.
+    pub fn list(&self, namespace: Option<&str>, with_events: bool) -> anyhow::Result<Cluster> {
+        let connection = self.connect()?;
+        let reach = Reach::AtLeast(namespace.unwrap_or(connection.namespace()));
+        let Listing { cluster, only_namespace, versions } = list_objects(connection, reach)?;
+        let mut objects = cluster.objects;
+
+        let (forbidden, absent): (Vec<_>, Vec<_>) =
+            cluster.left_out.iter().partition(|kind| kind.is_forbidden());
+        let mut forbidden: Vec<_> = forbidden.into_iter().map(LeftOut::resource).collect();
+        forbidden.extend(only_namespace.is_some().then(|| OTHER_PODS.into()));
+        let absent: Vec<&str> = absent.iter().map(|kind| kind.plural()).collect();
+        if !absent.is_empty() {
+            warn(format_args!("skipped {}: not installed", absent.join(", ")));
+        }
+
+        if with_events {
+            let events = list_events(connection, only_namespace)?;
+            if !events.left_out.is_empty() {
+                warn(format_args!("you may not list events, which show why pods are not created"));
+            }
+            objects.events = events.objects.events;
+        }
+        Ok(Cluster { versions, ..Cluster::new(objects, forbidden) })
+    }
+}
+
+/// As in kubectl, a number without a unit means seconds.
+fn timeout(text: &str) -> Result<Duration, String> {
+    let seconds = text.parse().ok().map(Duration::from_secs);
+    seconds
+        .or_else(|| GoDuration::parse(text)?.get())
+        .ok_or_else(|| "expected a duration such as 30s or 2m".to_owned())
+}

@@ -1,0 +1,54 @@
+//! `quorate dump`: writes what the other commands read from a cluster, and no secrets.
+
+use std::io::{self, BufWriter, Write};
+use std::process::ExitCode;
+
+use serde_json::Value;
+
+use super::cluster::{Cluster, ClusterArgs};
+use crate::api::decode::{DumpInfo, to_value};
+use crate::scheduler::recording::remove_unread;
+
+#[derive(Debug, clap::Args)]
+pub struct DumpArgs {
+    #[command(flatten)]
+    cluster: ClusterArgs,
+    /// The namespace to read if you may not list the pods of all. By default that of the context.
+    #[arg(long, short, value_name = "NAME")]
+    namespace: Option<String>,
+}
+
+pub fn run(args: &DumpArgs) -> anyhow::Result<ExitCode> {
+    let cluster = args.cluster.read(args.namespace.as_deref(), true)?;
+    match write(&cluster, &mut BufWriter::new(io::stdout().lock())) {
+        Err(error) if error.kind() != io::ErrorKind::BrokenPipe => Err(error.into()),
+        _ => Ok(ExitCode::SUCCESS),
+    }
+}
+
+/// A List with one object on each line. The types of Quorate have only the fields that it reads.
+fn write(cluster: &Cluster, output: &mut dyn Write) -> io::Result<()> {
+    let info = to_value(&DumpInfo { forbidden: cluster.forbidden.clone() })?;
+    let info = text_of("quorate.dev/v1alpha1", DumpInfo::KIND, info);
+    write!(output, "{{\"apiVersion\":\"v1\",\"kind\":\"List\",\"items\":[\n{info}")?;
+
+    for (kind, object) in cluster.objects.values() {
+        write!(output, ",\n{}", text_of(&kind.api_version(), kind.name(), object?))?;
+    }
+    for resource in &cluster.objects.custom_resources {
+        // A dump of a dump does not know the version, which has no effect.
+        let version = cluster.versions.get(&resource.group).map(ToString::to_string);
+        let version = version.unwrap_or_else(|| format!("{}/v1", resource.group));
+        write!(output, ",\n{}", text_of(&version, &resource.kind, to_value(resource)?))?;
+    }
+
+    output.write_all(b"\n]}\n")?;
+    output.flush()
+}
+
+fn text_of(api_version: &str, kind: &str, mut object: Value) -> String {
+    remove_unread(&mut object);
+    object["apiVersion"] = api_version.into();
+    object["kind"] = kind.into();
+    object.to_string()
+}
