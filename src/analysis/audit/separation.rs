@@ -222,22 +222,33 @@ impl<'s> Separation<'s, '_> {
             closed: destination.closed,
         };
         let after = replay.run(progress, &relocation.steps())?;
-        if !self.candidates(&after).is_empty() {
-            self.confine(&mut relocation, &pod, &view);
+        if let Some(next) = self.candidates(&after).first() {
+            self.confine(&mut relocation, &pod, &view, &self.better_nodes(&after, next));
         }
         Ok((relocation, after))
     }
 
-    /// Closes the nodes outside the expected domain, because the next move counts on it.
-    fn confine(&self, relocation: &mut Relocation<'_>, pod: &PodInfo, view: &View<'_>) {
+    /// Closes the nodes outside the expected domain, because the next move counts on it. If none
+    /// of the nodes that are `better` for the next member has room, that one can only look for
+    /// another host, so it counts on the very node.
+    fn confine(
+        &self,
+        relocation: &mut Relocation<'_>,
+        pod: &PodInfo,
+        view: &View<'_>,
+        better: &NodeSet,
+    ) {
         let nodes = view.nodes();
         let Some(to) = relocation.to.as_ref().and_then(|name| nodes.find(name)) else { return };
         let mut closed: NodeSet =
             relocation.closed.iter().filter_map(|name| nodes.find(name)).collect();
-        let others = self.replay.feasible(pod, view).into_iter();
-        others
-            .filter(|node| self.level.domain(*node) != self.level.domain(to))
-            .for_each(|node| closed.insert(node));
+
+        let mut others = self.replay.feasible(pod, view);
+        others.retain(|node| *node != to);
+        if others.iter().any(|node| better.contains(*node)) {
+            others.retain(|node| self.level.domain(*node) != self.level.domain(to));
+        }
+        others.into_iter().for_each(|node| closed.insert(node));
 
         let cordoned = view.with(Overlay::default()).cordoning(&closed);
         relocation.may_stray = closed.len() > CLOSED_MAX

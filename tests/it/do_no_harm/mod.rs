@@ -1,11 +1,13 @@
 //! Breaks random clusters and follows each piece of advice. No working database may stop, no last
 //! good copy may be deleted, and what is easy to repair has to be repaired.
 //!
-//! `QUORATE_HARM_CLUSTERS` sets the number of clusters.
+//! `QUORATE_HARM_CLUSTERS` sets the number of clusters, and `QUORATE_HARM_FIRST` the first seed.
 
 mod dump;
 mod user;
 mod world;
+
+use std::ops::Range;
 
 use quorate::analysis::audit::{Acceptances, AuditQuestion, audit};
 use quorate::analysis::explain::{ExplainQuestion, explain};
@@ -47,31 +49,42 @@ struct Totals {
 
 #[test]
 fn advice_stops_no_database_and_deletes_no_last_copy() {
-    let clusters = std::env::var("QUORATE_HARM_CLUSTERS").map_or(CLUSTERS, |n| n.parse().unwrap());
-    let totals = campaign(clusters, |_| true).unwrap_or_else(|harm| panic!("{harm}"));
+    let number = |name| std::env::var(name).ok().map(|text| text.parse().unwrap());
+    let first = number("QUORATE_HARM_FIRST").unwrap_or(0);
+    let clusters = number("QUORATE_HARM_CLUSTERS").unwrap_or(CLUSTERS);
+
+    let totals =
+        campaign(first..first + clusters, |_| true).unwrap_or_else(|harm| panic!("{harm}"));
 
     println!("{clusters} clusters: {totals:?}");
     assert!(totals.deletions > 0 && totals.rollouts > 0 && totals.easy_repairs > 0, "{totals:?}");
 }
 
 #[test]
+fn members_that_go_to_one_zone_get_a_host_each() {
+    for seed in [5697, 6081] {
+        campaign(seed..seed + 1, |_| true).unwrap();
+    }
+}
+
+#[test]
 fn refusing_all_advice_fails() {
-    let harm = campaign(CLUSTERS, |_| false).unwrap_err();
+    let harm = campaign(0..CLUSTERS, |_| false).unwrap_err();
     assert!(harm.contains("does not repair"), "{harm}");
 }
 
 #[test]
 fn advice_that_does_not_wait_fails() {
-    let harm = campaign(CLUSTERS, |step| step["kind"] != "wait").unwrap_err();
+    let harm = campaign(0..CLUSTERS, |step| step["kind"] != "wait").unwrap_err();
     assert!(harm.contains(" stops: ") || harm.contains("stays down"), "{harm}");
 }
 
 /// Follows those steps of all advice that are `kept`.
-fn campaign(clusters: u64, kept: fn(&Value) -> bool) -> Result<Totals, Harm> {
+fn campaign(seeds: Range<u64>, kept: fn(&Value) -> bool) -> Result<Totals, Harm> {
     let adviser = Adviser::new();
     let mut totals = Totals::default();
 
-    for seed in 0..clusters {
+    for seed in seeds {
         let world = World::random(seed);
         let mut advice = adviser.advice(&world);
         advice.iter_mut().for_each(|(_, steps)| steps.retain(kept));
