@@ -24,19 +24,20 @@ const WEAR: &str = "example.com/disk-wear";
 static PROGRAM: LazyLock<PathBuf> = LazyLock::new(|| {
     let folder = Path::new(env!("CARGO_BIN_EXE_quorate")).parent().unwrap();
     let program = folder.join("examples/custom_plugin");
-    let sources = ["src", "examples/custom_plugin.rs"].map(|name| Path::new(ROOT).join(name));
 
-    let is_current = sources.iter().all(|source| last_change(source) <= last_change(&program));
+    // Cargo lists the sources of a program beside it, as a rule for `make`.
+    let rule = fs::read_to_string(program.with_extension("d")).unwrap_or_default();
+    let rule = rule.replace("\\ ", "\0");
+    let mut sources = rule.split_whitespace().skip(1).map(|name| name.replace('\0', " "));
+
+    let built = last_change(&program);
+    let is_current = built.is_some() && sources.all(|name| last_change(name) <= built);
     assert!(is_current, "the example is not up to date: cargo build --example custom_plugin");
     program
 });
 
-/// When a file, or any file in a folder, was last written.
-fn last_change(path: &Path) -> Option<SystemTime> {
-    match fs::read_dir(path) {
-        Ok(entries) => entries.filter_map(|entry| last_change(&entry.unwrap().path())).max(),
-        Err(_) => path.metadata().and_then(|file| file.modified()).ok(),
-    }
+fn last_change(file: impl AsRef<Path>) -> Option<SystemTime> {
+    fs::metadata(file).and_then(|file| file.modified()).ok()
 }
 
 fn run(arguments: &[&str]) -> Output {
