@@ -88,6 +88,20 @@ fn patience_is_a_cause() {
 }
 
 #[test]
+fn a_taint_that_outlasts_an_outage_is_a_cause() {
+    let file = changed("day-two/patience", "lingering-taint", |object| {
+        let zone = &object["metadata"]["labels"]["topology.kubernetes.io/zone"];
+        if object["kind"] == "Node" && zone == "c" {
+            let taint = json!({"key": "node.kubernetes.io/out-of-service", "effect": "NoExecute"});
+            object["spec"] = json!({"taints": [taint]});
+            object["status"]["conditions"] = json!([{"type": "Ready", "status": "True"}]);
+        }
+    });
+    let wanted = ["has the taint node.kubernetes.io/out-of-service, and Quorate waits for it"];
+    check(&file, &[], &wanted, &["has not placed"]);
+}
+
+#[test]
 fn a_required_level_is_relaxed_first_only_if_no_node_can_help() {
     let wanted = ["add a node in another zone"];
     check(&case("day-two/required-two-zones"), &[], &wanted, &["Preferred"]);
