@@ -11,12 +11,20 @@ pub fn reaching_claims_of(pod: &PodInfo, nodes: NodeSet, view: &View<'_>) -> Nod
 
 /// Whether the pod has a volume that some nodes do not reach.
 pub fn has_volume(pod: &PodInfo, view: &View<'_>) -> bool {
+    affinities(pod, view).next().is_some()
+}
+
+/// Whether the pod has a volume that only one node reaches.
+pub(super) fn has_local_volume(pod: &PodInfo, view: &View<'_>) -> bool {
+    affinities(pod, view).any(|terms| nodes_named_by(terms, view).is_some_and(|set| set.len() == 1))
+}
+
+/// The node affinities of the volumes that the pod has already.
+fn affinities<'a>(pod: &'a PodInfo, view: &'a View<'_>) -> impl Iterator<Item = &'a NodeTerms> {
     let volumes = view.volumes();
-    let mut claims = pod.volumes.iter().filter_map(PodVolume::claim);
-    claims.any(|(name, _)| {
-        let claim = volumes.claim(&PodKey::new(pod.key.namespace.clone(), name.clone()));
-        let volume = claim.and_then(|claim| volumes.shown().volume(&claim.volume));
-        volume.is_some_and(|volume| volume.affinity.is_some())
+    pod.volumes.iter().filter_map(PodVolume::claim).filter_map(move |(name, _)| {
+        let claim = volumes.claim(&PodKey::new(pod.key.namespace.clone(), name.clone()))?;
+        volumes.shown().volume(&claim.volume)?.affinity.as_ref()
     })
 }
 

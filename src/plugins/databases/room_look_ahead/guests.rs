@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use crate::model::OrderBy;
 use crate::placement::HOST;
-use crate::plugins::databases::reach::{has_volume, reaching_claims_of};
+use crate::plugins::databases::reach::{has_local_volume, has_volume, reaching_claims_of};
 use crate::plugins::demands::{Demand, demands};
 use crate::plugins::eligibility::eligible_nodes;
 use crate::plugins::upstream::excluded_by_anti_affinity;
@@ -14,6 +14,10 @@ use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 /// So many waiting pods are looked at, and a pod that can go to more nodes finds one anyway: each
 /// of the others takes room on one node only.
 const WAITING_MAX: usize = 32;
+
+/// Among so many waiting pods, those with a local volume are looked at first. After a zone outage,
+/// they would otherwise lose their only node to members that could go anywhere in the zone.
+const SEARCHED_MAX: usize = 256;
 
 /// In large clusters fewer waiting pods are looked at: each may cost a look at every node.
 const LOOKS_MAX: usize = 100_000;
@@ -43,10 +47,15 @@ impl<'a> Guests<'a> {
     /// for nothing.
     pub fn of(pod: &'a PodInfo, nodes: &NodeSet, view: &'a View<'a>) -> Self {
         let looks = LOOKS_MAX / view.nodes().present().len().max(1);
-        let waiting = view.waiting(pod).take(WAITING_MAX.min(looks));
+        let looks = looks.min(WAITING_MAX);
+        let mut waiting: Vec<_> = view.waiting(pod).take(SEARCHED_MAX).collect();
+        if waiting.len() > looks {
+            waiting.sort_by_cached_key(|other| !has_local_volume(other, view));
+        }
+
         // Where a pod has many nodes to choose from, only volumes leave others few.
         let has_choice = nodes.len() > WAITING_MAX;
-        let waiting = waiting.filter(|other| {
+        let waiting = waiting.into_iter().take(looks).filter(|other| {
             other.template.priority >= pod.template.priority
                 && !other.terminating
                 && (!has_choice || has_volume(other, view))

@@ -50,6 +50,16 @@ fn the_last_room_beside_a_disk_is_left_to_the_pod_that_has_the_disk() {
 }
 
 #[test]
+fn a_pod_with_a_local_disk_is_not_overlooked_among_many() {
+    let mut snapshot = nodes(&["2", "200"]);
+    for number in 0..100 {
+        wait(&mut snapshot, asking(&format!("a-{number}"), "1"), &["a", "b"]);
+    }
+    wait(&mut snapshot, asking("z-0", "2"), &["a"]);
+    assert_eq!(refused(&snapshot, asking("web", "1")), ["a"]);
+}
+
+#[test]
 fn a_pod_that_can_go_nowhere_else_takes_the_room() {
     let mut snapshot = nodes(&["2"]);
     wait(&mut snapshot, asking("db-0", "2"), &["a"]);
