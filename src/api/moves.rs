@@ -85,6 +85,14 @@ impl Move {
 }
 
 impl MovePhase {
+    /// The phases before a move has ended, with their names.
+    pub(crate) const OPEN: [(Self, &str); 4] = [
+        (Self::Proposed, "Proposed"),
+        (Self::MakingRoom, "MakingRoom"),
+        (Self::Evicting, "Evicting"),
+        (Self::Returning, "Returning"),
+    ];
+
     pub(crate) fn is_active(self) -> bool {
         matches!(self, Self::MakingRoom | Self::Evicting | Self::Returning)
     }

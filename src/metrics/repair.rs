@@ -3,6 +3,7 @@
 use prometheus::{GaugeVec, IntCounterVec};
 
 use super::{Family, METRICS, Registered};
+use crate::api::MovePhase;
 
 const WAITING_LONG: Family = Family {
     name: "quorate_members_waiting_long",
@@ -42,7 +43,7 @@ impl RepairMetrics {
         for result in ["succeeded", "cancelled", "failed"] {
             metrics.moves_ended.with_label_values(&[result]);
         }
-        for phase in ["Proposed", "MakingRoom", "Evicting", "Returning"] {
+        for (_, phase) in MovePhase::OPEN {
             metrics.moves.with_label_values(&[phase]);
         }
         for pod in ["member", "stateless"] {

@@ -121,6 +121,7 @@ pub(crate) fn are_ready(
     Ok(())
 }
 
-fn is_recreated(pod: &PodInfo) -> bool {
+/// Whether a controller replaces the pod with one that does the same on another node.
+pub(crate) fn is_recreated(pod: &PodInfo) -> bool {
     pod.template.owner.is_some() && !["DaemonSet", "Node", "Job"].iter().any(|kind| pod.is_of(kind))
 }

@@ -124,6 +124,25 @@ pub fn best(
     best.map_or(nodes[0], |(_, node)| node)
 }
 
+/// The nodes on which the pod fits with the highest score. Chance decides among them.
+pub(crate) fn favourites(framework: &Framework, pod: &PodInfo, view: &View<'_>) -> Vec<NodeIndex> {
+    let feasible = framework.filter(pod, view).map(|found| found.feasible).unwrap_or_default();
+    favourites_among(framework, pod, view, &feasible).unwrap_or_default()
+}
+
+/// Those of the nodes that have the highest score.
+pub(crate) fn favourites_among(
+    framework: &Framework,
+    pod: &PodInfo,
+    view: &View<'_>,
+    nodes: &[NodeIndex],
+) -> Result<Vec<NodeIndex>, CycleError> {
+    if nodes.len() < 2 {
+        return Ok(nodes.to_vec());
+    }
+    Ok(highest(nodes, &framework.score(pod, view, nodes, Keep::Nothing)?))
+}
+
 /// The nodes of the highest total.
 pub fn highest(nodes: &[NodeIndex], totals: &[i64]) -> Vec<NodeIndex> {
     let mut highest = i64::MIN;

@@ -12,6 +12,9 @@ impl Scheduler {
     /// Takes in the answer to an effect.
     pub(super) fn on_reply(&mut self, mut reply: Reply, now: Instant) {
         let Some(call) = self.binder.calls.end(&reply, now) else {
+            if let Some(pod) = reply.pod.clone() {
+                self.on_answered_pod(&pod.metadata.uid.clone(), pod, now);
+            }
             return self.on_repair_reply(&reply, now);
         };
         let uid = &call.pod;

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use super::trial::{Evicted, Trial};
 use crate::analysis::audit::CLOSED_MAX;
-use crate::framework::{Framework, Keep};
+use crate::framework::Framework;
 use crate::model::Str;
-use crate::scheduler::cycle::{best, highest};
+use crate::scheduler::cycle::{best, favourites};
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo};
 
 /// The schedulers of the cluster.
@@ -45,7 +45,7 @@ impl<'a> Schedulers<'a> {
         let scheduler = self.of(&evicted.pod);
         let mut cordoned: Vec<_> = home.iter().map(|node| trial.cordon(node)).collect();
         let node = loop {
-            let favourites = favourites(scheduler, trial, &evicted.pod).unwrap_or_default();
+            let favourites = favourites(scheduler, &evicted.pod, &trial.view());
             let others = favourites.iter().filter(|node| !wanted.contains(node));
             let others: Vec<NodeIndex> = others.copied().collect();
             if favourites.is_empty() || cordoned.len() + others.len() > CLOSED_MAX + home.len() {
@@ -62,15 +62,4 @@ impl<'a> Schedulers<'a> {
         cordoned.into_iter().rev().for_each(|node| trial.uncordon(node));
         Some(Steered { node: node?, cordoned: names })
     }
-}
-
-/// The nodes with the highest score. Chance decides among them.
-fn favourites(scheduler: &Framework, trial: &Trial<'_>, pod: &PodInfo) -> Option<Vec<NodeIndex>> {
-    let view = trial.view();
-    let feasible = scheduler.filter(pod, &view).ok()?.feasible;
-    if feasible.len() < 2 {
-        return Some(feasible);
-    }
-    let scores = scheduler.score(pod, &view, &feasible, Keep::Nothing).ok()?;
-    Some(highest(&feasible, &scores))
 }

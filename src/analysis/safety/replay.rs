@@ -9,14 +9,15 @@ use serde_json::Value;
 use super::progress::Progress;
 use crate::analysis::unserved::unserved;
 use crate::api::{self, from_value, to_value};
-use crate::framework::{Framework, Keep, merged};
+use crate::framework::{Framework, merged};
 use crate::groups::GroupKey;
 use crate::model::{PodKey, Str};
+use crate::moves::is_recreated;
 use crate::placement::{FailureDomains, GroupStanding, Health, Topology};
 use crate::safety::{
     Blocker, Exposure, data_is_spare, keeps_claims, members_are_up, obeys_cordons, serves_without,
 };
-use crate::scheduler::cycle::highest;
+use crate::scheduler::cycle::favourites_among;
 use crate::snapshot::{Member, NodeIndex, PodInfo, View};
 use crate::steps::{Action, Step};
 
@@ -83,7 +84,7 @@ impl<'a> Replay<'a> {
                 members_are_up(&view, group, None, &progress.away)?;
                 serves_without(group, pod, &progress.away)?;
             }
-            if pod.template.owner.is_none() || pod.is_of("DaemonSet") || pod.is_of("Node") {
+            if !is_recreated(pod) {
                 return Err(Blocker::NotRecreated(name()));
             }
             keeps_claims(&view, pod)?;
@@ -148,11 +149,7 @@ impl<'a> Replay<'a> {
         view: &View<'_>,
         nodes: &[NodeIndex],
     ) -> Vec<NodeIndex> {
-        if nodes.len() < 2 {
-            return nodes.to_vec();
-        }
-        let scores = self.framework.score(pod, view, nodes, Keep::Nothing);
-        scores.map_or_else(|_| nodes.to_vec(), |scores| highest(nodes, &scores))
+        favourites_among(self.framework, pod, view, nodes).unwrap_or_else(|_| nodes.to_vec())
     }
 
     pub(crate) fn exposure(&self, progress: &Progress, key: &GroupKey) -> Exposure {

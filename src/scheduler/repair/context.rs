@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::RepairSettings;
+use super::deletions::Deletions;
 use super::limits::History;
 use super::specs::Specs;
 use crate::cache::Cache;
@@ -24,6 +25,7 @@ pub(super) struct Context<'a> {
     pub away: BTreeSet<Str>,
     pub settings: &'a RepairSettings,
     pub specs: &'a Specs,
+    pub deletions: &'a Deletions,
     pub history: &'a History,
     pub now: Instant,
 }
@@ -53,6 +55,11 @@ impl<'a> Context<'a> {
     /// Whether the failure of one domain would stop a group that can lose a member.
     pub(super) fn is_exposed(&self, group: &GroupStanding<'_>) -> bool {
         group.is_tolerant() && Exposure::of(group, &self.domains) != Exposure::default()
+    }
+
+    /// Whether a pod is being deleted, and its room can be counted on.
+    pub(super) fn is_leaving(&self, pod: &PodInfo) -> bool {
+        pod.terminating && !self.deletions.is_stuck(&pod.key, self.now)
     }
 
     /// Whether a pod belongs to no database, and may make room for one of this priority.

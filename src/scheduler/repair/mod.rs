@@ -8,6 +8,7 @@
 
 mod agenda;
 mod context;
+mod deletions;
 mod holds;
 mod limits;
 mod member;
@@ -24,6 +25,7 @@ mod specs;
 use std::sync::Arc;
 
 use self::context::Context;
+use self::deletions::Deletions;
 use self::limits::History;
 use self::moves::Moves;
 use self::rounds::Rounds;
@@ -43,6 +45,7 @@ use crate::snapshot::PodInfo;
 pub(super) struct Repair {
     settings: RepairSettings,
     specs: Specs,
+    deletions: Deletions,
     history: History,
     moves: Moves,
     rounds: Rounds,
@@ -64,6 +67,7 @@ impl Scheduler {
             rounds: Rounds::new(&settings),
             settings,
             specs: Specs::default(),
+            deletions: Deletions::default(),
             history: History::default(),
             moves: Moves::default(),
         });
@@ -107,6 +111,7 @@ impl Scheduler {
                     let is_ours = self.frameworks.contains_key(&pod.spec.scheduler_name);
                     repair.specs.set(pod, is_ours);
                 }
+                repair.deletions.observe(change, now);
                 repair.rounds.observe_pod(change, now);
             }
             ObjectChange::Node(change) => {
@@ -222,7 +227,7 @@ impl Scheduler {
     fn turn(&mut self, now: Instant) -> Option<Turn<'_>> {
         let away = self.leaving(now);
 
-        let Repair { settings, specs, history, moves, rounds } = self.repair.as_mut()?;
+        let Repair { settings, specs, deletions, history, moves, rounds } = self.repair.as_mut()?;
         let context = Context {
             cache: &self.cache,
             frameworks: &self.frameworks,
@@ -231,6 +236,7 @@ impl Scheduler {
             away,
             settings,
             specs,
+            deletions,
             history,
             now,
         };

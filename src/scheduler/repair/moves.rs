@@ -229,14 +229,7 @@ impl Moves {
     }
 
     fn report(&self) {
-        use MovePhase::{Evicting, MakingRoom, Proposed, Returning};
-        let phases = [
-            (Proposed, "Proposed"),
-            (MakingRoom, "MakingRoom"),
-            (Evicting, "Evicting"),
-            (Returning, "Returning"),
-        ];
-        for (phase, name) in phases {
+        for (phase, name) in MovePhase::OPEN {
             metrics::moves(name, self.records.values().filter(|one| one.phase() == phase).count());
         }
     }

@@ -7,12 +7,13 @@ use super::Context;
 use super::agenda::Need;
 use super::member::Restriction;
 use super::placeholders::NodeRequest;
-use super::room::{RoomSearch, favourites, without};
+use super::room::{RoomSearch, without};
 use crate::groups::GroupKey;
 use crate::model::Str;
 use crate::moves::{groups_of, may_leave};
 use crate::placement::{GroupStanding, ZONE};
 use crate::plugins::usable::{expected_zones, new_claims, usable_nodes};
+use crate::scheduler::cycle::favourites;
 use crate::scheduler::need_for;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo};
 
@@ -42,6 +43,8 @@ pub(super) struct Search {
     pub request: Option<NodeRequest>,
     /// Room or readiness that comes later may allow a move without a person.
     pub may_change: bool,
+    /// Pods that are being deleted will make enough room.
+    pub awaits_room: bool,
 }
 
 impl Search {
@@ -179,11 +182,11 @@ impl Search {
 
         let search = RoomSearch { context, framework: context.framework_of(pod)?, member: &member };
         let displaced = search.displaced_from(target)?;
-        if displaced.is_empty() {
-            // The room is about to be free without any eviction.
-            *self = Self { may_change: true, ..Self::default() };
-        } else {
+        if !displaced.is_empty() {
             self.offer(Plan { member, to: name.clone(), displaced, restriction: None });
+        } else if !search.is_kept_for_others(target) {
+            // The room is free, or about to be, without any eviction.
+            *self = Self { may_change: true, awaits_room: true, ..Self::default() };
         }
         Some(())
     }

@@ -35,6 +35,8 @@ pub(super) struct Record {
     /// The last write, and when the next one may be sent.
     pub write: Option<(EffectId, Instant)>,
     pub eviction: Eviction,
+    /// Why the API server has refused the eviction of the member.
+    pub refusal: Option<String>,
     /// The pod for which the target is held.
     pub held: Option<Arc<PodInfo>>,
 }
@@ -95,6 +97,7 @@ impl Record {
             since: now,
             write: None,
             eviction: Eviction::NotSent,
+            refusal: None,
             held: None,
         }
     }

@@ -4,11 +4,11 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use super::Context;
-use crate::framework::{Framework, Keep};
+use crate::framework::Framework;
 use crate::planted::{Bug, planted};
 use crate::plugins::demands::demands;
-use crate::scheduler::cycle::highest;
-use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
+use crate::scheduler::cycle::favourites;
+use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo};
 
 /// The most pods that leave for one member.
 const DISPLACED_MAX: usize = 16;
@@ -80,8 +80,19 @@ impl RoomSearch<'_> {
         (displaced.len() <= DISPLACED_MAX).then_some(displaced)
     }
 
+    /// Whether the member has room on a node, but would be sent elsewhere for the sake of other
+    /// pending pods.
+    pub(super) fn is_kept_for_others(&self, target: NodeIndex) -> bool {
+        let view = self.context.view().with(without([self.member]));
+        let is_placed = view.snapshot().pod(&self.member.uid).is_some();
+        is_placed && self.framework.fits(self.member, &view, target)
+    }
+
     fn may_leave(&self, pod: &PodInfo) -> bool {
-        pod.terminating || self.context.is_displaceable(pod, self.member.template.priority)
+        match pod.terminating {
+            true => self.context.is_leaving(pod),
+            false => self.context.is_displaceable(pod, self.member.template.priority),
+        }
     }
 
     /// Low priorities first, then pods whose application has others, then large ones.
@@ -104,7 +115,7 @@ impl RoomSearch<'_> {
 
     fn fits_without(&self, pods: &[Arc<PodInfo>], target: NodeIndex) -> bool {
         let view = self.context.view();
-        let leaving = view.pods_on(target).filter(|pod| pod.terminating);
+        let leaving = view.pods_on(target).filter(|pod| self.context.is_leaving(pod));
         let gone = leaving.chain(pods).chain([self.member]);
         self.framework.fits(self.member, &view.with(without(gone)), target)
     }
@@ -142,17 +153,6 @@ impl RoomSearch<'_> {
         *elsewhere = after;
         true
     }
-}
-
-/// The nodes with the highest score for a pod.
-pub(super) fn favourites(framework: &Framework, pod: &PodInfo, view: &View<'_>) -> Vec<NodeIndex> {
-    let nodes = framework.filter(pod, view).map(|found| found.feasible).unwrap_or_default();
-    if nodes.len() < 2 {
-        return nodes;
-    }
-
-    let scores = framework.score(pod, view, &nodes, Keep::Nothing);
-    scores.map(|scores| highest(&nodes, &scores)).unwrap_or_default()
 }
 
 pub(super) fn without<'a>(pods: impl IntoIterator<Item = &'a Arc<PodInfo>>) -> Overlay {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::agenda::{Agenda, Need};
+use super::deletions::STUCK_AFTER;
 use super::holds::first_holder;
 use super::limits::is_wide_outage;
 use super::member::Restriction;
@@ -155,7 +156,10 @@ impl Rounds {
     ) -> Option<Move> {
         let now = context.now;
         let is_solved = search.is_solved();
-        let Search { plan, request, may_change, .. } = search;
+        let Search { plan, request, may_change, awaits_room, .. } = search;
+        if awaits_room {
+            self.agenda.wake_at(now.plus(STUCK_AFTER));
+        }
         if let Some(placeholders) = &mut self.placeholders {
             placeholders.set(need, request.filter(|_| !is_solved));
         }

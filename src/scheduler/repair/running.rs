@@ -95,11 +95,19 @@ impl Running<'_> {
                 Outcome::Unknown if !planted(Bug::SkipEvictionFence) => {
                     self.record.eviction = Eviction::InDoubt(None, self.context.now)
                 }
+                // A proxy may have sent the call twice, and the copy can still succeed.
+                Outcome::Refused { code, .. } if code != 404 && code != 409 => {
+                    self.record.refusal = Some(cause(reply));
+                    self.record.eviction = Eviction::InDoubt(None, self.context.now);
+                }
                 _ => self.cancel(&format!("the member was not evicted: {}", cause(reply))),
             },
             Eviction::InDoubt(Some(id), _) if *id == reply.id && is_done => match &reply.pod {
                 Some(pod) if pod.metadata.deletion_timestamp.is_none() => {
-                    self.cancel("the eviction had no answer, and was withdrawn");
+                    match self.record.refusal.take() {
+                        Some(cause) => self.cancel(&format!("the member was not evicted: {cause}")),
+                        None => self.cancel("the eviction had no answer, and was withdrawn"),
+                    }
                 }
                 _ => {}
             },
@@ -186,7 +194,8 @@ impl Running<'_> {
         };
 
         let is_displaced = |pod: &PodInfo| spec.displaced.iter().any(|other| other.uid == pod.uid);
-        let leaving = view.pods_on(target).filter(|pod| pod.terminating || is_displaced(pod));
+        let leaving =
+            view.pods_on(target).filter(|pod| context.is_leaving(pod) || is_displaced(pod));
         let after = view.with(without(leaving.chain([member])));
 
         // Filters that compare nodes could send the member elsewhere. They look at all nodes, so

@@ -166,7 +166,7 @@ fn nothing_is_evicted_before_the_move_is_stored() {
 }
 
 #[test]
-fn an_eviction_without_an_answer_cannot_succeed_after_its_move_is_cancelled() {
+fn an_eviction_cannot_succeed_after_its_move_is_cancelled() {
     let check = |doubt: fn(&mut Site)| {
         let mut site = usual();
         site.loses = is_eviction;
@@ -181,6 +181,29 @@ fn an_eviction_without_an_answer_cannot_succeed_after_its_move_is_cancelled() {
     };
     check(|site| site.answer(Reply::new(site.lost[0].id, Outcome::Unknown)));
     check(Site::change_leader);
+    // A proxy has sent the call twice.
+    check(|site| {
+        let refusal = Outcome::Refused { code: 429, retry_after: None };
+        site.answer(Reply::new(site.lost[0].id, refusal));
+    });
+}
+
+#[test]
+fn a_member_that_an_answer_shows_to_be_down_stops_the_next_move() {
+    let mut site = usual();
+    site.loses = |op| is_eviction(op) || matches!(op, Op::Repair(RepairOp::FenceEviction { .. }));
+    site.pass(MINUTE * 3 / 4);
+    site.answer(Reply::new(site.lost[0].id, Outcome::Unknown));
+    site.pass(MINUTE / 60);
+
+    // The watch shows neither the crash nor the fence.
+    site.api.update(ready(third().on("a2"), false).build());
+    let fence = site.lost.last().unwrap().clone();
+    let result = site.api.call(&fence.op);
+    site.answer(Reply { pod: result.pod, ..Reply::new(fence.id, result.outcome) });
+
+    site.pass(10 * MINUTE);
+    assert_eq!((site.evicted(), site.phases()), (vec!["db-2"], vec![Cancelled]));
 }
 
 #[test]
@@ -220,6 +243,22 @@ fn stateless_pods_make_room_for_a_move() {
     site.pass(2 * MINUTE);
     assert_eq!(site.evicted(), ["web-1", "web-2", "db-2"]);
     assert_eq!(bring_back(&mut site), "c1");
+}
+
+#[test]
+fn repair_waits_for_the_room_of_a_terminating_pod_but_not_for_ever() {
+    let mut site = usual();
+    fill_zone_c(&mut site, |pod| pod);
+    site.add_node(host("c0", "2"));
+    site.set(web("stuck", "c0").requests(&[("cpu", "2")]).with(|pod| {
+        pod.metadata.deletion_timestamp =
+            serde_json::from_value(json!("2026-01-01T00:00:00Z")).ok();
+    }));
+
+    site.pass(9 * MINUTE);
+    assert_eq!(site.evicted(), [""; 0]);
+    site.pass(3 * MINUTE);
+    assert_eq!(site.evicted(), ["web-1", "web-2", "db-2"]);
 }
 
 #[test]
