@@ -49,6 +49,7 @@ mod end_to_end;
 mod evictions;
 mod first_consumers;
 mod health;
+mod judge;
 #[cfg(feature = "kubernetes")]
 mod leader_election;
 #[cfg(feature = "kubernetes")]
