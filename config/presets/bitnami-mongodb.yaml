@@ -35,9 +35,13 @@ parts:
   rule: majority
   why: Each shard is a replica set. The arbiter votes too.
   remedy:
-    schedulerName: shardsvr.dataNode.schedulerName
-    spread: {field: shardsvr.dataNode.topologySpreadConstraints}
+    schedulerName: common.schedulerName
+    spread: {field: shardsvr.dataNode.affinity}
     replicas: shardsvr.dataNode.replicaCount
+    labelled:
+      app.kubernetes.io/component=shardsvr-arbiter:
+        schedulerName: common.schedulerName
+        spread: {field: shardsvr.arbiter.affinity}
 - name: config
   match:
     matchLabels:
@@ -49,8 +53,8 @@ parts:
   rule: majority
   why: The config servers are a replica set.
   remedy:
-    schedulerName: configsvr.schedulerName
-    spread: {field: configsvr.topologySpreadConstraints}
+    schedulerName: common.schedulerName
+    spread: {field: configsvr.affinity}
     replicas: configsvr.replicaCount
 scheduler:
   fields:

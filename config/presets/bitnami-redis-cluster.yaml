@@ -20,6 +20,11 @@ parts:
     schedulerName: redis.schedulerName
     spread: {field: redis.topologySpreadConstraints}
     replicas: cluster.nodes
+    labelled:
+      app.kubernetes.io/name=valkey-cluster:
+        schedulerName: valkey.schedulerName
+        spread: {field: valkey.topologySpreadConstraints}
+        replicas: cluster.nodes
 scheduler:
   fields: [redis.schedulerName, valkey.schedulerName]
   note: paths are values of the charts; in valkey-cluster they begin with valkey

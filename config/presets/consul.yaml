@@ -11,7 +11,7 @@ parts:
   rule: majority
   why: The servers are one Raft group.
   remedy:
-    spread: {field: server.topologySpreadConstraints, note: as a string}
+    spread: {field: server.topologySpreadConstraints, value: $constraints}
     replicas: server.replicas
 scheduler: {none: true, note: paths are values of the chart}
 defaultPlacement: required anti-affinity on hostname

@@ -68,7 +68,7 @@ spec:
     spec:
       containers:
         - name: orders
-          image: postgres:17
+          image: bitnami/postgresql-repmgr:17
           resources:
             requests: { cpu: "1", memory: 4Gi }
 ---
@@ -88,7 +88,7 @@ spec:
     spec:
       containers:
         - name: billing
-          image: postgres:17
+          image: bitnami/postgresql-repmgr:17
           resources:
             requests: { cpu: "1", memory: 4Gi }
 ---
@@ -108,6 +108,6 @@ spec:
     spec:
       containers:
         - name: sessions
-          image: postgres:17
+          image: bitnami/postgresql-repmgr:17
           resources:
             requests: { cpu: "1", memory: 4Gi }

@@ -41,7 +41,7 @@ pub fn run(args: &AssumptionsArgs) -> anyhow::Result<ExitCode> {
     let groups: Vec<&GroupReport> = report.groups.iter().filter(is_wanted).collect();
     let name = &args.database;
     let Some(first) = groups.first() else {
-        bail!("there is no database {name} in {}", args.scope.cluster.source());
+        bail!("there is no database {name} in {}", args.scope.source());
     };
     if groups.iter().any(|group| group.namespace != first.namespace) {
         bail!("{name}: expected NAMESPACE/NAME, because several namespaces have this database");

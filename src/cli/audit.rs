@@ -94,7 +94,7 @@ pub fn run(args: &AuditArgs) -> anyhow::Result<ExitCode> {
     for name in accepted.iter().filter(|name| args.scope.namespace.is_none() && !is_known(name)) {
         warn(format_args!("--accept: there is no database {name}"));
     }
-    let source = args.scope.cluster.source();
+    let source = args.scope.source();
     match args.output {
         AuditFormat::Json => print_json(report)?,
         AuditFormat::JsonV1 => print_json(&audit_v1(report)?)?,
@@ -166,10 +166,11 @@ pub(super) fn ask_about<T>(
     accepted: BTreeMap<String, Str>,
     answer: impl FnOnce(&AuditQuestion<'_>) -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
-    let Cluster { objects, has_budgets, forbidden, .. } = cluster;
+    let Cluster { objects, has_budgets, forbidden, rendered, .. } = cluster;
     let presets = built_in()?;
     let mut snapshot = snapshot(&objects, &presets)?;
     snapshot.forbidden = forbidden;
+    snapshot.rendered = rendered;
     let view = snapshot.view();
     let topology = scope.topology(&view)?;
     // After an eviction, the pod can go to all nodes that kube-scheduler would accept.

@@ -1,5 +1,7 @@
 //! The cluster that a command is about: a dump, or the API server of a running cluster.
 
+mod manifests;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Arguments;
 use std::io::{self, Write};
@@ -8,6 +10,7 @@ use std::path::PathBuf;
 use anyhow::bail;
 use serde_json::json;
 
+use self::manifests::ManifestArgs;
 #[cfg(feature = "kubernetes")]
 use super::connection::ConnectionArgs;
 use super::demo;
@@ -69,6 +72,8 @@ pub struct ScopeArgs {
     /// domains.
     #[arg(long, value_name = "FILE")]
     pub infrastructure: Option<PathBuf>,
+    #[command(flatten)]
+    pub manifests: ManifestArgs,
 }
 
 /// All objects of a cluster that Quorate reads.
@@ -80,6 +85,8 @@ pub struct Cluster {
     pub has_volumes: bool,
     /// The kinds that the user may not list.
     pub forbidden: Vec<Str>,
+    /// The uids of the pods that come from `--manifests`.
+    pub rendered: BTreeSet<Str>,
     /// The `apiVersion` of each group of custom resources, as far as it is known.
     pub versions: BTreeMap<Str, Str>,
 }
@@ -89,7 +96,7 @@ impl Cluster {
         let has = |kind: &str| forbidden.iter().all(|forbidden| **forbidden != *kind);
         let has_budgets = has("poddisruptionbudgets.policy");
         let has_volumes = has("persistentvolumeclaims") && has("persistentvolumes");
-        Self { objects, has_budgets, has_volumes, forbidden, versions: BTreeMap::new() }
+        Self { objects, has_budgets, has_volumes, forbidden, versions: BTreeMap::new(), rendered: BTreeSet::new() }
     }
 
     /// Without the right to list nodes, the pods still show which of them share a host.
@@ -112,12 +119,12 @@ impl Cluster {
 impl ScopeArgs {
     /// Reads the cluster.
     pub fn read(&self) -> anyhow::Result<Cluster> {
-        self.checked(self.cluster.read(self.namespace.as_deref(), false)?)
+        self.read_all(false)
     }
 
     /// Also reads the events that show why controllers cannot create pods.
     pub fn read_with_events(&self) -> anyhow::Result<Cluster> {
-        self.checked(self.cluster.read(self.namespace.as_deref(), true)?)
+        self.read_all(true)
     }
 
     /// The failure domains. A declared level that no node has is reported.
@@ -152,10 +159,29 @@ impl ScopeArgs {
         Ok(cluster)
     }
 
+    fn read_all(&self, with_events: bool) -> anyhow::Result<Cluster> {
+        let read = || self.cluster.read(self.namespace.as_deref(), with_events);
+        let Some(path) = self.manifests.path() else { return self.checked(read()?) };
+        let is_named = !self.cluster.flags().is_empty();
+        self.manifests.add_to(path, self.namespace.as_deref(), is_named, read)
+    }
+
+    /// Where the databases come from, in a few words.
+    pub fn source(&self) -> String {
+        self.manifests.path().map_or_else(|| self.cluster.source(), |path| path.display().to_string())
+    }
+
+    /// Whether the databases exist in a running cluster.
+    #[cfg(feature = "kubernetes")]
+    pub fn is_live(&self) -> bool {
+        !self.cluster.is_dump() && self.manifests.path().is_none()
+    }
+
     /// How to call the program again for the same cluster.
     pub fn invocation(&self) -> Invocation {
         let mut flags = self.cluster.flags();
         let declared = self.infrastructure.iter();
+        flags.extend(self.manifests.flags());
         flags.extend(declared.flat_map(|file| flag("--infrastructure", file.display())));
         invocation(flags)
     }

@@ -123,7 +123,7 @@ impl CheckedFix<'_> {
     #[cfg(feature = "kubernetes")]
     fn ask(&mut self, scope: &ScopeArgs) -> anyhow::Result<()> {
         let change = self.finding.remedy.change.as_ref();
-        let Some(change) = change.filter(|_| !scope.cluster.is_dump()) else { return Ok(()) };
+        let Some(change) = change.filter(|_| scope.is_live()) else { return Ok(()) };
         let tried = crate::kubernetes::try_change_on(scope.cluster.connection()?, change)?;
         self.patch = tried.patch;
         self.accepted = Some(tried.rejected.is_none());

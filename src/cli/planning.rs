@@ -26,7 +26,7 @@ pub struct PlanArgs {
     pub(super) output: PageOutput,
     /// Make the moves. Each step is checked against the cluster first. Needs kubectl.
     #[cfg(feature = "kubernetes")]
-    #[arg(long, conflicts_with_all = ["snapshot", "demo", "output"])]
+    #[arg(long, conflicts_with_all = ["snapshot", "demo", "manifests", "output"])]
     pub(super) apply: bool,
     /// With --apply, do not ask before a member gives up its data.
     #[cfg(feature = "kubernetes")]

@@ -103,7 +103,10 @@ pub fn run(args: &PresetsArgs) -> anyhow::Result<ExitCode> {
         (Some(PresetsCommand::Engines { output: Output::Text }), _) => print(&engines())?,
         (Some(PresetsCommand::Engines { output: Output::Json }), _) => {
             let engines = ENGINES.iter().map(|one| {
-                json!({"name": one.name, "title": one.title, "images": one.images, "tested": one.tested})
+                json!({
+                    "name": one.name, "title": one.title, "images": one.images,
+                    "tested": one.tested,
+                })
             });
             print_json(&engines.collect::<Vec<_>>())?;
         }

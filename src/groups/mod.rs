@@ -19,7 +19,6 @@ mod policy;
 mod preset;
 mod presets;
 mod remedy;
-mod requirements;
 mod rule;
 mod terms;
 #[cfg(test)]

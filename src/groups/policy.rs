@@ -1,12 +1,14 @@
 //! Policies checked, and laid over what presets say.
 
+mod requirements;
+
 use std::time::Duration;
 
 use serde::Deserialize;
 use serde::de::{IntoDeserializer, value};
 
+use self::requirements::Stated;
 use super::definition::{Definition, InitialPrimary, Role, Source};
-use super::requirements::{self, Stated};
 use super::rule::{Rule, RuleError, RuleName};
 use super::terms::Terms;
 use crate::api::{ClusterPlacementPolicy, PlacementPolicy, PlacementPolicySpec, PolicyKeys};
@@ -282,6 +284,6 @@ fn check_levels(spec: &PlacementPolicySpec) -> Result<(), PolicyError> {
     Ok(())
 }
 
-pub(super) fn invalid(field: &str, value: String, expected: &str) -> PolicyError {
+fn invalid(field: &str, value: String, expected: &str) -> PolicyError {
     PolicyError::Invalid { field: field.to_owned(), value, expected: expected.to_owned() }
 }

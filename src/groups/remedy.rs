@@ -62,6 +62,9 @@ pub struct RemedyObject {
     pub name: Option<Str>,
 }
 
+/// The value of a field that takes spread constraints as a string.
+const CONSTRAINTS_AS_TEXT: &str = "$constraints";
+
 /// A field and what goes into it.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
@@ -193,12 +196,41 @@ impl PresetRemedy {
 }
 
 impl Setting {
+    /// The value of a chart, if it has another form than the constraints of a pod.
+    pub(crate) fn chart_value(
+        &self,
+        level: &str,
+        members: &Labels,
+        is_hard: bool,
+    ) -> Option<Value> {
+        let mut value = self.value_for(level, members);
+        if value.is_array() {
+            return None;
+        }
+        if let Some(apart) = value.get_mut("podAntiAffinity").filter(|_| is_hard) {
+            let term =
+                &apart["preferredDuringSchedulingIgnoredDuringExecution"][0]["podAffinityTerm"];
+            *apart = json!({"requiredDuringSchedulingIgnoredDuringExecution": [term]});
+        }
+        match is_hard {
+            true => {
+                serde_json::from_str(&value.to_string().replace("ScheduleAnyway", "DoNotSchedule"))
+                    .ok()
+            }
+            false => Some(value),
+        }
+    }
+
     /// What goes into the field so that members with these labels are spread over a level. No pod
     /// waits for it: where no better node is left, schedulers ignore it.
     pub fn value_for(&self, level: &str, members: &Labels) -> Value {
         let labels: serde_json::Map<String, Value> =
             members.iter().map(|(key, value)| (key.to_string(), json!(**value))).collect_sorted();
         let selector = json!({"matchLabels": labels});
+        if self.value.as_ref().is_some_and(|value| value == CONSTRAINTS_AS_TEXT) {
+            let list = Self { field: "topologySpreadConstraints".into(), value: None, note: None };
+            return json!(list.value_for(level, members).to_string());
+        }
         if let Some(value) = &self.value {
             return filled(value, level, &selector);
         }

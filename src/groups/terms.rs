@@ -23,6 +23,8 @@ pub(crate) struct Terms {
     pub spans_releases: bool,
     /// What makes the requirement tolerate more, if more members do not.
     pub advice: Option<&'static str>,
+    /// A command that shows more than the usual one of the engine.
+    pub check: Option<&'static [&'static str]>,
     pub facts: Vec<Fact>,
 }
 

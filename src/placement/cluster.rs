@@ -10,7 +10,7 @@ use super::risk::{GroupHosts, Losses, PairRisk, Risk};
 use super::standing::GroupStanding;
 use crate::groups::{self, GroupKey};
 use crate::model::Str;
-use crate::snapshot::{NodeIndex, NodeSet, View};
+use crate::snapshot::{Group, NodeIndex, NodeSet, View};
 
 /// The level of domains that are declared and have no label.
 const DECLARED: &str = "declared";
@@ -93,7 +93,13 @@ impl<'a> ClusterStanding<'a> {
     ) -> Self {
         let is_asked =
             |key: &&GroupKey| namespace.is_none_or(|namespace| *key.namespace == *namespace);
-        let keys = view.snapshot().groups().iter().map(|(key, _)| key).filter(is_asked);
+        let rendered = &view.snapshot().rendered;
+        let is_shown = |(_, group): &(&GroupKey, &Group)| {
+            let mut uids = group.members.keys().chain(group.waiting.keys());
+            rendered.is_empty() || uids.any(|uid| rendered.contains(uid))
+        };
+        let all = view.snapshot().groups().iter();
+        let keys = all.filter(is_shown).map(|(key, _)| key).filter(is_asked);
         let groups = keys.filter_map(|key| GroupStanding::in_state(view, domains, key, state));
         let groups: Vec<GroupStanding<'a>> = groups.collect();
         let mut totals = Totals::default();

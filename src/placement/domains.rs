@@ -1,12 +1,13 @@
 //! Failure domains as kill sets: for every domain, the hosts that die with it.
 
+pub(crate) mod platforms;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::infrastructure::{
     Declaration, DeclaredDomain, Infrastructure, InfrastructureError, LevelDeclaration,
 };
-use super::platforms;
 use crate::model::Str;
 use crate::snapshot::{Domain, NodeIndex, NodeSet, TopologyColumn, View};
 

@@ -160,6 +160,7 @@ impl Database {
                 Some(Gap::Quorum) if !group.is_down() => {
                     group.availability.up.placed().saturating_sub(1)
                 }
+                Some(Gap::Release) if !group.is_down() => group.availability.up.placed(),
                 _ => group.tolerance,
             },
             unit: group.units.kind.name(),

@@ -1,14 +1,16 @@
 //! How one group stands: what each level allows it, what it has there, and whose loss stops it.
 
+mod relations;
+
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use self::relations::Dependencies;
 use super::availability::{Availability, State};
 use super::domains::{FailureDomains, LevelDomains};
 use super::gaps::Gap;
 use super::quota::Quota;
-use super::relations::{self, Dependencies};
 use super::risk::GroupHosts;
 use super::units::Units;
 use crate::groups::{Definition, GroupKey, Mode, Rule};
@@ -96,7 +98,7 @@ impl<'a> GroupStanding<'a> {
     }
 
     /// Without what other databases mean to the group.
-    pub(super) fn alone(
+    fn alone(
         view: &View<'a>,
         domains: &FailureDomains,
         key: &GroupKey,

@@ -18,8 +18,7 @@ pub(crate) fn assumptions_text(
 ) -> String {
     let mut text = String::new();
     for group in groups {
-        let name = [&group.namespace, &group.cluster, &group.part].map(|word| &**word).join("/");
-        let needs = format!("{} needs {}.", name.trim_end_matches('/'), group.basis.needs);
+        let needs = format!("{} needs {}.", group.name(), group.basis.needs);
         text += &screen.paint(Tone::Headline, screen.wrap("", &needs).trim_end());
         text += "\n";
         let outage = format!("Otherwise, the database {}.", group.health.outage.clause());

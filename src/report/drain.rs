@@ -51,7 +51,11 @@ pub fn drain_text(report: &DrainReport, screen: &Screen) -> String {
 fn headline(report: &DrainReport) -> String {
     let nodes: Vec<&str> = report.nodes.iter().map(|node| &*node.node).collect();
     let outcome = if report.nodes.iter().any(|node| !node.blocked.is_empty()) {
-        "would not complete"
+        if report.may_add_node {
+            "would not complete on today's nodes"
+        } else {
+            "would not complete"
+        }
     } else if report.nodes.iter().any(is_stuck) {
         "would evict pods, and then wait for a node that is not ready"
     } else if report.may_block.is_empty() {
@@ -67,6 +71,9 @@ fn headline(report: &DrainReport) -> String {
     let pending: usize = steps.map(|step| step.pending.len()).sum();
     if pending > 0 {
         sentences.push(format!("{} would stay Pending.", counted(pending, "pod")));
+    }
+    if report.may_add_node {
+        sentences.push("Karpenter may add a node, and the drain then goes on.".to_owned());
     }
     sentences.join(" ")
 }

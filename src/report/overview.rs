@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::caveats::{caveats, gaps_text};
 use super::grid::grid;
-use super::headline::{headline_now, within};
+use super::headline::{headline_now, within, word};
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
 use super::steps::StepsText;
-use crate::analysis::audit::{AuditReport, Finding, IfLost, LostGroup, Severity, Unknown};
+use crate::analysis::audit::{AuditReport, Finding, IfLost, LostGroup, Severity, Spread, Unknown};
 use crate::groups::Outage;
 use crate::model::{CollectSorted, OrderBy, all_of, counted};
 use crate::placement::map::{Database, Map};
@@ -43,6 +43,7 @@ impl Overview<'_> {
             text += &format!("\n{}", if_lost_text(if_lost, self.map.namespace.as_deref(), screen));
         }
         text += &self.databases();
+        text += &self.guarantees();
         text += &self.guesses();
         text += &self.findings();
         text += &self.accepted();
@@ -63,6 +64,29 @@ impl Overview<'_> {
         let shown = &databases[..shown.min(databases.len())];
         let text = format!("\n{}", grid(self.map, &self.report.health, shown, self.screen));
         text + &self.more(databases.len() - shown.len(), "database")
+    }
+
+    /// What the rules of rendered pods do for each group.
+    fn guarantees(&self) -> String {
+        let clauses = [
+            (Spread::Guaranteed, "the manifests guarantee the spread over"),
+            (Spread::Scheduler, "Quorate spreads it over"),
+            (Spread::Allowed, "the manifests only allow the spread over"),
+        ];
+        let groups = self.report.groups.iter().filter(|group| !group.spread.is_empty());
+        let lines = groups.map(|group| {
+            let clauses = clauses.iter().filter_map(|(spread, clause)| {
+                let levels = group.spread.iter().filter(|(_, own)| *own == spread);
+                let levels: Vec<String> =
+                    levels.map(|(key, _)| format!("{}s", word(key))).collect();
+                (!levels.is_empty())
+                    .then(|| format!("{clause} {}", all_of(levels, NAMES_SHOWN_MAX)))
+            });
+            let clauses = clauses.collect::<Vec<_>>().join("; ");
+            self.screen.wrap("", &format!("{}: {clauses}.", group.name()))
+        });
+        let text: String = lines.collect();
+        if text.is_empty() { text } else { format!("\n{text}") }
     }
 
     /// What the guessed rules of known engines assume, a line for each database.

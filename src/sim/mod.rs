@@ -8,6 +8,7 @@ pub mod databases;
 pub mod error;
 pub mod exact;
 pub mod experiment;
+pub(crate) mod manifests;
 pub(crate) mod moves;
 pub mod placer;
 pub mod report;

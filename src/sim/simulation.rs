@@ -18,7 +18,7 @@ use crate::api::{self, Object};
 use crate::config::{Base, EffectiveConfiguration};
 use crate::framework::{Framework, ProfileError, Registry};
 use crate::groups::{self, Catalogue};
-use crate::model::{CollectSorted, Instant, OrderBy, Str};
+use crate::model::{CollectSorted, Instant, OrderBy, PodKey, Str};
 use crate::offline::admission::admit;
 use crate::offline::expand::missing_pods;
 use crate::offline::input::{read_isolated, read_snapshot};
@@ -172,6 +172,25 @@ impl Simulation {
             refused_policies: self.refused_policies(),
         };
         Ok(SimulationReport::new(simulated, reports, compare))
+    }
+
+    /// The node of each pod, after a strategy has placed those that are pending.
+    pub(super) fn nodes(
+        &self,
+        placer: Placer,
+        registry: &Registry,
+    ) -> Result<BTreeMap<PodKey, Str>, SimulationError> {
+        let scheduler = Scheduler::new(&self.settings.with(placer)?, registry, self.seed)?;
+        let mut world = SimulatedCluster::new(scheduler, MessageDelays::default(), self.seed);
+        let run = Run { name: String::new(), nodes_percent: 100 };
+        let (mut objects, pending, _) = self.cluster(&run)?;
+
+        objects.pods.drain(..).for_each(|pod| world.list_pod(pod));
+        list_objects(&mut world, &objects);
+        world.list_storage(&objects);
+        pending.into_iter().for_each(|pod| world.list_pod(pod));
+        world.run(|_| {});
+        Ok(world.api.pods().map(|pod| (pod.key(), pod.spec.node_name.clone())).collect_sorted())
     }
 
     /// The profile that schedules the pods.

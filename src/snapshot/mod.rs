@@ -86,6 +86,8 @@ pub struct Snapshot {
     pub(crate) node_pools: node_pools::NodePools,
     /// The kinds that the API server has refused to list, such as `statefulsets.apps`.
     pub(crate) forbidden: Vec<Str>,
+    /// The uids of the pods that come from manifests. If there are any, only their groups are shown.
+    pub(crate) rendered: std::collections::BTreeSet<Str>,
     topology: RefCell<TopologyCache>,
     /// Columns of domains that are named with the domains they lie in.
     paths: RefCell<FxHashMap<Vec<Str>, Arc<TopologyColumn>>>,

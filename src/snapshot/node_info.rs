@@ -51,6 +51,11 @@ impl NodeInfo {
         self.unready || self.taints.iter().any(|taint| NOT_READY.contains(&&*taint.key))
     }
 
+    /// Whether Karpenter has created the node, and so can add another.
+    pub(crate) fn is_of_karpenter(&self) -> bool {
+        self.labels.contains_key("karpenter.sh/nodepool")
+    }
+
     /// Whether new pods are kept off the node by hand.
     pub fn is_cordoned(&self) -> bool {
         self.unschedulable || self.taints.iter().any(|taint| &*taint.key == CORDONED)

@@ -45,6 +45,7 @@ mod docs;
 mod drains;
 #[cfg(feature = "kubernetes")]
 mod end_to_end;
+mod engines;
 #[cfg(feature = "kubernetes")]
 mod evictions;
 mod first_consumers;

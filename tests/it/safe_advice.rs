@@ -149,7 +149,12 @@ fn a_plan_warns_if_free_storage_is_not_known() {
 fn a_database_is_not_resized_if_nobody_moves_its_data() {
     let wanted = ["patch --namespace dev poddisruptionbudget", "3 members (replicas.master"];
     check("fix dev/try", &case("reports/yugabyte-single"), &wanted, &["statefulset.apps"]);
-    check("fix streams/trades", &case("reports/kafka-four-copies"), &["add nodes"], CHANGES);
+    check(
+        "fix streams/trades",
+        &case("reports/kafka-four-copies"),
+        &["nothing to repair"],
+        CHANGES,
+    );
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::{losses, words};
+use super::words;
 use crate::groups::{Check, Engine, Fact, Origin, Outage, Rule};
 use crate::model::{CollectSorted, Str};
 use crate::placement::GroupStanding;
@@ -42,12 +42,13 @@ impl Basis {
         let mut pods: Vec<&PodInfo> = group.voters().into_iter().map(|one| &*one.pod).collect();
         pods.extend(group.pods.waiting.values().map(|pod| &**pod));
         let engine = engine(group);
+        let how = group.definition.terms.check.map(Check::Exec).or(engine.map(|one| one.check));
         Self {
             engine: engine.map(|engine| engine.name),
             needs: format!("{} of {}", group.needed(), words::all(group)),
             facts: facts(group),
-            guess: losses::guess(group),
-            check: engine.zip(pods.first()).and_then(|(engine, pod)| check(engine, pod)),
+            guess: guess(group),
+            check: how.zip(pods.first()).and_then(|(how, pod)| check(how, pod)),
             requirement: requirement(group, &pods),
             labels: shared_labels(&pods),
             settings: settings(group),
@@ -60,6 +61,18 @@ pub(super) fn engine(group: &GroupStanding<'_>) -> Option<&'static Engine> {
     let by_image =
         || group.pods.voters().find_map(|one| one.pod.template.software.as_ref()?.engine());
     group.definition.terms.engine.and_then(Engine::named).or_else(by_image)
+}
+
+/// What a guessed rule assumes.
+pub(super) fn guess(group: &GroupStanding<'_>) -> Option<String> {
+    let definition = &group.definition;
+    let mut facts = definition.terms.facts.iter().filter(|fact| fact.origin != Origin::Read);
+    let text = facts.next_back().map(|fact| fact.text.clone());
+    definition.rule_is_guess.then(|| match text {
+        Some(text) => text,
+        None if group.is_stateless_guess() => "one of its pods is enough".to_owned(),
+        None => format!("it can lose {} of {}", group.units.tolerance, words::all(group)),
+    })
 }
 
 fn facts(group: &GroupStanding<'_>) -> Vec<Fact> {
@@ -87,9 +100,9 @@ fn facts(group: &GroupStanding<'_>) -> Vec<Fact> {
     facts
 }
 
-fn check(engine: &Engine, pod: &PodInfo) -> Option<Command> {
+fn check(how: Check, pod: &PodInfo) -> Option<Command> {
     let namespace = &pod.key.namespace;
-    match engine.check {
+    match how {
         Check::None => None,
         Check::Exec(words) => {
             let mut exec =

@@ -38,6 +38,8 @@ pub struct DrainReport {
     pub may_stop: BTreeMap<String, String>,
     /// What may block the drain, but cannot be checked.
     pub may_block: Vec<String>,
+    /// Pods would stay pending, but Karpenter manages the nodes and may add one for them.
+    pub may_add_node: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -122,6 +124,9 @@ pub fn drain(question: &AuditQuestion<'_>, nodes: &[Str]) -> Result<DrainReport,
     report
         .may_stop
         .retain(|group, _| !report.stops.contains(group) && !report.interrupted.contains(group));
+    let mut steps = report.nodes.iter().flat_map(|node| &node.steps);
+    report.may_add_node = steps.any(|step| !step.pending.is_empty())
+        && seen.iter().any(|node| question.view.nodes().info(*node).is_of_karpenter());
     if question.budgets.is_none() {
         report.may_block.push("The PodDisruptionBudgets could not be listed".to_owned());
     }

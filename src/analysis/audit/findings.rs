@@ -116,11 +116,15 @@ impl<'a> Findings<'a> {
                 |domain: &Str| group.levels.iter().any(|level| group.surely_stops(level, domain));
             if group.doubt.is_none() || finding.domains.iter().any(is_sure) {
                 self.found.push(finding);
-            } else if !group.is_stateless_guess() {
-                let text = finding.text.replacen("the database stops", "the database may stop", 1);
-                let severity = Severity::Medium;
-                self.found.push(Finding { text, severity, takes_quorum: false, ..finding });
+                continue;
             }
+            self.found.push(Finding {
+                text: finding.text.replacen("the database stops", "the database may stop", 1),
+                severity: if group.is_stateless_guess() { Severity::Low } else { Severity::Medium },
+                kind: FindingKind::Incomplete,
+                takes_quorum: false,
+                ..finding
+            });
         }
     }
 

@@ -13,25 +13,27 @@ pub(crate) enum Gate {
     Down,
     /// A node, a label, a custom resource or a permission is missing to judge a database.
     Unknown,
+    /// The rules in --manifests allow a placement that a single failure stops.
+    NotGuaranteed,
 }
 
 impl Gate {
     pub(crate) fn fails(self, report: &AuditReport, finding: &Finding) -> bool {
         match self {
             Self::Risk => finding.takes_quorum,
-            Self::Placement => {
-                finding.takes_quorum
-                    && matches!(
-                        finding.kind,
-                        FindingKind::QuorumInDomain
-                            | FindingKind::Dependency
-                            | FindingKind::Infeasible
-                            | FindingKind::QuorumInDeclaredDomain
-                    )
-            }
+            Self::Placement => match finding.kind {
+                FindingKind::QuorumInDomain
+                | FindingKind::Infeasible
+                | FindingKind::QuorumInDeclaredDomain => true,
+                FindingKind::Dependency => finding.takes_quorum,
+                _ => false,
+            },
             Self::Down => {
                 finding.severity == Severity::Critical
                     && finding.group.iter().any(|group| report.health.is_down(group))
+            }
+            Self::NotGuaranteed => {
+                finding.kind == FindingKind::NotGuaranteed || Self::Placement.fails(report, finding)
             }
             Self::Unknown => finding.kind == FindingKind::Incomplete,
         }

@@ -5,9 +5,10 @@ use std::fmt;
 use std::str::FromStr;
 
 use super::AuditQuestion;
+use super::basis::guess;
 use super::report::{DomainReport, IfLost, LostGroup, PairReport};
 use super::words;
-use crate::groups::{Origin, Outage};
+use crate::groups::Outage;
 use crate::model::{CollectSorted, Str};
 use crate::placement::risk::Losses;
 use crate::placement::{
@@ -170,18 +171,6 @@ fn outage(
     };
     let is_milder = own != Outage::Stops && short.key == group.key && !groups.iter().any(stops);
     if is_milder { own } else { Outage::Stops }
-}
-
-/// What a guessed rule assumes.
-pub(super) fn guess(group: &GroupStanding<'_>) -> Option<String> {
-    let definition = &group.definition;
-    let mut facts = definition.terms.facts.iter().filter(|fact| fact.origin != Origin::Read);
-    let text = facts.next_back().map(|fact| fact.text.clone());
-    definition.rule_is_guess.then(|| match text {
-        Some(text) => text,
-        None if group.is_stateless_guess() => "one of its pods is enough".to_owned(),
-        None => format!("it can lose {} of {}", group.units.tolerance, words::all(group)),
-    })
 }
 
 /// Whether a group that seems to survive the losses may stop because of what is not known.

@@ -12,6 +12,7 @@ mod evictions;
 mod field_change;
 mod findings;
 mod gates;
+mod guarantees;
 mod incomplete;
 mod longhorn;
 mod losses;
@@ -58,7 +59,7 @@ pub use relocations::{Hold, Relocations, Steps};
 pub(crate) use remedies::has_leader;
 pub use report::{
     AuditReport, ClusterLevel, DomainReport, Drain, Finding, FindingKind, GroupReport, IfLost,
-    LevelReport, LostGroup, PairReport, PrimariesReport, Remedy, Severity, Summary,
+    LevelReport, LostGroup, PairReport, PrimariesReport, Remedy, Severity, Spread, Summary,
 };
 pub use unknown::Unknown;
 pub use words::level as level_word;
@@ -117,6 +118,12 @@ pub(crate) fn audit_for(
     let mut findings = Findings::new(question, &domains);
     findings.focus = focus.map(str::to_owned);
     findings.add_all(groups);
+    let mut reports = Vec::new();
+    for group in groups {
+        let spread = guarantees::spread(view, &domains, findings.remedies(), group);
+        guarantees::finding(group, &spread).into_iter().for_each(|one| findings.add(one));
+        reports.push(GroupReport { spread, ..GroupReport::of(view, group) });
+    }
     findings.add_primaries(&primaries);
     findings.add_policies(groups, question.namespace);
     let budgets = BudgetIndex::new(question.budgets.unwrap_or_default(), view);
@@ -140,7 +147,7 @@ pub(crate) fn audit_for(
         findings,
         accepted,
         drains: blocked.into_iter().map(|one| one.drain).collect(),
-        groups: groups.iter().map(|group| GroupReport::of(view, group)).collect(),
+        groups: reports,
         levels: domains.levels.iter().map(ClusterLevel::of).collect(),
         domains: declared,
         pairs,

@@ -118,6 +118,7 @@ pub enum FindingKind {
     Incomplete,
     Dependency,
     Spot,
+    NotGuaranteed,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -184,6 +185,9 @@ pub struct GroupReport {
     pub lost_by_pairs: HostPairs,
     pub primary: Option<PrimaryReport>,
     pub basis: Basis,
+    /// For a group from manifests, what keeps it safe at each level.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub spread: BTreeMap<Str, Spread>,
     #[serde(flatten)]
     pub health: DatabaseHealth,
 }
@@ -210,6 +214,18 @@ pub struct LevelReport {
 pub struct DomainMembersReport {
     pub domain: Str,
     pub members: u32,
+}
+
+/// What keeps one domain of a level from getting the quorum of a group.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Spread {
+    /// Required rules allow no other placement.
+    Guaranteed,
+    /// The pods name Quorate as their scheduler.
+    Scheduler,
+    /// The rules also allow a placement that one domain stops.
+    Allowed,
 }
 
 /// Pairs of hosts of which neither takes the quorum alone.
@@ -367,6 +383,12 @@ impl Summary {
 }
 
 impl GroupReport {
+    /// With its namespace, and with its part if it has one.
+    pub(crate) fn name(&self) -> String {
+        let slash = if self.part.is_empty() { "" } else { "/" };
+        format!("{}/{}{slash}{}", self.namespace, self.cluster, self.part)
+    }
+
     pub(super) fn of(view: &View<'_>, group: &GroupStanding<'_>) -> Self {
         let key = &group.key;
         let policy = match &group.definition.source {
@@ -393,6 +415,7 @@ impl GroupReport {
             lost_by_pairs: HostPairs::of(view, group),
             primary: PrimaryReport::of(view, group),
             basis: Basis::of(group),
+            spread: BTreeMap::new(),
             health: DatabaseHealth::of(view, group),
         }
     }

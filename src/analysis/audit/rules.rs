@@ -153,12 +153,15 @@ impl Remedies<'_> {
     ) -> (Remedy, Option<Value>) {
         let fields = group.definition.remedy.of(&member.pod.labels);
         let chart = Chart::of(self.preset(group), fields, target, &member.pod.labels);
-        let helm = chart.note(Some(&spread.field));
+        let labels = shared_labels(group, member);
+        let helm = match spread.chart_value(level, &labels, is_hard) {
+            Some(value) => chart.note(Some(&format!("{}: {value}", spread.field))),
+            None => chart.note(Some(&spread.field)),
+        };
         let field = &chart.field(&spread.field, STATEFUL_SET_SPREAD);
         // A value of a chart can have another form than the field of the object.
         let of_object = Setting { field: field.clone(), value: None, note: None };
         let spread = if *field == spread.field { spread } else { &of_object };
-        let labels = shared_labels(group, member);
         let word = words::level(level);
         let mut value = spread.value_for(level, &labels);
         let mut effect = format!("so that schedulers spread the members over {word}s");

@@ -3,7 +3,7 @@
 use super::remedies::Remedies;
 use super::report::{Finding, FindingKind, Severity};
 use super::words;
-use crate::groups::Outage;
+use crate::groups::{Applies, Outage};
 use crate::placement::{GroupStanding, HOST, UnitKind};
 
 /// What is wrong with a group whose copies of the same data need more hosts than it has.
@@ -43,6 +43,8 @@ pub(super) fn untolerant(group: &GroupStanding<'_>, remedies: &Remedies<'_>) -> 
     if group.units.size < 2 || group.units.tolerance > 0 {
         return None;
     }
+    // Beside another group of the same pods that tolerates a loss, nobody expects this.
+    let severity = if terms.applies == Applies::Always { Severity::Low } else { Severity::Medium };
     Some(Finding {
         text: format!(
             "the database stops if any of its {} is lost, whatever the placement ({})",
@@ -50,6 +52,6 @@ pub(super) fn untolerant(group: &GroupStanding<'_>, remedies: &Remedies<'_>) -> 
             words::rule(group),
         ),
         remedy: remedies.tolerate(group),
-        ..Finding::about(group, Severity::Low, FindingKind::Untolerant)
+        ..Finding::about(group, severity, FindingKind::Untolerant)
     })
 }

@@ -82,6 +82,15 @@ impl Remedies<'_> {
             _ => format!("nodes in {missing} more {word}"),
         };
         let nodes = format!("add {more} ({members} {domains_needed})");
+        let mut hosts = group.pods.voters().map(|one| self.snapshot.nodes().info(one.node));
+        let nodes = match hosts.any(|node| node.is_of_karpenter()) {
+            true => format!(
+                "{nodes}. Karpenter adds a node only for a pod that fits on none, and removes it \
+                 again otherwise: give the members a topology spread constraint on {level} with \
+                 whenUnsatisfiable: DoNotSchedule and minDomains: {needed}"
+            ),
+            false => nodes,
+        };
         let awareness = basis::engine(group).and_then(|engine| engine.awareness).filter(|_| {
             let fits = copies.is_some_and(|copies| copies <= domains);
             fits && !is_aware && group.units.kind == UnitKind::Voters

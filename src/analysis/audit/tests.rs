@@ -405,7 +405,8 @@ fn a_stateful_set_that_no_preset_knows_is_a_guess_and_says_so() {
     let report = report(&cluster(six_nodes(), pods.collect()));
     let group = &report.groups[0];
     assert!(group.rule_is_guess && group.preset.is_none());
-    let (_, text, remedy) = told(&report, FindingKind::QuorumInDomain)[0];
+    let (_, text, remedy) = told(&report, FindingKind::Incomplete)[0];
+    assert!(text.contains("may stop") && !report.is_any_lost_by_one_domain(), "{text}");
     assert!(text.contains("(Quorate assumes that it can lose 1"), "{text}");
     assert!(remedy.contains("in the StatefulSet x"), "{remedy}");
 }

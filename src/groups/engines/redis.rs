@@ -132,6 +132,7 @@ fn cluster(server: &Server<'_>) -> Vec<Need> {
         need.terms.applies = Applies::Always;
         need.terms.subset = u32::try_from(size).ok();
         need.terms.advice = Some(CHANGE_PAIRS);
+        need.terms.check = Some(&["redis-cli", "cluster", "nodes"]);
         need
     };
     let own = shard_of(ordinal, size, masters, replicas);

@@ -127,7 +127,8 @@ fn clickhouse(server: &Server<'_>) -> Vec<Need> {
 
 fn minio(server: &Server<'_>) -> Vec<Need> {
     let why = "Each object is split into parts on the drives of all servers, including spare \
-               parts. By default, these cover the loss of at least a third of the servers, up to 4.";
+               parts. By default, these cover the loss of at least a third of the servers, \
+               up to 4.";
     let mut need = Need::main("pool", Rule::ErasureCoding, why);
     need.terms.advice = Some("a pool cannot be resized: move the data to a pool of another size");
 

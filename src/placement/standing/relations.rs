@@ -3,12 +3,10 @@
 
 use std::collections::BTreeSet;
 
-use super::availability::State;
-use super::domains::{FailureDomains, ZONE};
-use super::gaps::Gap;
-use super::standing::{GroupStanding, LevelStanding};
-use crate::groups::{Backend, GroupKey};
+use super::{GroupStanding, LevelStanding};
+use crate::groups::{Backend, Engine, GroupKey};
 use crate::model::Str;
+use crate::placement::{FailureDomains, Gap, State, ZONE};
 use crate::snapshot::{Domain, Group, Member, View};
 
 /// A database needs at most this many other groups, also indirectly.
@@ -95,7 +93,10 @@ pub(super) fn doubt(
 ) -> Option<Gap> {
     if group.definition.is_unknown() && &*group.key.controller == "StatefulSet" {
         let is_alone = |pod| view.snapshot().groups().owners(pod).len() == 1;
-        return group.pods.voters().all(|member| is_alone(&member.pod)).then_some(Gap::Quorum);
+        // An operator, or a name such as `orders-etcd`, shows that the pods are a database.
+        let is_named = group.key.cluster.rsplit('-').next().and_then(Engine::of_image).is_some();
+        let is_plain = !is_named && group.pods.voters().all(|member| is_alone(&member.pod));
+        return is_plain.then_some(Gap::Quorum);
     }
     if !group.definition.terms.spans_releases {
         return None;

@@ -3,13 +3,13 @@
 use serde::Deserialize;
 use serde::de::{IntoDeserializer, value};
 
-use super::candidate::MemberCandidate;
-use super::need::Need;
-use super::policy::{PolicyError, invalid};
-use super::rule::{Rule, RuleName};
-use super::terms::{Applies, Backend, Counting};
+use super::{PolicyError, invalid};
 use crate::api::PlacementPolicySpec;
 use crate::api::policy::PolicyRequirement;
+use crate::groups::candidate::MemberCandidate;
+use crate::groups::need::Need;
+use crate::groups::rule::{Rule, RuleName};
+use crate::groups::terms::{Applies, Backend, Counting};
 use crate::model::{Selector, Str};
 
 /// Each pod of a policy is compared with all its requirements.
@@ -19,7 +19,7 @@ const DEPENDENCIES_MAX: usize = 8;
 
 /// A requirement that has been checked.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) struct Stated {
+pub(in crate::groups) struct Stated {
     selector: Option<Selector>,
     pods: Vec<Str>,
     pub need: Need,

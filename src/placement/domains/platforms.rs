@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use super::domains::{HOST, LevelDomains, RACK, REGION, ZONE};
+use super::{HOST, LevelDomains, RACK, REGION, ZONE};
 use crate::model::{Labels, Str};
 use crate::snapshot::{NodeIndex, TopologyColumn, View};
 

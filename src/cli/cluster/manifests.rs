@@ -1,0 +1,101 @@
+//! `--manifests`: adds what `helm template` prints to the cluster that a command is about.
+
+use std::collections::BTreeSet;
+use std::env;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, bail};
+
+use super::{Cluster, warn};
+use crate::api::Objects;
+use crate::model::Str;
+use crate::offline::input::read_snapshot;
+use crate::plugins::registry;
+use crate::sim::manifests::{example_nodes, install};
+
+#[derive(Debug, clap::Args)]
+pub struct ManifestArgs {
+    /// Place the pods of these manifests on the cluster, and show only their databases. Use - for
+    /// the output of `helm template`. Nothing is created.
+    #[arg(long, value_name = "FILE|FOLDER")]
+    manifests: Option<PathBuf>,
+    /// Place them on three empty zones instead. This is the default without a kubeconfig.
+    #[arg(long, requires = "manifests", conflicts_with_all = ["snapshot", "demo"])]
+    example_zones: bool,
+}
+
+impl ManifestArgs {
+    pub fn path(&self) -> Option<&Path> {
+        self.manifests.as_deref()
+    }
+
+    /// The flags that add the same manifests again.
+    pub fn flags(&self) -> Vec<String> {
+        let path = self.path().into_iter();
+        let flags = path.flat_map(|path| ["--manifests".to_owned(), path.display().to_string()]);
+        flags.chain(self.example_zones.then(|| "--example-zones".to_owned())).collect()
+    }
+
+    /// The cluster that `read` returns, with the pods of the manifests. `is_named` is whether a
+    /// flag selects that cluster.
+    pub fn add_to(
+        &self,
+        path: &Path,
+        namespace: Option<&str>,
+        is_named: bool,
+        read: impl FnOnce() -> anyhow::Result<Cluster>,
+    ) -> anyhow::Result<Cluster> {
+        let rendered = rendered(path, namespace).context("--manifests")?;
+        let mut cluster = if self.example_zones || !(is_named || has_kubeconfig()) {
+            if !self.example_zones {
+                warn(format_args!("there is no kubeconfig, so the pods go to three example zones"));
+            }
+            let mut objects = Objects::default();
+            objects.nodes = example_nodes(&rendered);
+            Cluster::new(objects, Vec::new())
+        } else {
+            read()?
+        };
+        if cluster.objects.nodes.is_empty() {
+            bail!("--manifests: no nodes are known. To do without a cluster, add --example-zones");
+        }
+
+        cluster.rendered =
+            install(&mut cluster.objects, rendered, &registry()).context("--manifests")?;
+        if cluster.rendered.is_empty() {
+            bail!("--manifests: the StatefulSets and Deployments ask for no pods");
+        }
+        Ok(cluster)
+    }
+}
+
+fn rendered(path: &Path, namespace: Option<&str>) -> anyhow::Result<Objects> {
+    let mut objects = read_snapshot(path)?;
+    if objects.stateful_sets.is_empty() && objects.deployments.is_empty() {
+        bail!(
+            "{} has no StatefulSet and no Deployment. If an operator creates the pods, audit the \
+             cluster when they exist",
+            path.display()
+        );
+    }
+
+    // `helm template` leaves the namespace of many charts to `kubectl apply`.
+    let sets = objects.stateful_sets.iter().map(|set| &set.metadata);
+    let workloads = sets.chain(objects.deployments.iter().map(|one| &one.metadata));
+    let namespaces: BTreeSet<Str> = workloads.map(|meta| meta.namespace.clone()).collect();
+    if let Some(namespace) = namespace {
+        if namespaces.iter().any(|own| !["default", namespace].contains(&&**own)) {
+            bail!("{} has workloads outside of the namespace {namespace}", path.display());
+        }
+        objects.move_to_namespace(&namespace.into())?;
+    }
+    Ok(objects)
+}
+
+/// Whether kubectl would find a cluster without a flag.
+fn has_kubeconfig() -> bool {
+    let is_set = |name| env::var_os(name).is_some_and(|value| !value.is_empty());
+    let in_home = env::home_dir().is_some_and(|home| home.join(".kube/config").exists());
+    cfg!(feature = "kubernetes")
+        && (is_set("KUBECONFIG") || is_set("KUBERNETES_SERVICE_HOST") || in_home)
+}

@@ -1,0 +1,130 @@
+//! Puts the pods of rendered manifests on a cluster, as its scheduler would.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::json;
+
+use super::error::SimulationError;
+use super::placer::Placer;
+use super::simulation::Simulation;
+use crate::api::{self, Object, Objects};
+use crate::framework::Registry;
+use crate::model::{CollectSorted, PodKey, Str};
+use crate::offline::expand::missing_pods;
+use crate::placement::{HOST, ZONE};
+
+const EXAMPLE_ZONES: [&str; 3] = ["a", "b", "c"];
+/// The hosts of an example zone: enough for one member on each, within these limits.
+const EXAMPLE_HOSTS_MIN: usize = 3;
+const EXAMPLE_HOSTS_MAX: usize = 32;
+
+/// Three zones of empty nodes with room for these manifests.
+pub(crate) fn example_nodes(rendered: &Objects) -> Vec<api::Node> {
+    let replicas = rendered.stateful_sets.iter().map(|set| set.spec.replicas.unwrap_or(1));
+    let largest = replicas.max().and_then(|count| usize::try_from(count).ok()).unwrap_or(0);
+    let hosts = largest.div_ceil(EXAMPLE_ZONES.len()).clamp(EXAMPLE_HOSTS_MIN, EXAMPLE_HOSTS_MAX);
+
+    let room = json!({"cpu": "256", "memory": "2Ti", "ephemeral-storage": "64Ti", "pods": "250"});
+    let nodes = EXAMPLE_ZONES.iter().flat_map(|zone| (1..=hosts).map(move |host| (zone, host)));
+    let nodes = nodes.filter_map(|(zone, host)| {
+        let name = format!("{zone}{host}");
+        let labels = json!({
+            HOST: name, ZONE: zone, "kubernetes.io/os": "linux", "kubernetes.io/arch": "amd64",
+        });
+        let metadata = json!({"name": name, "labels": labels});
+        api::from_value(&json!({"metadata": metadata, "status": {"allocatable": room}})).ok()
+    });
+    nodes.collect()
+}
+
+/// Adds the workloads of `rendered` to a cluster, in place of those with the same names. Returns
+/// the uids of their pods. Those that fit on no node stay pending.
+pub(crate) fn install(
+    cluster: &mut Objects,
+    mut rendered: Objects,
+    registry: &Registry,
+) -> Result<BTreeSet<Str>, SimulationError> {
+    // The Jobs and bare pods of a chart are its hooks and tests.
+    rendered.jobs.clear();
+    rendered.daemon_sets.clear();
+    rendered.pods.clear();
+    let mut pods = missing_pods(&mut rendered)?;
+    remove_older_pods(cluster, &rendered);
+
+    let known: BTreeSet<PodKey> = keys(&cluster.persistent_volume_claims);
+    rendered.persistent_volume_claims.retain(|claim| !known.contains(&claim.key()));
+    replace(&mut cluster.persistent_volume_claims, rendered.persistent_volume_claims);
+    replace(&mut cluster.stateful_sets, rendered.stateful_sets);
+    replace(&mut cluster.deployments, rendered.deployments);
+    replace(&mut cluster.replica_sets, rendered.replica_sets);
+    replace(&mut cluster.services, rendered.services);
+    replace(&mut cluster.pod_disruption_budgets, rendered.pod_disruption_budgets);
+    replace(&mut cluster.priority_classes, rendered.priority_classes);
+    replace(&mut cluster.placement_policies, rendered.placement_policies);
+    replace(&mut cluster.cluster_placement_policies, rendered.cluster_placement_policies);
+
+    let nodes = schedule(cluster, &pods, registry)?;
+    for pod in &mut pods {
+        pod.spec.node_name = nodes.get(&pod.key()).cloned().unwrap_or_default();
+    }
+    let uids = pods.iter().map(|pod| pod.metadata.uid.clone()).collect_sorted();
+    replace(&mut cluster.pods, pods);
+    Ok(uids)
+}
+
+/// The nodes of the pods. A member returns to a volume that exists, and a new one can be anywhere.
+fn schedule(
+    cluster: &Objects,
+    pods: &[api::Pod],
+    registry: &Registry,
+) -> Result<BTreeMap<PodKey, Str>, SimulationError> {
+    let claims = cluster.persistent_volume_claims.iter();
+    let bound: BTreeSet<PodKey> =
+        claims.filter(|claim| !claim.spec.volume_name.is_empty()).map(Object::key).collect_sorted();
+    let without_new_claims = pods.iter().cloned().map(|mut pod| {
+        let namespace = pod.metadata.namespace.clone();
+        pod.spec.volumes.retain(|volume| {
+            let claim = volume.persistent_volume_claim.as_ref();
+            let key = claim.map(|claim| PodKey::new(namespace.clone(), claim.claim_name.clone()));
+            volume.ephemeral.is_none() && key.is_none_or(|key| bound.contains(&key))
+        });
+        pod
+    });
+    let mut objects = cluster.clone();
+    replace(&mut objects.pods, without_new_claims.collect());
+
+    let is_ours = pods.iter().any(|pod| &*pod.spec.scheduler_name == "quorate");
+    let placer = if is_ours { Placer::Database } else { Placer::Parity };
+    Simulation::of_objects(String::new(), objects, None, 0, registry)?.nodes(placer, registry)
+}
+
+/// Removes the pods of an earlier release, so that the manifests show what an upgrade leads to.
+fn remove_older_pods(cluster: &mut Objects, rendered: &Objects) {
+    let is_among = |meta: &api::ObjectMeta, kind: &str, owners: &BTreeSet<PodKey>| {
+        meta.controller().is_some_and(|owner| {
+            *owner.kind == *kind
+                && owners.contains(&PodKey::new(meta.namespace.clone(), owner.name.clone()))
+        })
+    };
+    let deployments = keys(&rendered.deployments);
+    let older = cluster
+        .replica_sets
+        .extract_if(.., |set| is_among(&set.metadata, "Deployment", &deployments));
+    let replica_sets: BTreeSet<PodKey> = older.map(|set| set.key()).collect_sorted();
+
+    let stateful_sets = keys(&rendered.stateful_sets);
+    cluster.pods.retain(|pod| {
+        !is_among(&pod.metadata, "StatefulSet", &stateful_sets)
+            && !is_among(&pod.metadata, "ReplicaSet", &replica_sets)
+    });
+}
+
+fn replace<T: Object>(old: &mut Vec<T>, new: Vec<T>) {
+    let replaced = keys(&new);
+    old.retain(|object| !replaced.contains(&object.key()));
+    old.extend(new);
+}
+
+fn keys<T: Object>(objects: &[T]) -> BTreeSet<PodKey> {
+    objects.iter().map(Object::key).collect_sorted()
+}
