@@ -61,9 +61,7 @@ scheduler:
   - schedulerName
   - arbiter.schedulerName
   - hidden.schedulerName
-  - shardsvr.dataNode.schedulerName
-  - shardsvr.arbiter.schedulerName
-  - configsvr.schedulerName
+  - common.schedulerName
   note: values of the charts; the first three are those of mongodb, the rest of mongodb-sharded
 defaultPlacement: preferred anti-affinity on hostname, weight 1 (podAntiAffinityPreset soft)
 verified:

@@ -29,6 +29,10 @@ config:
 # Lease and the first schedulerName in `config` too: the permissions depend on them.
 existingConfigMap: ""
 
+# Your own preset files (docs/preset-files.md), each as a text under a name. For example:
+# --set-file presets.ledger=ledger.yaml
+presets: {}
+
 # error, warn, info, debug or trace.
 logLevel: info
 

@@ -67,7 +67,7 @@ pub struct Cli {
     audit: audit::AuditArgs,
     /// A file with a preset of your own, or a folder with such files. It replaces a built-in preset
     /// of the same name.
-    #[arg(long, global = true, value_name = "FILE|FOLDER", display_order = 100)]
+    #[arg(long, global = true, value_name = "PATH", display_order = 100)]
     presets: Vec<PathBuf>,
     #[command(subcommand)]
     command: Option<Command>,

@@ -86,7 +86,7 @@ pub struct Snapshot {
     pub(crate) node_pools: node_pools::NodePools,
     /// The kinds that the API server has refused to list, such as `statefulsets.apps`.
     pub(crate) forbidden: Vec<Str>,
-    /// The uids of the pods that come from manifests. If there are any, only their groups are shown.
+    /// The uids of the pods that come from manifests. If any do, only their groups are shown.
     pub(crate) rendered: std::collections::BTreeSet<Str>,
     topology: RefCell<TopologyCache>,
     /// Columns of domains that are named with the domains they lie in.

@@ -382,6 +382,51 @@ admission:
           matchLabels:
             quorate.dev/schedule: enabled
       policyName: quorate-kubeadm-etcd-members
+  - apiVersion: admissionregistration.k8s.io/v1
+    kind: MutatingAdmissionPolicy
+    metadata:
+      name: quorate-kubeadm-etcd-openshift
+    spec:
+      failurePolicy: Fail
+      matchConditions:
+      - expression: "!has(object.spec.schedulerName) || object.spec.schedulerName == 'default-scheduler'"
+        name: names-no-scheduler
+      matchConstraints:
+        objectSelector:
+          matchExpressions:
+          - key: quorate.dev/break-glass
+            operator: DoesNotExist
+          matchLabels:
+            app: etcd
+            etcd: "true"
+            k8s-app: etcd
+        resourceRules:
+        - apiGroups:
+          - ""
+          apiVersions:
+          - v1
+          operations:
+          - CREATE
+          resources:
+          - pods
+      mutations:
+      - applyConfiguration:
+          expression: "Object{spec: Object.spec{schedulerName: 'quorate'}}"
+        patchType: ApplyConfiguration
+      - jsonPatch:
+          expression: "!has(object.spec.topologySpreadConstraints) ? [JSONPatch{op: 'add', path: '/spec/topologySpreadConstraints', value: [Object.spec.topologySpreadConstraints{maxSkew: 1, topologyKey: 'topology.kubernetes.io/zone', whenUnsatisfiable: 'DoNotSchedule', nodeTaintsPolicy: 'Honor', matchLabelKeys: ['k8s-app'], labelSelector: Object.spec.topologySpreadConstraints.labelSelector{matchLabels: {'app': 'etcd', 'etcd': 'true'}}}]}] : object.spec.topologySpreadConstraints.exists(c, c.topologyKey == 'topology.kubernetes.io/zone') ? [] : [JSONPatch{op: 'add', path: '/spec/topologySpreadConstraints/-', value: Object.spec.topologySpreadConstraints{maxSkew: 1, topologyKey: 'topology.kubernetes.io/zone', whenUnsatisfiable: 'DoNotSchedule', nodeTaintsPolicy: 'Honor', matchLabelKeys: ['k8s-app'], labelSelector: Object.spec.topologySpreadConstraints.labelSelector{matchLabels: {'app': 'etcd', 'etcd': 'true'}}}}]"
+        patchType: JSONPatch
+      reinvocationPolicy: Never
+  - apiVersion: admissionregistration.k8s.io/v1
+    kind: MutatingAdmissionPolicyBinding
+    metadata:
+      name: quorate-kubeadm-etcd-openshift
+    spec:
+      matchResources:
+        namespaceSelector:
+          matchLabels:
+            quorate.dev/schedule: enabled
+      policyName: quorate-kubeadm-etcd-openshift
   mariadb-operator:
   - apiVersion: admissionregistration.k8s.io/v1
     kind: MutatingAdmissionPolicy

@@ -46,13 +46,20 @@ spec:
             - name: audit
               image: {{ include "quorate.image" . }}
               imagePullPolicy: {{ .Values.image.pullPolicy }}
-              args: [audit]
+              args: [audit{{ if .Values.presets }}, --presets=/etc/quorate-presets{{ end }}]
               {{- with .Values.audit.resources }}
               resources:
                 {{- toYaml . | nindent 16 }}
               {{- end }}
               securityContext:
                 {{- include "quorate.containerSecurity" . | nindent 16 }}
+          {{- if .Values.presets }}
+              volumeMounts:
+                - { name: presets, mountPath: /etc/quorate-presets, readOnly: true }
+          volumes:
+            - name: presets
+              configMap: { name: {{ .Release.Name }}-presets }
+          {{- end }}
 ---
 # The audit can only read.
 apiVersion: v1

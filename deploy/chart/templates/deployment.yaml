@@ -21,10 +21,13 @@ spec:
         {{- with .Values.podLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-      {{- if or .Values.podAnnotations (not .Values.existingConfigMap) }}
+      {{- if or .Values.podAnnotations .Values.presets (not .Values.existingConfigMap) }}
       annotations:
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
+        {{- end }}
+        {{- with .Values.presets }}
+        quorate.dev/presets-hash: {{ toYaml . | sha256sum | trunc 16 | quote }}
         {{- end }}
         {{- if not .Values.existingConfigMap }}
         # Restarts the pods when the configuration changes.
@@ -73,6 +76,7 @@ spec:
           {{- $scheme := ternary ", scheme: HTTPS" "" .Values.https.enabled }}
           args: [run, --config=/etc/quorate/quorate.yaml, --log-format=json, --log-level={{ .Values.logLevel }}
             {{- include "quorate.repairFlags" . }}
+            {{- if .Values.presets }}, --presets=/etc/quorate-presets{{ end }}
             {{- if .Values.https.enabled }}, --secure-port=10261{{ end }}
             {{- if $certificate }}, --tls-cert-file=/etc/quorate-tls/tls.crt, --tls-private-key-file=/etc/quorate-tls/tls.key{{ end }}]
           ports:
@@ -90,12 +94,19 @@ spec:
             {{- include "quorate.containerSecurity" . | nindent 12 }}
           volumeMounts:
             - { name: config, mountPath: /etc/quorate, readOnly: true }
+            {{- if .Values.presets }}
+            - { name: presets, mountPath: /etc/quorate-presets, readOnly: true }
+            {{- end }}
             {{- if $certificate }}
             - { name: certificate, mountPath: /etc/quorate-tls, readOnly: true }
             {{- end }}
       volumes:
         - name: config
           configMap: { name: {{ include "quorate.configMap" . }} }
+        {{- if .Values.presets }}
+        - name: presets
+          configMap: { name: {{ .Release.Name }}-presets }
+        {{- end }}
         {{- if $certificate }}
         - name: certificate
           secret: { secretName: {{ $certificate }} }

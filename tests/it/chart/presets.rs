@@ -66,3 +66,28 @@ fn check(command: &[&str], values: &[&str]) {
     assert!(!printed.is_empty());
     assert_eq!(sorted(created), sorted(printed));
 }
+
+#[test]
+fn the_scheduler_and_the_audit_load_the_presets_of_the_user() {
+    let text = "name: own\ntitle: '{{ Own }}'\n";
+    let presets = format!("presets={}", json!({"own": text}));
+    let created = objects(&["image.repository=\"quorate\"", "audit={\"enabled\": true}", &presets]);
+    let files = created.iter().find(|object| object["data"]["own.yaml"] == text).unwrap();
+
+    let of_kind = |kind: &str| created.iter().find(|object| object["kind"] == kind).unwrap();
+    for template in
+        [&of_kind("Deployment")["spec"], &of_kind("CronJob")["spec"]["jobTemplate"]["spec"]]
+    {
+        let spec = &template["template"]["spec"];
+        let container = &spec["containers"][0];
+        let named = |list: &Value| {
+            list.as_array().unwrap().iter().find(|one| one["name"] == "presets").unwrap().clone()
+        };
+        assert_eq!(named(&spec["volumes"])["configMap"]["name"], files["metadata"]["name"]);
+        let flag = format!(
+            "--presets={}",
+            named(&container["volumeMounts"])["mountPath"].as_str().unwrap()
+        );
+        assert!(container["args"].as_array().unwrap().contains(&json!(flag)), "{container}");
+    }
+}

@@ -59,7 +59,10 @@ fn only_required_rules_guarantee_a_spread() {
     let etcd = || set("db", "etcd:3", "---");
     let selector = json!({"matchLabels": {"set": "db"}});
     let constraint = |skew: u32, mode: &str| {
-        let rule = json!({"maxSkew": skew, "topologyKey": ZONE, "whenUnsatisfiable": mode, "labelSelector": selector});
+        let rule = json!({
+            "maxSkew": skew, "topologyKey": ZONE, "whenUnsatisfiable": mode,
+            "labelSelector": selector,
+        });
         with_spec(etcd(), "topologySpreadConstraints", json!([rule]))
     };
     let term = json!({"topologyKey": HOST, "labelSelector": selector});

@@ -16,7 +16,10 @@ fn check(sets: &[Set], expected: &str) {
 fn policy(mut spec: Value) -> Value {
     spec["selector"] = json!({"matchLabels": {"set": "db"}});
     let metadata = json!({"name": "p", "namespace": "shop"});
-    json!({"apiVersion": "quorate.dev/v1alpha1", "kind": "PlacementPolicy", "metadata": metadata, "spec": spec})
+    json!({
+        "apiVersion": "quorate.dev/v1alpha1", "kind": "PlacementPolicy",
+        "metadata": metadata, "spec": spec,
+    })
 }
 
 #[test]
@@ -229,7 +232,9 @@ fn the_labels_of_platforms_are_failure_domains() {
 #[test]
 fn a_preset_file_of_the_user_applies() {
     let preset = |rule: &str| {
-        let part = json!({"name": "own", "match": {"matchLabels": {"set": "db"}}, "rule": rule, "why": "Raft."});
+        let part = json!({
+            "name": "own", "match": {"matchLabels": {"set": "db"}}, "rule": rule, "why": "Raft.",
+        });
         let preset = json!({
             "name": "own", "title": "Own", "parts": [part], "scheduler": {"none": true},
             "defaultPlacement": "none", "verified": {"by": "source", "release": "v1"},
@@ -239,7 +244,7 @@ fn a_preset_file_of_the_user_applies() {
     let dump = dump(&[set("db", "unknown:1", "aab")], &[]);
     let good = preset("majority");
     let (code, shown) = text(&["--presets", &good, "--snapshot", &dump]);
-    assert!(code == 1 && shown.contains(&format!("--presets {good}")), "{shown}");
+    assert!(code == 1 && shown.contains("✗ shop/db/own"), "{shown}");
     assert!(text(&["presets", "--presets", &good]).1.contains("own Own"));
 
     let bad = preset("most");
