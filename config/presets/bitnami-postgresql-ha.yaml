@@ -6,6 +6,7 @@ parts:
     matchLabels: {app.kubernetes.io/name: postgresql-ha, app.kubernetes.io/component: postgresql}
   cluster: app.kubernetes.io/instance
   initialPrimary: ordinal0
+  engine: postgresql
   rule: majority
   why: >-
     repmgr can promote a standby that does not reach the primary. To avoid two primaries, a

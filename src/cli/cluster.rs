@@ -96,7 +96,14 @@ impl Cluster {
         let has = |kind: &str| forbidden.iter().all(|forbidden| **forbidden != *kind);
         let has_budgets = has("poddisruptionbudgets.policy");
         let has_volumes = has("persistentvolumeclaims") && has("persistentvolumes");
-        Self { objects, has_budgets, has_volumes, forbidden, versions: BTreeMap::new(), rendered: BTreeSet::new() }
+        Self {
+            objects,
+            has_budgets,
+            has_volumes,
+            forbidden,
+            versions: BTreeMap::new(),
+            rendered: BTreeSet::new(),
+        }
     }
 
     /// Without the right to list nodes, the pods still show which of them share a host.
@@ -168,7 +175,9 @@ impl ScopeArgs {
 
     /// Where the databases come from, in a few words.
     pub fn source(&self) -> String {
-        self.manifests.path().map_or_else(|| self.cluster.source(), |path| path.display().to_string())
+        self.manifests
+            .path()
+            .map_or_else(|| self.cluster.source(), |path| path.display().to_string())
     }
 
     /// Whether the databases exist in a running cluster.

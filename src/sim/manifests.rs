@@ -18,23 +18,51 @@ const EXAMPLE_ZONES: [&str; 3] = ["a", "b", "c"];
 const EXAMPLE_HOSTS_MIN: usize = 3;
 const EXAMPLE_HOSTS_MAX: usize = 32;
 
-/// Three zones of empty nodes with room for these manifests.
+/// Three zones of empty nodes with room for these manifests, and with the labels that they select.
 pub(crate) fn example_nodes(rendered: &Objects) -> Vec<api::Node> {
     let replicas = rendered.stateful_sets.iter().map(|set| set.spec.replicas.unwrap_or(1));
     let largest = replicas.max().and_then(|count| usize::try_from(count).ok()).unwrap_or(0);
     let hosts = largest.div_ceil(EXAMPLE_ZONES.len()).clamp(EXAMPLE_HOSTS_MIN, EXAMPLE_HOSTS_MAX);
 
+    let selected = selected_labels(rendered);
+    let named = selected.iter().filter(|(key, _)| *key == ZONE).map(|(_, zone)| *zone);
+    let mut zones: Vec<&str> = Vec::new();
+    for zone in named.chain(EXAMPLE_ZONES) {
+        if !zones.contains(&zone) && zones.len() < EXAMPLE_ZONES.len() {
+            zones.push(zone);
+        }
+    }
+
     let room = json!({"cpu": "256", "memory": "2Ti", "ephemeral-storage": "64Ti", "pods": "250"});
-    let nodes = EXAMPLE_ZONES.iter().flat_map(|zone| (1..=hosts).map(move |host| (zone, host)));
+    let nodes = zones.iter().flat_map(|zone| (1..=hosts).map(move |host| (*zone, host)));
     let nodes = nodes.filter_map(|(zone, host)| {
         let name = format!("{zone}{host}");
-        let labels = json!({
-            HOST: name, ZONE: zone, "kubernetes.io/os": "linux", "kubernetes.io/arch": "amd64",
-        });
+        let mut labels: BTreeMap<&str, &str> = selected.iter().copied().collect_sorted();
+        labels.extend([(HOST, &*name), (ZONE, zone)]);
         let metadata = json!({"name": name, "labels": labels});
         api::from_value(&json!({"metadata": metadata, "status": {"allocatable": room}})).ok()
     });
     nodes.collect()
+}
+
+/// The labels of nodes in the node selectors and required affinities of the workloads.
+fn selected_labels(rendered: &Objects) -> Vec<(&str, &str)> {
+    let sets = rendered.stateful_sets.iter().map(|set| &set.spec);
+    let workloads = sets.chain(rendered.deployments.iter().map(|one| &one.spec));
+    let mut labels = Vec::new();
+    for spec in workloads.filter_map(|workload| Some(&workload.template.as_ref()?.spec)) {
+        labels.extend(spec.node_selector.iter().map(|(key, value)| (&**key, &**value)));
+
+        let required =
+            spec.affinity.iter().filter_map(|all| all.node_affinity.as_ref()?.required.as_ref());
+        let terms = required.flat_map(|selector| &selector.node_selector_terms);
+        for rule in
+            terms.flat_map(|term| &term.match_expressions).filter(|one| &*one.operator == "In")
+        {
+            labels.extend(rule.values.iter().map(|value| (&*rule.key, &**value)));
+        }
+    }
+    labels
 }
 
 /// Adds the workloads of `rendered` to a cluster, in place of those with the same names. Returns

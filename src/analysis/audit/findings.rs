@@ -6,7 +6,10 @@ use super::pinned::pinned;
 use super::remedies::Remedies;
 use super::report::{Finding, FindingKind, PrimariesReport, Remedy, Severity};
 use super::separation::Separation;
-use super::{AuditQuestion, dependencies, incomplete, outages, returning, shortfalls, spot, words};
+use super::{
+    AuditQuestion, dependencies, guarantees, incomplete, outages, returning, shortfalls, spot,
+    words,
+};
 use crate::analysis::policy_status::{PolicyProblem, policy_of};
 use crate::analysis::safety::Replay;
 use crate::model::{CollectSorted, OrderBy, PodKey, Str};
@@ -316,6 +319,9 @@ impl<'a> Findings<'a> {
     }
 
     fn separation(&mut self, group: &GroupStanding<'_>, level: &LevelDomains) -> Remedy {
+        if !self.view.snapshot().rendered.is_empty() {
+            return guarantees::advice(group, &level.key).into();
+        }
         self.separations += 1;
         let is_tried = match &self.focus {
             Some(database) => group.key.to_string().starts_with(database),

@@ -62,24 +62,28 @@ pub(super) fn finding(
     });
     let level = &lucky.next().filter(|_| !group.is_stateless_guess())?.key;
     let word = words::level(level);
-    let field = group.definition.remedy.spread.as_ref().map(|setting| setting.field.clone());
-    let place = field.as_ref().map_or_else(String::new, |field| format!(" ({field})"));
-    let remedy = match group.definition.terms.subset {
-        Some(_) => format!("set schedulerName: {OURS}, because no label tells these pods apart"),
-        None => format!(
-            "require the spread over {level} with a topology spread constraint or an \
-             anti-affinity{place}, or set schedulerName: {OURS}"
-        ),
-    };
     Some(Finding {
         text: format!(
             "the manifests do not guarantee this spread: in a fuller cluster, one {word} can get \
              enough members to stop the database ({})",
             words::rule(group),
         ),
-        remedy: remedy.into(),
+        remedy: advice(group, level).into(),
         ..Finding::about(group, Severity::Medium, FindingKind::NotGuaranteed)
     })
+}
+
+/// What to change in the manifests, whose pods nobody can move.
+pub(super) fn advice(group: &GroupStanding<'_>, level: &str) -> String {
+    let field = group.definition.remedy.spread.as_ref().map(|setting| setting.field.clone());
+    let place = field.as_ref().map_or_else(String::new, |field| format!(" ({field})"));
+    match group.definition.terms.subset {
+        Some(_) => format!("set schedulerName: {OURS}, because no label tells these pods apart"),
+        None => format!(
+            "require the spread over {level} with a topology spread constraint or an \
+             anti-affinity{place}, or set schedulerName: {OURS}"
+        ),
+    }
 }
 
 /// How many members, or racks, the required rules let one domain have at most.

@@ -185,7 +185,8 @@ fn postgresql(server: &Server<'_>) -> Vec<Need> {
     let confirming = server
         .setting(&["POSTGRES_NUM_SYNCHRONOUS_REPLICAS", "POSTGRESQL_NUM_SYNCHRONOUS_REPLICAS"])
         .filter(|_| waits);
-    if image.ends_with("repmgr") || server.setting(&["REPMGR_PARTNER_NODES"]).is_some() {
+    let is_repmgr = image.ends_with("repmgr") || server.preset == "bitnami-postgresql-ha";
+    if is_repmgr || server.setting(&["REPMGR_PARTNER_NODES"]).is_some() {
         let why = "repmgr can promote a standby that does not reach the primary. To avoid two \
                    primaries, a majority is assumed, including the witness.";
         return vec![with_confirming(Need::main("instances", Rule::Majority, why), confirming)];

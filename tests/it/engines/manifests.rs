@@ -85,10 +85,21 @@ fn the_exit_code_is_about_the_manifests_alone() {
     assert!(code == 0 && shown.contains("✓ shop/db") && !shown.contains("shop/old"), "{shown}");
     assert_eq!(text(&["--manifests", &good, "--example-zones", "--fail-on=not-guaranteed"]).0, 1);
 
-    let pinned = with_spec(set("db", "etcd:3", "---"), "nodeSelector", json!({ZONE: "a"}));
+    let pinned =
+        with_spec(set("db", "etcd:3", "---"), "nodeSelector", json!({ZONE: "east", "pool": "db"}));
     let (code, shown) = text(&["--manifests", &rendered(&[pinned]), "--example-zones"]);
-    assert!(code == 1 && shown.contains("stops if zone a fails"), "{shown}");
+    assert!(code == 1 && shown.contains("stops if zone east fails"), "{shown}");
 
     let (code, shown) = text(&["--manifests", &dump(&[], &[]), "--example-zones"]);
     assert!(code == 2 && shown.contains("has no StatefulSet and no Deployment"), "{shown}");
+}
+
+#[test]
+fn a_helm_value_has_the_form_that_its_chart_takes() {
+    let servers = set("kv", "consul:1", "aab").label("app", "consul").label("component", "server");
+    let mut objects = workloads(&[servers.label("release", "kv")]);
+    objects.iter_mut().for_each(|one| _ = one["spec"].as_object_mut().unwrap().remove("volumes"));
+
+    let (_, shown) = text(&["fix", "shop/kv", "--snapshot", &dump(&[], &objects)]);
+    assert!(shown.contains(r#"server.topologySpreadConstraints: "[{\""#), "{shown}");
 }

@@ -20,11 +20,12 @@ fn recorded(name: &str, renamed: &[(&str, &str)]) -> Objects {
     objects(&renamed.iter().fold(text, |text, (old, new)| text.replace(old, new)))
 }
 
-/// The groups that are no helpers: cluster, how many voters are there and are to be, and whether
-/// the rule is a guess.
+/// The groups that are no helpers or poolers: cluster, how many voters are there and are to be, and
+/// whether the rule is a guess.
 fn groups(snapshot: &Snapshot) -> Vec<(String, usize, u32, bool)> {
     let groups = snapshot.groups();
-    let found = groups.iter().filter(|(key, _)| !groups.is_helper(key)).map(|(key, group)| {
+    let with_data = groups.iter().filter(|(_, group)| !group.is_entry_point());
+    let found = with_data.filter(|(key, _)| !groups.is_helper(key)).map(|(key, group)| {
         let definition = group.definition().unwrap();
         let size = group.size(definition).0;
         (key.cluster.to_string(), group.voters().count(), size, definition.rule_is_guess)
@@ -84,6 +85,17 @@ fn the_databases_of_operators_that_nobody_knows_are_found_and_their_rule_is_a_gu
     check("rook-osd", &rook, "acme", &[3, 3]);
     let spilo = [("\"spilo\"", "\"acme\""), ("acid.zalan.do", "acme.example.com")];
     check("zalando-postgres", &spilo, "acid-orders", &[3]);
+}
+
+#[test]
+fn the_pooler_of_an_operator_is_a_part_of_its_database() {
+    for name in ["cloudnative-pg", "percona-pg"] {
+        let snapshot = snapshot(&recorded(name, &[]));
+        let poolers = snapshot.groups().iter().filter(|(_, group)| group.is_entry_point());
+        let names: Vec<(&str, &str)> =
+            poolers.map(|(key, _)| (&*key.cluster, &*key.part)).collect();
+        assert_eq!(names, [("orders", "pooler")], "{name}");
+    }
 }
 
 #[test]
