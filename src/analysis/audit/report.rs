@@ -119,6 +119,8 @@ pub enum FindingKind {
     Dependency,
     Spot,
     NotGuaranteed,
+    /// A database with several members cannot do without a certain pod.
+    SinglePoint,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

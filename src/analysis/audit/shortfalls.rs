@@ -37,14 +37,17 @@ pub(super) fn untolerant(group: &GroupStanding<'_>, remedies: &Remedies<'_>) -> 
         return Some(Finding {
             text: format!("without {pod}, the database {}", terms.outage.clause()),
             remedy: remedies.tolerate(group),
-            ..Finding::about(group, Severity::Medium, FindingKind::Untolerant)
+            ..Finding::about(group, Severity::Medium, FindingKind::SinglePoint)
         });
     }
     if group.units.size < 2 || group.units.tolerance > 0 {
         return None;
     }
     // Beside another group of the same pods that tolerates a loss, nobody expects this.
-    let severity = if terms.applies == Applies::Always { Severity::Low } else { Severity::Medium };
+    let (severity, kind) = match terms.applies {
+        Applies::Always => (Severity::Low, FindingKind::Untolerant),
+        _ => (Severity::Medium, FindingKind::SinglePoint),
+    };
     Some(Finding {
         text: format!(
             "the database stops if any of its {} is lost, whatever the placement ({})",
@@ -52,6 +55,6 @@ pub(super) fn untolerant(group: &GroupStanding<'_>, remedies: &Remedies<'_>) -> 
             words::rule(group),
         ),
         remedy: remedies.tolerate(group),
-        ..Finding::about(group, severity, FindingKind::Untolerant)
+        ..Finding::about(group, severity, kind)
     })
 }
