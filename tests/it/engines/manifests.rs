@@ -1,5 +1,7 @@
 //! Databases that do not run yet: the scheduler places them, and `--manifests` judges them.
 
+use std::collections::BTreeSet;
+
 use serde_json::{Value, json};
 
 use super::cluster::{HOST, Set, ZONE, ask, dump, file, list, node, set, text, workloads};
@@ -16,8 +18,9 @@ fn with_spec(mut set: Set, field: &str, value: Value) -> Set {
     set
 }
 
-/// Quorate places the pods so that no single failure stops a database, whichever comes first.
-fn check_placement(sets: &[Set], seeds: u64) {
+/// Quorate places the pods so that no single failure stops a database, whichever comes first. The
+/// pods of each list in `apart` get different zones.
+fn check_placement(sets: &[Set], apart: &[&[&str]], seeds: u64) {
     let hosts =
         ["a1", "a2", "b1", "b2", "c1", "c2"].map(|name| node(name, json!({ZONE: name[..1]})));
     for seed in 0..seeds {
@@ -35,19 +38,36 @@ fn check_placement(sets: &[Set], seeds: u64) {
         let report = ask(&["simulate", "--seed", &seed.to_string()], &dump);
         assert_eq!(report["placed"], count, "seed {seed}");
         assert_eq!(report["lost"], json!([]), "seed {seed}");
+
+        let zone = |name: &&str| {
+            let pod = report["pods"].as_array().unwrap().iter().find(|pod| pod["name"] == **name);
+            &pod.unwrap()["node"].as_str().unwrap()[..1]
+        };
+        for names in apart {
+            let zones: BTreeSet<&str> = names.iter().map(zone).collect();
+            assert_eq!(zones.len(), names.len(), "seed {seed}: {names:?}");
+        }
     }
 }
 
 #[test]
 fn a_new_redis_cluster_of_six_survives_each_zone() {
-    check_placement(&[set("kv", "bitnami/redis-cluster:8", "------")], 30);
+    let masters = ["kv-0", "kv-1", "kv-2"];
+    let apart = [&masters[..], &["kv-0", "kv-4"], &["kv-1", "kv-5"], &["kv-2", "kv-3"]];
+    check_placement(&[set("kv", "bitnami/redis-cluster:8", "------")], &apart, 30);
 }
 
 #[test]
 fn new_racks_and_rings_survive_each_zone() {
-    check_placement(&[set("log-broker", "kafka:4", "------").with(&["KAFKA_BROKER_RACK=$Z"])], 3);
+    check_placement(
+        &[set("log-broker", "kafka:4", "------").with(&["KAFKA_BROKER_RACK=$Z"])],
+        &[],
+        3,
+    );
     let ring = ["a", "b", "c"].map(|zone| set(&format!("ingester-zone-{zone}"), "mimir:3", "--"));
-    check_placement(&ring, 3);
+    let one_each = ["ingester-zone-a-0", "ingester-zone-b-1", "ingester-zone-c-0"];
+    let others = ["ingester-zone-a-1", "ingester-zone-b-0", "ingester-zone-c-1"];
+    check_placement(&ring, &[&one_each, &others], 3);
 }
 
 #[test]

@@ -107,6 +107,7 @@ fn copies_can_be_on_any_servers_unless_the_database_knows_racks() {
 fn a_lost_zone_is_one_rack_of_a_database_that_takes_them_from_nodes() {
     let brokers = set("log-broker", "apache/kafka:4", "aabb--").with(&["KAFKA_BROKER_RACK=$(Z)"]);
     let group = &ask(&["audit"], &dump(&[brokers], &[]))["groups"][0];
+    assert_eq!(group["racks"], 3);
     assert_eq!((&group["serves"], &group["canLose"]), (&json!(true), &json!(0)));
 }
 

@@ -83,7 +83,8 @@ fn the_databases_of_operators_that_nobody_knows_are_found_and_their_rule_is_a_gu
     check("psmdb-arbiter", &mongo, "ledger", &[3]);
     let rook = [("ceph.rook.io", "example.com"), ("rook-ceph", "acme"), ("CephCluster", "Acme")];
     check("rook-osd", &rook, "acme", &[3, 3]);
-    let spilo = [("\"spilo\"", "\"acme\""), ("acid.zalan.do", "acme.example.com")];
+    let spilo =
+        [("\"spilo\"", "\"acme\""), ("acid.zalan.do", "acme.example.com"), ("spilo-17", "acme-17")];
     check("zalando-postgres", &spilo, "acid-orders", &[3]);
 }
 
