@@ -3,9 +3,10 @@ FROM rust:1.95-alpine AS build
 RUN apk add --no-cache musl-dev
 WORKDIR /source
 COPY . .
-RUN cargo build --profile dist --locked
+RUN cargo build --profile dist --locked && .ci/licenses > LICENSES-THIRD-PARTY
 
 FROM scratch
 COPY --from=build /source/target/dist/quorate /quorate
+COPY --from=build /source/LICENSE /source/LICENSES-THIRD-PARTY /licenses/
 USER 65532:65532
 ENTRYPOINT ["/quorate"]

@@ -13,11 +13,21 @@ spec:
   platforms:
     - selector: { matchLabels: { os: linux, arch: amd64 } }
       uri: URL/quorate-TAG-linux-amd64.tar.gz
-      sha256: SHA256_AMD64
+      sha256: SHA256_linux-amd64
       bin: quorate
-      files: [{ from: "*/quorate", to: . }, { from: "*/LICENSE", to: . }]
+      files: [{ from: "*/quorate", to: . }, { from: "*/LICENSE*", to: . }]
     - selector: { matchLabels: { os: linux, arch: arm64 } }
       uri: URL/quorate-TAG-linux-arm64.tar.gz
-      sha256: SHA256_ARM64
+      sha256: SHA256_linux-arm64
       bin: quorate
-      files: [{ from: "*/quorate", to: . }, { from: "*/LICENSE", to: . }]
+      files: [{ from: "*/quorate", to: . }, { from: "*/LICENSE*", to: . }]
+    - selector: { matchLabels: { os: darwin, arch: amd64 } }
+      uri: URL/quorate-TAG-darwin-amd64.tar.gz
+      sha256: SHA256_darwin-amd64
+      bin: quorate
+      files: [{ from: "*/quorate", to: . }, { from: "*/LICENSE*", to: . }]
+    - selector: { matchLabels: { os: darwin, arch: arm64 } }
+      uri: URL/quorate-TAG-darwin-arm64.tar.gz
+      sha256: SHA256_darwin-arm64
+      bin: quorate
+      files: [{ from: "*/quorate", to: . }, { from: "*/LICENSE*", to: . }]

@@ -9,6 +9,7 @@ resources:
   - serviceaccount.yaml
   - rbac.yaml
   - customresources.yaml
+  - userroles.yaml
   - resourcequota.yaml
   - poddisruptionbudget.yaml
   - deployment.yaml

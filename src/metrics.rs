@@ -1,6 +1,7 @@
 //! All metrics. Those that have the same meaning as in kube-scheduler have the same name. No
 //! decision depends on a metric.
 
+mod admission;
 mod exposure;
 mod repair;
 
@@ -13,6 +14,7 @@ use prometheus::{
     exponential_buckets,
 };
 
+pub use self::admission::admission_review;
 pub use self::exposure::{
     ClusterFigures, LevelFigures, degraded_placement, exposure, group_health,
 };
@@ -23,6 +25,28 @@ static METRICS: LazyLock<Metrics> = LazyLock::new(Metrics::new);
 
 /// Whether stages are timed. Off until a shell that has a clock switches it on.
 static TIMED: AtomicBool = AtomicBool::new(false);
+
+const REJECTION_REASONS: [&str; 6] = [
+    "OutOfcpu",
+    "OutOfmemory",
+    "OutOfephemeral-storage",
+    "OutOfpods",
+    "NodeAffinity",
+    "OutOfOther",
+];
+const CALL_NAMES: [&str; 11] = [
+    "bind",
+    "fence",
+    "get",
+    "nominate",
+    "write",
+    "mark_victim",
+    "delete",
+    "evict",
+    "fence_eviction",
+    "write_move",
+    "create_placeholder",
+];
 
 struct Metrics {
     all: Registered,
@@ -54,6 +78,7 @@ struct Metrics {
     leader_slowpath: IntCounterVec,
     exposure: exposure::Exposure,
     repair: repair::RepairMetrics,
+    admission_reviews: IntCounterVec,
 }
 
 /// All metrics that there are, and what they are called.
@@ -233,8 +258,21 @@ impl Metrics {
             leader_slowpath: all.counters(LEADER_SLOWPATH),
             exposure: exposure::Exposure::new(&mut all),
             repair: repair::RepairMetrics::new(&mut all),
+            admission_reviews: admission::register(&mut all),
             all,
         }
+        .started_at_zero()
+    }
+
+    /// An alert sees the first increase only of a counter that has started at 0.
+    fn started_at_zero(self) -> Self {
+        for reason in REJECTION_REASONS {
+            self.kubelet_rejections.with_label_values(&[reason]);
+        }
+        for call in CALL_NAMES {
+            self.calls.with_label_values(&[call, "forbidden"]);
+        }
+        self
     }
 }
 
@@ -379,8 +417,8 @@ pub fn bindings_in_doubt(bindings: u32) {
 
 /// A kubelet rejected a pod. Resources have any name, so the rarer ones share one series.
 pub fn kubelet_rejection(reason: &str) {
-    let known = ["OutOfcpu", "OutOfmemory", "OutOfephemeral-storage", "OutOfpods", "NodeAffinity"];
-    let reason = known.into_iter().find(|known| *known == reason).unwrap_or("OutOfOther");
+    let reason =
+        REJECTION_REASONS.into_iter().find(|known| *known == reason).unwrap_or("OutOfOther");
     METRICS.kubelet_rejections.with_label_values(&[reason]).inc();
 }
 

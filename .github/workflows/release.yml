@@ -9,7 +9,6 @@ permissions:
   contents: read
 
 env:
-  IMAGE: ghcr.io/${{ github.repository }}
   TAG: ${{ github.ref_name }}
 
 jobs:
@@ -32,8 +31,14 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - name: Compare the tag with the version in Cargo.toml
-        run: grep --line-regexp "version = \"${TAG#v}\"" Cargo.toml
+      - name: Name the image
+        # Registries accept only lower case.
+        run: echo "IMAGE=ghcr.io/${GITHUB_REPOSITORY,,}" >> "$GITHUB_ENV"
+      - name: Compare the tag with Cargo.toml and the changelog
+        run: |
+          grep --line-regexp "version = \"${TAG#v}\"" Cargo.toml
+          awk -v version="${TAG#v}" '/^## / { show = $2 == version; next } show' CHANGELOG.md > notes.md
+          grep --quiet . notes.md
       - name: Build the image
         run: docker build --tag "$IMAGE:${TAG#v}-$ARCH" .
       # The image has no libraries, so this fails if the binary is not static.
@@ -45,7 +50,8 @@ jobs:
           mkdir "$folder"
           docker create --name quorate "$IMAGE:${TAG#v}-$ARCH"
           docker cp quorate:/quorate "$folder/"
-          cp LICENSE README.md "$folder/"
+          docker cp quorate:/licenses/. "$folder/"
+          cp README.md "$folder/"
           tar --create --gzip --file "$folder.tar.gz" "$folder"
       - name: Push the image
         env:
@@ -59,8 +65,46 @@ jobs:
           path: "*.tar.gz"
           if-no-files-found: error
 
+  macos:
+    strategy:
+      matrix:
+        include:
+          - arch: amd64
+            target: x86_64-apple-darwin
+          - arch: arm64
+            target: aarch64-apple-darwin
+    runs-on: macos-15
+    timeout-minutes: 60
+    env:
+      ARCH: ${{ matrix.arch }}
+      TARGET: ${{ matrix.target }}
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - name: Build the binary
+        run: |
+          rustup toolchain install
+          rustup target add "$TARGET"
+          cargo build --profile dist --locked --target "$TARGET"
+      - name: Run the binary
+        if: matrix.arch == 'arm64'
+        run: target/"$TARGET"/dist/quorate what-if lose zone=a --demo
+      - name: Pack the binary
+        run: |
+          folder="quorate-$TAG-darwin-$ARCH"
+          mkdir "$folder"
+          cp "target/$TARGET/dist/quorate" LICENSE README.md "$folder/"
+          .ci/licenses > "$folder/LICENSES-THIRD-PARTY"
+          tar -czf "$folder.tar.gz" "$folder"
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: darwin-${{ matrix.arch }}
+          path: "*.tar.gz"
+          if-no-files-found: error
+
   draft:
-    needs: build
+    needs: [build, macos]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:
@@ -76,6 +120,9 @@ jobs:
         with:
           path: artefacts
           merge-multiple: true
+      - name: Name the image
+        # Registries accept only lower case.
+        run: echo "IMAGE=ghcr.io/${GITHUB_REPOSITORY,,}" >> "$GITHUB_ENV"
       - name: Join the images of both architectures
         env:
           TOKEN: ${{ github.token }}
@@ -83,6 +130,12 @@ jobs:
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
           image="$IMAGE:${TAG#v}"
           docker buildx imagetools create --tag "$image" "$image-amd64" "$image-arm64"
+          digest=$(docker buildx imagetools inspect "$image" --format '{{ .Manifest.Digest }}')
+          echo "DIGEST=$digest" >> "$GITHUB_ENV"
+      - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
+        with:
+          subject-name: ${{ env.IMAGE }}
+          subject-digest: ${{ env.DIGEST }}
       - name: Write the manifests with the published image
         run: |
           kubectl kustomize deploy | sed "s|image: quorate:|image: $IMAGE:|" > artefacts/install.yaml
@@ -113,5 +166,4 @@ jobs:
         # The notes are the section of this version in the changelog.
         run: |
           awk -v version="${TAG#v}" '/^## / { show = $2 == version; next } show' CHANGELOG.md > notes.md
-          grep --quiet . notes.md
           gh release create "$TAG" --draft --verify-tag --title "$TAG" --notes-file notes.md artefacts/*

@@ -90,6 +90,47 @@ admission:
   # Also add a topology spread constraint for zones, which cluster autoscalers can see.
   spread: false
 
+# Set `spec.schedulerName` on the pods of all databases in namespaces with the label
+# `quorate.dev/schedule: enabled` (docs/extensions.md). Works from Kubernetes 1.29 on.
+webhook:
+  enabled: false
+  # What happens while Quorate is down or has no leader. Ignore: new pods go to kube-scheduler, which
+  # ignores Required levels. Fail: while Quorate is down, no pod can be created in these namespaces.
+  failurePolicy: Ignore
+
+# Refuse evictions that would stop a database, whichever scheduler has placed it (docs/extensions.md).
+# While Quorate is down, evictions pass.
+evictionGuard:
+  enabled: false
+  # After an eviction has been refused for this long, it passes.
+  refusalLimit: 1h
+
+# Serve `kubectl get quorums` (docs/extensions.md).
+# WARNING: while no replica is ready, NO NAMESPACE OF THE CLUSTER CAN BE DELETED, and kubectl warns.
+# `kubectl delete apiservice v1alpha1.status.quorate.dev` ends this, and so does `helm uninstall`.
+apiService:
+  enabled: false
+
+# What these three share.
+extensions:
+  # The HTTPS port of the pods and their Service. The API server must be able to reach it.
+  port: 10262
+  # Let cert-manager issue the certificate. By default, Quorate creates and rotates it.
+  certManager:
+    enabled: false
+    # Your issuer, such as {kind: ClusterIssuer, name: internal}. By default the chart creates one.
+    issuerRef: {}
+
+# Add PlacementPolicies and Quorums to the roles view, edit and admin, and create a ClusterRole for
+# users of the commands.
+userRoles:
+  enabled: true
+
+# Give Quorate the priority levels that kube-scheduler has in the API server, so that other clients
+# cannot delay its Lease and its bindings.
+flowSchema:
+  enabled: false
+
 # Check regularly whether one failure would stop a database. If so, the Job fails. Its log shows what
 # to do.
 audit:
@@ -130,3 +171,5 @@ networkPolicy:
   enabled: false
   # The ports of the API server, seen from a pod.
   apiServerPorts: [443, 6443]
+  # The networks from which the API server calls the extensions. By default, all pods can call them.
+  apiServerCidrs: []

@@ -13,6 +13,7 @@ use super::{FOUND, print, print_json};
 use crate::analysis::audit::{
     Acceptances, AuditQuestion, AuditReport, FindingKind, Gate, Loss, audit,
 };
+use crate::analysis::extenders::forget_managed_resources;
 use crate::framework::Framework;
 use crate::groups::built_in;
 use crate::model::{Str, decode_file, yaml_problem};
@@ -166,7 +167,8 @@ pub(super) fn ask_about<T>(
     accepted: BTreeMap<String, Str>,
     answer: impl FnOnce(&AuditQuestion<'_>) -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
-    let Cluster { objects, has_budgets, forbidden, rendered, .. } = cluster;
+    let Cluster { mut objects, has_budgets, forbidden, rendered, .. } = cluster;
+    forget_managed_resources(&mut objects);
     let presets = built_in()?;
     let mut snapshot = snapshot(&objects, &presets)?;
     snapshot.forbidden = forbidden;

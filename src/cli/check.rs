@@ -3,7 +3,10 @@
 #[cfg(feature = "kubernetes")]
 mod definitions;
 #[cfg(feature = "kubernetes")]
+mod extensions;
+#[cfg(feature = "kubernetes")]
 mod installed;
+mod schedulers;
 
 use std::collections::BTreeMap;
 use std::process::ExitCode;
@@ -43,6 +46,7 @@ struct CheckReport<'a> {
 pub fn run(args: &CheckArgs) -> anyhow::Result<ExitCode> {
     let cluster = args.scope.read()?;
     let mistakes = cluster.objects.mistakes.clone();
+    let other_schedulers = schedulers::check(&cluster.objects);
     let mut checks = ask_about(&args.scope, cluster, BTreeMap::new(), |question| {
         let forbidden = &question.view.snapshot().forbidden;
         let policies = policies(&audit(question)?.findings, &mistakes, forbidden);
@@ -53,6 +57,7 @@ pub fn run(args: &CheckArgs) -> anyhow::Result<ExitCode> {
             let installed =
                 installed::Installed::read(args.scope.cluster.connection()?, question.pods)?;
             let mut checks = installed.checks();
+            checks.extend(installed.extensions(question));
             checks.extend([policies, scheduler_names(&installed.overdue(unserved))]);
             return Ok(checks);
         }
@@ -60,6 +65,8 @@ pub fn run(args: &CheckArgs) -> anyhow::Result<ExitCode> {
         let installation = AdvisedCheck::unknown("installation", "only a running cluster shows it");
         Ok(vec![installation, policies, scheduler_names(&unserved)])
     })?;
+
+    checks.extend(other_schedulers);
 
     let invocation = args.scope.invocation();
     checks.iter_mut().for_each(|check| check.connect(&invocation));

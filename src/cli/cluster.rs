@@ -1,5 +1,7 @@
 //! The cluster that a command is about: a dump, or the API server of a running cluster.
 
+#[cfg(feature = "kubernetes")]
+mod connection;
 mod manifests;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,9 +12,9 @@ use std::path::PathBuf;
 use anyhow::bail;
 use serde_json::json;
 
-use self::manifests::ManifestArgs;
 #[cfg(feature = "kubernetes")]
-use super::connection::ConnectionArgs;
+use self::connection::ConnectionArgs;
+use self::manifests::ManifestArgs;
 use super::demo;
 use super::terminal::{invocation, program};
 use crate::api::{Objects, from_value};
@@ -31,9 +33,8 @@ use crate::steps::printable;
 const DUMPED: &str = "nodes,pods,namespaces,statefulsets,replicasets,pdb,pv,pvc,storageclasses,\
                       csidrivers,csistoragecapacities,events";
 
-/// The names of what a user may not list.
+/// The name of nodes among the kinds that a user may not list.
 const NODES: &str = "nodes";
-pub(super) const OTHER_PODS: &str = "pods of other namespaces";
 /// Stands for the nodes that a user cannot see, and that have none of the visible pods.
 const OTHER_HOSTS: &str = "other";
 

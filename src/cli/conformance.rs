@@ -177,7 +177,14 @@ fn text(report: &ConformanceReport) -> String {
     }
     let because = report.skipped_because;
     text + &format!(
-        "{} pods compared, {} answers differ, {} pods skipped ({} for claims for devices).\n",
-        report.compared, report.mismatches, report.skipped, because.resource_claims,
+        "{} pods compared, {} answers differ, {} pods skipped ({} for claims for devices{}).\n",
+        report.compared,
+        report.mismatches,
+        report.skipped,
+        because.resource_claims,
+        match because.selected_node {
+            0 => String::new(),
+            pods => format!(", {pods} for a selected node that Quorate gives up"),
+        },
     )
 }

@@ -10,11 +10,11 @@ mod check_config;
 mod cluster;
 mod completion;
 mod conformance;
-#[cfg(feature = "kubernetes")]
-mod connection;
 mod crds;
 mod demo;
 mod dump;
+#[cfg(feature = "kubernetes")]
+mod extension;
 mod faults;
 mod fix;
 #[cfg(feature = "kubernetes")]

@@ -2,10 +2,11 @@
 
 use std::process::ExitCode;
 
-use super::cluster::{Cluster, require_nodes, snapshot};
+use super::cluster::{Cluster, require_nodes, snapshot, warn};
 use super::planning::{PlanArgs, ask};
 use super::terminal::screen;
 use super::{FOUND, PageOutput, print, print_json};
+use crate::analysis::extenders::forget_managed_resources;
 use crate::analysis::plan::{Plan, PlanQuestion, plan};
 use crate::framework::Registry;
 use crate::groups::built_in;
@@ -16,8 +17,16 @@ use crate::report::page::{HtmlPage, Placement};
 use crate::snapshot::View;
 
 pub fn run(args: &PlanArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
-    let Cluster { objects, forbidden, .. } = args.scope.read()?;
+    let Cluster { mut objects, forbidden, .. } = args.scope.read()?;
     require_nodes(&forbidden)?;
+    // An extender can refuse the node of a move, so such moves are shown but not made.
+    if !args.applies() {
+        for resource in forget_managed_resources(&mut objects) {
+            warn(format_args!(
+                "ignored {resource}: a scheduler extender manages it, and may refuse a node"
+            ));
+        }
+    }
     let presets = built_in()?;
     let mut today = snapshot(&objects, &presets)?;
     let mut copy = snapshot(&objects, &presets)?;

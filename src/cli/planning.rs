@@ -34,6 +34,15 @@ pub struct PlanArgs {
     pub(super) yes: bool,
 }
 
+impl PlanArgs {
+    pub(super) fn applies(&self) -> bool {
+        #[cfg(feature = "kubernetes")]
+        return self.apply;
+        #[cfg(not(feature = "kubernetes"))]
+        false
+    }
+}
+
 /// Builds the question about a cluster from the flags, and answers it.
 pub(super) fn ask<T>(
     args: &PlanArgs,

@@ -8,6 +8,7 @@ use std::process::ExitCode;
 use anyhow::Context;
 
 use super::FOUND;
+use super::extension::ExtensionFlags;
 use super::https::HttpsFlags;
 use super::leader::{LeaderFlags, candidacy, duration};
 use super::repair::RepairFlags;
@@ -66,6 +67,8 @@ pub struct RunArgs {
     #[command(flatten)]
     https: HttpsFlags,
     #[command(flatten)]
+    extension: ExtensionFlags,
+    #[command(flatten)]
     leader: LeaderFlags,
 }
 
@@ -99,7 +102,8 @@ pub fn run(args: RunArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
         candidacy: configuration.leader_election.as_ref().map(candidacy),
         topology: topology(&configuration)?,
     };
-    match kubernetes::run(scheduler, options) {
+    let first_name = names(&configuration).into_iter().next().unwrap_or_default();
+    match kubernetes::run_extended(scheduler, options, args.extension.settings(first_name)) {
         Ok(decisions_hash) => {
             tracing::info!(decisionsHash = decisions_hash, "Stopped.");
             Ok(ExitCode::SUCCESS)

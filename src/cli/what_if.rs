@@ -106,9 +106,7 @@ fn drain_nodes(args: &DrainArgs) -> anyhow::Result<ExitCode> {
         Output::Text => {
             print(&drain_text(&report, &screen()))?;
             if may_lack_budgets {
-                print(
-                    "\nThe dump has no PodDisruptionBudgets. Any in the cluster can block the drain.\n",
-                )?;
+                print("\nThe dump has no PodDisruptionBudgets, which can block a drain.\n")?;
             }
         }
     }

@@ -51,4 +51,5 @@ pub use refusals::{Refusals, StatusId};
 pub use registry::{ArgsError, Instance, Registration, Registry, decode_args};
 pub use scoring::{BriefColumn, Keep, ScoreColumn};
 pub use status::{Code, Status};
+pub(crate) use unsupported::extender_resource;
 pub use unsupported::{Unsupported, unsupported, unsupported_field};

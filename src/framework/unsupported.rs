@@ -5,7 +5,11 @@ use std::fmt;
 
 use super::Status;
 use crate::api::{self, limits};
-use crate::snapshot::PodInfo;
+use crate::model::is_extended_resource_name;
+use crate::snapshot::{NodeIndex, PodInfo, View};
+
+/// Resources that no node has, because a scheduler extender manages them.
+const EXTENDER_RESOURCES: [&str; 2] = ["topolvm.io/capacity", "topolvm.cybozu.com/capacity"];
 
 /// A field of a pod that affects scheduling and is not supported yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,6 +26,19 @@ pub fn unsupported(spec: &api::PodSpec) -> Option<Unsupported<'_>> {
 /// The first unsupported field of a spec, and why it is not supported.
 pub fn unsupported_field(spec: &api::PodSpec) -> Option<String> {
     unsupported(spec).map(|field| field.to_string())
+}
+
+/// A request of a pod that only a scheduler extender can grant. No node has the resource, and it is
+/// well known, or pods run with it on at least two nodes. On one, a device plugin may have failed.
+pub(crate) fn extender_resource<'a>(view: &View<'_>, pod: &'a PodInfo) -> Option<&'a str> {
+    let names = pod.template.requests.iter().map(|(name, _)| name);
+    names.filter(|name| is_extended_resource_name(name)).find(|name| {
+        let nodes = view.nodes().present().to_vec();
+        let offers = |node: &NodeIndex| view.node(*node).allocatable().get(name) > 0;
+        let uses = |node: &&NodeIndex| view.node(**node).requested().get(name) > 0;
+        !nodes.iter().any(offers)
+            && (EXTENDER_RESOURCES.contains(name) || nodes.iter().filter(uses).count() >= 2)
+    })
 }
 
 impl fmt::Display for Unsupported<'_> {

@@ -38,9 +38,9 @@ trait Socket: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Socket for T {}
 
 impl Connections {
-    fn add(&mut self, new: AbortHandle) {
+    fn add(&mut self, new: AbortHandle, open_max: usize) {
         self.0.retain(|connection| !connection.is_finished());
-        if self.0.len() >= CONNECTIONS_MAX
+        if self.0.len() >= open_max
             && let Some(oldest) = self.0.pop_front()
         {
             oldest.abort();
@@ -51,12 +51,21 @@ impl Connections {
 
 /// Answers the requests of all connections, with TLS if there is an acceptor.
 pub(super) async fn serve(listener: TcpListener, tls: Option<TlsAcceptor>, endpoints: Endpoints) {
+    let answer = |stream| answer(stream, tls.clone(), endpoints.clone());
+    accept(listener, CONNECTIONS_MAX, answer).await;
+}
+
+/// Starts a task for each connection. Beyond `open_max`, a new one replaces the oldest one.
+pub(super) async fn accept<F: Future<Output = ()> + Send + 'static>(
+    listener: TcpListener,
+    open_max: usize,
+    answer: impl Fn(TcpStream) -> F,
+) {
     let mut connections = Connections::default();
     loop {
         match listener.accept().await {
             Ok((stream, _)) => {
-                let connection = spawn(answer(stream, tls.clone(), endpoints.clone()));
-                connections.add(connection.abort_handle());
+                connections.add(spawn(answer(stream)).abort_handle(), open_max);
             }
             // The client has already left.
             Err(error) if error.kind() == ErrorKind::ConnectionAborted => {}

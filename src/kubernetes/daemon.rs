@@ -28,13 +28,15 @@ use super::connection::{Clients, ConnectError};
 use super::connections;
 use super::custom_resources::CustomResources;
 use super::driver::{Driver, DriverEnd, Inbox, Outbox};
-use super::elector::{Elector, Standings};
+use super::elector::{Elector, LeaderSign, Standings};
 use super::exposure::Exposed;
+use super::extension::{self, ExtensionSettings, SHUTDOWN_DELAY, Surroundings};
 use super::feed::{FeedContext, FeedRunner, FeedSource};
 use super::health::Health;
 use super::http::{self, Endpoints};
 use super::lease::LeaseName;
 use super::permit::Tenure;
+use super::questions::Questions;
 use super::readers::Readers;
 use super::recorder::Recorder;
 use super::reports::ReportWriter;
@@ -127,6 +129,7 @@ pub enum DaemonError {
 struct ElectionHandle {
     tenure: Arc<Tenure>,
     standings: Standings,
+    leader: LeaderSign,
     /// Asks the elector to resign, and returns whether it has released the lease; none without
     /// leader election.
     elector: Option<(oneshot::Sender<()>, oneshot::Receiver<bool>)>,
@@ -134,39 +137,55 @@ struct ElectionHandle {
 
 /// Runs until SIGTERM, SIGINT or the loss of the lease. Returns the hash of all decisions.
 pub fn run(scheduler: Scheduler, options: Options) -> Result<String, DaemonError> {
+    run_extended(scheduler, options, None)
+}
+
+/// The same with extensions of the API server.
+pub(crate) fn run_extended(
+    scheduler: Scheduler,
+    options: Options,
+    extension: Option<ExtensionSettings>,
+) -> Result<String, DaemonError> {
     metrics::enable_timing();
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(WORKERS)
         .enable_all()
         .build()
         .map_err(DaemonError::Runtime)?;
-    let ended = runtime.block_on(schedule(scheduler, options).boxed_local());
+    let ended = runtime.block_on(schedule(scheduler, options, extension).boxed_local());
     // Watches do not end by themselves.
     runtime.shutdown_background();
     ended
 }
 
-async fn schedule(scheduler: Scheduler, options: Options) -> Result<String, DaemonError> {
+async fn schedule(
+    scheduler: Scheduler,
+    options: Options,
+    extension: Option<ExtensionSettings>,
+) -> Result<String, DaemonError> {
     let clock = Clock::start();
     let health = Arc::new(Health::default());
     let (tasks, mut died) = Tasks::new();
-    let stop = stop_signal(&tasks).map_err(DaemonError::Runtime)?;
+    let delay = if extension.is_some() { SHUTDOWN_DELAY } else { Duration::ZERO };
+    let [is_ending, stop] = stop_signal(delay, &tasks).map_err(DaemonError::Runtime)?;
     let clients = Clients::new(options.kubeconfig).await?;
     let recorder = options.record.map(|record| create_recording(record, &scheduler)).transpose()?;
     let endpoints = Endpoints { health: health.clone(), clock, readers: None };
-    if options.http_port != 0 {
-        let listener = listen(options.http_port).await?;
-        tasks.start("endpoints", connections::serve(listener, None, endpoints.clone()));
-    }
-    if let Some(https) = options.https {
-        serve_https(https, endpoints, clients.reading.clone(), &tasks).await?;
-    }
+    serve_endpoints(options.http_port, options.https, endpoints, &clients.reading, &tasks).await?;
 
     let candidate = match &options.shadow {
-        Some(_) => ElectionHandle::never(),
+        Some(_) => ElectionHandle::never(clock),
         None => ElectionHandle::start(options.candidacy, clients.electing, clock, &tasks),
     };
-    let ElectionHandle { tenure, standings, .. } = &candidate;
+    let ElectionHandle { tenure, standings, leader, .. } = &candidate;
+    let (questions, asked) = Questions::new(health.clone(), clock);
+    if let Some(settings) = extension {
+        let listener = listen(settings.port).await?;
+        let leader = leader.clone();
+        let surroundings = Surroundings { client: clients.extending, questions, leader, is_ending };
+        extension::start(settings, listener, surroundings, &tasks)?;
+    }
+
     let (out, deliveries) = mpsc::channel(DELIVERIES_MAX);
     let (answers, replies) = mpsc::unbounded_channel();
     let calls = CallSender::new(clients.binding, clock, tenure.clone(), answers.clone());
@@ -190,7 +209,7 @@ async fn schedule(scheduler: Scheduler, options: Options) -> Result<String, Daem
     let tap = recorder.map(|recorder| Box::new(recorder) as Box<dyn Tap + Send>);
     let driver = Driver {
         process: Process::new(scheduler, slots, standings.is_some(), tap, clock.now()),
-        inbox: Inbox { deliveries, replies, standings: standings.clone(), stop },
+        inbox: Inbox { deliveries, replies, questions: asked, standings: standings.clone(), stop },
         outbox: Outbox { calls, reports, is_binding },
         health: health.clone(),
         clock,
@@ -208,25 +227,19 @@ async fn schedule(scheduler: Scheduler, options: Options) -> Result<String, Daem
         ended = on_its_own_thread(driver)? => ended.map_err(|_| DaemonError::Died("scheduler"))?,
         Some(task) = died.recv() => return Err(DaemonError::Died(task)),
     };
-    match ended {
-        DriverEnd::Stopped { decisions_hash, settled } => {
-            candidate.resign(settled).await;
-            Ok(decisions_hash)
-        }
-        DriverEnd::Lost => Err(DaemonError::LeaseLost),
-    }
+    candidate.finish(ended).await
 }
 
 impl ElectionHandle {
     /// A daemon that makes decisions but never writes.
-    fn never() -> Self {
-        Self { tenure: Arc::new(Tenure::none()), standings: None, elector: None }
+    fn never(clock: Clock) -> Self {
+        let leader = LeaderSign::always(clock);
+        Self { tenure: Arc::new(Tenure::none()), standings: None, leader, elector: None }
     }
 
     fn start(candidacy: Option<Candidacy>, client: Client, clock: Clock, tasks: &Tasks) -> Self {
         let Some(candidacy) = candidacy else {
-            let tenure = Arc::new(Tenure::unlimited());
-            return Self { tenure, standings: None, elector: None };
+            return Self { tenure: Arc::new(Tenure::unlimited()), ..Self::never(clock) };
         };
         let tenure = Arc::new(Tenure::none());
         let settings = ElectionSettings {
@@ -241,13 +254,23 @@ impl ElectionHandle {
         tracing::info!(lease, identity, "Taking part in leader election.");
         let elector = Elector::new(settings, place, client, clock, tenure.clone());
         let standings = Some(elector.standings());
+        let leader = elector.sign();
         let (resign, asked) = oneshot::channel();
         let (done, released) = oneshot::channel();
         tasks.start("elector", async move {
             // There is no receiver if the lease is lost.
             _ = done.send(elector.run(asked).await);
         });
-        Self { tenure, standings, elector: Some((resign, released)) }
+        Self { tenure, standings, leader, elector: Some((resign, released)) }
+    }
+
+    /// Returns the hash of all decisions.
+    async fn finish(self, ended: DriverEnd) -> Result<String, DaemonError> {
+        let DriverEnd::Stopped { decisions_hash, settled } = ended else {
+            return Err(DaemonError::LeaseLost);
+        };
+        self.resign(settled).await;
+        Ok(decisions_hash)
     }
 
     /// Releases the lease, unless a write of this process can still arrive.
@@ -298,12 +321,19 @@ async fn listen(port: u16) -> Result<TcpListener, DaemonError> {
     http::bind(port).await.map_err(|source| DaemonError::Listen { port, source })
 }
 
-async fn serve_https(
-    https: Https,
+async fn serve_endpoints(
+    http_port: u16,
+    https: Option<Https>,
     endpoints: Endpoints,
-    client: Client,
+    client: &Client,
     tasks: &Tasks,
 ) -> Result<(), DaemonError> {
+    if http_port != 0 {
+        let listener = listen(http_port).await?;
+        tasks.start("endpoints", connections::serve(listener, None, endpoints.clone()));
+    }
+    let Some(https) = https else { return Ok(()) };
+
     let settings = match https.files {
         Some(files) => {
             let (settings, renewal) = certificate::from_files(files)?;
@@ -314,7 +344,7 @@ async fn serve_https(
     };
     let acceptor = TlsAcceptor::from(Arc::new(settings));
     let listener = listen(https.port).await?;
-    let readers = Some(Arc::new(Readers::new(client, endpoints.clock)));
+    let readers = Some(Arc::new(Readers::new(client.clone(), endpoints.clock)));
     let endpoints = Endpoints { readers, ..endpoints };
     tasks.start("HTTPS endpoints", connections::serve(listener, Some(acceptor), endpoints));
     Ok(())
@@ -330,23 +360,29 @@ fn create_recording(
         .map_err(|source| DaemonError::Record { path: recording.path, source })
 }
 
-/// Becomes true at the first SIGTERM or SIGINT.
-fn stop_signal(tasks: &Tasks) -> io::Result<watch::Receiver<bool>> {
+/// The first value becomes true at the first SIGTERM or SIGINT, the second one after the delay.
+fn stop_signal(delay: Duration, tasks: &Tasks) -> io::Result<[watch::Receiver<bool>; 2]> {
     let mut terminate = signal(SignalKind::terminate())?;
     let mut interrupt = signal(SignalKind::interrupt())?;
+    let (end, is_ending) = watch::channel(false);
     let (stop, stopped) = watch::channel(false);
     tasks.start("signals", async move {
         let name = tokio::select! {
             _ = terminate.recv() => "SIGTERM",
             _ = interrupt.recv() => "SIGINT",
         };
+        end.send_replace(true);
+        if !delay.is_zero() {
+            tracing::info!(signal = name, "Answering until the Service has dropped this replica.");
+            tokio::time::sleep(delay).await;
+        }
         // There is no receiver if the daemon is ending.
         _ = stop.send(true);
         tracing::info!(signal = name, "Stopping.");
         // If the sender is dropped, the receiver gets an error.
         stop.closed().await;
     });
-    Ok(stopped)
+    Ok([is_ending, stopped])
 }
 
 /// The name of this replica: the name of the pod, which is also the host name.

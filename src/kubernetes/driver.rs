@@ -12,6 +12,7 @@ use super::clock::Clock;
 use super::elector::{self, Standings};
 use super::exposure::{Exposed, SURVEY_TURN_MAX};
 use super::health::Health;
+use super::questions::Question;
 use super::reports::ReportWriter;
 use super::requests;
 use super::shadow::Shadow;
@@ -30,6 +31,7 @@ const REPORTS_WAIT_MAX: Duration = Duration::from_secs(2);
 pub(super) struct Inbox {
     pub(super) deliveries: Receiver<Delivery>,
     pub(super) replies: UnboundedReceiver<Reply>,
+    pub(super) questions: Receiver<Question>,
     pub(super) standings: Standings,
     /// Becomes true when the process must end.
     pub(super) stop: watch::Receiver<bool>,
@@ -73,8 +75,9 @@ impl Driver {
     pub(super) async fn run(mut self) -> DriverEnd {
         let mut wake = self.clock.now();
         loop {
-            self.wait(wake).await;
+            let question = self.wait(wake).await;
             self.take_in(EVENTS_MAX);
+            self.answer_questions(question);
             let now = self.clock.now();
             let mut effects = Vec::new();
             let step = self.process.turn(now, &mut effects);
@@ -98,22 +101,34 @@ impl Driver {
         }
     }
 
-    /// Waits for an event, or until the process needs to run.
-    async fn wait(&mut self, wake: Instant) {
+    /// Waits for an event or a question, or until the process needs to run.
+    async fn wait(&mut self, wake: Instant) -> Option<Question> {
         let now = self.clock.now();
         let survey = self.exposed.is_surveying().then(|| now.plus(SURVEY_TURN_MAX));
         let answer = self.shadow.as_ref().and_then(Shadow::next_due);
         let until = survey.into_iter().chain(answer).fold(wake, Instant::min);
+        let mut question = None;
         tokio::select! {
             biased;
             () = asked_to_stop(&mut self.inbox.stop) => self.process.stop(now),
             () = elector::changed(&mut self.inbox.standings) => {}
             Some(reply) = self.inbox.replies.recv() => self.answer(reply),
             Some(delivery) = self.inbox.deliveries.recv() => { self.accept(delivery); }
+            Some(asked) = self.inbox.questions.recv() => question = Some(asked),
             () = self.clock.sleep_until(until) => {}
         }
         if let Some(standings) = &mut self.inbox.standings {
             self.process.stand(*standings.borrow_and_update());
+        }
+        question
+    }
+
+    /// Answers the questions that wait now. Later ones wait for the next turn.
+    fn answer_questions(&mut self, first: Option<Question>) {
+        let waiting =
+            (0..self.inbox.questions.len()).map_while(|_| self.inbox.questions.try_recv().ok());
+        for question in first.into_iter().chain(waiting) {
+            self.exposed.answer(question, self.process.scheduler());
         }
     }
 

@@ -3,6 +3,8 @@
 use std::future::pending;
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use jiff::Timestamp;
 use k8s_openapi::api::coordination::v1::Lease as Object;
@@ -17,6 +19,7 @@ use crate::lease::{
     Election, ElectionSettings, ElectionStep, LeaseAnswer, LeaseCall, LeaseRequest,
 };
 use crate::metrics;
+use crate::model::Str;
 use crate::process::Standing;
 
 /// Changes of the leadership; none without leader election.
@@ -35,6 +38,17 @@ pub(super) struct Elector {
     standing: watch::Sender<Standing>,
     /// The last holder that was logged.
     holder: String,
+    sign: LeaderSign,
+    lease_duration: Duration,
+    /// The last version of the Lease that was seen.
+    version: Str,
+}
+
+/// Shows whether some replica leads. A change of leaders does not interrupt it.
+#[derive(Clone)]
+pub(super) struct LeaderSign {
+    clock: Clock,
+    until: Arc<AtomicU64>,
 }
 
 /// The answer to a call, with its number.
@@ -42,6 +56,18 @@ struct Answered {
     number: u64,
     answer: LeaseAnswer,
     object: Option<Object>,
+}
+
+impl LeaderSign {
+    /// For a process without leader election.
+    pub(super) fn always(clock: Clock) -> Self {
+        Self { clock, until: Arc::new(AtomicU64::new(u64::MAX)) }
+    }
+
+    /// Whether a leader has renewed the Lease within its duration.
+    pub(super) fn is_recent(&self) -> bool {
+        self.clock.now().0 < self.until.load(Ordering::Relaxed)
+    }
 }
 
 impl Elector {
@@ -54,6 +80,9 @@ impl Elector {
     ) -> Self {
         metrics::leader(&place.name, false);
         Self {
+            sign: LeaderSign { clock, until: Arc::default() },
+            lease_duration: settings.lease_duration,
+            version: Str::default(),
             election: Election::new(settings),
             place,
             client,
@@ -64,6 +93,10 @@ impl Elector {
             standing: watch::Sender::new(Standing::Standby),
             holder: String::new(),
         }
+    }
+
+    pub(super) fn sign(&self) -> LeaderSign {
+        self.sign.clone()
     }
 
     pub(super) fn standings(&self) -> watch::Receiver<Standing> {
@@ -129,7 +162,18 @@ impl Elector {
         self.open = None;
         let Answered { number, answer, object } = answered;
         self.object = object.or(self.object.take());
-        self.election.answered(self.clock.now(), number, answer, rand::random());
+        let is_renewed = match &answer {
+            LeaseAnswer::Found(lease) => {
+                std::mem::replace(&mut self.version, lease.resource_version.clone()) != self.version
+            }
+            _ => false,
+        };
+
+        let now = self.clock.now();
+        self.election.answered(now, number, answer, rand::random());
+        if is_renewed && !self.election.holder().is_empty() {
+            self.sign.until.store(now.plus(self.lease_duration).0, Ordering::Relaxed);
+        }
     }
 
     /// Tells the other tasks about a change, before anything else happens.

@@ -6,6 +6,7 @@
 
 use std::time::Duration;
 
+use super::questions::Question;
 use crate::analysis::audit::degraded;
 use crate::groups::{self, Preset};
 use crate::metrics::{self, ClusterFigures, LevelFigures};
@@ -57,6 +58,11 @@ impl Exposed {
             Note { type_: "Warning".into(), reason: DEGRADED.into(), text, ..note.clone() }
         });
         notes.collect()
+    }
+
+    pub(super) fn answer(&self, question: Question, scheduler: &Scheduler) {
+        let view = scheduler.cache().snapshot.view();
+        question(&view, &self.domains.domains(&view));
     }
 
     /// Whether a count is in progress, so that the next turn should come soon.

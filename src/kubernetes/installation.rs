@@ -1,5 +1,6 @@
 //! Finds out how Quorate is installed in a cluster. Only reads.
 
+mod extensions;
 mod objects;
 mod repair;
 
@@ -11,6 +12,7 @@ use kube::{Client, Error};
 use serde::Serialize;
 use serde_json::{Value, json};
 
+pub(crate) use self::extensions::{ExtensionPart, Registration};
 pub(crate) use self::objects::{InstalledObjects, SchedulerDeployment};
 use self::repair::InstalledRepair;
 use super::connection::Connection;

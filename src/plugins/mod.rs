@@ -11,7 +11,7 @@ pub(crate) mod usable;
 
 #[cfg(test)]
 use self::tests::{fixture, preempted};
-pub(crate) use self::upstream::REASON_NO_SPACE;
+pub(crate) use self::upstream::{REASON_NO_SPACE, gives_up_selected_node};
 use crate::framework::Registry;
 
 /// All plugins. Those of kube-scheduler run first.

@@ -1,8 +1,9 @@
 //! Findings as SARIF 2.1.0, which code scanning and CI systems show.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
+use xxhash_rust::xxh3::xxh3_64;
 
 use crate::analysis::audit::{AuditReport, Finding, FindingKind, Severity};
 use crate::model::CollectSorted;
@@ -11,14 +12,39 @@ use crate::steps::url_segment;
 const SCHEMA: &str = "https://json.schemastore.org/sarif-2.1.0.json";
 const VERSION: &str = "2.1.0";
 
-/// The result of an audit. `source` is where the cluster comes from.
+/// What the kinds of findings mean.
+const RULES: [(FindingKind, &str); 14] = [
+    (FindingKind::QuorumInDomain, "One failure domain would stop a database"),
+    (FindingKind::Infeasible, "There are too few failure domains for a database"),
+    (FindingKind::QuorumInDeclaredDomain, "One declared domain would stop a database"),
+    (FindingKind::MembersMissing, "Members of a database are missing"),
+    (FindingKind::Untolerant, "A database can lose no member"),
+    (FindingKind::BudgetTooLoose, "A budget lets a drain stop a database"),
+    (FindingKind::DrainBlocked, "A node cannot be drained"),
+    (FindingKind::NoBudget, "Databases have no PodDisruptionBudget"),
+    (FindingKind::Policy, "A placement policy is invalid or unused"),
+    (FindingKind::PrimariesPileUp, "One host has many primaries"),
+    (FindingKind::OneDomainOnly, "A database can use only one failure domain"),
+    (FindingKind::UnknownLevel, "Nodes lack the label of a level"),
+    (FindingKind::MembersDown, "Members of a database are down"),
+    (FindingKind::Incomplete, "Not everything is known"),
+];
+
+/// The result of an audit. `source` is where the cluster comes from. Accepted findings are left
+/// out, because GitHub ignores suppressions.
 pub fn sarif(report: &AuditReport, source: &str) -> Value {
-    let accepted = report.accepted.iter().map(|one| (&one.finding, Some(&*one.reason)));
-    let all = report.findings.iter().map(|finding| (finding, None)).chain(accepted);
-    let all: Vec<(&Finding, Option<&str>)> = all.collect();
-    let rules: BTreeSet<FindingKind> = all.iter().map(|(finding, _)| finding.kind).collect_sorted();
-    let rules = rules.into_iter().map(|kind| json!({"id": kind}));
-    let results = all.into_iter().map(|(finding, accepted)| result(finding, accepted, source));
+    let kinds: BTreeSet<FindingKind> =
+        report.findings.iter().map(|finding| finding.kind).collect_sorted();
+    let rules = kinds.into_iter().map(rule);
+
+    // An alert stays the same while its kind and its database do, whatever its text is.
+    let mut occurrences = BTreeMap::new();
+    let results = report.findings.iter().map(|finding| {
+        let hash = xxh3_64(json!([source, finding.kind, finding.group]).to_string().as_bytes());
+        let occurrence: &mut u32 = occurrences.entry(hash).or_default();
+        *occurrence += 1;
+        result(finding, &format!("{hash:016x}:{occurrence}"), source)
+    });
     json!({
         "$schema": SCHEMA,
         "version": VERSION,
@@ -34,7 +60,18 @@ pub fn sarif(report: &AuditReport, source: &str) -> Value {
     })
 }
 
-fn result(finding: &Finding, accepted: Option<&str>, source: &str) -> Value {
+fn rule(kind: FindingKind) -> Value {
+    let known = RULES.iter().find(|(known, _)| *known == kind);
+    let title = known.map_or("A database is at risk", |(_, title)| title);
+    json!({
+        "id": kind,
+        "shortDescription": {"text": title},
+        "fullDescription": {"text": format!("{title}. The message names the objects.")},
+        "help": {"text": "`quorate audit -v` and `quorate fix` show the commands that help."},
+    })
+}
+
+fn result(finding: &Finding, fingerprint: &str, source: &str) -> Value {
     let level = match finding.severity {
         Severity::Critical | Severity::High => "error",
         Severity::Medium => "warning",
@@ -45,26 +82,26 @@ fn result(finding: &Finding, accepted: Option<&str>, source: &str) -> Value {
         text => format!(" To repair it: {text}."),
     };
     let name = finding.group.as_deref().unwrap_or("cluster");
-    let mut result = json!({
+    json!({
         "ruleId": finding.kind,
         "level": level,
         "message": {"text": format!("{name}: {}.{remedy}", finding.text)},
         "locations": [{
-            "physicalLocation": {"artifactLocation": {"uri": uri(source)}},
+            "physicalLocation": {
+                "artifactLocation": {"uri": uri(source)},
+                "region": {"startLine": 1, "startColumn": 1, "endLine": 1, "endColumn": 1},
+            },
             "logicalLocations": [{"fullyQualifiedName": name, "kind": "resource"}],
         }],
-    });
-    if let Some(reason) = accepted {
-        result["suppressions"] = json!([{"kind": "external", "justification": reason}]);
-    }
-    result
+        "partialFingerprints": {"primaryLocationLineHash": fingerprint},
+    })
 }
 
-/// A path or the name of a context as a URI reference without a scheme.
+/// A path or the name of a context as a relative URI reference.
 fn uri(source: &str) -> String {
     let encode = |segment: &str| match segment {
         "." | ".." => segment.to_owned(),
         _ => url_segment(segment),
     };
-    source.split('/').map(encode).collect::<Vec<_>>().join("/")
+    source.trim_start_matches('/').split('/').map(encode).collect::<Vec<_>>().join("/")
 }

@@ -3,6 +3,7 @@
 
 mod blocker;
 mod conditions;
+mod eviction;
 mod exposure;
 
 pub(crate) use self::blocker::Blocker;
@@ -10,4 +11,5 @@ pub(crate) use self::conditions::{
     data_is_spare, is_known_place, is_lost, keeps_claims, members_are_up, obeys_cordons,
     serves_without,
 };
+pub(crate) use self::eviction::{GUARD_LABEL, Ruling, is_guarded, rule_on_eviction};
 pub(crate) use self::exposure::Exposure;

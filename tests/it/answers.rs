@@ -169,7 +169,16 @@ fn sarif_has_a_result_for_each_finding() {
     let report = json(&["--snapshot", TIKV]);
     assert_eq!(results.len(), report["findings"].as_array().unwrap().len());
     for result in results {
-        assert!(rules.iter().any(|rule| rule["id"] == result["ruleId"]), "{result}");
+        let rule = rules.iter().find(|rule| rule["id"] == result["ruleId"]).unwrap();
+        for field in ["shortDescription", "fullDescription", "help"] {
+            assert!(rule[field]["text"].is_string(), "{rule}");
+        }
+        assert_eq!(result["locations"][0]["physicalLocation"]["region"]["startLine"], 1);
+        let fingerprint = &result["partialFingerprints"]["primaryLocationLineHash"];
+        let same = results
+            .iter()
+            .filter(|one| one["partialFingerprints"] == result["partialFingerprints"]);
+        assert!(fingerprint.is_string() && same.count() == 1, "{result}");
     }
 }
 

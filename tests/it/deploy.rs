@@ -198,8 +198,9 @@ fn the_container_has_as_few_privileges_as_possible() {
     }
     for (pointer, expected) in [
         ("/spec/securityContext/runAsNonRoot", json!(true)),
-        ("/spec/securityContext/runAsUser", json!(65532)),
-        ("/spec/securityContext/runAsGroup", json!(65532)),
+        // OpenShift chooses the user.
+        ("/spec/securityContext/runAsUser", Value::Null),
+        ("/spec/securityContext/runAsGroup", Value::Null),
         ("/spec/securityContext/seccompProfile", json!({"type": "RuntimeDefault"})),
         ("/spec/priorityClassName", json!("system-cluster-critical")),
     ] {

@@ -48,6 +48,8 @@ mod end_to_end;
 mod engines;
 #[cfg(feature = "kubernetes")]
 mod evictions;
+#[cfg(feature = "kubernetes")]
+mod extension;
 mod first_consumers;
 mod health;
 mod judge;
@@ -55,6 +57,7 @@ mod judge;
 mod leader_election;
 #[cfg(feature = "kubernetes")]
 mod live_cluster;
+mod neighbours;
 #[cfg(feature = "kubernetes")]
 mod operators;
 mod package;

@@ -28,11 +28,10 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{ dig "schedulerName" "quorate" (first (.Values.config.profiles | default (list dict))) }}
 {{- end }}
 
-{{/* The part of a pod that is the same for the scheduler, the audit and the test. */}}
+{{/* The part of a pod that is the same for the scheduler, the audit and the test. The image has the
+user, so that OpenShift can choose another one. */}}
 {{- define "quorate.podSecurity" -}}
 runAsNonRoot: true
-runAsUser: 65532
-runAsGroup: 65532
 seccompProfile: { type: RuntimeDefault }
 {{- end }}
 {{- define "quorate.containerSecurity" -}}
@@ -60,5 +59,62 @@ capabilities: { drop: [ALL] }
 {{- with include "quorate.placeholderNamespace" . }}, --repair-placeholder-namespace={{ . }}, --repair-placeholder-priority-class={{ $.Release.Name }}-placeholder
 {{- with $.Values.repair.placeholders.image }}, {{ printf "--repair-placeholder-image=%s" . | quote }}{{ end }}
 {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The kinds that the commands list. */}}
+{{- define "quorate.readingRules" -}}
+- apiGroups: [""]
+  resources:
+    - nodes
+    - namespaces
+    - pods
+    - services
+    - replicationcontrollers
+    - persistentvolumeclaims
+    - persistentvolumes
+  verbs: [list]
+- apiGroups: [apps]
+  resources: [replicasets, statefulsets]
+  verbs: [list]
+- apiGroups: [policy]
+  resources: [poddisruptionbudgets]
+  verbs: [list]
+- apiGroups: [scheduling.k8s.io]
+  resources: [priorityclasses, podgroups]
+  verbs: [list]
+- apiGroups: [storage.k8s.io]
+  resources: [storageclasses, csidrivers, csinodes, csistoragecapacities, volumeattachments]
+  verbs: [list]
+- apiGroups: [quorate.dev]
+  resources: [placementpolicies, clusterplacementpolicies, moves]
+  verbs: [list]
+{{- end }}
+
+{{/* Not empty if an extension of the API server is on. */}}
+{{- define "quorate.isExtended" -}}
+{{- if or (.Values.webhook).enabled (.Values.evictionGuard).enabled (.Values.apiService).enabled }}true{{ end }}
+{{- end }}
+{{- define "quorate.extensionPort" -}}
+{{ (.Values.extensions).port | default 10262 | int }}
+{{- end }}
+
+{{/* The flags of the extensions, each after a comma. */}}
+{{- define "quorate.extensionFlags" -}}
+{{- if include "quorate.isExtended" . }}, --extension-port={{ include "quorate.extensionPort" . }}, --extension-service={{ .Release.Namespace }}/{{ .Release.Name }}-extension
+{{- if (.Values.webhook).enabled }}, --webhook{{ if eq (.Values.webhook.failurePolicy | default "") "Fail" }}=fail-closed{{ end }}{{ end }}
+{{- if (.Values.evictionGuard).enabled }}, --eviction-guard{{ with .Values.evictionGuard.refusalLimit }}={{ . }}{{ end }}{{ end }}
+{{- if (.Values.apiService).enabled }}, --api-service{{ end }}
+{{- if ((.Values.extensions).certManager).enabled }}, --extension-cert-dir=/etc/quorate-extension{{ end }}
+{{- end }}
+{{- end }}
+
+{{/* The labels and annotations of an object that has a caBundle. */}}
+{{- define "quorate.trustingMetadata" -}}
+labels:
+  {{- include "quorate.labels" . | nindent 2 }}
+{{- if ((.Values.extensions).certManager).enabled }}
+annotations:
+  cert-manager.io/inject-ca-from: {{ .Release.Namespace }}/{{ .Release.Name }}-extension
 {{- end }}
 {{- end }}

@@ -78,31 +78,7 @@ metadata:
   labels:
     {{- include "quorate.labels" . | nindent 4 }}
 rules:
-  - apiGroups: [""]
-    resources:
-      - nodes
-      - namespaces
-      - pods
-      - services
-      - replicationcontrollers
-      - persistentvolumeclaims
-      - persistentvolumes
-    verbs: [list]
-  - apiGroups: [apps]
-    resources: [replicasets, statefulsets]
-    verbs: [list]
-  - apiGroups: [policy]
-    resources: [poddisruptionbudgets]
-    verbs: [list]
-  - apiGroups: [scheduling.k8s.io]
-    resources: [priorityclasses, podgroups]
-    verbs: [list]
-  - apiGroups: [storage.k8s.io]
-    resources: [storageclasses, csidrivers, csinodes, csistoragecapacities, volumeattachments]
-    verbs: [list]
-  - apiGroups: [quorate.dev]
-    resources: [placementpolicies, clusterplacementpolicies, moves]
-    verbs: [list]
+  {{- include "quorate.readingRules" . | nindent 2 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -1,4 +1,5 @@
 {{- $certificate := and .Values.https.enabled .Values.https.secretName }}
+{{- $certManager := and (include "quorate.isExtended" .) ((.Values.extensions).certManager).enabled }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -18,6 +19,10 @@ spec:
     metadata:
       labels:
         {{- include "quorate.labels" . | nindent 8 }}
+        {{- if (.Values.evictionGuard).enabled }}
+        # Tells `quorate what-if drain` that the guard runs.
+        quorate.dev/eviction-guard: enabled
+        {{- end }}
         {{- with .Values.podLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -77,10 +82,14 @@ spec:
           args: [run, --config=/etc/quorate/quorate.yaml, --log-format=json, --log-level={{ .Values.logLevel }}
             {{- include "quorate.repairFlags" . }}
             {{- if .Values.presets }}, --presets=/etc/quorate-presets{{ end }}
+            {{- include "quorate.extensionFlags" . }}
             {{- if .Values.https.enabled }}, --secure-port=10261{{ end }}
             {{- if $certificate }}, --tls-cert-file=/etc/quorate-tls/tls.crt, --tls-private-key-file=/etc/quorate-tls/tls.key{{ end }}]
           ports:
             - { name: {{ $protocol }}, containerPort: 10261 }
+            {{- if include "quorate.isExtended" . }}
+            - { name: extension, containerPort: {{ include "quorate.extensionPort" . }} }
+            {{- end }}
           livenessProbe:
             httpGet: { path: /livez, port: {{ $protocol }}{{ $scheme }} }
           readinessProbe:
@@ -100,7 +109,14 @@ spec:
             {{- if $certificate }}
             - { name: certificate, mountPath: /etc/quorate-tls, readOnly: true }
             {{- end }}
+            {{- if $certManager }}
+            - { name: extension, mountPath: /etc/quorate-extension, readOnly: true }
+            {{- end }}
       volumes:
+        {{- if $certManager }}
+        - name: extension
+          secret: { secretName: {{ .Release.Name }}-extension-tls }
+        {{- end }}
         - name: config
           configMap: { name: {{ include "quorate.configMap" . }} }
         {{- if .Values.presets }}

@@ -15,6 +15,17 @@ spec:
     # Metrics. The answers contain no names of pods or nodes.
     - ports:
         - { port: {{ include "quorate.protocol" . }} }
+    {{- if include "quorate.isExtended" . }}
+    # The calls of the API server.
+    - ports:
+        - { port: extension }
+      {{- with .Values.networkPolicy.apiServerCidrs }}
+      from:
+        {{- range . }}
+        - ipBlock: { cidr: {{ quote . }} }
+        {{- end }}
+      {{- end }}
+    {{- end }}
   egress:
     # The API server. A NetworkPolicy cannot name it.
     - ports:

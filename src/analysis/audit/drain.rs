@@ -16,12 +16,16 @@ use super::losses::LossError;
 use super::report::Drain;
 use super::rescheduling::Rescheduling;
 use super::{AuditQuestion, words};
+use crate::api::Pod;
 use crate::model::{OrderBy, Str};
 use crate::placement::{ClusterStanding, FailureDomains, Health, Serves, State};
+use crate::safety::{GUARD_LABEL, Ruling, is_guarded, rule_on_eviction};
 use crate::snapshot::{Allowance, NodeIndex, NodeInfo, NodeSet, Overlay, PodInfo};
 
 /// `blockedBy` of pods that `kubectl drain` deletes only with `--force`.
 const NO_CONTROLLER: &str = "no controller";
+/// `blockedBy` of pods that the eviction guard refuses.
+const GUARD: &str = "eviction guard";
 
 /// The nodes in the order in which they are drained.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -84,6 +88,8 @@ struct Course<'q, 'a> {
     /// The members that can leave only because they are no longer the primary, by uid.
     replaced: BTreeSet<Str>,
     groups: GroupsByPod<'q, 'a>,
+    /// The failure domains, if the eviction guard runs.
+    guard: Option<&'q FailureDomains>,
     report: DrainReport,
 }
 
@@ -114,6 +120,7 @@ pub fn drain(question: &AuditQuestion<'_>, nodes: &[Str]) -> Result<DrainReport,
         gone: BTreeSet::new(),
         replaced: BTreeSet::new(),
         groups: groups_by_pod(&standing.groups),
+        guard: question.pods.iter().any(runs_guard).then_some(&domains),
         report: DrainReport::default(),
     };
     let mut seen = BTreeSet::new();
@@ -152,16 +159,47 @@ impl Course<'_, '_> {
 
         let mut steps = Vec::new();
         loop {
-            let leaving: Vec<_> = left.extract_if(.., |pod| self.evict(node, pod)).collect();
+            let leaving: Vec<_> = left.extract_if(.., |pod| self.admit(node, pod)).collect();
             if leaving.is_empty() {
                 break;
             }
             steps.push(self.step(node, &leaving));
         }
 
+        let mut guarded = Vec::new();
+        left.retain(|pod| {
+            let Some(reason) = self.guard_refusal(pod) else { return true };
+            let because = format!("the eviction guard refuses, up to its limit, because {reason}");
+            guarded.push(Drain { node: info.name.clone(), blocked_by: GUARD.to_owned(), because });
+            false
+        });
+
         let mut blocked = self.blocked(node, &left);
+        blocked.extend(guarded);
         blocked.extend(unmanaged);
         DrainedNode { node: info.name.clone(), steps, blocked, not_ready: info.is_not_ready() }
+    }
+
+    /// Whether the eviction guard and the budgets let a pod go.
+    fn admit(&mut self, node: NodeIndex, pod: &PodInfo) -> bool {
+        let is_admitted = self.guard_refusal(pod).is_none() && self.evict(node, pod);
+        if is_admitted && self.guard.is_some() && self.groups.contains_key(&pod.uid) {
+            self.gone.insert(pod.uid.clone());
+        }
+        is_admitted
+    }
+
+    fn guard_refusal(&self, pod: &PodInfo) -> Option<String> {
+        self.guard_refusal_without(pod, &self.gone)
+    }
+
+    fn guard_refusal_without(&self, pod: &PodInfo, leaving: &BTreeSet<Str>) -> Option<String> {
+        let view = self.question.view;
+        let domains = self.guard.filter(|_| is_guarded(view, pod))?;
+        match rule_on_eviction(view, domains, pod, leaving) {
+            Ruling::Refuse(reason) => Some(reason),
+            Ruling::Pass | Ruling::Warn(_) => None,
+        }
     }
 
     /// Whether the budgets of a pod let it go.
@@ -219,6 +257,8 @@ impl Course<'_, '_> {
 
     /// Checks whether the databases of an evicted member still serve.
     fn note_stops(&mut self, node: NodeIndex, member: &PodInfo) {
+        // The guard makes kubectl wait until the evicted members are ready again.
+        let would_wait = self.guard_refusal_without(member, &self.unprotected).is_some();
         let report = &mut self.report;
         for group in self.groups.get(&member.uid).into_iter().flatten() {
             let name = group.key.to_string();
@@ -233,6 +273,7 @@ impl Course<'_, '_> {
                 Serves::No(_) if group.is_tolerant() => _ = report.stops.insert(name),
                 Serves::No(_) => _ = report.interrupted.insert(name),
                 Serves::Unknown(gap) => _ = report.may_stop.insert(name, gap.to_string()),
+                Serves::Yes if would_wait => {}
                 Serves::Yes if group.serves_without(State::Now, &self.unprotected).is_no() => {
                     let reason = "without a PodDisruptionBudget, kubectl empties the next node \
                                   before the evicted members are ready again";
@@ -280,6 +321,13 @@ impl Course<'_, '_> {
             budget.refusal(Some(&names))
         }
     }
+}
+
+fn runs_guard(pod: &Pod) -> bool {
+    let label = |key| pod.metadata.labels.get(key).map(|value| &**value);
+    label(GUARD_LABEL) == Some("enabled")
+        && label("app.kubernetes.io/name") == Some("quorate")
+        && pod.condition("Ready").is_some_and(|condition| condition.status == "True")
 }
 
 /// Whether a controller creates a pod for another node after the eviction.

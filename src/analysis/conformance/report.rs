@@ -31,11 +31,14 @@ pub struct ConformanceReport {
     pub differences: Vec<Difference>,
 }
 
-/// How many pending pods need claims for devices.
+/// Why pending pods were skipped.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct SkippedBecause {
+    /// They need claims for devices.
     pub resource_claims: usize,
+    /// They differ, and Quorate gives up the selected node of a claim (`docs/differences.md`).
+    pub selected_node: usize,
 }
 
 /// The kinds of recorded answers that are not compared: none. Readers of reports expect the field.
@@ -86,6 +89,7 @@ impl ConformanceReport {
         self.mismatches += other.mismatches;
         self.skipped += other.skipped;
         self.skipped_because.resource_claims += other.skipped_because.resource_claims;
+        self.skipped_because.selected_node += other.skipped_because.selected_node;
         for (topic, counts) in other.by_topic {
             let sum = self.by_topic.entry(topic).or_default();
             sum.compared += counts.compared;
@@ -101,6 +105,11 @@ impl ConformanceReport {
         counts.compared += 1;
         counts.mismatches += usize::from(differs);
         self.mismatches += usize::from(differs);
+    }
+
+    pub(super) fn skip(&mut self, topic: &Str) {
+        self.skipped += 1;
+        self.by_topic.entry(topic.clone()).or_default().skipped += 1;
     }
 
     /// Keeps a difference, unless its topic has enough of them.

@@ -202,7 +202,7 @@ fn names_needed_kind(text: &str) -> bool {
     })
 }
 
-/// Whether a document is an export of kube-scheduler-simulator. Reports also have `nodes` or `pods`.
+/// Whether a document is an export of kube-scheduler-simulator. Reports also have `nodes`.
 fn is_export(json: &str) -> bool {
     let document: Value = serde_json::from_str(json).unwrap_or_default();
     EXPORT.iter().any(|(name, ..)| document[name][0]["metadata"].is_object())

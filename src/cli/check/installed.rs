@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::{NAMES_SHOWN_MAX, definitions, start_scheduler};
+use super::{NAMES_SHOWN_MAX, definitions, extensions, start_scheduler};
+use crate::analysis::audit::AuditQuestion;
 use crate::api::{Object, Pod};
 use crate::config::SCHEDULER_NAME;
 use crate::kubernetes::{
@@ -57,6 +58,14 @@ impl<'a> Installed<'a> {
         checks
             .extend(definitions::check(self.objects.definitions.as_deref(), self.objects.repairs));
         checks
+    }
+
+    pub(super) fn extensions(&self, question: &AuditQuestion<'_>) -> Vec<AdvisedCheck> {
+        let is_running = self.running.pods.iter().any(|pod| pod.is_ready)
+            || self.active_leader().is_some()
+            || !self.objects.may_list_leases;
+        let registrations = self.objects.registrations.iter();
+        registrations.map(|one| extensions::check(one, is_running, question)).collect()
     }
 
     /// Leaves out the pods that a working leader has had no time for.

@@ -10,7 +10,7 @@ use kube::config::{ExecConfig, ExecInteractiveMode};
 use serde::Deserialize;
 use serde_json::json;
 
-use super::login::{Credential, bearer};
+use super::credential::{Credential, bearer};
 use super::tls;
 
 /// Shorter values of variables are settings, such as `true`, and not secrets.
@@ -78,8 +78,8 @@ fn variables(plugin: &ExecConfig) -> impl Iterator<Item = (&String, &String)> {
     plugin.env.iter().flatten().filter_map(|entry| entry.get("name").zip(entry.get("value")))
 }
 
-/// Copies the messages of a plugin as they come, because it may ask the user to open a page. Without
-/// a terminal they end up in a log, so the values of its variables are masked.
+/// Copies the messages of a plugin as they come, because it may ask the user to open a page.
+/// Without a terminal they end up in a log, so the values of its variables are masked.
 fn pass_on(messages: ChildStderr, plugin: &ExecConfig) {
     for line in BufReader::new(messages).split(b'\n').map_while(Result::ok) {
         let secrets = variables(plugin).filter(|(_, value)| value.len() >= SECRET_BYTES_MIN);

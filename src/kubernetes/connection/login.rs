@@ -6,8 +6,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use base64::Engine;
-use base64::prelude::BASE64_STANDARD;
 use futures::TryFutureExt;
 use futures::future::BoxFuture;
 use http::header::AUTHORIZATION;
@@ -23,6 +21,7 @@ use tokio::sync::Mutex;
 use tokio::task::spawn_blocking;
 use tower::{BoxError, Layer, ServiceExt, service_fn};
 
+use super::credential::{Credential, bearer, data_or_file};
 use super::oidc::Oidc;
 use super::{exec, tls};
 
@@ -34,13 +33,6 @@ const FILE_LIFETIME: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_secs(2);
 
 pub(super) struct Login(Arc<Mutex<State>>);
-
-#[derive(Default)]
-pub(super) struct Credential {
-    pub(super) header: Option<HeaderValue>,
-    pub(super) certificate: Option<Arc<CertifiedKey>>,
-    pub(super) expires: Option<Timestamp>,
-}
 
 struct State {
     source: Source,
@@ -169,28 +161,6 @@ impl Credential {
     fn from_file(header: Option<HeaderValue>) -> Self {
         Self { header, certificate: None, expires: Some(later(FILE_LIFETIME)) }
     }
-}
-
-pub(super) fn bearer(token: &str) -> Result<HeaderValue, String> {
-    let mut header = HeaderValue::try_from(format!("Bearer {}", token.trim()))
-        .map_err(|_| "the token has characters that are not allowed")?;
-    header.set_sensitive(true);
-    Ok(header)
-}
-
-/// The content of a field of the kubeconfig that has a file and a form in Base64.
-pub(super) fn data_or_file(
-    field: &str,
-    data: Option<&str>,
-    file: Option<&str>,
-) -> Result<Option<Vec<u8>>, String> {
-    if let Some(data) = data.filter(|data| !data.is_empty()) {
-        let decoded = BASE64_STANDARD.decode(data.split_whitespace().collect::<String>());
-        return decoded.map(Some).map_err(|_| format!("{field}-data is not in Base64"));
-    }
-    file.filter(|file| !file.is_empty())
-        .map(|file| fs::read(file).map_err(|error| format!("{field} {file}: {error}")))
-        .transpose()
 }
 
 fn certificate(user: &AuthInfo) -> Result<Option<Arc<CertifiedKey>>, String> {

@@ -1,10 +1,12 @@
 //! Connects to the API server as kubectl does. All commands and the daemon load their settings and
 //! send their requests through this module.
 
+mod credential;
 mod exec;
 mod kubeconfig;
 mod login;
 mod oidc;
+mod pool;
 mod problem;
 mod proxy;
 mod tls;
@@ -26,6 +28,7 @@ use tower_http::decompression::DecompressionLayer;
 use self::login::Login;
 pub(super) use self::problem::describe;
 use self::proxy::Dialer;
+pub(super) use self::tls::identity;
 use self::transport::Transport;
 
 const AGENT: &str = concat!("quorate/", env!("CARGO_PKG_VERSION"));
@@ -76,6 +79,7 @@ pub(super) struct Clients {
     pub(super) binding: Client,
     pub(super) reporting: Client,
     pub(super) electing: Client,
+    pub(super) extending: Client,
 }
 
 /// No message contains a secret of the kubeconfig.
@@ -179,6 +183,7 @@ impl Clients {
             binding: client()?,
             reporting: client()?,
             electing: client()?,
+            extending: client()?,
         })
     }
 }

@@ -20,10 +20,11 @@ use rustls::pki_types::pem::PemObject;
 use serde_json::Value;
 use tower::BoxError;
 
-use super::login::{Credential, bearer, data_or_file};
+use super::credential::{Credential, bearer, data_or_file};
+use super::pool::{Pool, pool};
 use super::problem::last_cause;
 use super::proxy::Dialer;
-use super::{tls, transport};
+use super::tls;
 use crate::kubernetes::permit::GuardedBody;
 use crate::steps::url_segment;
 
@@ -114,7 +115,7 @@ impl Oidc {
         Ok(serde_json::from_slice(&body.to_bytes())?)
     }
 
-    fn pool(&self, url: &Uri) -> Result<transport::Pool, BoxError> {
+    fn pool(&self, url: &Uri) -> Result<Pool, BoxError> {
         if url.scheme_str() != Some("https") {
             return Err("the issuer does not use HTTPS".into());
         }
@@ -125,7 +126,7 @@ impl Oidc {
             CertificateDer::pem_slice_iter(&pem).flatten().map(|der| der.to_vec()).collect()
         });
         let tls = tls::client_config(&config)?;
-        transport::pool(Dialer::new(url, None, &tls)?, tls, None)
+        pool(Dialer::new(url, None, &tls)?, tls, None)
     }
 
     fn keep(&mut self, tokens: &Value) -> Result<(), String> {
@@ -135,7 +136,7 @@ impl Oidc {
             let Some(old) = old.filter(|old| !old.is_empty() && old != new) else { continue };
 
             for file in &self.files {
-                // The ID token can be fetched again, so a file that is read-only can keep the old one.
+                // An ID token can be fetched again, so a read-only file can keep the old one.
                 if let (Err(error), REFRESH_TOKEN) = (store(file, key, &old, new), key) {
                     return Err(format!(
                         "failed to store the {key} in {}: {error}",

@@ -50,7 +50,10 @@ pub(super) fn client_config(config: &Config) -> Result<ClientConfig, String> {
 }
 
 /// A client certificate. Only the server parses it, so that X.509 version 1 works too.
-pub(super) fn identity(certificate: &[u8], key: &[u8]) -> Result<Arc<CertifiedKey>, String> {
+pub(in crate::kubernetes) fn identity(
+    certificate: &[u8],
+    key: &[u8],
+) -> Result<Arc<CertifiedKey>, String> {
     let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(certificate).collect();
     let chain = chain.ok().filter(|chain| !chain.is_empty());
     let chain = chain.ok_or("the client certificate is not in PEM format")?;

@@ -8,23 +8,17 @@ use futures::future::BoxFuture;
 use http::header::AUTHORIZATION;
 use http::{Method, Request, Response, StatusCode};
 use hyper::body::Incoming;
-use hyper_rustls::{FixedServerNameResolver, HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy;
-use hyper_util::rt::TokioExecutor;
 use kube::client::{AuthError, Body};
-use rustls::ClientConfig;
 use rustls::client::Resumption;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use tower::{BoxError, Service};
 
 use super::Connection;
-use super::login::Credential;
+use super::credential::Credential;
+use super::pool::{Pool, pool};
 use super::problem::last_cause;
-use super::proxy::Dialer;
 use crate::kubernetes::permit::GuardedBody;
-
-/// Open sockets, which are used again.
-pub(super) type Pool = legacy::Client<HttpsConnector<Dialer>, GuardedBody>;
 
 #[derive(Clone)]
 pub(super) struct Transport {
@@ -132,19 +126,4 @@ impl Service<Request<Body>> for Transport {
     fn call(&mut self, request: Request<Body>) -> Self::Future {
         Box::pin(self.clone().send(request))
     }
-}
-
-/// `server_name` is the name in the certificate, if it is not the one in the URL.
-pub(super) fn pool(
-    dialer: Dialer,
-    tls: ClientConfig,
-    server_name: Option<&str>,
-) -> Result<Pool, BoxError> {
-    let mut builder = HttpsConnectorBuilder::new().with_tls_config(tls).https_or_http();
-    if let Some(name) = server_name.filter(|name| !name.is_empty()) {
-        let resolver = FixedServerNameResolver::new(name.to_owned().try_into()?);
-        builder = builder.with_server_name_resolver(resolver);
-    }
-    let connector = builder.enable_http1().wrap_connector(dialer);
-    Ok(legacy::Builder::new(TokioExecutor::new()).build(connector))
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use kube::Client;
 use serde_json::Value;
 
-use super::{list_if_allowed, text};
+use super::{Registration, extensions, list_if_allowed, text};
 use crate::api::DEFAULT_SCHEDULER;
 use crate::config::SCHEDULER_NAME;
 use crate::kubernetes::listing::ListError;
@@ -22,6 +22,7 @@ pub(crate) struct InstalledObjects {
     pub(crate) admission: Option<Vec<AdmissionPolicy>>,
     /// The CustomResourceDefinitions of Quorate.
     pub(crate) definitions: Option<Vec<Value>>,
+    pub(crate) registrations: Vec<Registration>,
     pub(crate) may_list_leases: bool,
     pub(crate) may_list_pods: bool,
     /// Whether a pod of the scheduler runs with `--repair`.
@@ -51,6 +52,7 @@ impl InstalledObjects {
             deployments: deployments.map(|all| all.iter().map(SchedulerDeployment::of).collect()),
             admission: admission(client).await?,
             definitions: definitions(client).await?,
+            registrations: extensions::read(client).await?,
             may_list_leases: false,
             may_list_pods: false,
             repairs: false,

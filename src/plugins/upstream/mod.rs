@@ -23,7 +23,7 @@ mod volume_restrictions;
 mod volume_zone;
 
 pub(super) use self::inter_pod_affinity::excluded_by_anti_affinity;
-pub(crate) use self::volume_binding::REASON_NO_SPACE;
+pub(crate) use self::volume_binding::{REASON_NO_SPACE, gives_up_selected_node};
 use crate::framework::Registration;
 
 /// Their order is the order in which they run unless a profile says otherwise, and so decides which

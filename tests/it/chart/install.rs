@@ -20,7 +20,8 @@ const SOON: Duration = Duration::from_secs(60);
 const AUDIT: &str = "quorate-audit";
 /// Everything that is off by default.
 const EVERYTHING: &str = "admission.enabled=true,audit.enabled=true,networkPolicy.enabled=true,\
-    https.enabled=true,repair.enabled=true,\
+    https.enabled=true,repair.enabled=true,flowSchema.enabled=true,\
+    webhook.enabled=true,evictionGuard.enabled=true,apiService.enabled=true,\
     monitoring.serviceMonitor=true,monitoring.alerts=true,monitoring.dashboard=true";
 
 /// As in clusters of GKE: critical pods only where a quota names their class.
@@ -68,6 +69,10 @@ fn a_release_is_installed_tested_upgraded_and_uninstalled() {
     cluster.delete::<Pod>("default", "db-0");
 
     run(&plane, &["uninstall", "quorate"]);
+    wait_for("the end of the APIService", SOON, || {
+        (!cluster.get_path("/apis").unwrap().to_string().contains("status.quorate.dev"))
+            .then_some(())
+    });
     let after = objects(&cluster);
     let left: Vec<&String> = after.difference(&before).collect();
     let crds = ["clusterplacementpolicies", "moves", "placementpolicies"];
@@ -85,7 +90,9 @@ fn start() -> ControlPlane {
     fs::write(&reserved, RESERVED).unwrap();
     let flag = format!("--admission-control-config-file={}", reserved.display());
     let auditor = User::service_account(NAMESPACE, AUDIT);
-    let plane = ControlPlane::start(Options::default().user(auditor).apiserver_flag(&flag));
+    // The Service of the extensions has no endpoints, so the API server calls nobody.
+    let options = Options::default().apiserver_flag("--enable-aggregator-routing=true");
+    let plane = ControlPlane::start(options.user(auditor).apiserver_flag(&flag));
     let cluster = plane.cluster();
     cluster.create(&node("n1").build());
     cluster.apply(include_str!("../../../deploy/namespace.yaml"));

@@ -5,14 +5,15 @@ use std::path::Path;
 use std::process::Command;
 
 use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
 
 #[test]
 fn the_manifest_has_the_checksums_of_the_archives() {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("archives");
     fs::create_dir_all(&folder).unwrap();
-    for (architecture, content) in [("amd64", "a"), ("arm64", "b")] {
-        fs::write(folder.join(format!("quorate-v1.2.3-linux-{architecture}.tar.gz")), content)
-            .unwrap();
+    let names = ["linux-amd64", "linux-arm64", "darwin-amd64", "darwin-arm64"];
+    for name in names {
+        fs::write(folder.join(format!("quorate-v1.2.3-{name}.tar.gz")), name).unwrap();
     }
     let run = |tag: &str| {
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join(".ci/krew");
@@ -28,18 +29,11 @@ fn the_manifest_has_the_checksums_of_the_archives() {
     assert_eq!(manifest["spec"]["homepage"], "https://example.com/x");
     let platforms = manifest["spec"]["platforms"].as_array().unwrap();
     let sources = platforms.iter().map(|one| json!([one["uri"], one["sha256"]]));
-    assert_eq!(
-        sources.collect::<Vec<_>>(),
-        [
-            json!([
-                "https://example.com/x/releases/1/quorate-v1.2.3-linux-amd64.tar.gz",
-                "ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb",
-            ]),
-            json!([
-                "https://example.com/x/releases/1/quorate-v1.2.3-linux-arm64.tar.gz",
-                "3e23e8160039594a33894f6564e1b1348bbd7a0088d42c4acb73eeaed59c009d",
-            ]),
-        ]
-    );
+    let expected = names.map(|name| {
+        let checksum: String =
+            Sha256::digest(name).iter().map(|byte| format!("{byte:02x}")).collect();
+        json!([format!("https://example.com/x/releases/1/quorate-v1.2.3-{name}.tar.gz"), checksum])
+    });
+    assert_eq!(sources.collect::<Vec<_>>(), expected);
     assert!(!run("v1.2.4").status.success(), "there are no such archives");
 }

@@ -4,6 +4,7 @@ use serde_json::json;
 
 use super::NodeResourcesFit;
 use crate::api::Container;
+use crate::framework::extender_resource;
 use crate::framework::{Advice, BlockedPod, Effort, Proposal};
 use crate::model::{CPU, EPHEMERAL_STORAGE, MEMORY, OrderBy, Quantity};
 use crate::placement::ZONE;
@@ -68,6 +69,13 @@ fn too_large(plugin: &NodeResourcesFit, blocked: &BlockedPod<'_>) -> Proposal {
             .because(format!("each node{with} is too small for it"))
             .into();
     };
+    if extender_resource(blocked.view, blocked.pod) == Some(name) {
+        let text = "use a scheduler with the extender of its driver, which Quorate cannot be, or \
+                    let the driver publish CSIStorageCapacity instead (capacity tracking)";
+        return Advice::new(Effort::Node, text, 1)
+            .because(format!("it requests {name}, which needs a scheduler extender"))
+            .into();
+    }
     if has == 0 {
         let text = format!("add a node with {name}, or start its device plugin");
         return Advice::new(Effort::Node, text, 1)

@@ -19,6 +19,7 @@ use std::time::Duration;
 use self::args::VolumeBindingArgs;
 use self::claims::PodClaims;
 use self::plan::VolumePlanner;
+pub(crate) use self::plan::gives_up_selected_node;
 use self::scoring::StorageScore;
 use self::siblings::Siblings;
 use super::shape::Shape;

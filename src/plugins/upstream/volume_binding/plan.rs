@@ -150,6 +150,14 @@ impl<'a> VolumePlanner<'a> {
     }
 }
 
+/// Whether a claim of the pod has selected a node that the pod cannot get. Quorate then selects
+/// another one, and kube-scheduler does not.
+pub(crate) fn gives_up_selected_node(pod: &PodInfo, view: &View<'_>) -> bool {
+    let Ok(Some(claims)) = PodClaims::of(pod, view.volumes()) else { return false };
+    let planner = VolumePlanner::new(pod, claims, &Siblings::of(pod, view), view);
+    planner.selected.iter().any(|(_, node, _)| node.is_none()) || !planner.split.is_empty()
+}
+
 /// Whether a volume would be made for a node that another volume of the pod is not reached from. So
 /// it is where another node was written over the one for which that volume was being made.
 fn is_split(node: &str, bound: &[&Arc<ClaimInfo>], view: &View<'_>) -> bool {

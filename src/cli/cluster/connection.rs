@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 
-use super::cluster::{Cluster, OTHER_PODS, warn};
+use super::{Cluster, warn};
 use crate::kubernetes::{ConnectOptions, Connection, LeftOut, Listing, Reach};
 use crate::kubernetes::{list_events, list_objects};
 use crate::model::GoDuration;
@@ -76,7 +76,7 @@ impl ConnectionArgs {
         let (forbidden, absent): (Vec<_>, Vec<_>) =
             cluster.left_out.iter().partition(|kind| kind.is_forbidden());
         let mut forbidden: Vec<_> = forbidden.into_iter().map(LeftOut::resource).collect();
-        forbidden.extend(only_namespace.is_some().then(|| OTHER_PODS.into()));
+        forbidden.extend(only_namespace.is_some().then(|| "pods of other namespaces".into()));
         let absent: Vec<&str> = absent.iter().map(|kind| kind.plural()).collect();
         if !absent.is_empty() {
             warn(format_args!("skipped {}: not installed", absent.join(", ")));

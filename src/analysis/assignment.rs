@@ -1,0 +1,59 @@
+//! Which pods the webhook sends to Quorate, and which pods another scheduler gets after all.
+
+use crate::api::{DEFAULT_SCHEDULER, Pod, limits};
+use crate::framework::{extender_resource, unsupported_field};
+use crate::groups::Preset;
+use crate::groups::admission::{BREAK_GLASS_LABEL, NAMESPACE_LABEL};
+use crate::model::Selector;
+use crate::snapshot::{PodInfo, View};
+
+/// Recognizes the pods of databases, also before they exist.
+pub(crate) struct DatabasePods {
+    /// Pods that mount the claim of a member first. The claim may not be known yet.
+    first_consumers: Vec<Selector>,
+}
+
+impl DatabasePods {
+    pub(crate) fn new(presets: &[Preset]) -> Self {
+        let parts = presets.iter().flat_map(|preset| &preset.parts);
+        let selectors = parts.filter_map(|part| part.first_consumers.as_ref()?.compile().ok());
+        Self { first_consumers: selectors.collect() }
+    }
+
+    /// Whether a pod belongs to a database, and its owner has not opted out.
+    pub(crate) fn include(&self, view: &View<'_>, pod: &Pod) -> bool {
+        let labels = &pod.metadata.labels;
+        !labels.contains_key(BREAK_GLASS_LABEL)
+            && (self.first_consumers.iter().any(|selector| selector.matches(labels))
+                || !view.memberships(&PodInfo::of_object(pod)).is_empty())
+    }
+
+    /// The pods that the webhook would send to Quorate now, but that kube-scheduler has got.
+    pub(crate) fn missed<'a>(&self, view: &View<'_>, pods: &'a [Pod]) -> Vec<&'a Pod> {
+        let (key, value) = NAMESPACE_LABEL;
+        let is_missed = |pod: &&Pod| {
+            names_no_scheduler(pod)
+                && !pod.is_terminal()
+                && view
+                    .namespace_labels(&pod.metadata.namespace)
+                    .get(key)
+                    .is_some_and(|own| own == value)
+                && self.include(view, pod)
+                && obstacle(view, pod).is_none()
+        };
+        pods.iter().filter(is_missed).collect()
+    }
+}
+
+pub(crate) fn names_no_scheduler(pod: &Pod) -> bool {
+    matches!(&*pod.spec.scheduler_name, "" | DEFAULT_SCHEDULER)
+}
+
+/// Why Quorate cannot schedule a pod.
+pub(crate) fn obstacle(view: &View<'_>, pod: &Pod) -> Option<String> {
+    unsupported_field(&pod.spec).or_else(|| limits::excess(&pod.spec)).or_else(|| {
+        let info = PodInfo::of_object(pod);
+        let resource = extender_resource(view, &info)?;
+        Some(format!("{resource} needs a scheduler extender, which Quorate does not support"))
+    })
+}

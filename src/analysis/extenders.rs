@@ -1,0 +1,57 @@
+//! Pods that depend on other parts of scheduling: extenders, and webhooks that rename schedulers.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::api::{DEFAULT_SCHEDULER, Object, Objects, Pod};
+use crate::model::{CollectSorted, PodKey, Str, is_extended_resource_name};
+
+/// Removes the requests that a scheduler leaves to an extender, and returns their resources. Such a
+/// resource is known by a pod that runs although no node has it.
+pub(crate) fn forget_managed_resources(objects: &mut Objects) -> BTreeSet<Str> {
+    let offered = objects.nodes.iter().flat_map(|node| node.status.allocatable.keys());
+    let offered: BTreeSet<&Str> = offered.collect_sorted();
+    let nodes: BTreeSet<&Str> =
+        objects.nodes.iter().map(|node| &node.metadata.name).collect_sorted();
+
+    let mut managed: BTreeSet<(Str, Str)> = BTreeSet::new();
+    for pod in objects.pods.iter().filter(|pod| !pod.is_terminal()) {
+        let containers = pod.spec.containers.iter().chain(&pod.spec.init_containers);
+        let requested = containers
+            .flat_map(|one| one.resources.requests.keys().chain(one.resources.limits.keys()))
+            .filter(|name| is_extended_resource_name(name) && !offered.contains(name))
+            .filter(|_| nodes.contains(&pod.spec.node_name));
+        managed.extend(requested.map(|name| (pod.spec.scheduler_name.clone(), name.clone())));
+    }
+
+    for (scheduler, resource) in &managed {
+        for pod in objects.pods.iter_mut().filter(|pod| pod.spec.scheduler_name == *scheduler) {
+            for container in pod.spec.containers.iter_mut().chain(&mut pod.spec.init_containers) {
+                container.resources.requests.remove(resource);
+                container.resources.limits.remove(resource);
+            }
+        }
+    }
+    managed.into_iter().map(|(_, resource)| resource).collect_sorted()
+}
+
+/// The pods whose StatefulSet names this scheduler, by the other scheduler that they have. The
+/// default scheduler does not count: such pods are older than the template.
+pub(crate) fn renamed(objects: &Objects, scheduler: &str) -> BTreeMap<Str, Vec<PodKey>> {
+    let sets = objects.stateful_sets.iter().filter(|set| {
+        set.spec.template.as_ref().is_some_and(|template| template.spec.scheduler_name == scheduler)
+    });
+    let sets: BTreeSet<PodKey> = sets.map(Object::key).collect_sorted();
+    let is_renamed = |pod: &&Pod| {
+        let owner = pod.metadata.controller().filter(|owner| owner.kind == "StatefulSet");
+        let owner =
+            owner.map(|owner| PodKey::new(pod.metadata.namespace.clone(), owner.name.clone()));
+        ![scheduler, DEFAULT_SCHEDULER, ""].contains(&&*pod.spec.scheduler_name)
+            && owner.is_some_and(|owner| sets.contains(&owner))
+    };
+
+    let mut renamed: BTreeMap<Str, Vec<PodKey>> = BTreeMap::new();
+    for pod in objects.pods.iter().filter(is_renamed) {
+        renamed.entry(pod.spec.scheduler_name.clone()).or_default().push(pod.key());
+    }
+    renamed
+}

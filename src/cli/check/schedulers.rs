@@ -1,0 +1,60 @@
+//! The checks of other parts of scheduling that get in the way of Quorate.
+
+use super::NAMES_SHOWN_MAX;
+use crate::analysis::extenders::renamed;
+use crate::api::{Object, Objects};
+use crate::config::SCHEDULER_NAME;
+use crate::framework::extender_resource;
+use crate::model::all_of;
+use crate::report::AdvisedCheck;
+use crate::snapshot::{PodInfo, Snapshot};
+use crate::steps::Step;
+
+const STORK_OPT_OUT: &str = "stork.libopenstorage.org/disable-admission-controller";
+
+/// Returns only problems.
+pub(super) fn check(objects: &Objects) -> Vec<AdvisedCheck> {
+    let renamed = renamed(objects, SCHEDULER_NAME).into_iter().map(|(scheduler, pods)| {
+        let text = format!(
+            "these pods name {scheduler}, although their StatefulSet names {SCHEDULER_NAME}: {}",
+            all_of(pods, NAMES_SHOWN_MAX)
+        );
+        let step = Step::manual(format!(
+            "unless the pods are older than the template, exempt them from the webhook that \
+             changes the name. For Stork, add the annotation {STORK_OPT_OUT}: \"true\" with the \
+             next update"
+        ));
+        AdvisedCheck::problem("other schedulers", text, step)
+    });
+    renamed.chain(extenders(objects)).collect()
+}
+
+/// Pods that wait for Quorate, and need an extender.
+fn extenders(objects: &Objects) -> Option<AdvisedCheck> {
+    let waiting = objects.pods.iter().filter(|pod| {
+        pod.spec.scheduler_name == SCHEDULER_NAME
+            && pod.spec.node_name.is_empty()
+            && !pod.is_terminal()
+    });
+    waiting.clone().next()?;
+
+    let snapshot = Snapshot::from_objects(objects, None);
+    let needing: Vec<String> = waiting
+        .filter_map(|pod| {
+            let info = PodInfo::of_object(pod);
+            let resource = extender_resource(&snapshot.view(), &info)?;
+            Some(format!("{} ({resource})", pod.key()))
+        })
+        .collect();
+    needing.first()?;
+
+    let text = format!(
+        "these pods need a scheduler extender, which Quorate does not support: {}",
+        all_of(needing, NAMES_SHOWN_MAX)
+    );
+    let step = Step::manual(
+        "leave them to the scheduler that has the extender, or let the storage driver publish \
+         CSIStorageCapacity instead",
+    );
+    Some(AdvisedCheck::problem("extenders", text, step))
+}

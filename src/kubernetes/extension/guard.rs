@@ -1,0 +1,232 @@
+//! The eviction guard. It allows an eviction only after it has reserved it in a ConfigMap by
+//! compare-and-swap, so that two replicas cannot each allow one that only one may get.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use http::{Method, StatusCode};
+use jiff::Timestamp;
+use kube::Client;
+use serde_json::{Value, json};
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::timeout;
+
+use super::ledger::{Attempt, Ledger, Outcome};
+use super::review::{Answer, Review};
+use crate::api::Pod;
+use crate::api::decode::from_json;
+use crate::kubernetes::connection::describe;
+use crate::kubernetes::questions::Questions;
+use crate::kubernetes::requests::{self, JSON};
+use crate::kubernetes::tasks::Tasks;
+use crate::kubernetes::untyped::ask_json;
+use crate::metrics;
+use crate::model::PodKey;
+use crate::placement::FailureDomains;
+use crate::safety::{Ruling, rule_on_eviction};
+use crate::snapshot::{PodInfo, View};
+
+/// The key of the ledger in the ConfigMap.
+const KEY: &str = "evictions.json";
+/// How many evictions can wait. All that wait share one write.
+const WAITING_MAX: usize = 512;
+/// Below the timeout of the webhook in the chart, after which the API server lets an eviction pass.
+const REVIEW_TIMEOUT: Duration = Duration::from_secs(8);
+/// How often a write is tried while other replicas come first.
+const WRITES_MAX: u32 = 8;
+
+pub(super) struct Guard {
+    client: Client,
+    questions: Questions,
+    waiting: mpsc::Sender<(Eviction, Reply)>,
+}
+
+#[derive(Clone)]
+struct Eviction {
+    /// The pod as the API server has it now.
+    pod: Arc<PodInfo>,
+    is_dry_run: bool,
+}
+
+type Reply = oneshot::Sender<Result<Outcome, String>>;
+
+/// The only writer of the ledger in this process.
+struct Bookkeeper {
+    path: String,
+    limit: Duration,
+    client: Client,
+    questions: Questions,
+    /// The ConfigMap as it was last read or written.
+    known: Option<Value>,
+}
+
+impl Guard {
+    pub(super) fn start(
+        path: String,
+        limit: Duration,
+        client: Client,
+        questions: Questions,
+        tasks: &Tasks,
+    ) -> Self {
+        let (waiting, evictions) = mpsc::channel(WAITING_MAX);
+        let guard = Self { client: client.clone(), questions: questions.clone(), waiting };
+        let bookkeeper = Bookkeeper { path, limit, client, questions, known: None };
+        tasks.start("eviction guard", bookkeeper.run(evictions));
+        guard
+    }
+
+    pub(super) async fn review(&self, review: &Review) -> Answer {
+        let pod = review.key();
+        // `kubectl drain --dry-run=server` says so only in the Eviction.
+        let eviction: Value = serde_json::from_str(review.object.get()).unwrap_or_default();
+        let is_dry_run = review.dry_run || eviction["deleteOptions"]["dryRun"][0].is_string();
+
+        let outcome = timeout(REVIEW_TIMEOUT, self.decide(&pod, is_dry_run)).await;
+        let (label, answer) = match outcome.unwrap_or_else(|elapsed| Err(elapsed.to_string())) {
+            Ok(Outcome::Ruled(Ruling::Pass)) => ("passed", Answer::Allow),
+            Ok(Outcome::Ruled(Ruling::Warn(text))) => ("warned", Answer::Warn(text)),
+            Ok(Outcome::Ruled(Ruling::Refuse(reason))) => {
+                ("refused", Answer::Deny(StatusCode::TOO_MANY_REQUESTS, reason))
+            }
+            Ok(Outcome::Overdue(reason)) => {
+                tracing::warn!(%pod, reason, "An eviction passes: the limit is reached.");
+                ("overdue", Answer::Warn(format!("{reason}, but the limit of refusals is reached")))
+            }
+            Err(problem) => {
+                tracing::warn!(%pod, problem, "An eviction passes unchecked.");
+                ("unchecked", Answer::Warn(format!("the eviction was not checked: {problem}")))
+            }
+        };
+        metrics::admission_review("eviction", label);
+        answer
+    }
+
+    async fn decide(&self, key: &PodKey, is_dry_run: bool) -> Result<Outcome, String> {
+        // An eviction has only a name, and the cache may still have an earlier pod with that name.
+        let Some(pod) = self.read_pod(key).await? else { return Ok(Outcome::Ruled(Ruling::Pass)) };
+        let asked = pod.clone();
+        if !self.questions.ask(move |view, _| !view.memberships(&asked).is_empty()).await? {
+            return Ok(Outcome::Ruled(Ruling::Pass));
+        }
+
+        let (reply, outcome) = oneshot::channel();
+        if self.waiting.try_send((Eviction { pod, is_dry_run }, reply)).is_err() {
+            return Ok(busy());
+        }
+        outcome.await.map_err(|error| error.to_string())?
+    }
+
+    async fn read_pod(&self, key: &PodKey) -> Result<Option<Arc<PodInfo>>, String> {
+        let request = requests::get(key).map_err(|error| error.to_string())?;
+        match self.client.request_text(request).await {
+            Ok(text) => {
+                let pod: Pod = from_json(&text).map_err(|error| error.to_string())?;
+                Ok(Some(Arc::new(PodInfo::new(&pod))))
+            }
+            Err(kube::Error::Api(status)) if status.is_not_found() => Ok(None),
+            Err(error) => Err(describe(&error)),
+        }
+    }
+}
+
+impl Bookkeeper {
+    async fn run(mut self, mut evictions: mpsc::Receiver<(Eviction, Reply)>) {
+        let mut waiting = Vec::new();
+        while evictions.recv_many(&mut waiting, WAITING_MAX).await > 0 {
+            let open = waiting.drain(..).filter(|(_, reply)| !reply.is_closed());
+            let (batch, replies): (Vec<Eviction>, Vec<Reply>) = open.unzip();
+
+            let outcomes = timeout(REVIEW_TIMEOUT, self.settle(batch)).await;
+            // There is no receiver if the API server has stopped waiting.
+            match outcomes.unwrap_or_else(|elapsed| Err(elapsed.to_string())) {
+                Ok(outcomes) => {
+                    replies.into_iter().zip(outcomes).for_each(|(to, one)| _ = to.send(Ok(one)));
+                }
+                Err(problem) => {
+                    replies.into_iter().for_each(|to| _ = to.send(Err(problem.clone())))
+                }
+            }
+        }
+    }
+
+    /// Decides on the known ledger. The outcomes count if the write shows that it was current, or,
+    /// without a write, if it has just been read.
+    async fn settle(&mut self, batch: Vec<Eviction>) -> Result<Vec<Outcome>, String> {
+        for _ in 0..WRITES_MAX {
+            let is_fresh = self.known.is_none();
+            let mut object = match self.known.take() {
+                Some(object) => object,
+                None => {
+                    let read = ask_json(&self.client, requests::read(&self.path)).await;
+                    read.map_err(|error| describe(&error))?
+                }
+            };
+
+            let text = object["data"][KEY].as_str().unwrap_or_default();
+            let ledger = serde_json::from_str(text).unwrap_or_default();
+            let evictions = batch.clone();
+            let limit = self.limit;
+            let decided = self
+                .questions
+                .ask(move |view, domains| decide_all(view, domains, ledger, &evictions, limit));
+            let (outcomes, changed) = decided.await?;
+            let Some(changed) = changed else {
+                if is_fresh {
+                    self.known = Some(object);
+                    return Ok(outcomes);
+                }
+                continue;
+            };
+
+            object["data"] = json!({KEY: json!(changed).to_string()});
+            let write = requests::write(Method::PUT, &self.path, JSON, &object);
+            match ask_json(&self.client, write).await {
+                Ok(written) => {
+                    self.known = Some(written);
+                    return Ok(outcomes);
+                }
+                Err(kube::Error::Api(status)) if matches!(status.code, 409 | 429) => {}
+                Err(error) => return Err(describe(&error)),
+            }
+        }
+        Ok(batch.iter().map(|_| busy()).collect())
+    }
+}
+
+/// The outcome of each eviction after those before it, and the ledger if it has changed.
+fn decide_all(
+    view: &View<'_>,
+    domains: &FailureDomains,
+    mut ledger: Ledger,
+    evictions: &[Eviction],
+    limit: Duration,
+) -> (Vec<Outcome>, Option<Ledger>) {
+    let now = Timestamp::now().as_millisecond();
+    ledger.forget_old(now);
+    let before = ledger.clone();
+
+    let outcomes = evictions.iter().map(|Eviction { pod, is_dry_run }| {
+        let namespace = &pod.key.namespace;
+        let cached = view.snapshot().pod(&pod.uid);
+        let ruling = if pod.ready && !pod.terminating && !cached.is_some_and(|cached| cached.ready)
+        {
+            Ruling::Refuse("Quorate has not seen yet that this member is ready".to_owned())
+        } else {
+            rule_on_eviction(view, domains, pod, &ledger.leaving(namespace, now))
+        };
+
+        let budget = view.snapshot().budgets().refusing(view, pod).map(|budget| budget.name);
+        let attempt = Attempt { namespace, uid: &pod.uid, ruling, budget };
+        match is_dry_run {
+            true => ledger.clone().enter(attempt, now, limit),
+            false => ledger.enter(attempt, now, limit),
+        }
+    });
+    let outcomes = outcomes.collect();
+    (outcomes, (ledger != before).then_some(ledger))
+}
+
+/// Many evictions at once are what the guard is for, so they do not pass unchecked.
+fn busy() -> Outcome {
+    Outcome::Ruled(Ruling::Refuse("too many evictions are in progress".to_owned()))
+}
