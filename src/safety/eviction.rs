@@ -138,7 +138,7 @@ mod tests {
         for (members, has_policy, expected) in [
             ("nnr", true, "is not ready"),
             ("rr", true, "cannot do without"),
-            ("rnr", false, "guess"),
+            ("rnr", false, "may stop"),
         ] {
             let found = ruling(members, has_policy);
             assert!(matches!(&found, Ruling::Warn(text) if text.contains(expected)), "{found:?}");

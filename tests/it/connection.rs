@@ -190,6 +190,8 @@ fn each_command_answers_the_same_on_a_dump_which_has_no_secret() {
             let line = format!("{command} -o json{scope} --snapshot {}", path.display());
             assert_ne!(code, Some(2), "{warnings}");
             let dumped = run(&admin, &line);
+            // Only commands for a running cluster say who asks.
+            let live = live.replace(" --as tenant", "");
             assert_eq!((dumped.0, dumped.1), (code, live), "{command}");
         }
     }
