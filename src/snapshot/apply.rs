@@ -123,8 +123,7 @@ impl Snapshot {
         if self.remove_pod(uid).is_some() {
             return;
         }
-        let waiting = self.waiting.values().find_map(|pods| pods.get(uid)).cloned();
-        if let Some(pod) = waiting {
+        if let Some(pod) = self.waiting_by_uid.get(uid).cloned() {
             self.unset_waiting(&pod);
             self.withdraw_nomination(uid);
         }

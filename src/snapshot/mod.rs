@@ -96,6 +96,7 @@ pub struct Snapshot {
     nominated: BTreeMap<Str, BTreeMap<Str, Arc<PodInfo>>>,
     /// The pods that wait for a node, by their controller.
     waiting: BTreeMap<Manager, BTreeMap<Str, Arc<PodInfo>>>,
+    waiting_by_uid: FxHashMap<Str, Arc<PodInfo>>,
     /// For each protocol and port that is taken: on which nodes, under which address.
     ports: FxHashMap<(Str, i32), Vec<(NodeIndex, Str)>>,
 }
@@ -315,12 +316,14 @@ impl Snapshot {
     pub fn set_waiting(&mut self, pod: &Arc<PodInfo>) {
         let siblings = self.waiting.entry(manager(pod)).or_default();
         siblings.insert(pod.uid.clone(), pod.clone());
+        self.waiting_by_uid.insert(pod.uid.clone(), pod.clone());
         self.pod_groups.set_waiting(pod);
         self.groups.set_waiting(pod, &labels_of(&self.namespaces, &pod.key.namespace));
     }
 
     /// A pod does not wait any more.
     pub fn unset_waiting(&mut self, pod: &PodInfo) {
+        self.waiting_by_uid.remove(&pod.uid);
         self.groups.unset_waiting(&pod.uid);
         self.pod_groups.unset_waiting(pod);
         let manager = manager(pod);
