@@ -6,6 +6,7 @@ mod args;
 mod binding;
 mod by_label;
 mod claims;
+mod classes;
 mod plan;
 mod scoring;
 mod siblings;
@@ -18,6 +19,7 @@ use std::time::Duration;
 
 use self::args::VolumeBindingArgs;
 use self::claims::PodClaims;
+use self::classes::classes;
 use self::plan::VolumePlanner;
 pub(crate) use self::plan::gives_up_selected_node;
 use self::scoring::StorageScore;
@@ -30,7 +32,7 @@ use crate::framework::{
     Subject, decode_args,
 };
 use crate::model::Str;
-use crate::snapshot::{ClaimDecision, NodeIndex, NodeSet, NodeTable, PodInfo, Snapshot, View};
+use crate::snapshot::{ClaimDecision, NodeIndex, NodeSet, PodInfo, Snapshot, View};
 
 pub const NAME: &str = "VolumeBinding";
 
@@ -70,7 +72,7 @@ pub struct VolumeBinding {
 struct ClaimFilter<'a> {
     planner: VolumePlanner<'a>,
     siblings: Siblings,
-    table: &'a NodeTable,
+    view: &'a View<'a>,
 }
 
 impl SetPlugin for VolumeBinding {
@@ -85,7 +87,7 @@ impl SetPlugin for VolumeBinding {
             Ok(Some(claims)) => {
                 let siblings = Siblings::of(pod, view);
                 let planner = VolumePlanner::new(pod, claims, &siblings, view);
-                Prepared::filter(ClaimFilter { planner, siblings, table: view.nodes() })
+                Prepared::filter(ClaimFilter { planner, siblings, view })
             }
         }
     }
@@ -128,13 +130,35 @@ impl SetPlugin for VolumeBinding {
 
 impl Filter for ClaimFilter<'_> {
     fn filter(&self, nodes: &NodeSet, refusals: &mut Refusals) {
-        for node in nodes.iter() {
-            let planned = self.planner.plan(self.table.info(node));
-            if let Err(status) = planned.and_then(|_| self.siblings.check(node)) {
-                let status = refusals.status(status);
-                refusals.refuse(node, status);
+        let check = |node: NodeIndex| {
+            self.planner.plan(self.view.nodes().info(node))?;
+            self.siblings.check(node)
+        };
+
+        let Some(classes) = self.classes(nodes) else {
+            for node in nodes.iter() {
+                if let Err(status) = check(node) {
+                    let status = refusals.status(status);
+                    refusals.refuse(node, status);
+                }
+            }
+            return;
+        };
+        for class in classes {
+            if let Some(Err(status)) = class.iter().next().map(check) {
+                refusals.refuse_set(&class, status);
             }
         }
+    }
+}
+
+impl ClaimFilter<'_> {
+    /// Sets of nodes that get the same answer; none if each node has to be asked.
+    fn classes(&self, nodes: &NodeSet) -> Option<Vec<NodeSet>> {
+        if nodes.len() < 2 || !self.siblings.keep_none() {
+            return None;
+        }
+        classes(nodes, &self.planner.conditions()?, self.view)
     }
 }
 

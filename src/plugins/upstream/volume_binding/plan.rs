@@ -4,11 +4,12 @@ use std::sync::Arc;
 
 use super::by_label::ByLabel;
 use super::claims::{LateClaim, PodClaims, is_reached};
+use super::classes::Condition;
 use super::siblings::{Siblings, is_lost};
 use super::{REASON_BIND_CONFLICT, REASON_NO_SPACE, REASON_NO_VOLUME, REASON_NODE_CONFLICT};
 use crate::framework::{Code, Status};
 use crate::model::{OrderBy, Str};
-use crate::snapshot::volumes::{CapacityInfo, ClaimInfo, VolumeInfo};
+use crate::snapshot::volumes::{CapacityInfo, ClaimInfo, VolumeInfo, VolumeSource};
 use crate::snapshot::{NodeInfo, PodInfo, View, VolumesView};
 
 /// Plans for one pod, for any node.
@@ -101,6 +102,39 @@ impl<'a> VolumePlanner<'a> {
             return Ok(plan);
         }
         Err(Status { code: Code::UnschedulableAndUnresolvable, reasons })
+    }
+
+    /// Whether all new volumes are created without a look at existing ones or at free space.
+    pub(super) fn only_provisions(&self) -> bool {
+        self.selected.is_empty()
+            && self.open.iter().all(|(_, candidates, room)| {
+                candidates.set_aside.is_empty()
+                    && candidates.available.is_empty()
+                    && room.published.is_none()
+            })
+    }
+
+    /// The labels of a node that decide its plan. None if anything else about the node does.
+    pub(super) fn conditions(&self) -> Option<Vec<Condition<'a>>> {
+        if !self.only_provisions() {
+            return None;
+        }
+
+        let terms = self.open.iter().flat_map(|(late, ..)| &late.class.topologies);
+        let allowed = terms.flat_map(|term| &term.match_label_expressions);
+        let mut conditions: Vec<_> = allowed.map(|one| (&one.key, one.values.as_slice())).collect();
+
+        for volume in
+            self.bound.iter().filter_map(|claim| self.volumes.shown().volume(&claim.volume))
+        {
+            if matches!(volume.source, VolumeSource::InTree(_)) {
+                return None;
+            }
+            if let Some(affinity) = &volume.affinity {
+                conditions.extend(affinity.named_values()?);
+            }
+        }
+        Some(conditions)
     }
 
     /// Why the claims that have their volume cannot be used on the node.

@@ -23,6 +23,10 @@ struct OfClass<'a> {
 
 impl Score for StorageScore<'_> {
     fn score(&self, scores: &mut [i64]) {
+        if self.planner.only_provisions() {
+            return scores.fill(0);
+        }
+
         for (score, node) in scores.iter_mut().zip(self.nodes) {
             // Whoever scores has passed the filters, so that there is a plan.
             if let Ok(plan) = self.planner.plan(self.table.info(*node)) {

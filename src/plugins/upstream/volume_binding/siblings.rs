@@ -82,6 +82,10 @@ impl Siblings {
         if self.keep(node) { Err(Status::unresolvable(REASON_SIBLING)) } else { Ok(()) }
     }
 
+    pub(super) fn keep_none(&self) -> bool {
+        self.kept.is_empty()
+    }
+
     fn keep(&self, node: NodeIndex) -> bool {
         self.kept.iter().any(|(column, domain)| column.domain(node) == Some(*domain))
     }

@@ -39,6 +39,39 @@ fn all(reason: &str, nodes: &[&str]) -> Vec<(String, String)> {
 }
 
 #[test]
+fn nodes_that_are_asked_together_get_the_answers_that_each_gets_alone() {
+    let nodes = (0..12).map(|number| {
+        let zone = ["a", "b", "c", "10"][number % 4];
+        let labels = [("zone", zone), ("rack", ["r1", "r2"][number / 4 % 2])];
+        node(&format!("n{number:02}")).labels(&labels[..number / 2 % 3])
+    });
+    let nodes: Vec<_> = nodes.collect();
+
+    let condition = |key: &str, operator: &str, values: &[&str]| serde_json::json!({"key": key, "operator": operator, "values": values});
+    let conditions = [
+        vec![condition("zone", "In", &["a", "c"])],
+        vec![condition("zone", "NotIn", &["c"]), condition("rack", "In", &["r2"])],
+        vec![condition("rack", "DoesNotExist", &[])],
+        vec![condition("zone", "Gt", &["5"])],
+    ];
+    for conditions in conditions {
+        let terms = serde_json::json!({"required": {"nodeSelectorTerms": [{"matchExpressions": conditions}]}});
+        let refused_of = |nodes: &[crate::testing::NodeBuilder]| {
+            let mut snapshot = cluster(nodes.to_vec(), []);
+            let disk = volume("v").with(|volume| {
+                volume.spec.node_affinity = serde_json::from_value(terms.clone()).unwrap();
+            });
+            store(&mut snapshot, [class("made", "d")], [disk], [claim("data").bound_to("v")]);
+            refused(&snapshot, pod("p").claim("data"))
+        };
+
+        let alone: Vec<_> = nodes.chunks(1).flat_map(refused_of).collect();
+        assert!((1..nodes.len()).contains(&alone.len()), "{terms}");
+        assert_eq!(refused_of(&nodes), alone, "{terms}");
+    }
+}
+
+#[test]
 fn a_pod_whose_claims_cannot_be_used_is_rejected_with_the_reason() {
     let check = |claims: Vec<ClaimBuilder>, pod: PodBuilder, expected: &str| {
         let found = filter(&plugin(), pod, &storage(vec![], claims));
