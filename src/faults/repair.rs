@@ -113,11 +113,14 @@ impl World<'_> {
             self.run_until(self.now.plus(IDLE_FOR))?;
 
             let unfinished = unfinished_repair(&workloads, &self.history);
-            let is_idle = changes == self.checker.repair.changes && self.now >= self.may_wait_until;
+            // A driver that refuses a volume again and again lets pods wait without end.
+            let is_late = self.now.since(Instant(0)) > deadline;
+            let has_waited = is_late || self.now >= self.may_wait_until;
+            let is_idle = has_waited && changes == self.checker.repair.changes;
             if is_idle && unfinished.is_none() {
                 break;
             }
-            if self.now.since(Instant(0)) > deadline {
+            if is_late {
                 match unfinished {
                     Some(broken) => _ = self.checker.broken.get_or_insert(broken),
                     None => self.checker.report("L7", "repair never comes to rest".into(), &[]),

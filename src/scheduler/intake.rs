@@ -130,6 +130,9 @@ impl Scheduler {
             PodChange::Changed { old, new } => {
                 if new.terminating {
                     self.evictions.cancel(&new.uid);
+                    // It may be a victim itself, whose binding is not shown yet.
+                    let ended = self.evictions.note_leaving(&new.uid, &mut self.binder.calls, now);
+                    self.end_rounds(ended, now);
                 }
                 self.on_waiting_pod(&old, &new, now);
                 self.note_nomination(&new, now);

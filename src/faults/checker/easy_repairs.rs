@@ -115,6 +115,8 @@ impl<'a> Search<'a> {
             let mut others = self.history.nodes.keys().filter(|other| other.name != *node);
 
             self.workloads.app_of(pod).is_some_and(|app| app.max_unavailable.is_none())
+                // Its replacement would come back if the node had room for both.
+                && self.scene.refuses(pod, node).is_some()
                 && must_stay(pod, member.priority()).is_none()
                 && without.refuses(member, node).is_none()
                 && !self.is_contested(&without, member, node)

@@ -19,6 +19,8 @@ use crate::snapshot::{NodeIndex, NodeSet, PodInfo};
 
 /// The most members of one group that are tried.
 const MEMBERS_MAX: usize = 8;
+/// The most zones that are tried for one member.
+const ZONES_MAX: usize = 16;
 
 /// A move that has not been stored yet.
 #[derive(Debug)]
@@ -132,7 +134,9 @@ impl Search {
 
         let from = view.snapshot().node_of(&pod.uid)?;
         let safer = framework.safer_places(&successor, &view, from, &NodeSet::default());
-        let Some((_, safer)) = safer else {
+        let safer = safer.map(|(_, safer)| (safer.nodes, safer.zones));
+        let safer = safer.or_else(|| Some((context.better_zones(pod, &successor)?, Vec::new())));
+        let Some((safer_nodes, safer_zones)) = safer else {
             let pinned = pod.has_claims().then(|| PodInfo::clone(&successor))?;
             let (renewed, view) = context.view().with(without([pod])).with_new_volumes(pinned);
             let to = favourites(framework, &renewed, &view).into_iter().next().filter(helps)?;
@@ -148,9 +152,9 @@ impl Search {
         {
             self.offer(plan(to, restriction));
         } else if restriction.is_none() {
-            let full = framework.full_nodes(&successor, &view, &safer.nodes);
+            let full = framework.full_nodes(&successor, &view, &safer_nodes);
             if self.request.is_none() && full.iter().next().as_ref().is_none_or(helps) {
-                self.request = context.request(&successor, &full, safer.zones);
+                self.request = context.request(&successor, &full, safer_zones);
             }
             self.add_targets(&successor, &full, context);
         }
@@ -182,9 +186,11 @@ impl Search {
 
         let search = RoomSearch { context, framework: context.framework_of(pod)?, member: &member };
         let displaced = search.displaced_from(target)?;
-        if !displaced.is_empty() {
+        // A scheduler may prefer another node, or keep this one for a pod that cannot start.
+        let needs_steering = context.cache.snapshot.pod(uid).is_some() && search.fits_now(target);
+        if needs_steering || !displaced.is_empty() {
             self.offer(Plan { member, to: name.clone(), displaced, restriction: None });
-        } else if !search.is_kept_for_others(target) {
+        } else {
             // The room is free, or about to be, without any eviction.
             *self = Self { may_change: true, awaits_room: true, ..Self::default() };
         }
@@ -216,6 +222,24 @@ impl Context<'_> {
         voters.reverse();
         voters.sort_by_key(|member| self.history.pause_of(&member.pod.key, self.now));
         voters.into_iter().take(MEMBERS_MAX).map(|member| member.pod.uid.clone()).collect()
+    }
+
+    /// The usable nodes of the zones in which a member would make its database safer. The
+    /// scheduling stages miss them if another member is in a zone that takes no more pods.
+    fn better_zones(&self, pod: &Arc<PodInfo>, successor: &PodInfo) -> Option<NodeSet> {
+        let view = self.view();
+        let usable = usable_nodes(successor, &view);
+        let zones = view.topology(&ZONE.into());
+        let own = zones.domain(view.snapshot().node_of(&pod.uid)?);
+
+        let mut better = NodeSet::default();
+        for zone in zones.domains().filter(|zone| Some(*zone) != own).take(ZONES_MAX) {
+            let nodes = zones.nodes(zone).iter().copied().filter(|node| usable.contains(*node));
+            if nodes.clone().next().is_some_and(|first| self.is_better(pod, first)) {
+                nodes.for_each(|node| better.insert(node));
+            }
+        }
+        (!better.is_empty()).then_some(better)
     }
 
     /// Whether the database of a member allows its eviction now.

@@ -80,12 +80,15 @@ impl RoomSearch<'_> {
         (displaced.len() <= DISPLACED_MAX).then_some(displaced)
     }
 
-    /// Whether the member has room on a node, but would be sent elsewhere for the sake of other
-    /// pending pods.
-    pub(super) fn is_kept_for_others(&self, target: NodeIndex) -> bool {
-        let view = self.context.view().with(without([self.member]));
-        let is_placed = view.snapshot().pod(&self.member.uid).is_some();
-        is_placed && self.framework.fits(self.member, &view, target)
+    /// Whether the member has room on a node although no pod leaves it.
+    pub(super) fn fits_now(&self, target: NodeIndex) -> bool {
+        self.framework.fits(self.member, &self.context.view().with(without([self.member])), target)
+    }
+
+    /// Whether all these pods of the target fit on other nodes.
+    pub(super) fn fit_elsewhere(&self, pods: &[Arc<PodInfo>], target: NodeIndex) -> bool {
+        let mut elsewhere = Overlay::default();
+        pods.iter().all(|pod| self.relocate(pod, target, &mut elsewhere))
     }
 
     fn may_leave(&self, pod: &PodInfo) -> bool {

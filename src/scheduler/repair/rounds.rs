@@ -135,6 +135,11 @@ impl Rounds {
             placeholders.retain(&needs);
         }
 
+        // A move that was never stored ends without an event.
+        if moves.active().next().is_some() {
+            self.agenda.note_change(context.now);
+        }
+
         let snapshot = &context.cache.snapshot;
         self.agenda.round.retain(|need| {
             !moves.active().any(|record| need.concerns(&record.wanted.spec.pod_uid, snapshot))
@@ -196,6 +201,7 @@ impl Rounds {
             self.next_step = Some(now.plus(DISPLACEMENT_PAUSE));
         }
 
+        self.agenda.note_change(now);
         let started = record.wanted.clone();
         moves.add(record, context, calls);
         Some(started)

@@ -13,7 +13,7 @@ use std::time::Duration;
 use super::Context;
 use super::limits::is_wide_outage;
 use super::record::{Eviction, Record, Retention};
-use super::room::without;
+use super::room::{RoomSearch, without};
 use crate::api::{MovePhase, MoveStatus};
 use crate::metrics;
 use crate::model::{Instant, Str};
@@ -172,7 +172,9 @@ impl Running<'_> {
         match next {
             Next::Blocked(blocker) => Err(blocker.to_string()),
             Next::Displace(pods) => require(
-                pods.iter().all(|pod| context.is_displaceable(pod, priority)),
+                pods.iter().all(|pod| context.is_displaceable(pod, priority))
+                    && (self.record.eviction != Eviction::NotSent
+                        || self.fit_elsewhere(member, pods)),
                 "a pod on the target may not be evicted any more",
             ),
             Next::Evict(_) => {
@@ -181,6 +183,14 @@ impl Running<'_> {
             Next::Wait | Next::Finished => Ok(()),
         }?;
         require(self.target_will_fit(member, next), "the target cannot take the member any more")
+    }
+
+    fn fit_elsewhere(&self, member: &Arc<PodInfo>, pods: &[Arc<PodInfo>]) -> bool {
+        let context = self.context;
+        let target = context.view().nodes().find(&self.record.wanted.spec.to);
+        target.zip(context.framework_of(member)).is_some_and(|(target, framework)| {
+            RoomSearch { context, framework, member }.fit_elsewhere(pods, target)
+        })
     }
 
     fn target_will_fit(&self, member: &Arc<PodInfo>, next: &Next) -> bool {
@@ -201,7 +211,8 @@ impl Running<'_> {
         // Filters that compare nodes could send the member elsewhere. They look at all nodes, so
         // they run only before the eviction.
         let is_chosen = || {
-            framework.filter(pending, &after).is_ok_and(|found| found.feasible.contains(&target))
+            let steered = PodInfo { nominated_node: spec.to.clone(), ..PodInfo::clone(pending) };
+            framework.filter(&steered, &after).is_ok_and(|found| found.feasible.contains(&target))
         };
         (spec.from.is_empty() || context.is_better(member, target))
             && framework.fits(pending, &after, target)

@@ -73,6 +73,41 @@ fn one_member_moves_to_the_empty_zone_and_the_record_goes_after_a_day() {
 }
 
 #[test]
+fn a_member_moves_although_the_zone_of_another_takes_no_more_pods() {
+    let mut site = usual();
+    site.add_node(host("b1", "8").taint("reserved", "", "NoSchedule"));
+    site.pass(2 * MINUTE);
+    assert_eq!(site.evicted(), ["db-2"]);
+    assert_eq!(bring_back(&mut site), "c1");
+}
+
+#[test]
+fn a_move_that_was_not_stored_is_tried_again_in_a_quiet_cluster() {
+    let mut site = usual();
+    site.loses = |op| matches!(op, Op::Repair(RepairOp::CreateMove { .. }));
+    site.pass(MINUTE + MINUTE / 10);
+    site.loses = |_| false;
+    site.pass(5 * MINUTE);
+    assert_eq!(site.evicted().len(), 1);
+}
+
+#[test]
+fn no_pod_is_displaced_whose_other_node_has_filled_meanwhile() {
+    let mut site = usual();
+    fill_zone_c(&mut site, |pod| pod);
+    site.loses = |op| matches!(op, Op::Repair(RepairOp::CreateMove { .. }));
+    site.pass(MINUTE * 3 / 4);
+    for node in ["a1", "a2", "b1"] {
+        site.set(web(&format!("large-{node}"), node).requests(&[("cpu", "6")]));
+    }
+
+    let create = site.lost[0].clone();
+    site.carry_out(&create);
+    site.pass(MINUTE);
+    assert_eq!((site.evicted(), site.phases()), (vec![], vec![Cancelled]));
+}
+
+#[test]
 fn the_target_is_held_against_other_pods_of_quorate() {
     let mut site = usual();
     site.pass(2 * MINUTE);
