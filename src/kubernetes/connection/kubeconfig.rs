@@ -37,7 +37,7 @@ pub(super) fn load(options: &ConnectOptions) -> Result<Loaded, ConnectError> {
     let mut files = Vec::new();
     for path in &candidates {
         let Some(next) = read(path)? else { continue };
-        merged = merged.merge(next).map_err(|error| invalid(&[path.clone()], &error))?;
+        merged = merged.merge(next).map_err(|error| invalid(std::slice::from_ref(path), &error))?;
         files.push(path.clone());
     }
 

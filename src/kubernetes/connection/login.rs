@@ -45,7 +45,7 @@ struct State {
 }
 
 enum Source {
-    Exec(ExecConfig),
+    Exec(Box<ExecConfig>),
     Oidc(Oidc),
     TokenFile(String),
     /// A token, a password, another auth provider, or nothing.
@@ -64,7 +64,7 @@ impl Login {
                 Source::TokenFile(file.clone())
             }
             AuthInfo { auth_provider: None, token: None, exec: Some(exec), .. } => {
-                Source::Exec(exec.clone())
+                Source::Exec(Box::new(exec.clone()))
             }
             _ => Source::Kube(Box::new(config.clone())),
         };

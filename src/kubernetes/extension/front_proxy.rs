@@ -181,7 +181,7 @@ fn common_name(certificate: &[u8]) -> Option<String> {
     };
     // The signed part starts with version, serial number, algorithm, issuer and validity.
     let signed = fields(fields(certificate)?.first()?)?;
-    let attributes = fields(signed.get(5)?)?.into_iter().flat_map(|set| {
+    let mut attributes = fields(signed.get(5)?)?.into_iter().flat_map(|set| {
         let attributes = yasna::parse_der(&set, |reader| {
             reader.collect_set_of(|attribute| {
                 attribute.read_sequence(|parts| {
@@ -193,8 +193,7 @@ fn common_name(certificate: &[u8]) -> Option<String> {
     });
 
     // As in Go, the last one counts.
-    let (_, name) =
-        attributes.filter(|(kind, _)| **kind.components() == COMMON_NAME).next_back()?;
+    let (_, name) = attributes.rfind(|(kind, _)| **kind.components() == COMMON_NAME)?;
     String::from_utf8(name.value().to_vec()).ok()
 }
 
