@@ -1,4 +1,4 @@
-# Builds the artefacts of a release from its tag and creates a draft: docs/releasing.md.
+# Builds the artefacts of a release from its tag and creates a draft: docs/building.md.
 name: Release
 
 on:
