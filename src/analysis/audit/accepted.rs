@@ -42,10 +42,16 @@ impl Acceptances {
                 self.annotated
                     .get(&(kind.clone(), PodKey::new(key.namespace.clone(), name.clone())))
             };
-            let members = if self.annotated.is_empty() { Vec::new() } else { group.voters() };
-            let first = members.first()?;
-            let owners = snapshot.groups().owners(&first.pod);
-            owners.into_iter().find_map(|owner| annotation(&owner.kind, &owner.name))
+            // Older files name a StatefulSet that is now a part of a database with its siblings.
+            let of_set = |name: &Str| self.named.get(&format!("{}/{name}", key.namespace));
+            let is_by_image = key.preset.is_empty();
+
+            let members = group.voters();
+            let owners = snapshot.groups().owners(&members.first()?.pod);
+            owners.into_iter().find_map(|owner| {
+                let named = of_set(&owner.name).filter(|_| is_by_image);
+                annotation(&owner.kind, &owner.name).or(named)
+            })
         })
     }
 

@@ -252,3 +252,14 @@ fn a_preset_file_of_the_user_applies() {
     let (code, shown) = text(&["audit", "--presets", &bad, "--snapshot", &dump]);
     assert!(code == 2 && shown.contains(&bad) && shown.contains("parts[0].rule"), "{shown}");
 }
+
+#[test]
+fn an_accept_file_may_name_a_stateful_set_that_has_siblings() {
+    let sets = [set("docs-primary", "mongo:8", "aa"), set("docs-secondary", "mongo:8", "b")];
+    let dump = dump(&sets, &[]);
+    assert_eq!(text(&["--snapshot", &dump]).0, 1);
+
+    let accepted = format!("{dump}.accept.yaml");
+    std::fs::write(&accepted, "shop/docs-primary: moves in March").unwrap();
+    assert_eq!(text(&["--snapshot", &dump, "--accept", &accepted]).0, 0);
+}
