@@ -104,23 +104,23 @@ impl World<'_> {
     }
 
     /// Runs until repair has nothing left to do. L7 and L8 are broken if that takes too long.
-    pub(super) fn let_repairs_end(&mut self) -> Result<(), ProfileError> {
+    pub(super) fn let_repairs_end(&mut self, start: Instant) -> Result<(), ProfileError> {
         let Some(workloads) = self.plan.workloads.clone() else { return Ok(()) };
-        let deadline = FAULTS_LAST + REPAIRED_WITHIN;
+        // A run that waits for volumes can get here as late as a member's patience of a day ends.
+        let start = start.since(Instant(0));
+        let is_in_time = start < FAULTS_LAST + REPAIRED_WITHIN;
+        let deadline = if is_in_time { FAULTS_LAST } else { start } + REPAIRED_WITHIN;
 
         while self.checker.broken.is_none() {
             let changes = self.checker.repair.changes;
             self.run_until(self.now.plus(IDLE_FOR))?;
 
             let unfinished = unfinished_repair(&workloads, &self.history);
-            // A driver that refuses a volume again and again lets pods wait without end.
-            let is_late = self.now.since(Instant(0)) > deadline;
-            let has_waited = is_late || self.now >= self.may_wait_until;
-            let is_idle = has_waited && changes == self.checker.repair.changes;
+            let is_idle = changes == self.checker.repair.changes && self.now >= self.may_wait_until;
             if is_idle && unfinished.is_none() {
                 break;
             }
-            if is_late {
+            if self.now.since(Instant(0)) > deadline {
                 match unfinished {
                     Some(broken) => _ = self.checker.broken.get_or_insert(broken),
                     None => self.checker.report("L7", "repair never comes to rest".into(), &[]),
