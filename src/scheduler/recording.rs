@@ -4,7 +4,6 @@
 //! `observe` with its event, an `advance` with a hash of the effects that it gave back. Nothing
 //! else reaches the core, so the same calls give the same effects again.
 
-#[cfg(feature = "kubernetes")]
 mod annotations;
 mod v1;
 
@@ -15,7 +14,8 @@ use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::Xxh3;
 
 #[cfg(feature = "kubernetes")]
-pub(crate) use self::annotations::{redacted, remove_unread};
+pub(crate) use self::annotations::redacted;
+pub(crate) use self::annotations::remove_unread;
 use super::{Credit, Effect, Event, RepairSettings, Scheduler, topology};
 use crate::api::decode::from_json;
 use crate::config::{self, ConfigError, EffectiveConfiguration, SchedulerConfiguration};

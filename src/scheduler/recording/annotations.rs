@@ -6,14 +6,15 @@ use serde_json::{Map, Value};
 use crate::api::volume::CsiVolume;
 use crate::api::{ACCEPT, DEFAULT_CLASS};
 use crate::scheduler::reasons::OTHER_ANNOTATIONS_MAX;
-use crate::scheduler::{Event, repair};
+use crate::scheduler::repair;
 use crate::snapshot::volumes;
 
 /// Stands in for annotations that are so large that a binding leaves out its reasons.
 const PADDING: &str = "quorate.dev/padding";
 
 /// An event as it is recorded. It leads to the same decisions as the whole event.
-pub(crate) fn redacted(event: &Event) -> serde_json::Result<Value> {
+#[cfg(feature = "kubernetes")]
+pub(crate) fn redacted(event: &crate::scheduler::Event) -> serde_json::Result<Value> {
     let mut event = serde_json::to_value(event)?;
     remove_unread(&mut event);
     Ok(event)

@@ -30,7 +30,6 @@ use self::limits::History;
 use self::moves::Moves;
 use self::rounds::Rounds;
 pub use self::settings::{PlaceholderSettings, RepairSettings};
-#[cfg(feature = "kubernetes")]
 pub(super) use self::specs::ANNOTATIONS;
 use self::specs::Specs;
 use super::binder::OpenCalls;

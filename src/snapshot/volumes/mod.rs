@@ -35,7 +35,6 @@ use crate::model::{Instant, PodKey, Quantity, Str};
 use crate::planted::{Bug, planted};
 
 /// The annotations that this module reads, and that recordings therefore keep.
-#[cfg(feature = "kubernetes")]
 pub(crate) const ANNOTATIONS: &[&str] = &[
     BIND_COMPLETED,
     BOUND_BY_CONTROLLER,
