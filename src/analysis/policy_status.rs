@@ -260,10 +260,13 @@ impl Figures {
 impl GroupAtRisk {
     /// The widest domains that take the quorum alone; none if no domain does.
     fn of(standing: &GroupStanding<'_>, group: Str) -> Option<Self> {
-        let levels = standing.levels.iter().map(|level| (&level.key, &level.lost_by));
         let declared: Str = DECLARED.into();
-        let all = levels.chain([(&declared, &standing.lost_by_declared)]);
-        let (rank, (level, lost_by)) = all.enumerate().find(|(_, (_, lost))| !lost.is_empty())?;
+        let mut needed = std::iter::once(standing).chain(&standing.dependencies);
+        let (rank, (level, lost_by)) = needed.find_map(|needed| {
+            let levels = needed.levels.iter().map(|level| (&level.key, &level.lost_by));
+            let all = levels.chain([(&declared, &needed.lost_by_declared)]);
+            all.enumerate().find(|(_, (_, lost))| !lost.is_empty())
+        })?;
         Some(Self {
             untolerant: !standing.is_tolerant(),
             rank,

@@ -103,7 +103,7 @@ impl fmt::Display for Gap {
                  data of several members",
             ),
             Self::Dependency(name) if name.is_empty() => {
-                f.write_str("it needs another database, whose address is not in the pod")
+                f.write_str("it needs another database, whose address cannot be read from the pod")
             }
             Self::Dependency(name) => write!(f, "it needs {name}, which is no known database"),
             Self::Quorum => f.write_str("nothing says whether it needs a majority of its pods"),

@@ -198,7 +198,8 @@ fn numbers<T: Ord>(values: impl Iterator<Item = T>) -> Vec<usize> {
     numbers.collect()
 }
 
-fn stops_without(group: &GroupStanding<'_>) -> Vec<StoppingDomains> {
+/// The domains whose failure stops a group or one that it needs.
+pub(crate) fn stops_without(group: &GroupStanding<'_>) -> Vec<StoppingDomains> {
     if !group.is_tolerant() {
         return Vec::new();
     }

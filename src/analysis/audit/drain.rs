@@ -9,7 +9,8 @@ use serde::Serialize;
 
 use super::budgets::BudgetIndex;
 use super::drains::{
-    GroupsByPod, groups_by_pod, is_evicted, is_moved_away, keys_of, names_of, shared,
+    GroupsByPod, clients_by_pod, groups_by_pod, is_evicted, is_moved_away, keys_of, names_of,
+    shared,
 };
 use super::longhorn::{self, LonghornCopies};
 use super::losses::LossError;
@@ -88,6 +89,8 @@ struct Course<'q, 'a> {
     /// The members that can leave only because they are no longer the primary, by uid.
     replaced: BTreeSet<Str>,
     groups: GroupsByPod<'q, 'a>,
+    /// The groups that need the database of a member.
+    clients: GroupsByPod<'q, 'a>,
     /// The failure domains, if the eviction guard runs.
     guard: Option<&'q FailureDomains>,
     report: DrainReport,
@@ -120,6 +123,7 @@ pub fn drain(question: &AuditQuestion<'_>, nodes: &[Str]) -> Result<DrainReport,
         gone: BTreeSet::new(),
         replaced: BTreeSet::new(),
         groups: groups_by_pod(&standing.groups),
+        clients: clients_by_pod(&standing.groups),
         guard: question.pods.iter().any(runs_guard).then_some(&domains),
         report: DrainReport::default(),
     };
@@ -260,7 +264,8 @@ impl Course<'_, '_> {
         // The guard makes kubectl wait until the evicted members are ready again.
         let would_wait = self.guard_refusal_without(member, &self.unprotected).is_some();
         let report = &mut self.report;
-        for group in self.groups.get(&member.uid).into_iter().flatten() {
+        let groups = [&self.groups, &self.clients].map(|groups| groups.get(&member.uid));
+        for group in groups.into_iter().flatten().flatten() {
             let name = group.key.to_string();
             if group.serves().is_no() {
                 report.already_down.insert(name.clone());

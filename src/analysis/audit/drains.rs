@@ -262,6 +262,17 @@ pub(super) fn groups_by_pod<'g, 'a>(groups: &'g [GroupStanding<'a>]) -> GroupsBy
     by_pod
 }
 
+/// For each member, the groups that depend on its group.
+pub(super) fn clients_by_pod<'g, 'a>(groups: &'g [GroupStanding<'a>]) -> GroupsByPod<'g, 'a> {
+    let mut by_pod = GroupsByPod::default();
+    for group in groups {
+        for uid in group.dependencies.iter().flat_map(|needed| needed.pods.members.keys()) {
+            by_pod.entry(uid).or_default().push(group);
+        }
+    }
+    by_pod
+}
+
 /// One finding for all nodes that the same budgets block.
 pub(super) fn add_findings(
     blocked: &[Blocked<'_>],

@@ -12,6 +12,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use crate::groups::GroupKey;
 use crate::kubernetes::questions::Questions;
 use crate::model::{PodKey, Str, any_of};
+use crate::placement::map::{DECLARED, StoppingDomains, stops_without};
 use crate::placement::{FailureDomains, GroupStanding, HOST, Health, Serves};
 use crate::snapshot::View;
 
@@ -122,12 +123,14 @@ impl Quorum {
         let voters = group.pods.voters();
         let ready = voters.filter(|member| Health::of(view, &member.pod, member.node).is_ready());
 
-        let levels = group.stopping_levels().flat_map(|level| {
-            let name =
-                if level.key == HOST { "host" } else { level.key.rsplit('/').next().unwrap_or("") };
-            level.lost_by.iter().map(move |domain| format!("{name} {domain}"))
+        let stopping = stops_without(&group);
+        let domains = stopping.iter().flat_map(|StoppingDomains { level, domains }| {
+            domains.iter().map(move |domain| match &**level {
+                DECLARED => domain.to_string(),
+                HOST => format!("host {domain}"),
+                key => format!("{} {domain}", key.rsplit('/').next().unwrap_or(key)),
+            })
         });
-        let declared = group.lost_by_declared.iter().map(ToString::to_string);
         Some(Self {
             version: 0,
             database: key.cluster.clone(),
@@ -142,7 +145,7 @@ impl Quorum {
                 Serves::Unknown(_) => "Unknown",
             },
             can_lose: group.tolerance,
-            stops_without: levels.chain(declared).collect(),
+            stops_without: domains.collect(),
             not_known: group.gaps.iter().map(ToString::to_string).collect(),
         })
     }
