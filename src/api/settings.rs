@@ -23,7 +23,7 @@ const VARIABLES: &[&str] = &[
     "KAFKA_ZOOKEEPER_CONNECT",
     "MARIADB_GALERA_CLUSTER_ADDRESS", "MARIADB_MASTER_HOST", "MARIADB_REPLICATION_MODE",
     "MINIO_STORAGE_CLASS_STANDARD",
-    "MONGODB_REPLICA_SET_MODE", "MONGODB_SHARDING_MODE",
+    "MONGODB_REPLICA_SET_MODE", "MONGODB_REPLICA_SET_NAME", "MONGODB_SHARDING_MODE",
     "MYSQL_MASTER_HOST", "MYSQL_REPLICATION_MODE",
     "OPENSEARCH_NODE_ROLES",
     "PATRONI_CONFIGURATION", "PATRONI_CONSUL_HOST", "PATRONI_ETCD3_HOST", "PATRONI_ETCD3_HOSTS",
@@ -43,6 +43,8 @@ const VARIABLES: &[&str] = &[
     "ZOOKEEPER_HOSTS",
     "cluster.routing.allocation.awareness.attributes", "discovery.seed_hosts", "node.attr.zone",
     "node.data", "node.master", "node.roles",
+    "broker.rack", "default.replication.factor", "min.insync.replicas", "process.roles",
+    "zookeeper.connect",
 ];
 
 /// Variables with a whole configuration of Patroni. Only [`PATRONI_KEYS`] are kept of it.
@@ -53,7 +55,7 @@ const PATRONI_KEYS: [&str; 3] =
 /// Flags with a value. They are kept with two dashes, and with dashes for underscores.
 #[rustfmt::skip]
 const FLAGS: &[&str] = &[
-    "--cluster-enabled", "--min-replicas-to-write", "--replicaof", "--slaveof",
+    "--cluster-enabled", "--min-replicas-to-write", "--replicaof", "--slaveof", "--replSet",
     "--group-replication-group-name", "--wsrep-cluster-address",
     "--locality", "--placement-zone", "--replication-factor",
     "--target", "--distributor.replication-factor", "--ingester.ring.replication-factor",
@@ -137,7 +139,8 @@ fn setting(word: &str, next: Option<&str>, starts_command: bool) -> Option<Strin
         let name = name.trim_start_matches('-').replace('_', "-");
         let flag = format!("--{}", name.trim_start_matches("loose-"));
         let value = limited(unquoted(value.or(next).unwrap_or_default()));
-        return FLAGS.contains(&&*flag).then(|| format!("{flag}={value}"));
+        let is_kept = FLAGS.contains(&&*flag) && is_plausible(&flag, value);
+        return is_kept.then(|| format!("{flag}={value}"));
     }
     if let Some(value) = value {
         let is_kept = VARIABLES.contains(&name) && !PATRONI_DOCUMENTS.contains(&name);
@@ -146,6 +149,15 @@ fn setting(word: &str, next: Option<&str>, starts_command: bool) -> Option<Strin
 
     let program = word.rsplit('/').next().unwrap_or(word);
     (starts_command && PROGRAMS.contains(&program)).then(|| program.to_owned())
+}
+
+/// Other programs have flags with these names too, and their values may be secret.
+fn is_plausible(flag: &str, value: &str) -> bool {
+    match flag {
+        "--target" => value.bytes().all(|byte| byte.is_ascii_lowercase() || b"-,".contains(&byte)),
+        "--locality" => value.is_empty() || value.contains(['=', '$']),
+        _ => true,
+    }
 }
 
 /// The settings for synchronous replication in YAML or JSON, as `key: value` pairs.
@@ -175,9 +187,13 @@ fn unquoted(word: &str) -> &str {
     word.trim_matches(['"', '\'', ';', '\\'])
 }
 
-/// An address with an `@` may contain a password.
+/// An address with an `@` may contain a password, and so may a connection string.
 fn limited(value: &str) -> &str {
-    if value.len() > VALUE_BYTES_MAX || value.contains('@') { "" } else { value }
+    let has_secret = || {
+        let lowercase = value.to_ascii_lowercase();
+        ["@", "password=", "pwd=", "token="].iter().any(|sign| lowercase.contains(sign))
+    };
+    if value.len() > VALUE_BYTES_MAX || has_secret() { "" } else { value }
 }
 
 #[cfg(test)]
@@ -202,6 +218,7 @@ mod tests {
         let env = json!([
             {"name": "POSTGRES_PASSWORD", "value": "hunter2"},
             {"name": "DB_HOST", "value": "admin:hunter2@db"},
+            {"name": "POSTGRESQL_HOST", "value": "host=db Password=hunter2"},
             {"name": "REDIS_CLUSTER_REPLICAS", "value": 1},
             {"name": "KAFKA_BROKER_RACK", "valueFrom": {"secretKeyRef": {"name": "hunter2"}}},
             {"name": "SPILO_CONFIGURATION", "value": spilo},
@@ -209,6 +226,7 @@ mod tests {
         ]);
         let expected = json!([
             {"name": "DB_HOST"},
+            {"name": "POSTGRESQL_HOST"},
             {"name": "REDIS_CLUSTER_REPLICAS", "value": "1"},
             {"name": "KAFKA_BROKER_RACK"},
             {"name": "SPILO_CONFIGURATION", "value": "synchronous_mode: true"},
@@ -224,5 +242,8 @@ mod tests {
         let expected =
             json!(["--replicaof=db-0", "KAFKA_BROKER_RACK=$ZONE", "mongos", "--placement-zone=a"]);
         check(json!({"args": args}), "args", expected);
+
+        let args = json!(["-target=hvs.hunter2", "--locality=hunter2", "-target=ingester"]);
+        check(json!({"args": args}), "args", json!(["--target=ingester"]));
     }
 }

@@ -8,12 +8,14 @@ use serde_json::{Value, json};
 use super::words;
 use crate::groups::{Check, Engine, Fact, Origin, Outage, Rule};
 use crate::model::{CollectSorted, Str};
-use crate::placement::GroupStanding;
+use crate::placement::{Gap, GroupStanding};
 use crate::snapshot::{PodInfo, SizeSource};
 use crate::steps::{Command, url_segment};
 
 /// Labels that differ from pod to pod, or from version to version.
 const CHANGING: [&str; 6] = ["hash", "pod-name", "pod-index", "version", "chart", "role"];
+/// Kubernetes copies such labels from the node, so they change when a pod moves.
+const OF_NODE: [&str; 2] = ["topology.", "failure-domain."];
 
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -149,8 +151,14 @@ fn settings(group: &GroupStanding<'_>) -> BTreeMap<&'static str, Value> {
         settings.insert("copiesApartBy", json!(label));
     }
     let own = group.dependencies.iter().filter(|one| one.key.namespace == group.key.namespace);
-    let names: Vec<Value> =
-        own.map(|one| json!({"name": format!("{}/{}", one.key.cluster, one.key.part)})).collect();
+    let found = own.map(|one| format!("{}/{}", one.key.cluster, one.key.part));
+    // One that was not found stays unknown until the user corrects its name.
+    let missing = group.gaps.iter().filter_map(|gap| match gap {
+        Gap::Dependency(name) if name.is_empty() => Some("name-of-the-database".to_owned()),
+        Gap::Dependency(name) => Some(name.to_string()),
+        _ => None,
+    });
+    let names: Vec<Value> = found.chain(missing).map(|name| json!({"name": name})).collect();
     if !names.is_empty() {
         settings.insert("dependsOn", json!(names));
     }
@@ -165,6 +173,7 @@ fn shared_labels(pods: &[&PodInfo]) -> BTreeMap<Str, Str> {
             &***value == "true" && key.ends_with("-role")
                 || !CHANGING.iter().any(|word| key.ends_with(word))
         })
+        .filter(|(key, _)| !OF_NODE.iter().any(|prefix| key.starts_with(prefix)))
         .filter(|(key, value)| pods.iter().all(|pod| pod.labels.get(key) == Some(value)))
         .map(|(key, value)| (key.clone(), value.clone()))
         .collect_sorted()

@@ -17,22 +17,35 @@ pub(super) const KAFKA: Engine = Engine {
     ..UNTESTED
 };
 
-const ZOOKEEPER: &[&str] = &["KAFKA_CFG_ZOOKEEPER_CONNECT", "KAFKA_ZOOKEEPER_CONNECT"];
+const ZOOKEEPER: &[&str] =
+    &["KAFKA_CFG_ZOOKEEPER_CONNECT", "KAFKA_ZOOKEEPER_CONNECT", "zookeeper.connect"];
+const FACTOR: &[&str] = &[
+    "KAFKA_CFG_DEFAULT_REPLICATION_FACTOR",
+    "KAFKA_DEFAULT_REPLICATION_FACTOR",
+    "default.replication.factor",
+];
 
 fn needs(server: &Server<'_>) -> Vec<Need> {
     let (roles, fact) = roles(server);
     let why = "The KRaft controllers are one Raft group.";
     let controllers = Need::main("controllers", Rule::Majority, why).with(fact.clone());
-    match (roles.contains("controller"), roles.contains("broker")) {
+    let needs = match (roles.contains("controller"), roles.contains("broker")) {
         (true, true) => vec![controllers, brokers(server).with(fact).into_further()],
-        (true, false) => vec![controllers],
+        (true, false) => return vec![controllers],
         (false, _) => vec![server.with_backend(brokers(server), ZOOKEEPER, "ZooKeeper")],
+    };
+    if !server.preset.is_empty() || server.setting(FACTOR).is_some() {
+        return needs;
     }
+
+    let guess = "each topic has 3 copies, although Kafka's own default is 1";
+    needs.into_iter().map(|need| need.guessing(guess)).collect()
 }
 
 fn roles<'a>(server: &Server<'a>) -> (&'a str, Fact) {
     let text = |roles: &str| format!("the roles of {} are {roles}", server.workload);
-    let setting = server.setting(&["KAFKA_CFG_PROCESS_ROLES", "KAFKA_PROCESS_ROLES"]);
+    let setting =
+        server.setting(&["KAFKA_CFG_PROCESS_ROLES", "KAFKA_PROCESS_ROLES", "process.roles"]);
     if let Some(setting) = setting.filter(|setting| setting.literal().is_some()) {
         return (setting.value, Fact::read(text(setting.value), setting.name));
     }
@@ -44,14 +57,11 @@ fn roles<'a>(server: &Server<'a>) -> (&'a str, Fact) {
 }
 
 fn brokers(server: &Server<'_>) -> Need {
-    let (factor, copies) = server.number(
-        &["KAFKA_CFG_DEFAULT_REPLICATION_FACTOR", "KAFKA_DEFAULT_REPLICATION_FACTOR"],
-        3,
-        |factor| format!("the replication factor of each topic is {factor}"),
-    );
+    let (factor, copies) = server
+        .number(FACTOR, 3, |factor| format!("the replication factor of each topic is {factor}"));
     let factor = factor.max(1);
     let (needed, in_sync) = server.number(
-        &["KAFKA_CFG_MIN_INSYNC_REPLICAS", "KAFKA_MIN_INSYNC_REPLICAS"],
+        &["KAFKA_CFG_MIN_INSYNC_REPLICAS", "KAFKA_MIN_INSYNC_REPLICAS", "min.insync.replicas"],
         (factor - 1).clamp(1, 2),
         |needed| format!("producers use acks=all, and min.insync.replicas is {needed}"),
     );
@@ -59,5 +69,5 @@ fn brokers(server: &Server<'_>) -> Need {
     let rule = Rule::Copies { factor, needed: needed.clamp(1, factor) };
     let why = "A partition needs enough replicas in sync. Only Kafka knows which brokers hold it.";
     let need = Need::main("brokers", rule, why).with(copies).with(in_sync);
-    server.with_rack(need, &["KAFKA_CFG_BROKER_RACK", "KAFKA_BROKER_RACK"])
+    server.with_rack(need, &["KAFKA_CFG_BROKER_RACK", "KAFKA_BROKER_RACK", "broker.rack"])
 }

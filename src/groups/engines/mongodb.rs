@@ -37,7 +37,12 @@ fn needs(server: &Server<'_>) -> Vec<Need> {
     }
 
     let why = "A replica set elects its primary by majority. Arbiters vote too.";
-    let votes = Need::main("replset", Rule::Majority, why).assuming("all members vote");
+    let mut votes = Need::main("replset", Rule::Majority, why).assuming("all members vote");
+    let signs = ["--replSet", "MONGODB_REPLICA_SET_MODE", "MONGODB_REPLICA_SET_NAME"];
+    let is_guess = server.preset.is_empty() && server.setting(&signs).is_none();
+    if is_guess {
+        votes = votes.guessing("the servers are one replica set");
+    }
 
     let why = "A write waits for a majority of all members, but an arbiter confirms none.";
     let mut data = Need::further("data", Rule::Majority, why);
@@ -49,5 +54,5 @@ fn needs(server: &Server<'_>) -> Vec<Need> {
         return vec![votes, data.assuming("writes use w: majority, the default of this image")];
     }
     let default = "writes use the default concern, which is w: 1 if only an arbiter is spare";
-    vec![votes.assuming(default), data.assuming(default)]
+    vec![if is_guess { votes } else { votes.assuming(default) }, data.assuming(default)]
 }

@@ -124,7 +124,8 @@ fn cluster(server: &Server<'_>) -> Vec<Need> {
     let Some(ordinal) = server.ordinal().filter(|own| *own < size && masters >= MASTERS_MIN) else {
         let why = "A shard needs one of its pods. No label shows the shard, so any pods could \
                    belong together.";
-        return vec![Need::main("nodes", Rule::Copies { factor: 2, needed: 1 }, why)];
+        let need = Need::main("nodes", Rule::Copies { factor: 2, needed: 1 }, why);
+        return vec![need.guessing("any two pods may have the same slots")];
     };
 
     let guessed = |name: &str, rule, why, size: usize, assumption: String| {

@@ -263,3 +263,33 @@ fn an_accept_file_may_name_a_stateful_set_that_has_siblings() {
     std::fs::write(&accepted, "shop/docs-primary: moves in March").unwrap();
     assert_eq!(text(&["--snapshot", &dump, "--accept", &accepted]).0, 0);
 }
+
+#[test]
+fn defaults_that_are_often_wrong_get_no_check_mark() {
+    let is_safe = |set: Set| text(&["--snapshot", &dump(&[set], &[])]).1.contains('✓');
+    let [kafka, mongo] = ["apache/kafka:4", "mongo:8"].map(|image| set("db", image, "abc"));
+
+    assert!(!is_safe(kafka.clone()) && !is_safe(mongo.clone()));
+    assert!(is_safe(kafka.with(&["KAFKA_DEFAULT_REPLICATION_FACTOR=3"])));
+    assert!(is_safe(mongo.with(&["--replSet=rs0"])));
+}
+
+#[test]
+fn a_drain_stops_the_clients_of_a_database_that_it_stops() {
+    let mut kafka = set("bus", "apache/kafka:3", "abc");
+    let start = "exec kafka-server-start.sh --override zookeeper.connect=zk:2181";
+    kafka.template["spec"]["containers"][0]["args"] = json!([start]);
+    let dump = dump(&[set("zk", "zookeeper:3", "ab-"), kafka], &[]);
+
+    let answer = ask(&["what-if", "drain", "a1"], &dump);
+    assert_eq!(answer["stops"], json!(["shop/bus/brokers", "shop/zk/ensemble"]), "{answer}");
+}
+
+#[test]
+fn the_printed_policy_selects_no_zone_and_keeps_a_dependency_that_was_not_found() {
+    let patroni = set("db", "spilo-17:4", "aaa").label(ZONE, "a").with(&["ETCD3_HOSTS=store:2379"]);
+    let (_, shown) = text(&["assumptions", "shop/db", "--snapshot", &dump(&[patroni], &[])]);
+
+    let (_, policy) = shown.split_once("kind: PlacementPolicy").unwrap();
+    assert!(!policy.contains(ZONE) && policy.contains("name: store"), "{policy}");
+}
