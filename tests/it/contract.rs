@@ -400,8 +400,9 @@ fn recorded_decisions_of_kube_scheduler_are_the_same() {
     assert_eq!(output.status.code(), Some(0));
     assert!(report["compared"].as_u64().unwrap() > 10_000, "{report:#}");
     let because = report["skippedBecause"].as_object().unwrap();
-    assert_eq!(because.keys().collect::<Vec<_>>(), ["resourceClaims"]);
+    assert_eq!(because.keys().collect::<Vec<_>>(), ["resourceClaims", "selectedNode"]);
     assert_eq!(because["resourceClaims"], report["skipped"]);
+    assert_eq!(because["selectedNode"], 0);
     assert!(report["notCompared"].as_object().unwrap().is_empty());
     assert_eq!(report["byTopic"].as_object().unwrap().len(), 27);
 }

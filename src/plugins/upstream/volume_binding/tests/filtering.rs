@@ -47,7 +47,9 @@ fn nodes_that_are_asked_together_get_the_answers_that_each_gets_alone() {
     });
     let nodes: Vec<_> = nodes.collect();
 
-    let condition = |key: &str, operator: &str, values: &[&str]| serde_json::json!({"key": key, "operator": operator, "values": values});
+    fn condition(key: &str, operator: &str, values: &[&str]) -> serde_json::Value {
+        serde_json::json!({"key": key, "operator": operator, "values": values})
+    }
     let conditions = [
         vec![condition("zone", "In", &["a", "c"])],
         vec![condition("zone", "NotIn", &["c"]), condition("rack", "In", &["r2"])],
@@ -55,7 +57,8 @@ fn nodes_that_are_asked_together_get_the_answers_that_each_gets_alone() {
         vec![condition("zone", "Gt", &["5"])],
     ];
     for conditions in conditions {
-        let terms = serde_json::json!({"required": {"nodeSelectorTerms": [{"matchExpressions": conditions}]}});
+        let term = serde_json::json!({"matchExpressions": conditions});
+        let terms = serde_json::json!({"required": {"nodeSelectorTerms": [term]}});
         let refused_of = |nodes: &[crate::testing::NodeBuilder]| {
             let mut snapshot = cluster(nodes.to_vec(), []);
             let disk = volume("v").with(|volume| {
