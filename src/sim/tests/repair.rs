@@ -285,10 +285,7 @@ fn repair_waits_for_the_room_of_a_terminating_pod_but_not_for_ever() {
     let mut site = usual();
     fill_zone_c(&mut site, |pod| pod);
     site.add_node(host("c0", "2"));
-    site.set(web("stuck", "c0").requests(&[("cpu", "2")]).with(|pod| {
-        pod.metadata.deletion_timestamp =
-            serde_json::from_value(json!("2026-01-01T00:00:00Z")).ok();
-    }));
+    site.set(web("stuck", "c0").terminating());
 
     site.pass(9 * MINUTE);
     assert_eq!(site.evicted(), [""; 0]);
