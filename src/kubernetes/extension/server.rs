@@ -64,10 +64,13 @@ async fn answer(stream: TcpStream, tls: TlsAcceptor, routes: Arc<Routes>) {
     let Ok(Ok(stream)) = timeout(SEND_MAX, tls.accept(stream)).await else { return };
     let peer = stream.get_ref().1.peer_certificates().unwrap_or_default().to_vec();
 
-    let service = service_fn(|request| async {
+    let service = service_fn(|request: Request<Incoming>| async {
+        let is_review = request.method() == Method::POST;
         let mut response = routes.respond(request, &peer).await;
-        if *routes.is_ending.borrow() {
-            // The next request must find another replica.
+
+        // An idle connection outlives the replica's place in its Service. A review that is sent on
+        // it as the replica ends is not repeated, and passes unchecked.
+        if is_review || *routes.is_ending.borrow() {
             response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
         }
         Ok::<_, Infallible>(response)
