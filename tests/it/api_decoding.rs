@@ -335,7 +335,8 @@ fn manifests_of_databases_are_decoded_as_k8s_openapi_does() {
 fn a_manifest_without_names_is_rejected() {
     let path = data("refused/testing__kuttl__e2e__security-context__00-assert.yaml");
     let error = read_snapshot(&path).unwrap_err().to_string();
-    assert!(error.ends_with("document 2: metadata.name is missing in this Job"), "{error}");
+    // The Job before it has no name either, but does not concern databases and is skipped.
+    assert!(error.ends_with("document 3: metadata.name is missing in this Pod"), "{error}");
 }
 
 #[test]
