@@ -73,9 +73,8 @@ impl World<'_> {
 
     /// Repair may try again after a long pause. The cluster then was not quiet, and settles again.
     fn settle_with_repair(&mut self) -> Result<(), ProfileError> {
-        let start = self.now;
         while self.checker.broken.is_none() {
-            self.let_repairs_end(start)?;
+            self.let_repairs_end()?;
             let changes = self.checker.repair.changes;
             self.settle()?;
             if changes == self.checker.repair.changes {

@@ -104,12 +104,9 @@ impl World<'_> {
     }
 
     /// Runs until repair has nothing left to do. L7 and L8 are broken if that takes too long.
-    pub(super) fn let_repairs_end(&mut self, start: Instant) -> Result<(), ProfileError> {
+    pub(super) fn let_repairs_end(&mut self) -> Result<(), ProfileError> {
         let Some(workloads) = self.plan.workloads.clone() else { return Ok(()) };
-        // A run that waits for volumes can get here as late as a member's patience of a day ends.
-        let start = start.since(Instant(0));
-        let is_in_time = start < FAULTS_LAST + REPAIRED_WITHIN;
-        let deadline = if is_in_time { FAULTS_LAST } else { start } + REPAIRED_WITHIN;
+        let deadline = FAULTS_LAST + REPAIRED_WITHIN;
 
         while self.checker.broken.is_none() {
             let changes = self.checker.repair.changes;
