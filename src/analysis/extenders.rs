@@ -3,15 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::api::{DEFAULT_SCHEDULER, Object, Objects, Pod};
-use crate::model::{CollectSorted, PodKey, Str, is_extended_resource_name};
+use crate::model::{PodKey, Str, is_extended_resource_name};
 
 /// Removes the requests that a scheduler leaves to an extender, and returns their resources. Such a
 /// resource is known by a pod that runs although no node has it.
 pub(crate) fn forget_managed_resources(objects: &mut Objects) -> BTreeSet<Str> {
     let offered = objects.nodes.iter().flat_map(|node| node.status.allocatable.keys());
-    let offered: BTreeSet<&Str> = offered.collect_sorted();
-    let nodes: BTreeSet<&Str> =
-        objects.nodes.iter().map(|node| &node.metadata.name).collect_sorted();
+    let offered: BTreeSet<&Str> = offered.collect();
+    let nodes: BTreeSet<&Str> = objects.nodes.iter().map(|node| &node.metadata.name).collect();
 
     let mut managed: BTreeSet<(Str, Str)> = BTreeSet::new();
     for pod in objects.pods.iter().filter(|pod| !pod.is_terminal()) {
@@ -31,7 +30,7 @@ pub(crate) fn forget_managed_resources(objects: &mut Objects) -> BTreeSet<Str> {
             }
         }
     }
-    managed.into_iter().map(|(_, resource)| resource).collect_sorted()
+    managed.into_iter().map(|(_, resource)| resource).collect()
 }
 
 /// The pods whose StatefulSet names this scheduler, by the other scheduler that they have. The
@@ -40,7 +39,7 @@ pub(crate) fn renamed(objects: &Objects, scheduler: &str) -> BTreeMap<Str, Vec<P
     let sets = objects.stateful_sets.iter().filter(|set| {
         set.spec.template.as_ref().is_some_and(|template| template.spec.scheduler_name == scheduler)
     });
-    let sets: BTreeSet<PodKey> = sets.map(Object::key).collect_sorted();
+    let sets: BTreeSet<PodKey> = sets.map(Object::key).collect();
     let is_renamed = |pod: &&Pod| {
         let owner = pod.metadata.controller().filter(|owner| owner.kind == "StatefulSet");
         let owner =

@@ -7,7 +7,7 @@ use std::fmt;
 use crate::api::policy::{DegradedLevel, PolicyCondition, WorstGroup};
 use crate::api::{ObjectMeta, PlacementPolicyStatus};
 use crate::groups::{PlacementPolicySpec, PolicyError, Source};
-use crate::model::{OrderBy, PodKey, Selector, Str};
+use crate::model::{PodKey, Selector, Str};
 use crate::placement::{ClusterStanding, FailureDomains, Gap, GroupStanding};
 use crate::snapshot::{NamespaceScope, PodQuery, View};
 
@@ -168,9 +168,9 @@ pub fn figures(view: &View<'_>, domains: &FailureDomains) -> BTreeMap<PodKey, Fi
         }
     }
     for found in figures.values_mut() {
-        found.degraded.order_by(Ord::cmp);
+        found.degraded.sort();
         found.degraded.truncate(DEGRADED_MAX);
-        found.worst.order_by(|one, other| one.order().cmp(&other.order()));
+        found.worst.sort_by(|one, other| one.order().cmp(&other.order()));
         found.worst.truncate(WORST_MAX);
     }
     figures

@@ -9,7 +9,7 @@ use serde_json::value::RawValue;
 use super::decode::from_json;
 use super::meta::{Object, ObjectMeta, is_custom};
 use super::node_pool::{CLUSTER_API, zone_fields};
-use crate::model::{CollectSorted, Str, null_as_default};
+use crate::model::{Str, null_as_default};
 
 /// The annotation with which users accept what the audit finds about a database. Its value is the
 /// reason.
@@ -214,11 +214,7 @@ fn identity<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ObjectMeta, D:
         uid: full.uid,
         resource_version: full.resource_version,
         owner_references: full.owner_references,
-        annotations: full
-            .annotations
-            .into_iter()
-            .filter(|(key, _)| &**key == ACCEPT)
-            .collect_sorted(),
+        annotations: full.annotations.into_iter().filter(|(key, _)| &**key == ACCEPT).collect(),
         ..ObjectMeta::default()
     })
 }

@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::pod::{Affinity, PodAffinity, PodAffinityTerm, PodSpec};
-use crate::model::{CollectSorted, LabelSelector, NodeSelectorTerm};
+use crate::model::{LabelSelector, NodeSelectorTerm};
 
 /// Required and preferred terms of pod affinity and anti-affinity.
 pub const POD_TERMS_MAX: usize = 128;
@@ -111,7 +111,7 @@ fn resources(spec: &PodSpec) -> usize {
     if asked.clone().map(BTreeMap::len).sum::<usize>() <= RESOURCES_MAX {
         return 0;
     }
-    asked.flat_map(BTreeMap::keys).collect_sorted::<BTreeSet<_>>().len()
+    asked.flat_map(BTreeMap::keys).collect::<BTreeSet<_>>().len()
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use std::fmt;
 use serde::de::{self, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
-use crate::model::{CollectSorted, Labels, PodKey, Str, null_as_default};
+use crate::model::{Labels, PodKey, Str, null_as_default};
 
 /// The metadata that Quorate reads.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -106,7 +106,7 @@ where
     D: Deserializer<'de>,
 {
     let map: BTreeMap<Str, Option<Str>> = null_as_default(deserializer)?;
-    Ok(map.into_iter().map(|(key, text)| (key, text.unwrap_or_default())).collect_sorted())
+    Ok(map.into_iter().map(|(key, text)| (key, text.unwrap_or_default())).collect())
 }
 
 /// Decodes a time. The error contains the original text.

@@ -21,7 +21,7 @@ use crate::api::{Objects, from_value};
 use crate::groups::{Catalogue, Preset, PresetError};
 #[cfg(feature = "kubernetes")]
 use crate::kubernetes::Connection;
-use crate::model::{CollectSorted, Str, all_of};
+use crate::model::{Str, all_of};
 use crate::offline::infrastructure::{absent_levels, read_topology};
 use crate::offline::input::{Dump, read_dump};
 use crate::placement::{HOST, Topology};
@@ -110,7 +110,7 @@ impl Cluster {
     /// Without the right to list nodes, the pods still show which of them share a host.
     fn infer_hosts(&mut self) -> anyhow::Result<()> {
         let names = self.objects.pods.iter().map(|pod| &*pod.spec.node_name);
-        let names: BTreeSet<&str> = names.chain([OTHER_HOSTS]).collect_sorted();
+        let names: BTreeSet<&str> = names.chain([OTHER_HOSTS]).collect();
         let room = json!({"cpu": "1M", "memory": "1Ei", "ephemeral-storage": "1Ei", "pods": "1M"});
         for name in names.into_iter().filter(|name| !name.is_empty()) {
             let metadata = json!({"name": name, "labels": {HOST: name}});
@@ -316,7 +316,7 @@ fn check_dump(cluster: &mut Cluster, source: &str) -> anyhow::Result<()> {
     }
 
     let namespaces: BTreeSet<&str> =
-        objects.pods.iter().map(|pod| &*pod.metadata.namespace).collect_sorted();
+        objects.pods.iter().map(|pod| &*pod.metadata.namespace).collect();
     if namespaces.iter().eq(&["default"]) && objects.namespaces.len() > 1 {
         warn(format_args!("{source} has only pods of namespace default: did kubectl lack -A?"));
     }

@@ -15,7 +15,6 @@ use super::{FOUND, Output, new_table, print, print_json};
 use crate::analysis::conformance::{ConformanceReport, Difference, compare};
 use crate::config::{UPSTREAM_API_VERSION, UPSTREAM_KIND, load};
 use crate::framework::Framework;
-use crate::model::OrderBy;
 use crate::plugins::registry;
 
 /// The end of the names of files with recorded decisions.
@@ -92,7 +91,7 @@ fn recordings(folder: &Path, topic: Option<&str>) -> anyhow::Result<Vec<Decision
         let name = topic.unwrap_or("*");
         bail!("{}: there is no {name}{SUFFIX}", folder.display());
     }
-    recordings.order_by(|one, other| one.topic.cmp(&other.topic));
+    recordings.sort_by(|one, other| one.topic.cmp(&other.topic));
     Ok(recordings)
 }
 
@@ -104,7 +103,7 @@ fn compare_all(
 ) -> anyhow::Result<ConformanceReport> {
     // The largest come first, so that the threads end at about the same time.
     let mut order: Vec<usize> = (0..recordings.len()).collect();
-    order.order_by_key(|index| std::cmp::Reverse(recordings[*index].bytes));
+    order.sort_by_key(|index| std::cmp::Reverse(recordings[*index].bytes));
     let next = AtomicUsize::new(0);
     let work = || {
         let mut done = Vec::new();
@@ -122,7 +121,7 @@ fn compare_all(
         Ok(results) => results.into_iter().flatten().collect(),
         Err(_) => bail!("a comparing thread panicked"),
     };
-    done.order_by_key(|(index, _)| *index);
+    done.sort_by_key(|(index, _)| *index);
     let mut report = ConformanceReport::default();
     for (_, of_file) in done {
         report.merge(of_file?);

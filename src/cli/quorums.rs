@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use comfy_table::Table;
 
 use super::new_table;
-use crate::model::{CollectSorted, Str, plain};
+use crate::model::{Str, plain};
 use crate::sim::compare::StrategyResult;
 use crate::sim::report::SimulationReport;
 
@@ -19,10 +19,8 @@ pub fn text(report: &SimulationReport) -> String {
         return String::new();
     }
     let mut text = format!("\nThe databases at the end:\n\n{}\n", placers_table(rows).trim_fmt());
-    let groups: BTreeSet<&Str> = rows
-        .iter()
-        .flat_map(|row| row.databases.lost.iter().map(|lost| &lost.group))
-        .collect_sorted();
+    let groups: BTreeSet<&Str> =
+        rows.iter().flat_map(|row| row.databases.lost.iter().map(|lost| &lost.group)).collect();
     if !groups.is_empty() {
         text += &format!("\n{}\n", groups_table(rows, &groups).trim_fmt());
         let more = groups.len().saturating_sub(GROUPS_SHOWN_MAX);

@@ -17,7 +17,7 @@ use crate::config::{
 };
 use crate::framework::Registry;
 use crate::kubernetes::{self, DaemonError, Options, RecordingOptions};
-use crate::model::{CollectSorted, Str};
+use crate::model::Str;
 use crate::scheduler::recording::RecordingHeader;
 use crate::scheduler::topology;
 use crate::telemetry::{self, LogFormat};
@@ -134,7 +134,7 @@ fn configuration(
 /// In shadow mode, copies the first profile for each of the named schedulers.
 fn take_names(configuration: &mut EffectiveConfiguration, names: &str) {
     let names: BTreeSet<&str> =
-        names.split(',').map(str::trim).filter(|name| !name.is_empty()).collect_sorted();
+        names.split(',').map(str::trim).filter(|name| !name.is_empty()).collect();
     let Some(first) = configuration.profiles.first().filter(|_| !names.is_empty()).cloned() else {
         return;
     };

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use strsim::normalized_damerau_levenshtein as similarity;
 
-use crate::model::{CollectSorted, any_of};
+use crate::model::any_of;
 
 /// The number of names in an error.
 const NAMES_SHOWN_MAX: usize = 5;
@@ -14,7 +14,7 @@ const SIMILARITY_MIN: f64 = 0.7;
 /// The end of the error: `: try shop/queue`. The names have the form NAMESPACE/NAME. Those that
 /// contain the typed text come first, then the most similar one, then all of the same namespace.
 pub fn suggestion(typed: &str, names: impl IntoIterator<Item = String>) -> String {
-    let names: BTreeSet<String> = names.into_iter().collect_sorted();
+    let names: BTreeSet<String> = names.into_iter().collect();
     let mut found: Vec<&String> = names.iter().filter(|name| name.contains(typed)).collect();
     if found.is_empty() {
         let likeness = |name: &str| {

@@ -10,7 +10,6 @@ use anyhow::{Context, anyhow};
 use super::terminal::{progress_bar, screen};
 use super::{FOUND, PageOutput, print, print_json};
 use crate::framework::Registry;
-use crate::model::{CollectSorted, OrderBy};
 use crate::report::timeline;
 use crate::sim::timeline::{Scenario, Strategy, StrategyReport};
 
@@ -24,7 +23,7 @@ pub(super) fn strategies(names: Option<&[String]>) -> anyhow::Result<Vec<Strateg
             format!("--compare: {name}: expected {known} with a timeline")
         })?);
     }
-    let unique: BTreeSet<Strategy> = strategies.into_iter().collect_sorted();
+    let unique: BTreeSet<Strategy> = strategies.into_iter().collect();
     Ok(unique.into_iter().collect())
 }
 
@@ -75,6 +74,6 @@ fn play(
             rows.push(row?);
         }
     }
-    rows.order_by_key(|row| row.profile);
+    rows.sort_by_key(|row| row.profile);
     Ok(rows)
 }

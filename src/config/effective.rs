@@ -14,7 +14,7 @@ use super::{
     ConfigError, EffectiveConfiguration, EffectiveElection, EffectiveProfile, FieldPath,
     GoDuration, PluginPoints, notices, validation,
 };
-use crate::model::{CollectSorted, Str};
+use crate::model::Str;
 
 /// The configuration for a scheduler that has the plugins of `catalog`.
 pub fn resolve(
@@ -148,7 +148,7 @@ fn args(
         args.remove("kind");
         Some((Str::from(&*config.name), Value::Object(args)))
     });
-    let mut args: BTreeMap<Str, Value> = written.collect_sorted();
+    let mut args: BTreeMap<Str, Value> = written.collect();
     if let Some(infrastructure) = infrastructure {
         for name in known.of_base(Base::Database) {
             let own = args.entry(name.into()).or_insert_with(|| Value::Object(Map::new()));

@@ -13,7 +13,7 @@ use super::pods::{self, RelatedPods};
 use super::tenant::{AMONG_FAULTS, TenantBehavior, Webhook};
 use super::workloads::{self, Workloads};
 use crate::api::{self, Object as _};
-use crate::model::{CollectSorted, Instant, OrderBy, PodKey};
+use crate::model::{Instant, PodKey};
 use crate::testing::storage::class;
 
 /// How long faults strike.
@@ -107,7 +107,7 @@ impl RunPlan {
         if faults.contains(Fault::Tenant) {
             plan.let_in_tenant(TenantBehavior::new(seed, &plan.nodes, &AMONG_FAULTS), scope);
         }
-        plan.acts.order_by_key(|(at, _)| *at);
+        plan.acts.sort_by_key(|(at, _)| *at);
         plan
     }
 
@@ -140,7 +140,7 @@ impl RunPlan {
             Act::Create(pod) => Some(&**pod),
             _ => None,
         });
-        self.pods.iter().chain(later).map(|pod| pod.metadata.name.to_string()).collect_sorted()
+        self.pods.iter().chain(later).map(|pod| pod.metadata.name.to_string()).collect()
     }
 
     fn add_pods(&mut self, members: Vec<RelatedPods>, scope: &Scope) {

@@ -16,7 +16,7 @@ use crate::api;
 use crate::api::Kind;
 use crate::cache::PodState;
 use crate::framework::ProfileError;
-use crate::model::{CollectSorted, Instant, PodKey};
+use crate::model::{Instant, PodKey};
 use crate::scheduler::CALL_DEADLINE;
 use crate::snapshot::ResourceId;
 
@@ -140,7 +140,7 @@ impl World<'_> {
         if more > writes {
             let text = format!("{more} writes in a quiet cluster, where {writes} may come");
             let objects: BTreeSet<&str> =
-                self.history.after(revision).iter().map(|write| &*write.key.name).collect_sorted();
+                self.history.after(revision).iter().map(|write| &*write.key.name).collect();
             self.checker.report("L4", text, &Vec::from_iter(objects));
         }
         if listed > 0 {

@@ -9,7 +9,6 @@ use super::run::run;
 use super::timed;
 use super::world::Setup;
 use crate::framework::ProfileError;
-use crate::model::CollectSorted;
 
 /// So many runs are spent on it at most.
 const RUNS_MAX: u32 = 150;
@@ -90,8 +89,8 @@ impl Shrinker<'_> {
             let mut from = 0;
             while from < left.len() && self.runs < RUNS_MAX {
                 let part = left[from..left.len().min(from + step)].to_vec();
-                let more: BTreeSet<String> = part.iter().cloned().collect_sorted();
-                let without = scope.without.union(&more).cloned().collect_sorted();
+                let more: BTreeSet<String> = part.iter().cloned().collect();
+                let without = scope.without.union(&more).cloned().collect();
                 let smaller = Scope { without, ..*scope };
                 if self.breaks(&smaller)? {
                     *scope = smaller;

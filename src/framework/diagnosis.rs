@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::refusals::Refusals;
 use super::status::{Code, Status};
-use crate::model::{CollectSorted, OrderBy, Str};
+use crate::model::Str;
 
 /// The message without nodes.
 const NO_NODES: &str = "no nodes available to schedule pods";
@@ -39,7 +39,7 @@ impl Diagnosis {
         }
         let mut items: Vec<String> =
             self.reasons().into_iter().map(|(reason, nodes)| format!("{nodes} {reason}")).collect();
-        items.order_by(Ord::cmp);
+        items.sort();
         if !items.is_empty() {
             text = format!("{text} {}.", items.join(", "));
         }
@@ -105,7 +105,7 @@ impl Diagnosis {
     /// Like kube-scheduler, also names the plugin that rejected the nominated node.
     fn outside_reason(&self) -> Str {
         let names: BTreeSet<&Str> =
-            self.narrowed_by.iter().chain(&self.nominated_refused_by).collect_sorted();
+            self.narrowed_by.iter().chain(&self.nominated_refused_by).collect();
         let names: Vec<&str> = names.into_iter().map(|name| &**name).collect();
         format!("node(s) didn't satisfy plugin(s) [{}]", names.join(" ")).into()
     }

@@ -4,7 +4,6 @@ use serde::Serialize;
 use serde_json::{Map, Value};
 
 use crate::api::to_value;
-use crate::model::CollectSorted;
 
 /// The patch that turns one object into another; none if they are equal or cannot be written.
 pub(super) fn merge_patch<T: Serialize>(old: &T, new: &T) -> Option<Value> {
@@ -44,7 +43,7 @@ fn difference(old: &Value, new: &Value) -> Option<Value> {
         };
         Some((key.clone(), value))
     });
-    Some(Value::Object(removed.chain(changed).collect_sorted::<Map<String, Value>>()))
+    Some(Value::Object(removed.chain(changed).collect::<Map<String, Value>>()))
 }
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use super::builtin::PREEMPTION;
 use super::diagnosis::Diagnosis;
 use super::status::Status;
 use super::{ClusterEvent, Hint};
-use crate::model::{CollectSorted, Str};
+use crate::model::Str;
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
 
 /// Makes room for a pod that fits on no node.
@@ -150,7 +150,7 @@ impl FailedAttempt<'_> {
             let protection = self.evictions.refused.get(&pod.uid)?.clone();
             Some((pod.uid.clone(), (Str::from(PREEMPTION), protection)))
         });
-        let mut all: BTreeMap<_, _> = refused.collect_sorted();
+        let mut all: BTreeMap<_, _> = refused.collect();
         let leaving = &self.evictions.leaving;
         for (name, plugin) in self.victims {
             let protected =

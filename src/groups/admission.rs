@@ -6,7 +6,7 @@ use serde_json::{Map, Value, json};
 
 use super::preset::{Preset, PresetPart};
 use crate::api::DEFAULT_SCHEDULER;
-use crate::model::{CollectSorted, LabelSelector, LabelSelectorRequirement, Str};
+use crate::model::{LabelSelector, LabelSelectorRequirement, Str};
 
 /// The label and the value of namespaces whose pods are stamped.
 pub const NAMESPACE_LABEL: (&str, &str) = ("quorate.dev/schedule", "enabled");
@@ -76,10 +76,7 @@ fn required_labels(selector: &LabelSelector) -> BTreeMap<&Str, BTreeSet<&Str>> {
     let labels = selector.match_labels.iter().map(|(key, value)| (key, BTreeSet::from([value])));
     let requirements = selector.match_expressions.iter();
     let positive = requirements.filter(|one| matches!(&*one.operator, "In" | "Exists"));
-    positive
-        .map(|one| (&one.key, one.values.iter().collect_sorted()))
-        .chain(labels)
-        .collect_sorted()
+    positive.map(|one| (&one.key, one.values.iter().collect())).chain(labels).collect()
 }
 
 /// Stamps the pods of this selector, which belong to one part of a preset. Spread constraints count

@@ -19,7 +19,7 @@ use super::policy::{CheckPolicy, Policy, PolicyError};
 use super::preset::{OwnerKind, Preset, PresetError};
 use super::rule::Rule;
 use crate::api::{ClusterPlacementPolicy, PlacementPolicy};
-use crate::model::{CollectSorted, Labels, OrderBy, Str};
+use crate::model::{Labels, Str};
 
 type Overlaid = FxHashMap<(usize, Option<usize>), Arc<Definition>>;
 
@@ -136,9 +136,9 @@ impl Catalogue {
         cluster_policies: impl IntoIterator<Item = &'a ClusterPlacementPolicy>,
     ) -> (Self, Vec<(Source, Str, PolicyError)>) {
         let mut own: Vec<&PlacementPolicy> = policies.into_iter().collect();
-        own.order_by_key(|policy| (policy.metadata.creation_timestamp, &policy.metadata.name));
+        own.sort_by_key(|policy| (policy.metadata.creation_timestamp, &policy.metadata.name));
         let mut all: Vec<&ClusterPlacementPolicy> = cluster_policies.into_iter().collect();
-        all.order_by_key(|policy| (policy.metadata.creation_timestamp, &policy.metadata.name));
+        all.sort_by_key(|policy| (policy.metadata.creation_timestamp, &policy.metadata.name));
         let own = own.into_iter().map(|policy| {
             let source = Source::Policy(policy.metadata.name.clone());
             (source, policy.metadata.namespace.clone(), policy.check())
@@ -234,7 +234,7 @@ impl Catalogue {
             let size = definition.size_from.iter().map(|size| &size.resource);
             size.chain(definition.copies_from.iter().map(|copies| &copies.resource))
         });
-        kinds.cloned().collect_sorted()
+        kinds.cloned().collect()
     }
 
     /// The definitions of the presets.
@@ -317,7 +317,7 @@ impl Catalogue {
     /// about the labels.
     fn best(&self, mut places: Vec<usize>, is_owned: impl Fn(&usize) -> bool) -> Vec<usize> {
         let said = |place: &usize| self.definitions[*place].selector.requirements().len();
-        places.order_by_key(|place| (!is_owned(place), Reverse(said(place)), *place));
+        places.sort_by_cached_key(|place| (!is_owned(place), Reverse(said(place)), *place));
         places.dedup();
         if let Some(best) = places.first().map(|place| self.definitions[*place].source.clone()) {
             places.retain(|place| self.definitions[*place].source == best);

@@ -10,7 +10,7 @@ use super::candidate::MemberCandidate;
 use super::catalogue::Catalogue;
 use super::definition::Definition;
 use super::membership::Membership;
-use crate::model::{CollectSorted, Labels, Operator, Str};
+use crate::model::{Labels, Operator, Str};
 
 /// The claims of one group's members, as far as the labels of the claims tell groups apart.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -115,7 +115,7 @@ impl Definition {
     /// pod that mounts it first.
     fn labels_of_member(&self, claim: &Labels, pod: &Labels) -> Labels {
         let own = claim.iter().map(|(key, value)| (key.clone(), value.clone()));
-        let mut labels: BTreeMap<Str, Str> = own.collect_sorted();
+        let mut labels: BTreeMap<Str, Str> = own.collect();
         let keys = self.cluster.iter().chain(&self.parts).chain(&self.member).chain(&self.rack);
         for key in keys {
             if let Some(value) = pod.get(key) {

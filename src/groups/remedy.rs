@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::evidence::VerifiedBy;
-use crate::model::{CollectSorted, Labels, Str};
+use crate::model::{Labels, Str};
 
 /// What stands for the label of the nodes in a value.
 const LEVEL: &str = "$level";
@@ -225,7 +225,7 @@ impl Setting {
     /// waits for it: where no better node is left, schedulers ignore it.
     pub fn value_for(&self, level: &str, members: &Labels) -> Value {
         let labels: serde_json::Map<String, Value> =
-            members.iter().map(|(key, value)| (key.to_string(), json!(**value))).collect_sorted();
+            members.iter().map(|(key, value)| (key.to_string(), json!(**value))).collect();
         let selector = json!({"matchLabels": labels});
         if self.value.as_ref().is_some_and(|value| value == CONSTRAINTS_AS_TEXT) {
             let list = Self { field: "topologySpreadConstraints".into(), value: None, note: None };
@@ -262,9 +262,7 @@ fn filled(value: &Value, level: &str, selector: &Value) -> Value {
             let fields = fields.iter();
             let name = |key: &String| if key == LEVEL { level.to_owned() } else { key.clone() };
             Value::Object(
-                fields
-                    .map(|(key, value)| (name(key), filled(value, level, selector)))
-                    .collect_sorted(),
+                fields.map(|(key, value)| (name(key), filled(value, level, selector))).collect(),
             )
         }
         other => other.clone(),

@@ -16,7 +16,6 @@ use super::discovery::{self, Served};
 use super::feed::{FeedContext, FeedRunner, FeedSource};
 use super::{reviews, tasks};
 use crate::groups::ResourceKind;
-use crate::model::CollectSorted;
 
 /// How soon to check again for kinds that are not installed or not allowed.
 const LOOK_EVERY: Duration = Duration::from_secs(60);
@@ -57,7 +56,7 @@ impl CustomResources {
         self.feeds.retain(|_, feed| !feed.is_finished());
         let is_missing = |kind: &&ResourceKind| !self.feeds.contains_key(*kind);
         let missing: BTreeSet<ResourceKind> =
-            self.kinds.iter().filter(is_missing).cloned().collect_sorted();
+            self.kinds.iter().filter(is_missing).cloned().collect();
         if missing.is_empty() {
             return Ok(());
         }

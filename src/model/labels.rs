@@ -9,7 +9,6 @@ use serde::ser::SerializeMap;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::Str;
-use super::sorting::OrderBy;
 
 /// Up to this many labels, a scan is faster than a binary search: most keys differ in length.
 const SCANNED_MAX: usize = 16;
@@ -71,7 +70,7 @@ impl Labels {
     fn from_entries(mut entries: Vec<(Str, Str)>) -> Self {
         if !entries.is_sorted_by(|(earlier, _), (later, _)| earlier < later) {
             entries.reverse();
-            entries.order_by(|(one, _), (other, _)| one.cmp(other));
+            entries.sort_by(|(one, _), (other, _)| one.cmp(other));
             entries.dedup_by(|(later, _), (earlier, _)| later == earlier);
         }
         Self(entries.into())

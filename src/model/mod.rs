@@ -42,6 +42,7 @@ pub use selector::{
     LabelSelector, LabelSelectorRequirement, Operator, Requirement, Selector, SelectorError,
     compile_optional,
 };
+#[allow(deprecated, reason = "a released name")]
 pub use sorting::{CollectSorted, OrderBy};
 pub use taint::{
     CORDONED, NO_EXECUTE, NO_SCHEDULE, PREFER_NO_SCHEDULE, Taint, Toleration, first_untolerated,

@@ -9,7 +9,6 @@ use thiserror::Error;
 
 use super::decode::null_as_default;
 use super::names::{is_label_key, is_label_value};
-use super::sorting::{CollectSorted, OrderBy};
 use super::{Labels, Str, quoted};
 
 /// A selector as in an object. All parts must match. An empty selector matches everything.
@@ -148,7 +147,7 @@ impl Selector {
         let Some(requirements) = &self.0 else {
             return Self(None);
         };
-        let mut known: BTreeSet<Requirement> = requirements.iter().cloned().collect_sorted();
+        let mut known: BTreeSet<Requirement> = requirements.iter().cloned().collect();
         let more = more.into_iter().filter(|one| known.insert(one.clone()));
         let new: Vec<_> = more.collect();
         if new.is_empty() {
@@ -171,7 +170,7 @@ impl Selector {
 
     fn of(mut requirements: Vec<Requirement>) -> Self {
         // The sort is stable: for the same key, labels come before expressions.
-        requirements.order_by(|one, other| one.key.cmp(&other.key));
+        requirements.sort_by(|one, other| one.key.cmp(&other.key));
         Self(Some(requirements.into()))
     }
 }

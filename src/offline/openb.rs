@@ -16,8 +16,8 @@ use crate::api::{
     self, Container, NodeStatus, ObjectMeta, PodSpec, PodStatus, ResourceList, ResourceRequirements,
 };
 use crate::model::{
-    CPU, CollectSorted, MEMORY, NodeSelector, NodeSelectorRequirement, NodeSelectorTerm, OrderBy,
-    PODS, Quantity, Str, quoted,
+    CPU, MEMORY, NodeSelector, NodeSelectorRequirement, NodeSelectorTerm, PODS, Quantity, Str,
+    quoted,
 };
 
 /// Thousandths of a GPU.
@@ -115,7 +115,7 @@ pub fn pods(text: impl Read) -> Result<Vec<api::Pod>, TableError> {
             creation_time: row.number("creation_time")?,
         })
     })?;
-    rows.order_by_key(|row| row.creation_time);
+    rows.sort_by_key(|row| row.creation_time);
     Ok(rows.into_iter().map(pod).collect())
 }
 
@@ -249,7 +249,7 @@ fn amounts(cpu_milli: u32, memory_mib: u32) -> ResourceList {
         (MEMORY.into(), Quantity::from_units(i64::from(memory_mib) * BYTES_PER_MIB)),
     ]
     .into_iter()
-    .collect_sorted()
+    .collect()
 }
 
 #[cfg(test)]

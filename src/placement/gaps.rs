@@ -6,7 +6,7 @@ use std::fmt;
 use super::domains::{LevelDomains, ZONE};
 use crate::api::OwnerReference;
 use crate::groups::{Definition, GroupKey, Mode, ResourceKind};
-use crate::model::{CollectSorted, PodKey, Str, all_of};
+use crate::model::{PodKey, Str, all_of};
 use crate::snapshot::{Group, NodeIndex, PodInfo, View};
 
 /// How many names a sentence lists before it only counts the rest.
@@ -60,7 +60,7 @@ impl Gap {
                 .voters()
                 .filter(|member| is_affected(member.node))
                 .map(|member| view.nodes().name(member.node).clone())
-                .collect_sorted();
+                .collect();
             (!names.is_empty()).then_some(names)
         };
 
@@ -164,7 +164,7 @@ fn forbidden_kinds(view: &View<'_>, group: &Group, definition: &Definition) -> O
             || definition.size_from.iter().any(|field| field.resource.to_string() == kind)
     };
     let kinds: BTreeSet<Str> =
-        view.snapshot().forbidden.iter().filter(|kind| matters(kind)).cloned().collect_sorted();
+        view.snapshot().forbidden.iter().filter(|kind| matters(kind)).cloned().collect();
     (!kinds.is_empty()).then_some(Gap::Forbidden(kinds))
 }
 

@@ -7,7 +7,7 @@ use serde::Serialize;
 use super::map::{Database, Map};
 use super::{ClusterStanding, DownReason, FailureDomains, Gap, GroupStanding, Serves};
 use crate::groups::Outage;
-use crate::model::{CollectSorted, Str};
+use crate::model::Str;
 use crate::snapshot::View;
 
 /// The health of the hosts and databases of a map. The default is that all is well.
@@ -75,12 +75,12 @@ impl MapHealth {
             .iter()
             .filter(|node| nodes.info(*node).is_not_ready())
             .map(|node| nodes.name(node).clone())
-            .collect_sorted();
+            .collect();
         let databases = groups
             .iter()
             .map(|group| (group.key.to_string(), DatabaseHealth::of(view, group)))
             .filter(|(_, health)| *health != WELL)
-            .collect_sorted();
+            .collect();
         Self { down_hosts, databases }
     }
 
@@ -125,7 +125,7 @@ impl MapHealth {
                 .iter()
                 .filter(|host| self.down_hosts.contains(&host.name) == is_down)
                 .filter_map(|host| host.domains[level].as_deref())
-                .collect_sorted()
+                .collect()
         };
         &domains(true) - &domains(false)
     }
@@ -144,11 +144,11 @@ impl DatabaseHealth {
                 Serves::No(_) => Some(false),
                 Serves::Unknown(_) => None,
             },
-            down: down.collect_sorted(),
+            down: down.collect(),
             counted_as_lost: group
                 .lost_voters()
                 .map(|member| member.pod.key.name.clone())
-                .collect_sorted(),
+                .collect(),
             unknown: group.gaps.iter().map(Gap::to_string).collect(),
             outage: group.definition.terms.outage,
             depends_on: group.dependencies.iter().map(|other| other.key.to_string()).collect(),

@@ -12,7 +12,6 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use serde::Serialize;
 
 use super::units::Unit;
-use crate::model::{CollectSorted, OrderBy};
 use crate::snapshot::{NodeIndex, NodeSet};
 
 /// Draws for figures that are sampled: an error of about one in a hundred at most.
@@ -240,7 +239,7 @@ fn killing_pairs(groups: &[GroupHosts], hosts: &[NodeIndex]) -> usize {
 /// that the pairs of the others need not be looked at.
 fn most_on_two(group: &GroupHosts) -> usize {
     let mut on_each: Vec<usize> = group.units.values().map(Vec::len).collect();
-    on_each.order_by(|one, other| other.cmp(one));
+    on_each.sort_by(|one, other| other.cmp(one));
     on_each.iter().take(2).sum()
 }
 
@@ -254,7 +253,7 @@ fn scatter_widths(groups: &[GroupHosts]) -> BTreeMap<NodeIndex, usize> {
         }
     }
     // The host itself is in its set.
-    shared.into_iter().map(|(host, hosts)| (host, hosts.len() - 1)).collect_sorted()
+    shared.into_iter().map(|(host, hosts)| (host, hosts.len() - 1)).collect()
 }
 
 fn any_lost_with_three(groups: &[GroupHosts], hosts: &[NodeIndex], seed: u64) -> Sampled {

@@ -7,7 +7,7 @@ use super::availability::{Availability, State};
 use super::gaps::Gap;
 use super::standing::GroupStanding;
 use super::units::{Unit, UnitKind, Units, number};
-use crate::model::{CollectSorted, Str, counted};
+use crate::model::{Str, counted};
 use crate::snapshot::Member;
 
 /// Whether a database takes writes for all its data, after any automatic failover.
@@ -141,7 +141,7 @@ impl GroupStanding<'_> {
             .of_voters(&self.pods)
             .filter(|(member, _)| uids.contains(&member.pod.uid))
             .map(|(_, unit)| unit)
-            .collect_sorted()
+            .collect()
     }
 
     /// The number of lost units if these fail too.

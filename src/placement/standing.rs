@@ -14,7 +14,7 @@ use super::quota::Quota;
 use super::risk::GroupHosts;
 use super::units::Units;
 use crate::groups::{Definition, GroupKey, Mode, Rule};
-use crate::model::{CollectSorted, OrderBy, Str, Taint};
+use crate::model::{Str, Taint};
 use crate::snapshot::{Domain, Group, Member, NodeSet, SizeSource, View};
 
 /// How a group stands. Where the database keeps copies apart by racks or hosts, these are counted
@@ -209,7 +209,7 @@ impl GroupStanding<'_> {
     /// The voters, by the names of their pods.
     pub fn voters(&self) -> Vec<&Member> {
         let mut voters: Vec<&Member> = self.pods.voters().collect();
-        voters.order_by(|one, other| one.pod.key.cmp(&other.pod.key));
+        voters.sort_by(|one, other| one.pod.key.cmp(&other.pod.key));
         voters
     }
 
@@ -324,7 +324,7 @@ fn eligible(view: &View<'_>, group: &Group) -> NodeSet {
         .values()
         .flat_map(|member| hard(&nodes.info(member.node).taints))
         .map(|taint| (&taint.key, &taint.value))
-        .collect_sorted();
+        .collect();
     let mut eligible = nodes.present().clone();
     for same in nodes.taint_groups() {
         if hard(&same.taints).any(|taint| !borne.contains(&(&taint.key, &taint.value))) {

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::domains::LevelDomains;
 use crate::groups::{CopyUnit, Definition, Membership, Rule};
-use crate::model::{CollectSorted, Str};
+use crate::model::Str;
 use crate::snapshot::{Domain, Group, Member, NodeIndex, NodeSet};
 
 /// A voter, a rack or a host, by a number of its own within its group.
@@ -58,8 +58,8 @@ impl UnitKind {
         let hosts = members.iter().map(|member| member.node);
         match self {
             Self::Voters => members.len(),
-            Self::Racks => racks.collect_sorted::<BTreeSet<_>>().len(),
-            Self::Hosts => hosts.collect_sorted::<BTreeSet<_>>().len(),
+            Self::Racks => racks.collect::<BTreeSet<_>>().len(),
+            Self::Hosts => hosts.collect::<BTreeSet<_>>().len(),
         }
     }
 
@@ -149,11 +149,11 @@ impl Units {
         if self.kind != UnitKind::Racks {
             return BTreeSet::new();
         }
-        let waiting: BTreeSet<&Str> = group.waiting_racks().collect_sorted();
+        let waiting: BTreeSet<&Str> = group.waiting_racks().collect();
         self.of_voters(group)
             .filter(|(member, _)| member.membership.rack.iter().any(|rack| waiting.contains(rack)))
             .map(|(_, unit)| unit)
-            .collect_sorted()
+            .collect()
     }
 
     /// Each voter with its unit. `group` is the one that [`Units::of`] was given.
@@ -243,7 +243,7 @@ impl Units {
             let leaving = voters.len().saturating_sub(limit as usize);
             (domain, voters[..leaving].iter().sum())
         });
-        surplus.filter(|(_, voters)| *voters > 0).collect_sorted()
+        surplus.filter(|(_, voters)| *voters > 0).collect()
     }
 
     /// How many racks have no member in these domains while that of the member to come has one.

@@ -32,7 +32,7 @@ pub use self::pod::QueuedPod;
 use self::pod::{Refusers, Section};
 use crate::framework::{ClusterEvent, Hint, QueueSortPlugin};
 use crate::metrics;
-use crate::model::{CollectSorted, Instant, Str};
+use crate::model::{Instant, Str};
 use crate::planted::{Bug, planted};
 use crate::snapshot::PodInfo;
 
@@ -334,7 +334,7 @@ impl Queue {
         let helped = |uid: &Str| self.pods.get(uid).is_some_and(|pod| hint(pod) == Hint::Queue);
         let woken = waiting.flat_map(|(_, pods)| pods).filter(|(_, uid)| helped(uid)).cloned();
         // Pods of different groups keep their common order.
-        let woken: BTreeSet<(Place, Str)> = woken.collect_sorted();
+        let woken: BTreeSet<(Place, Str)> = woken.collect();
         // The last pod that leaves for a pod wakes it.
         let counts = !matches!(event, ClusterEvent::PodRemoved(_));
         for (_, uid) in woken {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::headline::word;
 use super::screen::Screen;
-use crate::model::{OrderBy, all_of, counted};
+use crate::model::{all_of, counted};
 use crate::placement::MapHealth;
 use crate::placement::map::Map;
 
@@ -31,7 +31,7 @@ pub(super) fn gaps_text<'a>(
         databases.entry(gap).or_default().push(database);
     }
     let mut gaps: Vec<_> = databases.into_iter().collect();
-    gaps.order_by_key(|(_, databases)| std::cmp::Reverse(databases.len()));
+    gaps.sort_by_key(|(_, databases)| std::cmp::Reverse(databases.len()));
 
     let hidden = gaps.len().saturating_sub(GAPS_SHOWN_MAX);
     let more = format!("--output json shows {}.", counted(hidden, "more missing fact"));

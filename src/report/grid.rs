@@ -7,7 +7,7 @@ use rustc_hash::FxHashMap;
 use super::headline::word;
 use super::screen::{Screen, Tone};
 use crate::groups::Outage;
-use crate::model::{CollectSorted, Str};
+use crate::model::Str;
 use crate::placement::map::{Database, Map};
 use crate::placement::{HOST, MapHealth, Rating};
 use crate::steps::printable;
@@ -195,7 +195,7 @@ impl<'a> GridRows<'a> {
         }
         if levels.is_empty() {
             let names: Vec<_> = hosts.iter().map(|host| Some(&*host.name)).collect();
-            let down = self.health.down_hosts.iter().map(|name| &**name).collect_sorted();
+            let down = self.health.down_hosts.iter().map(|name| &**name).collect();
             levels.push(self.fill(&names, &down));
         }
         levels.into_iter().find_map(|columns| columns.within(room)).unwrap_or_default()
@@ -203,7 +203,7 @@ impl<'a> GridRows<'a> {
 
     /// One column for each domain, in the order of their names. `domains` has that of each host.
     fn fill(self, domains: &[Option<&'a str>], down: &BTreeSet<&str>) -> GridColumns<'a> {
-        let names: BTreeSet<&str> = domains.iter().copied().flatten().collect_sorted();
+        let names: BTreeSet<&str> = domains.iter().copied().flatten().collect();
         let places: FxHashMap<&str, usize> = names.iter().copied().zip(0..).collect();
         let last = names.len();
         let cells = |database: &Database| {

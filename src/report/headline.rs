@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::analysis::audit::level_word;
-use crate::model::{CollectSorted, Str, any_of};
+use crate::model::{Str, any_of};
 use crate::placement::map::{DECLARED, Map};
 use crate::placement::{HOST, MapHealth, Rating};
 
@@ -81,7 +81,7 @@ fn risk(
                 .filter(|database| database.is_at_risk())
                 .flat_map(|database| &database.stops_without)
                 .map(|domains| word(&domains.level))
-                .collect_sorted();
+                .collect();
             let named = levels(map).into_iter().filter(|level| stopping.contains(level));
             let more = match fragile {
                 0 => String::new(),
@@ -110,7 +110,7 @@ pub(super) fn within(namespace: Option<&str>) -> String {
 fn levels(map: &Map) -> Vec<&str> {
     let has_several = |place: &usize| {
         let domains = map.hosts.iter().filter_map(|host| host.domains[*place].as_ref());
-        domains.collect_sorted::<BTreeSet<_>>().len() > 1
+        domains.collect::<BTreeSet<_>>().len() > 1
     };
     let host = Some(word(HOST)).filter(|_| map.hosts.len() > 1);
     let labels = (0..map.levels.len()).rev().filter(has_several);

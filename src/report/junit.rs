@@ -7,7 +7,6 @@ use minijinja::{Environment, Error, context};
 use serde::Serialize;
 
 use crate::analysis::audit::{AuditReport, Finding, Gate};
-use crate::model::CollectSorted;
 use crate::steps::printable;
 
 /// The name of the template. Its ending switches on that values are escaped.
@@ -41,7 +40,7 @@ pub(crate) fn junit_failing_on(report: &AuditReport, gates: &[Gate]) -> Result<S
         .accepted
         .iter()
         .map(|accepted| (accepted.finding.group.as_deref(), &*accepted.reason))
-        .collect_sorted();
+        .collect();
 
     let test = |namespace, name, group: Option<&str>| {
         let (failures, notes): (Vec<&Finding>, Vec<&Finding>) = findings

@@ -10,7 +10,7 @@ use super::screen::{Screen, Tone};
 use super::steps::StepsText;
 use crate::analysis::audit::{AuditReport, Finding, IfLost, LostGroup, Severity, Spread, Unknown};
 use crate::groups::Outage;
-use crate::model::{CollectSorted, OrderBy, all_of, counted};
+use crate::model::{all_of, counted};
 use crate::placement::map::{Database, Map};
 use crate::steps::{Action, Command, Step};
 
@@ -59,7 +59,7 @@ impl Overview<'_> {
         if databases.is_empty() {
             return String::new();
         }
-        databases.order_by_key(|database| self.report.health.rating(self.map, database));
+        databases.sort_by_cached_key(|database| self.report.health.rating(self.map, database));
         let shown = if self.is_verbose { databases.len() } else { DATABASES_SHOWN_MAX };
         let shown = &databases[..shown.min(databases.len())];
         let text = format!("\n{}", grid(self.map, &self.report.health, shown, self.screen));
@@ -157,7 +157,7 @@ impl Overview<'_> {
     fn accepted(&self) -> String {
         let accepted = self.report.accepted.iter();
         let accepted = accepted.filter_map(|one| Some((one.finding.group.as_ref()?, &one.reason)));
-        let accepted: BTreeMap<_, _> = accepted.collect_sorted();
+        let accepted: BTreeMap<_, _> = accepted.collect();
         let lines = accepted.into_iter().map(|(group, reason)| {
             format!("\n{}", self.screen.wrap("", &format!("Accepted: {group}: {reason}")))
         });
@@ -213,11 +213,8 @@ pub fn if_lost_text(if_lost: &IfLost, namespace: Option<&str>, screen: &Screen) 
         hosts => format!(" ({})", counted(hosts, "host")),
     };
     // Parts of the same database only differ after the second slash.
-    let databases: BTreeSet<Vec<&str>> = if_lost
-        .groups
-        .iter()
-        .map(|one| one.group.splitn(3, '/').take(2).collect())
-        .collect_sorted();
+    let databases: BTreeSet<Vec<&str>> =
+        if_lost.groups.iter().map(|one| one.group.splitn(3, '/').take(2).collect()).collect();
     let within = within(namespace);
     let other = if if_lost.down.is_empty() { "" } else { "other " };
     let result = match databases.len() {

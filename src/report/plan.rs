@@ -10,7 +10,7 @@ use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
 use super::steps::{StepsText, sentence};
 use crate::analysis::plan::{Move, Plan, Remaining};
-use crate::model::{CollectSorted, any_of};
+use crate::model::any_of;
 use crate::placement::MapHealth;
 use crate::placement::map::{Database, Map};
 
@@ -86,7 +86,7 @@ impl PlanText<'_> {
     fn maps(&self, [today, afterwards]: &[MapHealth; 2]) -> String {
         let moves = self.plan.moves.iter().map(|one| &one.database);
         let remaining = self.plan.remaining.iter().map(|one| &one.database);
-        let named: BTreeSet<&String> = moves.chain(remaining).collect_sorted();
+        let named: BTreeSet<&String> = moves.chain(remaining).collect();
         if self.plan.moves.is_empty() || named.len() > DATABASES_SHOWN_MAX {
             return String::new();
         }

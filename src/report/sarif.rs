@@ -6,7 +6,6 @@ use serde_json::{Value, json};
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::analysis::audit::{AuditReport, Finding, FindingKind, Severity};
-use crate::model::CollectSorted;
 use crate::steps::url_segment;
 
 const SCHEMA: &str = "https://json.schemastore.org/sarif-2.1.0.json";
@@ -33,8 +32,7 @@ const RULES: [(FindingKind, &str); 14] = [
 /// The result of an audit. `source` is where the cluster comes from. Accepted findings are left
 /// out, because GitHub ignores suppressions.
 pub fn sarif(report: &AuditReport, source: &str) -> Value {
-    let kinds: BTreeSet<FindingKind> =
-        report.findings.iter().map(|finding| finding.kind).collect_sorted();
+    let kinds: BTreeSet<FindingKind> = report.findings.iter().map(|finding| finding.kind).collect();
     let rules = kinds.into_iter().map(rule);
 
     // An alert stays the same while its kind and its database do, whatever its text is.

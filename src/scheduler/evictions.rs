@@ -18,7 +18,7 @@ use super::binder::{OpenCalls, pause_after};
 use super::effect::{CALL_DEADLINE, EffectId, Op, Outcome};
 use super::event::Reply;
 use crate::framework::{self, Protection};
-use crate::model::{CollectSorted, Instant, Str};
+use crate::model::{Instant, Str};
 use crate::planted::{Bug, planted};
 use crate::snapshot::PodInfo;
 
@@ -126,9 +126,7 @@ impl Evictions {
         let refused = self.refused.iter().filter(|(_, (until, _))| *until > now);
         framework::KnownEvictions {
             leaving: self.victims.keys().cloned().collect(),
-            refused: refused
-                .map(|(uid, (_, reason))| (uid.clone(), reason.clone()))
-                .collect_sorted(),
+            refused: refused.map(|(uid, (_, reason))| (uid.clone(), reason.clone())).collect(),
         }
     }
 

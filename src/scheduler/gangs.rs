@@ -16,7 +16,7 @@ use super::cycle::{self, Decision, Verdict};
 use super::report::Refusal;
 use crate::framework::{CycleError, Diagnosis, GANG_SCHEDULING, Hint, Status};
 use crate::metrics;
-use crate::model::{Instant, OrderBy, PodKey, Str};
+use crate::model::{Instant, PodKey, Str};
 use crate::queue::QueuedPod;
 use crate::snapshot::{GANG_PODS_MAX, Gang, PodInfo};
 
@@ -179,8 +179,9 @@ impl Scheduler {
         for member in members.iter_mut().skip(1) {
             member.failed_on.append(&mut self.rejections.nodes_against(&member.pod, now));
         }
-        members
-            .order_by_key(|one| (Reverse(one.attempts), one.first_seen, one.pod.key.name.clone()));
+        members.sort_by_cached_key(|one| {
+            (Reverse(one.attempts), one.first_seen, one.pod.key.name.clone())
+        });
         members
     }
 

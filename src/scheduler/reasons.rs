@@ -10,7 +10,7 @@ use super::Scheduler;
 use crate::config::{EffectiveConfiguration, FieldPath, decode};
 use crate::framework::{ArgsError, BriefColumn, ProfileError};
 use crate::groups::Membership;
-use crate::model::{CollectSorted, Str};
+use crate::model::Str;
 use crate::placement::{FailureDomains, GroupStanding, State, Topology, TopologyMemo, UnitKind};
 use crate::snapshot::{NodeIndex, Overlay, PodInfo, View};
 
@@ -129,7 +129,7 @@ impl Reasoning {
         let columns = scored.columns.iter();
         let scores = place.map(|place| {
             let added = columns.map(|column| (column.plugin.clone(), column.at(place)));
-            added.filter(|(_, score)| *score != 0).collect_sorted()
+            added.filter(|(_, score)| *score != 0).collect()
         });
         Reasons {
             nodes: view.nodes().present().len(),

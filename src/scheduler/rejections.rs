@@ -12,7 +12,7 @@ use std::time::Duration;
 use super::Scheduler;
 use crate::api;
 use crate::metrics;
-use crate::model::{CollectSorted, Instant, Str};
+use crate::model::{Instant, Str};
 use crate::queue::Origin;
 use crate::snapshot::PodInfo;
 
@@ -56,8 +56,7 @@ impl Rejections {
         self.forget_old(now);
         let own = Origin::of(pod).next();
         let counts = |rejections: &[Rejection]| {
-            let namespaces: BTreeSet<&Str> =
-                rejections.iter().map(|one| &one.namespace).collect_sorted();
+            let namespaces: BTreeSet<&Str> = rejections.iter().map(|one| &one.namespace).collect();
             namespaces.len() > 1 || rejections.iter().any(|one| one.origin == own)
         };
         let against = self.of_node.iter().filter(|(_, rejections)| counts(rejections));

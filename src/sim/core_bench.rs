@@ -7,7 +7,7 @@ use super::shapes::{self, PodShape};
 use crate::api;
 use crate::config::EffectiveConfiguration;
 use crate::framework::{ProfileError, Registry};
-use crate::model::{CollectSorted, Instant, Labels};
+use crate::model::{Instant, Labels};
 use crate::scheduler::{Credit, Effect, Event, Op, Outcome, Reply, Scheduler};
 
 /// What to measure.
@@ -76,7 +76,7 @@ impl CoreBench {
     /// Places the pods and measures the time, from seeing each pod to seeing it on its node.
     pub fn run(mut self) -> Measurement {
         let labels: BTreeSet<Labels> =
-            self.pods.iter().map(|pod| pod.metadata.labels.clone()).collect_sorted();
+            self.pods.iter().map(|pod| pod.metadata.labels.clone()).collect();
         let started = Clock::now();
         for pod in &self.pods {
             self.scheduler.observe(self.now, upsert(pod));

@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use crate::api::{self, Change, ObjectChange, Objects};
 use crate::groups;
-use crate::model::{CollectSorted, Str};
+use crate::model::Str;
 use crate::placement::risk::Risk;
 use crate::placement::{
     ClusterStanding, FailureDomains, GroupStanding, PrimarySpread, State, Topology,
@@ -122,6 +122,6 @@ pub fn picture<'a>(objects: &Objects, pods: impl Iterator<Item = &'a api::Pod>) 
 }
 
 fn union<T: Ord + Clone>(one: &[T], other: &[T]) -> Vec<T> {
-    let all: BTreeSet<&T> = one.iter().chain(other).collect_sorted();
+    let all: BTreeSet<&T> = one.iter().chain(other).collect();
     all.into_iter().cloned().collect()
 }

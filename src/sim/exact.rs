@@ -15,7 +15,7 @@ use rustc_hash::FxHashMap;
 
 use crate::framework::{CycleError, Framework};
 use crate::groups::{GroupKey, Membership};
-use crate::model::{CollectSorted, Labels, OrderBy, Str};
+use crate::model::{Labels, Str};
 use crate::snapshot::{NodeIndex, PodInfo, Snapshot};
 
 /// Larger problems would take too long.
@@ -150,7 +150,7 @@ impl<'a> ExactSearch<'a> {
         }
         let pod = pod.clone();
         let mut nodes = self.framework.filter(&pod, &self.picture.view())?.feasible;
-        nodes.order_by_key(|node| self.promise(place, *node));
+        nodes.sort_by_cached_key(|node| self.promise(place, *node));
         for node in nodes {
             let name = self.picture.nodes().name(node).clone();
             self.count(place, node, GroupCost::add);
@@ -194,7 +194,7 @@ impl<'a> ExactSearch<'a> {
 
 impl GroupCost {
     fn new(size: u32, tolerance: u32, domains: &BTreeMap<NodeIndex, Vec<(usize, usize)>>) -> Self {
-        let all: BTreeSet<(usize, usize)> = domains.values().flatten().copied().collect_sorted();
+        let all: BTreeSet<(usize, usize)> = domains.values().flatten().copied().collect();
         let least = std::array::from_fn(|level| {
             let count = all.iter().filter(|(own, _)| *own == level).count();
             let held = u32::try_from(count).unwrap_or(u32::MAX).saturating_mul(tolerance);

@@ -9,7 +9,7 @@ use super::placer::Placer;
 use super::simulation::Simulation;
 use crate::api::{self, Object, Objects};
 use crate::framework::Registry;
-use crate::model::{CollectSorted, PodKey, Str};
+use crate::model::{PodKey, Str};
 use crate::offline::expand::missing_pods;
 use crate::placement::{HOST, ZONE};
 
@@ -37,7 +37,7 @@ pub(crate) fn example_nodes(rendered: &Objects) -> Vec<api::Node> {
     let nodes = zones.iter().flat_map(|zone| (1..=hosts).map(move |host| (*zone, host)));
     let nodes = nodes.filter_map(|(zone, host)| {
         let name = format!("{zone}{host}");
-        let mut labels: BTreeMap<&str, &str> = selected.iter().copied().collect_sorted();
+        let mut labels: BTreeMap<&str, &str> = selected.iter().copied().collect();
         labels.extend([(HOST, &*name), (ZONE, zone)]);
         let metadata = json!({"name": name, "labels": labels});
         api::from_value(&json!({"metadata": metadata, "status": {"allocatable": room}})).ok()
@@ -95,7 +95,7 @@ pub(crate) fn install(
     for pod in &mut pods {
         pod.spec.node_name = nodes.get(&pod.key()).cloned().unwrap_or_default();
     }
-    let uids = pods.iter().map(|pod| pod.metadata.uid.clone()).collect_sorted();
+    let uids = pods.iter().map(|pod| pod.metadata.uid.clone()).collect();
     replace(&mut cluster.pods, pods);
     Ok(uids)
 }
@@ -108,7 +108,7 @@ fn schedule(
 ) -> Result<BTreeMap<PodKey, Str>, SimulationError> {
     let claims = cluster.persistent_volume_claims.iter();
     let bound: BTreeSet<PodKey> =
-        claims.filter(|claim| !claim.spec.volume_name.is_empty()).map(Object::key).collect_sorted();
+        claims.filter(|claim| !claim.spec.volume_name.is_empty()).map(Object::key).collect();
     let without_new_claims = pods.iter().cloned().map(|mut pod| {
         let namespace = pod.metadata.namespace.clone();
         pod.spec.volumes.retain(|volume| {
@@ -138,7 +138,7 @@ fn remove_older_pods(cluster: &mut Objects, rendered: &Objects) {
     let older = cluster
         .replica_sets
         .extract_if(.., |set| is_among(&set.metadata, "Deployment", &deployments));
-    let replica_sets: BTreeSet<PodKey> = older.map(|set| set.key()).collect_sorted();
+    let replica_sets: BTreeSet<PodKey> = older.map(|set| set.key()).collect();
 
     let stateful_sets = keys(&rendered.stateful_sets);
     cluster.pods.retain(|pod| {
@@ -154,5 +154,5 @@ fn replace<T: Object>(old: &mut Vec<T>, new: Vec<T>) {
 }
 
 fn keys<T: Object>(objects: &[T]) -> BTreeSet<PodKey> {
-    objects.iter().map(Object::key).collect_sorted()
+    objects.iter().map(Object::key).collect()
 }

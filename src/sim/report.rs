@@ -16,7 +16,7 @@ use super::placer::Placer;
 use super::scaling::ScalingStep;
 use super::world::SimulatedCluster;
 use crate::api;
-use crate::model::{CPU, CollectSorted, Instant, MEMORY, PodKey, Str};
+use crate::model::{CPU, Instant, MEMORY, PodKey, Str};
 use crate::placement::map::Map;
 use crate::placement::{HOST, RACK, ZONE};
 use crate::scheduler::Refusal;
@@ -246,7 +246,7 @@ fn utilisation(snapshot: &Snapshot) -> BTreeMap<Str, Utilisation> {
         let percent = (percent * 100.0).round() / 100.0;
         Some((Str::from(name), Utilisation { requested, allocatable, percent }))
     });
-    rows.collect_sorted()
+    rows.collect()
 }
 
 /// The spread of each workload with a pod that was pending, including its older pods.
@@ -258,9 +258,9 @@ fn spread(
 ) -> Vec<Spread> {
     let workload = |pod: &api::Pod| workload(pod, deployments);
     let pods = waiting.iter().filter_map(|key| world.api.pod(key));
-    let workloads: BTreeSet<(Str, Str)> = pods.filter_map(&workload).collect_sorted();
+    let workloads: BTreeSet<(Str, Str)> = pods.filter_map(&workload).collect();
     let mut nodes: BTreeMap<(Str, Str), Vec<&Str>> =
-        workloads.into_iter().map(|workload| (workload, Vec::new())).collect_sorted();
+        workloads.into_iter().map(|workload| (workload, Vec::new())).collect();
     for pod in world.api.pods().filter(|pod| !pod.spec.node_name.is_empty()) {
         if let Some(on) = workload(pod).and_then(|workload| nodes.get_mut(&workload)) {
             on.push(&pod.spec.node_name);
@@ -277,7 +277,7 @@ fn spread(
             let max = domains.values().copied().max()?;
             Some((*name, LevelSpread { domains: domains.len(), max }))
         });
-        Spread { namespace, workload, placed: on.len(), levels: levels.collect_sorted() }
+        Spread { namespace, workload, placed: on.len(), levels: levels.collect() }
     });
     rows.collect()
 }
@@ -288,7 +288,7 @@ fn deployments(sets: &[api::ReplicaSet]) -> BTreeMap<PodKey, Str> {
         let owner = set.metadata.controller().filter(|owner| &*owner.kind == "Deployment")?;
         Some((api::Object::key(set), owner.name.clone()))
     });
-    owned.collect_sorted()
+    owned.collect()
 }
 
 /// The workload of a pod: its namespace, and the kind and name of its controller. For a ReplicaSet

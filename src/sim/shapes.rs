@@ -4,7 +4,7 @@ use crate::api::{
     self, Affinity, Container, NodeStatus, ObjectMeta, PodAffinity, PodAffinityTerm, PodSpec,
     PodStatus, ResourceList, ResourceRequirements, TopologySpreadConstraint,
 };
-use crate::model::{CPU, CollectSorted, LabelSelector, Labels, MEMORY, PODS, Quantity, Str};
+use crate::model::{CPU, LabelSelector, Labels, MEMORY, PODS, Quantity, Str};
 
 /// The constraints of the pods, in addition to requests of 100m CPU and 500Mi memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,7 +43,7 @@ pub fn nodes(count: usize, pods: usize) -> Vec<api::Node> {
         (PODS.into(), Quantity::from_units(pods_each)),
     ]
     .into_iter()
-    .collect_sorted();
+    .collect();
     (0..count).map(|number| node(number, &amounts)).collect()
 }
 
@@ -52,7 +52,7 @@ pub fn pod(shape: PodShape, number: usize) -> api::Pod {
     let group: Str = format!("group-{}", number / GROUP_SIZE).into();
     let name: Str = format!("pod-{number}").into();
     let selector = LabelSelector {
-        match_labels: [(Str::from(GROUP_LABEL), group.clone())].into_iter().collect_sorted(),
+        match_labels: [(Str::from(GROUP_LABEL), group.clone())].into_iter().collect(),
         ..LabelSelector::default()
     };
     let labels: Labels = [(Str::from(GROUP_LABEL), group)].into_iter().collect();
@@ -107,7 +107,7 @@ fn container() -> Container {
         name: "main".into(),
         image: "database:1".into(),
         resources: ResourceRequirements {
-            requests: requests.into_iter().collect_sorted(),
+            requests: requests.into_iter().collect(),
             ..ResourceRequirements::default()
         },
         ..Container::default()

@@ -18,7 +18,7 @@ use crate::api::{self, Object};
 use crate::config::{Base, EffectiveConfiguration};
 use crate::framework::{Framework, ProfileError, Registry};
 use crate::groups::{self, Catalogue};
-use crate::model::{CollectSorted, Instant, OrderBy, PodKey, Str};
+use crate::model::{Instant, PodKey, Str};
 use crate::offline::admission::admit;
 use crate::offline::expand::missing_pods;
 use crate::offline::input::{read_isolated, read_snapshot};
@@ -163,7 +163,7 @@ impl Simulation {
                 _ => StrategyResult::of_runs(placer, &run_all(&self.settings.with(placer)?)?),
             });
         }
-        compare.order_by_key(|row| row.profile);
+        compare.sort_by_key(|row| row.profile);
         let simulated = Simulated {
             name: self.name.clone(),
             seed: self.seed,
@@ -190,7 +190,7 @@ impl Simulation {
         world.list_storage(&objects);
         pending.into_iter().for_each(|pod| world.list_pod(pod));
         world.run(|_| {});
-        Ok(world.api.pods().map(|pod| (pod.key(), pod.spec.node_name.clone())).collect_sorted())
+        Ok(world.api.pods().map(|pod| (pod.key(), pod.spec.node_name.clone())).collect())
     }
 
     /// The profile that schedules the pods.
@@ -229,7 +229,7 @@ impl Simulation {
 
     /// The strategies to compare. `database` is always one of them, unless there are none.
     fn rivals(&self) -> BTreeSet<Placer> {
-        let mut rivals: BTreeSet<Placer> = self.compare.iter().copied().collect_sorted();
+        let mut rivals: BTreeSet<Placer> = self.compare.iter().copied().collect();
         if !rivals.is_empty() {
             rivals.insert(Placer::Database);
         }

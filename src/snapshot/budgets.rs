@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 use super::pod_index::PodIndex;
 use super::{Allowance, PodInfo, View};
 use crate::api::{Change, ObjectMeta, PodDisruptionBudget};
-use crate::model::{CollectSorted, PodKey, Selector, Str};
+use crate::model::{PodKey, Selector, Str};
 
 /// All budgets.
 #[derive(Debug, Default)]
@@ -98,7 +98,7 @@ impl Budgets {
             .candidates(&pod.key.namespace, &pod.labels)
             .filter_map(|position| self.by_key.get_key_value(keys.get(position)?))
             .filter(|(_, budget)| budget.selects(pod))
-            .collect_sorted()
+            .collect()
     }
 
     fn of_namespace(&self, namespace: &Str) -> impl Iterator<Item = (&PodKey, &Budget)> {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use crate::api;
 use crate::model::{
-    CollectSorted, Labels, NodeSelector, NodeSelectorRequirement, NodeSelectorTerm, NodeTerms, Str,
+    Labels, NodeSelector, NodeSelectorRequirement, NodeSelectorTerm, NodeTerms, Str,
 };
 
 const ZONE: &str = "topology.kubernetes.io/zone";
@@ -184,11 +184,8 @@ fn translated(own: Option<NodeSelector>, labels: &Labels, key: &str) -> Option<N
     if has_zones {
         terms.iter_mut().for_each(|terms| rename(terms, zone, key));
     } else if let Some(label) = labels.get(zone) {
-        let zones: BTreeSet<&str> = label
-            .split(ZONES_DELIMITER)
-            .map(str::trim)
-            .filter(|zone| !zone.is_empty())
-            .collect_sorted();
+        let zones: BTreeSet<&str> =
+            label.split(ZONES_DELIMITER).map(str::trim).filter(|zone| !zone.is_empty()).collect();
         if !zones.is_empty() {
             add(terms.get_or_insert_default(), key, &zones);
         }

@@ -12,7 +12,7 @@ use super::volumes::ClaimInfo;
 use super::{Group, Member, NodeIndex, PodInfo, View};
 use crate::api::{ObjectMeta, Pod};
 use crate::groups::{ClaimedMember, GroupKey, Membership, Primary};
-use crate::model::{CollectSorted, PodKey, Str};
+use crate::model::{PodKey, Str};
 
 /// Of larger groups, only the members on nodes count: they are in every domain anyway.
 const MEMBERS_MAX: usize = 64;
@@ -98,9 +98,9 @@ impl<'a> View<'a> {
         let groups = self.snapshot().groups();
         let members = group.members.values();
         let names = members.clone().map(|member| &member.membership.member);
-        let known: BTreeSet<&Str> = names.chain([&membership.member]).collect_sorted();
+        let known: BTreeSet<&Str> = names.chain([&membership.member]).collect();
         let pods = members.map(|member| &*member.pod).chain([pod]);
-        let mounted: BTreeSet<&Str> = pods.flat_map(PodInfo::named_claims).collect_sorted();
+        let mounted: BTreeSet<&Str> = pods.flat_map(PodInfo::named_claims).collect();
         let mut places = Places::new();
         let mut add = |claim: &ClaimInfo, member: ClaimedMember| {
             let is_there = known.contains(&member.name) || mounted.contains(&claim.key.name);

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::api::{Change, ClusterPlacementPolicy, Object, PlacementPolicy, PlacementPolicySpec};
 use crate::groups::{Catalogue, PolicyError};
-use crate::model::{CollectSorted, PodKey};
+use crate::model::PodKey;
 
 /// All policies, and what groups are without them.
 #[derive(Debug, Default)]
@@ -89,7 +89,7 @@ impl Policies {
             let name = source.name().cloned().unwrap_or_default();
             (PodKey { namespace, name }, error)
         });
-        let before = std::mem::replace(&mut self.refused, refused.collect_sorted());
+        let before = std::mem::replace(&mut self.refused, refused.collect());
         for (policy, error) in &self.refused {
             if before.get(policy) != Some(error) {
                 tracing::warn!(%policy, %error, "Ignoring an invalid policy.");

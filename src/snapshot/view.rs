@@ -15,7 +15,7 @@ use super::{
 };
 use crate::api::requests::Usage;
 use crate::groups::{Applies, GroupKey, Membership};
-use crate::model::{CollectSorted, Labels, Resources, Str};
+use crate::model::{Labels, Resources, Str};
 
 /// A cluster to decide on. Every question that an overlay may bear on takes it into account.
 #[derive(Debug)]
@@ -177,7 +177,7 @@ impl<'a> View<'a> {
     pub fn leaving(&self, pods: &[Arc<PodInfo>], node: NodeIndex) -> Overlay {
         let mut removed: BTreeSet<Str> = pods.iter().map(|pod| pod.uid.clone()).collect();
         let ports: BTreeSet<&HostPort> =
-            pods.iter().flat_map(|pod| &pod.template.host_ports).collect_sorted();
+            pods.iter().flat_map(|pod| &pod.template.host_ports).collect();
         let stay = self.pods_on(node).filter(|pod| !removed.contains(&pod.uid));
         let changed = stay.filter_map(|pod| Some((without_ports(pod, &ports)?, node)));
         let added: Vec<_> = changed.collect();

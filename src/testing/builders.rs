@@ -7,7 +7,7 @@
 use crate::api::volume::PersistentVolumeClaimSource;
 use crate::api::{self, ResourceList};
 use crate::model::{
-    CollectSorted, LabelSelector, Labels, NodeSelector, NodeSelectorRequirement, NodeSelectorTerm,
+    LabelSelector, Labels, NodeSelector, NodeSelectorRequirement, NodeSelectorTerm,
     PreferredSchedulingTerm, Quantity, Str, Taint, Toleration,
 };
 
@@ -44,7 +44,7 @@ pub fn namespace(name: &str, labels: &[(&str, &str)]) -> api::Namespace {
 
 /// A selector for these labels.
 pub fn selector(labels: &[(&str, &str)]) -> LabelSelector {
-    LabelSelector { match_labels: texts(labels).collect_sorted(), ..LabelSelector::default() }
+    LabelSelector { match_labels: texts(labels).collect(), ..LabelSelector::default() }
 }
 
 /// A condition of a node selector term.
@@ -149,7 +149,7 @@ impl PodBuilder {
     }
 
     pub fn node_selector(self, labels: &[(&str, &str)]) -> Self {
-        self.with(|pod| pod.spec.node_selector = texts(labels).collect_sorted())
+        self.with(|pod| pod.spec.node_selector = texts(labels).collect())
     }
 
     /// Sets the terms of the required node affinity. One of them must match.
@@ -324,7 +324,7 @@ fn amounts(resources: &[(&str, &str)]) -> ResourceList {
         let quantity = Quantity::parse(amount).expect("a quantity");
         (Str::from(*name), quantity)
     });
-    parsed.collect_sorted()
+    parsed.collect()
 }
 
 fn texts(pairs: &[(&str, &str)]) -> impl Iterator<Item = (Str, Str)> {

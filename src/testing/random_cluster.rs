@@ -7,8 +7,6 @@ use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Map, Value, json};
 
-use crate::model::CollectSorted;
-
 const NAMESPACE: &str = "db";
 const HOST: &str = "kubernetes.io/hostname";
 const ZONE: &str = "topology.kubernetes.io/zone";
@@ -367,7 +365,7 @@ impl DatabaseOperator {
                 ("cassandra.datastax.com/rack", &rack),
             ],
         };
-        labels.iter().map(|(key, value)| ((*key).to_owned(), json!(value))).collect_sorted()
+        labels.iter().map(|(key, value)| ((*key).to_owned(), json!(value))).collect()
     }
 
     /// The custom resource from which the operator creates the members.

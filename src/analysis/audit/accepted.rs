@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::report::{Accepted, Finding};
 use crate::api::{ACCEPT, CustomResource, Object, StatefulSet};
-use crate::model::{CollectSorted, PodKey, Str};
+use crate::model::{PodKey, Str};
 use crate::placement::GroupStanding;
 use crate::snapshot::Snapshot;
 
@@ -29,7 +29,7 @@ impl Acceptances {
             let object = PodKey::new(meta.namespace.clone(), meta.name.clone());
             Some(((kind, object), meta.annotations.get(ACCEPT)?.clone()))
         });
-        Self { named, annotated: annotated.collect_sorted() }
+        Self { named, annotated: annotated.collect() }
     }
 
     /// Why the findings about a database are accepted; none if they are not.
@@ -68,7 +68,7 @@ impl Acceptances {
         let reasons = groups
             .iter()
             .filter_map(|group| Some((group.key.to_string(), self.reason(snapshot, group)?)));
-        let reasons: BTreeMap<String, &Str> = reasons.collect_sorted();
+        let reasons: BTreeMap<String, &Str> = reasons.collect();
         let reason = |finding: &Finding| reasons.get(finding.group.as_ref()?).copied().cloned();
         let accepted = findings.extract_if(.., |finding| reason(finding).is_some());
         let accepted: Vec<Finding> = accepted.collect();

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::words;
 use crate::groups::{Check, Engine, Fact, Origin, Outage, Rule};
-use crate::model::{CollectSorted, Str};
+use crate::model::Str;
 use crate::placement::{Gap, GroupStanding};
 use crate::snapshot::{PodInfo, SizeSource};
 use crate::steps::{Command, url_segment};
@@ -176,5 +176,5 @@ fn shared_labels(pods: &[&PodInfo]) -> BTreeMap<Str, Str> {
         .filter(|(key, _)| !OF_NODE.iter().any(|prefix| key.starts_with(prefix)))
         .filter(|(key, value)| pods.iter().all(|pod| pod.labels.get(key) == Some(value)))
         .map(|(key, value)| (key.clone(), value.clone()))
-        .collect_sorted()
+        .collect()
 }

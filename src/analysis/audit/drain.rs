@@ -18,7 +18,7 @@ use super::report::Drain;
 use super::rescheduling::Rescheduling;
 use super::{AuditQuestion, words};
 use crate::api::Pod;
-use crate::model::{OrderBy, Str};
+use crate::model::Str;
 use crate::placement::{ClusterStanding, FailureDomains, Health, Serves, State};
 use crate::safety::{GUARD_LABEL, Ruling, is_guarded, rule_on_eviction};
 use crate::snapshot::{Allowance, NodeIndex, NodeInfo, NodeSet, Overlay, PodInfo};
@@ -158,7 +158,7 @@ impl Course<'_, '_> {
         let pods = self.question.view.pods_on(node).filter(|pod| is_evicted(pod));
         let mut left: Vec<Arc<PodInfo>> = pods.cloned().collect();
         // Unhealthy pods go first, because they take nothing from their budgets.
-        left.order_by(|left, right| (!left.unready, &left.key).cmp(&(!right.unready, &right.key)));
+        left.sort_by(|left, right| (!left.unready, &left.key).cmp(&(!right.unready, &right.key)));
         let unmanaged = without_controller(&info.name, &left);
 
         let mut steps = Vec::new();

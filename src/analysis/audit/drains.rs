@@ -17,7 +17,7 @@ use super::report::{Drain, Finding, FindingKind, Remedy, Severity};
 use super::rescheduling::{PendingCause, Rescheduling};
 use super::{AuditQuestion, words};
 use crate::groups::Primary;
-use crate::model::{CollectSorted, OrderBy, Str, counted};
+use crate::model::{Str, counted};
 use crate::placement::{GroupStanding, Health, State};
 use crate::snapshot::{Allowance, NodeIndex, Overlay, PodInfo, View};
 
@@ -73,7 +73,7 @@ impl<'a> Drains<'a> {
         let mut found = Vec::new();
         for (node, covered) in by_node {
             for (budgets, mut pods) in covered {
-                pods.order_by(|one, other| one.key.cmp(&other.key));
+                pods.sort_by(|one, other| one.key.cmp(&other.key));
                 let Some(obstacle) = self.obstacle(node, budgets, &mut pods) else { continue };
                 let drain = Drain {
                     node: self.question.view.nodes().name(node).clone(),
@@ -83,7 +83,7 @@ impl<'a> Drains<'a> {
                 found.push(Blocked { drain, pods, obstacle });
             }
         }
-        found.order_by(|one, other| {
+        found.sort_by(|one, other| {
             let key = |blocked: &Blocked<'_>| {
                 (blocked.drain.node.clone(), blocked.drain.blocked_by.clone())
             };
@@ -312,8 +312,7 @@ pub(super) fn add_findings(
 
         // Whether each database survives the loss of what the budget keeps on one node.
         let is_safe = several.iter().all(|blocked| {
-            let uids: BTreeSet<Str> =
-                blocked.pods.iter().map(|pod| pod.uid.clone()).collect_sorted();
+            let uids: BTreeSet<Str> = blocked.pods.iter().map(|pod| pod.uid.clone()).collect();
             uids.iter()
                 .flat_map(groups_of)
                 .all(|group| group.serves_without(State::Now, &uids).is_yes())

@@ -6,7 +6,7 @@ use super::budgets::BudgetIndex;
 use super::findings::Findings;
 use super::report::{Finding, FindingKind, Severity};
 use super::words;
-use crate::model::{CollectSorted, Str};
+use crate::model::Str;
 use crate::placement::GroupStanding;
 
 /// Finds the groups that evictions can stop.
@@ -65,8 +65,7 @@ fn too_loose(group: &GroupStanding<'_>, budgets: &[Str], at_once: u32) -> Findin
 }
 
 fn without_budget(groups: &[&GroupStanding<'_>]) -> Finding {
-    let databases: BTreeSet<String> =
-        groups.iter().map(|group| group.key.database()).collect_sorted();
+    let databases: BTreeSet<String> = groups.iter().map(|group| group.key.database()).collect();
     let databases: Vec<Str> = databases.into_iter().map(Str::from).collect();
     let (count, them) = match databases.len() {
         1 => ("1 database has".to_owned(), "it"),

@@ -12,7 +12,7 @@ use super::{
 };
 use crate::analysis::policy_status::{PolicyProblem, policy_of};
 use crate::analysis::safety::Replay;
-use crate::model::{CollectSorted, OrderBy, PodKey, Str};
+use crate::model::{PodKey, Str};
 use crate::placement::{
     DomainMembers, FailureDomains, GroupStanding, HOST, LevelDomains, LevelStanding, REGION, State,
     Topology,
@@ -73,7 +73,7 @@ impl<'a> Findings<'a> {
 
     /// The worst first; of equal severity by what they are about.
     pub(super) fn ranked(mut self) -> Vec<Finding> {
-        self.found.order_by(|one, other| {
+        self.found.sort_by(|one, other| {
             let key = |finding: &Finding| (finding.severity, finding.kind);
             key(one).cmp(&key(other)).then_with(|| one.group.cmp(&other.group))
         });
@@ -85,7 +85,7 @@ impl<'a> Findings<'a> {
             .iter()
             .filter(|group| group.is_down())
             .map(|group| group.key.database())
-            .collect_sorted();
+            .collect();
 
         for group in groups {
             let placement = (group.availability.lost > 0)
@@ -134,7 +134,7 @@ impl<'a> Findings<'a> {
     /// Policies that do not do what they say. With only one namespace, nothing is known about the
     /// others.
     pub(super) fn add_policies(&mut self, groups: &[GroupStanding<'_>], namespace: Option<&str>) {
-        let followed: BTreeSet<PodKey> = groups.iter().filter_map(policy_of).collect_sorted();
+        let followed: BTreeSet<PodKey> = groups.iter().filter_map(policy_of).collect();
         let policies = self.view.snapshot().policies();
         let is_asked = |key: &PodKey| namespace.is_none_or(|name| *key.namespace == *name);
         let known = policies.known(false).into_iter().chain(policies.known(true));

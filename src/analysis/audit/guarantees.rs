@@ -6,7 +6,7 @@ use super::remedies::{OURS, Remedies};
 use super::report::{Finding, FindingKind, Severity, Spread};
 use super::words;
 use crate::api::{PodSpec, TopologySpreadConstraint};
-use crate::model::{CollectSorted, Selector, Str};
+use crate::model::{Selector, Str};
 use crate::placement::{FailureDomains, GroupStanding, LevelDomains, UnitKind};
 use crate::plugins::eligibility::eligible_nodes;
 use crate::snapshot::{Member, NodeSet, PodInfo, View};
@@ -134,8 +134,7 @@ fn most_by_skew(
     one: &Declared<'_>,
     members: &[Declared<'_>],
 ) -> usize {
-    let domains: BTreeSet<_> =
-        one.eligible.iter().filter_map(|node| level.domain(node)).collect_sorted();
+    let domains: BTreeSet<_> = one.eligible.iter().filter_map(|node| level.domain(node)).collect();
     let domains = domains.len().max(1);
     let limit = |constraint: &TopologySpreadConstraint| {
         let selector: Selector = constraint.label_selector.as_ref()?.compile().ok()?;

@@ -1,7 +1,6 @@
 //! Findings about facts that the audit lacks, with the way to supply them.
 
 use super::report::{Finding, FindingKind, Severity};
-use crate::model::CollectSorted;
 use crate::placement::{Gap, GroupStanding};
 use crate::snapshot::View;
 
@@ -18,7 +17,7 @@ pub(super) fn of_group(group: &GroupStanding<'_>, gap: &Gap) -> Finding {
 /// Without a kind, whole databases and findings can be missing from the result.
 pub(super) fn of_cluster(view: &View<'_>) -> Option<Finding> {
     let kinds = &view.snapshot().forbidden;
-    let gap = Gap::Forbidden(kinds.iter().cloned().collect_sorted());
+    let gap = Gap::Forbidden(kinds.iter().cloned().collect());
     (!kinds.is_empty()).then(|| Finding {
         text: format!("the result is incomplete: {gap}"),
         remedy: remedy(&gap).into(),

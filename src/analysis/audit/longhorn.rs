@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use super::words;
 use crate::api::PodDisruptionBudget;
-use crate::model::{OrderBy, Str};
+use crate::model::Str;
 use crate::snapshot::volumes::VolumeInfo;
 use crate::snapshot::{NodeIndex, PodInfo, View};
 
@@ -35,7 +35,7 @@ impl<'a> LonghornCopies<'a> {
     pub(super) fn of(view: &View<'a>) -> Self {
         let all = view.snapshot().volumes.iter();
         let mut volumes: Vec<_> = all.filter(|volume| volume.longhorn_copies.is_some()).collect();
-        volumes.order_by(|left, right| left.name.cmp(&right.name));
+        volumes.sort_by(|left, right| left.name.cmp(&right.name));
 
         let mut copies = Self::default();
         for volume in volumes {

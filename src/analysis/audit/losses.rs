@@ -9,7 +9,7 @@ use super::basis::guess;
 use super::report::{DomainReport, IfLost, LostGroup, PairReport};
 use super::words;
 use crate::groups::Outage;
-use crate::model::{CollectSorted, Str};
+use crate::model::Str;
 use crate::placement::risk::Losses;
 use crate::placement::{
     FailureDomains, Gap, GroupStanding, HOST, LevelDomains, RACK, REGION, Serves, State, ZONE,
@@ -127,7 +127,7 @@ fn outcome(lost: &[Loss], hosts: &NodeSet, groups: &[GroupStanding<'_>]) -> IfLo
             .needed_voters()
             .filter(|member| hosts.contains(member.node))
             .map(|member| member.pod.uid.clone())
-            .collect_sorted();
+            .collect();
         match group.verdict(State::Now, &uids) {
             (_, Serves::No(_)) if group.serves().is_no() => outcome.down.push(name),
             (short, Serves::No(unmet)) => outcome.groups.push(LostGroup {
@@ -289,5 +289,5 @@ pub(super) fn declared(
     }
     let all = declared.len() * declared.len().saturating_sub(1) / 2;
     let left_out = all - pairs.len();
-    (alone.collect_sorted(), pairs, left_out)
+    (alone.collect(), pairs, left_out)
 }

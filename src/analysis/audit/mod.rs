@@ -70,7 +70,6 @@ use self::findings::Findings;
 use crate::api::{Pod, PodDisruptionBudget};
 use crate::framework::Framework;
 use crate::groups::Preset;
-use crate::model::OrderBy;
 use crate::placement::{ClusterStanding, FailureDomains, GroupStanding, MapHealth, Topology};
 use crate::snapshot::View;
 
@@ -135,7 +134,7 @@ pub(crate) fn audit_for(
     let mut findings = findings.ranked();
     let health = MapHealth::of(view, groups);
     // A database that is down matters more than one that could stop.
-    findings.order_by_key(|finding| {
+    findings.sort_by_cached_key(|finding| {
         let is_outage =
             matches!(finding.kind, FindingKind::MembersMissing | FindingKind::MembersDown);
         !(is_outage && finding.group.iter().any(|group| health.is_down(group)))

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::report::{Finding, FindingKind, Remedy, Severity};
 use super::words;
-use crate::model::{CollectSorted, Str};
+use crate::model::Str;
 use crate::placement::{DownReason, GroupStanding, Serves};
 use crate::snapshot::{Member, View};
 use crate::steps::{Command, Step};
@@ -128,7 +128,7 @@ fn pod_names(members: &[&Member]) -> String {
 
 fn node_names(view: &View<'_>, members: &[&Member]) -> String {
     let names: BTreeSet<&Str> =
-        members.iter().map(|member| view.nodes().name(member.node)).collect_sorted();
+        members.iter().map(|member| view.nodes().name(member.node)).collect();
     words::names(names)
 }
 
@@ -148,7 +148,7 @@ fn find_missing(view: &View<'_>, group: &GroupStanding<'_>) -> Step {
 
 fn find_uncreated(view: &View<'_>, group: &GroupStanding<'_>) -> Step {
     let placed: BTreeSet<&str> =
-        group.pods.members.values().map(|member| &*member.pod.key.name).collect_sorted();
+        group.pods.members.values().map(|member| &*member.pod.key.name).collect();
     let mut replicas = view.snapshot().groups().replicas_of(&group.key);
     let Some(missing) = replicas.find(|replica| !placed.contains(&*replica.name)) else {
         return Step::manual("find out in the log of the operator why members are missing");

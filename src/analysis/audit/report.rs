@@ -9,7 +9,7 @@ pub use super::remedy::Remedy;
 use super::unknown::Unknown;
 use super::words;
 use crate::groups::{Mode, Outage, Primary, Rule, Source};
-use crate::model::{CollectSorted, OrderBy, Str};
+use crate::model::Str;
 use crate::placement::risk::{Risk, together};
 use crate::placement::{
     ClusterStanding, DatabaseHealth, GroupStanding, HOST, LevelDomains, LevelStanding, MapHealth,
@@ -370,7 +370,7 @@ impl Summary {
             .iter()
             .filter(|finding| finding.takes_quorum)
             .filter_map(|finding| finding.group.as_ref())
-            .collect_sorted();
+            .collect();
         Self {
             nodes: view.nodes().present().len(),
             pods: view.snapshot().pods_len(),
@@ -449,7 +449,7 @@ impl HostPairs {
         let mut hosts: Vec<(NodeIndex, Vec<Unit>)> = group.hosts().units.into_iter().collect();
         hosts.retain(|(_, units)| units.len() <= tolerance);
         // With the most first, a pair that could do no harm ends a row.
-        hosts.order_by_key(|(node, units)| (std::cmp::Reverse(units.len()), *node));
+        hosts.sort_by_key(|(node, units)| (std::cmp::Reverse(units.len()), *node));
         let mut found = Self::default();
         for (place, (one, first)) in hosts.iter().enumerate() {
             let others = hosts[place + 1..].iter();
@@ -484,7 +484,7 @@ impl PrimariesReport {
     pub(super) fn of(view: &View<'_>, standing: &ClusterStanding<'_>) -> Self {
         let PrimarySpread { total, max, ideal } = standing.totals.primaries(view);
         let mut worst = view.snapshot().groups().primaries().to_vec();
-        worst.order_by_key(|(node, primaries)| (std::cmp::Reverse(*primaries), *node));
+        worst.sort_by_key(|(node, primaries)| (std::cmp::Reverse(*primaries), *node));
         let hosts = worst.into_iter().take(HOSTS_SHOWN_MAX).map(|(node, primaries)| {
             let node = view.nodes().name(node).clone();
             HostPrimaries { node, primaries }

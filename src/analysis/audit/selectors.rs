@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::objects::{Target, changed, nested};
 use super::report::Remedy;
 use crate::api::PodSpec;
-use crate::model::{CollectSorted, LabelSelector, Labels, Selector, Str, compile_optional};
+use crate::model::{LabelSelector, Labels, Selector, Str, compile_optional};
 use crate::steps::{Action, Step};
 
 /// Where a StatefulSet has the spec of its pods.
@@ -64,7 +64,7 @@ fn mismatch(selector: &Selector, labels: &Labels) -> String {
 /// these labels.
 fn corrected(spec: &PodSpec, wrong: &Selector, labels: &Labels) -> Option<(&'static str, Value)> {
     let labels = labels.iter().map(|(key, value)| (key.clone(), value.clone()));
-    let match_labels: BTreeMap<Str, Str> = labels.collect_sorted();
+    let match_labels: BTreeMap<Str, Str> = labels.collect();
     let right = LabelSelector { match_labels, ..LabelSelector::default() };
     let correct = |selector: &mut Option<LabelSelector>| {
         let is_wrong = compile_optional(selector.as_ref()).is_ok_and(|one| one == *wrong);

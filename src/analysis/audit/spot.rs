@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::report::{Finding, FindingKind, Severity};
 use super::words;
-use crate::model::{CollectSorted, Labels, Str};
+use crate::model::{Labels, Str};
 use crate::placement::GroupStanding;
 use crate::snapshot::{Member, View};
 
@@ -29,7 +29,7 @@ pub(super) fn finding(view: &View<'_>, group: &GroupStanding<'_>) -> Option<Find
     }
 
     let nodes: BTreeSet<&Str> =
-        on_spot.iter().map(|member| view.nodes().name(member.node)).collect_sorted();
+        on_spot.iter().map(|member| view.nodes().name(member.node)).collect();
     Some(Finding {
         text: format!(
             "the database {} without its spot nodes {}, which the cloud can take away at any time \

@@ -6,7 +6,7 @@ use std::fmt::Debug;
 use super::case::{Expect, RecordedRejection};
 use super::preemption::ComparedPreemption;
 use crate::framework::{Code, CycleError, Framework, Keep, KnownEvictions, Refusals, Status};
-use crate::model::{CollectSorted, Str};
+use crate::model::Str;
 use crate::snapshot::{NodeIndex, PodInfo, Snapshot, View};
 
 /// A verdict of a plugin; the order of reasons is left to chance.
@@ -129,8 +129,7 @@ impl ComparedDecision {
     /// A plugin that skips, or that we do not have, counts as a column of zeros. Where upstream
     /// skips a plugin, only what ours would add to the total counts.
     fn compare_scores(&self, recorded: &Self, found: &mut Differences) {
-        let plugins: BTreeSet<&Str> =
-            self.scores.keys().chain(recorded.scores.keys()).collect_sorted();
+        let plugins: BTreeSet<&Str> = self.scores.keys().chain(recorded.scores.keys()).collect();
         for plugin in plugins {
             let zeros = || (vec![0; self.feasible.len()], vec![0; self.feasible.len()]);
             let (raw, normalized) = self.scores.get(plugin).cloned().unwrap_or_else(zeros);
@@ -193,7 +192,7 @@ impl ComparedDecision {
             self.refused.entry(node).or_default().insert(verdict);
         }
         let first = framework.first_refusals(pod, view, &prepared, present)?;
-        self.outcomes = verdicts(&first).collect_sorted();
+        self.outcomes = verdicts(&first).collect();
 
         let mut feasible = filtered.feasible;
         let nominated = view.nodes().find(&pod.nominated_node);
@@ -254,7 +253,7 @@ impl Differences {
         ours: &BTreeMap<usize, T>,
         recorded: &BTreeMap<usize, T>,
     ) {
-        let nodes: BTreeSet<&usize> = ours.keys().chain(recorded.keys()).collect_sorted();
+        let nodes: BTreeSet<&usize> = ours.keys().chain(recorded.keys()).collect();
         for node in nodes {
             let field = format!("{field} at node {node}");
             self.compare(&field, &ours.get(node), &recorded.get(node));

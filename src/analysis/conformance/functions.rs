@@ -11,8 +11,8 @@ use crate::api::Pod;
 use crate::api::decode::from_json;
 use crate::api::requests::{self, Counting, Usage};
 use crate::model::{
-    CollectSorted, LabelSelector, Labels, NodeSelector, Quantity, Resources, Str, Taint,
-    Toleration, compile_optional, first_untolerated,
+    LabelSelector, Labels, NodeSelector, Quantity, Resources, Str, Taint, Toleration,
+    compile_optional, first_untolerated,
 };
 
 /// The topics that [`check`] knows.
@@ -134,7 +134,7 @@ fn pod_requests(line: &Value) -> Result<(), String> {
     ];
     for (name, amounts) in sums {
         let written = amounts.iter().map(|(name, amount)| (name.clone(), amount.to_string()));
-        equal(line, name, written.collect_sorted::<BTreeMap<Str, String>>())?;
+        equal(line, name, written.collect::<BTreeMap<Str, String>>())?;
     }
     let recorded: RecordedUsage = field(line, "onNode")?;
     same("onNode", &requests::usage(&pod), &recorded.into())

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::case::PostFilter;
 use crate::framework::{Code, PostFiltered};
-use crate::model::{CollectSorted, Str};
+use crate::model::Str;
 
 /// On which nodes preemption makes room, and what it reports.
 #[derive(Debug, Default, PartialEq)]
@@ -26,7 +26,7 @@ impl ComparedPreemption {
             candidates.map(|one| (one.node, (one.victims.clone(), one.pdb_violations)));
         (recorded.code != Code::Error).then(|| Self {
             message: recorded.message.clone(),
-            candidates: candidates.collect_sorted(),
+            candidates: candidates.collect(),
             nominated: recorded.nominated.clone(),
             clears_nomination: recorded.clears_nomination,
         })
@@ -49,7 +49,7 @@ impl ComparedPreemption {
         });
         Self {
             message: message.filter(|_| nominated.len() == 1),
-            candidates: all.collect_sorted(),
+            candidates: all.collect(),
             nominated,
             clears_nomination: false,
         }

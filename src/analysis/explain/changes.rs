@@ -8,7 +8,7 @@ use super::verdicts::{StageVerdict, sole};
 use super::{ExplainQuestion, SuggestedChange, obstacles, room, volumes};
 use crate::analysis::safety::Replay;
 use crate::framework::{Advice, BlockedPod, Effort, Proposal, Subject, describe_node};
-use crate::model::{OrderBy, Str};
+use crate::model::Str;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo};
 use crate::steps::{Action, Step};
 
@@ -97,7 +97,9 @@ pub(super) fn unblock(
         .map(|(effort, change)| (effort, change.checked(question, replay)))
         .map(|(effort, change)| (Impact::of(effort, &change), change))
         .collect();
-    found.order_by_key(|(impact, change)| (*impact, Reverse(change.nodes), change.change.clone()));
+    found.sort_by_cached_key(|(impact, change)| {
+        (*impact, Reverse(change.nodes), change.change.clone())
+    });
     join_alternatives(&mut found);
     found.into_iter().map(|(_, change)| change).take(CHANGES_MAX).collect()
 }

@@ -8,7 +8,7 @@ use super::{ExplainQuestion, SuggestedChange};
 use crate::analysis::safety::Replay;
 use crate::api::{self, DEFAULT_CLASS};
 use crate::framework::describe;
-use crate::model::{OrderBy, PodKey, Str, any_of};
+use crate::model::{PodKey, Str, any_of};
 use crate::snapshot::PodInfo;
 use crate::snapshot::volumes::ClaimInfo;
 use crate::steps::{Command, Step};
@@ -134,7 +134,7 @@ fn classes<'a>(question: &ExplainQuestion<'a>) -> Vec<&'a Str> {
     let volumes = question.view.volumes().shown();
     let mut classes: Vec<&Str> = volumes.class_names().collect();
     let is_early = |name: &Str| volumes.class(name).is_some_and(|one| !one.waits_for_consumer);
-    classes.order_by_key(|name| (is_early(name), (*name).clone()));
+    classes.sort_by_cached_key(|name| (is_early(name), (*name).clone()));
     classes
 }
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::located::NODE;
-use crate::model::{OrderBy, Str, all_of};
+use crate::model::{Str, all_of};
 use crate::placement::HOST;
 use crate::snapshot::{Domain, NodeIndex, NodeSet, PodInfo, View};
 
@@ -47,7 +47,7 @@ pub(super) fn conflicts(view: &View<'_>, pod: &PodInfo, nodes: &NodeSet) -> Vec<
         Some(Conflict { pod: other.clone(), node, key })
     });
     let mut found: Vec<Conflict> = found.collect();
-    found.order_by(|a, b| a.pod.key.cmp(&b.pod.key));
+    found.sort_by(|a, b| a.pod.key.cmp(&b.pod.key));
     found
 }
 

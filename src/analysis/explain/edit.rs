@@ -9,7 +9,7 @@ use super::ExplainQuestion;
 use crate::api::workload::WorkloadSpec;
 use crate::api::{Object, OwnerReference, Pod, from_value, to_value};
 use crate::framework::merged;
-use crate::model::{CollectSorted, Str, Toleration};
+use crate::model::{Str, Toleration};
 use crate::snapshot::{Overlay, PodInfo};
 use crate::steps::{Action, Command, Step, WAIT_MAX};
 
@@ -188,7 +188,7 @@ fn running(question: &ExplainQuestion<'_>, pod: &PodInfo, owner: &OwnerReference
         .filter(|other| other.key.namespace == pod.key.namespace && other.uid != pod.uid)
         .filter(|other| !other.terminal && is_sibling(other))
         .map(|other| other.uid.clone())
-        .collect_sorted();
+        .collect();
     uids.into_iter().collect()
 }
 

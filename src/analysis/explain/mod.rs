@@ -33,7 +33,7 @@ use crate::api::{self, Objects};
 use crate::config::EffectiveProfile;
 use crate::framework::{CycleError, Diagnosis, Filtered, Framework, Keep};
 use crate::groups::Preset;
-use crate::model::{CollectSorted, OrderBy, Str};
+use crate::model::Str;
 use crate::placement::DownReason;
 use crate::snapshot::{NodeIndex, PodInfo, View};
 
@@ -220,11 +220,11 @@ fn best(
     let totals = question.framework.score(pod, question.view, feasible, Keep::All(&mut columns))?;
     let name = |place: usize| question.view.nodes().name(feasible[place]);
     let mut order: Vec<usize> = (0..feasible.len()).collect();
-    order.order_by(|one, other| {
+    order.sort_by(|one, other| {
         totals[*other].cmp(&totals[*one]).then_with(|| name(*one).cmp(name(*other)))
     });
     let weights: BTreeMap<&Str, i64> =
-        question.profile.score.iter().map(|(plugin, weight)| (plugin, *weight)).collect_sorted();
+        question.profile.score.iter().map(|(plugin, weight)| (plugin, *weight)).collect();
     let shown = order.into_iter().take(BEST_SHOWN_MAX).map(|place| Best {
         node: name(place).clone(),
         total: totals[place],
@@ -234,7 +234,7 @@ fn best(
                 let weight = weights.get(&column.plugin).copied().unwrap_or(1);
                 (column.plugin.clone(), weight * column.normalized[place])
             })
-            .collect_sorted(),
+            .collect(),
     });
     Ok(shown.collect())
 }

@@ -6,7 +6,7 @@ use super::ExplainQuestion;
 use crate::analysis::safety::Replay;
 use crate::api;
 use crate::framework::move_off;
-use crate::model::{OrderBy, PodKey};
+use crate::model::PodKey;
 use crate::snapshot::{NodeIndex, Overlay, PodInfo};
 
 /// So many pods of a node are tried: each takes two runs of all filters.
@@ -36,7 +36,7 @@ pub(super) fn movable_from(
     };
     let there = view.pods_on(node).filter(|other| is_free(other) && is_enough(other));
     let mut there: Vec<&Arc<PodInfo>> = there.collect();
-    there.order_by_key(|other| {
+    there.sort_by_cached_key(|other| {
         (
             other.template.requests.iter().map(|(_, amount)| amount).collect::<Vec<_>>(),
             other.key.clone(),

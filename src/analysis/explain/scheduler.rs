@@ -11,7 +11,6 @@ use crate::analysis::unserved::is_unserved;
 use crate::api::DEFAULT_SCHEDULER;
 use crate::config::SCHEDULER_NAME;
 use crate::groups::admission::NAMESPACE_LABEL;
-use crate::model::CollectSorted;
 use crate::snapshot::PodInfo;
 use crate::steps::{Action, Command, Step};
 
@@ -48,7 +47,7 @@ pub(super) fn absent(
     }
 
     let used = question.view.snapshot().pods().map(|(pod, _)| &*pod.template.scheduler_name);
-    let known: BTreeSet<&str> = used.chain([SCHEDULER_NAME, DEFAULT_SCHEDULER]).collect_sorted();
+    let known: BTreeSet<&str> = used.chain([SCHEDULER_NAME, DEFAULT_SCHEDULER]).collect();
     match most_similar(name, known).filter(|meant| *meant != name) {
         Some(meant) => vec![switch(meant, "")],
         None => vec![switch(DEFAULT_SCHEDULER, &format!("start {name}, or "))],

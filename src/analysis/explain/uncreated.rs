@@ -5,7 +5,7 @@ use serde_json::{Map, Value, json};
 use super::edit::{edited, exists};
 use super::{ExplainQuestion, SuggestedChange};
 use crate::api::{Event, Pod};
-use crate::model::{CollectSorted, PodKey, Quantity};
+use crate::model::{PodKey, Quantity};
 use crate::snapshot::PodInfo;
 use crate::steps::{Command, Step};
 
@@ -69,7 +69,7 @@ fn quota(problem: &str, pod: &PodInfo) -> Option<Found> {
         let sum = Quantity::parse(&amount).ok()?.add(&Quantity::parse(used).ok()?);
         Some((name, Value::from(sum.canonical())))
     });
-    let needed: Map<String, Value> = needed.collect_sorted();
+    let needed: Map<String, Value> = needed.collect();
     let resources: Vec<String> = needed.iter().map(|(name, sum)| format!("{name}={sum}")).collect();
     let patch = json!({"spec": {"hard": needed}});
     let namespace = &pod.key.namespace;

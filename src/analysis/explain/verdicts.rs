@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::iter::once;
 
 use crate::framework::{CycleError, Framework, GANG_SCHEDULING, NOMINATED_PODS, Subject};
-use crate::model::{CORDONED, CollectSorted, Str, Taint};
+use crate::model::{CORDONED, Str, Taint};
 use crate::plugins::eligibility::has_untolerated_taint;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
@@ -147,11 +147,11 @@ impl StageVerdict {
         let reasons = self.reasons.iter().map(|(reason, refused)| {
             (reason.clone(), refused.intersection(nodes).collect::<NodeSet>())
         });
-        reasons.filter(|(_, nodes)| !nodes.is_empty()).collect_sorted()
+        reasons.filter(|(_, nodes)| !nodes.is_empty()).collect()
     }
 
     fn of_all(plugin: Str, reason: Str, nodes: &NodeSet) -> Self {
-        let reasons = once((reason, nodes.clone())).collect_sorted();
+        let reasons = once((reason, nodes.clone())).collect();
         Self { plugin, subject: Subject::Other, nodes: nodes.clone(), reasons, is_gate: false }
     }
 }

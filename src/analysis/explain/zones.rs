@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use super::verdicts::StageVerdict;
 use super::{Explanation, Reason};
-use crate::model::{OrderBy, Str};
+use crate::model::Str;
 use crate::placement::ZONE;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
@@ -42,7 +42,7 @@ impl Explanation {
             let reasons = of_nodes.flat_map(|verdict| verdict.reasons_on(&nodes));
             let reasons = reasons.map(|(reason, nodes)| Reason { reason, nodes: nodes.len() });
             let mut reasons: Vec<Reason> = reasons.collect();
-            reasons.order_by_key(|reason| std::cmp::Reverse(reason.nodes));
+            reasons.sort_by_key(|reason| std::cmp::Reverse(reason.nodes));
             Zone {
                 zone: column.value(domain).cloned().unwrap_or_default(),
                 nodes: nodes.len(),
@@ -52,7 +52,7 @@ impl Explanation {
             }
         });
         let mut zones: Vec<Zone> = zones.collect();
-        zones.order_by(|one, other| one.zone.cmp(&other.zone));
+        zones.sort_by(|one, other| one.zone.cmp(&other.zone));
         zones
     }
 }

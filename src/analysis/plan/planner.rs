@@ -13,7 +13,7 @@ use super::trial::Trial;
 use crate::analysis::audit::{Obstacle, home_nodes};
 use crate::analysis::safety::Replay;
 use crate::groups::GroupKey;
-use crate::model::{CollectSorted, OrderBy, Str};
+use crate::model::Str;
 use crate::placement::{FailureDomains, GroupStanding};
 use crate::snapshot::{NodeIndex, Snapshot};
 
@@ -82,7 +82,7 @@ impl<'s, 'a> Planner<'s, 'a> {
             }
             // Those that had to make a detour, or found no room, come first next time.
             let mut next = order.clone();
-            next.order_by_key(|one| !in_trouble.contains(one));
+            next.sort_by_cached_key(|one| !in_trouble.contains(one));
             if next == order {
                 break;
             }
@@ -99,12 +99,12 @@ impl<'s, 'a> Planner<'s, 'a> {
 
     /// Why databases are crowded that need not be.
     pub(super) fn obstacles(&mut self) -> BTreeMap<GroupKey, Obstacle> {
-        let keys: BTreeSet<GroupKey> = self.crowded.iter().flatten().cloned().collect_sorted();
+        let keys: BTreeSet<GroupKey> = self.crowded.iter().flatten().cloned().collect();
         let found = keys.into_iter().filter_map(|key| {
             let found = obstacle(&mut self.trial, self.replay, &key)?;
             Some((key, found))
         });
-        found.collect_sorted()
+        found.collect()
     }
 
     /// Repairs the databases in this order. Returns those that are in the way of others, or others

@@ -10,7 +10,7 @@ use super::planner::Moved;
 use crate::analysis::audit::{self, Finding, Obstacle, Relocation, Relocations};
 use crate::analysis::safety::{Progress, Replay};
 use crate::groups::GroupKey;
-use crate::model::{CollectSorted, Str};
+use crate::model::Str;
 use crate::placement::GroupStanding;
 use crate::snapshot::View;
 use crate::steps::{self, Step};
@@ -134,7 +134,7 @@ impl PlanWriter<'_, '_> {
         let databases = self.today.iter().map(|group| (&group.key.namespace, &group.key.cluster));
         Plan {
             schema: SCHEMA,
-            databases: databases.collect_sorted::<BTreeSet<_>>().len(),
+            databases: databases.collect::<BTreeSet<_>>().len(),
             before: Failures::of(self.today),
             after: Failures::of(afterwards),
             moves: self.moves(moves),
@@ -144,7 +144,7 @@ impl PlanWriter<'_, '_> {
 
     fn moves(&self, moves: &[Moved]) -> Vec<Move> {
         let groups: BTreeMap<&GroupKey, &GroupStanding<'_>> =
-            self.today.iter().map(|group| (&group.key, group)).collect_sorted();
+            self.today.iter().map(|group| (&group.key, group)).collect();
         // How far commands get each set of databases; none once a person has taken over.
         let mut progress: BTreeMap<&[GroupKey], Option<Progress>> = BTreeMap::new();
         // The nodes that are as in the plan only after a person has moved a member off them.

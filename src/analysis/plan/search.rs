@@ -9,7 +9,7 @@ use super::crowding::{Crowding, RemainingWork, stopping};
 use super::trial::Trial;
 use crate::analysis::safety::{Progress, Replay, is_known_place};
 use crate::groups::GroupKey;
-use crate::model::{CollectSorted, OrderBy, Str};
+use crate::model::Str;
 use crate::placement::{FailureDomains, GroupStanding};
 use crate::snapshot::{Domain, NodeIndex};
 
@@ -173,7 +173,7 @@ impl MoveSearch<'_, '_> {
             let Some(group) = GroupStanding::of(&view, self.domains, key) else { continue };
             let crowding = Crowding::of(&group, self.domains);
             let primaries: BTreeSet<&Str> =
-                group.pods.primaries().map(|member| &member.pod.uid).collect_sorted();
+                group.pods.primaries().map(|member| &member.pod.uid).collect();
             for member in group.voters().into_iter().rev() {
                 let uid = &member.pod.uid;
                 let is_primary = primaries.contains(uid);
@@ -194,7 +194,7 @@ impl MoveSearch<'_, '_> {
                 }
             }
         }
-        found.order_by_key(|candidate| candidate.is_primary);
+        found.sort_by_key(|candidate| candidate.is_primary);
         found
     }
 
@@ -224,7 +224,7 @@ impl MoveSearch<'_, '_> {
                 break;
             }
         }
-        choices.order_by_key(|choice| (choice.need, choice.new_volumes));
+        choices.sort_by_key(|choice| (choice.need, choice.new_volumes));
         choices
     }
 

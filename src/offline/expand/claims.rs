@@ -6,15 +6,15 @@ use super::ordinals;
 use crate::api::claim::{ClaimTemplate, PersistentVolumeClaimStatus};
 use crate::api::decode::Objects;
 use crate::api::{self, Object, ObjectMeta, OwnerReference};
-use crate::model::{CollectSorted, Labels, PodKey, Str};
+use crate::model::{Labels, PodKey, Str};
 
 /// The missing claims of the pending pods of StatefulSets.
 pub(super) fn missing(objects: &Objects) -> Vec<api::PersistentVolumeClaim> {
     let known: BTreeSet<PodKey> =
-        objects.persistent_volume_claims.iter().map(Object::key).collect_sorted();
+        objects.persistent_volume_claims.iter().map(Object::key).collect();
     let on_nodes = objects.pods.iter().filter(|pod| !pod.spec.node_name.is_empty());
     let placed: BTreeSet<PodKey> =
-        on_nodes.filter(|pod| !pod.is_terminal()).map(Object::key).collect_sorted();
+        on_nodes.filter(|pod| !pod.is_terminal()).map(Object::key).collect();
     let mut claims = Vec::new();
     for set in &objects.stateful_sets {
         let meta = &set.metadata;

@@ -5,7 +5,6 @@ use thiserror::Error;
 use super::has_sets;
 use crate::api::decode::Objects;
 use crate::api::{Object, ObjectMeta};
-use crate::model::OrderBy;
 
 /// The maximum number of pods of a workload. More is probably a mistake, and too much for a
 /// simulation.
@@ -74,7 +73,7 @@ pub(super) fn counts(
 /// The largest number for which all workloads up to that size have few enough pods together.
 pub(super) fn largest_affordable(counts: &[Option<i32>]) -> i32 {
     let mut counts: Vec<i32> = counts.iter().flatten().map(|count| (*count).max(0)).collect();
-    counts.order_by(Ord::cmp);
+    counts.sort();
 
     let mut total = 0;
     let too_large = counts.into_iter().find(|count| {

@@ -11,7 +11,6 @@ use super::FILE_BYTES_MAX;
 use super::sources::unpacked;
 use crate::api::Objects;
 use crate::api::decode::{ItemList, ListPart, Seam};
-use crate::model::OrderBy;
 
 /// A part is small enough for the cache of a core.
 const PART_BYTES: usize = 1 << 20;
@@ -56,7 +55,7 @@ fn decode_all(list: &ItemList, parts: &Mutex<SplitList<'_>>) -> Option<Objects> 
         threads.into_iter().map(|thread| thread.join().ok()?).collect()
     });
     let mut decoded: Vec<(usize, ListPart)> = decoded?.into_iter().flatten().collect();
-    decoded.order_by_key(|(number, _)| *number);
+    decoded.sort_by_key(|(number, _)| *number);
     ListPart::join(decoded.into_iter().map(|(_, part)| part))
 }
 

@@ -11,7 +11,7 @@ use zip::ZipArchive;
 
 use super::{FILE_BYTES_MAX, FOLDER_DEPTH_MAX, InputError};
 use crate::api::decode::LOGS_START;
-use crate::model::{OrderBy, decode_text, first_nul};
+use crate::model::{decode_text, first_nul};
 
 /// How much of a file shows what it is.
 const START_BYTES: u64 = 8 << 10;
@@ -192,7 +192,7 @@ pub(super) fn list_files(
     let mut entries = fs::read_dir(folder)
         .and_then(|entries| entries.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>())
         .map_err(failed(folder))?;
-    entries.order_by(Ord::cmp);
+    entries.sort();
     for path in entries.into_iter().filter(|path| !path.file_name().is_some_and(is_hidden)) {
         if path.is_dir() {
             list_files(&path, depth + 1, files)?;

@@ -14,7 +14,7 @@ use crate::framework::{
     Refusals, Status, StorageEvent,
 };
 use crate::groups::{Definition, LevelRule, Membership, Mode, Rule, Source};
-use crate::model::{OrderBy, Str};
+use crate::model::Str;
 use crate::placement::{
     FailureDomains, HOST, LevelDomains, Quota, TopologyMemo, Unit, UnitKind, Units, levels_of,
 };
@@ -189,7 +189,7 @@ impl DomainLimits {
         }
 
         let_return_to_volume(&mut levels, pod, view);
-        levels.order_by_key(|level| level.position);
+        levels.sort_by_key(|level| level.position);
         Self { levels, after_shrinking }
     }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 
 use crate::api;
-use crate::model::{CollectSorted, Str};
+use crate::model::Str;
 use crate::sim::volumes::{ClaimFate, Storage};
 
 /// The number of these claims that have a volume now.
@@ -79,5 +79,5 @@ fn reached_from(volume: &api::PersistentVolume) -> BTreeMap<Str, Vec<Str>> {
         return BTreeMap::new();
     };
     let expressions = term.match_expressions.iter().filter(|one| &*one.operator == "In");
-    expressions.map(|one| (one.key.clone(), one.values.clone())).collect_sorted()
+    expressions.map(|one| (one.key.clone(), one.values.clone())).collect()
 }

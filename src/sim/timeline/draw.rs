@@ -11,7 +11,7 @@ use super::file::{Timeline, invalid};
 use super::plans::Offer;
 use super::script::{Controller, Script, Scripted};
 use crate::api::{self, requests};
-use crate::model::{Instant, OrderBy, Resources, Str, quoted};
+use crate::model::{Instant, Resources, Str, quoted};
 use crate::sim::error::SimulationError;
 use crate::snapshot::View;
 
@@ -134,7 +134,7 @@ impl<'a> Demand<'a> {
                 wishes.push((at.max(start), wish));
             }
         }
-        wishes.order_by_key(|(at, _)| *at);
+        wishes.sort_by_key(|(at, _)| *at);
 
         for (at, wish) in wishes {
             match wish {

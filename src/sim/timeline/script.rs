@@ -8,7 +8,7 @@ use std::time::Duration;
 use crate::api::decode::Objects;
 use crate::api::{self, Object, ObjectChange};
 use crate::groups::{GroupKey, Membership};
-use crate::model::{CollectSorted, Instant, Str};
+use crate::model::{Instant, Str};
 use crate::offline::expand::claims_of_set;
 use crate::snapshot::{PodInfo, View};
 
@@ -147,7 +147,7 @@ impl Script {
     /// The values of a label on the nodes.
     pub fn domains(&self, level: &str) -> Vec<Str> {
         let values = self.cluster.nodes.iter().filter_map(|node| node.metadata.labels.get(level));
-        let values: BTreeSet<&Str> = values.collect_sorted();
+        let values: BTreeSet<&Str> = values.collect();
         values.into_iter().cloned().collect()
     }
 }

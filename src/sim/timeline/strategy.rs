@@ -7,7 +7,7 @@ use serde::Serialize;
 use super::script::Script;
 use crate::api::{self, TopologySpreadConstraint};
 use crate::groups::Membership;
-use crate::model::{CollectSorted, LabelSelector, Str};
+use crate::model::{LabelSelector, Str};
 use crate::placement::{HOST, ZONE};
 
 /// Labels that differ between the members of a StatefulSet, now or after its next update.
@@ -122,5 +122,5 @@ fn shared_labels(membership: &Membership, script: &Script) -> BTreeMap<Str, Str>
         .filter(|(key, _)| Some(*key) != role && !LABELS_OF_ONE_POD.contains(&key.as_str()))
         .filter(|(key, value)| members.iter().all(|other| labels_of(other).get(key) == Some(value)))
         .map(|(key, value)| (key.clone(), value.clone()))
-        .collect_sorted()
+        .collect()
 }

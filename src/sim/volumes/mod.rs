@@ -24,7 +24,7 @@ use self::provisioner::ProvisioningFailure;
 use self::room::DriverPools;
 use crate::api::decode::Objects;
 use crate::api::{self, Object};
-use crate::model::{CollectSorted, Labels, PodKey, Quantity, Str};
+use crate::model::{Labels, PodKey, Quantity, Str};
 use crate::offline::admission::admit_claim;
 use crate::scheduler::{Change, Event, ObjectChange};
 use crate::snapshot::volumes::{ClaimInfo, ClassInfo, VolumeInfo};
@@ -278,7 +278,7 @@ impl Storage {
 impl StorageNode {
     fn install(&mut self, installed: &api::CsiNode) {
         let drivers = installed.spec.drivers.iter();
-        self.drivers = drivers.map(|d| (d.name.clone(), d.topology_keys.clone())).collect_sorted();
+        self.drivers = drivers.map(|d| (d.name.clone(), d.topology_keys.clone())).collect();
     }
 }
 
@@ -287,7 +287,7 @@ fn nodes(objects: &Objects) -> BTreeMap<Str, StorageNode> {
         let labels = node.metadata.labels.clone();
         (node.metadata.name.clone(), StorageNode { labels, drivers: BTreeMap::new() })
     });
-    let mut nodes: BTreeMap<Str, StorageNode> = named.collect_sorted();
+    let mut nodes: BTreeMap<Str, StorageNode> = named.collect();
     for installed in &objects.csi_nodes {
         if let Some(node) = nodes.get_mut(&installed.metadata.name) {
             node.install(installed);

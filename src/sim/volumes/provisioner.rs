@@ -12,8 +12,7 @@ use crate::api::storage::{
 use crate::api::volume::CsiVolume;
 use crate::api::{self, ObjectMeta};
 use crate::model::{
-    CollectSorted, Labels, NodeSelector, NodeSelectorRequirement, NodeSelectorTerm, PodKey,
-    Quantity, Str,
+    Labels, NodeSelector, NodeSelectorRequirement, NodeSelectorTerm, PodKey, Quantity, Str,
 };
 use crate::scheduler::Event;
 use crate::snapshot::volumes::{ClaimInfo, ClassInfo, SELECTED_NODE};
@@ -218,7 +217,7 @@ fn volume(
             ..ObjectMeta::default()
         },
         spec: PersistentVolumeSpec {
-            capacity: [(STORAGE.into(), size)].into_iter().collect_sorted(),
+            capacity: [(STORAGE.into(), size)].into_iter().collect(),
             access_modes: spec.access_modes.clone(),
             claim_ref: Some(ClaimRef {
                 namespace: meta.namespace.clone(),

@@ -7,7 +7,7 @@ use crate::groups::{
     Counting, Definition, Fact, GroupKey, InitialPrimary, MEMBERS_MAX, Membership, Primary, Rule,
     ordinal,
 };
-use crate::model::{CollectSorted, Str};
+use crate::model::Str;
 use crate::snapshot::declarations::{Declarations, Settings};
 use crate::snapshot::node_set::NodeIndex;
 use crate::snapshot::pod_info::PodInfo;
@@ -84,7 +84,7 @@ impl Group {
     /// The racks that the database was told, as far as voters and templates say.
     pub fn racks(&self) -> BTreeSet<&Str> {
         let placed = self.voters().filter_map(|member| member.membership.rack.as_ref());
-        placed.chain(self.waiting_racks()).chain(self.sets.values().flatten()).collect_sorted()
+        placed.chain(self.waiting_racks()).chain(self.sets.values().flatten()).collect()
     }
 
     /// The racks of the voters that wait.
@@ -185,9 +185,7 @@ impl Group {
         self.settings = declarations.settings(key, &definition).map(Box::new);
         let Some(field) = &definition.size_from else { return };
         let names = match &field.name {
-            Some(label) => {
-                self.voting_pods().filter_map(|pod| pod.labels.get(label)).collect_sorted()
-            }
+            Some(label) => self.voting_pods().filter_map(|pod| pod.labels.get(label)).collect(),
             None => [&key.cluster].into(),
         };
         let mut rules = definition.switched_rules.iter();
@@ -196,7 +194,7 @@ impl Group {
         });
         let switched = switched.map(|(_, rule)| *rule);
         let values = |label: &str| -> BTreeSet<&Str> {
-            self.voting_pods().filter_map(|pod| pod.labels.get(label)).collect_sorted()
+            self.voting_pods().filter_map(|pod| pod.labels.get(label)).collect()
         };
         let declared = declarations.size(&key.namespace, names, field, &values);
         self.declared = declared;

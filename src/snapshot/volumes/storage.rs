@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::api;
 use crate::api::storage::TopologySelectorTerm;
-use crate::model::{CollectSorted, Labels, PodKey, Quantity, Selector, Str};
+use crate::model::{Labels, PodKey, Quantity, Selector, Str};
 
 /// The binding mode of claims that wait. The API server fills in the other one where none is said.
 const LATE: &str = "WaitForFirstConsumer";
@@ -108,7 +108,7 @@ impl NodeDrivers {
         let migrated = migrated.into_iter().flat_map(|plugins| plugins.split(','));
         Self {
             name: node.metadata.name.clone(),
-            drivers: drivers.collect_sorted(),
+            drivers: drivers.collect(),
             migrated: migrated.filter(|plugin| !plugin.is_empty()).map(Str::from).collect(),
         }
     }

@@ -8,7 +8,7 @@ use super::{
     CapacityInfo, ClaimDecision, ClaimInfo, Exclusive, NodeAttached, PodVolume, Resolver, VolumeId,
     VolumeInfo, Volumes, has_volume,
 };
-use crate::model::{CollectSorted, PodKey, Str};
+use crate::model::{PodKey, Str};
 use crate::snapshot::{NodeIndex, PodInfo, View};
 
 /// Storage, seen through an overlay.
@@ -62,7 +62,7 @@ impl<'a> VolumesView<'a> {
         let found =
             shown.chain(decided).filter_map(|name| self.volumes.volumes.get_key_value(name));
         let free = |volume: &VolumeInfo| volume.claim.is_none() || volume.is_for(claim);
-        found.filter(|(_, volume)| free(volume)).collect_sorted()
+        found.filter(|(_, volume)| free(volume)).collect()
     }
 
     /// The volumes of the claim's class that nobody has and that are large enough, from small to
@@ -170,6 +170,6 @@ impl View<'_> {
             }
             PodVolume::Disk(disk) => disk.in_tree.as_ref().and_then(VolumeId::of_in_tree),
         });
-        ids.collect_sorted()
+        ids.collect()
     }
 }

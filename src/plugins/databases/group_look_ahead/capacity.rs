@@ -1,6 +1,5 @@
 //! How many more members each node has room for.
 
-use crate::model::CollectSorted;
 use crate::placement::{MEMBERS_MAX, Room};
 use crate::plugins::demands::demands;
 use crate::snapshot::{NodeSet, PodInfo, View};
@@ -15,8 +14,5 @@ pub fn capacity(pod: &PodInfo, usable: &NodeSet, view: &View<'_>) -> Room {
         let fitting = fitting.min().unwrap_or_default().min(MEMBERS_MAX as i64);
         (node.index(), u32::try_from(fitting).unwrap_or_default())
     });
-    Room {
-        domain: usable.iter().map(|node| (node, node.index())).collect_sorted(),
-        left: left.collect_sorted(),
-    }
+    Room { domain: usable.iter().map(|node| (node, node.index())).collect(), left: left.collect() }
 }

@@ -18,7 +18,6 @@ use crate::framework::{
     Status,
 };
 use crate::groups::{Membership, Mode};
-use crate::model::CollectSorted;
 use crate::placement::{
     Completion, LevelDomains, Quota, Room, TopologyMemo, UnitKind, Units, levels_of,
 };
@@ -128,12 +127,11 @@ impl GroupLookAhead {
 fn level_capacity(level: &LevelDomains, limit: u32, units: &Units, eligible: &NodeSet) -> Room {
     let found = eligible.iter().filter_map(|node| Some((node, level.domain(node)?.index())));
     let domains = level.column.domains();
-    let mut left: BTreeMap<usize, u32> =
-        domains.map(|domain| (domain.index(), limit)).collect_sorted();
+    let mut left: BTreeMap<usize, u32> = domains.map(|domain| (domain.index(), limit)).collect();
     for (domain, _) in units.by_domain(level) {
         left.entry(domain.index()).and_modify(|left| *left = left.saturating_sub(1));
     }
-    Room { domain: found.collect_sorted(), left }
+    Room { domain: found.collect(), left }
 }
 
 /// As many nodes of each class as there are members will do for all of them.

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use crate::api::PodSpec;
 use crate::groups::{self, GroupKey};
-use crate::model::CollectSorted;
 use crate::placement::MEMBERS_MAX;
 use crate::plugins::databases::reach::{reaching, reaching_claims_of};
 use crate::plugins::eligibility::eligible_nodes;
@@ -32,7 +31,7 @@ pub fn siblings(
     });
     let placed = group.members.values().map(|member| &member.pod);
     let there = placed.chain(group.waiting.values()).map(|other| &*other.key.name);
-    let there: BTreeSet<&str> = there.chain([&*pod.key.name]).collect_sorted();
+    let there: BTreeSet<&str> = there.chain([&*pod.key.name]).collect();
     let replicas = view.snapshot().groups().replicas_of(key);
     let absent = replicas
         .filter(|replica| !there.contains(&*replica.name))

@@ -3,7 +3,6 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use crate::model::OrderBy;
 use crate::placement::HOST;
 use crate::plugins::databases::reach::{has_local_volume, has_volume, reaching_claims_of};
 use crate::plugins::demands::{Demand, demands};
@@ -63,7 +62,7 @@ impl<'a> Guests<'a> {
         let guests = waiting.map(|other| Guest::new(other, view));
         let mut others: Vec<Guest<'a>> =
             guests.filter(|guest| (1..=WAITING_MAX).contains(&guest.nodes.len())).collect();
-        others.order_by_key(|guest| guest.nodes.len());
+        others.sort_by_key(|guest| guest.nodes.len());
         let demands = demands(pod.template.requests.iter(), view);
         Self { own: Guest { pod, demands, nodes: Vec::new() }, others }
     }

@@ -10,7 +10,7 @@ use super::victims::{Unhelpful, victims_on};
 use crate::framework::{
     Candidate, Code, CycleError, Diagnosis, FailedAttempt, PostFiltered, Refusals, Status,
 };
-use crate::model::{OrderBy, Str};
+use crate::model::Str;
 use crate::snapshot::{NodeIndex, NodeSet};
 
 const NOT_HELPFUL: &str = "Preemption is not helpful for scheduling";
@@ -116,7 +116,7 @@ pub(super) fn sort(
     let table = attempt.view.nodes();
     let keyed = found.into_iter().map(|one| Ok((attempt.costs(&one.victims)?, harm(&one), one)));
     let mut keyed = keyed.collect::<Result<Vec<_>, CycleError>>()?;
-    keyed.order_by(|(costs, harm, one), (other_costs, other_harm, other)| {
+    keyed.sort_by(|(costs, harm, one), (other_costs, other_harm, other)| {
         let names = table.name(one.node).cmp(table.name(other.node));
         (costs, harm).cmp(&(other_costs, other_harm)).then(names)
     });

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use super::dry_run::DryRun;
 use crate::framework::{Candidate, CycleError, FailedAttempt, Protection, Status};
-use crate::model::{OrderBy, Str};
+use crate::model::Str;
 use crate::snapshot::{NodeIndex, PodInfo};
 
 const NO_VICTIMS: &str = "No preemption victims found for incoming pod";
@@ -90,7 +90,7 @@ pub(super) fn victims_on(
 /// Puts back the pods that can stay. Those whose eviction costs the most are tried first.
 fn spare(victims: &[Victim], dry_run: &mut DryRun<'_>) -> Result<(), CycleError> {
     let mut order: Vec<&Victim> = victims.iter().collect();
-    order.order_by_key(|victim| (Reverse(&victim.costs), !victim.breaks_budget));
+    order.sort_by_key(|victim| (Reverse(&victim.costs), !victim.breaks_budget));
     for Victim { pod, .. } in order {
         dry_run.put_back(&pod.uid);
         if dry_run.refusal()?.is_some() {
@@ -106,7 +106,7 @@ fn by_importance(
     attempt: &FailedAttempt<'_>,
     mut pods: Vec<Arc<PodInfo>>,
 ) -> Result<Vec<Victim>, CycleError> {
-    pods.order_by_key(|pod| (Reverse(pod.template.priority), pod.started, pod.uid.clone()));
+    pods.sort_by_cached_key(|pod| (Reverse(pod.template.priority), pod.started, pod.uid.clone()));
     let broken = attempt.view.snapshot().budgets().are_broken_by(&pods);
     let victims = pods.into_iter().zip(broken).map(|(pod, breaks_budget)| {
         let costs = attempt.costs(std::slice::from_ref(&pod))?;

@@ -6,7 +6,7 @@ use super::NodeResourcesFit;
 use crate::api::Container;
 use crate::framework::extender_resource;
 use crate::framework::{Advice, BlockedPod, Effort, Proposal};
-use crate::model::{CPU, EPHEMERAL_STORAGE, MEMORY, OrderBy, Quantity};
+use crate::model::{CPU, EPHEMERAL_STORAGE, MEMORY, Quantity};
 use crate::placement::ZONE;
 use crate::snapshot::NodeIndex;
 use crate::steps::Command;
@@ -29,7 +29,7 @@ pub(super) fn advice(plugin: &NodeResourcesFit, blocked: &BlockedPod<'_>) -> Vec
     let nodes: Vec<(NodeIndex, Shortage)> = nodes.collect();
     let large_enough = nodes.iter().filter(|(_, shortage)| !shortage.too_small);
     let mut by_share: Vec<&(NodeIndex, Shortage)> = large_enough.collect();
-    by_share.order_by(|(one, a), (other, b)| a.share.total_cmp(&b.share).then(one.cmp(other)));
+    by_share.sort_by(|(one, a), (other, b)| a.share.total_cmp(&b.share).then(one.cmp(other)));
     let Some((node, Shortage { text: lacking, .. })) = by_share.first().copied() else {
         return vec![too_large(plugin, blocked)];
     };

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::{REASON_IMMEDIATE, REASON_MISSING};
 use crate::framework::Status;
-use crate::model::{CollectSorted, PodKey, Str};
+use crate::model::{PodKey, Str};
 use crate::planted::{Bug, planted};
 use crate::snapshot::volumes::{ClaimInfo, ClassInfo, VolumeInfo, VolumeSource};
 use crate::snapshot::{NodeInfo, PodInfo, PodVolume, Volumes, VolumesView};
@@ -89,7 +89,7 @@ impl<'a> PodClaims<'a> {
 pub(super) fn names(pod: &PodInfo) -> BTreeSet<PodKey> {
     let names = pod.volumes.iter().filter_map(PodVolume::claim);
     let key = |name: &Str| PodKey { namespace: pod.key.namespace.clone(), name: name.clone() };
-    names.map(|(name, _)| key(name)).collect_sorted()
+    names.map(|(name, _)| key(name)).collect()
 }
 
 /// A claim that the pod can use, be it bound or not.

@@ -8,7 +8,7 @@ use super::classes::Condition;
 use super::siblings::{Siblings, is_lost};
 use super::{REASON_BIND_CONFLICT, REASON_NO_SPACE, REASON_NO_VOLUME, REASON_NODE_CONFLICT};
 use crate::framework::{Code, Status};
-use crate::model::{OrderBy, Str};
+use crate::model::Str;
 use crate::snapshot::volumes::{CapacityInfo, ClaimInfo, VolumeInfo, VolumeSource};
 use crate::snapshot::{NodeInfo, PodInfo, View, VolumesView};
 
@@ -80,7 +80,7 @@ impl<'a> VolumePlanner<'a> {
             }
         }
         // Of equal ones the first stays first.
-        open.order_by_key(|late| size(late.claim));
+        open.sort_by_key(|late| size(late.claim));
         let open = open.into_iter().map(|late| {
             (late, Candidates::new(late.claim, volumes), AvailableCapacity::new(&late, volumes))
         });

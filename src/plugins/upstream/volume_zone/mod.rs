@@ -10,7 +10,7 @@ use crate::framework::{
     Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Instance, Prepared, ReadyFilter,
     Refusals, Registration, SetPlugin, Status, StorageEvent, decode_args,
 };
-use crate::model::{CollectSorted, Labels, PodKey, Str};
+use crate::model::{Labels, PodKey, Str};
 use crate::snapshot::volumes::{ClaimInfo, VolumeInfo};
 use crate::snapshot::{NodeSet, NodeTable, PodInfo, View, VolumesView};
 
@@ -94,7 +94,7 @@ impl SetPlugin for VolumeZone {
                     let values: Vec<&str> = zones.values.iter().map(|value| &**value).collect();
                     format!("{}={}", zones.new_key, values.join(" or "))
                 });
-                let labels: BTreeSet<String> = labels.collect_sorted();
+                let labels: BTreeSet<String> = labels.collect();
                 let labels = labels.into_iter().collect::<Vec<_>>().join(" and ");
                 let text = format!("add a node with {labels}");
                 let cause = format!("its volumes can be used only on nodes with {labels}");

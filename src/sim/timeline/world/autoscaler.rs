@@ -9,7 +9,7 @@ use super::drains::Purpose;
 use super::nodes::Host;
 use super::{Timer, World};
 use crate::api::{self, Change, ObjectMeta};
-use crate::model::{Instant, OrderBy, PodKey, Str};
+use crate::model::{Instant, PodKey, Str};
 use crate::placement::HOST;
 use crate::scheduler::Event;
 use crate::sim::timeline::file::AutoscalerSettings;
@@ -121,7 +121,9 @@ impl World<'_> {
 
         // As with `--balance-similar-node-groups`, the smallest pool grows first.
         let autoscaler = &self.autoscaler;
-        pools.order_by_key(|pool| autoscaler.pools[*pool].nodes.len() + autoscaler.added_to(*pool));
+        pools.sort_by_cached_key(|pool| {
+            autoscaler.pools[*pool].nodes.len() + autoscaler.added_to(*pool)
+        });
         let candidates =
             pools.iter().map(|pool| Some((*pool, autoscaler.pools[*pool].next_node()?)));
         let candidates: Vec<(usize, api::Node)> = candidates.flatten().collect();

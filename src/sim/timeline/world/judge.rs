@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use crate::api::{Change, ObjectChange};
 use crate::groups::{self, GroupKey};
-use crate::model::{CollectSorted, Instant, Str};
+use crate::model::{Instant, Str};
 use crate::placement::{FailureDomains, GroupStanding, State, Topology, levels_of};
 use crate::sim::timeline::script::Script;
 use crate::snapshot::{Member, Snapshot};
@@ -172,7 +172,7 @@ impl<'a> Judge<'a> {
         let standing = GroupStanding::of(&view, &domains, key)?;
         let stops_without = |is_lost: &dyn Fn(&Member) -> bool| {
             let lost = standing.pods.voters().filter(|member| is_lost(member));
-            let uids = lost.map(|member| member.pod.uid.clone()).collect_sorted();
+            let uids = lost.map(|member| member.pod.uid.clone()).collect();
             !standing.serves_without(State::Now, &uids).is_yes()
         };
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::kubelet::{is_terminating, set_ready};
 use super::{PodId, Timer, World};
 use crate::api::{self, NodeCondition, Objects};
-use crate::model::{CollectSorted, NO_EXECUTE, NO_SCHEDULE, Str, Taint};
+use crate::model::{NO_EXECUTE, NO_SCHEDULE, Str, Taint};
 use crate::scheduler::Event;
 use crate::snapshot::NodeInfo;
 
@@ -32,7 +32,7 @@ pub(super) struct Host {
 impl Host {
     pub fn all(cluster: &Objects) -> BTreeMap<Str, Self> {
         let hosts = cluster.nodes.iter().map(|node| Self::new(node.clone()));
-        hosts.map(|host| (host.node.metadata.name.clone(), host)).collect_sorted()
+        hosts.map(|host| (host.node.metadata.name.clone(), host)).collect()
     }
 
     pub fn new(node: api::Node) -> Self {

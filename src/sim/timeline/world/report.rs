@@ -8,7 +8,7 @@ use serde::Serialize;
 use super::World;
 use super::judge::Totals;
 use crate::groups;
-use crate::model::{CollectSorted, Str};
+use crate::model::Str;
 use crate::placement::Topology;
 use crate::sim::databases::Databases;
 use crate::sim::timeline::strategy::Strategy;
@@ -98,7 +98,7 @@ impl StrategyReport {
     ) -> Self {
         let plans = world.judge.by_plan.iter();
         let plans: BTreeMap<Str, DatabaseTimes> =
-            plans.map(|(plan, totals)| (plan.clone(), DatabaseTimes::of(totals))).collect_sorted();
+            plans.map(|(plan, totals)| (plan.clone(), DatabaseTimes::of(totals))).collect();
         let mut times = DatabaseTimes::default();
         plans.values().for_each(|plan| times.add(plan));
 
