@@ -50,10 +50,15 @@ fn by_max(scores: &mut [i64], reverse: bool) {
 
 fn by_range(scores: &mut [i64]) {
     let (min, max) = min_and_max(scores);
+    // Most ranges are small, and 128 bits are slow to divide.
+    if let Some(range) = max.checked_sub(min).filter(|range| *range <= i64::MAX / SCORE_MAX) {
+        scores.iter_mut().for_each(|score| *score = SCORE_MAX * (*score - min) / range.max(1));
+        return;
+    }
+
     let range = i128::from(max) - i128::from(min);
     for score in scores {
         let above = i128::from(*score) - i128::from(min);
-        let share = if range > 0 { i128::from(SCORE_MAX) * above / range } else { 0 };
-        *score = i64::try_from(share).unwrap_or(0);
+        *score = i64::try_from(i128::from(SCORE_MAX) * above / range).unwrap_or(0);
     }
 }

@@ -66,6 +66,12 @@ impl Refusals {
             .flat_map(|(status, nodes)| nodes.iter().map(move |node| (node, status)))
     }
 
+    /// The statuses that have nodes, with these.
+    pub(crate) fn sets(&self) -> impl Iterator<Item = (&Status, &NodeSet)> {
+        let sets = self.statuses.iter().filter(|(_, nodes)| !nodes.is_empty());
+        sets.map(|(status, nodes)| (status, nodes))
+    }
+
     /// The number of nodes with each status.
     pub fn counts(&self) -> impl Iterator<Item = (&Status, usize)> {
         self.statuses.iter().map(|(status, nodes)| (status, nodes.len()))

@@ -220,6 +220,18 @@ impl NodeTerms {
         demanded.min_by_key(|(_, values)| values.len())
     }
 
+    /// The requirements of each valid term. None if a term compares numbers or fields.
+    pub(crate) fn requirements(&self) -> Option<Vec<Vec<&Requirement>>> {
+        let terms = self.0.iter().flatten().map(|term| {
+            let requirements = term.labels.iter().map(|condition| match condition {
+                LabelCondition::Set(requirement) => Some(requirement),
+                LabelCondition::Greater(..) | LabelCondition::Less(..) => None,
+            });
+            term.fields.is_empty().then(|| requirements.collect())?
+        });
+        terms.collect()
+    }
+
     /// The key and the values of each condition on labels. None if one compares numbers.
     pub(crate) fn named_values(&self) -> Option<Vec<(&Str, &[Str])>> {
         let conditions = self.0.iter().flatten().flat_map(|term| &term.labels);

@@ -5,7 +5,7 @@ mod numbers;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rustc_hash::FxHashMap;
 use xxhash_rust::xxh3::xxh3_64;
@@ -31,12 +31,9 @@ const TEMPLATE_HASH: &str = "pod-template-hash";
 /// StatefulSets.
 pub fn missing_pods(objects: &mut Objects) -> Result<Vec<api::Pod>, ExpandError> {
     numbers::check(objects)?;
-    for deployment in &objects.deployments {
-        if !has_sets(deployment, &objects.replica_sets) {
-            let set = replica_set(deployment, &objects.pods);
-            objects.replica_sets.push(set);
-        }
-    }
+    let sets = missing_sets(objects);
+    objects.replica_sets.extend(sets);
+
     let existing = Existing::new(&objects.pods);
     let mut pods = Vec::new();
     for set in &objects.stateful_sets {
@@ -224,26 +221,37 @@ fn ordinals(set: &api::StatefulSet) -> impl Iterator<Item = i64> {
     (0..replicas(set.spec.replicas)).map(move |index| i64::from(first) + i64::from(index))
 }
 
-/// Whether the dump has ReplicaSets of the Deployment, which then create the pods.
-fn has_sets(deployment: &api::Deployment, sets: &[api::ReplicaSet]) -> bool {
-    let meta = &deployment.metadata;
-    sets.iter().any(|set| {
-        let owner = set.metadata.controller();
-        set.metadata.namespace == meta.namespace
-            && owner.is_some_and(|o| &*o.kind == "Deployment" && o.name == meta.name)
-    })
+/// The Deployments that have no ReplicaSet.
+fn deployments_without_sets(objects: &Objects) -> impl Iterator<Item = &api::Deployment> {
+    let owners = objects.replica_sets.iter().filter_map(|set| {
+        let owner = set.metadata.controller().filter(|owner| &*owner.kind == "Deployment")?;
+        Some(PodKey::new(set.metadata.namespace.clone(), owner.name.clone()))
+    });
+    let owners: BTreeSet<PodKey> = owners.collect();
+    objects.deployments.iter().filter(move |deployment| !owners.contains(&deployment.key()))
+}
+
+fn missing_sets(objects: &Objects) -> Vec<api::ReplicaSet> {
+    let mut pods: BTreeMap<&Str, Vec<&api::Pod>> = BTreeMap::new();
+    for pod in &objects.pods {
+        pods.entry(&pod.metadata.namespace).or_default().push(pod);
+    }
+
+    let set_of = |deployment: &api::Deployment| {
+        replica_set(deployment, pods.get(&deployment.metadata.namespace).map_or(&[], Vec::as_slice))
+    };
+    deployments_without_sets(objects).map(set_of).collect()
 }
 
 /// The ReplicaSet that a Deployment has or would create. If the dump has its pods but not the
-/// ReplicaSet, the first pod shows its name.
-fn replica_set(deployment: &api::Deployment, pods: &[api::Pod]) -> api::ReplicaSet {
+/// ReplicaSet, the first pod shows its name. `pods` are those of its namespace.
+fn replica_set(deployment: &api::Deployment, pods: &[&api::Pod]) -> api::ReplicaSet {
     let meta = &deployment.metadata;
     let wanted = replicas(deployment.spec.replicas);
     let selector = deployment.spec.selector.as_ref().and_then(|selector| selector.compile().ok());
     let active = pods.iter().filter(|pod| {
         !pod.is_terminal()
             && pod.metadata.deletion_timestamp.is_none()
-            && pod.metadata.namespace == meta.namespace
             && selector.as_ref().is_some_and(|selector| selector.matches(&pod.metadata.labels))
     });
     let owned = active.filter_map(|pod| {

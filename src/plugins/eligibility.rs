@@ -32,6 +32,18 @@ impl<'a> RequiredNodeAffinity<'a> {
         }
     }
 
+    /// The nodes that match. Terms that cannot be read match none.
+    pub(crate) fn matching_nodes(&self, view: &View<'_>) -> NodeSet {
+        let mut nodes = match &self.terms {
+            Some(terms) => view.nodes_matching(terms),
+            None => view.nodes().present().clone(),
+        };
+        for (key, value) in self.labels {
+            nodes.intersect_with(&view.nodes_labelled(key, std::slice::from_ref(value)));
+        }
+        nodes
+    }
+
     fn matches_every_node(&self) -> bool {
         self.labels.is_empty() && self.terms.is_none()
     }
@@ -59,12 +71,9 @@ pub fn nodes_without_affinity(pod: &PodInfo, view: &View<'_>) -> Option<NodeSet>
     if required.matches_every_node() {
         return None;
     }
-    let nodes = view.nodes();
-    let unmatched = nodes.present().iter().filter(|node| {
-        let node = nodes.info(*node);
-        !required.matches(&node.name, &node.labels).unwrap_or(false)
-    });
-    Some(unmatched.collect())
+    let mut unmatched = view.nodes().present().clone();
+    unmatched.difference_with(&required.matching_nodes(view));
+    Some(unmatched)
 }
 
 /// The nodes with taints that keep the pod away, as sets that share no node.

@@ -9,7 +9,7 @@ use crate::model::{CORDONED, NO_SCHEDULE, Str, Taint};
 use crate::placement::{FailureDomains, Gap, GroupStanding, HOST, Health, Serves, State};
 use crate::plugins::eligibility::has_untolerated_taint;
 use crate::snapshot::volumes::VolumeInfo;
-use crate::snapshot::{Member, NodeIndex, PodInfo, View};
+use crate::snapshot::{Member, NodeIndex, NodeSet, PodInfo, View};
 
 /// The database serves without the pod, and without those that are away already.
 pub(crate) fn serves_without(
@@ -111,7 +111,7 @@ pub(crate) fn data_is_spare(
     let is_away = volumes
         .claims_of(pod)
         .filter_map(|claim| volumes.volume(&claim?.volume))
-        .any(|volume| reaching(view, volume).all(|node| view.nodes().info(node).is_not_ready()));
+        .any(|volume| view.nodes_reaching(volume).is_subset(view.nodes().not_ready()));
     if is_away { Err(Blocker::VolumeAway(name)) } else { Ok(()) }
 }
 
@@ -123,8 +123,7 @@ pub(crate) fn is_lost(view: &View<'_>, pod: &PodInfo) -> bool {
         return host.is_some_and(|(_, host)| view.topology(&HOST.into()).find(host).is_none());
     }
 
-    let is_gone =
-        |volume: &VolumeInfo| volume.is_local() && reaching(view, volume).next().is_none();
+    let is_gone = |volume: &VolumeInfo| volume.is_local() && view.nodes_reaching(volume).is_empty();
 
     // A volume that is only missing from a dump is not lost, and one intact volume may be a copy.
     let volumes = view.volumes().shown();
@@ -135,22 +134,15 @@ pub(crate) fn is_lost(view: &View<'_>, pod: &PodInfo) -> bool {
     })
 }
 
-fn reaching(view: &View<'_>, volume: &VolumeInfo) -> impl Iterator<Item = NodeIndex> {
-    let nodes = view.nodes();
-    nodes.present().iter().filter(move |node| volume.is_reached_from(&nodes.info(*node).labels))
-}
-
-/// Whether a move can count as better: the target works, and has each label of a failure domain
-/// that the origin has.
-pub(crate) fn is_known_place(
-    view: &View<'_>,
-    domains: &FailureDomains,
-    from: NodeIndex,
-    to: NodeIndex,
-) -> bool {
-    let mut levels = domains.levels.iter();
-    !view.nodes().info(to).is_not_ready()
-        && levels.all(|level| level.domain(to).is_some() || level.domain(from).is_none())
+/// The nodes to which a move can count as better: they work, and have each label of a failure
+/// domain that the origin has.
+pub(crate) fn known_places(view: &View<'_>, domains: &FailureDomains, from: NodeIndex) -> NodeSet {
+    let mut nodes = view.nodes().present().clone();
+    nodes.difference_with(view.nodes().not_ready());
+    for level in domains.levels.iter().filter(|level| level.domain(from).is_some()) {
+        nodes.intersect_with(level.column.holders());
+    }
+    nodes
 }
 
 pub(crate) fn obeys_cordons(spec: &PodSpec) -> bool {

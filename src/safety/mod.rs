@@ -8,7 +8,7 @@ mod exposure;
 
 pub(crate) use self::blocker::Blocker;
 pub(crate) use self::conditions::{
-    data_is_spare, is_known_place, is_lost, keeps_claims, members_are_up, obeys_cordons,
+    data_is_spare, is_lost, keeps_claims, known_places, members_are_up, obeys_cordons,
     serves_without,
 };
 pub(crate) use self::eviction::{GUARD_LABEL, Ruling, is_guarded, rule_on_eviction};

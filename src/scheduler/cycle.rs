@@ -112,16 +112,9 @@ pub fn best(
         return only;
     }
     let pod_seed = xxh3_64_with_seed(pod.uid.as_bytes(), seed);
-    let table = view.nodes();
-    let mut best = None;
-    for node in tied {
-        let name = table.name(node);
-        let rank = (xxh3_64_with_seed(name.as_bytes(), pod_seed), name);
-        if best.is_none_or(|(lowest, _)| rank < lowest) {
-            best = Some((rank, node));
-        }
-    }
-    best.map_or(nodes[0], |(_, node)| node)
+    let names = view.nodes().packed_names();
+    let rank = |node: &NodeIndex| (xxh3_64_with_seed(names.get(*node), pod_seed), names.get(*node));
+    tied.into_iter().min_by_key(rank).unwrap_or(nodes[0])
 }
 
 /// The nodes on which the pod fits with the highest score. Chance decides among them.

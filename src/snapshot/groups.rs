@@ -137,7 +137,13 @@ impl Groups {
         self.peers.share(one, other)
     }
 
+    /// The hosts that share groups with this one, in no particular order.
+    pub(crate) fn peers(&self, host: NodeIndex) -> impl Iterator<Item = NodeIndex> {
+        self.peers.of(host)
+    }
+
     /// With how many others a host shares groups.
+    #[inline]
     pub fn scatter_width(&self, host: NodeIndex) -> usize {
         self.peers.width(host)
     }

@@ -135,8 +135,8 @@ impl<'a> View<'a> {
         }
         let volume = self.volumes().shown().volume(&claim.volume)?;
         volume.affinity.as_ref()?;
-        let is_reached = |node: &NodeIndex| volume.is_reached_from(&nodes.info(*node).labels);
-        selected.filter(is_reached).or_else(|| nodes.present().iter().find(is_reached))
+        let reaching = self.nodes_reaching(volume);
+        selected.filter(|node| reaching.contains(*node)).or_else(|| reaching.iter().next())
     }
 
     fn claims_of(&self, pod: &PodInfo) -> impl Iterator<Item = &'a ClaimInfo> {

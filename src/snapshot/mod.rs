@@ -24,6 +24,8 @@ mod pod_info;
 mod pod_volumes;
 mod pods;
 mod policies;
+mod priorities;
+mod selection;
 mod term_index;
 mod terms;
 mod topology;
@@ -76,6 +78,7 @@ pub struct Snapshot {
     nodes: NodeTable,
     pods: Pods,
     terms: TermIndex,
+    priorities: priorities::Priorities,
     namespaces: Namespaces,
     pub owners: Owners,
     groups: Groups,
@@ -363,6 +366,7 @@ impl Snapshot {
 
     fn count(&mut self, pod: &PodInfo, node: NodeIndex, comes: bool) {
         self.matches.get_mut().update(pod, &self.namespaces, node, comes);
+        self.priorities.count(pod.template.priority, node, comes);
         if comes {
             self.terms.add(&pod.template.terms, node);
         } else {

@@ -96,6 +96,25 @@ impl NodeSet {
         self.bits.is_subset(&other.bits)
     }
 
+    /// Parts each class into its nodes outside of all these sets, and those in each of them. The
+    /// sets share no node.
+    pub(crate) fn split(classes: Vec<Self>, sets: &[Self]) -> Vec<Self> {
+        let mut parts = Vec::new();
+        for class in classes {
+            let mut outside = class.clone();
+            sets.iter().for_each(|set| outside.difference_with(set));
+            parts.push(outside);
+
+            for set in sets.iter().filter(|set| !set.bits.is_disjoint(&class.bits)) {
+                let mut inside = class.clone();
+                inside.intersect_with(set);
+                parts.push(inside);
+            }
+        }
+        parts.retain(|part| !part.is_empty());
+        parts
+    }
+
     pub fn intersection<'a>(&'a self, other: &'a NodeSet) -> impl Iterator<Item = NodeIndex> + 'a {
         self.bits.intersection(&other.bits).map(NodeIndex::from_usize)
     }

@@ -1,6 +1,6 @@
 //! All nodes: dense positions, and what stands at each.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -19,10 +19,11 @@ pub struct NodeTable {
     by_name: FxHashMap<Str, NodeIndex>,
     free: Vec<NodeIndex>,
     infos: Vec<Arc<NodeInfo>>,
-    /// The names once more: ties are broken by them, and then most of them are read.
     names: Vec<Str>,
+    packed_names: OnceLock<PackedNames>,
     present: NodeSet,
     unschedulable: NodeSet,
+    not_ready: NodeSet,
     taints: Vec<TaintGroup>,
     pub(super) columns: Columns,
     /// The pods of each node, by their place among the pods.
@@ -33,11 +34,26 @@ pub struct NodeTable {
     pub(super) images: FxHashMap<Str, Vec<(NodeIndex, i64)>>,
 }
 
+/// The names of all nodes in one piece of memory. Ties are broken by them, and then most are read.
+#[derive(Debug)]
+pub(crate) struct PackedNames {
+    bytes: Vec<u8>,
+    /// Where each name starts, and where the last one ends.
+    starts: Vec<usize>,
+}
+
 /// The nodes that carry the same taints.
 #[derive(Debug)]
 pub struct TaintGroup {
     pub taints: Arc<[Taint]>,
     pub nodes: NodeSet,
+}
+
+impl PackedNames {
+    #[inline]
+    pub(crate) fn get(&self, node: NodeIndex) -> &[u8] {
+        &self.bytes[self.starts[node.index()]..self.starts[node.index() + 1]]
+    }
 }
 
 impl NodeTable {
@@ -48,6 +64,10 @@ impl NodeTable {
 
     pub fn unschedulable(&self) -> &NodeSet {
         &self.unschedulable
+    }
+
+    pub(crate) fn not_ready(&self) -> &NodeSet {
+        &self.not_ready
     }
 
     /// Nodes that carry taints, together with those that carry the same.
@@ -66,6 +86,17 @@ impl NodeTable {
     #[inline]
     pub fn name(&self, node: NodeIndex) -> &Str {
         &self.names[node.index()]
+    }
+
+    pub(crate) fn packed_names(&self) -> &PackedNames {
+        self.packed_names.get_or_init(|| {
+            let mut packed = PackedNames { bytes: Vec::new(), starts: vec![0] };
+            for name in &self.names {
+                packed.bytes.extend_from_slice(name.as_bytes());
+                packed.starts.push(packed.bytes.len());
+            }
+            packed
+        })
     }
 
     /// How many places there are; every index is below.
@@ -97,6 +128,7 @@ impl NodeTable {
         });
         self.infos[node.index()] = info;
         self.names[node.index()] = name.clone();
+        self.packed_names.take();
         self.by_name.insert(name.clone(), node);
         node
     }
@@ -108,6 +140,9 @@ impl NodeTable {
         self.present.insert(node);
         if info.unschedulable {
             self.unschedulable.insert(node);
+        }
+        if info.is_not_ready() {
+            self.not_ready.insert(node);
         }
         self.join_taint_group(node, &info.taints);
         for (image, size) in info.images.iter() {
@@ -151,6 +186,7 @@ impl NodeTable {
         let old = self.infos[node.index()].clone();
         self.present.remove(node);
         self.unschedulable.remove(node);
+        self.not_ready.remove(node);
         self.taints.iter_mut().for_each(|group| group.nodes.remove(node));
         self.taints.retain(|group| !group.nodes.is_empty());
         for (image, _) in old.images.iter() {

@@ -90,7 +90,7 @@ impl Obstacle {
         if filtered
             .feasible
             .iter()
-            .any(|node| wanted.contains(*node) && !view.nodes().info(*node).is_not_ready())
+            .any(|node| wanted.contains(*node) && !view.nodes().not_ready().contains(*node))
         {
             return Self {
                 because: format!("its scheduler would place {name} on a node that does not help"),
@@ -103,13 +103,16 @@ impl Obstacle {
 
         let mut reasons: BTreeMap<String, usize> = BTreeMap::new();
         let mut occupied = NodeSet::default();
-        let refusals = filtered.diagnosis.refusals.iter().flat_map(|(_, refusals)| refusals.iter());
-        for (node, status) in refusals.filter(|(node, _)| wanted.contains(*node)) {
-            *reasons.entry(status.message()).or_default() += 1;
+        let refusals = filtered.diagnosis.refusals.iter().flat_map(|(_, refusals)| refusals.sets());
+        for (status, refused) in refusals {
+            let mut refused = refused.clone();
+            refused.intersect_with(wanted);
+            *reasons.entry(status.message()).or_default() += refused.len();
             if status.code == Code::Unschedulable {
-                occupied.insert(node);
+                occupied.union_with(&refused);
             }
         }
+        reasons.retain(|_, nodes| *nodes > 0);
         let mut reasons: Vec<(String, usize)> = reasons.into_iter().collect();
         reasons.sort_by_key(|(_, nodes)| std::cmp::Reverse(*nodes));
         let reasons: Vec<String> = reasons
@@ -143,8 +146,10 @@ impl From<Blocker> for Obstacle {
 /// What gives the pod a place on the wanted nodes. Other pods fill the `occupied` ones.
 fn make_room(pod: &PodInfo, view: &View<'_>, wanted: &NodeSet, occupied: &NodeSet) -> String {
     let nodes = view.nodes();
-    let zones: BTreeSet<&Str> =
-        wanted.iter().filter_map(|node| nodes.info(node).labels.get(ZONE)).collect();
+    let column = view.topology(&ZONE.into());
+    let zones =
+        column.domains().filter(|zone| column.nodes(*zone).iter().any(|n| wanted.contains(*n)));
+    let zones: BTreeSet<&Str> = zones.filter_map(|zone| column.value(zone)).collect();
     let place =
         if zones.is_empty() { String::new() } else { format!(" in zone {}", words::any_of(zones)) };
     if wanted.is_empty() {

@@ -5,7 +5,7 @@ use serde_json::json;
 use super::{pinned, words};
 use crate::model::any_of;
 use crate::snapshot::volumes::{ClaimInfo, VolumeInfo};
-use crate::snapshot::{Member, NodeInfo, NodeSet, PodInfo, View};
+use crate::snapshot::{Member, NodeSet, PodInfo, View};
 use crate::steps::{Action, Command, Step, WAIT_MAX};
 
 /// So many nodes are named on which a volume is missing.
@@ -96,11 +96,10 @@ pub(crate) fn home_nodes(view: &View<'_>, pod: &PodInfo) -> Option<NodeSet> {
         return Some(NodeSet::default());
     }
 
-    let is_home = |node: &NodeInfo| {
-        !node.is_cordoned() && volumes.iter().all(|volume| volume.is_reached_from(&node.labels))
-    };
-    let nodes = view.nodes();
-    let home: NodeSet = nodes.present().iter().filter(|node| is_home(nodes.info(*node))).collect();
+    let mut home = view.nodes().present().clone();
+    volumes.iter().for_each(|volume| home.intersect_with(&view.nodes_reaching(volume)));
+    let open = home.iter().filter(|node| !view.nodes().info(*node).is_cordoned());
+    let home: NodeSet = open.take(HOME_NODES_MAX + 1).collect();
     (home.len() <= HOME_NODES_MAX).then_some(home)
 }
 

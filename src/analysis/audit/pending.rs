@@ -8,7 +8,7 @@ use super::moves::Relocation;
 use super::new_volumes::missing_volume;
 use super::remedies::Remedies;
 use super::report::Remedy;
-use crate::analysis::safety::{Blocker, Progress, Replay, data_is_spare, is_known_place, is_lost};
+use crate::analysis::safety::{Blocker, Progress, Replay, data_is_spare, is_lost, known_places};
 use crate::groups::{Preset, ordinal};
 use crate::placement::{FailureDomains, GroupStanding, Topology, UnitKind};
 use crate::snapshot::{Member, NodeSet, PodInfo, View};
@@ -57,10 +57,9 @@ impl<'a> PendingMember<'a> {
         let nowhere = || Blocker::NoBetterPlace(pod.key.name.clone());
         let (successor, view) =
             replay.successor(&Progress::default(), pod, true).ok_or_else(nowhere)?;
-        let wanted: NodeSet = (self.group.eligible.iter())
-            .filter(|node| !self.full.contains(*node))
-            .filter(|node| is_known_place(&view, &replay.domains, self.member.node, *node))
-            .collect();
+        let mut wanted = known_places(&view, &replay.domains, self.member.node);
+        wanted.intersect_with(&self.group.eligible);
+        wanted.difference_with(&self.full);
         if let Some(destination) =
             Destination::find(replay, &successor, &view, &wanted, &NodeSet::default())
         {

@@ -3,7 +3,7 @@
 use crate::model::PodKey;
 use crate::placement::{GroupStanding, LevelDomains};
 use crate::snapshot::volumes::VolumeInfo;
-use crate::snapshot::{Domain, Member, NodeIndex, NodeSet, PodInfo, View};
+use crate::snapshot::{Domain, Member, NodeSet, PodInfo, View};
 
 /// The voters of a domain that can run in it only, because of their volumes.
 pub(super) fn pinned<'a>(
@@ -38,19 +38,6 @@ pub(super) fn is_pinned(view: &View<'_>, pod: &PodInfo, outside: &NodeSet) -> bo
     found.into_iter().any(|volume| !is_reached_from_any(view, volume, outside))
 }
 
-/// Most volumes demand one label, so that only the nodes that have it are asked.
 pub(super) fn is_reached_from_any(view: &View<'_>, volume: &VolumeInfo, nodes: &NodeSet) -> bool {
-    let Some(affinity) = &volume.affinity else {
-        return true;
-    };
-    let reached = |node: &NodeIndex| volume.is_reached_from(&view.nodes().info(*node).labels);
-    let Some((key, values)) = affinity.demanded_label() else {
-        return nodes.iter().any(|node| reached(&node));
-    };
-    let column = view.topology(key);
-    let domains = values.iter().filter_map(|value| column.find(value));
-    domains.into_iter().any(|domain| {
-        let having = column.nodes(domain).iter();
-        having.filter(|node| nodes.contains(**node)).any(reached)
-    })
+    volume.affinity.is_none() || view.nodes_reaching(volume).intersection(nodes).next().is_some()
 }

@@ -13,7 +13,7 @@ use super::remedies::Remedies;
 use super::remedy::Remedy;
 use super::rules::RuleChange;
 use crate::analysis::safety::{
-    Blocker, Progress, Replay, is_known_place, members_are_up, obeys_cordons,
+    Blocker, Progress, Replay, known_places, members_are_up, obeys_cordons,
 };
 use crate::placement::{GroupStanding, LevelDomains, UnitKind};
 use crate::snapshot::{Member, NodeIndex, NodeSet, Overlay, PodInfo, View};
@@ -194,8 +194,8 @@ impl<'s> Separation<'s, '_> {
             .successor(progress, &member.pod, new_volumes)
             .ok_or_else(|| Blocker::NotRecreated(member.pod.key.name.clone()))?;
 
-        let is_known = |node: &_| is_known_place(&view, &replay.domains, member.node, *node);
-        let wanted: NodeSet = better.iter().filter(is_known).collect();
+        let mut wanted = known_places(&view, &replay.domains, member.node);
+        wanted.intersect_with(better);
         let home =
             new_volumes.then(|| home_nodes(replay.view, &member.pod)).flatten().unwrap_or_default();
         let destination = if self.remedies.is_placed_by_quorate(member) {

@@ -30,9 +30,7 @@ pub(super) fn located<'a>(
     let found = claims.filter_map(move |(name, _)| {
         let claim = volumes.claim(&PodKey::new(pod.key.namespace.clone(), name.clone()))?;
         let volume = volumes.shown().volume(&claim.volume)?;
-        let nodes = table.present().iter();
-        let nodes = nodes.filter(|node| volume.is_reached_from(&table.info(*node).labels));
-        Some(Located { claim: name, volume, nodes: nodes.collect() })
+        Some(Located { claim: name, volume, nodes: view.nodes_reaching(volume) })
     });
     found.filter(move |volume| volume.nodes.len() < table.present().len())
 }

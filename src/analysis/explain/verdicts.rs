@@ -42,9 +42,9 @@ pub(super) fn verdicts(
     for (plugin, refusals) in framework.each_filter(&prepared, present)? {
         let mut reasons: BTreeMap<Str, NodeSet> = BTreeMap::new();
         let mut nodes = NodeSet::default();
-        for (node, status) in refusals.iter() {
-            reasons.entry(status.message().into()).or_default().insert(node);
-            nodes.insert(node);
+        for (status, refused) in refusals.sets() {
+            reasons.entry(status.message().into()).or_default().union_with(refused);
+            nodes.union_with(refused);
         }
         if !nodes.is_empty() {
             let subject = framework.subject(&plugin);
@@ -96,7 +96,13 @@ fn add_comparisons(
     view.nominated(pod).iter().for_each(|(node, _)| open.remove(*node));
 
     for (plugin, refusals) in framework.filter(pod, view)?.diagnosis.refusals {
-        for (node, status) in refusals.iter().filter(|(node, _)| open.contains(*node)) {
+        for (status, refused) in refusals.sets() {
+            let mut refused = refused.clone();
+            refused.intersect_with(&open);
+            if refused.is_empty() {
+                continue;
+            }
+
             let position = found.iter().position(|verdict| verdict.plugin == plugin);
             let position = position.unwrap_or_else(|| {
                 let reason = status.message().into();
@@ -105,9 +111,9 @@ fn add_comparisons(
             });
 
             let verdict = &mut found[position];
-            verdict.nodes.insert(node);
-            verdict.reasons.entry(status.message().into()).or_default().insert(node);
-            passing.remove(node);
+            verdict.nodes.union_with(&refused);
+            verdict.reasons.entry(status.message().into()).or_default().union_with(&refused);
+            passing.difference_with(&refused);
         }
     }
     Ok(())

@@ -3,7 +3,7 @@
 use super::crowding::Crowding;
 use super::trial::Trial;
 use crate::analysis::audit::Obstacle;
-use crate::analysis::safety::{Progress, Replay, is_known_place};
+use crate::analysis::safety::{Progress, Replay, known_places};
 use crate::groups::GroupKey;
 use crate::placement::GroupStanding;
 
@@ -29,10 +29,9 @@ pub(super) fn obstacle(
 
     let evicted = trial.evict(&member.pod.uid, true)?;
     let view = trial.view();
-    let has_room = replay
-        .feasible(&evicted.pod, &view)
-        .into_iter()
-        .any(|node| wanted.contains(node) && is_known_place(&view, domains, member.node, node));
+    let mut open = known_places(&view, domains, member.node);
+    open.intersect_with(&wanted);
+    let has_room = replay.feasible(&evicted.pod, &view).into_iter().any(|node| open.contains(node));
     let found = match replay.may_move(&Progress::default(), &member.pod, member.pod.has_claims()) {
         Err(blocker) if has_room => blocker.into(),
         _ => Obstacle::of(replay.framework, &evicted.pod, &view, &wanted),

@@ -15,7 +15,7 @@ use crate::analysis::safety::Replay;
 use crate::groups::GroupKey;
 use crate::model::Str;
 use crate::placement::{FailureDomains, GroupStanding};
-use crate::snapshot::{NodeIndex, Snapshot};
+use crate::snapshot::{NodeIndex, NodeSet, Snapshot};
 
 /// The databases are repaired in so many different orders at most.
 const ORDERS_MAX: usize = 4;
@@ -141,9 +141,8 @@ impl<'s, 'a> Planner<'s, 'a> {
 
     fn search<'p>(&'p mut self, groups: &'p [GroupKey]) -> MoveSearch<'p, 's> {
         let nodes = self.question.view.nodes().present().len();
-        let moved = self.moves.iter().filter(|one| one.groups == groups);
         MoveSearch {
-            moved: moved.map(|one| one.uid.clone()).collect(),
+            moved: BTreeSet::new(),
             is_primary_moved: false,
             tries_left: (TRIES_MAX / nodes.max(1)).max(TRIES_MIN),
             trial: &mut self.trial,
@@ -174,19 +173,22 @@ impl<'s, 'a> Planner<'s, 'a> {
             }
             self.trial.undo_to(self.trial.moves() - 1);
             self.moves.pop();
-            if self.carry_out(groups, &step, &[step.to].into(), false).is_none() {
+            if self.carry_out(groups, &step, &NodeSet::from_iter([step.to]), false).is_none() {
                 return;
             }
         }
     }
 
     /// The nodes where a member is as useful as where the step puts it.
-    fn equally_good(&mut self, groups: &[GroupKey], step: &MoveStep) -> BTreeSet<NodeIndex> {
+    fn equally_good(&mut self, groups: &[GroupKey], step: &MoveStep) -> NodeSet {
         let choices = self.search(groups).choices(&step.uid, step.new_volumes);
-        let planned = choices.iter().find(|choice| choice.nodes.contains(&step.to));
-        let Some(need) = planned.map(|choice| choice.need) else { return BTreeSet::new() };
-        let equal = choices.iter().filter(|choice| choice.need <= need);
-        equal.flat_map(|choice| &choice.nodes).copied().collect()
+        let planned = choices.iter().find(|choice| choice.nodes.contains(step.to));
+        let Some(need) = planned.map(|choice| choice.need) else { return NodeSet::default() };
+        let mut equal = NodeSet::default();
+        for choice in choices.iter().filter(|choice| choice.need <= need) {
+            equal.union_with(&choice.nodes);
+        }
+        equal
     }
 
     /// Moves a member to the one of these nodes that its scheduler selects.
@@ -194,7 +196,7 @@ impl<'s, 'a> Planner<'s, 'a> {
         &mut self,
         groups: &[GroupKey],
         step: &MoveStep,
-        wanted: &BTreeSet<NodeIndex>,
+        wanted: &NodeSet,
         is_last: bool,
     ) -> Option<NodeIndex> {
         let schedulers = &self.question.schedulers;
@@ -231,12 +233,7 @@ impl<'s, 'a> Planner<'s, 'a> {
     }
 
     /// Those of the nodes that share with `node` the widest domain that each database can lose.
-    fn in_same_domain(
-        &self,
-        groups: &[GroupKey],
-        node: NodeIndex,
-        nodes: &BTreeSet<NodeIndex>,
-    ) -> BTreeSet<NodeIndex> {
+    fn in_same_domain(&self, groups: &[GroupKey], node: NodeIndex, nodes: &NodeSet) -> NodeSet {
         let domains = &self.replay.domains;
         let mut nodes = nodes.clone();
         for group in
@@ -244,7 +241,10 @@ impl<'s, 'a> Planner<'s, 'a> {
         {
             let widest = group.spread_levels().find(|level| level.quota.feasible);
             if let Some(level) = widest.and_then(|level| domains.level(&level.key)) {
-                nodes.retain(|other| level.domain(*other) == level.domain(node));
+                nodes = nodes
+                    .iter()
+                    .filter(|other| level.domain(*other) == level.domain(node))
+                    .collect();
             }
         }
         nodes

@@ -3,15 +3,15 @@
 //! It tries all ways to do it with as few moves as the crowded domains need at least, then with one
 //! more, and so on. Hosts that make no difference to the databases count as one.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use super::crowding::{Crowding, RemainingWork, stopping};
 use super::trial::Trial;
-use crate::analysis::safety::{Progress, Replay, is_known_place};
+use crate::analysis::safety::{Progress, Replay, known_places};
 use crate::groups::GroupKey;
 use crate::model::Str;
 use crate::placement::{FailureDomains, GroupStanding};
-use crate::snapshot::{Domain, NodeIndex};
+use crate::snapshot::{Domain, NodeIndex, NodeSet};
 
 /// If something is in the way of the shortest plan, one that is longer by so many moves may do.
 const DETOUR_MAX: u32 = 2;
@@ -34,7 +34,7 @@ pub(super) struct MoveSearch<'s, 'a> {
     /// Knows where a pod can go, and whether it may leave.
     pub replay: &'s Replay<'a>,
     pub groups: &'s [GroupKey],
-    /// Members that have moved already. Nobody wants to move one twice.
+    /// The members that this search has moved so far. Nobody wants to move one twice.
     pub moved: BTreeSet<Str>,
     /// Whether one of these was a primary, after which no replica moves any more.
     pub is_primary_moved: bool,
@@ -44,7 +44,9 @@ pub(super) struct MoveSearch<'s, 'a> {
 
 /// The nodes that are equally good for a member.
 pub(super) struct Choice {
-    pub nodes: Vec<NodeIndex>,
+    pub nodes: NodeSet,
+    /// The first of them, which stands for all.
+    first: NodeIndex,
     /// What is left to do when the member is there.
     pub need: RemainingWork,
     pub new_volumes: bool,
@@ -54,9 +56,6 @@ struct MovableMember {
     uid: Str,
     is_primary: bool,
 }
-
-/// What two hosts have in common if it makes no difference which of them a member is on.
-type Surroundings = (Vec<Option<Domain>>, Vec<bool>);
 
 impl MoveSearch<'_, '_> {
     /// The fewest moves after which no domain is crowded. If this is impossible, the search takes
@@ -136,11 +135,7 @@ impl MoveSearch<'_, '_> {
     }
 
     fn step(&self, candidate: &MovableMember, choice: &Choice) -> MoveStep {
-        MoveStep {
-            uid: candidate.uid.clone(),
-            to: choice.nodes[0],
-            new_volumes: choice.new_volumes,
-        }
+        MoveStep { uid: candidate.uid.clone(), to: choice.first, new_volumes: choice.new_volumes }
     }
 
     /// The result of `then` in a cluster in which the member has moved.
@@ -179,6 +174,7 @@ impl MoveSearch<'_, '_> {
                 let is_primary = primaries.contains(uid);
                 if !crowding.contains(member.node)
                     || self.moved.contains(uid)
+                    || self.trial.has_moved(uid)
                     || (self.is_primary_moved && !is_primary)
                     || member.pod.is_of("Job")
                     || !self.may_move(uid, false)
@@ -201,7 +197,7 @@ impl MoveSearch<'_, '_> {
     /// Where a member can go, the best first.
     pub(super) fn choices(&mut self, uid: &str, new_volumes: bool) -> Vec<Choice> {
         let mut choices = Vec::new();
-        let mut known = BTreeSet::new();
+        let mut known = NodeSet::default();
         for new_volumes in [false, true].into_iter().take(1 + usize::from(new_volumes)) {
             if new_volumes && !self.may_move(uid, true) {
                 break;
@@ -210,14 +206,18 @@ impl MoveSearch<'_, '_> {
             known.insert(evicted.from);
             let has_volumes = evicted.pod.has_claims();
             let view = self.trial.view();
-            let mut feasible = self.replay.feasible(&evicted.pod, &view);
-            feasible.retain(|node| is_known_place(&view, self.domains, evicted.from, *node));
-            let others = feasible.into_iter().filter(|node| known.insert(*node));
+            let mut others: NodeSet =
+                self.replay.feasible(&evicted.pod, &view).into_iter().collect();
+            others.intersect_with(&known_places(&view, self.domains, evicted.from));
+            others.difference_with(&known);
+            known.union_with(&others);
+
             for nodes in self.alike(others) {
-                self.trial.place(&evicted, nodes[0]);
+                let Some(first) = nodes.iter().next() else { continue };
+                self.trial.place(&evicted, first);
                 let need = self.need();
                 self.trial.lift(&evicted);
-                choices.push(Choice { nodes, need, new_volumes });
+                choices.push(Choice { nodes, first, need, new_volumes });
             }
             self.trial.put_back(evicted);
             if !has_volumes {
@@ -229,28 +229,30 @@ impl MoveSearch<'_, '_> {
     }
 
     /// Hosts that make no difference to these databases, together.
-    fn alike(&self, nodes: impl Iterator<Item = NodeIndex>) -> Vec<Vec<NodeIndex>> {
+    fn alike(&self, nodes: NodeSet) -> Vec<NodeSet> {
         let view = self.trial.view();
         let groups = self.groups.iter().map(|key| view.group(key));
         let members: BTreeSet<NodeIndex> = groups
             .flat_map(|group| group.voters().map(|one| one.node).collect::<Vec<_>>())
             .collect();
-        let levels = &self.domains.levels;
-        let used: Vec<BTreeSet<Domain>> = levels
-            .iter()
-            .map(|level| members.iter().filter_map(|node| level.domain(*node)).collect())
-            .collect();
-        let surroundings = |node: NodeIndex| -> Surroundings {
-            let domains = levels.iter().zip(&used).map(|(level, used)| {
-                let is_tried = level.column.len() <= DOMAINS_TRIED_MAX;
-                level.domain(node).filter(|domain| is_tried || used.contains(domain))
+
+        let mut classes = vec![nodes];
+        for level in &self.domains.levels {
+            let distinct: BTreeSet<Domain> = match level.column.len() <= DOMAINS_TRIED_MAX {
+                true => level.column.domains().collect(),
+                false => members.iter().filter_map(|node| level.domain(*node)).collect(),
+            };
+            let sets = distinct.into_iter().map(|domain| {
+                let mut nodes = NodeSet::default();
+                level.column.add_nodes(domain, &mut nodes);
+                nodes
             });
-            let declared = self.domains.declared.iter();
-            (domains.collect(), declared.map(|domain| domain.hosts.contains(node)).collect())
-        };
-        let mut alike: BTreeMap<Surroundings, Vec<NodeIndex>> = BTreeMap::new();
-        nodes.for_each(|node| alike.entry(surroundings(node)).or_default().push(node));
-        alike.into_values().collect()
+            classes = NodeSet::split(classes, &sets.collect::<Vec<_>>());
+        }
+        for domain in &self.domains.declared {
+            classes = NodeSet::split(classes, std::slice::from_ref(&domain.hosts));
+        }
+        classes
     }
 
     /// Asks about the cluster of today: each move ends with all members ready again.

@@ -1,7 +1,5 @@
 //! Where the scheduler of an evicted pod puts it, and what keeps it from nodes that are no better.
 
-use std::collections::BTreeSet;
-
 use super::trial::{Evicted, Trial};
 use crate::analysis::audit::CLOSED_MAX;
 use crate::framework::Framework;
@@ -39,14 +37,14 @@ impl<'a> Schedulers<'a> {
         &self,
         trial: &mut Trial<'_>,
         evicted: &Evicted,
-        wanted: &BTreeSet<NodeIndex>,
+        wanted: &NodeSet,
         home: &NodeSet,
     ) -> Option<Steered> {
         let scheduler = self.of(&evicted.pod);
         let mut cordoned: Vec<_> = home.iter().map(|node| trial.cordon(node)).collect();
         let node = loop {
             let favourites = favourites(scheduler, &evicted.pod, &trial.view());
-            let others = favourites.iter().filter(|node| !wanted.contains(node));
+            let others = favourites.iter().filter(|node| !wanted.contains(**node));
             let others: Vec<NodeIndex> = others.copied().collect();
             if favourites.is_empty() || cordoned.len() + others.len() > CLOSED_MAX + home.len() {
                 break None;

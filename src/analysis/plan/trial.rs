@@ -1,5 +1,6 @@
 //! A copy of the cluster in which members move, one after the other, and back again.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use rustc_hash::FxHashMap;
@@ -18,6 +19,7 @@ pub(super) struct Trial<'a> {
     created: FxHashMap<Str, Arc<PodInfo>>,
     /// The moves so far.
     moved: Vec<Evicted>,
+    moved_uids: BTreeSet<Str>,
 }
 
 /// A member that has left its node and waits for another one.
@@ -33,7 +35,13 @@ pub(super) struct Evicted {
 impl<'a> Trial<'a> {
     pub(super) fn new(cluster: &'a mut Snapshot, pods: &'a [api::Pod]) -> Self {
         let declared = pods.iter().map(|pod| (api::Object::key(pod), pod)).collect();
-        Self { cluster, declared, created: FxHashMap::default(), moved: Vec::new() }
+        Self {
+            cluster,
+            declared,
+            created: FxHashMap::default(),
+            moved: Vec::new(),
+            moved_uids: BTreeSet::new(),
+        }
     }
 
     pub(super) fn view(&self) -> View<'_> {
@@ -97,7 +105,12 @@ impl<'a> Trial<'a> {
         let claims = scheduler.reserve(&evicted.pod, &self.cluster.view(), node);
         self.place(&evicted, node);
         self.cluster.assume_claims(&evicted.pod.uid, &claims.unwrap_or_default());
+        self.moved_uids.insert(evicted.before.uid.clone());
         self.moved.push(evicted);
+    }
+
+    pub(super) fn has_moved(&self, uid: &str) -> bool {
+        self.moved_uids.contains(uid)
     }
 
     /// How many moves there are.
@@ -109,6 +122,7 @@ impl<'a> Trial<'a> {
     pub(super) fn undo_to(&mut self, moves: usize) {
         while self.moved.len() > moves {
             let Some(last) = self.moved.pop() else { return };
+            self.moved_uids.remove(&last.before.uid);
             self.lift(&last);
             self.put_back(last);
         }

@@ -7,5 +7,5 @@ mod replay;
 pub(crate) use self::progress::Progress;
 pub(crate) use self::replay::Replay;
 pub(crate) use crate::safety::{
-    Blocker, data_is_spare, is_known_place, is_lost, members_are_up, obeys_cordons,
+    Blocker, data_is_spare, is_lost, known_places, members_are_up, obeys_cordons,
 };

@@ -2,7 +2,7 @@
 
 use thiserror::Error;
 
-use super::has_sets;
+use super::deployments_without_sets;
 use crate::api::decode::Objects;
 use crate::api::{Object, ObjectMeta};
 
@@ -41,10 +41,11 @@ pub(super) fn check(objects: &Objects) -> Result<(), ExpandError> {
         numbers.add(set, pods)?;
     }
     for deployment in &objects.deployments {
+        numbers.of(deployment, "spec.replicas", deployment.spec.replicas)?;
+    }
+    for deployment in deployments_without_sets(objects) {
         let pods = numbers.of(deployment, "spec.replicas", deployment.spec.replicas)?;
-        if !has_sets(deployment, &objects.replica_sets) {
-            numbers.add(deployment, pods)?;
-        }
+        numbers.add(deployment, pods)?;
     }
     for job in &objects.jobs {
         numbers.of(job, "spec.completions", job.spec.completions)?;

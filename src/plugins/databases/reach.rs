@@ -16,7 +16,20 @@ pub fn has_volume(pod: &PodInfo, view: &View<'_>) -> bool {
 
 /// Whether the pod has a volume that only one node reaches.
 pub(super) fn has_local_volume(pod: &PodInfo, view: &View<'_>) -> bool {
-    affinities(pod, view).any(|terms| nodes_named_by(terms, view).is_some_and(|set| set.len() == 1))
+    let mut labels = affinities(pod, view).filter_map(NodeTerms::demanded_label);
+    labels.any(|label| names_one_node(label, view))
+}
+
+/// Whether the cluster has any volume that only one node reaches.
+pub(super) fn has_local_volumes(view: &View<'_>) -> bool {
+    view.volumes().shown().demanded_labels().any(|label| names_one_node(label, view))
+}
+
+fn names_one_node((key, values): (&Str, &[Str]), view: &View<'_>) -> bool {
+    let column = view.topology(key);
+    let domains = values.iter().filter_map(|value| column.find(value));
+    let mut nodes = domains.flat_map(|domain| column.nodes(domain));
+    nodes.next().is_some_and(|first| nodes.all(|node| node == first))
 }
 
 /// The node affinities of the volumes that the pod has already.
@@ -39,27 +52,9 @@ pub fn reaching(
     for name in claims {
         let claim = volumes.claim(&PodKey::new(namespace.clone(), name));
         let volume = claim.and_then(|claim| volumes.shown().volume(&claim.volume));
-        let Some((volume, affinity)) = volume.and_then(|one| Some((one, one.affinity.as_ref()?)))
-        else {
-            continue;
-        };
-        // Most volumes name their host or zone, so that few of many nodes have to be asked about.
-        if let Some(named) = nodes_named_by(affinity, view) {
-            nodes.intersect_with(&named);
+        if let Some(volume) = volume {
+            nodes.intersect_with(&view.nodes_reaching(volume));
         }
-        let table = view.nodes();
-        let reached = |node: &_| volume.is_reached_from(&table.info(*node).labels);
-        nodes = nodes.iter().filter(reached).collect();
     }
     nodes
-}
-
-/// The nodes that have one of the label values that all terms demand; none if they demand none.
-fn nodes_named_by(terms: &NodeTerms, view: &View<'_>) -> Option<NodeSet> {
-    let (key, values) = terms.demanded_label()?;
-    let column = view.topology(key);
-    let mut nodes = NodeSet::default();
-    let domains = values.iter().filter_map(|value| column.find(value));
-    domains.for_each(|domain| column.add_nodes(domain, &mut nodes));
-    Some(nodes)
 }

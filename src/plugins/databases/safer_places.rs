@@ -129,9 +129,7 @@ fn pinning_level(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains) -> Op
 /// The label of the nodes that would reach the volume of a claim; none if all would. Other volumes
 /// of its class tell. Without one, the volume may be local.
 fn reach_of(claim: &ClaimInfo, view: &View<'_>) -> Option<Str> {
-    let of_class = view.snapshot().volumes.iter().filter(|volume| volume.class == claim.class);
-    let Some(example) = of_class.max_by_key(|volume| (volume.affinity.is_some(), &volume.name))
-    else {
+    let Some(example) = view.snapshot().volumes.example_of(&claim.class) else {
         return Some(HOST.into());
     };
 

@@ -8,7 +8,7 @@ use crate::api::RepairPolicy;
 use crate::groups::Rule;
 use crate::placement::GroupStanding;
 use crate::planted::{Bug, planted};
-use crate::safety::{Exposure, is_known_place};
+use crate::safety::{Exposure, known_places};
 use crate::snapshot::{NodeIndex, Overlay, PodInfo, View};
 
 /// Programs that start sealed.
@@ -76,7 +76,7 @@ impl Context<'_> {
             .collect();
         changes.iter().any(|change| change.is_lt())
             && changes.iter().all(|change| change.is_le())
-            && is_known_place(&view, &self.domains, from, to)
+            && known_places(&view, &self.domains, from).contains(to)
     }
 
     fn groups_of(&self, pod: &PodInfo) -> Vec<GroupStanding<'_>> {

@@ -11,18 +11,24 @@ pub const SHARING_MAX: usize = 64;
 /// For each host, the others with which it shares groups, and in how many pairs of members.
 #[derive(Debug, Default)]
 pub(super) struct Peers {
-    of_host: FxHashMap<NodeIndex, FxHashMap<NodeIndex, u32>>,
+    of_host: Vec<FxHashMap<NodeIndex, u32>>,
 }
 
 impl Peers {
     /// Whether two hosts have members of one group.
     pub fn share(&self, one: NodeIndex, other: NodeIndex) -> bool {
-        self.of_host.get(&one).is_some_and(|peers| peers.contains_key(&other))
+        self.of_host.get(one.index()).is_some_and(|peers| peers.contains_key(&other))
+    }
+
+    /// The hosts that share groups with this one, in no particular order.
+    pub fn of(&self, host: NodeIndex) -> impl Iterator<Item = NodeIndex> {
+        self.of_host.get(host.index()).into_iter().flat_map(|peers| peers.keys().copied())
     }
 
     /// With how many others a host shares groups.
+    #[inline]
     pub fn width(&self, host: NodeIndex) -> usize {
-        self.of_host.get(&host).map_or(0, FxHashMap::len)
+        self.of_host.get(host.index()).map_or(0, FxHashMap::len)
     }
 
     /// A member comes to a host, while the others of its group stand on these.
@@ -62,14 +68,14 @@ impl Peers {
             return;
         }
         for (host, peer) in [(one, other), (other, one)] {
-            let peers = self.of_host.entry(host).or_default();
+            if self.of_host.len() <= host.index() {
+                self.of_host.resize_with(host.index() + 1, FxHashMap::default);
+            }
+            let peers = &mut self.of_host[host.index()];
             let pairs = peers.entry(peer).or_default();
             *pairs = if comes { *pairs + 1 } else { pairs.saturating_sub(1) };
             if *pairs == 0 {
                 peers.remove(&peer);
-            }
-            if peers.is_empty() {
-                self.of_host.remove(&host);
             }
         }
     }

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use rustc_hash::FxHashMap;
 
-use super::{AttachmentInfo, ClaimInfo, PodInfo, VolumeInfo, VolumeSource};
+use super::headroom::Headroom;
+use super::{AttachmentInfo, ClaimInfo, NodeDrivers, PodInfo, VolumeInfo, VolumeSource};
 use crate::model::{PodKey, Str};
 use crate::snapshot::in_tree::{InTree, InTreePlugin};
 use crate::snapshot::pod_volumes::PodVolume;
@@ -29,6 +30,7 @@ pub(super) struct Attached {
     attachments: FxHashMap<Str, Attachment>,
     /// The attachments of a volume.
     of_volume: FxHashMap<Str, BTreeSet<Str>>,
+    pub(super) headroom: Headroom,
 }
 
 /// The volumes of one node, by driver.
@@ -102,6 +104,10 @@ impl Attached {
 
     pub(super) fn node(&self, name: &str) -> Option<&NodeAttached> {
         self.nodes.get(name)
+    }
+
+    pub(super) fn set_drivers(&mut self, node: &str, drivers: Option<Arc<NodeDrivers>>) {
+        self.headroom.set(node, drivers, self.nodes.get(node));
     }
 
     /// By how many pods on nodes a claim is used that they name themselves.
@@ -242,13 +248,14 @@ impl Attached {
         let of_driver = on_node.0.entry(id.driver.clone()).or_default();
         let holders = of_driver.entry(id.handle.clone()).or_default();
         change(holders);
-        if *holders != Holders::default() {
-            return;
+        if *holders == Holders::default() {
+            of_driver.remove(&id.handle);
         }
-        of_driver.remove(&id.handle);
         if of_driver.is_empty() {
             on_node.0.remove(&id.driver);
         }
+
+        self.headroom.update(node, Some(on_node));
         if on_node.0.is_empty() {
             self.nodes.remove(node);
         }

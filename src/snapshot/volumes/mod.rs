@@ -6,7 +6,9 @@ mod attached;
 mod claim;
 mod decision;
 mod disks;
+mod headroom;
 mod known;
+mod places;
 mod storage;
 #[cfg(test)]
 mod tests;
@@ -25,6 +27,7 @@ pub use self::attached::{NodeAttached, VolumeId};
 pub use self::claim::{BIND_COMPLETED, ClaimInfo, SELECTED_NODE};
 pub use self::decision::ClaimDecision;
 use self::disks::Disks;
+use self::places::Places;
 pub use self::storage::{AttachmentInfo, CapacityInfo, ClassInfo, DriverInfo, NodeDrivers};
 pub use self::view::VolumesView;
 pub use self::volume::{BOUND_BY_CONTROLLER, VolumeInfo, VolumeSource};
@@ -62,6 +65,7 @@ pub struct Volumes {
     /// The claims that name a volume.
     naming: FxHashMap<Str, BTreeSet<PodKey>>,
     attached: Attached,
+    places: Places,
     disks: Disks,
     assumed: Assumed,
 }
@@ -78,6 +82,30 @@ impl Volumes {
     /// All volumes, in no particular order.
     pub(crate) fn iter(&self) -> impl Iterator<Item = &VolumeInfo> {
         self.volumes.values().map(|volume| &**volume)
+    }
+
+    /// The claims that name a volume, or are decided to get it.
+    pub(crate) fn claims_wanting<'a>(
+        &'a self,
+        volume: &'a str,
+    ) -> impl Iterator<Item = &'a PodKey> {
+        let decided = self.assumed.of_volume(volume).map(|(_, claim)| claim);
+        self.naming.get(volume).into_iter().flatten().chain(decided)
+    }
+
+    /// A volume of a class; if possible, one with a node affinity.
+    pub(crate) fn example_of(&self, class: &str) -> Option<&Arc<VolumeInfo>> {
+        self.volume(self.places.example(class)?)
+    }
+
+    /// The labels that volumes demand of nodes, each once.
+    pub(crate) fn demanded_labels(&self) -> impl Iterator<Item = (&Str, &[Str])> {
+        self.places.demanded_labels()
+    }
+
+    /// The nodes on which some driver takes fewer than this many more volumes.
+    pub(crate) fn nodes_short_of(&self, volumes: i64) -> impl Iterator<Item = &Str> {
+        self.attached.headroom.below(volumes)
     }
 
     pub fn class(&self, name: &str) -> Option<&Arc<ClassInfo>> {
@@ -135,6 +163,7 @@ impl Volumes {
             }
             None => {}
         }
+        self.places.insert(&volume);
         self.volumes.insert(volume.name.clone(), volume.clone());
         self.resolve_volume(&volume.name);
         old
@@ -168,10 +197,13 @@ impl Volumes {
     }
 
     pub fn set_node(&mut self, node: NodeDrivers) -> Option<Arc<NodeDrivers>> {
-        self.nodes.insert(node.name.clone(), Arc::new(node))
+        let node = Arc::new(node);
+        self.attached.set_drivers(&node.name, Some(node.clone()));
+        self.nodes.insert(node.name.clone(), node)
     }
 
     pub fn remove_node(&mut self, name: &str) -> Option<Arc<NodeDrivers>> {
+        self.attached.set_drivers(name, None);
         self.nodes.remove(name)
     }
 
@@ -258,6 +290,7 @@ impl Volumes {
 
     fn take_down_volume(&mut self, name: &str) -> Option<Arc<VolumeInfo>> {
         let old = self.volumes.remove(name)?;
+        self.places.remove(&old);
         if let Some(claim) = &old.claim {
             let key = PodKey::new(claim.namespace.clone(), claim.name.clone());
             take_out(&mut self.claimed, &key, &old.name);

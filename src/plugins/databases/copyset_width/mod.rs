@@ -15,7 +15,7 @@ use crate::framework::{
 };
 use crate::groups::MEMBERS_MAX;
 use crate::snapshot::groups::SHARING_MAX;
-use crate::snapshot::{NodeIndex, PodInfo, View};
+use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
 pub const NAME: &str = "CopysetWidth";
 
@@ -100,16 +100,26 @@ impl SetPlugin for CopysetWidth {
 impl Score for NewPairs<'_> {
     fn score(&self, scores: &mut [i64]) {
         let groups = self.view.snapshot().groups();
+        // A host that shares with as many as it may takes no new pair if that can be helped.
+        let too_wide = |host: NodeIndex, more: usize| {
+            usize::from(more > 0 && groups.scatter_width(host) + more > self.width)
+        };
+        let tally = |(pairs, wide): (usize, usize), host: &NodeIndex| {
+            (pairs + 1, wide + too_wide(*host, 1))
+        };
+
+        // Most nodes share nothing with the hosts of the group, and would pair with each of them.
+        let with_all = self.hosts.iter().fold((0, 0), tally);
+        let peers = self.hosts.iter().flat_map(|host| groups.peers(*host));
+        let related: NodeSet = peers.chain(self.hosts.iter().copied()).collect();
+
         for (node, score) in self.nodes.iter().zip(scores) {
-            let new = |other: &&NodeIndex| *other != node && !groups.share(*node, **other);
-            let pairs = self.hosts.iter().filter(new).count();
-            // A host that shares with as many as it may takes no new pair if that can be helped.
-            let too_wide = |host: NodeIndex, more: usize| {
-                usize::from(more > 0 && groups.scatter_width(host) + more > self.width)
+            let is_new = |other: &&NodeIndex| *other != node && !groups.share(*node, **other);
+            let (pairs, wide) = match related.contains(*node) {
+                true => self.hosts.iter().filter(is_new).fold((0, 0), tally),
+                false => with_all,
             };
-            let wide = self.hosts.iter().filter(new).map(|other| too_wide(*other, 1));
-            let wide = wide.sum::<usize>() + too_wide(*node, pairs);
-            *score = i64::try_from(pairs + 2 * wide).unwrap_or(i64::MAX);
+            *score = i64::try_from(pairs + 2 * (wide + too_wide(*node, pairs))).unwrap_or(i64::MAX);
         }
     }
 

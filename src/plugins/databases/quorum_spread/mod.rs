@@ -110,7 +110,10 @@ impl Score for MembersNearby<'_> {
         for (sums, weight) in &self.levels {
             let most = sums.touched().iter().map(|domain| sums.get(*domain)).max().unwrap_or(1);
             for (node, score) in self.nodes.iter().zip(&mut *scores) {
-                *score += weight * SCORE_MAX * sums.at(*node) / most.max(1);
+                let members = sums.at(*node);
+                if members != 0 {
+                    *score += weight * SCORE_MAX * members / most.max(1);
+                }
             }
         }
     }

@@ -4,7 +4,9 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use crate::placement::HOST;
-use crate::plugins::databases::reach::{has_local_volume, has_volume, reaching_claims_of};
+use crate::plugins::databases::reach::{
+    has_local_volume, has_local_volumes, has_volume, reaching_claims_of,
+};
 use crate::plugins::demands::{Demand, demands};
 use crate::plugins::eligibility::eligible_nodes;
 use crate::plugins::upstream::excluded_by_anti_affinity;
@@ -47,14 +49,10 @@ impl<'a> Guests<'a> {
     pub fn of(pod: &'a PodInfo, nodes: &NodeSet, view: &'a View<'a>) -> Self {
         let looks = LOOKS_MAX / view.nodes().present().len().max(1);
         let looks = looks.min(WAITING_MAX);
-        let mut waiting: Vec<_> = view.waiting(pod).take(SEARCHED_MAX).collect();
-        if waiting.len() > looks {
-            waiting.sort_by_cached_key(|other| !has_local_volume(other, view));
-        }
 
         // Where a pod has many nodes to choose from, only volumes leave others few.
         let has_choice = nodes.len() > WAITING_MAX;
-        let waiting = waiting.into_iter().take(looks).filter(|other| {
+        let waiting = first_waiting(pod, looks, view).into_iter().filter(|other| {
             other.template.priority >= pod.template.priority
                 && !other.terminating
                 && (!has_choice || has_volume(other, view))
@@ -99,6 +97,23 @@ impl<'a> Guests<'a> {
         }
         GuestPlan { hosts, placed }
     }
+}
+
+/// Up to this many waiting pods. If there are more, those with a local volume come first.
+fn first_waiting<'a>(pod: &'a PodInfo, count: usize, view: &'a View<'a>) -> Vec<&'a PodInfo> {
+    let waiting = || view.waiting(pod).map(|other| &**other);
+    if waiting().nth(count).is_none() || !has_local_volumes(view) {
+        return waiting().take(count).collect();
+    }
+
+    let (mut local, mut others) = (Vec::new(), Vec::new());
+    for other in waiting().take(SEARCHED_MAX) {
+        if local.len() == count {
+            break;
+        }
+        if has_local_volume(other, view) { &mut local } else { &mut others }.push(other);
+    }
+    local.into_iter().chain(others).take(count).collect()
 }
 
 impl<'a> Guest<'a> {

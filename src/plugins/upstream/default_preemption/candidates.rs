@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::NAME;
-use super::victims::{Unhelpful, victims_on};
+use super::victims::{NO_VICTIMS, Unhelpful, victims_on};
 use crate::framework::{
     Candidate, Code, CycleError, Diagnosis, FailedAttempt, PostFiltered, Refusals, Status,
 };
@@ -20,9 +20,12 @@ const CONSEQUENCES_MAX: usize = 3;
 
 /// The nodes that could fit without some of their pods.
 pub(super) fn potential_nodes(diagnosis: &Diagnosis) -> NodeSet {
-    let statuses = diagnosis.refusals.iter().flat_map(|(_, refusals)| refusals.iter());
-    let open = statuses.filter(|(_, status)| status.code == Code::Unschedulable);
-    open.map(|(node, _)| node).collect()
+    let statuses = diagnosis.refusals.iter().flat_map(|(_, refusals)| refusals.sets());
+    let mut nodes = NodeSet::default();
+    for (_, refused) in statuses.filter(|(status, _)| status.code == Code::Unschedulable) {
+        nodes.union_with(refused);
+    }
+    nodes
 }
 
 /// Looks at nodes, and notes why those do not help that do not.
@@ -30,6 +33,8 @@ pub(super) struct CandidateSearch<'a> {
     attempt: &'a FailedAttempt<'a>,
     /// After so many candidates the search ends, if one of them breaks no budget.
     wanted: usize,
+    /// The nodes that have pods of a lower priority.
+    with_victims: NodeSet,
     refusals: Refusals,
     refused: NodeSet,
     rejectors: BTreeSet<Str>,
@@ -42,6 +47,7 @@ impl<'a> CandidateSearch<'a> {
         Self {
             attempt,
             wanted,
+            with_victims: attempt.view.nodes_with_pods_below(attempt.pod.template.priority),
             refusals: Refusals::default(),
             refused: NodeSet::default(),
             rejectors: BTreeSet::new(),
@@ -52,12 +58,19 @@ impl<'a> CandidateSearch<'a> {
 
     /// The candidates among these nodes.
     pub(super) fn among(&mut self, nodes: &NodeSet) -> Vec<Candidate> {
+        let mut without_victims = nodes.clone();
+        without_victims.difference_with(&self.with_victims);
+        self.refusals.refuse_set(&without_victims, Status::unresolvable(NO_VICTIMS));
+        self.refused.union_with(&without_victims);
+
         let mut nodes = nodes.to_vec();
         // In large clusters, the pods do not all look at the same nodes.
         let start = xxh3_64_with_seed(self.attempt.pod.uid.as_bytes(), self.attempt.seed);
         let start = usize::try_from(start % nodes.len().max(1) as u64).unwrap_or(0);
         nodes.rotate_left(start);
         let mut found: Vec<Candidate> = Vec::new();
+        nodes.retain(|node| self.with_victims.contains(*node));
+
         for node in nodes {
             match victims_on(self.attempt, node) {
                 Ok(Ok(candidate)) if !candidate.victims.is_empty() => found.push(candidate),

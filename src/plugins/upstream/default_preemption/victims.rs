@@ -9,7 +9,7 @@ use crate::framework::{Candidate, CycleError, FailedAttempt, Protection, Status}
 use crate::model::Str;
 use crate::snapshot::{NodeIndex, PodInfo};
 
-const NO_VICTIMS: &str = "No preemption victims found for incoming pod";
+pub(super) const NO_VICTIMS: &str = "No preemption victims found for incoming pod";
 
 /// Why a node cannot be made to fit.
 pub(super) struct Unhelpful {

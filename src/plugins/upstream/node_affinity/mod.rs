@@ -42,7 +42,7 @@ pub struct NodeAffinity {
 struct RequiredFilter<'a> {
     added: Option<&'a NodeTerms>,
     required: RequiredNodeAffinity<'a>,
-    table: &'a NodeTable,
+    view: &'a View<'a>,
 }
 
 struct PreferredScore<'a> {
@@ -67,11 +67,7 @@ impl SetPlugin for NodeAffinity {
         if narrowed.as_ref().is_some_and(|names| names.is_empty()) {
             return Prepared::Reject(Status::unresolvable(REASON_CONFLICT));
         }
-        let filter = RequiredFilter {
-            added,
-            required: RequiredNodeAffinity::of(&pod.spec),
-            table: view.nodes(),
-        };
+        let filter = RequiredFilter { added, required: RequiredNodeAffinity::of(&pod.spec), view };
         Prepared::Ready(ReadyFilter { filter: Box::new(filter), narrowed })
     }
 
@@ -136,16 +132,18 @@ impl SetPlugin for NodeAffinity {
 
 impl Filter for RequiredFilter<'_> {
     fn filter(&self, nodes: &NodeSet, refusals: &mut Refusals) {
-        let added = refusals.status(Status::unresolvable(REASON_ADDED));
-        let own = refusals.status(Status::unresolvable(REASON_POD));
-        for node in nodes.iter() {
-            let info = self.table.info(node);
-            if !self.added.is_none_or(|terms| matches(terms, info)) {
-                refusals.refuse(node, added);
-            } else if !self.required.matches(&info.name, &info.labels).unwrap_or(false) {
-                refusals.refuse(node, own);
-            }
+        let mut left = nodes.clone();
+        let mut keep_only = |matching: NodeSet, reason: &str| {
+            let mut refused = left.clone();
+            refused.difference_with(&matching);
+            refusals.refuse_set(&refused, Status::unresolvable(reason));
+            left.intersect_with(&matching);
+        };
+
+        if let Some(terms) = self.added {
+            keep_only(self.view.nodes_matching(terms), REASON_ADDED);
         }
+        keep_only(self.required.matching_nodes(self.view), REASON_POD);
     }
 }
 

@@ -8,35 +8,38 @@ use crate::framework::extender_resource;
 use crate::framework::{Advice, BlockedPod, Effort, Proposal};
 use crate::model::{CPU, EPHEMERAL_STORAGE, MEMORY, Quantity};
 use crate::placement::ZONE;
+use crate::plugins::demands::{Demand, demands};
 use crate::snapshot::NodeIndex;
 use crate::steps::Command;
 
 /// The number of bytes in 1 Mi.
 const MIB: i64 = 1 << 20;
 
-/// What a node lacks for a pod.
-struct Shortage {
-    text: String,
-    /// The largest part of what the node has that would have to become free.
-    share: f64,
-    /// Even the empty node is too small.
-    too_small: bool,
+/// What the nodes lack for a pod.
+struct Shortages<'a> {
+    demands: Vec<Demand<'a>>,
 }
 
 pub(super) fn advice(plugin: &NodeResourcesFit, blocked: &BlockedPod<'_>) -> Vec<Proposal> {
     let view = blocked.view;
-    let nodes = blocked.nodes.iter().map(|node| (node, shortage(plugin, blocked, node)));
-    let nodes: Vec<(NodeIndex, Shortage)> = nodes.collect();
-    let large_enough = nodes.iter().filter(|(_, shortage)| !shortage.too_small);
-    let mut by_share: Vec<&(NodeIndex, Shortage)> = large_enough.collect();
-    by_share.sort_by(|(one, a), (other, b)| a.share.total_cmp(&b.share).then(one.cmp(other)));
-    let Some((node, Shortage { text: lacking, .. })) = by_share.first().copied() else {
+    let requests = blocked.pod.template.requests.iter();
+    let requests = requests.filter(|(name, _)| !plugin.ignored.contains(name));
+    let mut shortages = Shortages { demands: demands(requests, view) };
+    // The number of pods is named last.
+    shortages.demands.rotate_left(1);
+
+    let shares = blocked.nodes.iter().filter_map(|node| Some((shortages.share(node)?, node)));
+    let mut by_share: Vec<(f64, NodeIndex)> = shares.collect();
+    by_share.sort_by(|(one, _), (other, _)| one.total_cmp(other));
+    let Some((_, node)) = by_share.first() else {
         return vec![too_large(plugin, blocked)];
     };
+
+    let lacking = shortages.text(*node);
     let info = view.nodes().info(*node);
     let zone = info.labels.get(ZONE).map_or_else(String::new, |zone| format!(" in zone {zone}"));
     let name = &info.name;
-    let cause = match (blocked.volumes_at, nodes.len()) {
+    let cause = match (blocked.volumes_at, blocked.nodes.len()) {
         (Some(place), 1) => format!("its volume is {place}, and {name} lacks {lacking}"),
         (Some(place), _) => {
             format!("its volume is {place}, where no node has room: {name} lacks {lacking}")
@@ -48,7 +51,7 @@ pub(super) fn advice(plugin: &NodeResourcesFit, blocked: &BlockedPod<'_>) -> Vec
             format!("no node{} has room for it: {name} lacks {lacking}", selected(blocked))
         }
     };
-    let order: Vec<NodeIndex> = by_share.iter().map(|(node, _)| *node).collect();
+    let order: Vec<NodeIndex> = by_share.iter().map(|(_, node)| *node).collect();
     let free = blocked.propose_room(&order, |node| format!("free {lacking} on node {node}"));
     let add = format!("add a node like {name}{zone}");
     vec![free.because(cause.clone()), Advice::new(Effort::Node, add, 1).because(cause).into()]
@@ -59,8 +62,9 @@ fn too_large(plugin: &NodeResourcesFit, blocked: &BlockedPod<'_>) -> Proposal {
     let requests = blocked.pod.template.requests.iter();
     let requests = requests.filter(|(name, _)| !plugin.ignored.contains(name));
     let largest = |name: &str| {
-        let has = |node: NodeIndex| blocked.view.node(node).allocatable().get(name);
-        blocked.nodes.iter().map(has).max().unwrap_or(0)
+        let columns = blocked.view.columns();
+        let offers = columns.resource(name).map_or(&[][..], |id| columns.allocatable(id));
+        blocked.nodes.iter().filter_map(|node| offers.get(node.index()).copied()).max().unwrap_or(0)
     };
     let mut requests = requests.map(|(name, wanted)| (name, wanted, largest(name)));
     let with = selected(blocked);
@@ -92,11 +96,10 @@ fn too_large(plugin: &NodeResourcesFit, blocked: &BlockedPod<'_>) -> Proposal {
 
 /// Advice to request only what is free on some node.
 fn request_less(blocked: &BlockedPod<'_>, name: &str, wanted: i64) -> Advice {
-    let free = |node: NodeIndex| {
-        let node = blocked.view.node(node);
-        node.allocatable().get(name).saturating_sub(node.requested().get(name))
-    };
-    let free = blocked.nodes.iter().map(free).max().unwrap_or(0);
+    let demands = demands([(name, wanted)].into_iter(), blocked.view);
+    let demand = demands.iter().filter(|demand| demand.resource.is_some());
+    let free = demand.flat_map(|demand| blocked.nodes.iter().map(|node| demand.left(node)));
+    let free = free.max().unwrap_or(0);
     let larger = Advice::new(Effort::PodField, "add a larger node, or request less", 1);
     let requested = |container: &Container| {
         let requested = container.resources.requests.get(name)?;
@@ -124,31 +127,32 @@ fn selected(blocked: &BlockedPod<'_>) -> String {
     if labels.is_empty() { String::new() } else { format!(" with {}", labels.join(" and ")) }
 }
 
-fn shortage(plugin: &NodeResourcesFit, blocked: &BlockedPod<'_>, node: NodeIndex) -> Shortage {
-    let node = blocked.view.node(node);
-    let allocatable = node.allocatable();
-    let requested = node.requested();
-    let mut texts = Vec::new();
-    let mut shortage = Shortage { text: String::new(), share: 0.0, too_small: false };
-    let requests = blocked.pod.template.requests.iter();
-    for (name, wanted) in requests.filter(|(name, _)| !plugin.ignored.contains(name)) {
-        let has = allocatable.get(name);
-        let missing = wanted.saturating_sub(has.saturating_sub(requested.get(name)));
-        if wanted > 0 && missing > 0 {
-            shortage.too_small |= wanted > has;
-            shortage.share = shortage.share.max(missing as f64 / has.max(1) as f64);
-            texts.push(format!("{} {name}", amount(name, missing)));
-        }
+impl Shortages<'_> {
+    /// The largest part of what the node has that would have to become free. None if even the
+    /// empty node is too small.
+    fn share(&self, node: NodeIndex) -> Option<f64> {
+        self.missing(node).try_fold(0.0, |share: f64, (demand, missing)| {
+            let has = demand.offer(node);
+            (demand.request <= has).then(|| share.max(missing as f64 / has as f64))
+        })
     }
-    let pods = i64::try_from(node.pods().count()).unwrap_or(i64::MAX);
-    let pods_max = node.info().pods_allocatable;
-    if pods >= pods_max {
-        shortage.too_small |= pods_max == 0;
-        shortage.share = shortage.share.max(1.0 / pods_max.max(1) as f64);
-        texts.push(format!("1 of the {pods_max} pods"));
+
+    fn text(&self, node: NodeIndex) -> String {
+        let texts = self.missing(node).map(|(demand, missing)| match demand.resource {
+            Some(name) => format!("{} {name}", amount(name, missing)),
+            None => format!("1 of the {} pods", demand.offer(node)),
+        });
+        texts.collect::<Vec<_>>().join(" and ")
     }
-    shortage.text = texts.join(" and ");
-    shortage
+
+    /// The demands that the node does not meet, and by how much.
+    fn missing(&self, node: NodeIndex) -> impl Iterator<Item = (&Demand<'_>, i64)> {
+        let missing = self.demands.iter().map(move |demand| {
+            let missing = demand.request.saturating_sub(demand.left(node));
+            (demand, if demand.resource.is_some() { missing } else { missing.min(1) })
+        });
+        missing.filter(|(_, missing)| *missing > 0)
+    }
 }
 
 /// An amount as Kubernetes writes it.

@@ -128,7 +128,7 @@ impl Filter for LimitFilter<'_> {
             return;
         }
         let full = refusals.status(Status::unschedulable(REASON));
-        for node in nodes.iter() {
+        for node in self.in_question(nodes).iter() {
             let name = self.view.nodes().name(node);
             let drivers = self.view.volumes().shown().node(name).map(|drivers| &**drivers);
             let missing = self.demanded.iter().find(|driver| {
@@ -147,6 +147,17 @@ impl Filter for LimitFilter<'_> {
 }
 
 impl LimitFilter<'_> {
+    /// The nodes that may be refused. The others have room for all volumes of the pod.
+    fn in_question(&self, nodes: &NodeSet) -> NodeSet {
+        if !self.demanded.is_empty() || nodes.len() == 1 {
+            return nodes.clone();
+        }
+
+        let short = self.view.volumes().shown().nodes_short_of(count(self.volumes.len()));
+        let short = short.filter_map(|name| self.view.nodes().find(name));
+        short.chain(self.changes.keys().copied()).filter(|node| nodes.contains(*node)).collect()
+    }
+
     /// The pod's volumes that count on a node. Kinds of volumes that drivers have taken over count
     /// where drivers tell of themselves.
     fn counted(&self, drivers: Option<&NodeDrivers>) -> impl Iterator<Item = &VolumeId> {

@@ -1,6 +1,8 @@
 //! Sorts nodes into classes that the topologies of a pod's volumes cannot tell apart, so that one
 //! node of each class answers for all.
 
+use std::slice::from_ref;
+
 use crate::model::Str;
 use crate::snapshot::{NodeSet, View};
 
@@ -13,32 +15,22 @@ pub(super) type Condition<'a> = (&'a Str, &'a [Str]);
 /// The classes of these nodes, in the order of their first nodes. None if there are too many.
 pub(super) fn classes(
     nodes: &NodeSet,
+    set_apart: &NodeSet,
     conditions: &[Condition<'_>],
     view: &View<'_>,
 ) -> Option<Vec<NodeSet>> {
-    let mut classes = vec![nodes.clone()];
-    for (key, values) in conditions {
-        let column = view.topology(key);
-        split(&mut classes, column.holders())?;
+    let split = |classes: Vec<NodeSet>, by: &NodeSet| {
+        Some(NodeSet::split(classes, from_ref(by))).filter(|classes| classes.len() <= CLASSES_MAX)
+    };
 
-        for domain in values.iter().filter_map(|value| column.find(value)) {
-            let mut named = NodeSet::default();
-            column.add_nodes(domain, &mut named);
-            split(&mut classes, &named)?;
+    let mut classes = split(vec![nodes.clone()], set_apart)?;
+    for (key, values) in conditions {
+        classes = split(classes, view.topology(key).holders())?;
+        for value in *values {
+            classes = split(classes, &view.nodes_labelled(key, from_ref(value)))?;
         }
     }
 
     classes.sort_by_cached_key(|class| class.iter().next());
     Some(classes)
-}
-
-/// Parts each class into the nodes inside a set and those outside.
-fn split(classes: &mut Vec<NodeSet>, by: &NodeSet) -> Option<()> {
-    let mut inside = classes.clone();
-    inside.iter_mut().for_each(|class| class.intersect_with(by));
-    classes.iter_mut().for_each(|class| class.difference_with(by));
-
-    classes.append(&mut inside);
-    classes.retain(|class| !class.is_empty());
-    (classes.len() <= CLASSES_MAX).then_some(())
 }

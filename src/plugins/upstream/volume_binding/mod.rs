@@ -155,10 +155,10 @@ impl Filter for ClaimFilter<'_> {
 impl ClaimFilter<'_> {
     /// Sets of nodes that get the same answer; none if each node has to be asked.
     fn classes(&self, nodes: &NodeSet) -> Option<Vec<NodeSet>> {
-        if nodes.len() < 2 || !self.siblings.keep_none() {
+        if nodes.len() < 2 {
             return None;
         }
-        classes(nodes, &self.planner.conditions()?, self.view)
+        classes(nodes, &self.siblings.kept_nodes(), &self.planner.conditions()?, self.view)
     }
 }
 

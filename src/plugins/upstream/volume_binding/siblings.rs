@@ -20,9 +20,9 @@ use std::sync::Arc;
 use super::claims::{self, is_reached};
 use crate::framework::Status;
 use crate::model::PodKey;
-use crate::plugins::eligibility::RequiredNodeAffinity;
+use crate::plugins::eligibility::nodes_without_affinity;
 use crate::plugins::upstream::inter_pod_affinity::excluded_by_anti_affinity;
-use crate::snapshot::volumes::{VolumeInfo, VolumeSource};
+use crate::snapshot::volumes::VolumeSource;
 use crate::snapshot::{AffinityTerm, Domain, NodeIndex, NodeSet, PodInfo, TopologyColumn, View};
 
 pub(super) const REASON_SIBLING: &str = "node(s) reserved for another pod of the same controller, \
@@ -82,8 +82,11 @@ impl Siblings {
         if self.keep(node) { Err(Status::unresolvable(REASON_SIBLING)) } else { Ok(()) }
     }
 
-    pub(super) fn keep_none(&self) -> bool {
-        self.kept.is_empty()
+    /// The nodes that the pod leaves to its siblings.
+    pub(super) fn kept_nodes(&self) -> NodeSet {
+        let mut nodes = NodeSet::default();
+        self.kept.iter().for_each(|(column, domain)| column.add_nodes(*domain, &mut nodes));
+        nodes
     }
 
     fn keep(&self, node: NodeIndex) -> bool {
@@ -122,13 +125,10 @@ impl Ties {
         for claim in claims::names(pod) {
             ties.add(&claim, view);
         }
-        let required = RequiredNodeAffinity::of(&pod.spec);
-        let may_run = |node: NodeIndex| {
-            let node = view.nodes().info(node);
-            required.matches(&node.name, &node.labels).unwrap_or(false)
-        };
-        ties.volumes = ties.volumes.map(|nodes| nodes.iter().filter(|n| may_run(*n)).collect());
-        ties.selected = ties.selected.filter(|node| may_run(*node));
+        if let Some(unmatched) = nodes_without_affinity(pod, view) {
+            ties.volumes.iter_mut().for_each(|nodes| nodes.difference_with(&unmatched));
+            ties.selected = ties.selected.filter(|node| !unmatched.contains(*node));
+        }
         ties
     }
 
@@ -144,7 +144,11 @@ impl Ties {
         let reaches = |node: &NodeIndex| {
             is_reached(volume, view.nodes().info(*node), volumes.shown()).unwrap_or(false)
         };
-        let reached: NodeSet = candidates(volume, view).iter().filter(reaches).collect();
+        let reached: NodeSet = match volume.source {
+            // Its driver may say it in other words.
+            VolumeSource::InTree(_) => view.nodes().present().iter().filter(reaches).collect(),
+            _ => view.nodes_reaching(volume),
+        };
         if reached.len() == view.nodes().present().len() {
             return;
         }
@@ -169,25 +173,6 @@ impl Ties {
             _ => Tie::None,
         }
     }
-}
-
-/// The nodes to look at for those that reach a volume. Most volumes demand one host or one zone,
-/// and a large set has many of them.
-fn candidates(volume: &VolumeInfo, view: &View<'_>) -> NodeSet {
-    let terms = match volume.source {
-        // Its driver may say it in other words.
-        VolumeSource::InTree(_) => None,
-        _ => volume.affinity.as_ref(),
-    };
-    let Some((key, values)) = terms.and_then(|terms| terms.demanded_label()) else {
-        return view.nodes().present().clone();
-    };
-    let column = view.topology(key);
-    let mut nodes = NodeSet::default();
-    for domain in values.iter().filter_map(|value| column.find(value)) {
-        column.add_nodes(domain, &mut nodes);
-    }
-    nodes
 }
 
 /// The domain in which all of the nodes lie.

@@ -1,0 +1,98 @@
+//! The nodes that match a selector, found domain by domain instead of node by node.
+
+use super::volumes::VolumeInfo;
+use super::{NodeSet, View};
+use crate::model::{NodeTerms, Operator, Requirement, Str};
+
+impl View<'_> {
+    /// The nodes whose label has one of these values.
+    pub(crate) fn nodes_labelled(&self, key: &Str, values: &[Str]) -> NodeSet {
+        let column = self.topology(key);
+        let mut nodes = NodeSet::default();
+        for domain in values.iter().filter_map(|value| column.find(value)) {
+            column.add_nodes(domain, &mut nodes);
+        }
+        nodes
+    }
+
+    /// The nodes that match a node affinity. Invalid terms match none.
+    pub(crate) fn nodes_matching(&self, terms: &NodeTerms) -> NodeSet {
+        self.select(terms).unwrap_or_else(|| {
+            let table = self.nodes();
+            let matching = table.present().iter().filter(|node| {
+                terms.matches(table.name(*node), &table.info(*node).labels) == Ok(true)
+            });
+            matching.collect()
+        })
+    }
+
+    /// The nodes that reach a volume.
+    pub(crate) fn nodes_reaching(&self, volume: &VolumeInfo) -> NodeSet {
+        let table = self.nodes();
+        let Some(terms) = &volume.affinity else { return table.present().clone() };
+        self.select(terms).unwrap_or_else(|| {
+            let nodes = table.present().iter();
+            nodes.filter(|node| volume.is_reached_from(&table.info(*node).labels)).collect()
+        })
+    }
+
+    /// None if a term compares numbers or names of nodes, for which there are no columns.
+    fn select(&self, terms: &NodeTerms) -> Option<NodeSet> {
+        let mut selected = NodeSet::default();
+        for requirements in terms.requirements()? {
+            let mut nodes = self.nodes().present().clone();
+            for Requirement { key, operator, values } in requirements {
+                match operator {
+                    Operator::Equals | Operator::In => {
+                        nodes.intersect_with(&self.nodes_labelled(key, values));
+                    }
+                    Operator::NotIn => nodes.difference_with(&self.nodes_labelled(key, values)),
+                    Operator::Exists => nodes.intersect_with(self.topology(key).holders()),
+                    Operator::DoesNotExist => nodes.difference_with(self.topology(key).holders()),
+                }
+            }
+            selected.union_with(&nodes);
+        }
+        Some(selected)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::collection::vec;
+    use proptest::prelude::*;
+    use proptest::sample::{select, subsequence};
+
+    use crate::model::NodeSelector;
+    use crate::snapshot::{NodeInfo, Snapshot};
+    use crate::testing::{node, node_term, requirement};
+
+    const KEYS: [&str; 3] = ["zone", "disk", "size"];
+    const VALUES: [&str; 3] = ["1", "2", "3"];
+    const OPERATORS: [&str; 6] = ["In", "NotIn", "Exists", "DoesNotExist", "Gt", "Unknown"];
+
+    proptest! {
+        #[test]
+        fn the_result_is_that_of_asking_each_node(
+            nodes in vec(vec((select(&KEYS[..]), select(&VALUES[..])), 0..3), 1..9),
+            terms in vec(vec(
+                (select(&KEYS[..]), select(&OPERATORS[..]), subsequence(&VALUES[..], 0..3)), 1..3
+            ), 0..3),
+        ) {
+            let mut cluster = Snapshot::default();
+            for (number, labels) in nodes.iter().enumerate() {
+                cluster.set_node(NodeInfo::new(&node(&number.to_string()).labels(labels).build()));
+            }
+            cluster.remove_node("0");
+            let terms = terms.iter().map(|term| {
+                node_term(Vec::from_iter(term.iter().map(|(key, op, of)| requirement(key, op, of))))
+            });
+            let terms = NodeSelector { node_selector_terms: terms.collect() }.compile();
+
+            let table = cluster.nodes();
+            let mut expected = table.present().to_vec();
+            expected.retain(|node| terms.matches("", &table.info(*node).labels) == Ok(true));
+            prop_assert_eq!(cluster.view().nodes_matching(&terms).to_vec(), expected);
+        }
+    }
+}

@@ -1,0 +1,51 @@
+//! How many more volumes each node takes, so that only the nearly full ones need a closer look.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use rustc_hash::FxHashMap;
+
+use super::{NodeAttached, NodeDrivers};
+use crate::model::Str;
+
+/// The nodes whose drivers have limits. The headroom of a node is that of its fullest driver.
+#[derive(Debug, Default)]
+pub(super) struct Headroom {
+    of_node: FxHashMap<Str, (Arc<NodeDrivers>, i64)>,
+    ascending: BTreeSet<(i64, Str)>,
+}
+
+impl Headroom {
+    /// Takes in the drivers of a node, or that it has none any more.
+    pub(super) fn set(
+        &mut self,
+        node: &str,
+        drivers: Option<Arc<NodeDrivers>>,
+        attached: Option<&NodeAttached>,
+    ) {
+        if let Some((name, (_, old))) = self.of_node.remove_entry(node) {
+            self.ascending.remove(&(old, name));
+        }
+
+        let Some(drivers) = drivers else { return };
+        let left = drivers.drivers.iter().filter_map(|(driver, limit)| {
+            let used = attached.map_or(0, |attached| attached.len(driver));
+            Some(i64::from((*limit)?).saturating_sub_unsigned(used as u64))
+        });
+        if let Some(left) = left.min() {
+            self.ascending.insert((left, drivers.name.clone()));
+            self.of_node.insert(drivers.name.clone(), (drivers, left));
+        }
+    }
+
+    /// The volumes of a node have changed.
+    pub(super) fn update(&mut self, node: &str, attached: Option<&NodeAttached>) {
+        if let Some((drivers, _)) = self.of_node.get(node) {
+            self.set(node, Some(drivers.clone()), attached);
+        }
+    }
+
+    pub(super) fn below(&self, volumes: i64) -> impl Iterator<Item = &Str> {
+        self.ascending.iter().take_while(move |(left, _)| *left < volumes).map(|(_, node)| node)
+    }
+}
