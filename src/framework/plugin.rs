@@ -255,7 +255,8 @@ pub enum Progress {
     /// Write this, then ask again. A write that the watch does not show yet is repeated. Its
     /// precondition ensures that it takes effect only once.
     Do(Vec<Write>),
-    /// Somebody else must act. Ask again when a claim or a volume changes, or at this time.
+    /// Somebody else must act. Ask again when a claim of the pod or its volume changes, or after
+    /// this time.
     Wait(Duration),
     /// This failed: schedule the pod again.
     Fail(Status),

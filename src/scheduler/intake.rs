@@ -22,9 +22,7 @@ impl Scheduler {
         match change {
             ObjectChange::Pod(change) => self.on_pod(change, now),
             change => {
-                if is_about_storage(&change) {
-                    self.binder.note_claims_changed();
-                }
+                self.note_storage_change(&change);
                 let applied = self.cache.snapshot.apply(change);
                 if let Applied::Node { old, new } = &applied {
                     self.note_absence(old.as_deref(), new.as_ref(), now);
@@ -282,20 +280,6 @@ fn wake(
         frameworks.get(name).is_some_and(|framework| framework.may_help(rejectors, event))
     };
     queue.on_event(event, may_help, hint, now);
-}
-
-/// Whether a binding may have waited for it.
-fn is_about_storage(change: &ObjectChange) -> bool {
-    matches!(
-        change,
-        ObjectChange::PersistentVolumeClaim(_)
-            | ObjectChange::PersistentVolume(_)
-            | ObjectChange::StorageClass(_)
-            | ObjectChange::CsiDriver(_)
-            | ObjectChange::CsiNode(_)
-            | ObjectChange::CsiStorageCapacity(_)
-            | ObjectChange::VolumeAttachment(_)
-    )
 }
 
 fn storage<'a, T>(

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use super::Scheduler;
 use super::binder::OpenBinding;
+use super::event::ObjectChange;
 use crate::framework::{ClusterEvent, StorageEvent};
 use crate::model::Instant;
 
@@ -13,6 +14,22 @@ use crate::model::Instant;
 const TOLD_WITHIN: Duration = Duration::from_secs(120);
 
 impl Scheduler {
+    /// Tells the bindings that may wait for a claim or a volume that it is about to change.
+    pub(super) fn note_storage_change(&mut self, change: &ObjectChange) {
+        match change {
+            ObjectChange::PersistentVolumeClaim(claim) => {
+                self.binder.note_claim_changed(&claim.key());
+            }
+            ObjectChange::PersistentVolume(volume) => {
+                let name = volume.key().name;
+                for claim in self.cache.snapshot.volumes.claims_wanting(&name) {
+                    self.binder.note_claim_changed(claim);
+                }
+            }
+            _ => {}
+        }
+    }
+
     /// Lets room be used again of which drivers had nothing new to say.
     pub(super) fn expire_promises(&mut self, now: Instant) {
         let volumes = &mut self.cache.snapshot.volumes;

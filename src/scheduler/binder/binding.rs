@@ -83,6 +83,8 @@ pub struct OpenBinding {
     pub conflicts: u32,
     /// What was decided for the pod's claims.
     pub claims: Vec<ClaimDecision>,
+    /// One of the pod's claims, or its volume, has changed since they were last looked at.
+    pub(super) claims_changed: bool,
     /// The node's name was written to the pod, or is being written.
     pub is_nominated: bool,
     /// Why this node; none if bindings need not say why.
@@ -212,6 +214,7 @@ impl OpenBinding {
             answer_within: longer(CALL_DEADLINE, 2 * no_answer),
             conflicts: 0,
             claims,
+            claims_changed: false,
             is_nominated: false,
             reasons,
             writes: BTreeSet::new(),
@@ -248,11 +251,17 @@ impl OpenBinding {
         }
     }
 
+    /// Until when it has nothing to do unless its claims change. None if it waits for more.
+    pub(super) fn sleeps_until(&self, now: Instant) -> Option<Instant> {
+        let BindingState::Preparing { until } = self.state else { return None };
+        (now < until && !self.claims_changed && self.writes.is_empty()).then_some(until)
+    }
+
     /// The step for which it is time now, except for a POST, which has to wait for room.
-    pub fn due(&self, claims_changed: bool, now: Instant) -> Option<BindingStep> {
+    pub fn due(&self, now: Instant) -> Option<BindingStep> {
         match self.state {
             BindingState::Preparing { until } => {
-                let is_due = until <= now || claims_changed;
+                let is_due = until <= now || self.claims_changed;
                 (is_due && self.writes.is_empty()).then_some(BindingStep::Prepare)
             }
             BindingState::Confirming { since } => {

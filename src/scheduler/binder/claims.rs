@@ -67,6 +67,7 @@ impl OpenBinding {
         cache: &Cache,
         now: Instant,
     ) -> Option<Requeue> {
+        self.claims_changed = false;
         let pod = self.pod_now(cache).clone();
         let waited = now.since(self.decided_at);
         let snapshot = &cache.snapshot;

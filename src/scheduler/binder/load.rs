@@ -107,7 +107,7 @@ impl Binder {
             }
             load.count(call.origins.iter().cloned(), is_slow);
         }
-        for binding in self.bindings.values().filter(|binding| binding.state.is_in_doubt()) {
+        for binding in self.bindings.awake().filter(|binding| binding.state.is_in_doubt()) {
             load.in_doubt += 1;
             // Those that wait for an answer are counted already.
             if matches!(binding.state, BindingState::Waiting { .. }) {

@@ -5,6 +5,7 @@
 //! returns as an [`Update`], and the scheduler applies that.
 
 pub mod binding;
+mod bindings;
 pub mod calls;
 mod claims;
 mod leadership;
@@ -12,11 +13,12 @@ pub mod load;
 mod reports;
 mod steps;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 pub(super) use self::binding::pause_after;
 use self::binding::{Again, BindingState, BindingStep, CONFIRM_DEADLINE};
 pub use self::binding::{OpenBinding, Requeue};
+use self::bindings::Bindings;
 use self::calls::OpenCall;
 pub use self::calls::OpenCalls;
 use self::claims::LostWrites;
@@ -25,18 +27,15 @@ use super::effect::Outcome;
 use super::event::Reply;
 use crate::cache::Cache;
 use crate::metrics;
-use crate::model::{Instant, Str};
+use crate::model::{Instant, PodKey, Str};
 use crate::planted::{Bug, planted};
 use crate::snapshot::{PodInfo, Volumes};
 
 /// Sees pods onto their nodes.
 pub struct Binder {
     pub calls: OpenCalls,
-    /// Pods that have a node and that the watch does not show there yet, by uid.
-    bindings: BTreeMap<Str, OpenBinding>,
+    bindings: Bindings,
     lost_writes: LostWrites,
-    /// Claims or volumes have changed since the last look at the bindings that wait for them.
-    claims_changed: bool,
 }
 
 /// What a step of a binding means for cache and queue.
@@ -52,22 +51,21 @@ impl Binder {
     pub fn new(profiles: BTreeSet<Str>) -> Self {
         Self {
             calls: OpenCalls::new(profiles),
-            bindings: BTreeMap::new(),
+            bindings: Bindings::default(),
             lost_writes: LostWrites::default(),
-            claims_changed: false,
         }
     }
 
     /// Starts to bind a pod that the cache counts on its node.
     pub fn start(&mut self, binding: OpenBinding, cache: &Cache, now: Instant) -> Option<Update> {
         let uid = binding.pod.uid.clone();
-        self.bindings.insert(uid.clone(), binding);
+        self.bindings.insert(binding);
         self.step(&uid, BindingStep::Prepare, cache, now)
     }
 
     /// Starts to bind a pod as soon as there is room for its call.
     pub fn start_later(&mut self, binding: OpenBinding) {
-        self.bindings.insert(binding.pod.uid.clone(), binding);
+        self.bindings.insert(binding);
     }
 
     /// Takes in the answer to a call. `pod` is the pod that the answer carried, as the cache has it
@@ -106,23 +104,21 @@ impl Binder {
     /// The bindings that go on now: their pause is over, their claims may be ready, or the watch
     /// has not shown them for too long. [`Self::due_posts`] has those that are posted again.
     pub fn due(&mut self, now: Instant) -> Vec<(Str, BindingStep)> {
-        let claims_changed = std::mem::take(&mut self.claims_changed);
-        let due = self.bindings.iter().filter_map(|(uid, binding)| {
-            let step = binding.due(claims_changed, now)?;
-            Some((uid.clone(), step))
-        });
+        self.bindings.tick(now);
+        let due = self.bindings.awake();
+        let due = due.filter_map(|binding| Some((binding.pod.uid.clone(), binding.due(now)?)));
         due.collect()
     }
 
     /// The bindings that are posted for the first time or again now, as many as there is room for.
     pub fn due_posts(&self, load: &mut Load, now: Instant) -> Vec<Str> {
         let mut due = Vec::new();
-        for (uid, binding) in &self.bindings {
+        for binding in self.bindings.awake() {
             let Some(until) = binding.post_due() else { continue };
             let has_room = self.has_room(load, now) && load.full_of(&binding.pod).is_none();
             if until <= now && (has_room || planted(Bug::RepostAtOnce)) {
                 load.add(&binding.pod);
-                due.push(uid.clone());
+                due.push(binding.pod.uid.clone());
             }
         }
         due
@@ -192,22 +188,22 @@ impl Binder {
     }
 
     pub fn has(&self, uid: &str) -> bool {
-        self.bindings.contains_key(uid)
+        self.bindings.get(uid).is_some()
     }
 
     pub fn len(&self) -> usize {
         self.bindings.len()
     }
 
-    /// Bindings that wait for their claims look at them again.
-    pub fn note_claims_changed(&mut self) {
-        self.claims_changed = true;
+    /// The bindings that wait for this claim look at it again.
+    pub fn note_claim_changed(&mut self, claim: &PodKey) {
+        self.bindings.note_claim_changed(claim);
     }
 
     /// How many bindings, and writes about claims, the API server may still carry out although
     /// nobody waits for them.
     pub fn in_doubt(&self, volumes: &Volumes) -> usize {
-        let bindings = self.bindings.values().filter(|binding| binding.state.may_land());
+        let bindings = self.bindings.awake().filter(|binding| binding.state.may_land());
         let writes = self.calls.open().filter(|call| call.write.is_some());
         bindings.count() + writes.count() + self.lost_writes.in_doubt(volumes)
     }
@@ -226,7 +222,7 @@ impl Binder {
     /// When a binding goes on, if nothing happens before.
     pub fn next_wake(&self, load: &Load, now: Instant) -> Option<Instant> {
         let next_room = self.next_room(load, now);
-        let wakes = self.bindings.values().filter_map(|binding| match binding.state {
+        let wakes = self.bindings.awake().filter_map(|binding| match binding.state {
             // Without room, or while a write has no answer, the next answer moves things on.
             BindingState::Reserved | BindingState::Waiting { then: Again::Post, .. } => {
                 let has_room = load.full_of(&binding.pod).is_none();
@@ -237,6 +233,6 @@ impl Binder {
             BindingState::Confirming { since } => Some(since.plus(CONFIRM_DEADLINE)),
             _ => None,
         });
-        wakes.min()
+        wakes.chain(self.bindings.next_alarm()).min()
     }
 }

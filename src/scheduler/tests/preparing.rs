@@ -115,6 +115,27 @@ fn patience(seconds: u64) -> Outcome {
 }
 
 #[test]
+fn changes_of_other_claims_and_volumes_do_not_repeat_a_write() {
+    let (mut cluster, id, _) = written(Cluster::new());
+    cluster.answer(id, Outcome::Applied(None));
+
+    cluster.see_claim(claim("other").class("made"));
+    cluster.see_volume(volume("other").class("made"));
+    assert_eq!(cluster.advance(), []);
+}
+
+#[test]
+fn a_sleeping_binding_goes_on_when_the_volume_is_shown_after_its_claim() {
+    let (mut cluster, id, node) = written(Cluster::new());
+    cluster.answer(id, Outcome::Applied(None));
+    cluster.see_claim(data().selected(&node).bound_to("v").version("3"));
+    assert_eq!(cluster.pass(SECOND / 2), []);
+
+    cluster.see_volume(made_on(&node));
+    assert!(matches!(cluster.advance()[..], [Effect { op: Op::Bind { .. }, .. }]));
+}
+
+#[test]
 fn a_pod_is_bound_once_its_claim_is() {
     let (mut cluster, id, node) = written(Cluster::new());
     cluster.answer(id, Outcome::Applied(None));
