@@ -8,5 +8,7 @@ RUN cargo build --profile dist --locked && .ci/licenses > LICENSES-THIRD-PARTY
 FROM scratch
 COPY --from=build /source/target/dist/quorate /quorate
 COPY --from=build /source/LICENSE /source/LICENSES-THIRD-PARTY /licenses/
+# For the sweeps of deploy/sweep.
+COPY --from=build /source/simulations /simulations
 USER 65532:65532
 ENTRYPOINT ["/quorate"]

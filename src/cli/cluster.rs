@@ -16,6 +16,7 @@ use serde_json::json;
 use self::connection::ConnectionArgs;
 use self::manifests::ManifestArgs;
 use super::demo;
+use super::progress;
 use super::terminal::{invocation, program};
 use crate::api::{Objects, from_value};
 use crate::groups::{Catalogue, Preset, PresetError};
@@ -238,6 +239,7 @@ impl ClusterArgs {
     pub fn read(&self, namespace: Option<&str>, with_events: bool) -> anyhow::Result<Cluster> {
         let cluster = match &self.snapshot {
             Some(path) => {
+                progress::phase("Reading the dump");
                 let objects = warned(read_dump(path)?);
                 let forbidden = objects.dump.clone().unwrap_or_default().forbidden;
                 Cluster::new(objects, forbidden)
@@ -254,6 +256,7 @@ impl ClusterArgs {
             };
             warn(format_args!("you may not list {kinds}, so {effect}"));
         }
+        progress::phase("Checking the databases");
         Ok(cluster)
     }
 
@@ -357,5 +360,5 @@ fn flag(name: &str, value: impl ToString) -> [String; 2] {
 
 pub(super) fn warn(what: Arguments<'_>) {
     // Standard error may be closed.
-    _ = writeln!(io::stderr(), "quorate: {}", printable(&what.to_string()));
+    progress::suspend(|| _ = writeln!(io::stderr(), "quorate: {}", printable(&what.to_string())));
 }

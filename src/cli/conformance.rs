@@ -1,7 +1,7 @@
 //! `quorate conformance`: compares the decisions of Quorate with recorded ones of kube-scheduler.
 
 use std::fs::{self, File};
-use std::io::{BufRead, BufReader, IsTerminal};
+use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -9,9 +9,9 @@ use std::thread;
 
 use anyhow::{Context, bail};
 use flate2::read::MultiGzDecoder;
-use indicatif::{ProgressBar, ProgressStyle};
+use indicatif::ProgressBar;
 
-use super::{FOUND, Output, new_table, print, print_json};
+use super::{FOUND, Output, new_table, print, print_json, progress};
 use crate::analysis::conformance::{ConformanceReport, Difference, compare};
 use crate::config::{UPSTREAM_API_VERSION, UPSTREAM_KIND, load};
 use crate::framework::Framework;
@@ -43,7 +43,8 @@ struct DecisionFile {
 pub fn run(args: &ConformanceArgs) -> anyhow::Result<ExitCode> {
     let recordings = recordings(&args.folder, args.topic.as_deref())?;
     let framework = parity_framework()?;
-    let bar = progress_bar(recordings.iter().map(|recording| recording.bytes).sum());
+    let bytes = recordings.iter().map(|recording| recording.bytes).sum();
+    let bar = progress::bar(bytes, "{bar:40} {percent} % compared, {eta} left");
     let report = compare_all(&framework, &recordings, &bar)?;
     bar.finish_and_clear();
     match args.output {
@@ -145,15 +146,6 @@ fn compare_file(
         compare(framework, &recording.topic, number, &line, &mut report).with_context(place)?;
     }
     Ok(report)
-}
-
-/// A bar on a terminal, nothing elsewhere.
-fn progress_bar(bytes: u64) -> ProgressBar {
-    if !std::io::stderr().is_terminal() {
-        return ProgressBar::hidden();
-    }
-    let style = ProgressStyle::with_template("{bar:40} {percent} % compared, {eta} left");
-    ProgressBar::new(bytes).with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()))
 }
 
 fn text(report: &ConformanceReport) -> String {

@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use serde_json::Value;
 
 use super::cluster::{Cluster, ClusterArgs};
+use super::progress;
 use crate::api::decode::{DumpInfo, to_value};
 use crate::scheduler::recording::remove_unread;
 
@@ -20,6 +21,7 @@ pub struct DumpArgs {
 
 pub fn run(args: &DumpArgs) -> anyhow::Result<ExitCode> {
     let cluster = args.cluster.read(args.namespace.as_deref(), true)?;
+    progress::end();
     match write(&cluster, &mut BufWriter::new(io::stdout().lock())) {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => Err(error.into()),
         _ => Ok(ExitCode::SUCCESS),

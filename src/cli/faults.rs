@@ -4,10 +4,9 @@ use std::process::ExitCode;
 use std::str::FromStr;
 use std::thread::available_parallelism;
 
-use indicatif::{ProgressBar, ProgressStyle};
 use serde::Serialize;
 
-use super::{FOUND, Output, new_table, print, print_json};
+use super::{FOUND, Output, new_table, print, print_json, progress};
 use crate::config::{EffectiveConfiguration, SchedulerConfiguration, resolve};
 use crate::faults::{
     Campaign, CampaignReport, FAULTS, FaultSet, RepairCounts, SCHEMA, Setup, Violation,
@@ -22,9 +21,6 @@ pub struct FaultsArgs {
     /// Simulate faults: `all`, `none`, or a list of names.
     #[arg(long, hide = true, group = "input", requires = "seeds", value_name = "LIST")]
     pub faults: Option<FaultSet>,
-    /// The seeds for --faults, such as 0..2000, which does not include 2000.
-    #[arg(long, hide = true, requires = "faults", value_name = "A..B")]
-    seeds: Option<SeedRange>,
     /// With --faults: simulate databases, and run Quorate with repair.
     #[arg(long, hide = true, requires = "faults")]
     repair: bool,
@@ -34,7 +30,7 @@ pub struct FaultsArgs {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct SeedRange(std::ops::Range<u64>);
+pub(super) struct SeedRange(pub std::ops::Range<u64>);
 
 #[derive(Debug, Serialize)]
 struct FaultsReport {
@@ -71,8 +67,12 @@ struct Runner<'a> {
     registry: &'a Registry,
 }
 
-pub fn run(args: &FaultsArgs, output: Output) -> anyhow::Result<ExitCode> {
-    let (Some(faults), Some(SeedRange(seeds))) = (args.faults, args.seeds.clone()) else {
+pub(super) fn run(
+    args: &FaultsArgs,
+    seeds: Option<SeedRange>,
+    output: Output,
+) -> anyhow::Result<ExitCode> {
+    let (Some(faults), Some(SeedRange(seeds))) = (args.faults, seeds) else {
         anyhow::bail!("--faults and --seeds go together");
     };
     let registry = registry();
@@ -142,7 +142,9 @@ impl Runner<'_> {
             threads: available_parallelism().map_or(1, usize::from),
             until_broken: bug.is_some(),
         };
-        let bar = progress_bar(self.seeds.end.saturating_sub(self.seeds.start), bug);
+        let seeds = self.seeds.end.saturating_sub(self.seeds.start);
+        let bar = progress::bar(seeds, "{bar:40} {pos}/{len} seeds, {eta} left {msg}");
+        bar.set_message(bug.map(Bug::name).unwrap_or_default());
         let progress = |done| bar.set_position(done);
         let report = if self.repair {
             let (campaign, counts) = campaign.run_with_repair(progress)?;
@@ -153,18 +155,6 @@ impl Runner<'_> {
         bar.finish_and_clear();
         Ok(report)
     }
-}
-
-/// A progress bar, if standard error is a terminal.
-fn progress_bar(seeds: u64, bug: Option<Bug>) -> ProgressBar {
-    use std::io::IsTerminal;
-    if !std::io::stderr().is_terminal() {
-        return ProgressBar::hidden();
-    }
-    let style = ProgressStyle::with_template("{bar:40} {pos}/{len} seeds, {eta} left {msg}");
-    let bar = ProgressBar::new(seeds);
-    bar.set_message(bug.map(Bug::name).unwrap_or_default());
-    bar.with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()))
 }
 
 fn text(FaultsReport { campaign: report, repair }: &FaultsReport) -> String {

@@ -26,6 +26,7 @@ mod planning;
 mod preset_files;
 mod presets;
 mod program;
+mod progress;
 mod quorums;
 #[cfg(feature = "kubernetes")]
 mod repair;
@@ -34,6 +35,7 @@ mod replay;
 mod run;
 mod simulate;
 mod suggestion;
+mod sweep;
 mod terminal;
 mod timeline;
 mod what_if;
@@ -163,7 +165,7 @@ impl Cli {
         }
 
         preset_files::load(&self.presets)?;
-        match self.command.unwrap_or(Command::Audit(self.audit)) {
+        let result = match self.command.unwrap_or(Command::Audit(self.audit)) {
             Command::Assumptions(args) => assumptions::run(&args),
             Command::Audit(args) => audit::run(&args),
             Command::Check(args) => check::run(&args),
@@ -183,7 +185,9 @@ impl Cli {
             Command::Simulate(args) => simulate::run(&args, registry),
             Command::WhatIf(args) => what_if::run(&args),
             Command::Why(args) => why::run(&args, registry),
-        }
+        };
+        progress::end();
+        result
     }
 }
 
@@ -235,6 +239,7 @@ fn print(text: &str) -> anyhow::Result<()> {
 /// Writes text that contains nothing from users. A closed pipe is not an error.
 fn print_verbatim(text: &str) -> anyhow::Result<()> {
     use std::io::{ErrorKind, Write, stdout};
+    progress::end();
     match stdout().lock().write_all(text.as_bytes()) {
         Err(error) if error.kind() == ErrorKind::BrokenPipe => Ok(()),
         other => Ok(other?),

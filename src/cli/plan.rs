@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use super::cluster::{Cluster, require_nodes, snapshot, warn};
 use super::planning::{PlanArgs, ask};
 use super::terminal::screen;
-use super::{FOUND, PageOutput, print, print_json};
+use super::{FOUND, PageOutput, print, print_json, progress};
 use crate::analysis::extenders::forget_managed_resources;
 use crate::analysis::plan::{Plan, PlanQuestion, plan};
 use crate::framework::Registry;
@@ -34,6 +34,7 @@ pub fn run(args: &PlanArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     copy.forbidden = forbidden;
 
     let code = ask(args, registry, &presets, &today, &objects.pods, |question| {
+        progress::phase("Planning moves");
         let mut plan = plan(question, &mut copy);
         plan.connect(&args.scope.invocation().connection());
         show(args, &plan, question, &copy.view())?;

@@ -8,7 +8,7 @@ use std::process::ExitCode;
 use anyhow::Context;
 use serde::Serialize;
 
-use super::{FOUND, Output, print, print_json};
+use super::{FOUND, Output, print, print_json, progress};
 use crate::framework::Registry;
 use crate::scheduler::recording::{self, Reader, Replay};
 
@@ -35,6 +35,7 @@ struct ReplayReport {
 }
 
 pub fn run(args: &ReplayArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
+    progress::phase("Repeating the decisions");
     let file = args.file.display().to_string();
     let report = replay(args, registry).context(file)?;
     match args.output {

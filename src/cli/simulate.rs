@@ -1,6 +1,6 @@
 //! `quorate simulate`: simulates the scheduler with an experiment, with a dump, or with faults.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use anyhow::{Context, anyhow, bail};
@@ -8,9 +8,11 @@ use clap::ValueEnum;
 use comfy_table::Table;
 
 use super::cluster::warned;
-use super::terminal::{progress_bar, screen};
+use super::faults::SeedRange;
+use super::terminal::screen;
 use super::{
-    FOUND, Output, PageOutput, demo, faults, new_table, print, print_json, quorums, timeline,
+    FOUND, Output, PageOutput, demo, faults, new_table, print, print_json, progress, quorums,
+    sweep, timeline,
 };
 use crate::framework::Registry;
 use crate::model::plain;
@@ -20,6 +22,7 @@ use crate::report::page::{HtmlPage, Placement};
 use crate::sim::placer::Placer;
 use crate::sim::report::{PodReport, RunReport, SimulationReport};
 use crate::sim::simulation::Simulation;
+use crate::sim::sweep::{Shard, Strategies};
 use crate::sim::timeline::{FILE_NAME, Options, Scenario, Strategy};
 use crate::steps::printable;
 
@@ -45,6 +48,17 @@ pub struct SimulateArgs {
     /// The seed of all random choices. By default that of the experiment, or 0.
     #[arg(long, value_name = "N", conflicts_with = "faults")]
     seed: Option<u64>,
+    /// Run each strategy with each of these seeds, on all cores, and print medians and ranges.
+    /// 1..21 means 1 to 20.
+    #[arg(long, value_name = "A..B", conflicts_with = "seed")]
+    seeds: Option<SeedRange>,
+    /// With --seeds: run only one of several parts, such as 0/4, and print it as a line for --merge.
+    #[arg(long, requires = "seeds", conflicts_with = "faults", value_name = "INDEX/COUNT")]
+    shard: Option<Shard>,
+    /// Print the result of a sweep from the output of all its shards. `-` is standard input.
+    #[arg(long, group = "input", num_args = 1.., value_name = "FILE")]
+    #[arg(conflicts_with_all = ["seed", "seeds", "timeline", "fill", "compare", "infrastructure"])]
+    merge: Vec<PathBuf>,
     /// Play this timeline, such as simulations/service-catalog, on the cluster. By default the
     /// timeline.yaml of the experiment, if it has one.
     #[arg(long, value_name = "FILE|FOLDER", conflicts_with = "faults")]
@@ -80,45 +94,30 @@ enum FailOn {
 
 pub fn run(args: &SimulateArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     if args.faults.faults.is_some() {
-        let output = match args.output {
-            PageOutput::Text => Output::Text,
-            PageOutput::Json => Output::Json,
-            PageOutput::Html => bail!("--output html: expected text or json with --faults"),
-        };
-        return faults::run(&args.faults, output);
+        return faults::run(&args.faults, args.seeds.clone(), args.output_with("--faults")?);
     }
-    let mut simulation = match (&args.experiment, &args.snapshot) {
-        (Some(folder), _) => Simulation::of_experiment(folder, registry)?,
-        (None, Some(dump)) => {
-            let name = dump.file_name().unwrap_or_default().to_string_lossy().into_owned();
-            let objects = warned(read_strictly(dump)?);
-            Simulation::of_objects(name, objects, args.config.as_deref(), 0, registry)?
-        }
-        (None, None) if args.demo => demo::experiment(registry)?,
-        (None, None) => bail!("expected the folder of an experiment, --snapshot or --demo"),
-    };
-    simulation.seed = args.seed.unwrap_or(simulation.seed);
-    if let Some(file) = &args.infrastructure {
-        simulation.declare(file)?;
+    if (args.seeds.is_some() || !args.merge.is_empty()) && !args.fail_on.is_empty() {
+        bail!("--fail-on: expected a single seed, not a sweep");
+    }
+    if !args.merge.is_empty() {
+        return sweep::merge(&args.merge, args.output_with("--merge")?);
+    }
+
+    let mut simulation = args.read(registry)?;
+    let timeline = args.timeline_file();
+    let strategies = args.strategies(&mut simulation, timeline.as_deref())?;
+    if let Some(SeedRange(seeds)) = args.seeds.clone() {
+        let output = args.output_with("--seeds")?;
+        return sweep::run(&simulation, strategies, seeds, args.shard, registry, output);
     }
 
     let fails_on_pending = args.fail_on.contains(&FailOn::Pending);
-    if let Some(file) = args.timeline_file() {
-        let strategies = timeline::strategies(args.compare.as_deref())?;
-        let options = Options { is_dump: args.snapshot.is_some(), fill_percent: args.fill };
-        let scenario = Scenario::read(&simulation, &file, options)?;
+    if let Strategies::Timeline { file, options, strategies } = strategies {
+        let scenario = Scenario::read(&simulation, file, options, simulation.seed)?;
         return timeline::run(&scenario, &strategies, registry, args.output, fails_on_pending);
     }
-    if args.fill.is_some() {
-        bail!("--fill: expected a timeline, such as --timeline simulations/service-catalog");
-    }
 
-    if let Some(names) = &args.compare {
-        simulation.compare_with(&placers(names)?);
-    } else if args.output == PageOutput::Html {
-        simulation.compare_with(&[Placer::Parity]);
-    }
-    let bar = progress_bar("{bar:40} {pos}/{len} bound, {msg}");
+    let bar = progress::bar(0, "{spinner} {bar:40} {pos}/{len} bound, {msg}");
     let report = simulation.run(registry, |run, progress| {
         bar.set_length(progress.pods as u64);
         bar.set_position(progress.bound as u64);
@@ -137,6 +136,58 @@ pub fn run(args: &SimulateArgs, registry: &Registry) -> anyhow::Result<ExitCode>
 }
 
 impl SimulateArgs {
+    fn read(&self, registry: &Registry) -> anyhow::Result<Simulation> {
+        progress::phase("Reading the cluster");
+        let mut simulation = match (&self.experiment, &self.snapshot) {
+            (Some(folder), _) => Simulation::of_experiment(folder, registry)?,
+            (None, Some(dump)) => {
+                let name = dump.file_name().unwrap_or_default().to_string_lossy().into_owned();
+                let objects = warned(read_strictly(dump)?);
+                Simulation::of_objects(name, objects, self.config.as_deref(), 0, registry)?
+            }
+            (None, None) if self.demo => demo::experiment(registry)?,
+            (None, None) => bail!("expected the folder of an experiment, --snapshot or --demo"),
+        };
+
+        simulation.seed = self.seed.unwrap_or(simulation.seed);
+        if let Some(file) = &self.infrastructure {
+            simulation.declare(file)?;
+        }
+        Ok(simulation)
+    }
+
+    /// The strategies to compare. Without a timeline, they replace those of the simulation.
+    fn strategies<'a>(
+        &self,
+        simulation: &mut Simulation,
+        timeline: Option<&'a Path>,
+    ) -> anyhow::Result<Strategies<'a>> {
+        if let Some(file) = timeline {
+            let strategies = timeline::strategies(self.compare.as_deref())?;
+            let options = Options { is_dump: self.snapshot.is_some(), fill_percent: self.fill };
+            return Ok(Strategies::Timeline { file, options, strategies });
+        }
+        if self.fill.is_some() {
+            bail!("--fill: expected a timeline, such as --timeline simulations/service-catalog");
+        }
+
+        if let Some(names) = &self.compare {
+            simulation.compare_with(&placers(names)?);
+        } else if self.output == PageOutput::Html {
+            simulation.compare_with(&[Placer::Parity]);
+        }
+        Ok(Strategies::Placers(simulation.placers()))
+    }
+
+    /// The format of the output with a flag that has no page.
+    fn output_with(&self, flag: &str) -> anyhow::Result<Output> {
+        match self.output {
+            PageOutput::Text => Ok(Output::Text),
+            PageOutput::Json => Ok(Output::Json),
+            PageOutput::Html => bail!("--output html: expected text or json with {flag}"),
+        }
+    }
+
     /// The timeline to play, if there is one.
     fn timeline_file(&self) -> Option<PathBuf> {
         match &self.timeline {

@@ -4,8 +4,6 @@ use std::env;
 use std::io::{IsTerminal, stdout};
 use std::path::Path;
 
-use indicatif::{ProgressBar, ProgressStyle};
-
 use crate::report::{Invocation, Screen};
 
 /// The names of the binary as a plugin of kubectl.
@@ -47,15 +45,6 @@ pub fn program() -> String {
 fn is_plugin(program: &str) -> bool {
     let name = Path::new(program).file_stem().unwrap_or_default().to_string_lossy().into_owned();
     PLUGIN.contains(&&*name)
-}
-
-/// A progress bar, if standard error is a terminal.
-pub(super) fn progress_bar(template: &str) -> ProgressBar {
-    if !std::io::stderr().is_terminal() {
-        return ProgressBar::hidden();
-    }
-    let style = ProgressStyle::with_template(template);
-    ProgressBar::new(0).with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()))
 }
 
 #[cfg(test)]

@@ -1,14 +1,13 @@
-//! `quorate simulate` with a timeline: plays it with several strategies, each on a thread.
+//! `quorate simulate` with a timeline: plays it with several strategies, on all cores.
 
 use std::collections::BTreeSet;
 use std::process::ExitCode;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::thread;
 
-use anyhow::{Context, anyhow};
+use anyhow::Context;
+use rayon::prelude::*;
 
-use super::terminal::{progress_bar, screen};
-use super::{FOUND, PageOutput, print, print_json};
+use super::terminal::screen;
+use super::{FOUND, PageOutput, print, print_json, progress};
 use crate::framework::Registry;
 use crate::report::timeline;
 use crate::sim::timeline::{Scenario, Strategy, StrategyReport};
@@ -51,29 +50,15 @@ fn play(
     strategies: &[Strategy],
     registry: &Registry,
 ) -> anyhow::Result<Vec<StrategyReport>> {
-    let bar = progress_bar("{bar:40} {percent} %, {eta} left");
-    bar.set_length(u64::from(scenario.days()) * strategies.len() as u64);
+    let days = u64::from(scenario.days()) * strategies.len() as u64;
+    let bar = progress::bar(days, "{bar:40} {percent} %, {eta} left");
 
     // The last strategies take longest, so they start first.
-    let started = AtomicUsize::new(0);
-    let next = || strategies.iter().nth_back(started.fetch_add(1, Ordering::Relaxed));
-    let work = || -> Vec<_> {
-        let play = |strategy: &Strategy| scenario.play(*strategy, registry, &|| bar.inc(1));
-        std::iter::from_fn(next).map(play).collect()
-    };
-    let threads = thread::available_parallelism().map_or(1, usize::from).min(strategies.len());
-    let results: Vec<_> = thread::scope(|scope| {
-        let workers: Vec<_> = (0..threads).map(|_| scope.spawn(work)).collect();
-        workers.into_iter().map(|worker| worker.join()).collect()
-    });
+    let play = |strategy: &Strategy| scenario.play(*strategy, registry, &|| bar.inc(1));
+    let rows: Result<Vec<_>, _> = strategies.iter().rev().par_bridge().map(play).collect();
     bar.finish_and_clear();
 
-    let mut rows = Vec::new();
-    for result in results {
-        for row in result.map_err(|_| anyhow!("the simulation of a strategy has crashed"))? {
-            rows.push(row?);
-        }
-    }
+    let mut rows = rows?;
     rows.sort_by_key(|row| row.profile);
     Ok(rows)
 }

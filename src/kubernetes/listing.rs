@@ -218,6 +218,11 @@ pub(crate) fn list_events(
     })
 }
 
+/// Logs in now instead of with the first request.
+pub(crate) fn log_in(connection: &Connection) -> Result<(), ListError> {
+    with_client(connection, async |_| Ok(()))
+}
+
 /// Logs in, and waits until the work is done.
 pub(super) fn with_client<T>(
     connection: &Connection,

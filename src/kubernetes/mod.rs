@@ -48,5 +48,5 @@ pub use installation::{Installation, Leader, SchedulerPod, read_installation};
 pub(crate) use installation::{InstalledObjects, SchedulerDeployment, inspect_installation};
 pub use lease::lease_answer;
 pub use listing::{Access, LeftOut, ListError, ListedCluster, list_cluster, list_failed_creations};
-pub(crate) use listing::{Listing, Reach, list_events, list_objects};
+pub(crate) use listing::{Listing, Reach, list_events, list_objects, log_in};
 pub(crate) use session::{Session, WriteError};

@@ -16,6 +16,7 @@ pub mod rules;
 pub mod scaling;
 pub mod shapes;
 pub mod simulation;
+pub(crate) mod sweep;
 #[cfg(test)]
 mod tests;
 pub(crate) mod timeline;

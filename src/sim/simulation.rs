@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
+use xxhash_rust::xxh3::Xxh3;
+
 use super::compare::StrategyResult;
 use super::databases::{Databases, picture};
 use super::error::SimulationError;
@@ -12,6 +14,7 @@ use super::experiment::{Experiment, Run, Trace};
 use super::placer::{Placer, PlacerSettings};
 use super::report::{RefusedPolicy, RunReport, Simulated, SimulationReport};
 use super::scaling::{Scaled, Scaling};
+use super::volumes::Storage;
 use super::world::{MessageDelays, SimulatedCluster};
 use crate::api::decode::Objects;
 use crate::api::{self, Object};
@@ -25,7 +28,7 @@ use crate::offline::input::{read_isolated, read_snapshot};
 use crate::offline::openb::{self};
 use crate::placement::map::Map;
 use crate::placement::{FailureDomains, State, Topology};
-use crate::scheduler::{Event, ObjectChange, Scheduler, topology};
+use crate::scheduler::{Event, Scheduler, topology};
 use crate::snapshot::{PodInfo, Snapshot};
 
 /// A simulation: a cluster, its new pods, and the profile that schedules them.
@@ -148,20 +151,10 @@ impl Simulation {
         registry: &Registry,
         mut progress: impl FnMut(&Run, RunProgress),
     ) -> Result<SimulationReport, SimulationError> {
-        let mut run_all = |configuration: &EffectiveConfiguration| {
-            let runs = self.runs.iter();
-            runs.map(|run| {
-                self.run_once(run, configuration, registry, |state| progress(run, state))
-            })
-            .collect::<Result<Vec<_>, _>>()
-        };
-        let reports = run_all(&self.configuration)?;
+        let reports = self.run_all(&self.configuration, self.seed, registry, &mut progress)?;
         let mut compare = vec![StrategyResult::of_runs(self.placer(), &reports)];
         for placer in self.rivals() {
-            compare.push(match placer {
-                Placer::Exact => self.exact(registry)?,
-                _ => StrategyResult::of_runs(placer, &run_all(&self.settings.with(placer)?)?),
-            });
+            compare.push(self.result_of(placer, self.seed, registry, &mut progress)?);
         }
         compare.sort_by_key(|row| row.profile);
         let simulated = Simulated {
@@ -172,6 +165,37 @@ impl Simulation {
             refused_policies: self.refused_policies(),
         };
         Ok(SimulationReport::new(simulated, reports, compare))
+    }
+
+    /// The strategies that [`Self::run`] reports on.
+    pub(crate) fn placers(&self) -> Vec<Placer> {
+        let mut placers = self.rivals();
+        placers.insert(self.placer());
+        placers.into_iter().collect()
+    }
+
+    /// The result of one strategy with this seed.
+    pub(super) fn result_of(
+        &self,
+        placer: Placer,
+        seed: u64,
+        registry: &Registry,
+        progress: &mut dyn FnMut(&Run, RunProgress),
+    ) -> Result<StrategyResult, SimulationError> {
+        let configuration = match placer {
+            Placer::Exact => return self.exact(seed, registry),
+            _ if placer == self.placer() => self.configuration.clone(),
+            _ => self.settings.with(placer)?,
+        };
+        let runs = self.run_all(&configuration, seed, registry, progress)?;
+        Ok(StrategyResult::of_runs(placer, &runs))
+    }
+
+    /// Adds all that the results depend on to a hash, except for the seed.
+    pub(super) fn hash_input(&self, hash: &mut Xxh3) {
+        let Self { configuration, scale, interval, runs, .. } = self;
+        hash.update(format!("{configuration:?} {scale:?} {interval:?} {runs:?}").as_bytes());
+        self.objects.changes().for_each(|change| hash.update(format!("{change:?}").as_bytes()));
     }
 
     /// The node of each pod, after a strategy has placed those that are pending.
@@ -202,7 +226,7 @@ impl Simulation {
     }
 
     /// The result of the strategy `exact`.
-    fn exact(&self, registry: &Registry) -> Result<StrategyResult, SimulationError> {
+    fn exact(&self, seed: u64, registry: &Registry) -> Result<StrategyResult, SimulationError> {
         if self.settings.declares_infrastructure() {
             return Err(ExactError::Infrastructure.into());
         }
@@ -220,7 +244,7 @@ impl Simulation {
             let left_out = exact::place(&framework, &mut picture, &pods)?;
             placed += pods.len() - left_out;
             pending += left_out;
-            databases.push(Databases::of(&picture, &self.topology, self.seed));
+            databases.push(Databases::of(&picture, &self.topology, seed));
             map.get_or_insert_with(|| self.map(&picture));
         }
         let databases = Databases::worst_of(&databases);
@@ -270,15 +294,29 @@ impl Simulation {
         first.map(|profile| profile.scheduler_name.clone()).unwrap_or_default()
     }
 
+    fn run_all(
+        &self,
+        configuration: &EffectiveConfiguration,
+        seed: u64,
+        registry: &Registry,
+        progress: &mut dyn FnMut(&Run, RunProgress),
+    ) -> Result<Vec<RunReport>, SimulationError> {
+        let run_once = |run: &Run| {
+            self.run_once(run, configuration, seed, registry, |state| progress(run, state))
+        };
+        self.runs.iter().map(run_once).collect()
+    }
+
     fn run_once(
         &self,
         run: &Run,
         configuration: &EffectiveConfiguration,
+        seed: u64,
         registry: &Registry,
         mut progress: impl FnMut(RunProgress),
     ) -> Result<RunReport, SimulationError> {
-        let scheduler = Scheduler::new(configuration, registry, self.seed)?;
-        let mut world = SimulatedCluster::new(scheduler, MessageDelays::default(), self.seed);
+        let scheduler = Scheduler::new(configuration, registry, seed)?;
+        let mut world = SimulatedCluster::new(scheduler, MessageDelays::default(), seed);
         let (mut objects, pending, mut scaled) = self.cluster(run)?;
         let waiting: Vec<_> = pending.iter().map(Object::key).collect();
         for pod in objects.pods.drain(..) {
@@ -302,19 +340,16 @@ impl Simulation {
             let waiting = lengths.active + lengths.backoff + lengths.unschedulable + lengths.gated;
             progress(RunProgress { pods, bound: world.bound(), waiting });
         });
-        let count = |world: &SimulatedCluster| self.count(&objects, world.api.pods());
+        let count = |world: &SimulatedCluster| {
+            Databases::of(&picture(&objects, world.api.pods()), &self.topology, seed)
+        };
         let steps = scaled.iter_mut().flat_map(|set| set.run(&mut world, count)).collect();
         let picture = picture(&objects, world.api.pods());
-        let databases = Databases::of(&picture, &self.topology, self.seed);
+        let databases = Databases::of(&picture, &self.topology, seed);
         let mut report = RunReport::new(run, &world, &waiting, &objects.replica_sets, databases);
         report.steps = steps;
         report.map = Some(self.map(&picture));
         Ok(report)
-    }
-
-    /// The databases of a cluster with these pods.
-    fn count<'a>(&self, objects: &Objects, pods: impl Iterator<Item = &'a api::Pod>) -> Databases {
-        Databases::of(&picture(objects, pods), &self.topology, self.seed)
     }
 
     fn map(&self, picture: &Snapshot) -> Map {
@@ -363,15 +398,7 @@ fn read_trace(trace: &Trace, folder: &Path, objects: &mut Objects) -> Result<(),
 /// Shows the scheduler the initial objects, except for pods and for the storage that
 /// [`SimulatedCluster`] manages.
 fn list_objects(world: &mut SimulatedCluster, objects: &Objects) {
-    for change in objects.changes() {
-        let is_kept = matches!(
-            change,
-            ObjectChange::PersistentVolumeClaim(_)
-                | ObjectChange::PersistentVolume(_)
-                | ObjectChange::CsiStorageCapacity(_)
-        );
-        if !is_kept {
-            world.list(Event::Object(change));
-        }
+    for change in objects.changes().filter(|change| !Storage::keeps(change)) {
+        world.list(Event::Object(change));
     }
 }

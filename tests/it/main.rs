@@ -68,6 +68,8 @@ mod pod_groups;
 mod policies;
 #[cfg(feature = "kubernetes")]
 mod preemption;
+#[cfg(feature = "kubernetes")]
+mod progress;
 mod public_data;
 mod remedies;
 #[cfg(feature = "kubernetes")]
@@ -86,6 +88,8 @@ mod simulations;
 mod stateful_sets;
 #[cfg(feature = "kubernetes")]
 mod storage;
+#[cfg(feature = "kubernetes")]
+mod sweeps;
 mod tidy;
 mod timeline;
 mod user_text;

@@ -7,8 +7,9 @@ use std::time::Duration;
 use anyhow::Context;
 
 use super::{Cluster, warn};
+use crate::cli::progress;
 use crate::kubernetes::{ConnectOptions, Connection, LeftOut, Listing, Reach};
-use crate::kubernetes::{list_events, list_objects};
+use crate::kubernetes::{list_events, list_objects, log_in};
 use crate::model::GoDuration;
 
 #[derive(Debug, clap::Args)]
@@ -69,6 +70,10 @@ impl ConnectionArgs {
     /// Lists all that the user may see. Without the right to list all pods, that is one namespace.
     pub fn list(&self, namespace: Option<&str>, with_events: bool) -> anyhow::Result<Cluster> {
         let connection = self.connect()?;
+        // A login plugin may need the terminal.
+        log_in(connection)?;
+        progress::phase("Reading the cluster");
+
         let reach = Reach::AtLeast(namespace.unwrap_or(connection.namespace()));
         let Listing { cluster, only_namespace, versions } = list_objects(connection, reach)?;
         let mut objects = cluster.objects;

@@ -12,6 +12,8 @@ mod world;
 
 use std::path::Path;
 
+use xxhash_rust::xxh3::Xxh3;
+
 use self::draw::{Demand, Offers, draw_disruptions};
 pub(crate) use self::file::FILE_NAME;
 use self::file::{Timeline, invalid};
@@ -36,6 +38,7 @@ pub(crate) struct Scenario<'a> {
     simulation: &'a Simulation,
     timeline: Timeline,
     script: Script,
+    seed: u64,
 }
 
 /// How a timeline is played.
@@ -52,6 +55,7 @@ impl<'a> Scenario<'a> {
         simulation: &'a Simulation,
         file: &Path,
         options: Options,
+        seed: u64,
     ) -> Result<Self, SimulationError> {
         let mut timeline = Timeline::read(file)?;
         if options.is_dump {
@@ -89,14 +93,24 @@ impl<'a> Scenario<'a> {
         let snapshot = Snapshot::from_objects(&cluster, Some(groups::built_in_catalogue()));
         let rules = snapshot.view();
         let mut script = Script::new(cluster, pods, &rules);
-        Demand::new(&mut script, &rules, file, fill_percent, simulation.seed)
-            .draw(&timeline, &offers)?;
-        draw_disruptions(&mut script, &timeline, file, simulation.seed)?;
-        Ok(Self { simulation, timeline, script })
+        Demand::new(&mut script, &rules, file, fill_percent, seed).draw(&timeline, &offers)?;
+        draw_disruptions(&mut script, &timeline, file, seed)?;
+        Ok(Self { simulation, timeline, script, seed })
     }
 
     pub fn days(&self) -> u32 {
         self.timeline.days
+    }
+
+    /// Adds the timeline and the pods of its plans to a hash.
+    pub(super) fn hash_input(&self, hash: &mut Xxh3) {
+        hash.update(format!("{:?}", self.timeline).as_bytes());
+        for replica in &self.script.replicas {
+            hash.update(format!("{:?} {:?}", replica.pod, replica.claims).as_bytes());
+        }
+        for change in self.script.workloads.iter().flat_map(|workload| &workload.objects) {
+            hash.update(format!("{change:?}").as_bytes());
+        }
     }
 
     /// Plays the timeline with one strategy. Calls `progress` after each day.
@@ -106,11 +120,11 @@ impl<'a> Scenario<'a> {
         registry: &Registry,
         progress: &dyn Fn(),
     ) -> Result<StrategyReport, SimulationError> {
-        let Simulation { settings, topology, seed, .. } = self.simulation;
-        let schedulers = Schedulers::new(strategy, settings, registry, *seed)?;
+        let Simulation { settings, topology, .. } = self.simulation;
+        let schedulers = Schedulers::new(strategy, settings, registry, self.seed)?;
         let mut world = World::new(&self.script, &self.timeline, topology, strategy, schedulers);
         world.run(progress);
-        Ok(StrategyReport::of(world, topology, *seed))
+        Ok(StrategyReport::of(world, topology, self.seed))
     }
 
     pub fn report(&self, compare: Vec<StrategyReport>) -> TimelineReport {
@@ -126,7 +140,7 @@ impl<'a> Scenario<'a> {
         TimelineReport {
             schema: world::SCHEMA,
             simulation: self.simulation.name.clone(),
-            seed: self.simulation.seed,
+            seed: self.seed,
             days: self.timeline.days,
             nodes: self.script.cluster.nodes.len(),
             fill_percent: self.timeline.applications.fill_percent,

@@ -42,6 +42,8 @@ pub struct Storage {
     classes: Vec<api::StorageClass>,
     /// The nodes by name.
     nodes: BTreeMap<Str, StorageNode>,
+    /// The drivers that a node has or had.
+    known_drivers: BTreeSet<Str>,
     room: DriverPools,
     revision: u64,
     /// Claims that had no volume when they were created.
@@ -84,6 +86,7 @@ impl Storage {
             nodes: nodes(objects),
             ..Self::default()
         };
+        objects.csi_nodes.iter().for_each(|installed| storage.install_drivers(installed));
         for volume in &objects.persistent_volumes {
             let mut volume = volume.clone();
             let unclaimed = volume.spec.claim_ref.is_none();
@@ -101,6 +104,16 @@ impl Storage {
             storage.room.add(capacity);
         }
         storage
+    }
+
+    /// Whether a change is of a kind that the storage has, with versions of its own.
+    pub(crate) fn keeps(change: &ObjectChange) -> bool {
+        matches!(
+            change,
+            ObjectChange::PersistentVolumeClaim(_)
+                | ObjectChange::PersistentVolume(_)
+                | ObjectChange::CsiStorageCapacity(_)
+        )
     }
 
     /// The content of the first lists of claims, volumes and capacities.
@@ -148,6 +161,7 @@ impl Storage {
     pub(crate) fn install_drivers(&mut self, installed: &api::CsiNode) {
         if let Some(node) = self.nodes.get_mut(&installed.metadata.name) {
             node.install(installed);
+            self.known_drivers.extend(node.drivers.keys().cloned());
         }
     }
 
@@ -287,13 +301,7 @@ fn nodes(objects: &Objects) -> BTreeMap<Str, StorageNode> {
         let labels = node.metadata.labels.clone();
         (node.metadata.name.clone(), StorageNode { labels, drivers: BTreeMap::new() })
     });
-    let mut nodes: BTreeMap<Str, StorageNode> = named.collect();
-    for installed in &objects.csi_nodes {
-        if let Some(node) = nodes.get_mut(&installed.metadata.name) {
-            node.install(installed);
-        }
-    }
-    nodes
+    named.collect()
 }
 
 fn upsert<T: Clone>(object: &T) -> Change<T> {

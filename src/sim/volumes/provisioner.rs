@@ -124,7 +124,8 @@ impl Storage {
     /// `allowedTopologies` of the class.
     fn keys(&self, node: &StorageNode, class: &ClassInfo) -> Option<Vec<Str>> {
         let driver = &class.provisioner;
-        if self.nodes.values().any(|node| node.drivers.contains_key(driver)) {
+        let has_driver = |node: &StorageNode| node.drivers.contains_key(driver);
+        if self.known_drivers.contains(driver) && self.nodes.values().any(has_driver) {
             return node.drivers.get(driver).cloned();
         }
         let terms = class.topologies.iter().flat_map(|term| &term.match_label_expressions);

@@ -1,0 +1,95 @@
+//! `quorate simulate --seeds`: a sweep over seeds and strategies, its shards, and their merge.
+
+use std::fs::File;
+use std::io::{Read, stdin};
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use anyhow::{Context, ensure};
+
+use super::terminal::screen;
+use super::{Output, new_table, print, print_json, progress};
+use crate::framework::Registry;
+use crate::model::{counted, plain};
+use crate::report::Tone;
+use crate::sim::simulation::Simulation;
+use crate::sim::sweep::{SEEDS_MAX, Shard, ShardReport, Strategies, Sweep, SweepReport};
+
+/// The largest sweep has about 100 MB.
+const FILE_BYTES_MAX: u64 = 256 << 20;
+
+pub(super) fn run(
+    simulation: &Simulation,
+    strategies: Strategies<'_>,
+    seeds: Range<u64>,
+    shard: Option<Shard>,
+    registry: &Registry,
+    output: Output,
+) -> anyhow::Result<ExitCode> {
+    ensure!(seeds.end - seeds.start <= SEEDS_MAX, "--seeds: expected at most {SEEDS_MAX} seeds");
+    let sweep = Sweep::new(simulation, strategies, seeds)?;
+    let part = shard.unwrap_or(Shard::WHOLE);
+
+    let bar = progress::bar(sweep.len(part) as u64, "{bar:40} {pos}/{len} runs, {eta} left");
+    let report = sweep.run(part, registry, || bar.inc(1));
+    bar.finish_and_clear();
+
+    if shard.is_none() {
+        return show(&SweepReport::merge(&[report?])?, output);
+    }
+    // One line, so that the logs of several pods cannot be mixed up.
+    print(&(serde_json::to_string(&report?)? + "\n"))?;
+    Ok(ExitCode::SUCCESS)
+}
+
+pub(super) fn merge(files: &[PathBuf], output: Output) -> anyhow::Result<ExitCode> {
+    let mut shards = Vec::new();
+    for file in files {
+        shards.extend(read_shards(file).with_context(|| format!("--merge: {}", file.display()))?);
+    }
+    show(&SweepReport::merge(&shards).context("--merge")?, output)
+}
+
+/// The shards in a file. Logs also have the messages of pods that have failed, which are skipped.
+fn read_shards(file: &Path) -> anyhow::Result<Vec<ShardReport>> {
+    let source: Box<dyn Read> =
+        if file == Path::new("-") { Box::new(stdin()) } else { Box::new(File::open(file)?) };
+    let mut bytes = Vec::new();
+    source.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes)?;
+    ensure!(bytes.len() as u64 <= FILE_BYTES_MAX, "larger than {} MiB", FILE_BYTES_MAX >> 20);
+
+    let text = crate::model::decode_file(bytes)?;
+    let lines = text.lines().zip(1..).filter(|(line, _)| line.starts_with('{'));
+    let parse = |(line, number): (&str, u64)| {
+        let expected = || format!("line {number}: expected the output of `simulate --shard`");
+        serde_json::from_str(line).with_context(expected)
+    };
+    lines.map(parse).collect()
+}
+
+fn show(report: &SweepReport, output: Output) -> anyhow::Result<ExitCode> {
+    match output {
+        Output::Json => print_json(report)?,
+        Output::Text => print(&text(report))?,
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn text(report: &SweepReport) -> String {
+    let Range { start, end } = report.subject.seeds;
+    let seeds = counted(end.saturating_sub(start) as usize, "seed");
+    let name = plain(&report.subject.simulation);
+    let headline = format!("Simulated {name} with {seeds} from {start} on. Lower is better.");
+    let mut text = screen().paint(Tone::Headline, &headline) + "\n";
+
+    for (figure, strategies) in &report.summary {
+        let mut table = new_table(&[&plain(figure), "median", "min", "max", "sum"], 1..5);
+        for row in strategies {
+            let numbers = [row.min, row.max, row.sum].map(|number| number.to_string());
+            table.add_row([plain(&row.profile), row.median.to_string()].into_iter().chain(numbers));
+        }
+        text += &format!("\n{}\n", table.trim_fmt());
+    }
+    text
+}
