@@ -1,17 +1,19 @@
-//! The ceiling: a client without any scheduling, which writes one Binding and one Event for each
-//! pod. It shows the maximum speed of the API server.
+//! The ceiling: a client without any scheduling, which sends the same writes as a scheduler. It
+//! shows the maximum speed of the API server.
 
-use std::future::pending;
+use std::future::{pending, ready};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicU32, Ordering};
 
-use http::{Request, header};
+use futures::{StreamExt, stream};
+use http::{Method, Request, header};
 use jiff::Timestamp;
-use kube::Client;
 use kube::config::{KubeConfigOptions, Kubeconfig};
+use kube::{Client, ResourceExt};
 use serde_json::{Value, json};
 
-use crate::load::{NAMESPACE, node_name, pod_name};
+use crate::databases::claim_name;
+use crate::load::{Load, NAMESPACE, Shape, node_name};
+use crate::provisioner::{SELECTED_NODE, changed_claims, is_bound};
 
 /// The same number of connections as in the daemon.
 const WORKERS: usize = 2;
@@ -25,7 +27,11 @@ pub struct Arguments {
     #[arg(long)]
     nodes: u32,
     #[arg(long)]
-    connections: u32,
+    connections: usize,
+    #[arg(long)]
+    shape: Shape,
+    #[arg(long, action = clap::ArgAction::Set)]
+    full: bool,
 }
 
 /// Writes everything and then waits, so that its resource usage can be read.
@@ -37,9 +43,7 @@ pub fn run(arguments: &Arguments) {
         .unwrap();
     runtime.block_on(async {
         let client = connect(&arguments.kubeconfig).await;
-        let next = AtomicU32::new(0);
-        let writers = (0..arguments.connections).map(|_| write(&client, arguments, &next));
-        futures::future::join_all(writers).await;
+        write(&client, arguments).await;
         pending::<()>().await;
     });
 }
@@ -53,24 +57,46 @@ pub async fn connect(kubeconfig: &Path) -> Client {
     Client::try_from(config).unwrap()
 }
 
-/// Binds pods until there are none left.
-async fn write(client: &Client, arguments: &Arguments, next: &AtomicU32) {
-    loop {
-        let number = next.fetch_add(1, Ordering::Relaxed);
-        if number >= arguments.pods {
-            return;
-        }
-        let pod = pod_name(number);
-        let node = node_name(number % arguments.nodes);
+async fn write(client: &Client, arguments: &Arguments) {
+    let Arguments { shape, nodes, pods, connections, full, .. } = *arguments;
+    let load = Load { shape, nodes, pods, single_pods: 0, is_full: full };
+    let places = stream::iter((0..pods).map(|n| (shape.pod_name(n), node_name(load.home(n)))));
+    let bind = async |(pod, node): (String, String)| {
         let path = format!("/api/v1/namespaces/{NAMESPACE}/pods/{pod}/binding");
-        post(client, &path, &binding(&pod, &node)).await;
+        send(client, Method::POST, &path, &binding(&pod, &node)).await;
         let path = format!("/apis/events.k8s.io/v1/namespaces/{NAMESPACE}/events");
-        post(client, &path, &event(&pod, &node)).await;
+        send(client, Method::POST, &path, &event(&pod, &node)).await;
+    };
+    if shape != Shape::Member {
+        return places.for_each_concurrent(connections, bind).await;
     }
+
+    let claims = changed_claims(client).await.filter(|claim| ready(is_bound(claim)));
+    let ready_pods = claims.map(|claim| {
+        let pod = claim.name_any().replacen(&claim_name(""), "", 1);
+        (pod, claim.annotations()[SELECTED_NODE].clone())
+    });
+    futures::future::join(
+        places.for_each_concurrent(connections, |(pod, node)| order_volume(client, pod, node)),
+        ready_pods.for_each_concurrent(connections, bind),
+    )
+    .await;
 }
 
-async fn post(client: &Client, path: &str, body: &Value) {
-    let request = Request::post(path).header(header::CONTENT_TYPE, "application/json");
+async fn order_volume(client: &Client, pod: String, node: String) {
+    let path = format!("/api/v1/namespaces/{NAMESPACE}/pods/{pod}/status");
+    send(client, Method::PATCH, &path, &json!({"status": {"nominatedNodeName": node}})).await;
+
+    let claim = claim_name(&pod);
+    let path = format!("/api/v1/namespaces/{NAMESPACE}/persistentvolumeclaims/{claim}");
+    let selected = json!({"metadata": {"annotations": {SELECTED_NODE: node}}});
+    send(client, Method::PATCH, &path, &selected).await;
+}
+
+async fn send(client: &Client, method: Method, path: &str, body: &Value) {
+    let content =
+        if method == Method::PATCH { "application/merge-patch+json" } else { "application/json" };
+    let request = Request::builder().method(method).uri(path).header(header::CONTENT_TYPE, content);
     let request = request.body(serde_json::to_vec(body).unwrap()).unwrap();
     client.request_text(request).await.unwrap_or_else(|e| panic!("{path}: {e}"));
 }

@@ -2,29 +2,37 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use clap::ValueEnum;
 use k8s_openapi::api::core::v1::{Node, Pod};
 use serde_json::json;
 
 use crate::control_plane::{Cluster, node, pod};
+use crate::databases::Databases;
 
 pub const NAMESPACE: &str = "live";
-const ZONES: u32 = 3;
-const GROUP_SIZE: u32 = 3;
-const HOST: &str = "kubernetes.io/hostname";
-const ZONE: &str = "topology.kubernetes.io/zone";
-const GROUP: &str = "app";
+/// For the pods that fill a cluster.
+const OTHERS: &str = "default";
+pub const ZONES: u32 = 3;
+pub const GROUP_SIZE: u32 = 3;
+pub const HOST: &str = "kubernetes.io/hostname";
+pub const ZONE: &str = "topology.kubernetes.io/zone";
+pub const GROUP: &str = "app.kubernetes.io/name";
 /// The requests of a pod, and how many such pods fit on a node with 4 CPUs.
-const CPU: &str = "100m";
-const MEMORY: &str = "500Mi";
-const PODS_PER_NODE_MAX: u32 = 40;
+pub const CPU: &str = "100m";
+pub const MEMORY: &str = "500Mi";
+pub const PODS_PER_NODE_MAX: u32 = 40;
 
-/// The constraints of the pods, in addition to requests of 100m CPU and 500Mi memory.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+/// The kind of pods. All request 100m CPU and 500Mi memory.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 pub enum Shape {
-    /// None.
+    /// No constraints.
     Basic,
     /// Groups of three pods on different hosts and in different zones.
     Group,
+    /// Members of new databases, each with a new claim.
+    Member,
+    /// The members of the first zone, which return to their volumes.
+    Returning,
 }
 
 impl Shape {
@@ -32,6 +40,16 @@ impl Shape {
         match self {
             Self::Basic => "basic",
             Self::Group => "group",
+            Self::Member => "member",
+            Self::Returning => "returning",
+        }
+    }
+
+    pub fn pod_name(self, number: u32) -> String {
+        match self {
+            Self::Basic | Self::Group => format!("pod-{number}"),
+            Self::Member => format!("queue-{}-{}", number / GROUP_SIZE, number % GROUP_SIZE),
+            Self::Returning => format!("queue-{number}-0"),
         }
     }
 }
@@ -41,46 +59,80 @@ impl Shape {
 pub struct Load {
     pub shape: Shape,
     pub nodes: u32,
+    /// The pods that are pending at the start.
     pub pods: u32,
+    /// The pods that are created later, one at a time.
+    pub single_pods: u32,
+    /// Whether other pods fill nine of ten nodes.
+    pub is_full: bool,
 }
 
 impl Load {
-    /// Creates the nodes and the pods. No scheduler runs yet.
-    pub fn create(&self, cluster: &Cluster, scheduler: &str) {
+    /// Creates the cluster and its pending pods, and returns the single pods. No scheduler runs
+    /// yet.
+    pub fn create(&self, cluster: &Cluster, scheduler: &str) -> Vec<Pod> {
+        let all = self.pods + self.single_pods;
+        let per_node = match self.shape {
+            Shape::Returning => (all * ZONES).div_ceil(self.roomy_nodes()),
+            _ => all.div_ceil(self.roomy_nodes()),
+        };
+        assert!(per_node <= PODS_PER_NODE_MAX / 2, "too many pods for {} nodes", self.nodes);
+
         cluster.create_namespace(NAMESPACE);
-        let nodes: Vec<Node> = (0..self.nodes).map(node_of).collect();
-        cluster.create_all(&nodes);
-        let pods: Vec<Pod> = (0..self.pods).map(|number| self.pod(number, scheduler)).collect();
+        cluster.create_all(&Vec::from_iter((0..self.nodes).map(node_of)));
+        if self.is_full {
+            cluster.create_all(&Vec::from_iter((self.roomy_nodes()..self.nodes).map(filler)));
+        }
+
+        let mut pods = match self.shape {
+            Shape::Basic | Shape::Group => (0..all).map(|n| self.pod(n, scheduler)).collect(),
+            Shape::Member | Shape::Returning => Databases { load: self, scheduler }.create(cluster),
+        };
+        let single_pods = pods.split_off(self.pods as usize);
         cluster.create_all(&pods);
+        single_pods
+    }
+
+    /// The first nodes, which have room even in a full cluster. Each zone has as many of them.
+    pub fn roomy_nodes(&self) -> u32 {
+        let nodes = if self.is_full { self.nodes / 10 } else { self.nodes };
+        (nodes - nodes % ZONES).max(ZONES)
+    }
+
+    /// The node of a pod that has a volume, and of each pod for the ceiling.
+    pub fn home(&self, number: u32) -> u32 {
+        let step = if self.shape == Shape::Returning { GROUP_SIZE } else { 1 };
+        number * step % self.roomy_nodes()
     }
 
     /// Panics if a pod has no node or a wrong one.
     pub fn check(&self, cluster: &Cluster) {
-        let pods = cluster.list::<Pod>(NAMESPACE);
-        assert_eq!(pods.len(), self.pods as usize, "pods are missing");
         let mut on_node: BTreeMap<u32, u32> = BTreeMap::new();
         let mut in_group: BTreeMap<String, Vec<u32>> = BTreeMap::new();
-        for pod in pods {
-            let node = pod.spec.and_then(|spec| spec.node_name).expect("a bound pod");
-            let node: u32 = node.trim_start_matches("node-").parse().unwrap();
+        for pod in cluster.list::<Pod>(NAMESPACE) {
+            let node = node_number(&pod.spec.and_then(|spec| spec.node_name).expect("a bound pod"));
+            assert!(!self.is_full || node < self.roomy_nodes(), "node {node} was full");
             *on_node.entry(node).or_default() += 1;
             let group = pod.metadata.labels.and_then(|mut labels| labels.remove(GROUP));
             in_group.entry(group.expect("a group")).or_default().push(node);
         }
         let fullest = on_node.values().copied().max().unwrap_or(0);
         assert!(fullest <= PODS_PER_NODE_MAX, "a node has {fullest} pods");
-        if self.shape == Shape::Group {
-            for (group, nodes) in in_group {
-                // If all pods are in different zones, they are also on different hosts.
-                let zones: BTreeSet<u32> = nodes.iter().map(|node| node % ZONES).collect();
-                assert_eq!(zones.len(), nodes.len(), "{group} is on {nodes:?}");
-            }
+
+        let domains = match self.shape {
+            Shape::Basic => return,
+            Shape::Member => self.nodes,
+            Shape::Group | Shape::Returning => ZONES,
+        };
+        for (group, nodes) in in_group {
+            let apart: BTreeSet<u32> = nodes.iter().map(|node| node % domains).collect();
+            assert_eq!(apart.len(), nodes.len(), "{group} is on {nodes:?}");
         }
     }
 
     fn pod(&self, number: u32, scheduler: &str) -> Pod {
         let group = format!("group-{}", number / GROUP_SIZE);
-        let pod = pod(NAMESPACE, &pod_name(number))
+        let pod = pod(NAMESPACE, &self.shape.pod_name(number))
             .label(GROUP, &group)
             .request("cpu", CPU)
             .request("memory", MEMORY)
@@ -101,14 +153,23 @@ impl Load {
     }
 }
 
-pub fn pod_name(number: u32) -> String {
-    format!("pod-{number}")
-}
-
 pub fn node_name(number: u32) -> String {
     format!("node-{number}")
 }
 
+pub fn node_number(name: &str) -> u32 {
+    name.trim_start_matches("node-").parse().unwrap()
+}
+
+pub fn zone_of(node: u32) -> String {
+    format!("zone-{}", node % ZONES)
+}
+
 fn node_of(number: u32) -> Node {
-    node(&node_name(number)).label(ZONE, &format!("zone-{}", number % ZONES)).build()
+    node(&node_name(number)).label(ZONE, &zone_of(number)).build()
+}
+
+fn filler(node: u32) -> Pod {
+    let filler = pod(OTHERS, &format!("filler-{node}")).request("cpu", "4");
+    filler.spec("nodeName", json!(node_name(node))).build()
 }

@@ -1,9 +1,7 @@
 //! Compares Quorate, kube-scheduler and a client without scheduling on the same real API server:
 //! pods per second, CPU and memory.
 //!
-//! `cargo bench --profile dist --bench live` runs the benchmark. For a quick check that it works,
-//! add `-- --nodes 50 --pods 60 --group-pods 30 --rounds 1`. docs/performance.md describes the
-//! method.
+//! `cargo bench --bench live` runs the benchmark. docs/performance.md describes the method.
 
 // A benchmark can panic.
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used)]
@@ -12,9 +10,11 @@ mod ceiling;
 #[allow(dead_code, unused_imports, reason = "the tests need more of it than a measurement does")]
 #[path = "../../tests/it/control_plane/mod.rs"]
 mod control_plane;
+mod databases;
 mod load;
 mod measurement;
 mod observer;
+mod provisioner;
 mod rival;
 mod table;
 mod usage;
@@ -40,6 +40,18 @@ struct Arguments {
     /// The number of pods in groups of three with constraints. 0 skips them.
     #[arg(long, default_value_t = 1500)]
     group_pods: u32,
+    /// The number of members of databases, for the shapes member and returning. 0 skips them.
+    #[arg(long, default_value_t = 1500)]
+    members: u32,
+    /// The number of pods that are created one at a time afterwards, to measure their latency.
+    #[arg(long, default_value_t = 100)]
+    single_pods: u32,
+    /// Other pods fill nine of ten nodes.
+    #[arg(long)]
+    full: bool,
+    /// The kinds of pods to measure. By default all.
+    #[arg(long, value_enum, value_delimiter = ',')]
+    shapes: Vec<Shape>,
     /// The number of rounds. The result is the median.
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
@@ -101,7 +113,14 @@ fn run(plane: &mut ControlPlane, arguments: &Arguments) -> Results {
 }
 
 fn loads(arguments: &Arguments) -> Vec<Load> {
-    let shapes = [(Shape::Basic, arguments.pods), (Shape::Group, arguments.group_pods)];
-    let loads = shapes.map(|(shape, pods)| Load { shape, nodes: arguments.nodes, pods });
-    loads.into_iter().filter(|load| load.pods > 0).collect()
+    let Arguments { nodes, single_pods, full, ref shapes, .. } = *arguments;
+    let loads = [
+        (Shape::Basic, arguments.pods),
+        (Shape::Group, arguments.group_pods),
+        (Shape::Member, arguments.members),
+        (Shape::Returning, arguments.members),
+    ];
+    let loads = loads.map(|(shape, pods)| Load { shape, nodes, pods, single_pods, is_full: full });
+    let is_asked = |load: &Load| shapes.is_empty() || shapes.contains(&load.shape);
+    loads.into_iter().filter(|load| load.pods > 0 && is_asked(load)).collect()
 }

@@ -1,21 +1,24 @@
-//! Observes bindings with a watch, and counts events.
+//! Observes bindings with a watch, counts events, and runs the provisioner.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::mpsc::{Receiver, Sender, channel};
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use futures::TryStreamExt;
 use http::{HeaderValue, header};
 use k8s_openapi::api::core::v1::Pod;
-use kube::Client;
 use kube::api::{ListParams, WatchParams};
 use kube::core::{PartialObjectMeta, Request, WatchEvent};
+use kube::{Client, ResourceExt};
 use serde::Deserialize;
 use tokio::runtime::Runtime;
 
 use crate::ceiling::connect;
 use crate::control_plane::Process;
 use crate::load::NAMESPACE;
+use crate::provisioner;
 
 /// If there is no binding for this long, the program has stopped working.
 const STALLED_AFTER: Duration = Duration::from_secs(60);
@@ -32,14 +35,17 @@ const NAMES_ONLY: &str = "application/json;as=PartialObjectMetadata;g=meta.k8s.i
 pub struct Observer {
     runtime: Runtime,
     client: Client,
-    binds: Receiver<Instant>,
+    binds: Receiver<(String, Instant)>,
+    /// When the first claim got a node.
+    first_order: Arc<OnceLock<Instant>>,
 }
 
-/// When the first and the last pod were bound.
-#[derive(Clone, Copy, Debug)]
+/// When the first claim or pod got a node, and when each pod was bound.
+#[derive(Clone, Debug)]
 pub struct Binds {
     pub first: Instant,
     pub last: Instant,
+    pub of_pod: BTreeMap<String, Instant>,
 }
 
 /// The final number of events, and when the last one was counted.
@@ -64,8 +70,8 @@ struct CountedMeta {
 }
 
 impl Observer {
-    /// Starts to watch. No pod may be bound yet.
-    pub fn start(kubeconfig: &Path) -> Self {
+    /// Starts to watch for pods that are bound after this version.
+    pub fn start(kubeconfig: &Path, version: String) -> Self {
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(1)
             .enable_all()
@@ -73,8 +79,10 @@ impl Observer {
             .unwrap();
         let client = runtime.block_on(connect(kubeconfig));
         let (seen, binds) = channel();
-        runtime.spawn(watch(client.clone(), seen));
-        Self { runtime, client, binds }
+        let first_order = Arc::default();
+        runtime.spawn(watch(client.clone(), version, seen));
+        runtime.spawn(provisioner::run(client.clone(), Arc::clone(&first_order)));
+        Self { runtime, client, binds, first_order }
     }
 
     /// Waits until this many pods are bound.
@@ -82,7 +90,7 @@ impl Observer {
         let mut seen = Vec::new();
         while seen.len() < count as usize {
             match self.binds.recv_timeout(STALLED_AFTER) {
-                Ok(at) => seen.push(at),
+                Ok(bind) => seen.push(bind),
                 Err(_) => panic!(
                     "{} of {count} pods are bound and no more come; the process: {:?}",
                     seen.len(),
@@ -90,7 +98,8 @@ impl Observer {
                 ),
             }
         }
-        Binds { first: seen[0], last: seen[seen.len() - 1] }
+        let first = self.first_order.get().copied().unwrap_or(seen[0].1);
+        Binds { first, last: seen[seen.len() - 1].1, of_pod: seen.into_iter().collect() }
     }
 
     /// Waits until there are this many events, or until no more come.
@@ -111,15 +120,17 @@ impl Observer {
 }
 
 /// Reports the time of each binding. The watch shows a pod when it gets a node.
-async fn watch(client: Client, seen: Sender<Instant>) {
+async fn watch(client: Client, version: String, seen: Sender<(String, Instant)>) {
     let parameters = WatchParams::default().fields("spec.nodeName!=");
     let path = format!("/api/v1/namespaces/{NAMESPACE}/pods");
-    let mut request = Request::new(path).watch(&parameters, "0").unwrap();
+    let mut request = Request::new(path).watch(&parameters, &version).unwrap();
     request.headers_mut().insert(header::ACCEPT, HeaderValue::from_static(NAMES_ONLY));
     let events = client.request_events::<PartialObjectMeta<Pod>>(request).await.unwrap();
     let mut events = std::pin::pin!(events);
     while let Some(event) = events.try_next().await.unwrap() {
-        if matches!(event, WatchEvent::Added(_)) && seen.send(Instant::now()).is_err() {
+        if let WatchEvent::Added(pod) = event
+            && seen.send((pod.name_any(), Instant::now())).is_err()
+        {
             return;
         }
     }

@@ -61,6 +61,7 @@ impl Rival {
                 {
                     command.args([flag, &value.to_string()]);
                 }
+                command.args(["--shape", load.shape.label(), "--full", &load.is_full.to_string()]);
                 Process::start("ceiling", command, plane.file("ceiling.log"))
             }
         }

@@ -11,15 +11,17 @@ use crate::rival::Rival;
 use crate::{Arguments, Results};
 
 /// The number in parentheses includes the events.
-const COLUMNS: [&str; 9] = [
+const COLUMNS: [&str; 11] = [
     "pods",
     "rival",
     "pods/s (with events)",
     "events",
     "CPU s",
     "peak MiB",
+    "p50, p99 ms",
     "speed to kube-scheduler",
     "speed with events to ceiling",
+    "CPU to kube-scheduler",
     "memory to kube-scheduler",
 ];
 
@@ -33,13 +35,15 @@ pub fn head(arguments: &Arguments) -> String {
     let cores = std::thread::available_parallelism().map_or(0, usize::from);
     format!(
         "quorate {} ({}), kube-scheduler and kube-apiserver {KUBERNETES_VERSION}, {cores} cores\n\
-         {} nodes, {} basic pods, {} group pods; medians of {} rounds; \
+         {} nodes{}, {} basic pods, {} group pods, {} members; medians of {} rounds; \
          the ceiling has {} pods under way at once",
         env!("CARGO_PKG_VERSION"),
         commit.unwrap_or_else(|_| "no commit".to_owned()),
         arguments.nodes,
+        if arguments.full { " (nine of ten are full)" } else { "" },
         arguments.pods,
         arguments.group_pods,
+        arguments.members,
         arguments.rounds,
         arguments.connections,
     )
@@ -57,7 +61,7 @@ pub fn of(results: &Results) -> Table {
     table
 }
 
-fn row(results: &Results, shape: Shape, rival: Rival) -> [String; 9] {
+fn row(results: &Results, shape: Shape, rival: Rival) -> [String; 11] {
     let value = |of: fn(&Measurement) -> f64| {
         results.get(&(shape, rival)).map_or(f64::NAN, |measured| median(measured, of))
     };
@@ -73,6 +77,8 @@ fn row(results: &Results, shape: Shape, rival: Rival) -> [String; 9] {
     let kube_scheduler = ratio(events, Rival::KubeScheduler).map_or(String::new(), |events| {
         format!("{} ({events:.2})", text(ratio(binds, Rival::KubeScheduler)))
     });
+    let (p50, p99) = (value(|one| one.p50_milliseconds), value(|one| one.p99_milliseconds));
+    let latency = if p50.is_nan() { String::new() } else { format!("{p50:.1}, {p99:.1}") };
     [
         shape.label().to_owned(),
         rival.label().to_owned(),
@@ -80,10 +86,12 @@ fn row(results: &Results, shape: Shape, rival: Rival) -> [String; 9] {
         format!("{:.0}", value(|measured| f64::from(measured.events))),
         format!("{:.2}", value(|measured| measured.cpu_seconds)),
         format!("{:.1}", value(memory)),
+        latency,
         kube_scheduler,
         // The ceiling writes the event of a pod before it binds the next one, so only results with
         // events can be compared.
         text(ratio(events, Rival::Ceiling)),
+        text(ratio(|measured| measured.cpu_seconds, Rival::KubeScheduler)),
         text(ratio(memory, Rival::KubeScheduler)),
     ]
 }

@@ -1,18 +1,24 @@
 //! `quorate bench core`: measures how many pods per second the scheduling code places.
 
 use std::process::ExitCode;
+use std::time::Duration;
 
+use anyhow::ensure;
 use clap::{Subcommand, ValueEnum, value_parser};
 use serde::Serialize;
 
-use super::{Output, print, print_json};
+use super::{Output, print, print_json, progress};
+use crate::api::{Objects, Pod};
 use crate::config::resolve;
 use crate::framework::Registry;
 use crate::sim::core_bench::{CoreBench, Measured};
 use crate::sim::shapes::PodShape;
+use crate::sim::shapes::databases::{DatabaseCluster, MemberShape};
 
 /// The version of the report's fields.
 const SCHEMA: &str = "quorate.dev/bench-core/v1";
+/// How many pods are placed one after the other, to measure their latency.
+const SINGLE_PODS_MAX: usize = 1000;
 
 #[derive(Debug, clap::Args)]
 pub struct BenchArgs {
@@ -40,6 +46,9 @@ struct CoreArgs {
     /// The number of pods that are on nodes at the start.
     #[arg(long, default_value_t = 20_000, value_parser = value_parser!(u32).range(..=1_000_000))]
     placed: u32,
+    /// With the shapes member and returning: other pods fill nine of ten nodes.
+    #[arg(long)]
+    full: bool,
     /// The seed for choosing among nodes with the same score.
     #[arg(long, default_value_t = 0)]
     seed: u64,
@@ -61,6 +70,10 @@ enum ShapeArg {
     Spread,
     /// The pods of a group are in one zone.
     Affinity,
+    /// Members of new databases: a StatefulSet, a preset, and a new claim for a zonal volume.
+    Member,
+    /// Members that return to their zonal and local volumes, as after a zone outage.
+    Returning,
 }
 
 #[derive(Serialize)]
@@ -71,9 +84,12 @@ struct BenchReport {
     nodes: u32,
     placed: u32,
     pods: u32,
+    full: bool,
     bound: usize,
     seconds: f64,
     pods_per_second: f64,
+    latency_p50_microseconds: u128,
+    latency_p99_microseconds: u128,
     distinct_label_sets: usize,
     decisions_hash: String,
 }
@@ -81,13 +97,16 @@ struct BenchReport {
 pub fn run(args: &BenchArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let What::Core(args) = &args.what;
     let configuration = resolve(&Default::default(), &registry.catalog())?;
-    let measured = Measured {
-        shape: args.shape.into(),
-        nodes: args.nodes as usize,
-        placed: args.placed as usize,
-        pods: args.pods as usize,
+    progress::phase("Measuring");
+    let (cluster, pods) = args.cluster()?;
+    let bench = || CoreBench::of_cluster(&cluster, &pods, &configuration, registry, args.seed);
+    let measurement = bench()?.run();
+    let latencies = bench()?.latencies(SINGLE_PODS_MAX);
+    let percentile = |percent: usize| {
+        let rank = (latencies.len() * percent).div_ceil(100);
+        latencies.get(rank.saturating_sub(1)).map_or(0, Duration::as_micros)
     };
-    let measurement = CoreBench::new(&measured, &configuration, registry, args.seed)?.run();
+
     let seconds = measurement.took.as_secs_f64();
     let report = BenchReport {
         schema: SCHEMA,
@@ -95,9 +114,12 @@ pub fn run(args: &BenchArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
         nodes: args.nodes,
         placed: args.placed,
         pods: args.pods,
+        full: args.full,
         bound: measurement.bound,
         seconds,
         pods_per_second: measurement.bound as f64 / seconds,
+        latency_p50_microseconds: percentile(50),
+        latency_p99_microseconds: percentile(99),
         distinct_label_sets: measurement.distinct_label_sets,
         decisions_hash: measurement.decisions_hash,
     };
@@ -111,6 +133,7 @@ pub fn run(args: &BenchArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
 fn text(report: &BenchReport) -> String {
     format!(
         "{} of {} pods placed in {:.3} s on {} nodes with {} pods at the start: {:.0} pods/s\n\
+         a single pod: p50 {} µs, p99 {} µs\n\
          distinctLabelSets {}\ndecisionsHash {}\n",
         report.bound,
         report.pods,
@@ -118,19 +141,32 @@ fn text(report: &BenchReport) -> String {
         report.nodes,
         report.placed,
         report.pods_per_second,
+        report.latency_p50_microseconds,
+        report.latency_p99_microseconds,
         report.distinct_label_sets,
         report.decisions_hash,
     )
 }
 
-impl From<ShapeArg> for PodShape {
-    fn from(shape: ShapeArg) -> Self {
-        match shape {
-            ShapeArg::Basic => Self::Basic,
-            ShapeArg::Group => Self::Group,
-            ShapeArg::Anti => Self::Anti,
-            ShapeArg::Spread => Self::Spread,
-            ShapeArg::Affinity => Self::Affinity,
+impl CoreArgs {
+    /// The cluster at the start, and the pods to place.
+    fn cluster(&self) -> anyhow::Result<(Objects, Vec<Pod>)> {
+        let [nodes, placed, pods] = [self.nodes, self.placed, self.pods].map(|n| n as usize);
+        let plain = |shape| {
+            ensure!(!self.full, "--full: expected --shape member or returning");
+            Ok(Measured { shape, nodes, placed, pods }.build())
+        };
+        let members =
+            |shape| Ok(DatabaseCluster { shape, nodes, placed, pods, is_full: self.full }.build());
+
+        match self.shape {
+            ShapeArg::Basic => plain(PodShape::Basic),
+            ShapeArg::Group => plain(PodShape::Group),
+            ShapeArg::Anti => plain(PodShape::Anti),
+            ShapeArg::Spread => plain(PodShape::Spread),
+            ShapeArg::Affinity => plain(PodShape::Affinity),
+            ShapeArg::Member => members(MemberShape::New),
+            ShapeArg::Returning => members(MemberShape::Returning),
         }
     }
 }

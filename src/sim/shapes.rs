@@ -1,5 +1,7 @@
 //! Standard clusters and pods for measurements.
 
+pub(crate) mod databases;
+
 use crate::api::{
     self, Affinity, Container, NodeStatus, ObjectMeta, PodAffinity, PodAffinityTerm, PodSpec,
     PodStatus, ResourceList, ResourceRequirements, TopologySpreadConstraint,

@@ -393,6 +393,18 @@ fn a_core_benchmark_always_makes_the_same_decisions() {
 }
 
 #[test]
+fn a_core_benchmark_binds_all_members_even_in_a_full_cluster() {
+    for shape in ["--shape=member", "--shape=returning"] {
+        let size = ["--nodes=60", "--pods=31", "--placed=90", "--full"];
+        let report = json(&quorate(&[&["bench", "core", shape, "-o", "json"], &size[..]].concat()));
+
+        assert_eq!(report["bound"], 31, "{report:#}");
+        let [p50, p99] = [50, 99].map(|p| report[format!("latencyP{p}Microseconds")].as_u64());
+        assert!(Some(0) < p50 && p50 <= p99, "{report:#}");
+    }
+}
+
+#[test]
 fn recorded_decisions_of_kube_scheduler_are_the_same() {
     let output = quorate(&["conformance", "tests/conformance", "--output", "json"]);
     let report = json(&output);
