@@ -11,7 +11,7 @@ pub mod event;
 pub mod kinds;
 pub mod limits;
 pub mod meta;
-mod moves;
+pub(crate) mod moves;
 pub mod node;
 pub(crate) mod node_pool;
 pub mod pod;

@@ -5,6 +5,9 @@ use serde::{Deserialize, Serialize};
 use super::meta::{ObjectMeta, str_is_empty};
 use crate::model::{PodKey, Str, null_as_default};
 
+/// Marks the pods with which repair asks an autoscaler for a node.
+pub(crate) const PLACEHOLDER_LABEL: &str = "quorate.dev/placeholder";
+
 /// One member that repair brings to a node. Only Quorate writes these objects.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase", default)]

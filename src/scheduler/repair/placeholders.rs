@@ -10,6 +10,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::PlaceholderSettings;
 use super::agenda::Need;
+use crate::api::moves::PLACEHOLDER_LABEL;
 use crate::api::{self, Change};
 use crate::model::{
     Instant, NODE_NAME_FIELD, NodeSelectorRequirement, NodeSelectorTerm, PodKey, Str,
@@ -19,7 +20,6 @@ use crate::scheduler::binder::OpenCalls;
 use crate::scheduler::{Op, RepairOp};
 use crate::snapshot::PodInfo;
 
-const LABEL: &str = "quorate.dev/placeholder";
 /// Names the member for people.
 const MEMBER: &str = "quorate.dev/member";
 
@@ -73,7 +73,9 @@ impl Placeholders {
 
         self.existing.remove(&key.name);
         let Change::Upsert(pod) = change else { return false };
-        if !pod.metadata.labels.contains_key(LABEL) || pod.metadata.deletion_timestamp.is_some() {
+        if !pod.metadata.labels.contains_key(PLACEHOLDER_LABEL)
+            || pod.metadata.deletion_timestamp.is_some()
+        {
             return false;
         }
         let is_bound = !pod.spec.node_name.is_empty();
@@ -141,7 +143,7 @@ impl NodeRequest {
             "metadata": {
                 "namespace": settings.namespace,
                 "name": name,
-                "labels": {LABEL: "true"},
+                "labels": {PLACEHOLDER_LABEL: "true"},
                 "annotations": {MEMBER: member.key.to_string()},
             },
             "spec": {

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use crate::api::moves::PLACEHOLDER_LABEL;
 use crate::placement::HOST;
 use crate::plugins::databases::reach::{
     has_local_volume, has_local_volumes, has_volume, reaching_claims_of,
@@ -55,6 +56,8 @@ impl<'a> Guests<'a> {
         let waiting = first_waiting(pod, looks, view).into_iter().filter(|other| {
             other.template.priority >= pod.template.priority
                 && !other.terminating
+                // A placeholder asks for room on behalf of a member, and must not keep it from it.
+                && !other.labels.contains_key(PLACEHOLDER_LABEL)
                 && (!has_choice || has_volume(other, view))
         });
         let guests = waiting.map(|other| Guest::new(other, view));

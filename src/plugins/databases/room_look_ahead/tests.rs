@@ -81,6 +81,13 @@ fn the_large_node_is_left_to_the_large_pod() {
 }
 
 #[test]
+fn a_placeholder_is_left_no_room() {
+    let mut snapshot = nodes(&["4", "2"]);
+    wait(&mut snapshot, asking("large", "4").labels(&[("quorate.dev/placeholder", "true")]), &[]);
+    assert!(refused(&snapshot, asking("small", "1")).is_empty());
+}
+
+#[test]
 fn members_that_keep_apart_are_left_a_host_each() {
     let labels = [("app", "db")];
     let apart = |name: &str| asking(name, "1").labels(&labels).anti_affinity(HOST, &labels);
