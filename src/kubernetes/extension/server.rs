@@ -65,7 +65,7 @@ async fn answer(stream: TcpStream, tls: TlsAcceptor, routes: Arc<Routes>) {
     let peer = stream.get_ref().1.peer_certificates().unwrap_or_default().to_vec();
 
     let service = service_fn(|request: Request<Incoming>| async {
-        let is_review = request.method() == Method::POST;
+        let is_review = is_review(&request);
         let mut response = routes.respond(request, &peer).await;
 
         // An idle connection outlives the replica's place in its Service. A review that is sent on
@@ -90,8 +90,9 @@ impl Routes {
         request: Request<Incoming>,
         peer: &[CertificateDer<'static>],
     ) -> Response {
+        let is_review = is_review(&request);
         let (head, body) = request.into_parts();
-        if head.method != Method::POST || head.uri.path().starts_with("/apis") {
+        if !is_review {
             return match &self.api {
                 Some(api) => api.respond(&head, peer).await,
                 None => not_found(),
@@ -109,6 +110,11 @@ impl Routes {
         };
         json_response(StatusCode::OK, &review.respond(answer))
     }
+}
+
+/// Whether the API server asks a webhook, and not the aggregated API.
+fn is_review(request: &Request<Incoming>) -> bool {
+    request.method() == Method::POST && !request.uri().path().starts_with("/apis")
 }
 
 fn read(body: Incoming) -> futures::future::BoxFuture<'static, Result<Bytes, BoxError>> {
