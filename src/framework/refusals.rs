@@ -35,6 +35,13 @@ impl Refusals {
         }
     }
 
+    /// Rejects the nodes of one of [`NodeSet::words`].
+    pub(crate) fn refuse_word(&mut self, position: usize, word: usize, status: StatusId) {
+        if let Some((_, nodes)) = self.statuses.get_mut(status.0 as usize) {
+            nodes.insert_word(position, word);
+        }
+    }
+
     /// Rejects all these nodes for the same reason.
     pub fn refuse_all(&mut self, nodes: impl Iterator<Item = NodeIndex>, status: Status) {
         let mut nodes = nodes.peekable();

@@ -38,6 +38,14 @@ impl NodeSet {
         self.bits.insert(node.index());
     }
 
+    /// Adds the nodes of one of [`Self::words`].
+    pub(crate) fn insert_word(&mut self, position: usize, word: usize) {
+        if let Some(last) = word.checked_ilog2() {
+            self.bits.grow(position * Self::WORD_BITS + last as usize + 1);
+            self.bits.as_mut_slice()[position] |= word;
+        }
+    }
+
     pub fn remove(&mut self, node: NodeIndex) {
         if node.index() < self.bits.len() {
             self.bits.remove(node.index());
@@ -123,9 +131,16 @@ impl NodeSet {
 impl FromIterator<NodeIndex> for NodeSet {
     fn from_iter<I: IntoIterator<Item = NodeIndex>>(nodes: I) -> Self {
         let mut set = Self::default();
+        // Nodes mostly come in order, and the set grows once for all that share a word.
+        let (mut position, mut word) = (0, 0);
         for node in nodes {
-            set.insert(node);
+            if node.index() / Self::WORD_BITS != position {
+                set.insert_word(position, word);
+                (position, word) = (node.index() / Self::WORD_BITS, 0);
+            }
+            word |= 1 << (node.index() % Self::WORD_BITS);
         }
+        set.insert_word(position, word);
         set
     }
 }

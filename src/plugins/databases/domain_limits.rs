@@ -2,6 +2,7 @@
 //! voters, and DeclaredRack to declared racks. Where it leaves no node, the limits of the widest
 //! level that is not required are given up first.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
@@ -171,7 +172,8 @@ impl DomainLimits {
         let domains = memo.domains(view);
         let mut usable = eligible_nodes(pod, view);
         usable.union_with(away);
-        let demands = demands(pod.template.requests.iter(), view);
+        // Only groups with racks ask for it, and an overlay makes it copy the columns.
+        let demands = LazyCell::new(|| demands(pod.template.requests.iter(), view));
         let has_room = |node: &NodeIndex| demands.iter().all(|one| one.left(*node) >= one.request);
 
         let mut levels = Vec::new();

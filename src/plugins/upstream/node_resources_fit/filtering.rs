@@ -1,16 +1,17 @@
 //! Refuses nodes on which too little is left.
 //!
-//! A word of the set of nodes is looked at as a whole: if every node of it has enough of
-//! everything, which a few subtractions show, nothing more is asked.
+//! A word of the set of nodes is looked at as a whole, and its nodes that lack the same things are
+//! refused together.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
-use std::ops::Range;
+use std::iter::{repeat, zip};
 
 use super::REASON_PODS;
 use crate::framework::{Code, Filter, Refusals, Status, StatusId};
 use crate::model::{Resources, Str, is_extended_resource_name};
 use crate::plugins::demands::{Demand, demands};
-use crate::snapshot::{NodeIndex, NodeSet, View};
+use crate::snapshot::{NodeSet, View};
 
 /// Extended resources that are left aside.
 #[derive(Clone, Debug, Default)]
@@ -25,30 +26,12 @@ pub struct FitFilter<'a> {
     demands: Vec<Demand<'a>>,
 }
 
-/// One amount for each node of a word.
-type WordAmounts = [i64; NodeSet::WORD_BITS];
-
-/// A demand that a node does not meet.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The nodes of a word that do not meet a demand.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Shortfall {
-    /// The position of the demand.
-    demand: usize,
-    /// The node would not meet it either if it were empty.
-    hopeless: bool,
-}
-
-/// The statuses of all lists of shortfalls that nodes have, as a tree: from the root, one step a
-/// shortfall. Nodes lack the same few things, so their status is found and not put together.
-struct StatusTree {
-    branches: Vec<Branch>,
-}
-
-#[derive(Default)]
-struct Branch {
-    /// The last shortfall, and the place of the list before it.
-    last: Option<(Shortfall, usize)>,
-    next: Vec<(Shortfall, usize)>,
-    status: Option<StatusId>,
+    lacking: usize,
+    /// These would not meet it either if they were empty.
+    hopeless: usize,
 }
 
 impl Ignored {
@@ -66,40 +49,15 @@ impl<'a> FitFilter<'a> {
         Self { demands }
     }
 
-    /// The nodes of a word that need a closer look. All others have enough of everything.
-    fn doubtful(&self, first: usize) -> usize {
-        let mut word = 0;
-        for demand in &self.demands {
-            let whole_word = |column| <[i64]>::get(column, first..)?.first_chunk();
-            match (whole_word(&demand.allocatable), whole_word(&demand.taken)) {
-                (Some(offered), Some(taken)) => word |= may_lack(offered, taken, demand.request),
-                // These are the last few nodes, or no node offers the resource.
-                _ => return usize::MAX,
-            }
-        }
-        word
-    }
-
-    fn shortfalls(&self, node: NodeIndex) -> impl Iterator<Item = Shortfall> {
-        let demands = self.demands.iter().enumerate();
-        let lacking = demands.filter(move |(_, demand)| demand.request > demand.left(node));
-        lacking.map(move |(position, demand)| Shortfall {
-            demand: position,
-            // Pods can always be evicted to make one place.
-            hopeless: demand.resource.is_some() && demand.request > demand.offer(node),
-        })
-    }
-
+    /// The status of a node with these shortfalls, one for each demand.
     fn status(&self, shortfalls: &[Shortfall]) -> Status {
-        let reasons = shortfalls.iter().filter_map(|shortfall| {
-            let demand = self.demands.get(shortfall.demand)?;
-            Some(match demand.resource {
-                Some(name) => format!("Insufficient {name}").into(),
-                None => REASON_PODS.into(),
-            })
+        let lacking = zip(&self.demands, shortfalls).filter(|(_, nodes)| nodes.lacking != 0);
+        let reasons = lacking.map(|(demand, _)| match demand.resource {
+            Some(name) => format!("Insufficient {name}").into(),
+            None => REASON_PODS.into(),
         });
         Status {
-            code: match shortfalls.iter().any(|shortfall| shortfall.hopeless) {
+            code: match shortfalls.iter().any(|shortfall| shortfall.hopeless != 0) {
                 true => Code::UnschedulableAndUnresolvable,
                 false => Code::Unschedulable,
             },
@@ -108,94 +66,84 @@ impl<'a> FitFilter<'a> {
     }
 }
 
-/// One bit for each node that has less left than the request, or whose amounts are negative or not
-/// below 2^62, so that the subtraction may overflow.
-fn may_lack(offered: &WordAmounts, taken: &WordAmounts, request: i64) -> usize {
-    let is_doubtful = |bits: Range<usize>| {
-        let mut rests = 0;
-        let mut amounts = request;
-        for bit in bits {
-            rests |= offered[bit].wrapping_sub(taken[bit]).wrapping_sub(request);
-            amounts |= offered[bit] | taken[bit];
-        }
-        (rests | amounts | amounts << 1) < 0
-    };
-    let bits = 0..NodeSet::WORD_BITS;
-    if !is_doubtful(bits.clone()) {
-        return 0;
-    }
-    bits.fold(0, |word, bit| word | usize::from(is_doubtful(bit..bit + 1)) << bit)
-}
-
 impl Filter for FitFilter<'_> {
     fn filter(&self, nodes: &NodeSet, refusals: &mut Refusals) {
-        let mut statuses = StatusTree::default();
-        for (position, word) in nodes.words().iter().enumerate() {
-            if *word == 0 {
-                continue;
-            }
-            let first = position * NodeSet::WORD_BITS;
-            let mut doubtful = self.doubtful(first) & word;
-            while doubtful != 0 {
-                let node = NodeIndex::from_usize(first + doubtful.trailing_zeros() as usize);
-                doubtful &= doubtful - 1;
-                if let Some(status) = statuses.of(self, node, refusals) {
-                    refusals.refuse(node, status);
-                }
+        // Nodes lack the same few things, so each status is put together once.
+        let mut known: Vec<(Vec<Shortfall>, StatusId)> = Vec::new();
+        let mut shortfalls = Vec::new();
+
+        for (position, word) in nodes.words().iter().enumerate().filter(|(_, word)| **word != 0) {
+            shortfalls.clear();
+            shortfalls.extend(self.demands.iter().map(|demand| Shortfall::of(demand, position)));
+
+            let mut left = word & shortfalls.iter().fold(0, |all, one| all | one.lacking);
+            while left != 0 {
+                let first = left.trailing_zeros();
+                let alike = shortfalls.iter().fold(left, |all, one| all & one.like(first));
+                left &= !alike;
+
+                let own = shortfalls.iter().map(|shortfall| shortfall.only(first));
+                let found = known.iter().find(|(other, _)| own.clone().eq(other.iter().copied()));
+                let status = found.map(|(_, status)| *status).unwrap_or_else(|| {
+                    let own: Vec<Shortfall> = own.collect();
+                    let status = refusals.status(self.status(&own));
+                    known.push((own, status));
+                    status
+                });
+                refusals.refuse_word(position, alike, status);
             }
         }
     }
 }
 
-impl StatusTree {
-    /// What becomes of a node; none if it lacks nothing.
-    fn of(
-        &mut self,
-        filter: &FitFilter<'_>,
-        node: NodeIndex,
-        refusals: &mut Refusals,
-    ) -> Option<StatusId> {
-        let mut place = 0;
-        for shortfall in filter.shortfalls(node) {
-            place = self.step(place, shortfall);
+impl Shortfall {
+    fn of(demand: &Demand<'_>, position: usize) -> Self {
+        let offered = amounts_of_word(&demand.allocatable, position);
+        let taken = amounts_of_word(&demand.taken, position);
+        let mut shortfall = Self::default();
+        if all_have(&offered, &taken, demand.request) {
+            return shortfall;
         }
-        let branch = self.branches.get(place).filter(|branch| branch.last.is_some())?;
-        if branch.status.is_some() {
-            return branch.status;
+
+        for (bit, (offered, taken)) in zip(offered.iter(), taken.iter()).enumerate() {
+            shortfall.lacking |=
+                usize::from(demand.request > offered.saturating_sub(*taken)) << bit;
+            shortfall.hopeless |= usize::from(demand.request > *offered) << bit;
         }
-        let status = refusals.status(filter.status(&self.path(place)));
-        self.branches.get_mut(place)?.status = Some(status);
-        Some(status)
+        // Pods can always be evicted to make one place.
+        shortfall.hopeless &= if demand.resource.is_some() { shortfall.lacking } else { 0 };
+        shortfall
     }
 
-    fn step(&mut self, from: usize, shortfall: Shortfall) -> usize {
-        let new = self.branches.len();
-        let Some(branch) = self.branches.get_mut(from) else {
-            return from;
-        };
-        if let Some((_, known)) = branch.next.iter().find(|(next, _)| *next == shortfall) {
-            return *known;
-        }
-        branch.next.push((shortfall, new));
-        self.branches.push(Branch { last: Some((shortfall, from)), ..Branch::default() });
-        new
+    /// The nodes that fall short in the same way as the one with this bit.
+    fn like(self, bit: u32) -> usize {
+        let same = |nodes: usize| if nodes >> bit & 1 == 1 { nodes } else { !nodes };
+        same(self.lacking) & same(self.hopeless)
     }
 
-    /// The shortfalls that lead to a place.
-    fn path(&self, place: usize) -> Vec<Shortfall> {
-        let mut path = Vec::new();
-        let mut at = self.branches.get(place);
-        while let Some((shortfall, before)) = at.and_then(|branch| branch.last) {
-            path.push(shortfall);
-            at = self.branches.get(before);
-        }
-        path.reverse();
-        path
+    /// The shortfall of the node with this bit, as the first of a word.
+    fn only(self, bit: u32) -> Self {
+        Self { lacking: self.lacking >> bit & 1, hopeless: self.hopeless >> bit & 1 }
     }
 }
 
-impl Default for StatusTree {
-    fn default() -> Self {
-        Self { branches: vec![Branch::default()] }
+/// The part of a column for the nodes of a word. Beyond the end of the column, all amounts are 0.
+fn amounts_of_word(column: &[i64], position: usize) -> Cow<'_, [i64]> {
+    let rest = column.get(position * NodeSet::WORD_BITS..).unwrap_or_default();
+    match rest.get(..NodeSet::WORD_BITS) {
+        Some(whole) => whole.into(),
+        None => rest.iter().copied().chain(repeat(0)).take(NodeSet::WORD_BITS).collect(),
     }
+}
+
+/// Whether all nodes have the request left, which needs no branches. False if an amount is negative
+/// or not below 2^62, so that the subtraction may overflow.
+fn all_have(offered: &[i64], taken: &[i64], request: i64) -> bool {
+    let mut rests = 0;
+    let mut amounts = request;
+    for (offered, taken) in zip(offered, taken) {
+        rests |= offered.wrapping_sub(*taken).wrapping_sub(request);
+        amounts |= offered | taken;
+    }
+    (rests | amounts | amounts << 1) >= 0
 }

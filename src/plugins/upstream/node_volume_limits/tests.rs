@@ -14,7 +14,8 @@ use crate::testing::{PodBuilder, node, pod};
 /// A node that takes so many volumes of driver `d`, with these pods on it. Claim `cN` is bound to
 /// volume `vN` with handle `hN`; claim `new` waits and will be made by `d`.
 fn full(limit: Option<i32>, pods: impl IntoIterator<Item = PodBuilder>) -> Snapshot {
-    let mut snapshot = cluster([node("n")], pods.into_iter().map(|pod| pod.on("n")));
+    // With a second node, the filter first asks which nodes are nearly full.
+    let mut snapshot = cluster([node("n"), node("empty")], pods.into_iter().map(|pod| pod.on("n")));
     let names = ["1", "2", "3"];
     let volumes =
         names.map(|n| volume(&format!("v{n}")).csi("d", &format!("h{n}")).of(&format!("c{n}"), ""));
@@ -87,6 +88,7 @@ fn disks_that_a_driver_has_taken_over_count_where_drivers_tell_of_themselves() {
 #[test]
 fn pods_keep_off_nodes_without_a_driver_that_asks_for_it() {
     let mut snapshot = full(None, []);
+    snapshot.remove_node("empty");
     let check = |snapshot: &Snapshot, expected: bool| {
         let found = filter(&NodeVolumeLimits, pod("p").claim("c1"), snapshot);
         let reason = Status::unschedulable("d CSI driver is not installed on the node");

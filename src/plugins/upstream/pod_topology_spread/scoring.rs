@@ -21,8 +21,10 @@ pub struct SpreadScore<'a> {
 struct ConstraintScore {
     column: Arc<TopologyColumn>,
     /// By domain, or by node for the hostname constraint: each node counts by itself there.
-    values: Vec<f64>,
+    counts: Vec<u32>,
     by_node: bool,
+    weight: f64,
+    base: f64,
 }
 
 /// Numbers the domains of a column once more, with one for the nodes that lack the key. They are
@@ -30,6 +32,7 @@ struct ConstraintScore {
 struct Slots<'a> {
     column: &'a TopologyColumn,
     lacking: usize,
+    len: usize,
 }
 
 impl<'a> SpreadScore<'a> {
@@ -48,7 +51,8 @@ impl<'a> SpreadScore<'a> {
             columns.iter().for_each(|column| complete.intersect_with(column.holders()));
         }
         let mut ignored = Vec::new();
-        if nodes.iter().any(|node| !complete.contains(*node)) {
+        let are_all_complete = view.nodes().present().is_subset(&complete);
+        if !are_all_complete && nodes.iter().any(|node| !complete.contains(*node)) {
             ignored = nodes.iter().map(|node| !complete.contains(*node)).collect();
         }
         let count = SpreadCounter {
@@ -56,6 +60,7 @@ impl<'a> SpreadScore<'a> {
             view,
             nodes,
             complete,
+            scored: nodes.len() - ignored.iter().filter(|is_ignored| **is_ignored).count(),
             inclusion: Inclusion::of(pod, view, constraints),
         };
         let terms = constraints
@@ -75,7 +80,7 @@ impl Score for SpreadScore<'_> {
         for (position, (score, node)) in scores.iter_mut().zip(self.nodes).enumerate() {
             if !self.is_ignored(position) {
                 let sum = self.terms.iter().fold(0.0, |sum, term| term.add(sum, *node));
-                *score = sum.round() as i64;
+                *score = round(sum);
             }
         }
     }
@@ -102,6 +107,13 @@ impl Score for SpreadScore<'_> {
     }
 }
 
+/// As [`f64::round`], which is a slow call on processors without an instruction for it.
+fn round(value: f64) -> i64 {
+    let whole = value as i64;
+    let rest = value - whole as f64;
+    whole.saturating_add(i64::from(rest >= 0.5) - i64::from(rest <= -0.5))
+}
+
 /// What all constraints of a pod are counted with.
 struct SpreadCounter<'a, 'v> {
     pod: &'a PodInfo,
@@ -109,6 +121,8 @@ struct SpreadCounter<'a, 'v> {
     nodes: &'a [NodeIndex],
     /// The nodes that have every key they need to have.
     complete: NodeSet,
+    /// How many of `nodes` are complete.
+    scored: usize,
     inclusion: Inclusion,
 }
 
@@ -120,8 +134,7 @@ impl SpreadCounter<'_, '_> {
         // The same numbers in the same order as in Go, whose logarithm is that of libm.
         let weight = libm::log((size + 2) as f64);
         let base = f64::from(constraint.max_skew.wrapping_sub(1));
-        let values = counts.into_iter().map(|count| f64::from(count) * weight + base);
-        ConstraintScore { values: values.collect(), column, by_node }
+        ConstraintScore { column, counts, by_node, weight, base }
     }
 
     /// The matching pods of every node, whatever the policies say, and the number of nodes.
@@ -132,8 +145,7 @@ impl SpreadCounter<'_, '_> {
                 counts[node.index()] = count.staying();
             }
         }
-        let scored = self.nodes.iter().filter(|node| self.complete.contains(**node));
-        (counts, scored.count())
+        (counts, self.scored)
     }
 
     /// The matching pods of every domain that a scored node lies in, and the number of these.
@@ -145,6 +157,9 @@ impl SpreadCounter<'_, '_> {
             let seen = &mut seen[slots.slot(*node)];
             size += usize::from(!*seen);
             *seen = true;
+            if size == slots.len {
+                break;
+            }
         }
         let mut counts = vec![0_u32; column.len() + 1];
         if let Some(query) = constraint.counted(self.pod) {
@@ -165,7 +180,8 @@ impl<'a> Slots<'a> {
     fn of(column: &'a TopologyColumn, nodes: &NodeSet) -> Self {
         let some_lack = !nodes.is_subset(column.holders());
         let empty = some_lack.then(|| column.find("")).flatten();
-        Self { column, lacking: empty.map_or(column.len(), Domain::index) }
+        let len = column.len() + usize::from(some_lack && empty.is_none());
+        Self { column, lacking: empty.map_or(column.len(), Domain::index), len }
     }
 
     fn slot(&self, node: NodeIndex) -> usize {
@@ -180,6 +196,6 @@ impl ConstraintScore {
             return sum;
         };
         let at = if self.by_node { node.index() } else { domain.index() };
-        sum + self.values.get(at).copied().unwrap_or(0.0)
+        sum + self.counts.get(at).map_or(0.0, |count| f64::from(*count) * self.weight + self.base)
     }
 }

@@ -12,7 +12,8 @@ const CLASSES_MAX: usize = 64;
 /// A label that a topology reads, and the values that it names. All other values are alike to it.
 pub(super) type Condition<'a> = (&'a Str, &'a [Str]);
 
-/// The classes of these nodes, in the order of their first nodes. None if there are too many.
+/// The classes of these nodes, in the order of their first nodes. No class has nodes both inside
+/// and outside of `set_apart`. None if there are too many.
 pub(super) fn classes(
     nodes: &NodeSet,
     set_apart: &NodeSet,
