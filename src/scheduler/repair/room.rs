@@ -60,13 +60,27 @@ impl RoomSearch<'_> {
             return None;
         }
 
+        // An early pod can take the only other room of a later one, which would be enough alone.
+        let candidates = &candidates[..candidates.len().min(CANDIDATES_MAX)];
+        self.take_in_order(candidates, target).or_else(|| {
+            let mut enough = candidates.chunks(1).filter(|pod| self.fits_without(pod, target));
+            enough.find_map(|pod| self.take_in_order(pod, target))
+        })
+    }
+
+    /// Takes the candidates that fit elsewhere, until the member has room.
+    fn take_in_order(
+        &self,
+        candidates: &[Arc<PodInfo>],
+        target: NodeIndex,
+    ) -> Option<Vec<Arc<PodInfo>>> {
         let mut displaced = Vec::new();
         let mut elsewhere = Overlay::default();
-        let mut candidates = candidates.into_iter().take(CANDIDATES_MAX);
+        let mut candidates = candidates.iter();
         while !self.fits_without(&displaced, target) {
             let pod = candidates.next()?;
-            if self.is_allowed(&pod, &displaced) && self.relocate(&pod, target, &mut elsewhere) {
-                displaced.push(pod);
+            if self.is_allowed(pod, &displaced) && self.relocate(pod, target, &mut elsewhere) {
+                displaced.push(pod.clone());
             }
         }
 

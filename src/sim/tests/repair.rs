@@ -92,6 +92,21 @@ fn a_move_that_was_not_stored_is_tried_again_in_a_quiet_cluster() {
 }
 
 #[test]
+fn a_pod_that_is_too_small_does_not_take_the_room_of_one_that_is_enough() {
+    let mut site = usual();
+    site.add_node(host("c1", "3"));
+    site.set(web("small", "c1").priority(-1));
+    site.set(web("enough", "c1").requests(&[("cpu", "1")]));
+    // Only a1 has room left: two CPUs.
+    for (node, cpus) in [("a1", "3"), ("a2", "5"), ("b1", "5")] {
+        site.set(web(&format!("large-{node}"), node).requests(&[("cpu", cpus)]));
+    }
+
+    site.pass(2 * MINUTE);
+    assert_eq!(site.evicted().first(), Some(&"enough"));
+}
+
+#[test]
 fn no_pod_is_displaced_whose_other_node_has_filled_meanwhile() {
     let mut site = usual();
     fill_zone_c(&mut site, |pod| pod);
