@@ -45,7 +45,7 @@ use self::evictions::Evictions;
 use self::gangs::Gangs;
 use self::nominations::Nominations;
 use self::patience::Patience;
-pub(crate) use self::patience::need_for;
+pub(crate) use self::patience::{need_for, reported_patience};
 use self::reasons::Reasoning;
 pub use self::reasons::{
     ANNOTATION, ANNOTATION_BYTES_MAX, GroupReasons, LevelReasons, Reasons, RunnerUp, topology,

@@ -28,6 +28,8 @@ const BRIEF_WAIT_MAX: Duration = Duration::from_secs(2 * 60);
 const SEARCH_WAIT_MAX: Duration = Duration::from_secs(10);
 /// So many nodes an event names.
 const NAMED_MAX: usize = 3;
+/// How the condition of a waiting member starts. The seconds of its patience follow.
+const WAITING_UP_TO: &str = "waiting up to ";
 
 /// The members that were held back from a node, and what they wait for.
 #[derive(Debug, Default)]
@@ -89,6 +91,12 @@ impl Patience {
             .filter(|wait| !wait.is_brief && now.since(wait.since) >= UNPROVEN_WAIT_MAX);
         metrics::members_waiting_long(long.count());
     }
+}
+
+/// The patience that the scheduler has named in the condition of a waiting member.
+pub(crate) fn reported_patience(message: &str) -> Option<Duration> {
+    let (seconds, _) = message.strip_prefix(WAITING_UP_TO)?.split_once(" s ")?;
+    seconds.parse().ok().map(Duration::from_secs)
 }
 
 impl Scheduler {
@@ -276,8 +284,8 @@ impl Scheduler {
                 format!("{what} {}{more}", names.join(" or "))
             });
         format!(
-            "waiting up to {} s for {}: on node {node}, the new volume would keep the pod beside \
-             another member of its database",
+            "{WAITING_UP_TO}{} s for {}: on node {node}, the new volume would tie the pod to a \
+             failure domain that has another member of its database",
             wait.patience.as_secs(),
             wanted.collect::<Vec<_>>().join(", or for "),
         )

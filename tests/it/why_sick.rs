@@ -83,7 +83,9 @@ fn members_that_have_a_node_but_are_down_are_listed() {
 
 #[test]
 fn patience_is_a_cause() {
-    let wanted = ["zone c is down, and Quorate waits for it", "300 s", "wait until zone c is back"];
+    // The time is the one in the condition of the pod, and not the default.
+    let wanted =
+        ["zone c is down, and Quorate waits for it", "of 266 s is", "wait until zone c is back"];
     check(&case("day-two/patience"), &[], &wanted, &["has not placed", "Preferred"]);
 }
 

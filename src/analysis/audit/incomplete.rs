@@ -30,7 +30,9 @@ fn remedy(gap: &Gap) -> String {
         Gap::Nodes(_) => "if this is a dump, create it again with all nodes".to_owned(),
         Gap::Label { key, .. } => format!("give all nodes the label {key}"),
         Gap::CustomResource { resource, .. } => {
-            format!("add {resource} to the dump, or get the permission to list them")
+            format!(
+                "if the owner exists, add {resource} to the dump, or get the right to list them"
+            )
         }
         Gap::DataLocation => "raise numberOfReplicas of the volumes in Longhorn, or use \
                               dataLocality: strict-local for new ones"

@@ -8,7 +8,7 @@ use crate::model::{CORDONED, Str};
 use crate::placement::{FailureDomains, Topology};
 use crate::plugins::REASON_NO_SPACE;
 use crate::plugins::absence::{Absence, Outage};
-use crate::scheduler::need_for;
+use crate::scheduler::{need_for, reported_patience};
 use crate::snapshot::volumes::ClaimInfo;
 use crate::snapshot::{NodeInfo, NodeSet, PodInfo};
 use crate::steps::{Command, Step};
@@ -123,13 +123,17 @@ fn patience(question: &ExplainQuestion<'_>, pod: &PodInfo, best: &Str) -> Option
     };
 
     let cause = format!(
-        "{wanted}, and Quorate waits for it: on node {best}, the new volume would keep the pod \
-         beside another member for good"
+        "{wanted}, and Quorate waits for it: on node {best}, the new volume would tie the pod to a \
+         failure domain that has another member"
     );
+    // Only the scheduler knows whether it runs with repair.
+    let patience = match last_refusal(question, pod).and_then(|text| reported_patience(text)) {
+        Some(patience) => format!("{} s", patience.as_secs()),
+        None => format!("{} s (with repair, by default a day)", safer.patience.as_secs()),
+    };
     let text = format!(
-        "wait, or add a node there. When its patience of {} s is over (with repair, by default a \
-         day), Quorate places the pod anyway",
-        safer.patience.as_secs()
+        "wait, or add a node there. When its patience of {patience} is over, Quorate places the \
+         pod anyway"
     );
     let steps = vec![Step::wait(text).with([describe("pod", &pod.key)])];
     Some(SuggestedChange::new(&plugin, cause, steps, 0))
