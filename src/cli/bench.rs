@@ -132,13 +132,14 @@ pub fn run(args: &BenchArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
 
 fn text(report: &BenchReport) -> String {
     format!(
-        "{} of {} pods placed in {:.3} s on {} nodes with {} pods at the start: {:.0} pods/s\n\
+        "{} of {} pods placed in {:.3} s on {} nodes{} with {} pods at the start: {:.0} pods/s\n\
          a single pod: p50 {} µs, p99 {} µs\n\
          distinctLabelSets {}\ndecisionsHash {}\n",
         report.bound,
         report.pods,
         report.seconds,
         report.nodes,
+        if report.full { " (nine of ten are full)" } else { "" },
         report.placed,
         report.pods_per_second,
         report.latency_p50_microseconds,
@@ -156,8 +157,10 @@ impl CoreArgs {
             ensure!(!self.full, "--full: expected --shape member or returning");
             Ok(Measured { shape, nodes, placed, pods }.build())
         };
-        let members =
-            |shape| Ok(DatabaseCluster { shape, nodes, placed, pods, is_full: self.full }.build());
+        let members = |shape| {
+            ensure!(nodes >= 3, "--nodes: expected at least 3 with this shape, one for each zone");
+            Ok(DatabaseCluster { shape, nodes, placed, pods, is_full: self.full }.build())
+        };
 
         match self.shape {
             ShapeArg::Basic => plain(PodShape::Basic),

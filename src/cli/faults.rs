@@ -229,9 +229,9 @@ impl FromStr for SeedRange {
             let to: u64 = to.parse().ok()?;
             (from < to).then_some(from..to)
         });
-        range
-            .map(Self)
-            .ok_or_else(|| format!("{text:?}: expected a range of seeds, such as 0..2000"))
+        range.map(Self).ok_or_else(|| {
+            format!("{text:?}: expected a range of seeds, such as 1..21 for 1 to 20")
+        })
     }
 }
 

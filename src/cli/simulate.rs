@@ -28,6 +28,8 @@ use crate::steps::printable;
 
 /// How many pending pods, and how many pending claims, the text shows for each run.
 const PENDING_SHOWN_MAX: usize = 10;
+/// How many workloads the text shows for each run.
+const WORKLOADS_SHOWN_MAX: usize = 100;
 
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("input"))]
@@ -52,7 +54,7 @@ pub struct SimulateArgs {
     /// 1..21 means 1 to 20.
     #[arg(long, value_name = "A..B", conflicts_with = "seed")]
     seeds: Option<SeedRange>,
-    /// With --seeds: run only one of several parts, such as 0/4, and print it as a line for --merge.
+    /// With --seeds: run only one of several parts, such as 0/4, and print it for --merge.
     #[arg(long, requires = "seeds", conflicts_with = "faults", value_name = "INDEX/COUNT")]
     shard: Option<Shard>,
     /// Print the result of a sweep from the output of all its shards. `-` is standard input.
@@ -137,7 +139,7 @@ pub fn run(args: &SimulateArgs, registry: &Registry) -> anyhow::Result<ExitCode>
 
 impl SimulateArgs {
     fn read(&self, registry: &Registry) -> anyhow::Result<Simulation> {
-        progress::phase("Reading the cluster");
+        progress::phase("Reading the input");
         let mut simulation = match (&self.experiment, &self.snapshot) {
             (Some(folder), _) => Simulation::of_experiment(folder, registry)?,
             (None, Some(dump)) => {
@@ -255,6 +257,7 @@ fn text(report: &SimulationReport) -> String {
             );
             let table = spread_table(run);
             text += &format!("\n{}\n{}\n", screen.wrap("", &title), table.trim_fmt());
+            text += &more_text(run.spread.len(), WORKLOADS_SHOWN_MAX);
         }
     }
     for run in &report.runs {
@@ -301,7 +304,7 @@ fn runs_table(runs: &[RunReport]) -> Table {
 
 fn spread_table(run: &RunReport) -> Table {
     let mut table = new_table(&["workload", "placed", "hosts", "racks", "zones"], 1..5);
-    for spread in &run.spread {
+    for spread in run.spread.iter().take(WORKLOADS_SHOWN_MAX) {
         let level = |name: &str| {
             let level = spread.levels.get(name);
             level.map_or("-".to_owned(), |l| format!("{} ({})", l.domains, l.max))
@@ -336,14 +339,15 @@ fn claims_text(run: &RunReport) -> String {
         table.add_row([&*name, &*claim.class, &*claim.reason].map(printable));
     }
     if claims.pending > 0 {
-        text += &format!("\n{}\n{}", table.trim_fmt(), more_text(claims.pending));
+        text +=
+            &format!("\n{}\n{}", table.trim_fmt(), more_text(claims.pending, PENDING_SHOWN_MAX));
     }
     text
 }
 
 /// A note on how many of these rows the table does not show.
-fn more_text(rows: usize) -> String {
-    match rows.saturating_sub(PENDING_SHOWN_MAX) {
+fn more_text(rows: usize, shown_max: usize) -> String {
+    match rows.saturating_sub(shown_max) {
         0 => String::new(),
         more => format!("… and {more} more; --output json has them all.\n"),
     }
@@ -368,7 +372,7 @@ fn pending_text(run: &RunReport) -> String {
             ]);
         }
     }
-    let more = more_text(waiting.len());
+    let more = more_text(waiting.len(), PENDING_SHOWN_MAX);
     let title = format!("Pending pods, and why no node fits ({})", plain(&run.name));
     format!("\n{title}:\n\n{}\n{more}", table.trim_fmt())
 }

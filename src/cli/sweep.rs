@@ -11,7 +11,7 @@ use anyhow::{Context, ensure};
 use super::terminal::screen;
 use super::{Output, new_table, print, print_json, progress};
 use crate::framework::Registry;
-use crate::model::{counted, plain};
+use crate::model::plain;
 use crate::report::Tone;
 use crate::sim::simulation::Simulation;
 use crate::sim::sweep::{SEEDS_MAX, Shard, ShardReport, Strategies, Sweep, SweepReport};
@@ -31,7 +31,7 @@ pub(super) fn run(
     let sweep = Sweep::new(simulation, strategies, seeds)?;
     let part = shard.unwrap_or(Shard::WHOLE);
 
-    let bar = progress::bar(sweep.len(part) as u64, "{bar:40} {pos}/{len} runs, {eta} left");
+    let bar = progress::bar(sweep.len(part) as u64, "{bar:40} {pos}/{len} runs, {elapsed}");
     let report = sweep.run(part, registry, || bar.inc(1));
     bar.finish_and_clear();
 
@@ -60,7 +60,9 @@ fn read_shards(file: &Path) -> anyhow::Result<Vec<ShardReport>> {
     ensure!(bytes.len() as u64 <= FILE_BYTES_MAX, "larger than {} MiB", FILE_BYTES_MAX >> 20);
 
     let text = crate::model::decode_file(bytes)?;
-    let lines = text.lines().zip(1..).filter(|(line, _)| line.starts_with('{'));
+    // Each of several joined files may start with a byte order mark.
+    let lines = text.lines().map(|line| line.trim_start_matches('\u{feff}'));
+    let lines = lines.zip(1..).filter(|(line, _)| line.starts_with('{'));
     let parse = |(line, number): (&str, u64)| {
         let expected = || format!("line {number}: expected the output of `simulate --shard`");
         serde_json::from_str(line).with_context(expected)
@@ -78,9 +80,9 @@ fn show(report: &SweepReport, output: Output) -> anyhow::Result<ExitCode> {
 
 fn text(report: &SweepReport) -> String {
     let Range { start, end } = report.subject.seeds;
-    let seeds = counted(end.saturating_sub(start) as usize, "seed");
     let name = plain(&report.subject.simulation);
-    let headline = format!("Simulated {name} with {seeds} from {start} on. Lower is better.");
+    let last = end.saturating_sub(1);
+    let headline = format!("Simulated {name} with the seeds {start} to {last}. Lower is better.");
     let mut text = screen().paint(Tone::Headline, &headline) + "\n";
 
     for (figure, strategies) in &report.summary {

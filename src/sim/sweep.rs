@@ -8,6 +8,7 @@ mod runs;
 mod tests;
 
 use std::collections::BTreeMap;
+use std::iter::zip;
 use std::ops::Range;
 use std::str::FromStr;
 
@@ -84,8 +85,8 @@ pub(crate) enum MergeError {
     Empty,
     #[error("schema: {0:?}: expected {SHARD_SCHEMA}")]
     Schema(String),
-    #[error("shard {index} is of another sweep than shard {first}: their {field} differs")]
-    Foreign { index: u64, first: u64, field: &'static str },
+    #[error("the shards are of different sweeps: {field}: {first} and {other}")]
+    Foreign { field: &'static str, first: String, other: String },
     #[error("shard {0} does not have the runs of its index")]
     Damaged(u64),
     #[error("shard {0} is there twice, with different results")]
@@ -129,30 +130,35 @@ impl FromStr for Shard {
 }
 
 impl ShardReport {
+    /// What all shards of a sweep have in common, as an error names it.
+    fn identity(&self) -> [(&'static str, String); 5] {
+        let Subject { simulation, input_hash, seeds, strategies } = &self.subject;
+        [
+            ("name of the simulation", format!("{simulation:?}")),
+            ("range of seeds", format!("{seeds:?}")),
+            ("strategies", format!("{strategies:?}")),
+            ("number of shards", self.shard.count.to_string()),
+            ("hash of the input and the version of Quorate", input_hash.clone()),
+        ]
+    }
+
     /// Checks that this is a whole shard of the same sweep as `first`.
     fn check(&self, first: &Self) -> Result<(), MergeError> {
         if self.schema != SHARD_SCHEMA {
             return Err(MergeError::Schema(self.schema.clone()));
         }
 
-        let index = self.shard.index;
-        let (own, other) = (&self.subject, &first.subject);
-        let differences = [
-            ("simulation", own.simulation != other.simulation),
-            ("range of seeds", own.seeds != other.seeds),
-            ("list of strategies", own.strategies != other.strategies),
-            ("number of shards", self.shard.count != first.shard.count),
-            ("input or version of Quorate", own.input_hash != other.input_hash),
-        ];
-        if let Some((field, _)) = differences.into_iter().find(|(_, differs)| *differs) {
-            return Err(MergeError::Foreign { index, first: first.shard.index, field });
+        let mut fields = zip(first.identity(), self.identity());
+        if let Some(((field, first), (_, other))) = fields.find(|(first, own)| first != own) {
+            return Err(MergeError::Foreign { field, first, other });
         }
 
+        let own = &self.subject;
         let runs = self.runs.iter().map(|run| (run.seed, &run.profile));
         let expected = || own.runs_of(self.shard).map(|(seed, at)| (seed, &own.strategies[at]));
         match self.shard.is_valid() && runs.eq(expected()) {
             true => Ok(()),
-            false => Err(MergeError::Damaged(index)),
+            false => Err(MergeError::Damaged(self.shard.index)),
         }
     }
 }

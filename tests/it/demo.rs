@@ -33,7 +33,7 @@ fn help_does_not_list_the_tools_for_testing() {
     let text = help(&["--help"]) + &help(&["simulate", "--help"]);
 
     assert!(text.contains("--demo"), "{text}");
-    for tool in ["conformance", "bench", "--faults", "--seeds", "--plant"] {
+    for tool in ["conformance", "bench", "--faults", "--plant"] {
         assert!(!text.contains(tool), "{tool}: {text}");
     }
 }

@@ -61,7 +61,7 @@ fn shards_that_are_missing_cut_or_of_another_input_are_errors() {
     let feeds = "{apiVersion: quorate.dev/v1alpha1, kind: Infrastructure, \
                  levels: [{key: kubernetes.io/hostname}]}";
     let other = sweep(&["--shard=1/2", "--infrastructure", &write_logs("levels", feeds)]);
-    assert!(merge_error("other", &(first + &other)).contains("input or version"));
+    assert!(merge_error("other", &(first + &other)).contains("hash of the input"));
 }
 
 /// There is no container runtime, so the test runs the command of each pod as a process.
@@ -88,7 +88,7 @@ fn the_pods_of_the_job_print_the_shards_of_one_sweep() {
     });
 
     let logs: String = pods.iter().rev().map(run_container).collect();
-    let logs = write_logs("job", &format!("quorate: a pod has failed\n{logs}"));
+    let logs = write_logs("job", &format!("\u{feff}{logs}quorate: a pod has failed\n"));
     for format in ["text", "json"] {
         assert_eq!(output(&["simulate", "--merge", &logs, "-o", format]), sweep(&["-o", format]));
     }

@@ -28,6 +28,7 @@ pub(crate) enum MemberShape {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct DatabaseCluster {
     pub shape: MemberShape,
+    /// At least one for each zone.
     pub nodes: usize,
     /// The number of members of other databases, which run already.
     pub placed: usize,
@@ -57,7 +58,7 @@ impl DatabaseCluster {
 
             for ordinal in 0..GROUP_SIZE {
                 // Neighbours are in different zones.
-                let home = (GROUP_SIZE * number % (nodes - nodes % ZONES).max(1) + ordinal) % nodes;
+                let home = GROUP_SIZE * number % (nodes - nodes % ZONES) + ordinal;
                 members_on[home] += 1;
 
                 let mut member = database.member(ordinal);
@@ -80,7 +81,7 @@ impl DatabaseCluster {
 
     /// The first nodes, which have room even in a full cluster.
     fn roomy_nodes(&self) -> usize {
-        if self.is_full { (self.nodes / 10).max(ZONES).min(self.nodes) } else { self.nodes }
+        if self.is_full { (self.nodes / 10).max(ZONES) } else { self.nodes }
     }
 
     /// Adds equal nodes, with room for twice as many members as the fullest one needs.
