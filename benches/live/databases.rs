@@ -35,8 +35,10 @@ impl Databases<'_> {
         let databases = if is_new { all.div_ceil(GROUP_SIZE) } else { all };
         let sets = Vec::from_iter((0..databases).map(|number| self.stateful_set(number)));
 
-        let (mut claims, mut volumes) = (Vec::new(), Vec::new());
-        let (mut pending, mut running) = (Vec::new(), Vec::new());
+        let mut claims = Vec::new();
+        let mut volumes = Vec::new();
+        let mut pending = Vec::new();
+        let mut running = Vec::new();
         for (set, number) in cluster.create_all(&sets).iter().zip(0..) {
             for ordinal in 0..GROUP_SIZE {
                 let name = format!("queue-{number}-{ordinal}");

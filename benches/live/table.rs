@@ -77,7 +77,8 @@ fn row(results: &Results, shape: Shape, rival: Rival) -> [String; 11] {
     let kube_scheduler = ratio(events, Rival::KubeScheduler).map_or(String::new(), |events| {
         format!("{} ({events:.2})", text(ratio(binds, Rival::KubeScheduler)))
     });
-    let (p50, p99) = (value(|one| one.p50_milliseconds), value(|one| one.p99_milliseconds));
+    let p50 = value(|one| one.p50_milliseconds);
+    let p99 = value(|one| one.p99_milliseconds);
     let latency = if p50.is_nan() { String::new() } else { format!("{p50:.1}, {p99:.1}") };
     [
         shape.label().to_owned(),

@@ -204,7 +204,8 @@ fn summary(strategies: &[String], runs: &[SweepRun]) -> BTreeMap<String, Vec<Sta
 impl Statistics {
     fn of(profile: &str, mut values: Vec<u64>) -> Option<Self> {
         values.sort_unstable();
-        let (min, max) = (*values.first()?, *values.last()?);
+        let min = *values.first()?;
+        let max = *values.last()?;
         let middle = [values[(values.len() - 1) / 2], values[values.len() / 2]];
         Some(Self {
             profile: profile.to_owned(),

@@ -132,7 +132,8 @@ impl FromIterator<NodeIndex> for NodeSet {
     fn from_iter<I: IntoIterator<Item = NodeIndex>>(nodes: I) -> Self {
         let mut set = Self::default();
         // Nodes mostly come in order, and the set grows once for all that share a word.
-        let (mut position, mut word) = (0, 0);
+        let mut position = 0;
+        let mut word = 0;
         for node in nodes {
             if node.index() / Self::WORD_BITS != position {
                 set.insert_word(position, word);

@@ -12,7 +12,8 @@ fn a_command_that_waits_for_its_dump_says_so_and_then_prints_its_result() {
     let folder = format!("{}/progress", env!("CARGO_TARGET_TMPDIR"));
     _ = fs::remove_dir_all(&folder);
     fs::create_dir_all(&folder).unwrap();
-    let (pipe, screen) = (format!("{folder}/dump"), format!("{folder}/screen"));
+    let pipe = format!("{folder}/dump");
+    let screen = format!("{folder}/screen");
     assert!(Command::new("mkfifo").arg(&pipe).status().unwrap().success());
 
     // `script` of util-linux provides the terminal.

@@ -1,3 +1,5 @@
+//! Tests of the merge of shards.
+
 use super::*;
 
 /// The shards of a sweep over four seeds and two strategies.

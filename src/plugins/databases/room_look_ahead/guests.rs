@@ -109,7 +109,8 @@ fn first_waiting<'a>(pod: &'a PodInfo, count: usize, view: &'a View<'a>) -> Vec<
         return waiting().take(count).collect();
     }
 
-    let (mut local, mut others) = (Vec::new(), Vec::new());
+    let mut local = Vec::new();
+    let mut others = Vec::new();
     for other in waiting().take(SEARCHED_MAX) {
         if local.len() == count {
             break;
