@@ -16,9 +16,21 @@ pub(crate) fn add_own(presets: Vec<(Preset, String)>) {
 
 /// All presets: those of the user first, so that they win a tie, then the others by their names.
 pub fn built_in() -> Result<Vec<Preset>, PresetError> {
+    parsed().map(<[Preset]>::to_vec)
+}
+
+/// The same without a copy. The files are parsed once, because that takes milliseconds.
+fn parsed() -> Result<&'static [Preset], PresetError> {
+    static PRESETS: OnceLock<Vec<Preset>> = OnceLock::new();
+    if let Some(presets) = PRESETS.get() {
+        return Ok(presets);
+    }
+
     let shipped = FILES.iter().filter(|(name, _)| own().all(|(preset, _)| preset.name != *name));
     let own = own().map(|(preset, _)| Ok(preset.clone()));
-    own.chain(shipped.map(|(name, text)| Preset::parse(name, text))).collect()
+    let presets = own.chain(shipped.map(|(name, text)| Preset::parse(name, text)));
+    let presets = presets.collect::<Result<_, _>>()?;
+    Ok(PRESETS.get_or_init(|| presets))
 }
 
 /// The file of a preset, as it is.
@@ -33,10 +45,8 @@ fn own() -> impl Iterator<Item = &'static (Preset, String)> {
 
 /// The groups that the presets know.
 pub fn built_in_catalogue() -> Catalogue {
-    static PRESETS: OnceLock<Vec<Preset>> = OnceLock::new();
     // A test reads every file, so that none is refused here.
-    let presets = PRESETS.get_or_init(|| built_in().unwrap_or_default());
-    Catalogue::new(presets).unwrap_or_default()
+    Catalogue::new(parsed().unwrap_or_default()).unwrap_or_default()
 }
 
 /// The files, in the order of their names.
