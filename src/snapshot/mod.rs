@@ -18,6 +18,7 @@ mod nominations;
 mod overlay;
 mod owners;
 mod per_node;
+mod placing;
 mod pod_groups;
 mod pod_index;
 mod pod_info;
@@ -146,39 +147,6 @@ impl Snapshot {
         let old = self.nodes.unset(self.nodes.find(name)?);
         self.forget_topology();
         old
-    }
-
-    /// Puts a pod on a node. A pod of the same uid leaves its place first.
-    pub fn place(&mut self, pod: Arc<PodInfo>, node_name: &Str) {
-        self.remove_pod(&pod.uid);
-        // A node that is not known yet has no labels, so that the topology stays as it is.
-        let node = self.nodes.place_of(node_name);
-        if !self.nodes.columns.add(node, &pod.template.usage) {
-            self.nodes.inexact.insert(node);
-        }
-        self.count(&pod, node, true);
-        if self.groups.catalogue().is_some() {
-            let labels = self.namespace_labels(&pod.key.namespace);
-            self.groups.place(&pod, node, &labels);
-        }
-        self.pod_groups.place(&pod);
-        let place = self.pods.insert(pod, node);
-        self.nodes.pods[node.index()].insert(place);
-    }
-
-    /// Takes a pod off its node.
-    pub fn remove_pod(&mut self, uid: &str) -> Option<Arc<PodInfo>> {
-        let (place, PlacedPod { pod, node }) = self.pods.remove(uid)?;
-        self.nodes.pods[node.index()].remove(&place);
-        let exact = self.nodes.columns.subtract(node, &pod.template.usage);
-        if !exact || self.nodes.inexact.contains(node) {
-            self.sum_anew(node);
-        }
-        self.count(&pod, node, false);
-        self.groups.remove(&pod.uid, node);
-        self.pod_groups.remove(&pod);
-        self.nodes.release_if_empty(node);
-        Some(pod)
     }
 
     /// The pod of this uid, if it stands on a node.
@@ -362,58 +330,6 @@ impl Snapshot {
     /// A view of the cluster as it would be.
     pub fn view_with(&self, overlay: Overlay) -> View<'_> {
         View::new(self, overlay)
-    }
-
-    fn count(&mut self, pod: &PodInfo, node: NodeIndex, comes: bool) {
-        self.matches.get_mut().update(pod, &self.namespaces, node, comes);
-        self.priorities.count(pod.template.priority, node, comes);
-        if comes {
-            self.terms.add(&pod.template.terms, node);
-        } else {
-            self.terms.remove(&pod.template.terms, node);
-        }
-        let name = self.nodes.name(node).clone();
-        self.volumes.count(pod, (node, &name), comes);
-        for port in &pod.template.host_ports {
-            let holders = self.ports.entry((port.protocol.clone(), port.port)).or_default();
-            if comes {
-                holders.push((node, port.ip.clone()));
-            } else if let Some(at) = holders.iter().position(|(n, ip)| *n == node && *ip == port.ip)
-            {
-                holders.swap_remove(at);
-            }
-        }
-        if !comes && !pod.template.host_ports.is_empty() {
-            self.ports.retain(|_, holders| !holders.is_empty());
-        }
-    }
-
-    /// Counts what pods take of resources that no node offered before.
-    fn count_resources_from(&mut self, first: usize) {
-        if self.nodes.columns.resources_len() == first {
-            return;
-        }
-        for PlacedPod { pod, node } in self.pods.iter() {
-            if !self.nodes.columns.add_from(first, *node, &pod.template.usage) {
-                self.nodes.inexact.insert(*node);
-            }
-        }
-    }
-
-    /// Adds up the pods of a node of which a sum had left its range.
-    fn sum_anew(&mut self, node: NodeIndex) {
-        self.nodes.columns.clear_requested(node);
-        let mut exact = true;
-        for place in &self.nodes.pods[node.index()] {
-            if let Some(placed) = self.pods.at(*place) {
-                exact &= self.nodes.columns.add(node, &placed.pod.template.usage);
-            }
-        }
-        if exact {
-            self.nodes.inexact.remove(node);
-        } else {
-            self.nodes.inexact.insert(node);
-        }
     }
 
     fn forget_topology(&mut self) {

@@ -91,6 +91,14 @@ impl Pods {
         place
     }
 
+    /// Replaces the pod of the same uid, and returns it. Both have the same labels, owner and
+    /// namespace.
+    pub(super) fn replace(&mut self, pod: Arc<PodInfo>) -> Option<Arc<PodInfo>> {
+        let place = self.by_uid.get(&pod.uid)?;
+        let placed = self.placed.get_mut(place.index())?.as_mut()?;
+        Some(std::mem::replace(&mut placed.pod, pod))
+    }
+
     pub(super) fn remove(&mut self, uid: &str) -> Option<(PodSlot, PlacedPod)> {
         let place = self.by_uid.remove(uid)?;
         let placed = self.placed.get_mut(place.index())?.take()?;
