@@ -231,16 +231,6 @@ impl NodeTerms {
         });
         terms.collect()
     }
-
-    /// The key and the values of each condition on labels. None if one compares numbers.
-    pub(crate) fn named_values(&self) -> Option<Vec<(&Str, &[Str])>> {
-        let conditions = self.0.iter().flatten().flat_map(|term| &term.labels);
-        let named = conditions.map(|condition| match condition {
-            LabelCondition::Set(Requirement { key, values, .. }) => Some((key, values.as_slice())),
-            LabelCondition::Greater(..) | LabelCondition::Less(..) => None,
-        });
-        named.collect()
-    }
 }
 
 impl PreferredTerms {

@@ -32,11 +32,11 @@ impl<'a> RequiredNodeAffinity<'a> {
         }
     }
 
-    /// The nodes that match. Terms that cannot be read match none.
-    pub(crate) fn matching_nodes(&self, view: &View<'_>) -> NodeSet {
+    /// Those of these nodes that match. Terms that cannot be read match none.
+    pub(crate) fn matching_nodes(&self, view: &View<'_>, among: &NodeSet) -> NodeSet {
         let mut nodes = match &self.terms {
-            Some(terms) => view.nodes_matching(terms),
-            None => view.nodes().present().clone(),
+            Some(terms) => view.nodes_matching(terms, among),
+            None => among.clone(),
         };
         for (key, value) in self.labels {
             nodes.intersect_with(&view.nodes_labelled(key, std::slice::from_ref(value)));
@@ -72,7 +72,7 @@ pub fn nodes_without_affinity(pod: &PodInfo, view: &View<'_>) -> Option<NodeSet>
         return None;
     }
     let mut unmatched = view.nodes().present().clone();
-    unmatched.difference_with(&required.matching_nodes(view));
+    unmatched.difference_with(&required.matching_nodes(view, view.nodes().present()));
     Some(unmatched)
 }
 

@@ -15,11 +15,11 @@ impl View<'_> {
         nodes
     }
 
-    /// The nodes that match a node affinity. Invalid terms match none.
-    pub(crate) fn nodes_matching(&self, terms: &NodeTerms) -> NodeSet {
-        self.select(terms).unwrap_or_else(|| {
+    /// Those of these nodes that match a node affinity. Invalid terms match none.
+    pub(crate) fn nodes_matching(&self, terms: &NodeTerms, among: &NodeSet) -> NodeSet {
+        self.select(terms, among).unwrap_or_else(|| {
             let table = self.nodes();
-            let matching = table.present().iter().filter(|node| {
+            let matching = among.iter().filter(|node| {
                 terms.matches(table.name(*node), &table.info(*node).labels) == Ok(true)
             });
             matching.collect()
@@ -30,17 +30,17 @@ impl View<'_> {
     pub(crate) fn nodes_reaching(&self, volume: &VolumeInfo) -> NodeSet {
         let table = self.nodes();
         let Some(terms) = &volume.affinity else { return table.present().clone() };
-        self.select(terms).unwrap_or_else(|| {
+        self.select(terms, table.present()).unwrap_or_else(|| {
             let nodes = table.present().iter();
             nodes.filter(|node| volume.is_reached_from(&table.info(*node).labels)).collect()
         })
     }
 
     /// None if a term compares numbers or names of nodes, for which there are no columns.
-    fn select(&self, terms: &NodeTerms) -> Option<NodeSet> {
+    fn select(&self, terms: &NodeTerms, among: &NodeSet) -> Option<NodeSet> {
         let mut selected = NodeSet::default();
         for requirements in terms.requirements()? {
-            let mut nodes = self.nodes().present().clone();
+            let mut nodes = among.clone();
             for Requirement { key, operator, values } in requirements {
                 match operator {
                     Operator::Equals | Operator::In => {
@@ -90,9 +90,11 @@ mod tests {
             let terms = NodeSelector { node_selector_terms: terms.collect() }.compile();
 
             let table = cluster.nodes();
-            let mut expected = table.present().to_vec();
+            let mut among = table.present().clone();
+            table.find("1").into_iter().for_each(|node| among.remove(node));
+            let mut expected = among.to_vec();
             expected.retain(|node| terms.matches("", &table.info(*node).labels) == Ok(true));
-            prop_assert_eq!(cluster.view().nodes_matching(&terms).to_vec(), expected);
+            prop_assert_eq!(cluster.view().nodes_matching(&terms, &among).to_vec(), expected);
         }
     }
 }

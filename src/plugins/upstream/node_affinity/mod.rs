@@ -141,9 +141,9 @@ impl Filter for RequiredFilter<'_> {
         };
 
         if let Some(terms) = self.added {
-            keep_only(self.view.nodes_matching(terms), REASON_ADDED);
+            keep_only(self.view.nodes_matching(terms, nodes), REASON_ADDED);
         }
-        keep_only(self.required.matching_nodes(self.view), REASON_POD);
+        keep_only(self.required.matching_nodes(self.view, nodes), REASON_POD);
     }
 }
 

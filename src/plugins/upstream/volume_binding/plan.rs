@@ -131,7 +131,8 @@ impl<'a> VolumePlanner<'a> {
                 return None;
             }
             if let Some(affinity) = &volume.affinity {
-                conditions.extend(affinity.named_values()?);
+                let requirements = affinity.requirements()?.into_iter().flatten();
+                conditions.extend(requirements.map(|one| (&one.key, one.values.as_slice())));
             }
         }
         Some(conditions)
