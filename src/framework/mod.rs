@@ -37,6 +37,7 @@ pub use diagnosis::Diagnosis;
 pub use filtering::{Filtered, PreparedFilters};
 pub use framework::{Framework, ProfileError};
 pub use merge_patch::merged;
+pub(crate) use normalize::rescale;
 pub use normalize::{Normalize, min_and_max};
 pub use plugin::{
     BetterNodes, BindPlugin, Binding, Filter, PreBindPlugin, PreEnqueuePlugin, Prepared, Progress,

@@ -32,33 +32,63 @@ pub fn min_and_max(scores: &[i64]) -> (i64, i64) {
     scores.iter().fold((first, first), |(min, max), score| (min.min(*score), max.max(*score)))
 }
 
+/// Replaces each score by the result of `scale`, which usually divides. Thousands of nodes have
+/// only a few different scores, so the results for `min..=max` are computed once.
+pub(crate) fn rescale(scores: &mut [i64], min: i64, max: i64, scale: impl Fn(i64) -> i64) {
+    let table: Vec<i64> = (min..=max).take(scores.len() / 4).map(&scale).collect();
+    for score in scores {
+        let position = usize::try_from(score.wrapping_sub(min)).unwrap_or(usize::MAX);
+        *score = table.get(position).copied().unwrap_or_else(|| scale(*score));
+    }
+}
+
 /// DefaultNormalizeScore of kube-scheduler. If no score is above 0, all stay 0, or become 100 in
 /// reverse.
 fn by_max(scores: &mut [i64], reverse: bool) {
-    let (_, max) = min_and_max(scores);
+    let (min, max) = min_and_max(scores);
     if max <= 0 {
         if reverse {
             scores.fill(SCORE_MAX);
         }
         return;
     }
-    for score in scores {
-        let share = SCORE_MAX.saturating_mul(*score) / max;
-        *score = if reverse { SCORE_MAX - share } else { share };
-    }
+    rescale(scores, min, max, |score| {
+        let share = SCORE_MAX.saturating_mul(score) / max;
+        if reverse { SCORE_MAX - share } else { share }
+    });
 }
 
 fn by_range(scores: &mut [i64]) {
     let (min, max) = min_and_max(scores);
     // Most ranges are small, and 128 bits are slow to divide.
     if let Some(range) = max.checked_sub(min).filter(|range| *range <= i64::MAX / SCORE_MAX) {
-        scores.iter_mut().for_each(|score| *score = SCORE_MAX * (*score - min) / range.max(1));
-        return;
+        return rescale(scores, min, max, |score| SCORE_MAX * (score - min) / range.max(1));
     }
 
     let range = i128::from(max) - i128::from(min);
     for score in scores {
         let above = i128::from(*score) - i128::from(min);
         *score = i64::try_from(i128::from(SCORE_MAX) * above / range).unwrap_or(0);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    proptest! {
+        #[test]
+        fn the_table_gives_the_results_of_the_function(
+            scores in prop::collection::vec(prop_oneof![9 => -5..20_i64, 1 => any::<i64>()], 0..99),
+            min in prop_oneof![-5..5_i64, Just(i64::MAX), Just(i64::MIN)],
+            max in prop_oneof![0..20_i64, Just(i64::MAX)],
+        ) {
+            let expected: Vec<i64> = scores.iter().map(|score| score / 3).collect();
+            let mut scaled = scores;
+            rescale(&mut scaled, min, max, |score| score / 3);
+            prop_assert_eq!(scaled, expected);
+        }
     }
 }

@@ -2,7 +2,7 @@
 
 use super::filtering::query;
 use super::key_sums::KeySums;
-use crate::framework::{SCORE_MAX, Score, min_and_max};
+use crate::framework::{SCORE_MAX, Score, min_and_max, rescale};
 use crate::snapshot::{NodeIndex, PodInfo, TermKind, View, WeightedTerm};
 
 /// What all wishes together say of the nodes.
@@ -54,14 +54,10 @@ impl Score for AffinityScore<'_> {
     fn normalize(&self, scores: &mut [i64]) {
         let (least, most) = min_and_max(scores);
         let range = most.saturating_sub(least);
-        for score in scores {
-            *score = if range > 0 {
-                let share = score.saturating_sub(least) as f64 / range as f64;
-                (SCORE_MAX as f64 * share) as i64
-            } else {
-                0
-            };
-        }
+        rescale(scores, least, most, |score| {
+            let share = score.saturating_sub(least) as f64 / range.max(1) as f64;
+            (SCORE_MAX as f64 * share) as i64
+        });
     }
 }
 

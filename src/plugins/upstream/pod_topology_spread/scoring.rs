@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::constraints::Constraint;
 use super::inclusion::Inclusion;
-use crate::framework::{SCORE_MAX, Score};
+use crate::framework::{SCORE_MAX, Score, rescale};
 use crate::snapshot::{Domain, NodeIndex, NodeSet, PodInfo, TopologyColumn, View};
 
 const HOSTNAME: &str = "kubernetes.io/hostname";
@@ -15,6 +15,8 @@ pub struct SpreadScore<'a> {
     /// For each node whether it is left aside because it lacks a key; empty if none does.
     ignored: Vec<bool>,
     terms: Vec<ConstraintScore>,
+    /// The nodes that have all keys and no pod that a hostname constraint counts.
+    vacant: NodeSet,
 }
 
 /// What one constraint adds to the score of a node.
@@ -46,10 +48,9 @@ impl<'a> SpreadScore<'a> {
     ) -> Self {
         let columns = constraints.iter().map(|constraint| view.topology(&constraint.topology_key));
         let columns: Vec<_> = columns.collect();
-        let mut complete = view.nodes().present().clone();
-        if needs_all_keys {
-            columns.iter().for_each(|column| complete.intersect_with(column.holders()));
-        }
+        let mut vacant = view.nodes().present().clone();
+        columns.iter().for_each(|column| vacant.intersect_with(column.holders()));
+        let complete = if needs_all_keys { &vacant } else { view.nodes().present() }.clone();
         let mut ignored = Vec::new();
         let are_all_complete = view.nodes().present().is_subset(&complete);
         if !are_all_complete && nodes.iter().any(|node| !complete.contains(*node)) {
@@ -66,8 +67,12 @@ impl<'a> SpreadScore<'a> {
         let terms = constraints
             .iter()
             .zip(columns)
-            .map(|(constraint, column)| count.term(constraint, column));
-        Self { terms: terms.collect(), nodes, ignored }
+            .map(|(constraint, column)| count.term(constraint, column, &mut vacant));
+        Self { terms: terms.collect(), nodes, ignored, vacant }
+    }
+
+    fn of_node(&self, node: NodeIndex) -> i64 {
+        round(self.terms.iter().fold(0.0, |sum, term| term.add(sum, node)))
     }
 
     fn is_ignored(&self, position: usize) -> bool {
@@ -77,11 +82,19 @@ impl<'a> SpreadScore<'a> {
 
 impl Score for SpreadScore<'_> {
     fn score(&self, scores: &mut [i64]) {
+        // With one key besides the hostname, all vacant nodes of a domain have the same score.
+        let wider: Vec<_> = self.terms.iter().filter(|term| !term.by_node).collect();
+        let column = if let [only] = *wider { &*only.column } else { &TopologyColumn::default() };
+        let mut of_domain = vec![None; column.len()];
+
         for (position, (score, node)) in scores.iter_mut().zip(self.nodes).enumerate() {
-            if !self.is_ignored(position) {
-                let sum = self.terms.iter().fold(0.0, |sum, term| term.add(sum, *node));
-                *score = round(sum);
-            }
+            *score = match column.domain(*node).filter(|_| self.vacant.contains(*node)) {
+                Some(domain) => {
+                    *of_domain[domain.index()].get_or_insert_with(|| self.of_node(*node))
+                }
+                None if self.is_ignored(position) => 0,
+                None => self.of_node(*node),
+            };
         }
     }
 
@@ -94,16 +107,13 @@ impl Score for SpreadScore<'_> {
             .map(|(_, score)| *score);
         let (least, most) = counting
             .fold((i64::MAX, 0), |(least, most), score| (least.min(score), most.max(score)));
-        for (position, score) in scores.iter_mut().enumerate() {
-            *score = match most {
-                _ if self.is_ignored(position) => 0,
-                0 => SCORE_MAX,
-                most => {
-                    let above = most.saturating_add(least).saturating_sub(*score);
-                    SCORE_MAX.saturating_mul(above) / most
-                }
-            };
-        }
+
+        rescale(scores, least, most, |score| {
+            let above = most.saturating_add(least).saturating_sub(score);
+            SCORE_MAX.saturating_mul(above).checked_div(most).unwrap_or(SCORE_MAX)
+        });
+        let ignored = scores.iter_mut().zip(&self.ignored).filter(|(_, is_ignored)| **is_ignored);
+        ignored.for_each(|(score, _)| *score = 0);
     }
 }
 
@@ -127,10 +137,18 @@ struct SpreadCounter<'a, 'v> {
 }
 
 impl SpreadCounter<'_, '_> {
-    fn term(&self, constraint: &Constraint, column: Arc<TopologyColumn>) -> ConstraintScore {
+    /// Also takes the nodes that have matching pods out of `vacant`, for a hostname constraint.
+    fn term(
+        &self,
+        constraint: &Constraint,
+        column: Arc<TopologyColumn>,
+        vacant: &mut NodeSet,
+    ) -> ConstraintScore {
         let by_node = &*constraint.topology_key == HOSTNAME;
-        let (counts, size) =
-            if by_node { self.by_node(constraint) } else { self.by_domain(constraint, &column) };
+        let (counts, size) = match by_node {
+            true => self.by_node(constraint, vacant),
+            false => self.by_domain(constraint, &column),
+        };
         // The same numbers in the same order as in Go, whose logarithm is that of libm.
         let weight = libm::log((size + 2) as f64);
         let base = f64::from(constraint.max_skew.wrapping_sub(1));
@@ -138,11 +156,12 @@ impl SpreadCounter<'_, '_> {
     }
 
     /// The matching pods of every node, whatever the policies say, and the number of nodes.
-    fn by_node(&self, constraint: &Constraint) -> (Vec<u32>, usize) {
+    fn by_node(&self, constraint: &Constraint, vacant: &mut NodeSet) -> (Vec<u32>, usize) {
         let mut counts = vec![0; self.view.nodes().places()];
         if let Some(query) = constraint.counted(self.pod) {
             for (node, count) in self.view.matching(&query).as_slice() {
                 counts[node.index()] = count.staying();
+                vacant.remove(*node);
             }
         }
         (counts, self.scored)
