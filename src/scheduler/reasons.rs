@@ -156,12 +156,13 @@ impl Reasoning {
 impl Scored<'_> {
     /// The best of the other nodes; among equals the first by name.
     fn next(&self, node: NodeIndex, view: &View<'_>) -> Option<RunnerUp> {
-        let name = |node: NodeIndex| view.nodes().name(node);
-        let others = self.nodes.iter().copied().zip(self.totals.iter().copied());
-        let best = others
-            .filter(|(other, _)| *other != node)
-            .max_by(|(one, a), (other, b)| a.cmp(b).then_with(|| name(*other).cmp(name(*one))))?;
-        Some(RunnerUp { node: name(best.0).clone(), total: best.1 })
+        let others = self.nodes.iter().zip(self.totals).filter(|(other, _)| **other != node);
+        let total = others.clone().map(|(_, total)| *total).max()?;
+
+        let names = view.nodes().packed_names();
+        let tied = others.filter(|(_, other)| **other == total).map(|(other, _)| *other);
+        let first = tied.min_by_key(|other| names.get(*other))?;
+        Some(RunnerUp { node: view.nodes().name(first).clone(), total })
     }
 }
 
