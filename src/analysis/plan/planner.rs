@@ -210,8 +210,8 @@ impl<'s, 'a> Planner<'s, 'a> {
         };
 
         let mut may_stray = false;
-        if !is_last {
-            let beside = self.in_same_domain(groups, steered.node, wanted);
+        let beside = (!is_last).then(|| self.in_same_domain(groups, steered.node, wanted));
+        if let Some(beside) = beside.filter(|beside| !wanted.is_subset(beside)) {
             match schedulers.steer(&mut self.trial, &evicted, &beside, &home) {
                 Some(confined) => steered = confined,
                 None => may_stray = true,

@@ -100,19 +100,14 @@ impl Shortfall {
     fn of(demand: &Demand<'_>, position: usize) -> Self {
         let offered = amounts_of_word(&demand.allocatable, position);
         let taken = amounts_of_word(&demand.taken, position);
-        let mut shortfall = Self::default();
-        if all_have(&offered, &taken, demand.request) {
-            return shortfall;
+        let lacking = without_room(&offered, &taken, demand.request);
+        // Pods can always be evicted to make one place.
+        if lacking == 0 || demand.resource.is_none() {
+            return Self { lacking, hopeless: 0 };
         }
 
-        for (bit, (offered, taken)) in zip(offered.iter(), taken.iter()).enumerate() {
-            shortfall.lacking |=
-                usize::from(demand.request > offered.saturating_sub(*taken)) << bit;
-            shortfall.hopeless |= usize::from(demand.request > *offered) << bit;
-        }
-        // Pods can always be evicted to make one place.
-        shortfall.hopeless &= if demand.resource.is_some() { shortfall.lacking } else { 0 };
-        shortfall
+        let hopeless = without_room(&offered, &[0; NodeSet::WORD_BITS], demand.request);
+        Self { lacking, hopeless: hopeless & lacking }
     }
 
     /// The nodes that fall short in the same way as the one with this bit.
@@ -134,6 +129,17 @@ fn amounts_of_word(column: &[i64], position: usize) -> Cow<'_, [i64]> {
         Some(whole) => whole.into(),
         None => rest.iter().copied().chain(repeat(0)).take(NodeSet::WORD_BITS).collect(),
     }
+}
+
+/// The nodes of a word that have less than the request left.
+fn without_room(offered: &[i64], taken: &[i64], request: i64) -> usize {
+    if all_have(offered, taken, request) {
+        return 0;
+    }
+
+    let lacks =
+        zip(offered, taken).map(|(offered, taken)| request > offered.saturating_sub(*taken));
+    lacks.rfold(0, |nodes, lacks| nodes << 1 | usize::from(lacks))
 }
 
 /// Whether all nodes have the request left, which needs no branches. False if an amount is negative
