@@ -169,6 +169,14 @@ impl ReportWriter {
         let written = requests::condition(pod, uid, &statement.condition, Timestamp::now());
         let answer = self.ask("condition", written, &permit, deadline).await;
         self.reply(statement.id, &answer);
+
+        // A binding does not wait for the condition. If it came first, the condition is wrong now.
+        if answer.pod().is_some_and(|pod| !pod.spec.node_name.is_empty()) {
+            let not_after = self.clock.now().plus(DEADLINE);
+            let permit = Permit::in_any_term(self.clock, &self.tenure, not_after);
+            let written = requests::scheduled(pod, uid, Timestamp::now());
+            self.ask("condition", written, &permit, Point::now() + DEADLINE).await;
+        }
         answer.is_transient()
     }
 

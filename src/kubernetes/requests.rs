@@ -140,6 +140,18 @@ pub(super) fn condition(pod: &PodKey, uid: &str, condition: &Condition, now: Tim
     write(Method::PATCH, &path, STRATEGIC_MERGE_PATCH, &patch)
 }
 
+/// Sets the condition PodScheduled to True, as a binding does.
+pub(super) fn scheduled(pod: &PodKey, uid: &str, now: Timestamp) -> Written {
+    let patch = json!({
+        "metadata": {"uid": uid},
+        "status": {"conditions": [{
+            "type": "PodScheduled", "status": "True", "reason": null, "message": null,
+            "lastTransitionTime": Time(now),
+        }]},
+    });
+    write(Method::PATCH, &(pod_path(pod) + "/status"), STRATEGIC_MERGE_PATCH, &patch)
+}
+
 /// Sets the condition DisruptionTarget to True, as kube-scheduler does before it deletes a pod.
 pub(super) fn mark_victim(
     pod: &PodKey,

@@ -183,6 +183,36 @@ fn a_pod_with_a_missing_claim_gets_a_reason_and_is_not_bound() {
 }
 
 #[test]
+fn a_condition_that_arrives_after_the_binding_is_corrected() {
+    const PODS: usize = 200;
+    let plane = borrow();
+    let cluster = cluster_with_nodes(&plane, 0);
+    let pods = (0..PODS).map(|number| pod(NAMESPACE, &format!("p{number}")).scheduler("quorate"));
+    cluster.create_all(&Vec::from_iter(pods.map(|pod| pod.build())));
+    let scheduled = |pod: Pod| {
+        let conditions = pod.status?.conditions?;
+        conditions.into_iter().find(|condition| condition.type_ == "PodScheduled")
+    };
+
+    // The nodes come while most conditions still wait to be written.
+    let _daemon = start_daemon(&plane);
+    wait_for("the first condition", SOON, || scheduled(cluster.get(NAMESPACE, "p0")?));
+    cluster.create_all(&[node("n0").build(), node("n1").build()]);
+
+    // Events are written after all conditions.
+    wait_for("the events of all bindings", SOON, || {
+        let events = cluster.list::<Event>(NAMESPACE).into_iter();
+        let bound = events.filter(|event| event.reason.as_deref() == Some("Scheduled"));
+        (bound.count() >= PODS).then_some(())
+    });
+    wait_for("PodScheduled=True on all pods", SOON, || {
+        let conditions = cluster.list::<Pod>(NAMESPACE).into_iter().filter_map(scheduled);
+        let right = conditions.filter(|one| one.status == "True" && one.reason.is_none());
+        (right.count() == PODS).then_some(())
+    });
+}
+
+#[test]
 fn recreated_and_deleted_pods_are_bound_at_most_once() {
     let plane = borrow();
     let cluster = cluster_with_nodes(&plane, 2);
