@@ -220,6 +220,17 @@ impl NodeTerms {
         demanded.min_by_key(|(_, values)| values.len())
     }
 
+    /// Whether each valid term lists nodes, by their names or by the values of this label.
+    pub(crate) fn name_hosts(&self, label: &str) -> bool {
+        let is_list = |condition: &LabelCondition| match condition {
+            LabelCondition::Set(one) => one.operator == Operator::In && &*one.key == label,
+            LabelCondition::Greater(..) | LabelCondition::Less(..) => false,
+        };
+        self.0.iter().flatten().all(|term| {
+            term.fields.iter().any(|field| field.wanted) || term.labels.iter().any(is_list)
+        })
+    }
+
     /// The requirements of each valid term. None if a term compares numbers or fields.
     pub(crate) fn requirements(&self) -> Option<Vec<Vec<&Requirement>>> {
         let terms = self.0.iter().flatten().map(|term| {

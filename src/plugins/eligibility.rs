@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use crate::api::PodSpec;
 use crate::model::{Labels, NodeSelectorError, NodeTerms, Str, Taint, first_untolerated};
+use crate::placement::HOST;
 use crate::snapshot::{NodeSet, PodInfo, View};
 
 /// The node selector and the required node affinity of a pod, ready to match many nodes.
@@ -42,6 +43,12 @@ impl<'a> RequiredNodeAffinity<'a> {
             nodes.intersect_with(&view.nodes_labelled(key, std::slice::from_ref(value)));
         }
         nodes
+    }
+
+    /// Whether it lists the hosts of the pod, so that no new node would match.
+    pub(crate) fn names_hosts(&self) -> bool {
+        self.labels.contains_key(HOST)
+            || self.terms.as_ref().is_some_and(|terms| terms.name_hosts(HOST))
     }
 
     fn matches_every_node(&self) -> bool {

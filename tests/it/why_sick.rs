@@ -57,6 +57,27 @@ fn volumes_in_a_zone_that_is_down_stay() {
 }
 
 #[test]
+fn a_new_node_is_advised_only_if_the_pod_could_use_it() {
+    let cases = [
+        ("matchExpressions", "topology.kubernetes.io/zone", "c", "or add a node there"),
+        ("matchExpressions", "kubernetes.io/hostname", "c1", "bring node c1 back"),
+        ("matchFields", "metadata.name", "c1", "bring node c1 back"),
+    ];
+    for (kind, key, value, advice) in cases {
+        let term = json!({kind: [{"key": key, "operator": "In", "values": [value]}]});
+        let file = changed("day-two/zone-down-majority-pending", "named-host", |object| {
+            if object["kind"] == "Pod" && object["spec"]["nodeName"].is_null() {
+                object["spec"]["volumes"] = json!([]);
+                object["spec"]["affinity"] = json!({"nodeAffinity": {
+                    "requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [term]},
+                }});
+            }
+        });
+        check(&file, &[], &[advice], &[]);
+    }
+}
+
+#[test]
 fn a_zone_without_nodes_gets_a_node() {
     let file = case("reports/zone-without-node");
     check(&file, &["ledger-2"], &["To repair it, add a node in zone c."], &["delete"]);

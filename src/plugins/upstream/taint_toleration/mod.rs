@@ -14,7 +14,8 @@ use crate::framework::{
 use crate::model::{PREFER_NO_SCHEDULE, Taint, Toleration};
 use crate::plugins::absence::{Absence, OUT_OF_SERVICE, Outage};
 use crate::plugins::eligibility::{
-    has_untolerated_taint, nodes_with_untolerated_taints, nodes_without_affinity,
+    RequiredNodeAffinity, has_untolerated_taint, nodes_with_untolerated_taints,
+    nodes_without_affinity,
 };
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 use crate::steps::Command;
@@ -139,7 +140,11 @@ impl SetPlugin for TaintToleration {
                 tolerate(&taints, blocked).into()
             }
         });
-        let wait = Outage::of(blocked.view, &absent).map(|outage| outage.proposal());
+        // A new node in the zone does not help a pod that names its hosts.
+        let takes_new_node = !RequiredNodeAffinity::of(&blocked.pod.spec).names_hosts();
+        let wait = Outage::of(blocked.view, &absent).map(|outage| {
+            Outage { zone: outage.zone.filter(|_| takes_new_node), ..outage }.proposal()
+        });
         advice.chain(wait).collect()
     }
 }
