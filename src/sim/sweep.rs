@@ -7,7 +7,7 @@ mod runs;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::iter::zip;
 use std::ops::Range;
 use std::str::FromStr;
@@ -89,6 +89,8 @@ pub(crate) enum MergeError {
     Foreign { field: &'static str, first: String, other: String },
     #[error("shard {0} does not have the runs of its index")]
     Damaged(u64),
+    #[error("seed {seed}, {profile}: runs[].figures: {name} is missing")]
+    LacksFigure { seed: u64, profile: String, name: String },
     #[error("shard {0} is there twice, with different results")]
     Contradicts(u64),
     #[error("{missing} of {count} shards missing, the first is shard {first}")]
@@ -185,9 +187,23 @@ impl SweepReport {
         }
 
         let runs: Vec<SweepRun> = by_index.values().flat_map(|one| one.runs.clone()).collect();
+        check_figures(&runs)?;
+
         let subject = first.subject.clone();
         Ok(Self { schema: SCHEMA, summary: summary(&subject.strategies, &runs), subject, runs })
     }
+}
+
+/// Checks that each run has all figures that any run has.
+fn check_figures(runs: &[SweepRun]) -> Result<(), MergeError> {
+    let names: BTreeSet<&String> = runs.iter().flat_map(|run| run.figures.keys()).collect();
+    for SweepRun { seed, profile, figures } in runs {
+        if let Some(&name) = names.iter().find(|name| !figures.contains_key(**name)) {
+            let profile = profile.clone();
+            return Err(MergeError::LacksFigure { seed: *seed, profile, name: name.clone() });
+        }
+    }
+    Ok(())
 }
 
 fn summary(strategies: &[String], runs: &[SweepRun]) -> BTreeMap<String, Vec<Statistics>> {

@@ -57,6 +57,7 @@ fn shards_that_do_not_make_the_sweep_are_refused() {
     check(Vec::clear, "found no shard");
     check(|shards| _ = shards.remove(1), "1 of 3 shards missing, the first is shard 1");
     check(|shards| _ = shards[2].runs.pop(), "shard 2 does not have the runs");
+    check(|shards| shards[0].runs[0].figures.clear(), "seed 1, database: runs[].figures: pending");
     check(|shards| shards[1].subject.input_hash.push('0'), "version of Quorate: 1 and 10");
     check(|shards| shards[1].subject.seeds.end = 6, "range of seeds");
     check(|shards| shards[1].shard.count = 4, "number of shards");
