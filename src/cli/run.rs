@@ -73,10 +73,6 @@ pub struct RunArgs {
 }
 
 pub fn run(args: RunArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
-    // Huge pages would cost the daemon memory and gain little. If this fails, it runs with them.
-    #[cfg(target_os = "linux")]
-    let _ = rustix::thread::disable_transparent_huge_pages(true);
-
     telemetry::start(args.log_format, args.log_level.as_deref()).context("--log-level")?;
     let file = args.config.as_ref().map(|path| path.display().to_string());
     let text = args.config.map(|file| File::open(file).and_then(config::read)).transpose();
