@@ -1,6 +1,6 @@
 //! The program, with the built-in plugins.
 
-/// Faster than the allocator of glibc, and much faster than that of musl.
+/// The commands need less CPU with it than with the allocator of glibc.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
