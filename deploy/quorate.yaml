@@ -1,5 +1,5 @@
 # The default configuration of Quorate. It schedules pods whose spec.schedulerName is quorate.
-# Settings that are commented out show their defaults. docs/config.md describes all fields.
+# Settings that are commented out show their defaults. docs/reference/config.md describes all fields.
 # To see the result of a file, and which settings have no effect: quorate check-config FILE
 apiVersion: quorate.dev/v1alpha1
 kind: SchedulerConfiguration

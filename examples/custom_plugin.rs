@@ -1,7 +1,7 @@
 //! The whole program `quorate`, with one more plugin: DiskWear keeps pods off worn SSDs.
 //!
 //! Something else, such as a job that reads SMART data, labels each node with the percentage of its
-//! disk's lifetime that is used. `docs/plugins.md` explains the code.
+//! disk's lifetime that is used. `docs/development/plugins.md` explains the code.
 
 use std::process::ExitCode;
 

@@ -88,7 +88,7 @@ struct Registered {
     families: Vec<Family>,
 }
 
-/// The name, the labels and the help of a metric. `docs/metrics.md` has all of them in a table.
+/// The name, the labels and the help of a metric. `docs/reference/metrics.md` lists them all.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Family {
     pub name: &'static str,

@@ -1,4 +1,4 @@
-# Builds the artefacts of a release from its tag and creates a draft: docs/building.md.
+# Builds the artefacts of a release from its tag and creates a draft: docs/development/building.md.
 name: Release
 
 on:

@@ -14,7 +14,7 @@ image:
 # One replica schedules. The others take over if it fails.
 replicas: 2
 
-# The configuration of the scheduler, as in docs/config.md but without `apiVersion` and `kind`.
+# The configuration of the scheduler, as in docs/reference/config.md but without `apiVersion` and `kind`.
 config:
   leaderElection:
     # Only the replica that holds this Lease schedules. Do not change it without need: two releases
@@ -29,7 +29,7 @@ config:
 # Lease and the first schedulerName in `config` too: the permissions depend on them.
 existingConfigMap: ""
 
-# Your own preset files (docs/preset-files.md), each as a text under a name. For example:
+# Your own preset files (docs/reference/preset-files.md), each as a text under a name. For example:
 # --set-file presets.ledger=ledger.yaml
 presets: {}
 
@@ -59,7 +59,7 @@ podLabels: {}
 # When nodes are drained, stop only one replica at a time.
 podDisruptionBudget: true
 
-# Move badly placed members, and evict stateless pods to make room for members (docs/repair.md).
+# Move badly placed members, and evict stateless pods to make room for members (docs/reference/repair.md).
 repair:
   enabled: false
   # Only propose moves. Quorate then gets no permission to use the Eviction API or to create pods.
@@ -75,14 +75,14 @@ repair:
     image: ""
 
 # Let Quorate read the custom resources of database operators. Some of them show how many members a
-# database should have (docs/presets.md). It also reads the node pools of Cluster API and Karpenter.
+# database should have (docs/reference/presets.md). It also reads the node pools of Cluster API and Karpenter.
 customResources:
   enabled: true
   # The names of presets, such as [cloudnative-pg, strimzi]. By default all.
   presets: []
 
 # Set `spec.schedulerName` for operators that cannot do it, in namespaces with the label
-# `quorate.dev/schedule: enabled` (docs/admission.md). Needs Kubernetes 1.36.
+# `quorate.dev/schedule: enabled` (docs/reference/admission.md). Needs Kubernetes 1.36.
 admission:
   enabled: false
   # The names of presets, such as [rabbitmq]. By default all whose operators cannot set it.
@@ -91,21 +91,21 @@ admission:
   spread: false
 
 # Set `spec.schedulerName` on the pods of all databases in namespaces with the label
-# `quorate.dev/schedule: enabled` (docs/extensions.md). Works from Kubernetes 1.29 on.
+# `quorate.dev/schedule: enabled` (docs/reference/extensions.md). Works from Kubernetes 1.29 on.
 webhook:
   enabled: false
   # What happens while Quorate is down or has no leader. Ignore: new pods go to kube-scheduler, which
   # ignores Required levels. Fail: while Quorate is down, no pod can be created in these namespaces.
   failurePolicy: Ignore
 
-# Refuse evictions that would stop a database, whichever scheduler has placed it (docs/extensions.md).
+# Refuse evictions that would stop a database, whichever scheduler has placed it (docs/reference/extensions.md).
 # While Quorate is down, evictions pass.
 evictionGuard:
   enabled: false
   # After an eviction has been refused for this long, it passes.
   refusalLimit: 1h
 
-# Serve `kubectl get quorums` (docs/extensions.md).
+# Serve `kubectl get quorums` (docs/reference/extensions.md).
 # WARNING: while no replica is ready, NO NAMESPACE OF THE CLUSTER CAN BE DELETED, and kubectl warns.
 # `kubectl delete apiservice v1alpha1.status.quorate.dev` ends this, and so does `helm uninstall`.
 apiService:

@@ -1,4 +1,4 @@
-# A sweep in four shards. docs/simulate.md shows how to run it and how to merge the results.
+# A sweep in four shards. docs/reference/simulate.md shows how to run it and how to merge the results.
 apiVersion: batch/v1
 kind: Job
 metadata:

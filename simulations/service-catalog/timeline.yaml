@@ -1,4 +1,4 @@
-# A month of a platform that offers databases as a service. docs/simulate.md describes the fields.
+# A month of a platform that offers databases as a service. docs/reference/simulate.md describes the fields.
 apiVersion: quorate.dev/v1alpha1
 kind: Timeline
 days: 30

@@ -13,7 +13,7 @@ const LEVEL: &str = "$level";
 /// What stands for the labels of the members in a value.
 const MEMBERS: &str = "$members";
 
-/// What a command may name: see `docs/preset-files.md`.
+/// What a command may name: see `docs/reference/preset-files.md`.
 pub const PLACEHOLDERS: [&str; 7] =
     ["$namespace", "$object", "$pod", "$claims", "$member", "$other", "$size"];
 
@@ -191,7 +191,7 @@ impl PresetRemedy {
             .chain(&replace.afterwards)
             .chain(proof)
             .find(wrong)?;
-        Some((command.clone(), "one line, with the placeholders of docs/preset-files.md"))
+        Some((command.clone(), "one line, with the placeholders of docs/reference/preset-files.md"))
     }
 }
 

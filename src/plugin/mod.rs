@@ -1,4 +1,4 @@
-//! Everything that a filter or score plugin needs. `docs/plugins.md` is the guide.
+//! Everything that a filter or score plugin needs. `docs/development/plugins.md` is the guide.
 //!
 //! A plugin implements [`SetPlugin`], which prepares a [`Filter`] or a [`Score`] for one pod and a
 //! set of nodes. A [`Registration`] gives it a name, and [`main`](crate::main) runs the whole

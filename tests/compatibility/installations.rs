@@ -1,4 +1,5 @@
-//! Installs each release on a real API server, and upgrades it as `docs/upgrading.md` says.
+//! Installs each release on a real API server, and upgrades it as
+//! `docs/reference/upgrading.md` says.
 
 use k8s_openapi::api::core::v1::Pod;
 use serde_json::Value;
@@ -25,7 +26,7 @@ fn install(release: &str, command: &str) -> ControlPlane {
 
 /// Runs the documented command that has these words.
 fn upgrade(plane: &ControlPlane, words: &str) {
-    let mut lines = include_str!("../../docs/upgrading.md").lines();
+    let mut lines = include_str!("../../docs/reference/upgrading.md").lines();
     shell(plane, lines.find(|line| line.starts_with("    ") && line.contains(words)).unwrap());
 }
 

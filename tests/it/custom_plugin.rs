@@ -57,7 +57,7 @@ fn write(name: &str, text: &str) -> String {
 
 /// The configuration in the guide, with another limit.
 fn config(name: &str, max_percent: u8) -> String {
-    let guide = include_str!("../../docs/plugins.md");
+    let guide = include_str!("../../docs/development/plugins.md");
     let text = guide.split("```yaml\n").nth(1).unwrap().split("```").next().unwrap();
     let mut config: Value = serde_saphyr::from_str(text).unwrap();
     config["profiles"][0]["pluginConfig"][0]["args"]["maxPercent"] = max_percent.into();

@@ -132,7 +132,7 @@ fn all_files_name_the_same_rust_release() {
 
 #[test]
 fn the_table_of_metrics_matches_the_program() {
-    let written = table(&read("docs/metrics.md"), "| metric | labels | meaning |");
+    let written = table(&read("docs/reference/metrics.md"), "| metric | labels | meaning |");
     let families = metrics::families().iter().map(|family| {
         let labels: Vec<String> = family.labels.iter().map(|label| format!("`{label}`")).collect();
         let labels = if labels.is_empty() { "-".to_owned() } else { labels.join(", ") };
@@ -161,7 +161,7 @@ fn the_table_of_flags_matches_the_program() {
         let default = default.flatten().map(|default| default.trim().to_owned());
         flags.insert(format!("`--{name} {value}`"), default);
     }
-    let written = table(&read("docs/run.md"), "| flag | default | meaning |");
+    let written = table(&read("docs/reference/run.md"), "| flag | default | meaning |");
     let names: BTreeSet<&String> = written.iter().map(|row| &row[0]).collect();
     assert_eq!(names, flags.keys().collect(), "{help}");
     for row in &written {

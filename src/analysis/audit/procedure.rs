@@ -5,7 +5,7 @@ use crate::groups::PLACEHOLDERS;
 use crate::snapshot::Member;
 use crate::steps::Command;
 
-/// The values for the placeholders of `docs/preset-files.md`.
+/// The values for the placeholders of `docs/reference/preset-files.md`.
 #[derive(Clone, Copy)]
 pub(super) struct Placeholders<'a> {
     pub member: &'a Member,

@@ -37,7 +37,8 @@ pub struct ConformanceReport {
 pub struct SkippedBecause {
     /// They need claims for devices.
     pub resource_claims: usize,
-    /// They differ, and Quorate gives up the selected node of a claim (`docs/differences.md`).
+    /// They differ, and Quorate gives up the selected node of a claim
+    /// (`docs/reference/differences.md`).
     pub selected_node: usize,
 }
 

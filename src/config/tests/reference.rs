@@ -1,4 +1,4 @@
-//! Tests that `docs/config.md` has all fields, with their types and defaults.
+//! Tests that `docs/reference/config.md` has all fields, with their types and defaults.
 
 use std::cell::RefCell;
 
@@ -8,7 +8,7 @@ use serde::forward_to_deserialize_any;
 use super::*;
 use crate::config::{PluginSet, SchedulerConfiguration, resolve};
 
-const DOCS: &str = include_str!("../../../docs/config.md");
+const DOCS: &str = include_str!("../../../docs/reference/config.md");
 
 /// The text of the table of all fields, and that of the fields of a plugin set.
 fn tables() -> (&'static str, &'static str) {

@@ -1,5 +1,5 @@
-//! Repair: moves badly placed members, and makes room for those that wait. `docs/repair.md` has the
-//! rules.
+//! Repair: moves badly placed members, and makes room for those that wait.
+//! `docs/reference/repair.md` has the rules.
 //!
 //! ```text
 //!  changes ─▶ agenda ─▶ planning ─▶ a Move is stored ─▶ running ─▶ evictions

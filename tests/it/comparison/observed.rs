@@ -10,7 +10,8 @@ use super::stream::APP;
 /// Everything that is compared, by name.
 pub type Facts = BTreeMap<String, Value>;
 
-// The allowed differences, and the code that allows them. Each has a row in docs/differences.md.
+// The allowed differences, and the code that allows them. Each has a row in
+// docs/reference/differences.md.
 // - `allowed_text`: the text of a pod that is rejected before nodes are considered
 // - `queue_facts`: end of a back-off
 // - `Side::facts`: the texts of several attempts for one version of a pod

@@ -63,7 +63,7 @@ fn an_eviction_that_would_stop_a_database_is_refused_for_a_limited_time() {
     }
 }
 
-/// Also the benchmark of the guard: see `docs/extensions.md`.
+/// Also the benchmark of the guard: see `docs/reference/extensions.md`.
 #[test]
 fn of_concurrent_evictions_through_two_replicas_only_one_passes() {
     let rig = Rig::start(&["evictionGuard.enabled=true"]);
