@@ -1,17 +1,17 @@
 //! Tests that the simulation finds each planted bug, with a recorded seed for each.
 //!
 //! A change of the generator or of the scheduler can give a seed another meaning. The test then
-//! searches for a new one, which is slow, and prints the line to put into the table.
+//! fails. On request, it searches for a new seed and prints the line to put into the table.
 
-use std::io::Write;
+use std::collections::BTreeSet;
 
 use super::tests::run_seed;
 use crate::faults::fault::FaultSet;
 use crate::faults::plan::Scope;
 use crate::planted::{Bug, plant};
 
-/// A bug is lost if none of so many seeds finds it.
-const SEEDS_TO_SEARCH: u64 = 3_000;
+/// The variable that says how many seeds to try for a bug whose recorded seed is stale.
+const SEARCH: &str = "QUORATE_SEARCH_SEEDS";
 
 /// For each bug, a seed that finds it with all faults, and the promise that it breaks.
 const FINDINGS: &[(Bug, u64, &str)] = &[
@@ -85,7 +85,9 @@ const FINDINGS: &[(Bug, u64, &str)] = &[
 /// Each bug breaks its promise, and the same seed keeps all promises without the bug.
 fn check(bugs: &[Bug], repair: bool) {
     let scope = Scope { faults: FaultSet::all(), repair, ..Scope::default() };
-    let mut seeds = std::collections::BTreeSet::new();
+    let seeds_to_search = std::env::var(SEARCH).map_or(0, |count| count.parse().expect(SEARCH));
+    let mut seeds = BTreeSet::new();
+    let mut stale = Vec::new();
 
     for bug in bugs {
         let finding = FINDINGS.iter().find(|(other, ..)| other == bug);
@@ -95,21 +97,26 @@ fn check(bugs: &[Bug], repair: bool) {
         };
 
         plant(Some(*bug));
-        let found = [recorded].into_iter().chain(0..SEEDS_TO_SEARCH).find(breaks);
+        let found = [recorded].into_iter().chain(0..seeds_to_search).find(breaks);
         plant(None);
 
-        let seed = found.unwrap_or_else(|| panic!("no seed breaks {promise} with {bug:?}"));
-        if seed != recorded {
-            // Unlike `eprintln`, this also shows if the test passes.
-            let line = format!("(Bug::{bug:?}, {seed}, {promise:?}),");
-            writeln!(std::io::stderr(), "{}: record the new seed: {line}", file!()).unwrap();
+        seeds.extend(found);
+        if found != Some(recorded) {
+            stale.push(bug);
+            if let Some(seed) = found {
+                println!("record the new seed: (Bug::{bug:?}, {seed}, {promise:?}),");
+            }
         }
-        seeds.insert(seed);
     }
 
     for seed in seeds {
         assert_eq!(run_seed(seed, &scope).broken, None, "seed {seed} without a planted bug");
     }
+    assert!(
+        stale.is_empty(),
+        "the recorded seeds no longer find {stale:?}. To search for new seeds, run:\n\
+        {SEARCH}=3000 cargo test --lib planted_bugs -- --nocapture"
+    );
 }
 
 #[test]
