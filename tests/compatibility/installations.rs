@@ -53,6 +53,7 @@ fn check_upgraded(plane: &ControlPlane, release: &str) {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn the_first_release_upgrades_with_its_overlay() {
     let plane = install("1a58461", "kubectl apply -k deploy/");
     follow(&plane, "placementpolicies.quorate.dev is outdated");
@@ -66,6 +67,7 @@ fn the_first_release_upgrades_with_its_overlay() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn the_second_release_upgrades_with_kubectl() {
     let plane = install("81d88c8", "kubectl apply -k deploy/");
     upgrade(&plane, "-k deploy/");
@@ -73,6 +75,7 @@ fn the_second_release_upgrades_with_kubectl() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn the_released_chart_upgrades_with_all_its_values() {
     let plane = install(
         "81d88c8",

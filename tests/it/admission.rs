@@ -69,6 +69,7 @@ fn wait_until_in_force(cluster: &Cluster, adds_spread: bool) {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn only_pods_of_the_operator_in_labelled_namespaces_get_the_scheduler_name() {
     let plane = borrow();
     let cluster = plane.cluster();
@@ -92,6 +93,7 @@ fn only_pods_of_the_operator_in_labelled_namespaces_get_the_scheduler_name() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn the_spread_constraint_selects_the_pods_of_one_group() {
     let plane = borrow();
     let cluster = plane.cluster();
@@ -132,6 +134,7 @@ fn the_spread_constraint_selects_the_pods_of_one_group() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn the_api_server_accepts_the_policies_of_all_presets() {
     let plane = borrow();
     for arguments in [&["presets", "admission"][..], &["presets", "admission", "--with-spread"]] {

@@ -459,6 +459,7 @@ fn normal(pod: &api::Pod) -> api::Pod {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn the_model_of_the_api_server_answers_as_a_real_one() {
     let asked = std::env::var(SEQUENCES_VARIABLE).ok();
     let sequences = asked.map_or(SEQUENCES, |number| number.parse().unwrap());

@@ -3,6 +3,7 @@
 use crate::scenarios::kills;
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_scheduler_that_is_killed_during_bindings_binds_each_pod_once() {
     let report = kills::run(&kills::Args { kills: 4, pods: 100, seed: 1 });
     println!("{report:?}");

@@ -85,6 +85,7 @@ fn proxy(target: u16) -> (u16, Receiver<String>) {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn reads_and_writes_share_a_proxy_and_a_login_that_is_renewed_after_401() {
     let plane = borrow();
     fill(&plane, ["a1", "a2", "b1"]);
@@ -123,6 +124,7 @@ fn reads_and_writes_share_a_proxy_and_a_login_that_is_renewed_after_401() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn an_error_names_the_server_the_context_and_the_next_step() {
     let plane = borrow();
     let path = kubeconfig(&plane, |config| config["users"][0]["user"]["token"] = json!("wrong"));
@@ -137,6 +139,7 @@ fn an_error_names_the_server_the_context_and_the_next_step() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_tenant_gets_the_answer_for_hosts_and_one_line_on_what_is_missing() {
     let plane = borrow();
     fill(&plane, ["a1", "a1", "a1"]);
@@ -156,6 +159,7 @@ fn a_tenant_gets_the_answer_for_hosts_and_one_line_on_what_is_missing() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn each_command_answers_the_same_on_a_dump_which_has_no_secret() {
     let plane = borrow();
     let cluster = plane.cluster();

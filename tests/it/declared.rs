@@ -93,6 +93,7 @@ fn assert_nothing_forbidden(plane: &ControlPlane) {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn the_audit_and_the_daemon_read_the_declared_size() {
     let plane = borrow();
     let cluster = plane.cluster();

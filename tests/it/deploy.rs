@@ -130,6 +130,7 @@ fn strings(list: &Value) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn only_the_unchanged_deployment_is_admitted() {
     let plane = borrow();
     let cluster = plane.cluster();
@@ -257,6 +258,7 @@ fn config_of(arguments: &[String]) -> &str {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn the_daemon_answers_the_probes_and_stops_in_time() {
     let plane = borrow();
     let manifests = Manifests::read();
@@ -292,6 +294,7 @@ fn the_daemon_answers_the_probes_and_stops_in_time() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn the_role_has_no_unused_permissions() {
     let plane = borrow();
     let cluster = plane.cluster();

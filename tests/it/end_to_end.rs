@@ -111,6 +111,7 @@ fn replay(daemon: &Daemon) -> Value {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn quorate_binds_its_pods_beside_kube_scheduler_and_the_recording_replays() {
     let plane = borrow();
     let cluster = cluster_with_nodes(&plane, 3);
@@ -158,6 +159,7 @@ fn quorate_binds_its_pods_beside_kube_scheduler_and_the_recording_replays() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_pod_with_a_missing_claim_gets_a_reason_and_is_not_bound() {
     let plane = borrow();
     let cluster = cluster_with_nodes(&plane, 1);
@@ -183,6 +185,7 @@ fn a_pod_with_a_missing_claim_gets_a_reason_and_is_not_bound() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_condition_that_arrives_after_the_binding_is_corrected() {
     const PODS: usize = 200;
     let plane = borrow();
@@ -213,6 +216,7 @@ fn a_condition_that_arrives_after_the_binding_is_corrected() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn recreated_and_deleted_pods_are_bound_at_most_once() {
     let plane = borrow();
     let cluster = cluster_with_nodes(&plane, 2);
@@ -238,6 +242,7 @@ fn recreated_and_deleted_pods_are_bound_at_most_once() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_restart_of_the_api_server_and_expired_watches_do_no_harm() {
     let mut plane = ControlPlane::start(Options::default());
     let cluster = cluster_with_nodes(&plane, 2);
@@ -266,6 +271,7 @@ fn a_restart_of_the_api_server_and_expired_watches_do_no_harm() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn after_a_daemon_was_killed_each_pod_is_bound_once() {
     const PODS: usize = 500;
     let plane = borrow();
@@ -309,6 +315,7 @@ fn after_a_daemon_was_killed_each_pod_is_bound_once() {
 
 /// As `quorate run 2>&1 | head -1`.
 #[test]
+#[ignore = "needs the control plane"]
 fn a_closed_log_does_not_affect_scheduling_or_shutdown() {
     let plane = borrow();
     let cluster = cluster_with_nodes(&plane, 1);

@@ -25,6 +25,7 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 const REPLICAS_MAX: usize = 4;
 
 #[test]
+#[ignore = "needs the control plane"]
 fn quorate_and_the_api_server_refuse_the_same_evictions() {
     let states = std::env::var("QUORATE_EVICTION_STATES").map_or(80, |text| text.parse().unwrap());
     let plane = ControlPlane::start(Options::default());

@@ -4,6 +4,7 @@
 use crate::scenarios::leader::{paused, replaced};
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_paused_leader_writes_nothing_after_another_one_has_taken_over() {
     let report = paused();
     println!("{report:?}");
@@ -12,6 +13,7 @@ fn a_paused_leader_writes_nothing_after_another_one_has_taken_over() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn another_replica_takes_over_after_a_shutdown_or_a_kill() {
     let report = replaced();
     println!("{report:?}");

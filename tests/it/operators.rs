@@ -154,6 +154,7 @@ fn audit(plane: &ControlPlane) -> (Option<i32>, Value) {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn in_three_zones_no_domain_would_stop_a_group() {
     let plane = borrow();
     let statuses = place(&plane, 3);
@@ -169,6 +170,7 @@ fn in_three_zones_no_domain_would_stop_a_group() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn in_two_zones_majorities_are_degraded_and_no_pod_is_pending() {
     let plane = borrow();
     let statuses = place(&plane, 2);

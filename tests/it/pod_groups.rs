@@ -59,6 +59,7 @@ fn refusals(cluster: &Cluster, namespace: &str) -> Option<Vec<(String, String)>>
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_group_waits_and_is_bound_as_with_kube_scheduler() {
     let options = Options::default().apiserver_flag(GATE);
     let served = "--runtime-config=scheduling.k8s.io/v1beta1=true";

@@ -38,6 +38,7 @@ fn post(cluster: &Cluster, path: &str, name: &str, spec: Value) -> kube::Result<
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn invalid_policies_are_rejected_with_a_clear_message() {
     let plane = borrow();
     let cluster = plane.cluster();
@@ -86,6 +87,7 @@ fn invalid_policies_are_rejected_with_a_clear_message() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn valid_policies_are_accepted_and_shown_in_columns() {
     let plane = borrow();
     let cluster = plane.cluster();
@@ -240,6 +242,7 @@ fn conditions(status: &Value) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn members_are_spread_as_policies_require_and_the_status_shows_the_result() {
     let plane = borrow();
     let cluster = plane.cluster();
@@ -290,6 +293,7 @@ fn members_are_spread_as_policies_require_and_the_status_shows_the_result() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_daemon_works_without_the_custom_resources_and_finds_them_later() {
     let plane = borrow();
     let cluster = plane.cluster();

@@ -52,6 +52,7 @@ fn fill(cluster: &Cluster) {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_database_gets_three_hosts_and_stops_no_other() {
     let plane = borrow();
     let cluster = plane.cluster();

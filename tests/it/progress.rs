@@ -8,6 +8,7 @@ use crate::command::quorate;
 use crate::control_plane::wait_for;
 
 #[test]
+#[ignore = "needs script from util-linux"]
 fn a_command_that_waits_for_its_dump_says_so_and_then_prints_its_result() {
     let folder = format!("{}/progress", env!("CARGO_TARGET_TMPDIR"));
     _ = fs::remove_dir_all(&folder);

@@ -64,6 +64,7 @@ fn a_failed_login_names_only_the_plugin() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_failed_renewal_names_only_the_plugin() {
     let plane = borrow();
     let admin = fs::read_to_string(plane.kubeconfig(ADMIN)).unwrap();
@@ -105,6 +106,7 @@ fn an_invalid_kubeconfig_is_not_quoted() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_recording_is_private_has_no_foreign_annotations_and_replays() {
     let plane = borrow();
     let cluster = plane.cluster();

@@ -47,6 +47,7 @@ fn wait_decided(shadow: &mut Process, name: &str) {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn the_shadow_reports_how_often_it_agrees_and_writes_nothing() {
     let plane = borrow();
     let mut shadow = start_shadow(&plane);

@@ -103,6 +103,7 @@ fn kills_in_the_middle(entries: &[AuditEntry], kills: &[Timestamp]) -> usize {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn all_parallel_members_are_bound_although_the_scheduler_is_killed() {
     let restarts = restarts();
     let plane = borrow();

@@ -66,6 +66,7 @@ fn shards_that_are_missing_cut_or_of_another_input_are_errors() {
 
 /// There is no container runtime, so the test runs the command of each pod as a process.
 #[test]
+#[ignore = "needs the control plane"]
 fn the_pods_of_the_job_print_the_shards_of_one_sweep() {
     let plane = borrow();
     let cluster = plane.cluster();

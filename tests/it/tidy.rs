@@ -60,9 +60,13 @@ const EMPTY_WORDS: &[&str] = &["util", "utils", "helper", "helpers", "manager", 
 /// Marks of unfinished work.
 const UNFINISHED: &[&str] = &["TODO", "FIXME", "XXX", "#[ignore", "todo!", "unimplemented!"];
 
-/// The only reasons to ignore a test. `.ci/test` runs these tests if it has what they need.
-const IGNORED: &[&str] =
-    &["#[ignore = \"needs Chromium\"]", "#[ignore = \"needs QUORATE_TEST_DATA\"]"];
+/// The only reasons to ignore a test. These tests are the second suite, which `.ci/test` runs.
+const IGNORED: &[&str] = &[
+    "#[ignore = \"needs the control plane\"]",
+    "#[ignore = \"needs Chromium\"]",
+    "#[ignore = \"needs QUORATE_TEST_DATA\"]",
+    "#[ignore = \"needs script from util-linux\"]",
+];
 
 struct Source {
     path: PathBuf,

@@ -50,6 +50,7 @@ fn claim(cluster: &Cluster, name: &str) -> PersistentVolumeClaim {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn claims_of_every_kind_are_bound_with_their_pods() {
     let plane = borrow();
     let (cluster, _controllers) = start(&plane, 2);
@@ -93,6 +94,7 @@ fn claims_of_every_kind_are_bound_with_their_pods() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn if_a_volume_cannot_be_created_other_nodes_are_tried() {
     let plane = borrow();
     let (cluster, _controllers) = start(&plane, 2);
@@ -116,6 +118,7 @@ fn if_a_volume_cannot_be_created_other_nodes_are_tried() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_restarted_scheduler_continues_with_the_claims() {
     let plane = borrow();
     let (cluster, _controllers) = start(&plane, 3);

@@ -1,4 +1,4 @@
-# Which alerts the chart raises for which metrics. `cargo test --test it chart` runs this with promtool.
+# Which alerts the chart raises for which metrics. `.ci/test` runs this with promtool.
 rule_files: [../../deploy/chart/files/alerts.yaml]
 evaluation_interval: 1m
 tests:

@@ -22,6 +22,7 @@ const POD_BYTES_MAX: usize = 256 << 10;
 const ADMITTED_MIN: usize = 80;
 
 #[test]
+#[ignore = "needs the control plane"]
 fn unusual_pods_are_bound_or_get_a_reason_and_do_not_affect_others() {
     let plane = borrow();
     let cluster = plane.cluster();

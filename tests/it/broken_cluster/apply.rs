@@ -40,6 +40,7 @@ fn a_plan_is_applied_only_to_a_running_cluster() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn apply_repairs_databases_but_asks_about_data_and_skips_manual_steps() {
     let rig = BreakableCluster::start(&[
         ("ledger", Engine::Galera, ["a1", "a2", "b1"]),
@@ -79,6 +80,7 @@ fn apply_repairs_databases_but_asks_about_data_and_skips_manual_steps() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn apply_removes_only_its_own_cordons_after_a_signal() {
     let rig = needing_cordons();
     let finalizers = |list: &str| {
@@ -113,6 +115,7 @@ fn apply_removes_only_its_own_cordons_after_a_signal() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn apply_stops_if_a_member_is_down_or_moving_or_the_eviction_is_refused() {
     let rig = needing_cordons();
     let pods = uids(&rig);

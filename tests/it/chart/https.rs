@@ -119,6 +119,7 @@ fn token(plane: &ControlPlane, user: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn the_chart_mounts_the_certificate_and_probes_with_https() {
     let https = "https={\"enabled\": true, \"secretName\": \"own\"}";
     let objects = objects(&["image.repository=\"quorate\"", https]);
@@ -142,6 +143,7 @@ fn the_chart_mounts_the_certificate_and_probes_with_https() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn only_who_may_get_the_metrics_gets_them() {
     let plane = borrow();
     let cluster = plane.cluster();
@@ -193,6 +195,7 @@ fn pem(label: &str, der: &[u8]) -> String {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_replaced_certificate_is_used_without_a_restart() {
     let plane = borrow();
     let [certificate, key] = ["tls.crt", "tls.key"].map(|name| plane.file(name));
@@ -218,6 +221,7 @@ fn a_replaced_certificate_is_used_without_a_restart() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_broken_certificate_is_explained_at_the_start() {
     let plane = borrow();
     let [certificate, key, other] = ["a.crt", "a.key", "b.key"].map(|name| plane.file(name));

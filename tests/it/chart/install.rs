@@ -42,6 +42,7 @@ plugins:
 ";
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_release_is_installed_tested_upgraded_and_uninstalled() {
     let plane = start();
     let cluster = plane.cluster();

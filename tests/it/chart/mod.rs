@@ -78,6 +78,7 @@ fn check_generated(path: &str, expected: &str) {
     let path = path.display();
     assert!(
         found == expected,
-        "{path} is not up to date. Run this: {UPDATE}=1 cargo test --test it chart"
+        "{path} is not up to date. Run this:\n\
+        {UPDATE}=1 cargo test --test it chart -- --include-ignored"
     );
 }

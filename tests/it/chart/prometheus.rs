@@ -7,6 +7,8 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
+use crate::control_plane::programs::assert_second_suite;
+
 /// Long enough for every alert.
 const MINUTES: usize = 60;
 /// No call fails in a test that works.
@@ -14,6 +16,7 @@ const FAILED_CALL: &str = "quorate_calls_total{call=\"bind\",outcome=\"unknown\"
 
 /// Runs promtool in its folder.
 fn promtool(arguments: &[&str]) {
+    assert_second_suite();
     let output = Command::new("go")
         .args(["tool", "promtool"])
         .args(arguments)
@@ -28,6 +31,7 @@ fn promtool(arguments: &[&str]) {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn each_alert_fires_when_it_must() {
     promtool(&[
         "check",

@@ -50,6 +50,7 @@ pub fn follow(plane: &ControlPlane, text: &str) {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_deployment_without_pods_is_a_problem() {
     let plane = borrow();
     let cluster = plane.cluster();
@@ -67,6 +68,7 @@ fn a_deployment_without_pods_is_a_problem() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn pods_and_admission_policies_need_a_scheduler_inside_or_outside_the_cluster() {
     let plane = borrow();
     let cluster = plane.cluster();

@@ -52,6 +52,7 @@ fn wait_for_admission(plane: &ControlPlane, from: &str, to: &str) {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_pending_member_starts_and_no_other_one_restarts() {
     let plane = ControlPlane::start(Options::default());
     let cluster = plane.cluster();

@@ -298,6 +298,7 @@ fn number(variable: &str, default: u64) -> u64 {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn quorate_decides_as_kube_scheduler_does() {
     let mut pair = Pair::start();
     let until = Instant::now() + Duration::from_secs(number(SECONDS_VARIABLE, SECONDS));

@@ -260,6 +260,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "needs the control plane"]
     fn the_history_continues_after_a_restart_of_etcd() {
         let mut plane = ControlPlane::start(Options::default().readable_history());
         let history = plane.history();

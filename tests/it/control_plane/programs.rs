@@ -31,6 +31,7 @@ impl Programs {
     /// processes share one build.
     pub fn get() -> &'static Self {
         static PROGRAMS: OnceLock<Programs> = OnceLock::new();
+        assert_second_suite();
         PROGRAMS.get_or_init(|| Self {
             built: build(&target().join("control-plane")),
             assets: std::env::var_os("KUBEBUILDER_ASSETS").map(PathBuf::from),
@@ -53,6 +54,19 @@ impl Programs {
         command.arg(name);
         command
     }
+}
+
+/// Fails a test that uses a Go program although plain `cargo test` runs it. Examples and benchmarks
+/// share this code, and can always use the programs.
+pub fn assert_second_suite() {
+    let is_test = env!("CARGO_CRATE_NAME") == "it";
+    let runs_ignored =
+        std::env::args().any(|flag| flag == "--ignored" || flag == "--include-ignored");
+    assert!(
+        !is_test || runs_ignored,
+        "this test needs Go, which plain `cargo test` must not need: mark it as ignored with the \
+        reason \"needs the control plane\", and run it with `-- --include-ignored`"
+    );
 }
 
 /// The target directory of cargo. Examples do not get its path, but they are inside it.

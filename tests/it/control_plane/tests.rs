@@ -15,6 +15,7 @@ use super::*;
 const SOON: Duration = Duration::from_secs(30);
 
 #[test]
+#[ignore = "needs the control plane"]
 fn kube_scheduler_binds_a_pod_and_the_audit_log_has_its_user() {
     let plane = borrow();
     let cluster = plane.cluster();
@@ -56,6 +57,7 @@ fn kube_scheduler_binds_a_pod_and_the_audit_log_has_its_user() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_service_account_has_only_the_permissions_of_its_role() {
     let plane = borrow();
     let account = plane.cluster_as(QUORATE);
@@ -95,6 +97,7 @@ subjects: [{kind: ServiceAccount, name: quorate, namespace: quorate-system}]
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn kube_apiserver_keeps_its_objects_and_its_audit_log_after_a_restart() {
     let mut plane = borrow();
     let cluster = plane.cluster();
@@ -121,6 +124,7 @@ fn kube_apiserver_keeps_its_objects_and_its_audit_log_after_a_restart() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn older_watches_expire_after_a_compaction() {
     let options = Options::default()
         .apiserver_flag("--watch-cache=false")
@@ -153,6 +157,7 @@ fn older_watches_expire_after_a_compaction() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn the_next_test_gets_an_empty_control_plane() {
     let mut plane = borrow();
     let cluster = plane.cluster();
@@ -172,6 +177,7 @@ fn the_next_test_gets_an_empty_control_plane() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn quorate_runs_as_a_child_with_a_kubeconfig() {
     let plane = borrow();
     let mut quorate = plane.start_quorate(&["--version"]);

@@ -8,6 +8,7 @@ use crate::control_plane::wait_for;
 const QUORUMS: &str = "/apis/status.quorate.dev/v1alpha1/quorums";
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_tenant_sees_only_its_databases_and_nobody_gets_past_the_aggregator() {
     let rig = Rig::start(&["apiService.enabled=true"]);
     for (namespace, name, nodes) in

@@ -135,6 +135,7 @@ fn is_ready(pod: &Pod) -> bool {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_drain_of_all_nodes_at_once_stops_databases_only_without_the_guard() {
     let mut rig = Rig::start(&["evictionGuard.enabled=true", "webhook.enabled=true"]);
     rig.deployment["spec"]["template"]["spec"]["schedulerName"] = json!("test");

@@ -32,6 +32,7 @@ fn review(replica: &Cluster, pod: &str, is_dry_run: bool) -> kube::Result<Value>
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn an_eviction_that_would_stop_a_database_is_refused_for_a_limited_time() {
     let rig = Rig::start(&[r#"evictionGuard={"enabled": true, "refusalLimit": "5s"}"#]);
     rig.create_namespace("shop");
@@ -65,6 +66,7 @@ fn an_eviction_that_would_stop_a_database_is_refused_for_a_limited_time() {
 
 /// Also the benchmark of the guard: see `docs/reference/extensions.md`.
 #[test]
+#[ignore = "needs the control plane"]
 fn of_concurrent_evictions_through_two_replicas_only_one_passes() {
     let rig = Rig::start(&["evictionGuard.enabled=true"]);
     rig.create_namespace("shop");

@@ -40,6 +40,7 @@ fn wait_for_scheduler(rig: &Rig, expected: Option<&str>) {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn quorate_binds_the_pods_of_an_operator_and_kube_scheduler_does_while_it_is_down() {
     let rig = start("webhook.enabled=true");
     let _scheduler = rig.plane.start_scheduler();
@@ -91,6 +92,7 @@ fn quorate_binds_the_pods_of_an_operator_and_kube_scheduler_does_while_it_is_dow
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn without_a_leader_pods_go_to_kube_scheduler_unless_the_webhook_fails_closed() {
     let mut rig = start(r#"webhook={"enabled": true, "failurePolicy": "Fail"}"#);
     wait_for_scheduler(&rig, None);

@@ -47,6 +47,7 @@ fn fill(cluster: &Cluster) {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_forbidden_kind_is_unknown_only_if_it_is_installed() {
     let plane = borrow();
     fill(&plane.cluster());
@@ -69,6 +70,7 @@ fn a_forbidden_kind_is_unknown_only_if_it_is_installed() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn metrics_and_the_status_of_a_policy_follow_the_readiness_of_pods_and_nodes() {
     let plane = borrow();
     let cluster = plane.cluster();

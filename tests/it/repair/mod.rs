@@ -20,6 +20,7 @@ const WAITING: &[&str] = &["-ab"];
 const ALL_NODES: &[&str] = &["a1", "a2", "b1", "b2", "c1", "c2"];
 
 #[test]
+#[ignore = "needs the control plane"]
 fn members_preempt_lower_priorities_in_the_third_zone_without_repair() {
     let mut rig = Rig::start(&[], &[]);
     rig.fill_third_zone(-5);
@@ -34,6 +35,7 @@ fn members_preempt_lower_priorities_in_the_third_zone_without_repair() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn stateless_pods_of_equal_priority_make_room_in_the_third_zone() {
     let mut rig = Rig::start(&[REPAIR], &[]);
     rig.fill_third_zone(0);
@@ -57,6 +59,7 @@ fn stateless_pods_of_equal_priority_make_room_in_the_third_zone() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_placeholder_asks_for_an_expected_zone_and_members_go_there_when_it_has_nodes() {
     let mut rig = Rig::start(&[REPAIR], &[]);
     rig.add_nodes(&["a1", "a2", "b1", "b2"]);
@@ -86,6 +89,7 @@ fn a_placeholder_asks_for_an_expected_zone_and_members_go_there_when_it_has_node
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn members_return_to_a_zone_after_its_outage() {
     let mut rig = Rig::start(&[REPAIR], &["--failures"]);
     rig.add_nodes(ALL_NODES);
@@ -116,6 +120,7 @@ fn members_return_to_a_zone_after_its_outage() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_member_stays_as_long_as_its_budget_refuses() {
     let mut rig = Rig::start(&[REPAIR], &[]);
     rig.add_nodes(ALL_NODES);
@@ -139,6 +144,7 @@ fn a_member_stays_as_long_as_its_budget_refuses() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_dry_run_proposes_moves_and_touches_no_pod() {
     let mut rig = Rig::start(&[REPAIR, "repair.dryRun=true"], &[]);
     rig.fill_third_zone(0);

@@ -27,6 +27,7 @@ const DATABASES: [(&str, &str, &[&str]); 4] = [
 ];
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_new_leader_finishes_or_cancels_a_move_in_each_phase() {
     let mut rig = Rig::start(&[REPAIR], &[]);
     rig.fill_third_zone(0);

@@ -17,6 +17,7 @@ fn apply_list(cluster: &Cluster, list: &str) {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn no_name_of_an_owner_turns_the_dry_run_into_a_write() {
     let plane = ControlPlane::start(Options::default());
     let cluster = plane.cluster();
@@ -44,6 +45,7 @@ fn no_name_of_an_owner_turns_the_dry_run_into_a_write() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn the_log_escapes_control_characters() {
     let plane = borrow();
     let admin = format!("--kubeconfig={}", plane.kubeconfig(ADMIN).display());
