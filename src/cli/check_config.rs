@@ -15,7 +15,7 @@ use crate::config::{self, EffectiveConfiguration, EffectiveElection, EffectivePr
 use crate::framework::{Framework, Registry};
 use crate::model::Str;
 
-/// The schema of the output (`docs/reference/config.md`).
+/// The schema of the output (`docs/reference/json.md`).
 const SCHEMA: &str = "quorate.dev/check-config/v1";
 
 #[derive(Debug, clap::Args)]

@@ -12,7 +12,7 @@ use super::{FOUND, Output, print, print_json, progress};
 use crate::framework::Registry;
 use crate::scheduler::recording::{self, Reader, Replay};
 
-/// The schema of the output (`docs/reference/run.md`).
+/// The schema of the output (`docs/reference/json.md`).
 const SCHEMA: &str = "quorate.dev/replay/v1";
 
 #[derive(Debug, clap::Args)]

@@ -11,6 +11,8 @@ use crate::command::quorate;
 
 /// Folders that are not part of the source.
 const FOREIGN: [&str; 2] = ["target", ".git"];
+/// The pages directly in `docs/` can be read in one sitting.
+const MANUAL_WORDS_MAX: usize = 10_000;
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -98,6 +100,24 @@ fn a_broken_link_is_found() {
     assert_eq!(anchors(text).into_iter().collect::<Vec<_>>(), ["a-b-c", "d-e"]);
 }
 
+#[test]
+fn the_manual_is_short() {
+    let manual = root().join("docs");
+    let pages = documents().into_iter().filter(|page| page.parent() == Some(&manual));
+    let words = pages.map(|page| fs::read_to_string(page).unwrap().split_whitespace().count());
+    let words: usize = words.sum();
+    assert!(words <= MANUAL_WORDS_MAX, "{words} words: move details to docs/reference");
+}
+
+#[test]
+fn the_table_of_alerts_has_all_alerts_of_the_chart() {
+    let rules = read("deploy/chart/files/alerts.yaml");
+    let alerts = rules.lines().filter_map(|line| line.trim().strip_prefix("- alert: "));
+    let written = table(&read("docs/operations.md"), "| alert | meaning |");
+    let written = written.iter().filter_map(|row| row[0].split(['[', ']']).nth(1));
+    assert_eq!(written.collect::<BTreeSet<_>>(), alerts.collect());
+}
+
 /// The lines of text in a picture.
 fn text_of(svg: &str) -> String {
     let rows = svg.split("<tspan x=").skip(1).map(|row| {
@@ -155,11 +175,10 @@ fn the_table_of_flags_matches_the_program() {
     for part in help.split("\n      --").skip(1).filter(|part| !part.starts_with("help")) {
         let head = part.lines().next().unwrap();
         // An optional value is in brackets, after an equals sign.
-        let (name, value) = head.split_once([' ', '[']).unwrap();
+        let flag = format!("`--{}`", head.replace(['<', '>'], ""));
         let default = part.split_once("[default:").map(|(_, rest)| rest.split(']').next());
-        let value = value.trim_matches(['<', '>', '=', ']']);
         let default = default.flatten().map(|default| default.trim().to_owned());
-        flags.insert(format!("`--{name} {value}`"), default);
+        flags.insert(flag, default);
     }
     let written = table(&read("docs/reference/run.md"), "| flag | default | meaning |");
     let names: BTreeSet<&String> = written.iter().map(|row| &row[0]).collect();

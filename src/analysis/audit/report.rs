@@ -1,4 +1,4 @@
-//! What comes out, as it is printed: `docs/reference/audit.md` has every field.
+//! What comes out, as it is printed: `docs/reference/json.md` has every field.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What comes out: `docs/reference/plan.md` describes every field.
+//! What comes out: `docs/reference/json.md` describes every field.
 
 use std::collections::{BTreeMap, BTreeSet};
 
