@@ -88,6 +88,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "needs an optimized build"]
     fn with_all_faults_every_promise_holds_and_every_fault_strikes() {
         let injected = check_holds(0..SEEDS, FaultSet::all());
         for (name, times) in injected.iter() {
@@ -96,6 +97,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "needs an optimized build"]
     fn with_repair_every_promise_holds_and_moves_reach_each_step() {
         let scope = Scope { faults: FaultSet::all(), repair: true, ..Scope::default() };
         let mut counts = RepairCounts::default();
@@ -112,6 +114,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "needs an optimized build"]
     fn each_fault_strikes_alone_and_no_other_with_it() {
         for (fault, name, _) in FAULTS {
             let injected = check_holds(0..12, FaultSet::NONE.with(fault));
@@ -123,6 +126,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "needs an optimized build"]
     fn the_same_seed_gives_the_same_run() {
         let hashes = || {
             let outcomes = run_seeds(0..10, FaultSet::all());

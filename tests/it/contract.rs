@@ -405,6 +405,7 @@ fn a_core_benchmark_binds_all_members_even_in_a_full_cluster() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn recorded_decisions_of_kube_scheduler_are_the_same() {
     let output = quorate(&["conformance", "tests/conformance", "--output", "json"]);
     let report = json(&output);

@@ -1,6 +1,6 @@
 //! The only integration test binary. It tests what unit tests cannot test.
 //!
-//! Tests that need more than Rust are marked as ignored, with what they need. `.ci/test` runs them.
+//! Tests of the second suite are marked as ignored, with what they need. `.ci/test` runs them.
 
 // Tests fail by panicking, so the lints against panics do not apply.
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used)]

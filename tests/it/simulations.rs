@@ -51,6 +51,7 @@ const DECISIONS: [(&str, &str); 7] = [
 ];
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn decisions_do_not_change_unnoticed() {
     let hashes = DECISIONS.map(|(name, _)| simulate(name, &[])["decisionsHash"].clone());
     assert_eq!(hashes, DECISIONS.map(|(_, hash)| Value::from(hash)));
@@ -161,6 +162,7 @@ fn members_return_to_the_zones_of_their_disks() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn many_shards_share_few_pairs_of_hosts_and_their_primaries_are_spread() {
     let report = simulate("vitess-750", &["--compare", "random"]);
     assert_eq!((&report["placed"], &report["pending"]), (&2250.into(), &0.into()));

@@ -63,6 +63,7 @@ const UNFINISHED: &[&str] = &["TODO", "FIXME", "XXX", "#[ignore", "todo!", "unim
 /// The only reasons to ignore a test. These tests are the second suite, which `.ci/test` runs.
 const IGNORED: &[&str] = &[
     "#[ignore = \"needs the control plane\"]",
+    "#[ignore = \"needs an optimized build\"]",
     "#[ignore = \"needs Chromium\"]",
     "#[ignore = \"needs QUORATE_TEST_DATA\"]",
     "#[ignore = \"needs script from util-linux\"]",

@@ -115,16 +115,18 @@ fn check(bugs: &[Bug], repair: bool) {
     assert!(
         stale.is_empty(),
         "the recorded seeds no longer find {stale:?}. To search for new seeds, run:\n\
-        {SEARCH}=3000 cargo test --lib planted_bugs -- --nocapture"
+        {SEARCH}=3000 cargo test --profile optimized --lib planted_bugs -- --ignored --nocapture"
     );
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn each_bug_in_scheduling_is_found() {
     check(&Bug::ALL, false);
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn each_bug_in_repair_is_found() {
     check(&Bug::IN_REPAIR, true);
 }

@@ -103,18 +103,21 @@ fn the_program_ends_with_2_and_one_line_or_goes_on() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn bad_quantities_and_groups_in_a_watch_do_not_affect_other_pods() {
     check_all("quantities", |_, case| port::check(case));
     check_all("groups", |_, case| port::check(case));
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn bad_resources_and_pods_in_a_watch_do_not_affect_other_pods() {
     check_all("resources", |_, case| port::check(case));
     check_all("pods", |_, case| port::check(case));
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn bad_labels_volumes_and_clusters_in_a_watch_do_not_affect_other_pods() {
     check_all("labels", |_, case| port::check(case));
     check_all("volumes", |_, case| port::check(case));
@@ -122,12 +125,14 @@ fn bad_labels_volumes_and_clusters_in_a_watch_do_not_affect_other_pods() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn bad_affinity_and_topology_in_a_watch_do_not_affect_other_pods() {
     check_all("affinity", |_, case| port::check(case));
     check_all("topology", |_, case| port::check(case));
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn plugins_that_misbehave_for_one_pod_do_not_affect_others() {
     let cases: Vec<plugins::PluginCase> = read("plugins");
     assert!(cases.len() > 20);

@@ -48,6 +48,7 @@ struct Totals {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn advice_stops_no_database_and_deletes_no_last_copy() {
     let number = |name| std::env::var(name).ok().map(|text| text.parse().unwrap());
     let first = number("QUORATE_HARM_FIRST").unwrap_or(0);
