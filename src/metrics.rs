@@ -3,6 +3,7 @@
 
 mod admission;
 mod exposure;
+mod holds;
 mod repair;
 
 use std::sync::LazyLock;
@@ -18,6 +19,7 @@ pub use self::admission::admission_review;
 pub use self::exposure::{
     ClusterFigures, LevelFigures, degraded_placement, exposure, group_health,
 };
+pub(crate) use self::holds::{hold_failed, holds, preemptions_stopped};
 pub(crate) use self::repair::{members_waiting_long, move_ended, moves, repair_eviction};
 
 /// The process's metrics.
@@ -34,7 +36,7 @@ const REJECTION_REASONS: [&str; 6] = [
     "NodeAffinity",
     "OutOfOther",
 ];
-const CALL_NAMES: [&str; 11] = [
+const CALL_NAMES: [&str; 12] = [
     "bind",
     "fence",
     "get",
@@ -46,6 +48,7 @@ const CALL_NAMES: [&str; 11] = [
     "fence_eviction",
     "write_move",
     "create_placeholder",
+    "create_hold",
 ];
 
 struct Metrics {
@@ -78,6 +81,7 @@ struct Metrics {
     leader_slowpath: IntCounterVec,
     exposure: exposure::Exposure,
     repair: repair::RepairMetrics,
+    holds: holds::HoldMetrics,
     admission_reviews: IntCounterVec,
 }
 
@@ -258,6 +262,7 @@ impl Metrics {
             leader_slowpath: all.counters(LEADER_SLOWPATH),
             exposure: exposure::Exposure::new(&mut all),
             repair: repair::RepairMetrics::new(&mut all),
+            holds: holds::HoldMetrics::new(&mut all),
             admission_reviews: admission::register(&mut all),
             all,
         }

@@ -8,6 +8,7 @@ pub mod custom;
 pub mod decode;
 pub mod disruption;
 pub mod event;
+pub(crate) mod hold;
 pub mod kinds;
 pub mod limits;
 pub mod meta;

@@ -57,7 +57,7 @@ impl RepairFlags {
     }
 }
 
-fn namespace(text: &str) -> Result<Str, &'static str> {
+pub(super) fn namespace(text: &str) -> Result<Str, &'static str> {
     let is_valid =
         is_dns_subdomain(text) && !text.contains('.') && text.len() <= NAMESPACE_LENGTH_MAX;
     is_valid.then(|| text.into()).ok_or("expected at most 63 lowercase letters, digits and dashes")

@@ -11,7 +11,7 @@ use super::FOUND;
 use super::extension::ExtensionFlags;
 use super::https::HttpsFlags;
 use super::leader::{LeaderFlags, candidacy, duration};
-use super::repair::RepairFlags;
+use super::repair::{RepairFlags, namespace};
 use crate::config::{
     self, ConfigError, EffectiveConfiguration, EffectiveProfile, GoDuration, SchedulerConfiguration,
 };
@@ -19,7 +19,7 @@ use crate::framework::Registry;
 use crate::kubernetes::{self, DaemonError, Options, RecordingOptions};
 use crate::model::Str;
 use crate::scheduler::recording::RecordingHeader;
-use crate::scheduler::topology;
+use crate::scheduler::{HoldSettings, topology};
 use crate::telemetry::{self, LogFormat};
 
 /// The port of the endpoints if no flag names one.
@@ -62,6 +62,11 @@ pub struct RunArgs {
     /// default the value of RUST_LOG, or else info.
     #[arg(long, value_name = "LEVEL")]
     log_level: Option<String>,
+    /// The namespace of holds: pods that never run, and keep kube-scheduler from taking room that a
+    /// member needs. Use it for nothing else. An empty value turns holds off.
+    #[arg(long, value_name = "NAMESPACE", value_parser = hold_namespace,
+        default_value = "quorate-holds")]
+    hold_namespace: Str,
     #[command(flatten)]
     repair: RepairFlags,
     #[command(flatten)]
@@ -85,6 +90,9 @@ pub fn run(args: RunArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     }
     let mut scheduler = header.scheduler(&configuration, registry)?;
     announce(&configuration);
+    if !args.hold_namespace.is_empty() && args.shadow.is_none() {
+        scheduler.turn_on_holds(HoldSettings { namespace: args.hold_namespace });
+    }
     if let Some(settings) = args.repair.settings() {
         tracing::info!(dryRun = settings.dry_run, "Repair is on.");
         scheduler = scheduler.with_repair(settings);
@@ -144,6 +152,10 @@ fn take_names(configuration: &mut EffectiveConfiguration, names: &str) {
 
 fn names(configuration: &EffectiveConfiguration) -> Vec<Str> {
     configuration.profiles.iter().map(|profile| profile.scheduler_name.clone()).collect()
+}
+
+fn hold_namespace(text: &str) -> Result<Str, &'static str> {
+    if text.is_empty() { Ok(Str::default()) } else { namespace(text) }
 }
 
 fn audit_interval(text: &str) -> Result<GoDuration, String> {

@@ -234,7 +234,7 @@ impl World<'_> {
     }
 
     /// The other scheduler goes by a picture that is somewhat old, and knows nothing of what we
-    /// are about to bind.
+    /// are about to bind. It respects only the nominations of its own pods.
     fn rival_binds(&mut self, key: &PodKey) {
         let Some(pod) = self.pod(key).filter(|pod| pod.spec.node_name.is_empty()).cloned() else {
             return;
@@ -244,8 +244,15 @@ impl World<'_> {
         let seen = self.history.shown_at(Kind::Pod, then);
         let taken = |node: &str| {
             let on = seen.iter().filter_map(|object| match object {
-                StoredObject::Pod(pod) if *pod.spec.node_name == *node => {
-                    Some(ResourceSum::of_pod(pod))
+                StoredObject::Pod(other) if *other.spec.node_name == *node => {
+                    Some(ResourceSum::of_pod(other))
+                }
+                StoredObject::Pod(other)
+                    if other.status.nominated_node_name == node
+                        && other.spec.scheduler_name == FOREIGN
+                        && other.priority() >= pod.priority() =>
+                {
+                    Some(ResourceSum::of_pod(other))
                 }
                 _ => None,
             });

@@ -21,6 +21,8 @@
 //! | S17 | no pod is evicted without a stored Move |
 //! | S18 | only pods that may be moved or displaced are evicted |
 //! | S19 | moves do not repeat without end |
+//! | S20 | preemption for one pod does not repeat without end |
+//! | S21 | holds never run, and are limited in number |
 //! | T1 | a tenant whose pods make trouble delays nobody else |
 //! | L1 | once faults end, every pod that fits somewhere is bound, if need be after evictions |
 //! | L2 | no pod is lost: what waits in the API waits in the queue |
@@ -30,10 +32,12 @@
 //! | L6 | a process with nothing to do keeps no core busy |
 //! | L7 | once faults end, every move ends |
 //! | L8 | and every easy repair is made |
+//! | L9 | and no hold is left |
 
 mod delays;
 mod easy_repairs;
 mod evictions;
+mod holds;
 mod repair;
 mod selection;
 mod succession;
@@ -44,8 +48,10 @@ use std::time::Duration;
 
 use self::delays::BindingDelays;
 pub use self::easy_repairs::{may_wait, unfinished_repair};
+use self::holds::PreemptionRecord;
 use self::repair::{RepairRecord, is_placeholder};
 use super::history::{History, StoredObject, StoredWrite, Writer};
+use super::holds::is_hold;
 use super::lease::RENEW_DEADLINE;
 use super::mirror::Mirror;
 use super::pods::OURS;
@@ -80,6 +86,7 @@ pub struct Checker {
     pub mirrors: BTreeMap<usize, Mirror>,
     pub delays: BindingDelays,
     pub repair: RepairRecord,
+    preemption: PreemptionRecord,
     posts: Vec<Post>,
     /// The last binding of each pod that a process decided, since it was started.
     latest: BTreeMap<(usize, Str), PostId>,
@@ -154,6 +161,7 @@ impl Checker {
         // What has left has landed by now or is lost.
         let left = self.posts.iter_mut().filter(|post| post.process == process);
         left.for_each(|post| post.copies = 0);
+        self.preemption.restarts(process);
         self.patience.remove(&process);
         self.candidates.remove(&process);
     }
@@ -162,10 +170,12 @@ impl Checker {
     pub fn wants(&mut self, sent: Wanted<'_>, history: &History) {
         let (uid, key) = match &sent.effect.op {
             Op::Bind { pod, uid, .. } => (uid.clone(), pod),
+            Op::Nominate { pod, .. } | Op::DeletePod { pod, .. } if is_hold(pod) => return,
             Op::Nominate { pod, uid, node } => {
                 // What is taken back may be meant again without a word, as long as it still stands.
                 if !node.is_empty() {
                     self.expected.insert((sent.process, uid.clone()), node.clone());
+                    self.preemption.nominates(sent.process, uid);
                 }
                 return self.check_scope(sent.process, pod, uid, false);
             }
@@ -282,6 +292,7 @@ impl Checker {
     /// Something was written.
     pub fn wrote(&mut self, write: &StoredWrite, post: Option<PostId>, history: &History) {
         self.note_repair(write);
+        self.check_hold(write, history);
         if let Some((text, about)) = history.stores().broken_by(write) {
             self.report("S10", text, &[&about]);
         }

@@ -16,7 +16,7 @@ use crate::model::{PodKey, Str, Taint};
 
 /// How long a controller takes to react, in milliseconds: while there are faults, and afterwards.
 /// The second one is shorter than any grace period, so that the replacement of a displaced pod
-/// then does not take the room that has just been made.
+/// then does not take the room that has just been made, even if there is no hold.
 const REACTION_MS: (u64, u64) = (10, 3_000);
 const HEALED_REACTION_MS: (u64, u64) = (10, 80);
 /// How long a pod takes to become ready, in milliseconds.
@@ -179,11 +179,11 @@ impl World<'_> {
 
         if let Some(app) = workloads.stateless.iter().find(|app| app.name == *name) {
             let active = self.history.siblings(&app.template).filter(|pod| is_active(pod)).count();
-            for _ in active..app.nodes.len() {
+            for _ in active..app.replicas() {
                 let pod = self.new_replica(app);
                 self.create(pod);
             }
-            self.update_budget(&app.template, app.nodes.len());
+            self.update_budget(&app.template, app.replicas());
         }
     }
 
@@ -203,7 +203,7 @@ impl World<'_> {
     }
 
     /// kube-scheduler binds the pending pods of ReplicaSets to any node with room. It respects
-    /// nominations, but knows nothing about the room that Quorate holds for a move.
+    /// only the nominations of its own pods.
     fn schedule_pending(&mut self, workloads: &Workloads) {
         let pending = self.history.pods.values().filter(|pod| {
             pod.spec.node_name.is_empty()
@@ -214,7 +214,9 @@ impl World<'_> {
         for pod in pending.cloned().collect::<Vec<_>>() {
             let mut scene = self.history.scene();
             let nominated = self.history.pods.values().filter(|other| {
-                !other.status.nominated_node_name.is_empty() && other.priority() >= pod.priority()
+                !other.status.nominated_node_name.is_empty()
+                    && other.spec.scheduler_name == FOREIGN
+                    && other.priority() >= pod.priority()
             });
             scene.placed.extend(nominated.map(|other| PodOnNode {
                 pod: other,

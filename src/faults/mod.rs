@@ -18,6 +18,7 @@ mod election;
 mod events;
 mod fault;
 mod history;
+mod holds;
 mod host;
 mod lease;
 mod messages;

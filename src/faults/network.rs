@@ -8,6 +8,7 @@ use super::events::Admission;
 use super::events::{CallFate, CallInFlight, Who, WorldEvent};
 use super::fault::Fault;
 use super::history::{StoredObject, Writer};
+use super::holds::PREEMPTS_AGAIN_WITHIN;
 use super::pods::OURS;
 use super::quiet::EVICTED_AGAIN_WITHIN;
 use super::world::{ProcessEnd, World};
@@ -49,6 +50,10 @@ impl World<'_> {
         self.push(give_up, WorldEvent::GiveUp(who, effect.id));
         self.tell(|| format!("process {} sends {:?}", who.seat, effect.op));
         let Effect { id, op, .. } = effect;
+        if matches!(&op, Op::Record { note } if note.reason == "PreemptionStopped") {
+            self.checker.repair.counts.preemptions_stopped += 1;
+            self.let_pods_wait(PREEMPTS_AGAIN_WITHIN);
+        }
         let admission = Admission::NotAsked;
         let end = self.end_due(who.seat).or_else(|| self.end_during_move(&op));
         let fate = match end {
@@ -195,6 +200,9 @@ impl World<'_> {
             }
             Ruling::Deleted => {
                 self.checker.removes(&call.op, &key, &self.history);
+                if !is_eviction(&call.op) {
+                    self.checker.preempted(call.who.seat, &key, &self.history, self.now);
+                }
                 self.mark_deleted(&key);
                 Outcome::Applied(None)
             }

@@ -34,6 +34,8 @@ pub struct RepairCounts {
     pub stateless_evicted: u64,
     pub fences: u64,
     pub placeholders: u64,
+    pub holds: u64,
+    pub preemptions_stopped: u64,
 }
 
 impl RepairCounts {
@@ -49,6 +51,8 @@ impl RepairCounts {
         self.stateless_evicted += other.stateless_evicted;
         self.fences += other.fences;
         self.placeholders += other.placeholders;
+        self.holds += other.holds;
+        self.preemptions_stopped += other.preemptions_stopped;
     }
 }
 

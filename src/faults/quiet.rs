@@ -87,6 +87,7 @@ impl World<'_> {
     /// Everything has come right, and each pending pod is tried once more.
     fn settle(&mut self) -> Result<(), ProfileError> {
         let changes = self.checker.repair.changes;
+        self.let_holds_end()?;
         self.let_writes_be_shown()?;
         self.let_attempts_end()?;
         if changes != self.checker.repair.changes {

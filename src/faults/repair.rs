@@ -10,7 +10,6 @@ use super::events::{CallFate, CallInFlight, WorldEvent};
 use super::fault::Fault;
 use super::history::{StoredObject, Writer};
 use super::plan::FAULTS_LAST;
-use super::pods::FOREIGN;
 use super::scene::ResourceSum;
 use super::workloads::{Workloads, urgent_pod};
 use super::world::{ProcessEnd, World};
@@ -18,6 +17,7 @@ use crate::api::{self, Kind, MovePhase, Object as _};
 use crate::framework::ProfileError;
 use crate::model::{Instant, PodKey};
 use crate::scheduler::{Op, Outcome, PlaceholderSettings, RepairOp, RepairSettings};
+use crate::sim::rules::new_pod;
 
 pub const PLACEHOLDER_NAMESPACE: &str = "placeholders";
 
@@ -47,7 +47,7 @@ impl Workloads {
 }
 
 impl World<'_> {
-    /// A call arrives that writes a Move or creates a placeholder.
+    /// A call arrives that writes a Move or creates a placeholder or a hold.
     pub(super) fn arrive_at_repair(&mut self, call: &CallInFlight, op: &RepairOp) {
         let outcome = match self.apply_repair(Writer::Quorate(call.who.seat), op) {
             Ok(()) => Outcome::Applied(Some(self.history.revision().to_string().into())),
@@ -161,11 +161,10 @@ impl World<'_> {
                 self.remove(Kind::Move, key);
                 return Ok(());
             }
-            RepairOp::CreatePlaceholder { pod, .. } if self.pod(pod).is_some() => return Err(409),
-            RepairOp::CreatePlaceholder { manifest, .. } => {
-                let mut pod: api::Pod = api::from_value(manifest).map_err(|_| 422_u16)?;
+            RepairOp::CreateHold { .. } if self.refuses_holds() => return Err(403),
+            RepairOp::CreatePlaceholder { pod, .. } | RepairOp::CreateHold { pod, .. } => {
+                let mut pod = self.pod(pod).map_or(new_pod(op).ok_or(404_u16)?, |_| Err(409))?;
                 pod.metadata.uid = format!("{}.{}", pod.metadata.name, self.uids).into();
-                pod.spec.scheduler_name = FOREIGN.into();
                 pod.status.phase = "Pending".into();
                 StoredObject::Pod(Arc::new(pod))
             }

@@ -21,6 +21,9 @@ pub const DO_NOT_EVICT: [(&str, &str); 2] = [
 ];
 
 const NODE_MILLI_CPU: i64 = 4_000;
+/// In so many clusters in a thousand, an application fills all nodes and has so many pending pods.
+const BACKLOG_PERMILLE: u64 = 250;
+const BACKLOG_PENDING: usize = 6;
 /// Higher than the priority of each member.
 const URGENT: i32 = 1_000;
 const NAME: &str = "app.kubernetes.io/name";
@@ -73,6 +76,8 @@ pub struct StatelessApp {
     pub template: api::Pod,
     /// The node of each pod at the start.
     pub nodes: Vec<Str>,
+    /// How many more pods it asks for. They take what room is left, and the others wait.
+    pub backlog: usize,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -110,6 +115,12 @@ impl Workloads {
         let mut stateless: Vec<_> = (0..5).map(|app| StatelessApp::new(app, &mut dice)).collect();
         fill_zones(&mut stateless, nodes, &mut free, seed, &mut dice);
         stateless.retain(|app| !app.nodes.is_empty());
+        let first = stateless.iter_mut().find(|app| app.template.spec.scheduler_name == FOREIGN);
+        if let Some(app) = first.filter(|_| Dice::new(seed, "backlog").permille(BACKLOG_PERMILLE)) {
+            let room: i64 = free.values().sum();
+            let fitting = room / ResourceSum::of_pod(&app.template).cpu.max(1);
+            app.backlog = usize::try_from(fitting).unwrap_or(0) + BACKLOG_PENDING;
+        }
 
         let has_placeholders = dice.permille(500);
         Self { databases, stateless, has_placeholders, has_autoscaler: dice.permille(500) }
@@ -273,12 +284,16 @@ impl Database {
 }
 
 impl StatelessApp {
+    pub fn replicas(&self) -> usize {
+        self.nodes.len() + self.backlog
+    }
+
     pub fn replica_set(&self) -> api::ReplicaSet {
         let mut set = api::ReplicaSet {
             metadata: metadata(&self.name, &self.template),
             ..Default::default()
         };
-        set.spec.replicas = i32::try_from(self.nodes.len()).ok();
+        set.spec.replicas = i32::try_from(self.replicas()).ok();
         set.spec.selector = Some(selector(&[(INSTANCE, &self.name)]));
         set.spec.template = Some(pod_template(&self.template));
         set
@@ -314,7 +329,8 @@ impl StatelessApp {
                 template = template.with(|pod| pod.metadata.annotations.extend(annotation));
             }
         }
-        Self { name: name.into(), max_unavailable, template: template.build(), nodes: Vec::new() }
+        let template = template.build();
+        Self { name: name.into(), max_unavailable, template, nodes: Vec::new(), backlog: 0 }
     }
 }
 

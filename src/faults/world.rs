@@ -14,6 +14,7 @@ use super::events::Stream;
 use super::events::{Who, WorldEvent};
 use super::fault::{FAULTS, Fault, Injected};
 use super::history::{History, StoredObject, Writer};
+use super::holds::HOLD_NAMESPACE;
 use super::host::{ProcessHost, Turn};
 use super::lease::{LeaseObject, candidacy};
 use super::plan::RunPlan;
@@ -25,7 +26,7 @@ use crate::config::EffectiveConfiguration;
 use crate::framework::{ProfileError, Registry};
 use crate::lease::Election;
 use crate::model::{Instant, PodKey, Str};
-use crate::scheduler::{EffectId, Outcome, Reply, Scheduler};
+use crate::scheduler::{EffectId, HoldSettings, Outcome, Reply, Scheduler};
 use crate::sim::agenda::Agenda;
 use crate::sim::volumes::Storage;
 
@@ -296,6 +297,7 @@ impl<'a> World<'a> {
         if let Some(workloads) = &self.plan.workloads {
             scheduler = scheduler.with_repair(workloads.repair_settings());
         }
+        scheduler.turn_on_holds(HoldSettings { namespace: HOLD_NAMESPACE.into() });
         let now = self.now;
         let clock = self.new_clock();
         let Some(place) = self.seats.get_mut(seat).filter(|place| place.host.is_none()) else {

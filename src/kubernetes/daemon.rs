@@ -354,8 +354,11 @@ fn create_recording(
     recording: RecordingOptions,
     scheduler: &Scheduler,
 ) -> Result<Recorder, DaemonError> {
-    let first =
-        FirstLine { header: recording.header, repair: scheduler.repair_settings().cloned() };
+    let first = FirstLine {
+        header: recording.header,
+        repair: scheduler.repair_settings().cloned(),
+        holds: scheduler.hold_settings().cloned(),
+    };
     Recorder::create(&recording.path, &first)
         .map_err(|source| DaemonError::Record { path: recording.path, source })
 }

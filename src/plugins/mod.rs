@@ -9,6 +9,7 @@ mod tests;
 mod upstream;
 pub(crate) mod usable;
 
+pub(crate) use self::databases::{has_volume, reaching_claims_of};
 #[cfg(test)]
 use self::tests::{fixture, preempted};
 pub(crate) use self::upstream::{REASON_NO_SPACE, gives_up_selected_node};

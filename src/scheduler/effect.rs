@@ -61,11 +61,11 @@ pub enum Op {
     PatchCondition { pod: PodKey, uid: Str, condition: Condition },
     /// POST an event. Best effort, no reply.
     Record { note: Note },
-    /// A call that only repair makes. It needs a role of its own.
+    /// A call of repair or of holds. It needs a role of its own.
     Repair(RepairOp),
 }
 
-/// The operations of repair.
+/// The operations of repair and of holds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum RepairOp {
@@ -100,6 +100,14 @@ pub enum RepairOp {
     CreatePlaceholder {
         pod: PodKey,
         manifest: serde_json::Value,
+    },
+    /// POST a pod that keeps room for a member. [`Op::Nominate`] gives it its node, and
+    /// [`Op::DeletePod`] removes it.
+    CreateHold {
+        pod: PodKey,
+        manifest: serde_json::Value,
+        /// The priority that admission is expected to give the pod.
+        priority: i32,
     },
 }
 

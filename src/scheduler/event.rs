@@ -60,4 +60,13 @@ impl Reply {
     pub fn new(id: EffectId, outcome: Outcome) -> Self {
         Self { id, outcome, pod: None, message: Str::default() }
     }
+
+    /// Why the call has failed, for people.
+    pub(super) fn cause(&self) -> String {
+        match self.outcome {
+            Outcome::Refused { .. } if !self.message.is_empty() => self.message.to_string(),
+            Outcome::Refused { code, .. } => format!("the API server answered with code {code}"),
+            _ => "the API server could not be reached".to_owned(),
+        }
+    }
 }

@@ -1,11 +1,12 @@
 //! Evicts pods that have to leave a node for pods of higher priority.
 //!
 //! ```text
-//!  decided ─▶ the node is nominated ─▶ each victim gets the condition DisruptionTarget ─▶ deleted
+//!  decided ─▶ nominated and held ─▶ each victim gets the condition DisruptionTarget ─▶ deleted
 //! ```
 //!
-//! The nomination is written first. If the leader changes in between, the next one knows for which
-//! node the pod waits. All writes can be repeated without harm, so a write without an answer is
+//! The nomination and the hold are written first. The hold keeps the room from kube-scheduler, and
+//! the nomination tells the next leader for which node the pod waits.
+//! All writes can be repeated without harm, so a write without an answer is
 //! sent again. An eviction ends when the watch shows that the pod is deleted. Just before each
 //! call, the scheduler checks whether the room is still needed, and whether the victims may still
 //! leave.
@@ -59,6 +60,8 @@ pub(super) struct Round {
     pub message: String,
     /// The call that writes the nomination, until it has an answer.
     pub nomination: Option<EffectId>,
+    /// Whether the victims may be evicted: the node is nominated, and the hold is set or has failed.
+    pub is_released: bool,
 }
 
 #[derive(Debug)]
@@ -76,7 +79,7 @@ struct EvictedPod {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum RoundState {
-    /// The nomination is not written yet.
+    /// The nomination or the hold is not written yet.
     Planned,
     /// The next call is sent then, if the room is still needed.
     Due(Instant, EvictionStep),
@@ -220,7 +223,7 @@ impl Evictions {
         let mut ended = match (nominated, called) {
             (Some((uid, _)), _) => {
                 let uid = uid.clone();
-                self.on_nominated(&uid, reply, now).into_iter().collect()
+                self.on_nominated(&uid, reply).into_iter().collect()
             }
             (_, Some((uid, _))) => {
                 let uid = uid.clone();
@@ -243,6 +246,20 @@ impl Evictions {
         self.rounds.iter().map(|(uid, round)| (uid, &round.node))
     }
 
+    /// The rounds whose node is nominated, and that wait only for their hold.
+    pub(super) fn unreleased(&self) -> impl Iterator<Item = &Round> {
+        self.rounds.values().filter(|round| round.nomination.is_none() && !round.is_released)
+    }
+
+    /// Lets the evictions for a pod begin.
+    pub(super) fn release(&mut self, uid: &Str, now: Instant) {
+        self.rounds.entry(uid.clone()).and_modify(|round| round.is_released = true);
+        let victims = self.victims.values_mut();
+        let planned =
+            victims.filter(|one| one.state == RoundState::Planned && one.wanted_by.contains(uid));
+        planned.for_each(|victim| victim.state = RoundState::Due(now, EvictionStep::Mark));
+    }
+
     /// Sends the calls that are due.
     pub(super) fn go_on(&mut self, calls: &mut OpenCalls, now: Instant) {
         for victim in self.victims.values_mut() {
@@ -263,14 +280,10 @@ impl Evictions {
         due.min()
     }
 
-    fn on_nominated(&mut self, uid: &Str, reply: &Reply, now: Instant) -> Option<EndedRound> {
+    fn on_nominated(&mut self, uid: &Str, reply: &Reply) -> Option<EndedRound> {
         let how = match &reply.outcome {
             Outcome::Applied(_) => {
                 self.rounds.get_mut(uid)?.nomination = None;
-                let victims = self.victims.values_mut();
-                let planned = victims
-                    .filter(|one| one.state == RoundState::Planned && one.wanted_by.contains(uid));
-                planned.for_each(|victim| victim.state = RoundState::Due(now, EvictionStep::Mark));
                 return None;
             }
             // The pod is deleted or has a node, or nothing can be written now.

@@ -94,27 +94,28 @@ impl Scheduler {
     /// Takes in a pod from wherever it is told of.
     pub(super) fn change_pod(&mut self, change: Change<api::Pod>, now: Instant) {
         self.audits.touch(Kind::Pod, &change.key());
-        match change {
+        match &change {
             Change::Upsert(pod) => {
                 let key = pod.key();
-                self.note_kubelet(&pod, now);
+                self.note_kubelet(pod, now);
                 // The name has a new owner, and the end of the old one was not seen.
                 if self.cache.uid_of(&key).is_some_and(|uid| *uid != pod.metadata.uid) {
                     let gone = self.cache.remove_pod(&key, "");
                     self.on_pod_change(gone, now);
                 }
                 let is_new = self.cache.pod(&pod.metadata.uid).is_none();
-                let change = self.cache.set_pod(&pod);
+                let change = self.cache.set_pod(pod);
                 self.on_pod_change(change, now);
                 if is_new && !pod.spec.node_name.is_empty() {
-                    self.report_excess(&pod, now);
+                    self.report_excess(pod, now);
                 }
             }
             Change::Delete { key, uid } => {
-                let change = self.cache.remove_pod(&key, &uid);
+                let change = self.cache.remove_pod(key, uid);
                 self.on_pod_change(change, now);
             }
         }
+        self.note_for_holds(&change);
     }
 
     fn on_pod_change(&mut self, change: PodChange, now: Instant) {
@@ -152,6 +153,9 @@ impl Scheduler {
             PodChange::Updated { old, new } => {
                 self.patience.note_health(&old, &new);
                 if new.terminating {
+                    if !old.terminating {
+                        self.note_departure(&new);
+                    }
                     let calls = &mut self.binder.calls;
                     let ended = self.evictions.note_leaving(&new.uid, calls, now);
                     self.end_rounds(ended, now);
@@ -159,6 +163,8 @@ impl Scheduler {
                 self.wake(&ClusterEvent::PodUpdated { old: &old, new: &new }, now);
             }
             PodChange::Gone { pod, held } => {
+                self.note_departure(&pod);
+                self.waste.forget(&pod.uid);
                 let ended = self.evictions.forget(&pod.uid);
                 self.end_rounds(ended, now);
                 let binding = self.binder.remove(&pod.uid);
@@ -229,7 +235,14 @@ impl Scheduler {
     /// The API server shows a pod on a node.
     fn on_landed(&mut self, pod: &Arc<PodInfo>, assumed: Option<&Str>, now: Instant) {
         self.evictions.cancel(&pod.uid);
+        self.waste.forget(&pod.uid);
         self.note_placed_for_repair(pod);
+        if pod.terminating {
+            self.note_departure(pod);
+        }
+        if assumed.is_none() && self.binder.len() > 0 {
+            self.hold_for_volumes(&pod.node_name, now);
+        }
         let ours = self.binder.land(pod, now);
         let waited = self.queue.remove(&pod.uid);
         self.refusals.remove(&pod.uid);

@@ -12,6 +12,7 @@ pub mod effect;
 pub mod event;
 mod evictions;
 mod gangs;
+mod holds;
 mod intake;
 mod nominations;
 mod patience;
@@ -25,6 +26,7 @@ mod storage;
 #[cfg(test)]
 mod tests;
 mod updates;
+mod waste;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -43,6 +45,8 @@ pub use self::effect::{
 pub use self::event::{Audit, Change, Event, Kind, ObjectChange, Reply, Watched};
 use self::evictions::Evictions;
 use self::gangs::Gangs;
+pub(crate) use self::holds::HoldSettings;
+use self::holds::Holds;
 use self::nominations::Nominations;
 use self::patience::Patience;
 pub(crate) use self::patience::{need_for, reported_patience};
@@ -54,6 +58,8 @@ use self::rejections::Rejections;
 use self::repair::Repair;
 pub use self::repair::{PlaceholderSettings, RepairSettings};
 pub use self::report::{Refusal, SCHEDULED};
+use self::waste::Waste;
+pub(crate) use self::waste::reported_stop;
 use crate::cache::Cache;
 use crate::config::{Base, EffectiveConfiguration};
 use crate::framework::{Framework, ProfileError, Registry};
@@ -84,6 +90,8 @@ pub struct Scheduler {
     rejections: Rejections,
     nominations: Nominations,
     evictions: Evictions,
+    waste: Waste,
+    holds: Holds,
     gangs: Gangs,
     patience: Patience,
     domains: TopologyMemo,
@@ -129,6 +137,8 @@ impl Scheduler {
             rejections: Rejections::default(),
             nominations: Nominations::default(),
             evictions: Evictions::default(),
+            waste: Waste::default(),
+            holds: Holds::default(),
             gangs: Gangs::default(),
             patience: Patience::default(),
             domains: TopologyMemo::new(topology(configuration)?),
@@ -163,9 +173,11 @@ impl Scheduler {
         self.expire_promises(now);
         let may_write = self.binder.calls.may_write(now);
         let mut load = if may_write { self.binder.load(credit, now) } else { Load::default() };
+        self.update_holds(now);
         if may_write {
-            self.update_holds(now);
             self.continue_bindings(&mut load, now);
+            self.count_holds();
+            self.release_evictions(now);
             if self.evictions.next_due().is_some_and(|due| due <= now) {
                 self.end_needless_rounds(now);
                 self.evictions.go_on(&mut self.binder.calls, now);
@@ -180,7 +192,7 @@ impl Scheduler {
             queued.failed_on.append(&mut self.rejections.nodes_against(&queued.pod, now));
             decisions += match load.full_of(&queued.pod) {
                 Some(full) => {
-                    self.hold(&queued, full, &load, now);
+                    self.hold_back(&queued, full, &load, now);
                     1
                 }
                 None => self.schedule_one(&queued, &mut load, now),
@@ -189,11 +201,13 @@ impl Scheduler {
         // Without credit, the API server is busy or the cache may be out of date.
         let may_repair = may_write && self.synced && credit.binds > 0;
         let repair = may_repair.then(|| self.advance_repair(now)).flatten();
+        let holds = may_write.then(|| self.send_holds(now)).flatten();
         self.report_lengths(&load);
         self.patience.report(now);
         self.binder.calls.hand_out(out);
         // The next renewal of the lease is what moves a standby on.
-        may_write.then(|| self.next_wake(now, &load).into_iter().chain(repair).min()).flatten()
+        let wakes = may_write.then(|| [self.next_wake(now, &load), repair, holds]);
+        wakes.into_iter().flatten().flatten().min()
     }
 
     /// A hash of all decisions so far, in order.
@@ -301,6 +315,8 @@ impl Scheduler {
             // Others may have the room that was kept for it, even if the binding fails.
             self.wake_after_removal(pod, now);
         }
+        self.count_holds();
+        self.hold_for_volumes(&decision.node, now);
         let binding = OpenBinding::new(pod.clone(), framework, decision, queued.no_answer, now);
         if load.room == 0 || load.full_of(pod).is_some() {
             return self.binder.start_later(binding);

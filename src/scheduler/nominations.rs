@@ -24,6 +24,8 @@ pub const COUNTS_FOR: Duration = Duration::from_millis(500);
 #[derive(Debug, Default)]
 pub(super) struct Nominations {
     due: BTreeMap<Str, NominationCheck>,
+    /// Whether the nominations of our own gated pods count without an end.
+    trusts_gated: bool,
 }
 
 /// When to look at a nomination again.
@@ -42,11 +44,19 @@ impl Nominations {
 }
 
 impl Scheduler {
+    /// Keeps the nominated node of a gated pod for as long as kube-scheduler does.
+    #[must_use]
+    pub(crate) fn trusting_gated_pods(mut self) -> Self {
+        self.nominations.trusts_gated = true;
+        self
+    }
+
     /// Takes in a pod without a node. Of our own pods we know what becomes of them, as long as they
     /// are not gated.
     pub(super) fn note_nomination(&mut self, pod: &PodInfo, now: Instant) {
         let is_ours = self.frameworks.contains_key(&pod.template.scheduler_name);
-        let waits = self.queue.get(&pod.uid).is_some_and(|queued| !queued.is_gated());
+        let trusts_gated = self.nominations.trusts_gated;
+        let waits = self.queue.get(&pod.uid).is_some_and(|one| trusts_gated || !one.is_gated());
         if pod.nominated_node.is_empty() || (is_ours && waits) || planted(Bug::TrustNominations) {
             self.nominations.due.remove(&pod.uid);
         } else if self.cache.snapshot.is_nominated(&pod.uid, &pod.nominated_node) {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use super::Scheduler;
 use super::evictions::{EndedRound, Round, RoundResult};
+use super::holds::HoldState;
 use super::report::Refusal;
 use crate::framework::{Candidate, Diagnosis, Framework, KnownEvictions, PostFiltered};
 use crate::metrics;
@@ -16,6 +17,7 @@ use crate::snapshot::{NodeSet, PodInfo};
 const RUNNING: &str = "preemption: waiting for the preemption for this pod to be finished";
 const UNSAFE: &str = "preemption: it would only make room on a node that the pod does not take \
     while it waits for a safer one.";
+const BUSY: &str = "preemption: waiting for earlier preemptions of this namespace to be finished";
 
 /// What preemption does for a pod.
 #[derive(Default)]
@@ -26,6 +28,8 @@ struct Help {
     waits: bool,
     /// The plugins that keep evictions from making room.
     rejectors: BTreeSet<Str>,
+    /// All holds of the namespace are in use, so the pod is tried again soon.
+    is_early: bool,
     /// The node that is to have room, and who has to leave it.
     found: Option<Candidate>,
 }
@@ -57,7 +61,7 @@ impl Scheduler {
                 if !help.waits {
                     self.give_up_nomination(pod, now);
                 }
-                self.queue.refuse(&pod.uid, rejectors, now);
+                self.put_off(pod, help.is_early, rejectors, now);
             }
         }
     }
@@ -80,7 +84,7 @@ impl Scheduler {
 
         let Some(diagnosis) = framework.diagnose(pod, &view, nodes) else { return false };
         let help = self.look_for_room(pod, framework, &diagnosis, now);
-        if help.found.is_none() && !help.waits {
+        if help.found.is_none() && !help.waits && !help.is_early {
             return false;
         }
 
@@ -90,9 +94,36 @@ impl Scheduler {
         rejectors.insert(plugin.clone());
         match help.found {
             Some(found) => self.make_room(pod, &found, (reason.to_owned(), rejectors), now),
-            None => self.queue.refuse(&pod.uid, rejectors, now),
+            None => self.put_off(pod, help.is_early, rejectors, now),
         }
         true
+    }
+
+    /// Puts back a pod for which nobody is evicted now.
+    fn put_off(&mut self, pod: &PodInfo, is_early: bool, rejectors: BTreeSet<Str>, now: Instant) {
+        match is_early {
+            true => self.queue.fail(&pod.uid, now),
+            false => self.queue.refuse(&pod.uid, rejectors, now),
+        }
+    }
+
+    /// Lets the evictions begin whose room is held, or cannot be held.
+    pub(super) fn release_evictions(&mut self, now: Instant) {
+        let settled = self.evictions.unreleased().filter_map(|round| {
+            let unheld_because = match self.holds.state(&round.pod.key, &round.node) {
+                HoldState::Pending => return None,
+                HoldState::Set { .. } => None,
+                HoldState::Failed(cause) => Some(cause),
+            };
+            Some((round.pod.uid.clone(), unheld_because))
+        });
+
+        for (uid, unheld_because) in settled.collect::<Vec<_>>() {
+            let victims = self.evictions.victims_of(&uid);
+            let victims = victims.iter().map(|victim| victim.uid.clone()).collect();
+            self.waste.note_round(&uid, victims, unheld_because);
+            self.evictions.release(&uid, now);
+        }
     }
 
     /// The uids of the pods that preemption or a move is removing, although the watch may not show
@@ -106,7 +137,39 @@ impl Scheduler {
         leaving
     }
 
+    /// What preemption finds for a pod, within the limits on wasted victims and on holds.
     fn look_for_room(
+        &mut self,
+        pod: &Arc<PodInfo>,
+        framework: &Framework,
+        diagnosis: &Diagnosis,
+        now: Instant,
+    ) -> Help {
+        let help = self.find_victims(pod, framework, diagnosis, now);
+        if help.waits {
+            // An earlier leader may have left no hold.
+            self.hold_for_preemption(pod, &self.cache.nominated_node(pod).clone(), now);
+        }
+        let mut victims = help.found.iter().flat_map(|found| &found.victims);
+        if victims.all(|victim| victim.terminating) {
+            return help;
+        }
+
+        if let Some(stop) = self.waste.check(pod, &self.cache, now) {
+            if stop.is_new {
+                tracing::warn!(pod = %pod.key, reason = stop.message, "Preemption has stopped.");
+                let calls = &mut self.binder.calls;
+                calls.record(pod, "Warning", "PreemptionStopped", "Preempting", &stop.message, now);
+            }
+            return Help { message: stop.message, ..Help::default() };
+        }
+        if self.holds.is_busy_for(&pod.key) {
+            return Help { message: BUSY.to_owned(), is_early: true, ..Help::default() };
+        }
+        help
+    }
+
+    fn find_victims(
         &self,
         pod: &PodInfo,
         framework: &Framework,
@@ -181,6 +244,7 @@ impl Scheduler {
             self.clear_lower_nominations(pod, &node, now);
         }
         self.cache.nominate(&pod.uid, &node);
+        self.hold_for_preemption(pod, &node, now);
         victims.retain(|victim| !self.gives_way(victim, pod, &node, now));
         if victims.is_empty() {
             if pod.nominated_node != node {
@@ -194,7 +258,7 @@ impl Scheduler {
         }
         let nomination = Some(self.binder.calls.nominate(pod, &node, now));
         self.queue.refuse_until_evicted(&pod.uid, rejectors, now);
-        let round = Round { pod: pod.clone(), node, message, nomination };
+        let round = Round { pod: pod.clone(), node, message, nomination, is_released: false };
         self.evictions.begin(round, &victims);
     }
 
@@ -214,8 +278,7 @@ impl Scheduler {
     fn clear_lower_nominations(&mut self, pod: &PodInfo, node: &Str, now: Instant) {
         let nominated = self.cache.snapshot.nominated_for(node);
         let lower = nominated.filter(|other| {
-            other.template.priority < pod.template.priority
-                && self.frameworks.contains_key(&other.template.scheduler_name)
+            other.template.priority < pod.template.priority && self.queue.get(&other.uid).is_some()
         });
         let lower: Vec<Arc<PodInfo>> = lower.cloned().collect();
         for other in lower {

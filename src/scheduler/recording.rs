@@ -16,7 +16,7 @@ use xxhash_rust::xxh3::Xxh3;
 #[cfg(feature = "kubernetes")]
 pub(crate) use self::annotations::redacted;
 pub(crate) use self::annotations::remove_unread;
-use super::{Credit, Effect, Event, RepairSettings, Scheduler, topology};
+use super::{Credit, Effect, Event, HoldSettings, RepairSettings, Scheduler, topology};
 use crate::api::decode::from_json;
 use crate::config::{self, ConfigError, EffectiveConfiguration, SchedulerConfiguration};
 use crate::framework::{ProfileError, Registry};
@@ -46,6 +46,8 @@ pub(crate) struct FirstLine {
     pub header: RecordingHeader,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub repair: Option<RepairSettings>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub holds: Option<HoldSettings>,
 }
 
 /// Any other line: one call.
@@ -72,6 +74,7 @@ pub struct Reader<R> {
     cut_short: bool,
     is_v1: bool,
     repair: Option<RepairSettings>,
+    holds: Option<HoldSettings>,
 }
 
 /// What came of running a recording again.
@@ -146,9 +149,12 @@ impl RecordingHeader {
 impl<R: BufRead> Reader<R> {
     /// Reads the header.
     pub fn open(input: R) -> Result<(RecordingHeader, Self), RecordingError> {
-        let mut reader = Self { input, line: 0, cut_short: false, is_v1: false, repair: None };
-        let FirstLine { header, repair } = reader.next_line()?.ok_or(RecordingError::Empty)?;
+        let mut reader =
+            Self { input, line: 0, cut_short: false, is_v1: false, repair: None, holds: None };
+        let FirstLine { header, repair, holds } =
+            reader.next_line()?.ok_or(RecordingError::Empty)?;
         reader.repair = repair;
+        reader.holds = holds;
         reader.is_v1 = header.schema == v1::SCHEMA;
         if header.schema != SCHEMA && !reader.is_v1 {
             let found = header.schema;
@@ -194,6 +200,9 @@ pub fn replay<R: BufRead>(
     mut reader: Reader<R>,
     scheduler: &mut Scheduler,
 ) -> Result<Replay, RecordingError> {
+    if let Some(settings) = reader.holds.take() {
+        scheduler.turn_on_holds(settings);
+    }
     let mut replay = Replay::default();
     let mut effects = Vec::new();
     while let Some(call) = reader.next_call()? {

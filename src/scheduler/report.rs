@@ -70,7 +70,13 @@ impl Scheduler {
     }
 
     /// Holds back a pod that would be next, because one of its origins has no room for a call.
-    pub(super) fn hold(&mut self, queued: &QueuedPod, full: Origin, load: &Load, now: Instant) {
+    pub(super) fn hold_back(
+        &mut self,
+        queued: &QueuedPod,
+        full: Origin,
+        load: &Load,
+        now: Instant,
+    ) {
         let pod = &queued.pod;
         if load.is_stuck(&full) && !queued.is_held_reported {
             let text = format!("waiting until the API server answers earlier bindings of {full}");
@@ -89,6 +95,7 @@ impl Scheduler {
         metrics::pending_pods("gated", lengths.gated);
         metrics::pending_pods("held", lengths.held);
         metrics::bindings_in_doubt(load.in_doubt);
+        metrics::preemptions_stopped(self.waste.stopped());
     }
 }
 

@@ -15,7 +15,10 @@ impl Scheduler {
             if let Some(pod) = reply.pod.clone() {
                 self.on_answered_pod(&pod.metadata.uid.clone(), pod, now);
             }
-            return self.on_repair_reply(&reply, now);
+            if !self.on_hold_reply(&reply, now) {
+                self.on_repair_reply(&reply, now);
+            }
+            return;
         };
         let uid = &call.pod;
         let answered = reply.pod.take();

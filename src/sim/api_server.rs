@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::moves::MoveStore;
-use super::rules::{Ruling, key_of, rule};
+use super::rules::{Ruling, key_of, new_pod, rule};
 use super::volumes::Storage;
 use crate::api;
 use crate::model::PodKey;
@@ -59,6 +59,22 @@ impl ApiServer {
         })))
     }
 
+    /// Carries out a call as a cluster with kubelets does: a deleted pod on a node is only marked.
+    /// Returns this pod too. The caller removes it when its kubelet has stopped it.
+    pub(crate) fn call_gracefully(&mut self, op: &Op) -> (CallResult, Option<api::Pod>) {
+        let pod = key_of(op).and_then(|key| self.pods.get(key));
+        let is_deletion = matches!(op, Op::DeletePod { .. } | Op::Repair(RepairOp::Evict { .. }));
+        let running = pod.filter(|pod| is_deletion && !pod.spec.node_name.is_empty());
+        let Some(pod) = running.filter(|_| rule(op, pod) == Ruling::Deleted) else {
+            return (self.call(op), None);
+        };
+
+        let mut pod = pod.clone();
+        pod.metadata.deletion_timestamp = Some(jiff::Timestamp::UNIX_EPOCH);
+        let event = Some(self.update(pod.clone()));
+        (CallResult { outcome: Outcome::Applied(None), pod: None, event }, Some(pod))
+    }
+
     pub fn pod(&self, key: &PodKey) -> Option<&api::Pod> {
         self.pods.get(key)
     }
@@ -109,13 +125,10 @@ impl ApiServer {
 
     /// A call of repair that is not about an existing pod.
     fn create_or_change(&mut self, op: &RepairOp) -> Result<Event, u16> {
-        let RepairOp::CreatePlaceholder { manifest, .. } = op else {
-            return self.moves.apply(op).map(Event::from);
-        };
-
-        let mut pod: api::Pod = api::from_value(manifest).map_err(|_| 422_u16)?;
-        pod.spec.scheduler_name = api::DEFAULT_SCHEDULER.into();
-        self.create(pod).ok_or(409)
+        match new_pod(op) {
+            Some(pod) => self.create(pod?).ok_or(409),
+            None => self.moves.apply(op).map(Event::from),
+        }
     }
 
     fn write(&mut self, key: PodKey, mut pod: api::Pod) -> Event {

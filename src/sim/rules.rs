@@ -37,6 +37,20 @@ pub fn key_of(op: &Op) -> Option<&PodKey> {
     }
 }
 
+/// The pod that a call creates, with the defaults of admission, or the code of the refusal. None
+/// if the call creates no pod.
+pub(crate) fn new_pod(op: &RepairOp) -> Option<Result<api::Pod, u16>> {
+    let (manifest, priority) = match op {
+        RepairOp::CreatePlaceholder { manifest, .. } => (manifest, None),
+        RepairOp::CreateHold { manifest, priority, .. } => (manifest, Some(*priority)),
+        _ => return None,
+    };
+    let Ok(mut pod) = api::from_value::<api::Pod>(manifest) else { return Some(Err(422)) };
+    pod.spec.scheduler_name = api::DEFAULT_SCHEDULER.into();
+    pod.spec.priority = priority;
+    Some(Ok(pod))
+}
+
 /// Decides the result of a call for the current state of the pod; none if there is no such pod.
 pub fn rule(op: &Op, pod: Option<&api::Pod>) -> Ruling {
     if matches!(op, Op::Record { .. }) {

@@ -14,7 +14,7 @@ use super::api_server::ApiServer;
 use super::volumes::Order;
 use crate::api;
 use crate::model::{Instant, PodKey};
-use crate::scheduler::{Credit, Effect, Event, Kind, Op, Outcome, Reply, Scheduler};
+use crate::scheduler::{Credit, Effect, Event, Kind, Outcome, Reply, Scheduler};
 
 /// The shortest and the longest duration of messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,6 +53,9 @@ pub struct SimulatedCluster {
 /// The maximum number of open bindings, as in the daemon.
 const BINDS_UNDER_WAY_MAX: u32 = 32;
 
+/// How long a deleted pod takes to end.
+const ENDING: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(4));
+
 /// A run ends after this many attempts without a result. If a plugin fails for a pod, the pod is
 /// tried forever, which changes nothing in a quiet cluster.
 const FRUITLESS_TRIES_MAX: u32 = 8;
@@ -66,6 +69,8 @@ enum SimulatedEvent {
     Created(Box<api::Pod>),
     /// A pod is deleted.
     Deleted(PodKey),
+    /// The kubelet has stopped a victim of preemption.
+    Ended(Box<api::Pod>),
     /// The controller of ephemeral volumes handles a pod.
     Ephemeral(PodKey),
     /// The volume controller handles a claim.
@@ -213,6 +218,13 @@ impl SimulatedCluster {
                     let event = self.api.delete(&key);
                     self.watched(event);
                 }
+                SimulatedEvent::Ended(victim) => {
+                    let event = self.api.delete(&api::Object::key(&*victim));
+                    if event.is_some() {
+                        self.create_again(*victim);
+                    }
+                    self.watched(event);
+                }
                 SimulatedEvent::Ephemeral(key) => self.create_ephemeral_claims(&key),
                 SimulatedEvent::LookedAt(claim) => self.look_at(&claim),
                 SimulatedEvent::Filled(order) => self.fill(&order),
@@ -232,12 +244,11 @@ impl SimulatedCluster {
         let answer = if self.now > effect.not_after {
             super::api_server::CallResult { outcome: Outcome::NotSent, pod: None, event: None }
         } else {
-            let victim = match &effect.op {
-                Op::DeletePod { pod, .. } => self.api.pod(pod).cloned(),
-                _ => None,
-            };
-            let answer = self.api.call(&effect.op);
-            victim.into_iter().for_each(|victim| self.create_again(victim));
+            let (answer, victim) = self.api.call_gracefully(&effect.op);
+            if let Some(victim) = victim {
+                let at = self.now.plus(self.delay(ENDING));
+                self.push(at, SimulatedEvent::Ended(Box::new(victim)));
+            }
             answer
         };
         self.watched(answer.event);
@@ -249,6 +260,7 @@ impl SimulatedCluster {
     fn create_again(&mut self, mut pod: api::Pod) {
         if pod.metadata.controller().is_some() {
             pod.metadata.uid = "".into();
+            pod.metadata.deletion_timestamp = None;
             pod.spec.node_name = "".into();
             pod.status = api::PodStatus::default();
             let at = self.now.plus(self.delay(self.delays.controller));

@@ -8,6 +8,7 @@ use super::volumes::{
     AttachmentInfo, CapacityInfo, ClaimInfo, ClassInfo, DriverInfo, NodeDrivers, VolumeInfo,
 };
 use super::{NodeInfo, PodInfo, Snapshot};
+use crate::api::hold::HeldRoom;
 use crate::api::{self, Change, Object, ObjectChange, Objects};
 use crate::groups::Catalogue;
 use crate::model::{PodKey, Str};
@@ -100,8 +101,8 @@ impl Snapshot {
 
     /// Pods that have ended hold nothing.
     fn apply_pod(&mut self, change: Change<api::Pod>) {
-        let pod = match change {
-            Change::Upsert(pod) => Arc::new(PodInfo::of_object(&pod)),
+        let (pod, held) = match change {
+            Change::Upsert(pod) => (Arc::new(PodInfo::of_object(&pod)), HeldRoom::of(&pod)),
             Change::Delete { uid, .. } => return self.forget_pod(&uid),
         };
         self.forget_pod(&pod.uid);
@@ -115,7 +116,8 @@ impl Snapshot {
         self.set_waiting(&pod);
         if !pod.nominated_node.is_empty() {
             let node = pod.nominated_node.clone();
-            self.nominate(pod, &node);
+            let member = held.filter(|_| pod.is_hold()).map(|held| pod.held_member(held.member));
+            self.nominate(member.map_or(pod, Arc::new), &node);
         }
     }
 

@@ -252,6 +252,14 @@ impl Groups {
         self.sets.get(set).map(|set| set.replicas)
     }
 
+    /// Whether a StatefulSet asks for a pod of this name. None if the name belongs to no
+    /// StatefulSet.
+    pub(crate) fn is_wanted_by_set(&self, pod: &PodKey) -> Option<bool> {
+        let (name, ordinal) = pod.name.rsplit_once('-')?;
+        let set = self.sets.get(&PodKey::new(pod.namespace.clone(), name))?;
+        Some(set.has_ordinal(ordinal.parse().ok()?))
+    }
+
     /// Whether a new template of a StatefulSet restarts all its pods, one at a time.
     pub(crate) fn restarts_in_turn(&self, set: &PodKey) -> bool {
         self.sets.get(set).is_none_or(|set| set.restarts_in_turn)

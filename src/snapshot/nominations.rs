@@ -4,12 +4,16 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::{PodInfo, Snapshot};
-use crate::model::Str;
+use crate::api::hold::HOLD;
+use crate::model::{Labels, PodKey, Str};
 
 impl Snapshot {
-    /// Sets a node aside for a pod that waits.
+    /// Sets a node aside for a pod that waits. A hold does not count itself, because it would keep
+    /// the room from its own member. A stand-in with the name of the member counts for it.
     pub fn nominate(&mut self, pod: Arc<PodInfo>, node: &Str) {
-        self.nominated.entry(node.clone()).or_default().insert(pod.uid.clone(), pod);
+        if !pod.is_hold() {
+            self.nominated.entry(node.clone()).or_default().insert(pod.uid.clone(), pod);
+        }
     }
 
     /// Gives up what was set aside for a pod. Returns whether there was anything.
@@ -30,5 +34,31 @@ impl Snapshot {
     /// The pods for which the node is set aside.
     pub fn nominated_for(&self, node: &str) -> impl Iterator<Item = &Arc<PodInfo>> {
         self.nominated.get(node).into_iter().flat_map(BTreeMap::values)
+    }
+}
+
+impl PodInfo {
+    pub(crate) fn is_hold(&self) -> bool {
+        self.labels.contains_key(HOLD)
+            && self.spec.scheduling_gates.iter().any(|gate| gate.name == HOLD)
+    }
+
+    /// What a hold shows of its member: the requests and the priority.
+    pub(crate) fn held_member(&self, member: PodKey) -> Self {
+        Self { labels: Labels::default(), ..self.stand_in(member, self.uid.clone()) }
+    }
+
+    /// A pending pod like this one, which takes the place of a pod that is expected on a node.
+    pub(crate) fn stand_in(&self, key: PodKey, uid: Str) -> Self {
+        Self {
+            key,
+            uid,
+            node_name: Str::default(),
+            nominated_node: Str::default(),
+            terminating: false,
+            ready: false,
+            unready: false,
+            ..self.clone()
+        }
     }
 }

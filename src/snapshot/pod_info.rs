@@ -55,6 +55,7 @@ pub struct PodInfo {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Template {
     pub priority: i32,
+    pub(crate) priority_class: Str,
     pub scheduler_name: Str,
     pub owner: Option<api::OwnerReference>,
     /// The name of its PodGroup.
@@ -180,6 +181,7 @@ impl Template {
         };
         Self {
             priority: pod.priority(),
+            priority_class: pod.spec.priority_class_name.clone(),
             scheduler_name: pod.spec.scheduler_name.clone(),
             owner: pod.metadata.controller().cloned(),
             pod_group: pod.spec.pod_group().cloned(),

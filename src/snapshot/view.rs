@@ -190,9 +190,14 @@ impl<'a> View<'a> {
         let nodes = self.snapshot.nominated.iter().filter_map(|(name, others)| {
             let node = self.nodes().find(name)?;
             let before = others.values().filter(|other| {
-                other.template.priority >= pod.template.priority && other.uid != pod.uid
+                other.template.priority >= pod.template.priority
+                    && other.uid != pod.uid
+                    && other.key != pod.key
             });
-            let before: Vec<_> = before.cloned().collect();
+            // In a dump, a member and its hold have the same name and node.
+            let mut before: Vec<_> = before.cloned().collect();
+            before.sort_by(|one, other| one.key.cmp(&other.key));
+            before.dedup_by(|one, other| one.key == other.key);
             (!before.is_empty()).then_some((node, before))
         });
         nodes.collect()

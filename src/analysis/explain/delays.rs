@@ -74,7 +74,10 @@ fn no_free_storage(
 }
 
 /// What the scheduler has said about the pod, in its condition or else in its newest event.
-fn last_refusal<'a>(question: &ExplainQuestion<'a>, pod: &'a PodInfo) -> Option<&'a Str> {
+pub(super) fn last_refusal<'a>(
+    question: &ExplainQuestion<'a>,
+    pod: &'a PodInfo,
+) -> Option<&'a Str> {
     let condition = pod.unscheduled.as_deref().map(|(_, message)| message);
     condition.filter(|message| !message.is_empty()).or_else(|| {
         let events = question.objects.events.iter().filter(|event| {

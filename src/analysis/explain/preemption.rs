@@ -1,10 +1,12 @@
 //! Pods with a lower priority that the scheduler evicts for a pending one.
 
+use super::delays::last_refusal;
 use super::{ExplainQuestion, SuggestedChange};
 use crate::framework::{Diagnosis, KnownEvictions, PREEMPTION, PostFiltered, describe};
 use crate::model::all_of;
+use crate::scheduler::reported_stop;
 use crate::snapshot::PodInfo;
-use crate::steps::Step;
+use crate::steps::{Command, Step};
 
 /// So many pods are named.
 const PODS_NAMED_MAX: usize = 3;
@@ -19,6 +21,14 @@ pub(super) fn evictions(
     let found =
         question.framework.post_filter(pod, question.view, diagnosis, &nothing, 0).ok()??;
     let PostFiltered::Found { candidates, .. } = found else { return None };
+    if let Some(reason) = last_refusal(question, pod).and_then(|text| reported_stop(text)) {
+        let cause = format!("Quorate has stopped preempting for it: {reason}");
+        let text = "add room, or let Quorate hold the room that it makes; this command shows what \
+                    holds lack";
+        let steps = vec![Step::inspect(text, Command::quorate("check"))];
+        return Some(SuggestedChange::new(PREEMPTION, cause, steps, candidates.len()));
+    }
+
     let best = candidates.first()?;
     let node = question.view.nodes().name(best.node);
     let names = all_of(best.victims.iter().map(|victim| &victim.key.name), PODS_NAMED_MAX);

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use super::Checker;
 use crate::api::{self, MovePhase, Object as _};
 use crate::faults::history::{History, StoredObject, StoredWrite, Writer};
+use crate::faults::holds::is_hold;
 use crate::faults::mirror::Mirror;
 use crate::faults::outcome::RepairCounts;
 use crate::faults::pods::ZONE;
@@ -93,6 +94,9 @@ impl Checker {
                 };
                 let verdict = self.repair.stores(old, new);
                 self.judge(&new.pod(), verdict);
+            }
+            (None, Some(StoredObject::Pod(_))) if is_hold(&write.key) => {
+                self.repair.counts.holds += 1
             }
             (None, Some(StoredObject::Pod(_))) if write.by != Writer::Other => {
                 self.repair.counts.placeholders += 1;

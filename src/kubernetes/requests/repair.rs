@@ -1,11 +1,12 @@
-//! Encodes the calls of repair as HTTP requests.
+//! Encodes the calls of repair and of holds as HTTP requests.
 
 use http::Method;
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{JSON, MERGE_PATCH, STRATEGIC_MERGE_PATCH, Written, pod_path, segments, write};
+use crate::api::hold::{HELD_UNTIL, LIFETIME_MAX};
 use crate::model::PodKey;
 use crate::scheduler::{EVICTION_FENCE, RepairOp};
 use crate::steps::url_segment;
@@ -39,10 +40,24 @@ pub(in crate::kubernetes) fn repair(op: &RepairOp, now: Timestamp) -> (&'static 
             ("write_move", write(Method::DELETE, &move_path(key), JSON, &options))
         }
         RepairOp::CreatePlaceholder { pod, manifest } => {
-            let path = format!("/api/v1/namespaces/{}/pods", url_segment(&pod.namespace));
-            ("create_placeholder", write(Method::POST, &path, JSON, manifest))
+            ("create_placeholder", create_pod(pod, manifest))
+        }
+        RepairOp::CreateHold { pod, manifest, .. } => {
+            // The core has no calendar.
+            let mut manifest = manifest.clone();
+            let until = Time(now.saturating_add(LIFETIME_MAX).unwrap_or(now));
+            if let Some(Value::Object(annotations)) = manifest.pointer_mut("/metadata/annotations")
+            {
+                annotations.insert(HELD_UNTIL.to_owned(), json!(until));
+            }
+            ("create_hold", create_pod(pod, &manifest))
         }
     }
+}
+
+fn create_pod(pod: &PodKey, manifest: &Value) -> Written {
+    let path = format!("/api/v1/namespaces/{}/pods", url_segment(&pod.namespace));
+    write(Method::POST, &path, JSON, manifest)
 }
 
 fn evict(pod: &PodKey, uid: &str, resource_version: &str) -> Written {

@@ -13,7 +13,7 @@ mod safer_places;
 mod shrinking;
 mod topology_memo;
 
-pub(super) use self::reach::reaching_claims_of;
+pub(crate) use self::reach::{has_volume, reaching_claims_of};
 use crate::framework::Registration;
 
 /// In the order in which they run unless a profile says otherwise.

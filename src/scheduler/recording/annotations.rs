@@ -4,7 +4,7 @@
 use serde_json::{Map, Value};
 
 use crate::api::volume::CsiVolume;
-use crate::api::{ACCEPT, DEFAULT_CLASS};
+use crate::api::{ACCEPT, DEFAULT_CLASS, hold};
 use crate::scheduler::reasons::OTHER_ANNOTATIONS_MAX;
 use crate::scheduler::repair;
 use crate::snapshot::volumes;
@@ -52,6 +52,7 @@ fn retain_read(annotations: &mut Map<String, Value>) {
 fn is_read(key: &str) -> bool {
     key == ACCEPT
         || repair::ANNOTATIONS.contains(&key)
+        || hold::ANNOTATIONS.contains(&key)
         || DEFAULT_CLASS.contains(&key)
         || volumes::ANNOTATIONS.contains(&key)
 }

@@ -13,6 +13,7 @@ use crate::model::{Instant, Str};
 use crate::placement::{FailureDomains, GroupStanding};
 use crate::planted::{Bug, planted};
 use crate::safety::Exposure;
+use crate::scheduler::holds::Holds;
 use crate::scheduler::patience::Patience;
 use crate::snapshot::{PodInfo, View};
 
@@ -20,6 +21,7 @@ pub(super) struct Context<'a> {
     pub cache: &'a Cache,
     pub frameworks: &'a BTreeMap<Str, Arc<Framework>>,
     pub patience: &'a Patience,
+    pub holds: &'a Holds,
     pub domains: Arc<FailureDomains>,
     /// The uids of the pods that moves or preemption are evicting.
     pub away: BTreeSet<Str>,

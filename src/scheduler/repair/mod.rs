@@ -9,11 +9,11 @@
 mod agenda;
 mod context;
 mod deletions;
-mod holds;
 mod limits;
 mod member;
 mod moves;
 mod placeholders;
+mod places;
 mod planning;
 mod record;
 mod room;
@@ -21,8 +21,6 @@ mod rounds;
 mod running;
 mod settings;
 mod specs;
-
-use std::sync::Arc;
 
 use self::context::Context;
 use self::deletions::Deletions;
@@ -151,18 +149,6 @@ impl Scheduler {
         }
     }
 
-    /// The pod as the cycle should see it if a move holds a node for it.
-    pub(super) fn steered(&self, queued: &QueuedPod) -> Option<QueuedPod> {
-        let pod = &queued.pod;
-        let mut moves = self.repair.as_ref()?.moves.active();
-        let record = moves.find(|one| one.held.as_ref().is_some_and(|held| held.uid == pod.uid))?;
-
-        let nominated_node = record.wanted.spec.to.clone();
-        let mut steered = queued.clone();
-        steered.pod = Arc::new(PodInfo { nominated_node, ..PodInfo::clone(pod) });
-        Some(steered)
-    }
-
     /// The uids of the members that moves are evicting.
     pub(super) fn moving(&self) -> impl Iterator<Item = Str> {
         self.repair.iter().flat_map(|repair| repair.moves.leaving())
@@ -172,19 +158,6 @@ impl Scheduler {
     pub(super) fn on_repair_reply(&mut self, reply: &Reply, now: Instant) {
         if let Some(Turn { context, moves, calls, .. }) = self.turn(now) {
             moves.on_reply(reply, &context, calls);
-        }
-    }
-
-    /// Reserves the targets of moves. This comes before any pod is scheduled.
-    pub(super) fn update_holds(&mut self, now: Instant) {
-        let Some(repair) = self.repair.as_mut().filter(|repair| !repair.moves.is_idle(now)) else {
-            return;
-        };
-
-        let holding = repair.moves.holding();
-        let freed: Vec<_> = holding.filter_map(|one| holds::update(one, &mut self.cache)).collect();
-        for pod in freed {
-            self.wake_after_removal(&pod, now);
         }
     }
 
@@ -231,6 +204,7 @@ impl Scheduler {
             cache: &self.cache,
             frameworks: &self.frameworks,
             patience: &self.patience,
+            holds: &self.holds,
             domains: self.domains.domains(&self.cache.snapshot.view()),
             away,
             settings,

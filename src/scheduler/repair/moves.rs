@@ -6,12 +6,13 @@ use super::Context;
 use super::agenda::Need;
 use super::limits::DAY;
 use super::record::{REFUSAL_PAUSE, Record, Retention};
-use super::running::{Running, cause};
+use super::running::Running;
 use crate::api::{Change, Move, MovePhase, Object};
 use crate::metrics;
 use crate::model::{Instant, PodKey, Str};
 use crate::planted::{Bug, planted};
 use crate::scheduler::binder::OpenCalls;
+use crate::scheduler::holds::Holds;
 use crate::scheduler::{Outcome, Reply};
 use crate::snapshot::Snapshot;
 
@@ -60,12 +61,6 @@ impl Moves {
         self.records.values().take_while(move |_| any).filter(|record| record.phase().is_active())
     }
 
-    pub(super) fn holding(&mut self) -> impl Iterator<Item = &mut Record> {
-        self.records
-            .values_mut()
-            .filter(|record| record.held.is_some() || record.phase().is_active())
-    }
-
     /// The uids of the members that are leaving.
     pub(super) fn leaving(&self) -> impl Iterator<Item = Str> {
         let forgets = planted(Bug::TwoMovesAtOnce) || planted(Bug::PreemptDuringMove);
@@ -84,7 +79,7 @@ impl Moves {
 
     /// One member of a database moves at a time, but one that is pending may get room meanwhile.
     /// A target takes one move at a time.
-    pub(super) fn has_slot_for(&self, new: &Move) -> bool {
+    pub(super) fn has_slot_for(&self, new: &Move, holds: &Holds) -> bool {
         let namespace = &new.metadata.namespace;
         // A new leader would take a move whose end is not stored for one in progress.
         let is_open = |record: &&Record| {
@@ -102,8 +97,9 @@ impl Moves {
             other.spec.pod_uid == new.spec.pod_uid
                 || (is_same_database && !new.spec.from.is_empty())
         });
-        let is_target_taken =
-            self.active().any(|other| other.held.is_some() && other.wanted.spec.to == new.spec.to);
+        let mut others = self.active().map(|record| &record.wanted);
+        let is_target_taken = others
+            .any(|other| other.spec.to == new.spec.to && holds.has(&other.pod(), &new.spec.to));
         !conflicts
             && !is_target_taken
             && active.len() < ACTIVE_MAX
@@ -156,7 +152,7 @@ impl Moves {
         for record in self.records.values_mut() {
             let is_write = record.write.is_some_and(|(id, _)| id == reply.id);
             if is_write && is_refused {
-                let cause = cause(reply);
+                let cause = reply.cause();
                 tracing::warn!(r#move = %record.wanted.key(), %cause, "A move was not stored.");
                 if record.stored.is_none() && record.phase().is_active() {
                     Running { record, context, calls }
@@ -193,8 +189,7 @@ impl Moves {
 
         self.due = times.into_iter().min();
         self.is_changed = false;
-        self.has_active =
-            self.records.values().any(|one| one.phase().is_active() || one.held.is_some());
+        self.has_active = self.records.values().any(|one| one.phase().is_active());
         self.report();
     }
 
@@ -202,7 +197,7 @@ impl Moves {
     fn expire(&mut self, now: Instant) {
         self.records.retain(|_, record| {
             let is_over = has_ended(record) || record.retention == Retention::Delete;
-            !is_over || record.stored.is_some() || record.held.is_some()
+            !is_over || record.stored.is_some()
         });
 
         let mut ended: Vec<&mut Record> =

@@ -1,6 +1,5 @@
 //! One Move object: what it should say, what the watch shows, and the writes between the two.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use xxhash_rust::xxh3::xxh3_64;
@@ -37,8 +36,6 @@ pub(super) struct Record {
     pub eviction: Eviction,
     /// Why the API server has refused the eviction of the member.
     pub refusal: Option<String>,
-    /// The pod for which the target is held.
-    pub held: Option<Arc<PodInfo>>,
 }
 
 /// Whether the object is to exist.
@@ -98,7 +95,6 @@ impl Record {
             write: None,
             eviction: Eviction::NotSent,
             refusal: None,
-            held: None,
         }
     }
 

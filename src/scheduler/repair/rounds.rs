@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use super::agenda::{Agenda, Need};
 use super::deletions::STUCK_AFTER;
-use super::holds::first_holder;
 use super::limits::is_wide_outage;
 use super::member::Restriction;
 use super::moves::Moves;
@@ -179,10 +178,7 @@ impl Rounds {
                 plan.restriction.or(context.settings.dry_run.then_some(Restriction::DryRun));
             let database = context.database_of(&plan.member)?;
             self.started += 1;
-            let mut record =
-                Record::planned(&plan, database, context.node_of(&plan.member), self.started, now);
-            record.held = record.phase().is_active().then(|| first_holder(&plan.member, &record));
-            Some(record)
+            Some(Record::planned(&plan, database, context.node_of(&plan.member), self.started, now))
         });
         let (active, proposal) = match record {
             Some(record) if record.phase().is_active() => (Some(record), None),
@@ -192,7 +188,7 @@ impl Rounds {
             moves.add(new, context, calls);
         }
 
-        let record = active.filter(|record| moves.has_slot_for(&record.wanted))?;
+        let record = active.filter(|record| moves.has_slot_for(&record.wanted, context.holds))?;
         if let Some(end) = context.history.pause_of(&record.wanted.pod(), now) {
             self.agenda.wake_at(end);
             return None;

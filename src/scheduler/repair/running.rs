@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use super::Context;
 use super::limits::is_wide_outage;
+use super::places::places;
 use super::record::{Eviction, Record, Retention};
 use super::room::{RoomSearch, without};
 use crate::api::{MovePhase, MoveStatus};
@@ -20,6 +21,7 @@ use crate::model::{Instant, Str};
 use crate::moves::{Next, groups_of, next_step};
 use crate::planted::{Bug, planted};
 use crate::scheduler::binder::OpenCalls;
+use crate::scheduler::holds::HoldState;
 use crate::scheduler::{EffectId, Op, Outcome, RepairOp, Reply};
 use crate::snapshot::PodInfo;
 
@@ -31,6 +33,11 @@ const MAKING_ROOM_MAX: Duration = Duration::from_secs(10 * 60);
 const RETURNING_MAX: Duration = Duration::from_secs(60 * 60);
 /// When a fence without an answer is sent again.
 const FENCE_PAUSE: Duration = Duration::from_secs(5);
+/// How long a member stays after its places are held. A binding that kube-scheduler has decided
+/// just before a hold shows in this time.
+const SETTLING_TIME: Duration = Duration::from_secs(1);
+/// The most pending pods that are asked whether they would take the place of a member.
+const RIVALS_MAX: usize = 256;
 
 /// A move, and what it acts on.
 pub(super) struct Running<'a> {
@@ -77,7 +84,9 @@ impl Running<'_> {
             (_, Eviction::Sent(_)) => return None,
             _ => self.prepare(next, deadline <= *now),
         }
-        self.record.phase().is_active().then_some(deadline)
+        let settled = self.held_since().map(|since| since.plus(SETTLING_TIME));
+        let due = settled.filter(|at| at > now).map_or(deadline, |at| at.min(deadline));
+        self.record.phase().is_active().then_some(due)
     }
 
     /// Takes in an answer, if it is for one of the evictions of this move.
@@ -97,10 +106,10 @@ impl Running<'_> {
                 }
                 // A proxy may have sent the call twice, and the copy can still succeed.
                 Outcome::Refused { code, .. } if code != 404 && code != 409 => {
-                    self.record.refusal = Some(cause(reply));
+                    self.record.refusal = Some(reply.cause());
                     self.record.eviction = Eviction::InDoubt(None, self.context.now);
                 }
-                _ => self.cancel(&format!("the member was not evicted: {}", cause(reply))),
+                _ => self.cancel(&format!("the member was not evicted: {}", reply.cause())),
             },
             Eviction::InDoubt(Some(id), _) if *id == reply.id && is_done => match &reply.pod {
                 Some(pod) if pod.metadata.deletion_timestamp.is_none() => {
@@ -128,11 +137,14 @@ impl Running<'_> {
         if let Err(reason) = self.check(&next, is_late) {
             return self.cancel(&reason);
         }
+        let Some(held_since) = self.held_since() else { return };
         if !self.record.is_stored() && !planted(Bug::EvictBeforeStored) {
             return;
         }
 
+        let is_settled = self.context.now >= held_since.plus(SETTLING_TIME);
         match (next, self.record.phase()) {
+            (Next::Evict(pod), _) if !self.is_target_free(&pod) => {}
             (Next::Displace(pods), _) if self.record.eviction == Eviction::NotSent => {
                 let calls =
                     pods.iter().map(|pod| (self.evict(pod, Str::default()), pod.uid.clone()));
@@ -141,7 +153,7 @@ impl Running<'_> {
             (Next::Evict(_), MovePhase::MakingRoom) => {
                 self.enter(MovePhase::Evicting, "the target has room");
             }
-            (Next::Evict(pod), _) => {
+            (Next::Evict(pod), _) if is_settled => {
                 let version = match () {
                     () if planted(Bug::EvictAnyVersion) => Str::default(),
                     () if planted(Bug::EvictOldVersion) => "1".into(),
@@ -177,9 +189,13 @@ impl Running<'_> {
                         || self.fit_elsewhere(member, pods)),
                 "a pod on the target may not be evicted any more",
             ),
-            Next::Evict(_) => {
-                context.restriction(member).map_or(Ok(()), |why| Err(why.to_string()))
-            }
+            Next::Evict(_) => match context.restriction(member) {
+                Some(why) => Err(why.to_string()),
+                None => require(
+                    !self.would_lose_place(member),
+                    "a pending pod would take the place of the member, and Quorate cannot hold it",
+                ),
+            },
             Next::Wait | Next::Finished => Ok(()),
         }?;
         require(self.target_will_fit(member, next), "the target cannot take the member any more")
@@ -198,7 +214,7 @@ impl Running<'_> {
         let spec = &self.record.wanted.spec;
         let view = context.view();
         let (Some(target), Some(framework), Some(pending)) =
-            (view.nodes().find(&spec.to), context.framework_of(member), &self.record.held)
+            (view.nodes().find(&spec.to), context.framework_of(member), &self.arriving(member))
         else {
             return false;
         };
@@ -217,6 +233,62 @@ impl Running<'_> {
         (spec.from.is_empty() || context.is_better(member, target))
             && framework.fits(pending, &after, target)
             && (!matches!(next, Next::Evict(_)) || is_chosen())
+    }
+
+    /// The member as the pending pod that arrives on the target.
+    fn arriving(&self, member: &Arc<PodInfo>) -> Option<Arc<PodInfo>> {
+        match self.record.wanted.spec.from.is_empty() {
+            true => Some(member.clone()),
+            false => self.context.specs.successor(member).map(Arc::new),
+        }
+    }
+
+    /// Whether the member fits on the target without waiting for a pod to end.
+    fn is_target_free(&self, member: &Arc<PodInfo>) -> bool {
+        let context = self.context;
+        let target = context.view().nodes().find(&self.record.wanted.spec.to);
+        let (Some(target), Some(framework), Some(member)) =
+            (target, context.framework_of(member), &self.arriving(member))
+        else {
+            return false;
+        };
+        RoomSearch { context, framework, member }.fits_now(target)
+    }
+
+    /// When the last hold of the move was set. None while one is on its way. Nothing waits for a
+    /// hold that has failed.
+    fn held_since(&self) -> Option<Instant> {
+        let object = &self.record.wanted;
+        places(object).try_fold(Instant::default(), |latest, node| {
+            match self.context.holds.state(&object.pod(), node) {
+                HoldState::Pending => None,
+                HoldState::Set { since } => Some(latest.max(since)),
+                HoldState::Failed(_) => Some(latest),
+            }
+        })
+    }
+
+    /// Whether the member's place cannot be held, and a pending pod of another scheduler waits for
+    /// this room.
+    fn would_lose_place(&self, member: &Arc<PodInfo>) -> bool {
+        let context = self.context;
+        let from = &self.record.wanted.spec.from;
+        let is_unheld = matches!(context.holds.state(&member.key, from), HoldState::Failed(_));
+        if !is_unheld || self.record.phase() != MovePhase::Evicting {
+            return false;
+        }
+
+        let view = context.view();
+        let (Some(node), Some(framework)) = (view.nodes().find(from), context.framework_of(member))
+        else {
+            return false;
+        };
+        let after = view.with(without([member]));
+        let rivals = view.waiting(member).filter(|pod| context.framework_of(pod).is_none());
+        let rivals = rivals.filter(|pod| pod.spec.scheduling_gates.is_empty());
+        rivals
+            .take(RIVALS_MAX)
+            .any(|pod| framework.fits(pod, &after, node) && !framework.fits(pod, &view, node))
     }
 
     fn on_displaced(&mut self, uid: &str, reply: &Reply) {
@@ -240,7 +312,7 @@ impl Running<'_> {
             }
             // The watch shows whether the pod leaves.
             Outcome::Unknown | Outcome::Refused { code: 404 | 409, .. } => {}
-            _ => self.cancel(&format!("a pod on the target was not evicted: {}", cause(reply))),
+            _ => self.cancel(&format!("a pod on the target was not evicted: {}", reply.cause())),
         }
     }
 
@@ -330,13 +402,5 @@ impl Running<'_> {
         if let Some(pod) = cache.uid_of(&object.pod()).and_then(|uid| cache.pod(uid)) {
             self.calls.record(pod, type_, reason, "Repair", &text, self.context.now);
         }
-    }
-}
-
-pub(super) fn cause(reply: &Reply) -> String {
-    match reply.outcome {
-        Outcome::Refused { .. } if !reply.message.is_empty() => reply.message.to_string(),
-        Outcome::Refused { code, .. } => format!("the API server answered with code {code}"),
-        _ => "the API server could not be reached".to_owned(),
     }
 }

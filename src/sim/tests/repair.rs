@@ -25,7 +25,7 @@ fn crowded(settings: RepairSettings, change: Change) -> Site {
     site
 }
 
-fn usual() -> Site {
+pub fn usual() -> Site {
     crowded(RepairSettings::default(), |pod| pod)
 }
 

@@ -1,34 +1,42 @@
-//! A small cluster in which a test plays the controllers and the kubelets, one step at a time.
+//! A small cluster in which a test plays the StatefulSets, one step at a time. Pods take time to
+//! end, and kube-scheduler runs beside Quorate: see `neighbours`.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde_json::{Value, json};
 
+use super::neighbours::Neighbours;
 use crate::api::{self, Change, Kind, Move, MovePhase, Object, ObjectChange};
 use crate::config::resolve;
 use crate::model::{Instant, PodKey, Str};
 use crate::placement::{HOST, ZONE};
 use crate::plugins::registry;
-use crate::scheduler::{Credit, Effect, Event, Op, RepairOp, RepairSettings, Reply, Scheduler};
+use crate::scheduler::{
+    Credit, Effect, Event, HoldSettings, Op, Outcome, RepairOp, RepairSettings, Reply, Scheduler,
+};
 use crate::sim::api_server::ApiServer;
 use crate::testing::storage::{claim, class, volume};
 use crate::testing::{NodeBuilder, PodBuilder, node, pod};
 
 pub const MINUTE: Duration = Duration::from_secs(60);
+pub const HOLDS: &str = "holds";
 
 pub struct Site {
     pub api: ApiServer,
     /// Calls that match get no answer and have no effect. They are kept in `lost`.
     pub loses: fn(&Op) -> bool,
     pub lost: Vec<Effect>,
+    /// Calls that match are forbidden.
+    pub refuses: fn(&Op) -> bool,
+    pub neighbours: Neighbours,
     pub calls: Vec<Op>,
     pub moves: BTreeMap<PodKey, Move>,
     scheduler: Scheduler,
     repair: Option<RepairSettings>,
     /// All that the watches have shown, for a new leader.
     seen: Vec<Event>,
-    now: Instant,
+    pub now: Instant,
 }
 
 /// A node whose zone is the first letter of its name.
@@ -71,6 +79,8 @@ impl Site {
             api: ApiServer::default(),
             loses: |_| false,
             lost: Vec::new(),
+            refuses: |_| false,
+            neighbours: Neighbours::default(),
             calls: Vec::new(),
             moves: BTreeMap::new(),
             scheduler: scheduler(repair.clone()),
@@ -103,6 +113,7 @@ impl Site {
             Event::Object(ObjectChange::Move(gone)) => _ = self.moves.remove(&gone.key()),
             _ => {}
         }
+        self.neighbours.observe(&event);
         self.seen.push(event.clone());
         self.scheduler.observe(self.now, event);
     }
@@ -145,12 +156,14 @@ impl Site {
         self.seen.iter().for_each(|event| self.scheduler.observe(self.now, event.clone()));
     }
 
-    /// Lets time pass. Deleted pods go at once, and no volume is ever provisioned.
+    /// Lets time pass. No volume is ever provisioned.
     pub fn pass(&mut self, time: Duration) {
         let end = self.now.plus(time);
         loop {
+            self.let_neighbours_act();
             let mut effects = Vec::new();
             let wake = self.scheduler.advance(self.now, Credit { binds: 32 }, &mut effects);
+            let wake = wake.into_iter().chain(self.neighbours.next_due()).min();
             if effects.is_empty() {
                 self.now = self.now.max(wake.unwrap_or(end).min(end));
                 if self.now == end && wake.is_none_or(|wake| wake > end) {
@@ -162,6 +175,10 @@ impl Site {
                 self.calls.push(effect.op.clone());
                 if (self.loses)(&effect.op) || matches!(effect.op, Op::Write { .. }) {
                     self.lost.push(effect);
+                } else if (self.refuses)(&effect.op) {
+                    let outcome = Outcome::Refused { code: 403, retry_after: None };
+                    let message = "exceeded quota".into();
+                    self.answer(Reply { message, ..Reply::new(effect.id, outcome) });
                 } else {
                     self.carry_out(&effect);
                 }
@@ -170,7 +187,8 @@ impl Site {
     }
 
     pub fn carry_out(&mut self, effect: &Effect) {
-        let result = self.api.call(&effect.op);
+        let (result, deleted) = self.api.call_gracefully(&effect.op);
+        deleted.into_iter().for_each(|pod| self.neighbours.stop(&pod, self.now));
         self.answer(Reply { pod: result.pod, ..Reply::new(effect.id, result.outcome) });
         result.event.into_iter().for_each(|event| self.see(event));
     }
@@ -208,7 +226,8 @@ impl Site {
 fn scheduler(repair: Option<RepairSettings>) -> Scheduler {
     let registry = registry();
     let configuration = resolve(&Default::default(), &registry.catalog()).unwrap();
-    let scheduler = Scheduler::new(&configuration, &registry, 7).unwrap();
+    let mut scheduler = Scheduler::new(&configuration, &registry, 7).unwrap();
+    scheduler.turn_on_holds(HoldSettings { namespace: HOLDS.into() });
     match repair {
         Some(settings) => scheduler.with_repair(settings),
         None => scheduler,

@@ -42,7 +42,8 @@ fn immovable(pod: PodBuilder) -> PodBuilder {
 /// Creates the third member. Returns the whole minutes until it has a node, at most 1,500.
 fn minutes_waited(site: &mut Site) -> u32 {
     site.set(third());
-    site.pass(MINUTE / 60);
+    // Victims take a few seconds to end.
+    site.pass(MINUTE / 6);
     let has_node = |_: &u32| {
         !site.node_of("db-2").is_empty() || {
             site.pass(MINUTE);

@@ -106,6 +106,11 @@ impl Set {
             .any(|claim| matches!(claim, ClaimName::Template(own) if **own == *template))
     }
 
+    /// Whether it asks for the pod with this ordinal.
+    pub fn has_ordinal(&self, ordinal: u32) -> bool {
+        ordinal.checked_sub(self.first).is_some_and(|position| position < self.replicas)
+    }
+
     /// The name of the pod at a position, by the name of the StatefulSet.
     pub fn pod(&self, name: &str, position: u32) -> String {
         format!("{name}-{}", self.first.saturating_add(position))

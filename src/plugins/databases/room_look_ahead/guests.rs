@@ -58,6 +58,7 @@ impl<'a> Guests<'a> {
                 && !other.terminating
                 // A placeholder asks for room on behalf of a member, and must not keep it from it.
                 && !other.labels.contains_key(PLACEHOLDER_LABEL)
+                && !other.is_hold()
                 && (!has_choice || has_volume(other, view))
         });
         let guests = waiting.map(|other| Guest::new(other, view));

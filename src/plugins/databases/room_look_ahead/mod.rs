@@ -46,7 +46,7 @@ impl SetPlugin for RoomLookAhead {
         view: &'a View<'a>,
     ) -> Prepared<ReadyFilter<'a>> {
         // Others cannot have the room that was made or is held for this pod.
-        if view.snapshot().is_nominated(&pod.uid, &pod.nominated_node) {
+        if view.snapshot().nominated_for(&pod.nominated_node).any(|other| other.key == pod.key) {
             return Prepared::Skip;
         }
 

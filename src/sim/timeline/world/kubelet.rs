@@ -1,5 +1,7 @@
 //! The kubelets: they admit, start and stop pods.
 
+use std::time::Duration;
+
 use jiff::Timestamp;
 
 use super::{PodId, Timer, World};
@@ -10,6 +12,8 @@ use crate::scheduler::Event;
 
 /// The start of each timeline in seconds since 1970, for the times in objects.
 const START_SECONDS: i64 = 1_800_000_000;
+/// How long a kubelet takes for its first report on a new pod.
+const FIRST_REPORT: Duration = Duration::from_secs(1);
 
 impl World<'_> {
     /// A scheduler has bound a pod. `event` shows the binding.
@@ -24,6 +28,7 @@ impl World<'_> {
             self.publish(event);
             self.remove_pod(id);
         } else if host.is_some_and(|host| host.is_up()) {
+            self.publish(event);
             self.start_pod(id);
         } else {
             self.publish(event);
@@ -48,7 +53,7 @@ impl World<'_> {
         let Some(host) = self.pod(id).and_then(|pod| self.hosts.get(&pod.spec.node_name)) else {
             return;
         };
-        let timer = Timer::PodStarted { pod: id.clone(), boots: host.boots };
+        let boots = host.boots;
 
         let mut delay = self.times.application;
         if let Some(&index) = self.owners.get(&id.uid).filter(|_| self.is_member(id)) {
@@ -62,12 +67,22 @@ impl World<'_> {
             }
         }
 
+        // A pod that runs again on a node that has booted is not ready from the start.
+        let is_new = self.pod(id).is_some_and(|pod| pod.status.start_time.is_none());
+        if is_new && FIRST_REPORT < delay {
+            self.after(FIRST_REPORT, Timer::PodReported(id.clone()));
+        } else {
+            self.report_starting(id);
+        }
+        self.after(delay, Timer::PodStarted { pod: id.clone(), boots });
+    }
+
+    pub(super) fn report_starting(&mut self, id: &PodId) {
         let now = timestamp(self.now);
         self.update_pod(id, |pod| {
             pod.status.start_time.get_or_insert(now);
             set_ready(pod, false);
         });
-        self.after(delay, timer);
     }
 
     pub(super) fn on_pod_started(&mut self, id: &PodId, boots: u32) {

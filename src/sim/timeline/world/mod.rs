@@ -84,6 +84,8 @@ enum Timer {
     CreatePod(usize),
     /// A rollout reaches a replica.
     ReplacePod(usize),
+    /// A kubelet reports for the first time that a pod is starting.
+    PodReported(PodId),
     /// A pod becomes ready, unless its node has booted again since it started.
     PodStarted {
         pod: PodId,
@@ -218,7 +220,10 @@ impl<'a> World<'a> {
 
         match change {
             ObjectChange::Pod(Change::Upsert(pod)) if pod.spec.node_name.is_empty() => {
-                self.pending.insert(change.key());
+                // A gated pod, such as a hold, waits for no node.
+                if pod.spec.scheduling_gates.is_empty() {
+                    self.pending.insert(change.key());
+                }
             }
             ObjectChange::Pod(_) => {
                 self.pending.remove(&change.key());
@@ -259,6 +264,7 @@ impl<'a> World<'a> {
                 Timer::Scripted(index) => self.play(&self.script.events[index].1),
                 Timer::CreatePod(replica) => self.create_pod(replica),
                 Timer::ReplacePod(replica) => self.replace_pod(replica),
+                Timer::PodReported(pod) => self.report_starting(&pod),
                 Timer::PodStarted { pod, boots } => self.on_pod_started(&pod, boots),
                 Timer::PodStopped(pod) => self.on_pod_stopped(&pod),
                 Timer::TolerationEnded { pod, boots } => self.on_toleration_ended(&pod, boots),

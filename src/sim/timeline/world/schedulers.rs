@@ -7,12 +7,14 @@ use xxhash_rust::xxh3::Xxh3;
 
 use super::autoscaler;
 use super::{PodId, World};
-use crate::api::DEFAULT_SCHEDULER;
+use crate::api::hold::HOLD;
+use crate::api::{Change, DEFAULT_SCHEDULER, ObjectChange};
 use crate::framework::{Framework, ProfileError, Registry};
 use crate::model::{Instant, Str};
 use crate::queue::UNSCHEDULABLE_MAX;
 use crate::scheduler::{
-    Credit, Event, Op, Outcome, PlaceholderSettings, RepairOp, RepairSettings, Reply, Scheduler,
+    Credit, Event, HoldSettings, Op, Outcome, PlaceholderSettings, RepairOp, RepairSettings, Reply,
+    Scheduler,
 };
 use crate::sim::error::SimulationError;
 use crate::sim::placer::{Placer, PlacerSettings};
@@ -50,7 +52,7 @@ impl Schedulers {
         let profile = parity.profiles.first_mut().ok_or(ProfileError::None)?;
         profile.scheduler_name = DEFAULT_SCHEDULER.into();
         let filters = Framework::new(profile, registry)?;
-        let mut schedulers = vec![Scheduler::new(&parity, registry, seed)?];
+        let mut schedulers = vec![Scheduler::new(&parity, registry, seed)?.trusting_gated_pods()];
         let mut for_members = Str::from(DEFAULT_SCHEDULER);
 
         if strategy.is_quorate() {
@@ -61,7 +63,8 @@ impl Schedulers {
                 profile.scheduler_name = "quorate".into();
             }
             for_members = profile.scheduler_name.clone();
-            let scheduler = Scheduler::new(&quorate, registry, seed)?;
+            let mut scheduler = Scheduler::new(&quorate, registry, seed)?;
+            scheduler.turn_on_holds(HoldSettings { namespace: "quorate-holds".into() });
             schedulers.push(match strategy {
                 Strategy::Repair => scheduler.with_repair(repair_settings()),
                 _ => scheduler,
@@ -73,11 +76,11 @@ impl Schedulers {
     }
 
     pub fn observe(&mut self, now: Instant, event: Event) {
-        let Some((last, others)) = self.running.split_last_mut() else { return };
+        let Some((kube_scheduler, others)) = self.running.split_first_mut() else { return };
         for running in others {
             running.observe(now, event.clone());
         }
-        last.observe(now, event);
+        kube_scheduler.observe(now, for_kube_scheduler(event));
     }
 
     /// When a scheduler has something to do.
@@ -100,6 +103,20 @@ impl Schedulers {
         }
         format!("{:016x}", hash.digest())
     }
+}
+
+/// kube-scheduler ignores the nominations of other schedulers' pods, and takes a hold for a pod like
+/// any other.
+fn for_kube_scheduler(mut event: Event) -> Event {
+    if let Event::Object(ObjectChange::Pod(Change::Upsert(pod))) = &mut event {
+        if pod.spec.scheduler_name != DEFAULT_SCHEDULER {
+            pod.status.nominated_node_name = Str::default();
+        }
+        if pod.metadata.labels.contains_key(HOLD) {
+            pod.metadata.labels = Default::default();
+        }
+    }
+    event
 }
 
 /// The defaults of `quorate run --repair`, with placeholders.
@@ -175,7 +192,7 @@ impl World<'_> {
         }
     }
 
-    /// Carries out a preemption, an eviction, or the deletion of a placeholder.
+    /// Carries out a preemption, an eviction, or the deletion of a placeholder or a hold.
     fn delete_for(&mut self, op: &Op, pod: &PodId) -> Outcome {
         let is_eviction = matches!(op, Op::Repair(_));
         if is_eviction && !self.may_evict(pod) {

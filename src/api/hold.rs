@@ -1,0 +1,76 @@
+//! What a hold says about itself. A hold is a pod that never runs, and keeps room on a node for a
+//! member. `docs/reference/holds.md` has the rules.
+
+use std::time::Duration;
+
+use super::Pod;
+use crate::model::{PodKey, Str};
+
+/// The key of the label, whose value names the scheduler, and the name of the scheduling gate.
+pub(crate) const HOLD: &str = "quorate.dev/hold";
+/// The member, as `namespace/name`.
+pub(crate) const HELD_FOR: &str = "quorate.dev/held-for";
+pub(crate) const HELD_NODE: &str = "quorate.dev/held-node";
+pub(crate) const HELD_BECAUSE: &str = "quorate.dev/held-because";
+/// The uid of the pod whose successor gets the room.
+pub(crate) const HELD_AFTER: &str = "quorate.dev/held-after";
+/// The annotations that a new leader reads.
+pub(crate) const ANNOTATIONS: [&str; 4] = [HELD_FOR, HELD_NODE, HELD_BECAUSE, HELD_AFTER];
+/// The time at which the hold ends at the latest.
+#[cfg(feature = "kubernetes")]
+pub(crate) const HELD_UNTIL: &str = "quorate.dev/held-until";
+
+/// No hold lasts longer, even if a pod never ends.
+pub(crate) const LIFETIME_MAX: Duration = Duration::from_secs(60 * 60);
+
+/// Why room is held.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    /// Pods of lower priority are leaving the node for the member.
+    Preemption,
+    /// The member waits for its new volume.
+    Volume,
+    /// The member is created again, and a volume ties it to the node or its zone.
+    Restart,
+    /// The node is the target or the old place of a move.
+    Move,
+}
+
+/// The room that a hold keeps.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct HeldRoom {
+    pub member: PodKey,
+    pub node: Str,
+    pub purpose: Purpose,
+    /// The uid of the pod whose successor gets the room. Empty if the member is pending already.
+    pub predecessor: Str,
+}
+
+impl Purpose {
+    pub(crate) const ALL: [Self; 4] = [Self::Preemption, Self::Volume, Self::Restart, Self::Move];
+
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Preemption => "Preemption",
+            Self::Volume => "Volume",
+            Self::Restart => "Restart",
+            Self::Move => "Move",
+        }
+    }
+}
+
+impl HeldRoom {
+    /// None if the pod lacks the annotations of a hold.
+    pub(crate) fn of(pod: &Pod) -> Option<Self> {
+        let annotation = |key: &str| pod.metadata.annotations.get(key);
+        let (namespace, name) = annotation(HELD_FOR)?.split_once('/')?;
+        let purpose = annotation(HELD_BECAUSE)?;
+
+        Some(Self {
+            member: PodKey::new(namespace, name),
+            node: annotation(HELD_NODE)?.clone(),
+            purpose: Purpose::ALL.into_iter().find(|known| *purpose == known.name())?,
+            predecessor: annotation(HELD_AFTER).cloned().unwrap_or_default(),
+        })
+    }
+}

@@ -1,0 +1,79 @@
+//! S20 and S21: preemption gives up before it fights, and holds never run.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use super::Checker;
+use crate::faults::history::{History, StoredObject, StoredWrite};
+use crate::faults::holds::is_hold;
+use crate::model::{Instant, PodKey, Str};
+
+/// How often a process may begin to preempt for one pod in `ROUNDS_WITHIN`. It gives up after three
+/// rounds. The victims of two more may leave only later, because their deletion got no answer.
+const ROUNDS_MAX: usize = 5;
+const ROUNDS_WITHIN: Duration = Duration::from_secs(25 * 60);
+const HOLDS_MAX: usize = 256;
+
+/// What the checker remembers about preemption, by process and by the uid of the pending pod.
+#[derive(Debug, Default)]
+pub struct PreemptionRecord {
+    /// The pods that have been nominated, and have had no victim since.
+    nominated: BTreeSet<(usize, Str)>,
+    /// When the first victim of each round left.
+    rounds: BTreeMap<(usize, Str), Vec<Instant>>,
+}
+
+impl PreemptionRecord {
+    pub(super) fn nominates(&mut self, process: usize, uid: &Str) {
+        self.nominated.insert((process, uid.clone()));
+    }
+
+    /// A new process knows nothing of earlier rounds.
+    pub(super) fn restarts(&mut self, process: usize) {
+        self.rounds.retain(|(other, _), _| *other != process);
+    }
+}
+
+impl Checker {
+    /// A process has preempted a pod. It counts only if one pod alone waits for its room.
+    pub fn preempted(&mut self, process: usize, key: &PodKey, history: &History, now: Instant) {
+        let Some(victim) = history.pods.get(key) else { return };
+        let waiting = history.pods.values().filter(|pod| {
+            let node = self.expected.get(&(process, pod.metadata.uid.clone()));
+            pod.spec.node_name.is_empty()
+                && pod.priority() > victim.priority()
+                && node == Some(&victim.spec.node_name)
+        });
+        let [pod] = waiting.collect::<Vec<_>>()[..] else { return };
+
+        let id = (process, pod.metadata.uid.clone());
+        if !self.preemption.nominated.remove(&id) {
+            return;
+        }
+        let rounds = self.preemption.rounds.entry(id).or_default();
+        rounds.retain(|at| now.since(*at) < ROUNDS_WITHIN);
+        rounds.push(now);
+        if rounds.len() > ROUNDS_MAX {
+            let name = &pod.metadata.name;
+            let text = format!("{name} preempts {} times in {ROUNDS_WITHIN:?}", rounds.len());
+            self.report("S20", text, &[name]);
+        }
+    }
+
+    pub(super) fn check_hold(&mut self, write: &StoredWrite, history: &History) {
+        let Some(StoredObject::Pod(hold)) = write.new.as_ref().filter(|_| is_hold(&write.key))
+        else {
+            return;
+        };
+        let holds = history.pods.keys().filter(|key| is_hold(key)).count();
+
+        let wrong = if !hold.spec.node_name.is_empty() || hold.spec.scheduling_gates.is_empty() {
+            "may run".to_owned()
+        } else if holds > HOLDS_MAX {
+            format!("is one of {holds}")
+        } else {
+            return;
+        };
+        self.report("S21", format!("the hold {} {wrong}", write.key), &[&write.key.name]);
+    }
+}

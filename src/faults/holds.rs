@@ -1,0 +1,51 @@
+//! Holds at the API server, and the wait for their end.
+
+use std::time::Duration;
+
+use super::dice::Dice;
+use super::world::World;
+use crate::framework::ProfileError;
+use crate::model::PodKey;
+
+pub const HOLD_NAMESPACE: &str = "holds";
+
+/// So many clusters in a thousand refuse all holds.
+const REFUSING_PERMILLE: u64 = 200;
+/// How long a hold may stay after the last change of a member: its place is kept for ten minutes.
+const ENDED_WITHIN: Duration = Duration::from_secs(11 * 60);
+const NEXT_LOOK: Duration = Duration::from_secs(20);
+/// How long a pod may wait after its preemption has stopped: the pause, and then its next attempt.
+pub(super) const PREEMPTS_AGAIN_WITHIN: Duration = Duration::from_secs(37 * 60);
+
+pub(super) fn is_hold(key: &PodKey) -> bool {
+    key.namespace == HOLD_NAMESPACE
+}
+
+impl World<'_> {
+    /// Whether Quorate lacks the right to create holds.
+    pub(super) fn refuses_holds(&self) -> bool {
+        Dice::new(self.plan.seed, "holds").permille(REFUSING_PERMILLE)
+    }
+
+    /// Runs until no hold is left. L9 is broken if one stays.
+    pub(super) fn let_holds_end(&mut self) -> Result<(), ProfileError> {
+        let mut changes = self.checker.repair.changes;
+        let mut deadline = self.now.plus(ENDED_WITHIN);
+
+        while self.checker.broken.is_none() {
+            let hold = self.history.pods.keys().find(|key| is_hold(key)).cloned();
+            if hold.is_none() && self.now >= self.may_wait_until {
+                break;
+            }
+            if changes != self.checker.repair.changes {
+                changes = self.checker.repair.changes;
+                deadline = self.now.plus(ENDED_WITHIN);
+            }
+            if let Some(hold) = hold.filter(|_| self.now > deadline.max(self.may_wait_until)) {
+                self.checker.report("L9", format!("the hold {hold} stays"), &[&hold.name]);
+            }
+            self.run_until(self.now.plus(NEXT_LOOK))?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,57 @@
+//! The metrics of holds, and of preemption that has stopped.
+
+use prometheus::{GaugeVec, IntCounterVec};
+
+use super::{Family, METRICS, Registered};
+use crate::api::hold::Purpose;
+
+const HOLDS: Family = Family {
+    name: "quorate_holds",
+    labels: &["purpose"],
+    help: "Holds that keep room on a node for a member.",
+};
+const FAILURES: Family = Family {
+    name: "quorate_hold_failures_total",
+    labels: &[],
+    help: "Holds that were refused, or that exceeded a limit.",
+};
+const STOPPED: Family = Family {
+    name: "quorate_preemptions_stopped",
+    labels: &[],
+    help: "Pending pods for which preemption has stopped, because others took the room.",
+};
+
+pub(super) struct HoldMetrics {
+    holds: GaugeVec,
+    failures: IntCounterVec,
+    stopped: GaugeVec,
+}
+
+impl HoldMetrics {
+    pub(super) fn new(all: &mut Registered) -> Self {
+        let metrics = Self {
+            holds: all.gauges(HOLDS),
+            failures: all.counters(FAILURES),
+            stopped: all.gauges(STOPPED),
+        };
+
+        // An alert sees the first increase only of a counter that has started at 0.
+        metrics.failures.with_label_values::<&str>(&[]);
+        for purpose in Purpose::ALL {
+            metrics.holds.with_label_values(&[purpose.name()]);
+        }
+        metrics
+    }
+}
+
+pub(crate) fn holds(purpose: Purpose, holds: usize) {
+    METRICS.holds.holds.with_label_values(&[purpose.name()]).set(holds as f64);
+}
+
+pub(crate) fn hold_failed() {
+    METRICS.holds.failures.with_label_values::<&str>(&[]).inc();
+}
+
+pub(crate) fn preemptions_stopped(pods: usize) {
+    METRICS.holds.stopped.with_label_values::<&str>(&[]).set(pods as f64);
+}

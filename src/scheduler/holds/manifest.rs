@@ -1,0 +1,69 @@
+//! The pod that a hold is in the cluster.
+
+use serde_json::{Map, Value, json};
+
+use crate::api::DEFAULT_SCHEDULER;
+use crate::api::hold::{HELD_AFTER, HELD_BECAUSE, HELD_FOR, HELD_NODE, HOLD, HeldRoom};
+use crate::model::{CPU, MEMORY, PodKey, Resources};
+
+/// A container must name an image. Nothing ever pulls this one.
+const IMAGE: &str = "registry.k8s.io/pause:3.10";
+/// A label that no node has.
+const NO_NODE: &str = "quorate.dev/no-node";
+
+/// The hold `key` of a scheduler. Only the requests and the PriorityClass come from the tenant.
+///
+/// kube-scheduler keeps room for its own nominated pods, even for gated ones, and autoscalers
+/// ignore gated pods. If somebody removes the gate, the node selector still matches no node.
+pub(crate) fn manifest(
+    key: &PodKey,
+    scheduler: &str,
+    room: &HeldRoom,
+    requests: &Resources,
+    priority_class: &str,
+) -> Value {
+    let amounts = requests.iter().filter(|(_, amount)| *amount > 0).map(|(name, amount)| {
+        let unit = if name == CPU { "m" } else { "" };
+        (name.to_owned(), Value::from(format!("{amount}{unit}")))
+    });
+    let mut amounts: Map<String, Value> = amounts.collect();
+    // The API server refuses huge pages without a request for CPU or memory.
+    amounts.entry(MEMORY).or_insert("0".into());
+
+    json!({
+        "apiVersion": "v1",
+        "kind": "Pod",
+        "metadata": {
+            "namespace": key.namespace,
+            "name": key.name,
+            "labels": {HOLD: scheduler},
+            "annotations": {
+                HELD_FOR: room.member.to_string(),
+                HELD_NODE: room.node,
+                HELD_BECAUSE: room.purpose.name(),
+                HELD_AFTER: room.predecessor,
+            },
+        },
+        "spec": {
+            "schedulerName": DEFAULT_SCHEDULER,
+            "schedulingGates": [{"name": HOLD}],
+            "nodeSelector": {NO_NODE: "true"},
+            "priorityClassName": priority_class,
+            "automountServiceAccountToken": false,
+            "enableServiceLinks": false,
+            "terminationGracePeriodSeconds": 0,
+            "securityContext": {"runAsNonRoot": true, "seccompProfile": {"type": "RuntimeDefault"}},
+            "containers": [{
+                "name": "hold",
+                "image": IMAGE,
+                // Extended resources and huge pages need a limit that equals the request.
+                "resources": {"requests": amounts, "limits": amounts},
+                "securityContext": {
+                    "allowPrivilegeEscalation": false,
+                    "readOnlyRootFilesystem": true,
+                    "capabilities": {"drop": ["ALL"]},
+                },
+            }],
+        },
+    })
+}

@@ -1,0 +1,81 @@
+//! The places that a move holds for its member: the target, and the node that the member leaves.
+
+use std::sync::Arc;
+
+use crate::api::hold::{HeldRoom, Purpose};
+use crate::api::{Move, MovePhase};
+use crate::model::{Instant, PodKey, Str};
+use crate::queue::QueuedPod;
+use crate::scheduler::Scheduler;
+use crate::snapshot::PodInfo;
+
+impl Scheduler {
+    /// Holds the places that moves in progress lack.
+    pub(in crate::scheduler) fn hold_for_moves(&mut self, now: Instant) {
+        let mut missing = Vec::new();
+        for object in self.active_moves() {
+            let member = object.pod();
+            let mut nodes = places(object).filter(|node| !self.holds.has(&member, node)).peekable();
+            let Some(model) = nodes.peek().and_then(|_| self.arriving(object)) else { continue };
+
+            let spec = &object.spec;
+            let predecessor = if spec.from.is_empty() { "".into() } else { spec.pod_uid.clone() };
+            for node in nodes.filter(|node| self.cache.snapshot.node(node).is_some()) {
+                let room = HeldRoom {
+                    member: member.clone(),
+                    node: node.clone(),
+                    purpose: Purpose::Move,
+                    predecessor: predecessor.clone(),
+                };
+                missing.push((room, model.clone()));
+            }
+        }
+
+        for (room, model) in missing {
+            self.keep_room(room, &model, now);
+        }
+    }
+
+    /// Whether a move in progress needs this node for this member.
+    pub(in crate::scheduler) fn is_place_of_move(&self, member: &PodKey, node: &Str) -> bool {
+        let mut own = self.active_moves().filter(|object| object.pod() == *member);
+        own.any(|object| places(object).any(|place| place == node))
+    }
+
+    /// The pod as the cycle should see it if a move holds a target for it.
+    pub(in crate::scheduler) fn steered(&self, queued: &QueuedPod) -> Option<QueuedPod> {
+        let pod = &queued.pod;
+        let object = self.active_moves().find(|object| {
+            self.heir_of(&object.pod(), &object.spec.to).is_some_and(|heir| heir.uid == pod.uid)
+        })?;
+
+        let nominated_node = object.spec.to.clone();
+        let mut steered = queued.clone();
+        steered.pod = Arc::new(PodInfo { nominated_node, ..PodInfo::clone(pod) });
+        Some(steered)
+    }
+
+    fn active_moves(&self) -> impl Iterator<Item = &Move> {
+        self.repair.iter().flat_map(|repair| repair.moves.active()).map(|record| &record.wanted)
+    }
+
+    /// The pending pod that will arrive on the target, or its likeness if it does not exist yet.
+    fn arriving(&self, object: &Move) -> Option<Arc<PodInfo>> {
+        let pod = self.cache.pod(self.cache.uid_of(&object.pod())?)?;
+        let is_member = pod.uid == object.spec.pod_uid;
+        let is_ours = self.frameworks.contains_key(&pod.template.scheduler_name);
+
+        if is_member && !object.spec.from.is_empty() {
+            let successor = self.repair.as_ref()?.specs.successor(pod);
+            return successor.filter(|_| object.status.phase != MovePhase::Returning).map(Arc::new);
+        }
+        (is_ours && pod.node_name.is_empty()).then(|| pod.clone())
+    }
+}
+
+/// kube-scheduler counts a hold in addition to the running member. So the old place is held only
+/// after the displaced pods have found their nodes.
+pub(super) fn places(object: &Move) -> impl Iterator<Item = &Str> {
+    let is_leaving = !object.spec.from.is_empty() && object.status.phase != MovePhase::MakingRoom;
+    [&object.spec.to].into_iter().chain(is_leaving.then_some(&object.spec.from))
+}
