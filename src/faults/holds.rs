@@ -9,11 +9,13 @@ use crate::model::PodKey;
 
 pub const HOLD_NAMESPACE: &str = "holds";
 
-/// So many clusters in a thousand refuse all holds.
+/// So many clusters in a thousand refuse all holds until the faults end.
 const REFUSING_PERMILLE: u64 = 200;
 /// How long a hold may stay after the last change of a member: its place is kept for ten minutes.
 const ENDED_WITHIN: Duration = Duration::from_secs(11 * 60);
 const NEXT_LOOK: Duration = Duration::from_secs(20);
+/// What the condition of a pod says if Quorate has stopped preempting for it.
+pub(super) const STOPPED: &str = "preemption: stopped";
 /// How long a pod may wait after its preemption has stopped: the pause, and then its next attempt.
 pub(super) const PREEMPTS_AGAIN_WITHIN: Duration = Duration::from_secs(37 * 60);
 
@@ -24,7 +26,7 @@ pub(super) fn is_hold(key: &PodKey) -> bool {
 impl World<'_> {
     /// Whether Quorate lacks the right to create holds.
     pub(super) fn refuses_holds(&self) -> bool {
-        Dice::new(self.plan.seed, "holds").permille(REFUSING_PERMILLE)
+        !self.healed && Dice::new(self.plan.seed, "holds").permille(REFUSING_PERMILLE)
     }
 
     /// Runs until no hold is left. L9 is broken if one stays.

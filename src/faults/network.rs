@@ -8,7 +8,7 @@ use super::events::Admission;
 use super::events::{CallFate, CallInFlight, Who, WorldEvent};
 use super::fault::Fault;
 use super::history::{StoredObject, Writer};
-use super::holds::PREEMPTS_AGAIN_WITHIN;
+use super::holds::{PREEMPTS_AGAIN_WITHIN, STOPPED};
 use super::pods::OURS;
 use super::quiet::EVICTED_AGAIN_WITHIN;
 use super::world::{ProcessEnd, World};
@@ -50,7 +50,8 @@ impl World<'_> {
         self.push(give_up, WorldEvent::GiveUp(who, effect.id));
         self.tell(|| format!("process {} sends {:?}", who.seat, effect.op));
         let Effect { id, op, .. } = effect;
-        if matches!(&op, Op::Record { note } if note.reason == "PreemptionStopped") {
+        if matches!(&op, Op::PatchCondition { condition, .. } if condition.message.contains(STOPPED))
+        {
             self.checker.repair.counts.preemptions_stopped += 1;
             self.let_pods_wait(PREEMPTS_AGAIN_WITHIN);
         }
