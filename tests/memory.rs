@@ -1,17 +1,18 @@
-//! Measures the memory of a placed pod. It is a separate program, because it counts all allocations
-//! of the process.
+//! Measures the memory of pods. It is a separate program, because it counts all allocations of the
+//! process.
 
 // Tests fail by panicking, so the lints against panics do not apply.
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used)]
 
 use std::alloc::System;
 use std::fmt::Write;
+use std::sync::Mutex;
 
-use quorate::api;
+use quorate::api::{self, Kind, ObjectChange};
 use quorate::config::resolve;
 use quorate::model::Instant;
 use quorate::plugins::registry;
-use quorate::scheduler::{Event, Scheduler};
+use quorate::scheduler::{Event, RepairSettings, Scheduler};
 use serde_json::{Value, json};
 use stats_alloc::{INSTRUMENTED_SYSTEM, StatsAlloc};
 
@@ -27,6 +28,11 @@ const BYTES_PER_REPLICA_MAX: usize = 2_600;
 const BYTES_PER_ALLOCATION: usize = 16;
 const PODS: usize = 50_000;
 const NODES: usize = 500;
+/// The budget for a pod of any size. A thousand of them take half of the chart's limit.
+const BYTES_PER_LARGE_POD_MAX: usize = 256 << 10;
+
+/// Only one test can measure at a time.
+static TURN: Mutex<()> = Mutex::new(());
 
 fn live_bytes() -> usize {
     let stats = ALLOCATOR.stats();
@@ -149,9 +155,99 @@ fn bytes_per_pod(shape: fn(usize) -> Value) -> usize {
 #[test]
 #[ignore = "needs an optimized build"]
 fn a_placed_pod_stays_within_its_memory_budget() {
+    let _turn = TURN.lock();
     let workers = bytes_per_pod(worker);
     let replicas = bytes_per_pod(replica);
     println!("a pod of a Deployment: {workers} bytes, a replica with a claim: {replicas} bytes");
     assert!(workers <= BYTES_PER_POD_MAX, "{workers} bytes");
     assert!(replicas <= BYTES_PER_REPLICA_MAX, "{replicas} bytes");
+}
+
+/// Gives a pod about `count` short entries in one part.
+fn enlarge(pod: &mut Value, part: &str, count: usize) {
+    let own = pod["metadata"]["name"].as_str().unwrap().replace("worker", "");
+    let words = || (0..count).map(|number| format!("{own}{number:x}"));
+    let map = || words().map(|word| (word, json!("v"))).collect::<Value>();
+    let list = |item: &dyn Fn(String) -> Value| words().map(item).collect::<Value>();
+    let text = || json!(words().collect::<String>());
+    let rule = || json!([{"key": "k", "operator": "In", "values": list(&Value::from)}]);
+    let required = "requiredDuringSchedulingIgnoredDuringExecution";
+    let nodes = format!("spec affinity nodeAffinity {required} nodeSelectorTerms");
+    let pods = format!("spec affinity podAntiAffinity {required}");
+    let resources = json!({"requests": {"cpu": "1m"}, "limits": {"cpu": "1m"}});
+    let container = |name: String| json!({"name": name, "resources": resources});
+    let owner = || json!([{"kind": "ReplicaSet", "name": text(), "uid": "u", "controller": true}]);
+    let variable = |word: String| json!({"name": "DB_HOST", "value": word.repeat(count / 12)});
+
+    let (path, value) = match part {
+        "node values" => (&*nodes, json!([{"matchExpressions": rule()}])),
+        "pod values" => (&*pods, json!([{"labelSelector": {"matchExpressions": rule()}}])),
+        "namespaces" => (&*pods, json!([{"namespaces": list(&Value::from)}])),
+        "labels" => ("metadata labels", map()),
+        "annotations" => ("metadata annotations", map()),
+        "owner" => ("metadata ownerReferences", owner()),
+        "selector" => ("spec nodeSelector", map()),
+        "tolerations" => ("spec tolerations", list(&|key| json!({"key": key}))),
+        "gates" => ("spec schedulingGates", list(&|name| json!({"name": name}))),
+        "volumes" => ("spec volumes", list(&|name| json!({"name": name, "emptyDir": {}}))),
+        "containers" => ("spec containers", list(&container)),
+        "image" => ("spec containers", json!([{"image": text()}])),
+        "variables" => {
+            let variables: Value = words().take(32).map(variable).collect();
+            ("spec containers", json!([{"image": "etcd", "env": variables}]))
+        }
+        "condition" => {
+            let condition = json!({"type": "PodScheduled", "status": "False", "message": text()});
+            ("status conditions", json!([condition]))
+        }
+        _ => panic!("{part}"),
+    };
+    *path.split(' ').fold(pod, |object, field| &mut object[field]) = value;
+}
+
+/// The bytes for each of some large pods that are pending or on a node.
+fn bytes_per_large_pod(part: &str, count: usize, is_pending: bool) -> usize {
+    let registry = registry();
+    let configuration = resolve(&Default::default(), &registry.catalog()).unwrap();
+    let scheduler = Scheduler::new(&configuration, &registry, 0).unwrap();
+    let mut scheduler = scheduler.with_repair(RepairSettings::default());
+
+    let names = ["quorate", "default-scheduler"];
+    let before = live_bytes();
+    for (number, name) in names.into_iter().enumerate() {
+        let labels = json!({"app": "large"});
+        let more = json!({"schedulerName": name, "nodeName": if is_pending { "" } else { "n" }});
+        let owner = ("ReplicaSet", "large", number);
+        let mut large = pod(number, &format!("worker{number}"), labels, owner, more);
+        enlarge(&mut large, part, count);
+        let change = ObjectChange::from_json(Some(Kind::Pod), &large.to_string()).unwrap();
+        observe(&mut scheduler, Event::Object(change));
+    }
+    live_bytes().saturating_sub(before) / names.len()
+}
+
+#[test]
+#[ignore = "needs an optimized build"]
+fn a_large_pod_stays_within_its_memory_budget_whatever_makes_it_large() {
+    let _turn = TURN.lock();
+    #[rustfmt::skip]
+    let parts = [
+        "node values", "pod values", "namespaces", "labels", "annotations", "owner", "selector",
+        "tolerations", "gates", "volumes", "containers", "image", "variables", "condition",
+    ];
+    let mut too_large = Vec::new();
+    for part in parts {
+        // The pods that need most are those that are just small enough to be kept.
+        let is_text = ["owner", "image", "condition"].contains(&part);
+        let counts =
+            [100, 180, 350, 600, 1_000, 1_600, 2_500, if is_text { 80_000 } else { 9_000 }];
+        for is_pending in [true, false] {
+            let bytes = counts.map(|count| bytes_per_large_pod(part, count, is_pending));
+            println!("{part}, pending: {is_pending}: {:?} KiB", bytes.map(|bytes| bytes >> 10));
+            if bytes.iter().any(|bytes| *bytes > BYTES_PER_LARGE_POD_MAX) {
+                too_large.push((part, is_pending));
+            }
+        }
+    }
+    assert_eq!(too_large, []);
 }

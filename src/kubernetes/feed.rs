@@ -16,7 +16,7 @@ use super::clock::Clock;
 use super::connection::describe;
 use super::elector::{self, Standings};
 use super::health::Health;
-use super::pages::read_page;
+use super::pages::{PageLimit, read_page};
 use super::wire::{self, Raw};
 use crate::api::Kind;
 use crate::metrics;
@@ -76,6 +76,7 @@ pub(super) struct FeedRunner {
     auditing: Answers,
     /// How many bytes were read since the last changes were passed on.
     unsent_bytes: usize,
+    page_limit: PageLimit,
     lists: u64,
     leads: bool,
     /// Whether the log has reported that the API server does not have the kind.
@@ -96,6 +97,7 @@ impl FeedRunner {
             newest: None,
             auditing: None,
             unsent_bytes: 0,
+            page_limit: PageLimit::default(),
             lists: 0,
             leads: false,
             is_absent: false,
@@ -119,7 +121,8 @@ impl FeedRunner {
         let Ask { purpose, number, request } = ask;
         let kind = &*self.source.name;
         tracing::debug!(kind, ?purpose, ?request, "Sending a request.");
-        let answers = answers(self.context.client.clone(), &self.source, request);
+        let answers =
+            answers(self.context.client.clone(), &self.source, request, self.page_limit.clone());
         let place = match purpose {
             Purpose::Watch => &mut self.watching,
             Purpose::Newest => &mut self.newest,
@@ -215,11 +218,16 @@ async fn next(answers: &mut Answers) -> (u64, Incoming) {
 }
 
 /// The answer to a request: a page, or the lines of a watch.
-fn answers(client: Client, source: &FeedSource, request: Request) -> BoxStream<'static, Incoming> {
+fn answers(
+    client: Client,
+    source: &FeedSource,
+    request: Request,
+    limit: PageLimit,
+) -> BoxStream<'static, Incoming> {
     let FeedSource { kind, name, path, fields } = source.clone();
     if matches!(request, Request::List { .. }) {
         let page = async move {
-            let page = read_page(&client, kind, &path, fields, &request).await;
+            let page = read_page(&client, kind, &path, fields, (&request, &limit)).await;
             match page {
                 Ok(page) => {
                     metrics::watch_unreadable(&name, page.unreadable.len());

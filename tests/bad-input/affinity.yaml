@@ -69,7 +69,7 @@
   expect: { unschedulable: spec.affinity.nodeAffinity }
 - name: a hundred thousand values of one condition
   generate: many-values
-  expect: { unschedulable: "didn't match Pod's node affinity/selector" }
+  expect: { unschedulable: "spec.affinity: the pod needs about" }
 - name: a preferred term that cannot be read
   spec:
     affinity:
@@ -126,7 +126,7 @@
   expect: { unschedulable: '"-x-" is not a valid label value' }
 - name: a selector with a value of a megabyte
   generate: long-selector-value
-  expect: { unschedulable: is not a valid label value }
+  expect: { unschedulable: "spec.affinity: the pod needs about" }
 - name: an empty topology key
   antiAffinity: [{ topologyKey: "", labelSelector: { matchLabels: { app: placed } } }]
   expect: schedules
@@ -147,7 +147,7 @@
   expect: schedules
 - name: a term with a hundred thousand namespaces
   generate: many-namespaces
-  expect: schedules
+  expect: { unschedulable: "spec.affinity: the pod needs about" }
 - name: a term with ten thousand conditions
   generate: many-conditions
   expect: { unschedulable: spec.affinity.podAntiAffinity }

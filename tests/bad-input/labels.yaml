@@ -1,13 +1,13 @@
 # Labels and annotations that an API server would reject, or far too many of them.
 - name: a label of a megabyte
   generate: long-label
-  expect: schedules
+  expect: { unschedulable: "metadata.labels: the pod needs about" }
 - name: a hundred thousand labels
   generate: many-labels
-  expect: schedules
+  expect: { unschedulable: "metadata.labels: the pod needs about" }
 - name: a label key of a megabyte
   generate: long-label-key
-  expect: schedules
+  expect: { unschedulable: "metadata.labels: the pod needs about" }
 - name: annotations of a megabyte
   generate: long-annotation
   expect: schedules

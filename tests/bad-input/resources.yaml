@@ -88,7 +88,7 @@
   expect: schedules
 - name: a resource with a very long name
   generate: long-resource
-  expect: schedules
+  expect: { unschedulable: "spec.containers: the pod needs about" }
 - name: ten thousand resources
   generate: many-resources
   expect: { unschedulable: spec.containers }
@@ -128,10 +128,10 @@
   expect: { unschedulable: Insufficient cpu }
 - name: a thousand containers
   generate: many-containers
-  expect: schedules
+  expect: { unschedulable: "spec.containers: the pod needs about" }
 - name: a thousand containers, each with a status
   generate: many-statuses
-  expect: schedules
+  expect: { unschedulable: "spec.containers: the pod needs about" }
 - name: a placed pod with amounts of more than 64 bits
   objects:
     - apiVersion: v1
@@ -160,4 +160,4 @@
   expect: { refused: { field: "ports[0].hostPort", value: "4294967296" } }
 - name: ten thousand host ports
   generate: many-ports
-  expect: schedules
+  expect: { unschedulable: "spec.containers: the pod needs about" }

@@ -37,10 +37,10 @@
   expect: { unschedulable: ersistent }
 - name: ten thousand claims that are not there
   generate: many-claims
-  expect: { unschedulable: ersistent }
+  expect: { unschedulable: "spec.volumes: the pod needs about" }
 - name: ten thousand volumes that need nothing
   generate: many-volumes
-  expect: schedules
+  expect: { unschedulable: "spec.volumes: the pod needs about" }
 - name: a volume of less than nothing
   objects: [{ apiVersion: v1, kind: PersistentVolume, metadata: { name: v }, spec: { capacity: { storage: "-1" } } }]
   expect: { refused: { field: spec.capacity.storage, value: '"-1"' } }

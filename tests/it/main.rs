@@ -55,6 +55,8 @@ mod extension;
 mod first_consumers;
 mod health;
 mod judge;
+#[cfg(all(feature = "kubernetes", target_os = "linux"))]
+mod large_pods;
 #[cfg(feature = "kubernetes")]
 mod leader_election;
 #[cfg(feature = "kubernetes")]
