@@ -8,7 +8,7 @@ use serde_json::value::RawValue;
 
 use super::decode::from_json;
 use super::meta::{Object, ObjectMeta, is_custom};
-use super::node_pool::{CLUSTER_API, zone_fields};
+use super::node_pool::{CLUSTER_API, kept_spec};
 use crate::model::{Str, null_as_default};
 
 /// The annotation with which users accept what the audit finds about a database. Its value is the
@@ -20,18 +20,36 @@ const DEFAULT_NAMESPACE: &str = "default";
 
 /// A custom resource, for example one that declares a database.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
+#[serde(from = "WholeResource")]
 pub struct CustomResource {
-    #[serde(rename = "apiVersion", deserialize_with = "group")]
+    #[serde(rename = "apiVersion")]
     pub group: Str,
     pub kind: Str,
     /// Only its name, uid, version, owners, and the annotation [`ACCEPT`]. Others may contain the
     /// whole object.
-    #[serde(deserialize_with = "identity")]
     pub metadata: ObjectMeta,
     /// Only numbers and switches, and the names of list entries. The rest may contain passwords.
-    #[serde(deserialize_with = "numbers")]
     pub spec: Value,
+}
+
+/// A custom resource before the fields that nobody reads are dropped.
+#[derive(Default, Deserialize)]
+#[serde(default, expecting = "struct CustomResource")]
+struct WholeResource {
+    #[serde(rename = "apiVersion", deserialize_with = "group")]
+    group: Str,
+    kind: Str,
+    #[serde(deserialize_with = "null_as_default")]
+    metadata: ObjectMeta,
+    spec: Value,
+    status: Value,
+}
+
+impl From<WholeResource> for CustomResource {
+    fn from(WholeResource { group, kind, metadata, spec, status }: WholeResource) -> Self {
+        let spec = kept_spec(&metadata, &spec, &status).unwrap_or_else(|| numbers(spec));
+        Self { group, kind, metadata: identity(metadata), spec }
+    }
 }
 
 impl CustomResource {
@@ -206,9 +224,8 @@ fn group<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Str, D::Error> {
     Ok(version.split_once('/').map_or_else(|| version.clone(), |(group, _)| group.into()))
 }
 
-fn identity<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ObjectMeta, D::Error> {
-    let full: ObjectMeta = null_as_default(deserializer)?;
-    Ok(ObjectMeta {
+fn identity(full: ObjectMeta) -> ObjectMeta {
+    ObjectMeta {
         name: full.name,
         namespace: full.namespace,
         uid: full.uid,
@@ -216,16 +233,12 @@ fn identity<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ObjectMeta, D:
         owner_references: full.owner_references,
         annotations: full.annotations.into_iter().filter(|(key, _)| &**key == ACCEPT).collect(),
         ..ObjectMeta::default()
-    })
+    }
 }
 
 /// The fields that are numbers or switches, or have some within.
-fn numbers<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Value, D::Error> {
-    let mut value = Value::deserialize(deserializer)?;
-    if let Some(zones) = zone_fields(&value) {
-        return Ok(zones);
-    }
-    Ok(if keep_numbers(&mut value) { value } else { Value::Null })
+fn numbers(mut spec: Value) -> Value {
+    if keep_numbers(&mut spec) { spec } else { Value::Null }
 }
 
 /// The fields that tell the entries of a list apart.

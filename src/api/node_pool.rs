@@ -1,42 +1,122 @@
-//! MachineDeployments of Cluster API and NodePools of Karpenter. Only their zones are read.
+//! MachineDeployments of Cluster API and NodePools of Karpenter: which nodes they can add.
 
-use serde_json::{Value, json};
+use std::collections::BTreeMap;
 
-use super::CustomResource;
-use crate::model::Str;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use super::decode::{from_value, to_value};
+use super::{CustomResource, ObjectMeta};
+use crate::model::{NodeSelectorRequirement, Quantity, Str, Taint, null_as_default};
 
 pub(super) const CLUSTER_API: &str = "cluster.x-k8s.io";
+const KARPENTER: &str = "karpenter.sh";
 
 /// Group, kind and plural of each.
 pub(crate) const KINDS: [[&str; 3]; 2] = [
     [CLUSTER_API, "MachineDeployment", "machinedeployments"],
-    ["karpenter.sh", "NodePool", "nodepools"],
+    [KARPENTER, "NodePool", "nodepools"],
 ];
 
-const FAILURE_DOMAIN: &str = "/template/spec/failureDomain";
-const REQUIREMENTS: &str = "/template/spec/requirements";
+/// The label with which Karpenter names the pool of a node.
+pub(crate) const POOL_LABEL: &str = "karpenter.sh/nodepool";
+/// The limit for the number of nodes.
+pub(crate) const NODES: &str = "nodes";
+
+/// The annotations that describe a MachineDeployment to Cluster Autoscaler.
+const MAX_SIZE: &str = "cluster.x-k8s.io/cluster-api-autoscaler-node-group-max-size";
+const LABELS: &str = "capacity.cluster-autoscaler.kubernetes.io/labels";
+const TAINTS: &str = "capacity.cluster-autoscaler.kubernetes.io/taints";
 
 /// More zones of one pool are ignored.
 const ZONES_MAX: usize = 32;
 
 /// Nodes that can be added.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct NodePool {
     /// The cluster that gets the nodes, if it can be another one.
     pub cluster: Option<Str>,
+    /// The zones that the pool names.
     pub zones: Vec<Str>,
+    /// What the labels of its nodes can be.
+    pub requirements: Vec<NodeSelectorRequirement>,
+    /// Whether Karpenter adds the nodes. It chooses their zones and types, and sets no custom label
+    /// that the pool does not name.
+    pub is_of_karpenter: bool,
+    pub taints: Vec<Taint>,
+    /// How much of each limited resource the pool may still add.
+    pub headroom: BTreeMap<Str, Quantity>,
+    /// How many nodes count against the limits, also those that have not registered yet.
+    pub launched: usize,
+}
+
+/// The part of a spec that is kept. Decoding it again gives the same pool.
+#[derive(Default, Deserialize, Serialize)]
+#[serde(rename_all = "camelCase", default)]
+struct Spec {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cluster_name: Option<Str>,
+    #[serde(skip_serializing)]
+    replicas: Option<i64>,
+    #[serde(deserialize_with = "null_as_default", skip_serializing_if = "BTreeMap::is_empty")]
+    limits: BTreeMap<Str, Quantity>,
+    /// This field does not exist in the API.
+    #[serde(rename = "quorate.dev/launched", skip_serializing_if = "Option::is_none")]
+    launched: Option<usize>,
+    template: Template,
+}
+
+#[derive(Default, Deserialize, Serialize)]
+#[serde(default)]
+struct Template {
+    #[serde(deserialize_with = "null_as_default")]
+    metadata: TemplateMeta,
+    spec: NodeSpec,
+}
+
+#[derive(Default, Deserialize, Serialize)]
+#[serde(default)]
+struct TemplateMeta {
+    #[serde(deserialize_with = "null_as_default")]
+    labels: BTreeMap<Str, Str>,
+}
+
+#[derive(Default, Deserialize, Serialize)]
+#[serde(rename_all = "camelCase", default)]
+struct NodeSpec {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    failure_domain: Option<Str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    requirements: Option<Vec<NodeSelectorRequirement>>,
+    #[serde(deserialize_with = "null_as_default", skip_serializing_if = "Vec::is_empty")]
+    taints: Vec<Taint>,
 }
 
 impl NodePool {
     pub(crate) fn of(resource: &CustomResource) -> Option<Self> {
         KINDS.iter().find(|[group, kind, _]| resource.group == *group && resource.kind == *kind)?;
+        let Some(spec) = Spec::read(&resource.spec) else { return Some(Self::default()) };
 
-        let spec = &resource.spec;
-        let listed = zone_requirements(spec).filter_map(|rule| rule["values"].as_array()).flatten();
-        let zones = spec.pointer(FAILURE_DOMAIN).into_iter().chain(listed);
+        let Template { metadata: TemplateMeta { mut labels }, spec: node } = spec.template;
+        let is_of_karpenter = resource.group == KARPENTER;
+        if is_of_karpenter {
+            labels.insert(POOL_LABEL.into(), resource.metadata.name.clone());
+        }
+        let mut requirements = node.requirements.unwrap_or_default();
+        let listed =
+            requirements.iter().filter(|rule| is_zone_label(&rule.key) && rule.operator == "In");
+        let listed = listed.flat_map(|rule| rule.values.iter().cloned());
+        let zones = node.failure_domain.into_iter().chain(listed).take(ZONES_MAX).collect();
+        requirements.extend(labels.into_iter().map(|(key, value)| has_label(key, value)));
+
         Some(Self {
-            cluster: spec["clusterName"].as_str().map(Str::from),
-            zones: zones.filter_map(Value::as_str).take(ZONES_MAX).map(Str::from).collect(),
+            cluster: spec.cluster_name,
+            zones,
+            requirements,
+            is_of_karpenter,
+            taints: node.taints,
+            headroom: spec.limits,
+            launched: spec.launched.unwrap_or(0),
         })
     }
 }
@@ -46,21 +126,47 @@ pub(crate) fn is_zone_label(key: &str) -> bool {
     key.ends_with("/zone")
 }
 
-/// The part of a spec that [`NodePool::of`] reads; none if it names no zone.
-pub(super) fn zone_fields(spec: &Value) -> Option<Value> {
-    if let Some(zone) = spec.pointer(FAILURE_DOMAIN).and_then(Value::as_str) {
-        let cluster = spec["clusterName"].as_str();
-        return Some(
-            json!({"clusterName": cluster, "template": {"spec": {"failureDomain": zone}}}),
-        );
-    }
-
-    let requirements: Vec<&Value> = zone_requirements(spec).collect();
-    (!requirements.is_empty())
-        .then(|| json!({"template": {"spec": {"requirements": requirements}}}))
+/// The requirement that a label has this value.
+pub(crate) fn has_label(key: Str, value: Str) -> NodeSelectorRequirement {
+    NodeSelectorRequirement { key, operator: "In".into(), values: vec![value] }
 }
 
-fn zone_requirements(spec: &Value) -> impl Iterator<Item = &Value> {
-    let all = spec.pointer(REQUIREMENTS).and_then(Value::as_array).into_iter().flatten();
-    all.filter(|rule| rule["key"].as_str().is_some_and(is_zone_label) && rule["operator"] == "In")
+/// The spec that [`NodePool::of`] reads; none for other objects. A custom resource keeps no
+/// annotations and no status, so the spec takes in what they say.
+pub(super) fn kept_spec(metadata: &ObjectMeta, spec: &Value, status: &Value) -> Option<Value> {
+    let mut spec = Spec::read(spec)?;
+    let annotation = |key: &str| metadata.annotations.get(key).map_or("", |text| text.as_str());
+    let pair = |text: &str| {
+        let (key, value) = text.split_once('=').unwrap_or((text, ""));
+        (Str::from(key.trim()), Str::from(value.trim()))
+    };
+
+    let labels = annotation(LABELS).split(',').filter(|text| text.contains('='));
+    spec.template.metadata.labels.extend(labels.map(pair));
+    let taints = annotation(TAINTS).split(',').filter_map(|text| text.rsplit_once(':'));
+    spec.template.spec.taints.extend(taints.map(|(text, effect)| {
+        let (key, value) = pair(text);
+        Taint { key, value, effect: effect.trim().into() }
+    }));
+
+    let used: BTreeMap<Str, Quantity> = from_value(&status["resources"]).unwrap_or_default();
+    for (name, limit) in &mut spec.limits {
+        *limit = used.get(name).map_or(limit.clone(), |used| limit.sub(used));
+    }
+    if let Some(nodes) = used.get(NODES).filter(|_| !spec.limits.is_empty()) {
+        spec.launched = usize::try_from(nodes.value()).ok();
+    }
+    let is_autoscaled = annotation(MAX_SIZE).parse().is_ok_and(|size: u32| size > 0);
+    if spec.replicas == Some(0) && !is_autoscaled {
+        spec.limits.insert(NODES.into(), Quantity::from_units(0));
+    }
+    to_value(&spec).ok()
+}
+
+impl Spec {
+    fn read(spec: &Value) -> Option<Self> {
+        let node = &spec["template"]["spec"];
+        let is_pool = node["failureDomain"].is_string() || node["requirements"].is_array();
+        is_pool.then(|| from_value(spec).ok())?
+    }
 }

@@ -34,7 +34,16 @@ pub struct PreparedFilters<'a> {
 impl Framework {
     /// The nodes on which the pod fits.
     pub fn filter(&self, pod: &PodInfo, view: &View<'_>) -> Result<Filtered, CycleError> {
-        let present = view.nodes().present();
+        self.filter_among(pod, view, view.nodes().present())
+    }
+
+    /// Those of the `present` nodes on which the pod fits. Filters see no other nodes.
+    pub(crate) fn filter_among(
+        &self,
+        pod: &PodInfo,
+        view: &View<'_>,
+        present: &NodeSet,
+    ) -> Result<Filtered, CycleError> {
         let prepared = self.prepare_filters(pod, view)?;
         let mut diagnosis = Diagnosis {
             nodes: present.len(),

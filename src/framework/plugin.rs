@@ -153,7 +153,8 @@ pub struct SaferPlaces {
     pub is_pinned: bool,
     /// Those of `nodes` to which the pod could not move later.
     pub out_of_reach: NodeSet,
-    /// Whether the places are safer only once the database is scaled down.
+    /// Whether the places only spread the members more evenly, or are safer once the database is
+    /// scaled down. As many failures stop it either way, so the pod waits only briefly.
     pub is_precaution: bool,
     /// How long the pod waits at most.
     pub patience: Duration,

@@ -222,6 +222,17 @@ impl Catalogue {
         memberships.collect()
     }
 
+    /// Whether any ClusterPlacementPolicy turns repair off for a pod, also one that another policy
+    /// precedes.
+    pub(crate) fn cluster_disables_repair(&self, namespace: &Labels, pod: &Labels) -> bool {
+        let mut of_cluster = self.policies.iter().rev().take_while(|one| one.namespace.is_none());
+        of_cluster.any(|policy| {
+            policy.disables_repair()
+                && policy.namespaces.matches(namespace)
+                && policy.selector.matches(pod)
+        })
+    }
+
     /// Whether a change of a namespace's labels may change groups.
     pub fn reads_namespace_labels(&self) -> bool {
         self.policies.iter().any(|policy| !policy.namespaces.is_everything())

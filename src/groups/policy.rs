@@ -11,7 +11,9 @@ use self::requirements::Stated;
 use super::definition::{Definition, InitialPrimary, Role, Source};
 use super::rule::{Rule, RuleError, RuleName};
 use super::terms::Terms;
-use crate::api::{ClusterPlacementPolicy, PlacementPolicy, PlacementPolicySpec, PolicyKeys};
+use crate::api::{
+    ClusterPlacementPolicy, PlacementPolicy, PlacementPolicySpec, PolicyKeys, RepairPolicy,
+};
 use crate::model::{GoDuration, LabelSelector, Selector, SelectorError, Str};
 
 /// A policy may name this many levels; there are not as many kinds of failure domains.
@@ -123,6 +125,10 @@ impl Policy {
     /// Whether the policy has a rule for all its pods.
     pub fn has_rule(&self) -> bool {
         self.rule.is_some()
+    }
+
+    pub fn disables_repair(&self) -> bool {
+        self.spec.repair == Some(RepairPolicy::Disabled)
     }
 
     /// Whether it says itself which pods count together.

@@ -159,11 +159,12 @@ pub(crate) fn run_extended(
 }
 
 async fn schedule(
-    scheduler: Scheduler,
+    mut scheduler: Scheduler,
     options: Options,
     extension: Option<ExtensionSettings>,
 ) -> Result<String, DaemonError> {
     let clock = Clock::start();
+    scheduler.set_start_time(jiff::Timestamp::now());
     let health = Arc::new(Health::default());
     let (tasks, mut died) = Tasks::new();
     let delay = if extension.is_some() { SHUTDOWN_DELAY } else { Duration::ZERO };
@@ -358,6 +359,7 @@ fn create_recording(
         header: recording.header,
         repair: scheduler.repair_settings().cloned(),
         holds: scheduler.hold_settings().cloned(),
+        started: scheduler.start_time(),
     };
     Recorder::create(&recording.path, &first)
         .map_err(|source| DaemonError::Record { path: recording.path, source })

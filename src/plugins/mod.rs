@@ -4,6 +4,7 @@ pub(crate) mod absence;
 mod databases;
 pub(crate) mod demands;
 pub mod eligibility;
+mod new_nodes;
 #[cfg(test)]
 mod tests;
 mod upstream;

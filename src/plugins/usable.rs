@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::databases::reaching_claims_of;
 use super::demands::demands;
 use super::eligibility::{RequiredNodeAffinity, has_untolerated_taint, nodes_without_affinity};
+use super::new_nodes::NewNode;
 use super::upstream::excluded_by_anti_affinity;
 use crate::api::node_pool::is_zone_label;
 use crate::model::{Labels, Str, Taint};
@@ -39,41 +40,53 @@ pub(crate) fn usable_nodes(pod: &PodInfo, view: &View<'_>) -> NodeSet {
     reaching_claims_of(pod, nodes.iter().filter(suits).collect(), view)
 }
 
-/// The zones that have no node for the pod, but may get one that is like `model` otherwise.
+/// The zones that have no node for the pod, but may get one. `model` is a node that takes the pod.
 pub(crate) fn expected_zones(pod: &PodInfo, view: &View<'_>, model: NodeIndex) -> Vec<Str> {
     let present = view.topology(&ZONE.into());
     let classes = classes_of_new_volumes(pod, view);
-    let of_classes = classes
+    let of_classes: BTreeSet<&Str> = classes
         .iter()
         .flat_map(|class| &class.topologies)
         .flat_map(|term| &term.match_label_expressions)
         .filter(|rule| is_zone_label(&rule.key))
-        .flat_map(|rule| rule.values.iter().cloned());
-
-    let mut zones: BTreeSet<Str> = view.snapshot().node_pools.zones(&present);
-    zones.extend(of_classes);
-    if zones.is_empty() || present.domain(model).is_none() {
+        .flat_map(|rule| &rule.values)
+        .collect();
+    let pools = view.snapshot().node_pools.of_cluster(&present);
+    let of_pools: BTreeSet<&Str> = pools.iter().flat_map(|(_, pool)| &pool.zones).collect();
+    if (of_classes.is_empty() && of_pools.is_empty()) || present.domain(model).is_none() {
         return Vec::new();
     }
 
     let affinity = RequiredNodeAffinity::of(&pod.spec);
+    let model = &view.nodes().info(model).labels;
+    let nodes_in =
+        |zone: &Str| present.find(zone).map(|zone| present.nodes(zone)).unwrap_or_default();
     let has_node = |zone: &Str| {
-        let nodes = present.find(zone).map(|zone| present.nodes(zone)).unwrap_or_default();
-        nodes.iter().map(|node| view.nodes().info(*node)).any(|node| {
+        nodes_in(zone).iter().map(|node| view.nodes().info(*node)).any(|node| {
             let lasting = node.taints.iter().filter(|taint| !taint.is_passing());
             affinity.matches(&node.name, &node.labels).unwrap_or(false)
                 && !has_untolerated_taint(&lasting.cloned().collect::<Vec<_>>(), &pod.spec)
         })
     };
     let would_suit = |zone: &Str| {
-        let labels = in_zone(&view.nodes().info(model).labels, zone);
+        let labels = in_zone(model, zone);
         let volumes = view.volumes().shown();
         let mut bound = volumes.claims_of(pod).filter_map(|claim| volumes.volume(&claim?.volume));
-        affinity.matches("", &labels).unwrap_or(false)
+        !affinity.names_hosts()
+            && affinity.matches("", &labels).unwrap_or(false)
             && classes.iter().all(|class| class.serves(&labels))
             && bound.all(|volume| volume.is_reached_from(&labels) && !volume.is_local())
     };
-    zones.into_iter().filter(|zone| !has_node(zone) && would_suit(zone)).collect()
+    // A StorageClass only says that a zone exists. Its nodes and pools show what it is for.
+    let may_get_node = |zone: &Str| {
+        let mut nodes =
+            pools.iter().map(|(pool_name, pool)| NewNode { pool_name, pool, zone, model });
+        (nodes_in(zone).is_empty() && !of_pools.contains(zone))
+            || nodes.any(|node| node.takes(pod, view))
+    };
+
+    let zones = of_classes.union(&of_pools).map(|zone| Str::clone(zone));
+    zones.filter(|zone| !has_node(zone) && would_suit(zone) && may_get_node(zone)).collect()
 }
 
 /// The claims of a pod that have no volume yet.

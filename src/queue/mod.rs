@@ -104,6 +104,7 @@ impl Queue {
         self.turns += 1;
         let uid = pod.uid.clone();
         let queued = QueuedPod {
+            first_condition: pod.unscheduled.clone(),
             pod,
             first_seen: now,
             attempts: 0,

@@ -7,7 +7,7 @@ use crate::framework::{CycleError, Diagnosis, Framework, Keep};
 use crate::metrics;
 use crate::model::Str;
 use crate::queue::QueuedPod;
-use crate::snapshot::{ClaimDecision, NodeIndex, PodInfo, View};
+use crate::snapshot::{ClaimDecision, NodeIndex, NodeSet, PodInfo, View};
 
 /// What a cycle decides.
 #[derive(Debug)]
@@ -37,13 +37,28 @@ pub fn schedule(
     seed: u64,
     reasoning: Option<&Reasoning>,
 ) -> Verdict {
+    schedule_among(framework, queued, (view, view.nodes().present()), seed, reasoning)
+}
+
+/// The same with only these nodes.
+pub(super) fn schedule_among(
+    framework: &Framework,
+    queued: &QueuedPod,
+    (view, among): (&View<'_>, &NodeSet),
+    seed: u64,
+    reasoning: Option<&Reasoning>,
+) -> Verdict {
     let pod = &*queued.pod;
     let _timer = metrics::time_algorithm();
     // The nomination for a node where the pod's claims could not be made ready may still be there.
     let is_over = queued.failed_on.contains(&pod.nominated_node);
     let filtered = match is_over {
-        true => framework.filter(&PodInfo { nominated_node: "".into(), ..pod.clone() }, view),
-        false => framework.filter(pod, view),
+        true => framework.filter_among(
+            &PodInfo { nominated_node: "".into(), ..pod.clone() },
+            view,
+            among,
+        ),
+        false => framework.filter_among(pod, view, among),
     };
     let filtered = match filtered {
         Ok(filtered) => filtered,

@@ -265,6 +265,10 @@ impl Scheduler {
             return decisions;
         }
         tracing::debug!(pod = %pod.key, attempt = queued.attempts, "A pod is being scheduled.");
+        if let Some(decision) = self.decide_after_failed_volumes(queued, &framework, now) {
+            self.bind(queued, framework, decision, load, now);
+            return 1;
+        }
         let attempt = metrics::time_attempt();
         let view = self.cache.snapshot.view();
         let why = self.reasoning.as_ref();

@@ -3,13 +3,18 @@
 
 mod absences;
 mod need;
+mod provisioning;
+mod start;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use jiff::Timestamp;
+
 use self::absences::Absences;
 pub(crate) use self::need::need_for;
 use self::need::{NeededTo, is_proven_spare};
+use self::start::WaitStart;
 use super::Scheduler;
 use super::cycle::Decision;
 use crate::framework::{Framework, SaferPlaces};
@@ -30,13 +35,17 @@ const SEARCH_WAIT_MAX: Duration = Duration::from_secs(10);
 const NAMED_MAX: usize = 3;
 /// How the condition of a waiting member starts. The seconds of its patience follow.
 const WAITING_UP_TO: &str = "waiting up to ";
+const WAITING_BRIEFLY: &str =
+    "waiting briefly for room in a failure domain that is safer for the database.";
 
 /// The members that were held back from a node, and what they wait for.
 #[derive(Debug, Default)]
 pub(super) struct Patience {
+    /// The date of `Instant(0)`, if it is known.
+    start_time: Option<Timestamp>,
     absences: Absences,
     /// When each pending member first had only an unsafe node, by uid.
-    held_since: BTreeMap<Str, Instant>,
+    held_since: BTreeMap<Str, WaitStart>,
     waits: BTreeMap<Str, Wait>,
     /// The pods on nodes that were ready and are not any more, by uid.
     failed: BTreeSet<Str>,
@@ -57,7 +66,7 @@ pub(super) struct Wait {
     pub instead: NodeIndex,
     /// The member waits only for room that repair can make at once.
     pub is_brief: bool,
-    since: Instant,
+    since: WaitStart,
     patience: Duration,
     /// When the pod is tried again at the latest.
     until: Instant,
@@ -88,7 +97,7 @@ impl Patience {
         let long = self
             .waits
             .values()
-            .filter(|wait| !wait.is_brief && now.since(wait.since) >= UNPROVEN_WAIT_MAX);
+            .filter(|wait| !wait.is_brief && wait.since.plus(UNPROVEN_WAIT_MAX) <= now);
         metrics::members_waiting_long(long.count());
     }
 }
@@ -117,7 +126,8 @@ impl Scheduler {
         };
 
         self.give_up_empty_zones(&pod.uid, now);
-        let since = *self.patience.held_since.entry(pod.uid.clone()).or_insert(now);
+        let start = self.start_of_brief_wait(queued, now);
+        let since = *self.patience.held_since.entry(pod.uid.clone()).or_insert(start);
         let mut wait = self.wait_for(queued, framework, (node, &safer), now);
         if let Some(wait) = &mut wait
             && let Some(best) =
@@ -130,8 +140,7 @@ impl Scheduler {
         let until = lasting.map_or(since.plus(BRIEF_WAIT_MAX), |wait| wait.until);
         let message = match lasting {
             Some(wait) => self.describe(wait, &decision.node),
-            None => "waiting briefly for room in a failure domain that is safer for the database."
-                .to_owned(),
+            None => WAITING_BRIEFLY.to_owned(),
         };
 
         let is_preempting = now < until
@@ -185,7 +194,7 @@ impl Scheduler {
         now: Instant,
     ) -> Option<Wait> {
         let pod = &queued.pod;
-        let since = queued.first_seen;
+        let since = self.start_of_wait(queued);
         let patience = self.patience_of(pod, safer.patience);
         if !safer.is_pinned || since.plus(patience) <= now {
             return None;
@@ -222,7 +231,8 @@ impl Scheduler {
         // A node that has been away for longer than the patience is not expected back.
         let absent = safer.out_of_reach.iter().filter_map(|node| {
             let name = view.nodes().name(node);
-            let until = self.patience.absences.since(name)?.min(since).plus(patience);
+            let until =
+                self.patience.absences.since(name)?.plus(patience).min(since.plus(patience));
             (now < until).then(|| (name.clone(), until))
         });
         let (away, returns_by): (Vec<Str>, Vec<Instant>) = absent.unzip();
@@ -246,7 +256,7 @@ impl Scheduler {
         let since = self.patience.held_since.get(&queued.pod.uid)?;
         let is_helped = self.steered(queued).is_some();
         let time = if is_helped { BRIEF_WAIT_MAX } else { SEARCH_WAIT_MAX };
-        self.repairs_for(&queued.pod).then(|| since.plus(time))
+        self.makes_room_for(&queued.pod).then(|| since.plus(time))
     }
 
     fn patience_of(&self, pod: &PodInfo, stated: Duration) -> Duration {

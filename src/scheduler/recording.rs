@@ -48,6 +48,9 @@ pub(crate) struct FirstLine {
     pub repair: Option<RepairSettings>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub holds: Option<HoldSettings>,
+    /// The date of `Instant(0)`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub started: Option<jiff::Timestamp>,
 }
 
 /// Any other line: one call.
@@ -73,6 +76,7 @@ pub struct Reader<R> {
     line: u64,
     cut_short: bool,
     is_v1: bool,
+    started: Option<jiff::Timestamp>,
     repair: Option<RepairSettings>,
     holds: Option<HoldSettings>,
 }
@@ -149,12 +153,20 @@ impl RecordingHeader {
 impl<R: BufRead> Reader<R> {
     /// Reads the header.
     pub fn open(input: R) -> Result<(RecordingHeader, Self), RecordingError> {
-        let mut reader =
-            Self { input, line: 0, cut_short: false, is_v1: false, repair: None, holds: None };
-        let FirstLine { header, repair, holds } =
+        let mut reader = Self {
+            input,
+            line: 0,
+            cut_short: false,
+            is_v1: false,
+            repair: None,
+            holds: None,
+            started: None,
+        };
+        let FirstLine { header, repair, holds, started } =
             reader.next_line()?.ok_or(RecordingError::Empty)?;
         reader.repair = repair;
         reader.holds = holds;
+        reader.started = started;
         reader.is_v1 = header.schema == v1::SCHEMA;
         if header.schema != SCHEMA && !reader.is_v1 {
             let found = header.schema;
@@ -202,6 +214,9 @@ pub fn replay<R: BufRead>(
 ) -> Result<Replay, RecordingError> {
     if let Some(settings) = reader.holds.take() {
         scheduler.turn_on_holds(settings);
+    }
+    if let Some(time) = reader.started {
+        scheduler.set_start_time(time);
     }
     let mut replay = Replay::default();
     let mut effects = Vec::new();

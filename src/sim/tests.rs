@@ -1,9 +1,11 @@
 //! Small clusters, simulated from start to end: who waits, for how long, and who does not.
 
 mod holds;
+mod making_room;
 mod neighbours;
 mod repair;
 mod site;
+mod wait_reasons;
 mod waiting;
 
 use std::path::Path;

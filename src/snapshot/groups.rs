@@ -148,7 +148,7 @@ impl Groups {
         self.peers.width(host)
     }
 
-    pub(super) fn catalogue(&self) -> Option<&Catalogue> {
+    pub(crate) fn catalogue(&self) -> Option<&Catalogue> {
         self.catalogue.as_ref()
     }
 

@@ -31,11 +31,29 @@ pub(super) fn delay(
     let claims = question.view.volumes().shown().claims_of(pod).flatten();
     let mut unbound = claims.filter(|claim| claim.volume.is_empty());
     let change = unbound.find_map(|claim| {
-        provisioning(question, claim)
+        refused_volume(question, pod, claim)
+            .or_else(|| provisioning(question, claim))
             .or_else(|| no_free_storage(question, pod, claim))
             .or_else(|| patience(question, pod, &best.first()?.node))
     })?;
     Some(SuggestedChange { nodes, ..change })
+}
+
+/// The provisioner has handed the claim back, and the scheduler tries again.
+fn refused_volume(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    claim: &ClaimInfo,
+) -> Option<SuggestedChange> {
+    let name = &claim.key.name;
+    let reset = format!("selectedNode annotation reset for PVC {name:?}");
+    last_refusal(question, pod).filter(|message| message.contains(&reset))?;
+
+    let cause = format!(
+        "the provisioner has refused to create the volume of claim {name} for a chosen node"
+    );
+    let text = "look at the events of the claim, which say why";
+    Some(volumes::change(question, cause, vec![Step::inspect(text, describe("pvc", &claim.key))]))
 }
 
 /// The scheduler has chosen a node, and waits for the provisioner.

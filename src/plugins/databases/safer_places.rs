@@ -6,7 +6,7 @@ use crate::framework::SaferPlaces;
 use crate::groups::Membership;
 use crate::model::Str;
 use crate::placement::{
-    FailureDomains, HOST, LevelDomains, Quota, TopologyMemo, UnitKind, Units, ZONE, levels_of,
+    FailureDomains, HOST, LevelDomains, Quota, TopologyMemo, Unit, UnitKind, Units, ZONE, levels_of,
 };
 use crate::plugins::usable::{expected_zones, new_claims, usable_nodes};
 use crate::snapshot::volumes::ClaimInfo;
@@ -57,9 +57,22 @@ pub(super) fn safer_places(
     if let Some(level) = &pinned_by {
         limits.leave_out_narrower_than(level, &domains);
         out_of_reach = safer(&limits);
-        is_precaution = nodes.is_empty() && zones.is_empty();
+
+        // A wait has a cost, so it must leave fewer failures that stop the database.
+        let tipping: Vec<_> = crowded.iter().flat_map(|one| one.tipping(level, &domains)).collect();
+        let tipped_at = |node| tipping.iter().filter(|hosts| hosts.contains(node)).count();
+        let tipped = tipped_at(node);
+        let gaining: NodeSet = out_of_reach.iter().filter(|at| tipped_at(*at) < tipped).collect();
+        if tipped == 0 {
+            zones.clear();
+        }
+
+        is_precaution = gaining.is_empty() && zones.is_empty();
+        if !is_precaution {
+            out_of_reach = gaining;
+        }
     }
-    if is_precaution {
+    if is_precaution && nodes.is_empty() {
         nodes = usable.iter().filter(|other| limits.prefer_for_shrinking(*other, node)).collect();
         out_of_reach = nodes.clone();
     }
@@ -93,6 +106,37 @@ impl Others<'_> {
         let own = level.domain(node);
         let beside = self.units.by_domain(level).into_iter().filter(|(at, _)| Some(*at) == own);
         self.units.overfill(beside.map(|(_, unit)| unit), limit)
+    }
+
+    /// The hosts of each domain that the pod would push over a limit: over what the group can lose,
+    /// or over the `maxMembers` of a policy. A domain that is over it already gets no worse. Levels
+    /// below `narrowest` do not count, because the pod can move between their domains later.
+    fn tipping(&self, narrowest: &Str, domains: &FailureDomains) -> Vec<NodeSet> {
+        let definition = &self.membership.definition;
+        let units = &self.units;
+        let tips = |there: &[Unit]| {
+            let overfills = |limit| units.overfill(there.iter().copied(), limit);
+            let mut limits = std::iter::once(units.tolerance).chain(definition.max_members);
+            limits.any(|limit| overfills(limit) && !overfills(limit.saturating_add(1)))
+        };
+        let depth = |key: &Str| domains.levels.iter().position(|level| level.key == *key);
+
+        let mut tipping = Vec::new();
+        for (level, _) in levels_of(definition, domains) {
+            if depth(narrowest).is_some() && depth(&level.key) > depth(narrowest) {
+                continue;
+            }
+            for there in units.by_domain(level).chunk_by(|(one, _), (other, _)| one == other) {
+                if tips(&there.iter().map(|(_, unit)| *unit).collect::<Vec<_>>()) {
+                    let mut hosts = NodeSet::default();
+                    level.column.add_nodes(there[0].0, &mut hosts);
+                    tipping.push(hosts);
+                }
+            }
+        }
+        let declared = domains.declared.iter().map(|domain| &domain.hosts);
+        tipping.extend(declared.filter(|hosts| tips(&Vec::from_iter(units.on(hosts)))).cloned());
+        tipping
     }
 
     /// Whether the zone of `node` would be closed to the pod if there were so many more zones.

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::Context;
+use super::consent::is_switched_off;
 use super::room::without;
 use crate::api::RepairPolicy;
 use crate::groups::Rule;
@@ -89,13 +90,14 @@ impl Context<'_> {
     }
 }
 
-/// Whether a pod is a voter, and no policy turns repair off for it. The pods of a PodGroup are
+/// Whether a pod is a voter, and nobody turns repair off for it. The pods of a PodGroup are
 /// placed together, so repair leaves them alone.
 pub(super) fn is_enabled(pod: &PodInfo, view: &View<'_>) -> bool {
     let memberships = view.memberships(pod);
     memberships.iter().any(|membership| membership.voter)
         && memberships.iter().all(|member| member.definition.repair == RepairPolicy::Enabled)
         && pod.template.pod_group.is_none()
+        && !is_switched_off(pod, view)
 }
 
 /// If a group has a primary and nothing tells which member it is, it can be any.

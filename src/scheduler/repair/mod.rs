@@ -7,6 +7,7 @@
 //! ```
 
 mod agenda;
+mod consent;
 mod context;
 mod deletions;
 mod limits;
@@ -15,6 +16,7 @@ mod moves;
 mod placeholders;
 mod places;
 mod planning;
+mod ready_pods;
 mod record;
 mod room;
 mod rounds;
@@ -81,6 +83,11 @@ impl Scheduler {
     pub(super) fn repairs_for(&self, pod: &PodInfo) -> bool {
         self.repair.as_ref().is_some_and(|repair| !repair.settings.dry_run)
             && member::is_enabled(pod, &self.cache.snapshot.view())
+    }
+
+    /// Whether repair may displace pods for this member.
+    pub(super) fn makes_room_for(&self, pod: &PodInfo) -> bool {
+        self.repairs_for(pod) && consent::may_displace(pod, &self.cache.snapshot.view())
     }
 
     /// Takes in a change before the cache does.

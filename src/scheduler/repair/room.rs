@@ -4,6 +4,8 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use super::Context;
+use super::consent::{is_switched_off, may_displace};
+use super::ready_pods::ReadyPods;
 use crate::framework::Framework;
 use crate::planted::{Bug, planted};
 use crate::plugins::demands::demands;
@@ -26,7 +28,8 @@ pub(super) struct RoomSearch<'a> {
 }
 
 impl RoomSearch<'_> {
-    /// Those of the nodes on which stateless pods take enough, the ones that lack least first.
+    /// Those of the nodes on which stateless pods take enough. Those on which each application
+    /// can keep a ready pod come first, and then the ones that lack least.
     pub(super) fn targets(&self, nodes: &NodeSet) -> Vec<NodeIndex> {
         let view = self.context.view();
         let demands = demands(self.member.template.requests.iter(), &view);
@@ -37,34 +40,48 @@ impl RoomSearch<'_> {
             });
             missing.max()
         };
-        let has_enough = |node: &NodeIndex| {
-            let leaving: Vec<_> = view.pods_on(*node).filter(|pod| self.may_leave(pod)).collect();
+        let is_enough = |node: NodeIndex, displaced: &[Arc<PodInfo>]| {
             demands.iter().all(|demand| {
-                let freed = leaving.iter().map(|pod| {
+                let leaving = view.pods_on(node).filter(|pod| self.context.is_leaving(pod));
+                let freed = leaving.chain(displaced).map(|pod| {
                     demand.resource.map_or(1, |name| pod.template.usage.requested.get(name))
                 });
-                freed.fold(demand.left(*node), i64::saturating_add) >= demand.request
+                freed.fold(demand.left(node), i64::saturating_add) >= demand.request
             })
         };
 
         let mut nodes = nodes.to_vec();
         nodes.sort_by_cached_key(|node| (lack(*node), view.nodes().name(*node)));
-        nodes.into_iter().filter(has_enough).take(TARGETS_MAX).collect()
+        let nodes = nodes.into_iter().filter(|node| is_enough(*node, &self.displaceable(*node)));
+        let mut nodes: Vec<NodeIndex> = nodes.take(TARGETS_MAX).collect();
+
+        let mut ready = ReadyPods::new(self.context);
+        nodes.sort_by_cached_key(|node| {
+            let mut spare = Vec::new();
+            for pod in self.candidates(*node, &mut ready) {
+                if ready.left_without(&pod, &spare) > 0 {
+                    spare.push(pod);
+                }
+            }
+            !is_enough(*node, &spare)
+        });
+        nodes
     }
 
     /// The pods that have to leave a node. The list is empty if those that are leaving anyway make
     /// enough room.
     pub(super) fn displaced_from(&self, target: NodeIndex) -> Option<Vec<Arc<PodInfo>>> {
-        let candidates = self.candidates(target);
+        let ready = &mut ReadyPods::new(self.context);
+        let candidates = self.candidates(target, ready);
         if !self.fits_without(&candidates, target) {
             return None;
         }
 
         // An early pod can take the only other room of a later one, which would be enough alone.
         let candidates = &candidates[..candidates.len().min(CANDIDATES_MAX)];
-        self.take_in_order(candidates, target).or_else(|| {
+        self.take_in_order(candidates, target, ready).or_else(|| {
             let mut enough = candidates.chunks(1).filter(|pod| self.fits_without(pod, target));
-            enough.find_map(|pod| self.take_in_order(pod, target))
+            enough.find_map(|pod| self.take_in_order(pod, target, ready))
         })
     }
 
@@ -73,14 +90,17 @@ impl RoomSearch<'_> {
         &self,
         candidates: &[Arc<PodInfo>],
         target: NodeIndex,
+        ready: &mut ReadyPods<'_>,
     ) -> Option<Vec<Arc<PodInfo>>> {
         let mut displaced = Vec::new();
         let mut elsewhere = Overlay::default();
-        let mut candidates = candidates.iter();
+        let mut candidates = candidates.to_vec();
         while !self.fits_without(&displaced, target) {
-            let pod = candidates.next()?;
-            if self.is_allowed(pod, &displaced) && self.relocate(pod, target, &mut elsewhere) {
-                displaced.push(pod.clone());
+            // Each choice can make another pod the last one of its application.
+            candidates.sort_by_cached_key(|pod| Reverse(rank(pod, &displaced, ready)));
+            let pod = candidates.pop()?;
+            if self.is_allowed(&pod, &displaced) && self.relocate(&pod, target, &mut elsewhere) {
+                displaced.push(pod);
             }
         }
 
@@ -105,28 +125,25 @@ impl RoomSearch<'_> {
         pods.iter().all(|pod| self.relocate(pod, target, &mut elsewhere))
     }
 
-    fn may_leave(&self, pod: &PodInfo) -> bool {
-        match pod.terminating {
-            true => self.context.is_leaving(pod),
-            false => self.context.is_displaceable(pod, self.member.template.priority),
+    /// The pods of a node that may have to leave for the member.
+    fn displaceable(&self, target: NodeIndex) -> Vec<Arc<PodInfo>> {
+        let view = self.context.view();
+        if !may_displace(self.member, &view) {
+            return Vec::new();
         }
+
+        let pods = view.pods_on(target).filter(|pod| {
+            !pod.terminating
+                && self.context.is_displaceable(pod, self.member.template.priority)
+                && !is_switched_off(pod, &view)
+        });
+        pods.cloned().collect()
     }
 
-    /// Low priorities first, then pods whose application has others, then large ones.
-    fn candidates(&self, target: NodeIndex) -> Vec<Arc<PodInfo>> {
-        let view = self.context.view();
-        let mut pods: Vec<Arc<PodInfo>> = view
-            .pods_on(target)
-            .filter(|pod| !pod.terminating && self.may_leave(pod))
-            .cloned()
-            .collect();
-
-        pods.sort_by_cached_key(|pod| {
-            let requests = &pod.template.requests;
-            let is_alone = !self.context.specs.has_twin(&pod.uid);
-            let size = Reverse((requests.milli_cpu, requests.memory));
-            (pod.template.priority, is_alone, size, pod.key.clone())
-        });
+    /// The same pods by their rank.
+    fn candidates(&self, target: NodeIndex, ready: &mut ReadyPods<'_>) -> Vec<Arc<PodInfo>> {
+        let mut pods = self.displaceable(target);
+        pods.sort_by_cached_key(|pod| rank(pod, &[], ready));
         pods
     }
 
@@ -170,6 +187,15 @@ impl RoomSearch<'_> {
         *elsewhere = after;
         true
     }
+}
+
+/// The pod with the lowest rank is taken next. The last ready pod of an application comes last.
+/// Before that, low priorities come first, then large pods, then applications that keep more pods.
+fn rank(pod: &PodInfo, chosen: &[Arc<PodInfo>], ready: &mut ReadyPods<'_>) -> impl Ord + use<> {
+    let left = ready.left_without(pod, chosen);
+    let requests = &pod.template.requests;
+    let size = Reverse((requests.milli_cpu, requests.memory));
+    (left == 0, pod.template.priority, size, Reverse(left), pod.key.clone())
 }
 
 pub(super) fn without<'a>(pods: impl IntoIterator<Item = &'a Arc<PodInfo>>) -> Overlay {

@@ -68,11 +68,6 @@ impl Specs {
         self.by_uid.get(uid).map(AsRef::as_ref)
     }
 
-    /// Whether another pod on a node has the same controller and spec.
-    pub(super) fn has_twin(&self, uid: &str) -> bool {
-        self.by_uid.get(uid).is_some_and(|spec| Arc::strong_count(spec) > 1)
-    }
-
     /// The pending pod that would replace this one. It has the same uid.
     pub(super) fn successor(&self, pod: &PodInfo) -> Option<PodInfo> {
         let Spec { spec, template, .. } = self.get(&pod.uid)?;

@@ -21,6 +21,8 @@ use crate::testing::{NodeBuilder, PodBuilder, node, pod};
 
 pub const MINUTE: Duration = Duration::from_secs(60);
 pub const HOLDS: &str = "holds";
+/// The date at which a site starts.
+pub const START_SECONDS: i64 = 1_800_000_000;
 
 pub struct Site {
     pub api: ApiServer,
@@ -228,6 +230,7 @@ fn scheduler(repair: Option<RepairSettings>) -> Scheduler {
     let configuration = resolve(&Default::default(), &registry.catalog()).unwrap();
     let mut scheduler = Scheduler::new(&configuration, &registry, 7).unwrap();
     scheduler.turn_on_holds(HoldSettings { namespace: HOLDS.into() });
+    scheduler.set_start_time(jiff::Timestamp::from_second(START_SECONDS).unwrap());
     match repair {
         Some(settings) => scheduler.with_repair(settings),
         None => scheduler,

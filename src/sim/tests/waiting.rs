@@ -40,7 +40,7 @@ fn immovable(pod: PodBuilder) -> PodBuilder {
 }
 
 /// Creates the third member. Returns the whole minutes until it has a node, at most 1,500.
-fn minutes_waited(site: &mut Site) -> u32 {
+pub fn minutes_waited(site: &mut Site) -> u32 {
     site.set(third());
     // Victims take a few seconds to end.
     site.pass(MINUTE / 6);
@@ -53,7 +53,7 @@ fn minutes_waited(site: &mut Site) -> u32 {
     (0..1_500).find(has_node).unwrap()
 }
 
-fn expect_zone_c(site: &mut Site) {
+pub fn expect_zone_c(site: &mut Site) {
     let zones = json!([{"matchLabelExpressions": [{"key": ZONE, "values": ["a", "b", "c"]}]}]);
     let class = class("disks", "example.com")
         .with(|class| class.allowed_topologies = serde_json::from_value(zones).unwrap());

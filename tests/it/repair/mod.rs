@@ -1,6 +1,7 @@
 //! Databases on a real control plane end in three zones, and keep their quorums on the way.
 
 mod quorums;
+mod restraint;
 mod rig;
 mod takeover;
 

@@ -1,0 +1,138 @@
+//! Whether a pool can add a node that takes a pod.
+
+use super::eligibility::has_untolerated_taint;
+use crate::api::node_pool::{NODES, NodePool, POOL_LABEL, has_label, is_zone_label};
+use crate::model::{CPU, Labels, MEMORY, NodeSelectorRequirement, Str, Taint};
+use crate::snapshot::{PodInfo, View};
+
+/// The labels that Kubernetes, Karpenter and cloud providers set have one of these in their domain.
+const KNOWN_DOMAINS: [&str; 5] = ["kubernetes", "k8s", "karpenter", "amazonaws", "google"];
+/// These labels are set by administrators, although they have such a domain.
+const CUSTOM_DOMAINS: [&str; 2] = ["node-role.", "node-restriction."];
+/// The most values that are tried for one label.
+const VALUES_MAX: usize = 256;
+
+/// A node that a pool could add.
+pub(super) struct NewNode<'a> {
+    pub pool_name: &'a Str,
+    pub pool: &'a NodePool,
+    pub zone: &'a Str,
+    /// The labels of a node that takes the pod. They count for what the pool does not say.
+    pub model: &'a Labels,
+}
+
+impl NewNode<'_> {
+    pub(super) fn takes(&self, pod: &PodInfo, view: &View<'_>) -> bool {
+        let lasting: Vec<Taint> =
+            self.pool.taints.iter().filter(|taint| !taint.is_passing()).cloned().collect();
+        self.is_zone_allowed()
+            && !has_untolerated_taint(&lasting, &pod.spec)
+            && (self.has_headroom_for(pod) || self.is_launching(view))
+            && self.is_large_enough_for(pod)
+            && self.matches_selectors_of(pod)
+    }
+
+    fn is_zone_allowed(&self) -> bool {
+        let mut rules = self.pool.requirements.iter().filter(|rule| is_zone_label(&rule.key));
+        (self.pool.is_of_karpenter || self.pool.zones.contains(self.zone))
+            && rules.all(|rule| holds(rule, Some(self.zone)))
+    }
+
+    /// Each node has some CPU and memory, also for a pod that requests none.
+    fn has_headroom_for(&self, pod: &PodInfo) -> bool {
+        self.pool.headroom.iter().all(|(name, left)| {
+            let request = pod.template.requests.get(name);
+            let left = if name == CPU { left.milli_value() } else { left.value() };
+            let least = i64::from([CPU, MEMORY, NODES].contains(&name.as_str()));
+            left >= request.max(least)
+        })
+    }
+
+    /// The node that has used up the limits may be the one for which the pod waits.
+    fn is_launching(&self, view: &View<'_>) -> bool {
+        let names = std::slice::from_ref(self.pool_name);
+        self.pool.launched > view.nodes_labelled(&POOL_LABEL.into(), names).len()
+    }
+
+    /// Karpenter's providers have labels with the CPUs and the MiB of a machine. The system takes
+    /// some of both, so the machine has to be larger than the pod.
+    fn is_large_enough_for(&self, pod: &PodInfo) -> bool {
+        let requests = &pod.template.requests;
+        self.pool.requirements.iter().all(|rule| {
+            let request = match rule.key.rsplit('/').next() {
+                Some("instance-cpu" | "sku-cpu") => requests.milli_cpu / 1000,
+                Some("instance-memory" | "sku-memory") => requests.memory >> 20,
+                _ => return true,
+            };
+            let larger = has_label(rule.key.clone(), request.to_string().into());
+            self.offers(&rule.key, &[&NodeSelectorRequirement { operator: "Gt".into(), ..larger }])
+        })
+    }
+
+    fn matches_selectors_of(&self, pod: &PodInfo) -> bool {
+        let selector = pod.spec.node_selector.iter();
+        let selector: Vec<_> =
+            selector.map(|(key, value)| has_label(key.clone(), value.clone())).collect();
+        let matches = |term: &[NodeSelectorRequirement]| {
+            let mut rules: Vec<_> = selector.iter().chain(term).collect();
+            rules.sort_by_key(|rule| &rule.key);
+            let mut labels = rules.chunk_by(|rule, next| rule.key == next.key);
+            labels.all(|rules| self.offers(&rules[0].key, rules))
+        };
+
+        let affinity = pod.spec.affinity.as_ref();
+        match affinity.and_then(|affinity| affinity.node_affinity.as_ref()?.required.as_ref()) {
+            Some(required) => {
+                required.node_selector_terms.iter().any(|term| matches(&term.match_expressions))
+            }
+            None => matches(&[]),
+        }
+    }
+
+    /// Whether a label can have a value, or none, that both the pool and these rules allow.
+    fn offers(&self, key: &Str, wanted: &[&NodeSelectorRequirement]) -> bool {
+        let own = self.pool.requirements.iter().filter(|rule| rule.key == *key);
+        let rules = own.clone().chain(wanted.iter().copied());
+        let allows = |value: Option<&Str>| rules.clone().all(|rule| holds(rule, value));
+
+        if is_zone_label(key) {
+            return allows(Some(self.zone));
+        }
+        if own.count() == 0 && !(self.pool.is_of_karpenter && is_well_known(key)) {
+            return allows(self.model.get(key).filter(|_| !self.pool.is_of_karpenter));
+        }
+
+        // A rule changes its answer only at or next to a value that it names.
+        let mut named = rules.clone().flat_map(|rule| &rule.values).take(VALUES_MAX);
+        let numbers = named.clone().filter_map(|value| value.parse::<i64>().ok());
+        let mut beside = numbers.flat_map(|at| [at.saturating_sub(1), at.saturating_add(1)]);
+        allows(None)
+            || allows(Some(&"any".into()))
+            || named.any(|value| allows(Some(value)))
+            || beside.any(|number| allows(Some(&number.to_string().into())))
+    }
+}
+
+fn is_well_known(key: &str) -> bool {
+    key.split_once('/').is_some_and(|(domain, _)| {
+        domain.split('.').any(|part| KNOWN_DOMAINS.contains(&part))
+            && !CUSTOM_DOMAINS.iter().any(|custom| domain.contains(custom))
+    })
+}
+
+/// Karpenter has the operators of node selectors, and also `Gte` and `Lte`.
+fn holds(rule: &NodeSelectorRequirement, value: Option<&Str>) -> bool {
+    let number = |text: &Str| text.parse::<i64>().ok();
+    let order = || Some(number(value?)?.cmp(&number(rule.values.first()?)?));
+    match rule.operator.as_str() {
+        "In" => value.is_some_and(|value| rule.values.contains(value)),
+        "NotIn" => value.is_none_or(|value| !rule.values.contains(value)),
+        "Exists" => value.is_some(),
+        "DoesNotExist" => value.is_none(),
+        "Gt" => order().is_some_and(|order| order.is_gt()),
+        "Gte" => order().is_some_and(|order| order.is_ge()),
+        "Lt" => order().is_some_and(|order| order.is_lt()),
+        "Lte" => order().is_some_and(|order| order.is_le()),
+        _ => false,
+    }
+}
