@@ -28,6 +28,7 @@ mod presets;
 mod program;
 mod progress;
 mod quorums;
+mod recovery;
 #[cfg(feature = "kubernetes")]
 mod repair;
 mod replay;

@@ -5,13 +5,14 @@ use std::process::ExitCode;
 
 use serde::Serialize;
 
-use super::audit::{ask_about, examine, losses};
+use super::audit::{ask_about, losses};
 use super::cluster::{ScopeArgs, require_nodes};
+use super::recovery::examine_loss;
 use super::terminal::screen;
 use super::{Output, print, print_json};
-use crate::analysis::audit::{DrainReport, IfLost, drain};
+use crate::analysis::audit::{DrainReport, IfLost, LostMember, drain};
 use crate::model::Str;
-use crate::report::{drain_text, if_lost_text};
+use crate::report::{drain_text, if_lost_text, recovery_text};
 
 /// The names of the JSON schemas.
 const LOSE_SCHEMA: &str = "quorate.dev/what-if/v1";
@@ -62,6 +63,7 @@ struct LossReport<'a> {
     schema: &'static str,
     #[serde(flatten)]
     if_lost: &'a IfLost,
+    members: &'a [LostMember],
 }
 
 #[derive(Serialize)]
@@ -79,12 +81,12 @@ pub fn run(args: &WhatIfArgs) -> anyhow::Result<ExitCode> {
 }
 
 fn lose(args: &LoseArgs) -> anyhow::Result<ExitCode> {
-    let report = examine(&args.scope, &losses(&args.lost)?)?.report;
-    if let Some(if_lost) = &report.if_lost {
+    if let (Some(if_lost), members) = &examine_loss(&args.scope, &losses(&args.lost)?)? {
         match args.output {
-            Output::Json => print_json(&LossReport { schema: LOSE_SCHEMA, if_lost })?,
+            Output::Json => print_json(&LossReport { schema: LOSE_SCHEMA, if_lost, members })?,
             Output::Text => {
-                print(&if_lost_text(if_lost, args.scope.namespace.as_deref(), &screen()))?
+                print(&if_lost_text(if_lost, args.scope.namespace.as_deref(), &screen()))?;
+                print(&recovery_text(members, &screen()))?;
             }
         }
     }

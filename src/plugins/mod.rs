@@ -10,7 +10,7 @@ mod tests;
 mod upstream;
 pub(crate) mod usable;
 
-pub(crate) use self::databases::{has_volume, reaching_claims_of};
+pub(crate) use self::databases::{has_volume, reaching_claims_of, refused_by_required_levels};
 #[cfg(test)]
 use self::tests::{fixture, preempted};
 pub(crate) use self::upstream::{REASON_NO_SPACE, gives_up_selected_node};

@@ -14,6 +14,7 @@ mod junit;
 mod overview;
 pub mod page;
 mod plan;
+mod recovery;
 mod sarif;
 mod screen;
 mod steps;
@@ -34,6 +35,7 @@ pub use junit::junit;
 pub(crate) use junit::junit_failing_on;
 pub use overview::{Overview, if_lost_text};
 pub use plan::PlanText;
+pub(crate) use recovery::recovery_text;
 pub use sarif::sarif;
 pub use screen::{Screen, Tone};
 #[cfg(feature = "kubernetes")]

@@ -2,6 +2,7 @@
 
 #[cfg(feature = "kubernetes")]
 mod live;
+mod recovery;
 mod unlabelled;
 
 use std::path::Path;

@@ -87,6 +87,14 @@ pub(super) fn if_lost(
     if question.lost.is_empty() {
         return Ok(None);
     }
+    Ok(Some(outcome(question.lost, &lost_hosts(question, domains)?, groups)))
+}
+
+/// The hosts that these losses take.
+pub(super) fn lost_hosts(
+    question: &AuditQuestion<'_>,
+    domains: &FailureDomains,
+) -> Result<NodeSet, LossError> {
     let mut hosts = NodeSet::default();
     let mut declared = Vec::new();
     for loss in question.lost {
@@ -107,7 +115,7 @@ pub(super) fn if_lost(
         }
     }
     hosts.union_with(&question.topology.infrastructure.killed_by(question.view, &declared));
-    Ok(Some(outcome(question.lost, &hosts, groups)))
+    Ok(hosts)
 }
 
 /// Asks each group whether it serves without its members on these hosts.

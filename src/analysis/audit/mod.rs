@@ -25,6 +25,7 @@ mod pinned;
 mod placed;
 mod procedure;
 mod racks;
+mod recovery;
 mod relocations;
 mod remedies;
 mod remedy;
@@ -55,6 +56,7 @@ pub(crate) use new_volumes::home_nodes;
 pub use new_volumes::{data_loss, missing_volume};
 pub use pending::PendingMember;
 pub use placed::{StoppingLevel, degraded};
+pub(crate) use recovery::{LostMember, Recovery, recovery};
 pub use relocations::{Hold, Relocations, Steps};
 pub(crate) use remedies::has_leader;
 pub use report::{
