@@ -38,7 +38,7 @@ const (
 // provisioners of drivers.
 func newControllersCommand() *cobra.Command {
 	var kubeconfig string
-	var failures, onlyBudgets bool
+	var failures, instant, onlyBudgets bool
 	command := &cobra.Command{
 		Use:  "controllers",
 		Args: cobra.NoArgs,
@@ -46,18 +46,20 @@ func newControllersCommand() *cobra.Command {
 			if onlyBudgets {
 				return runDisruptionController(command.Context(), kubeconfig)
 			}
-			return runControllers(command.Context(), kubeconfig, failures)
+			return runControllers(command.Context(), kubeconfig, failures, instant)
 		},
 	}
 	command.Flags().StringVar(&kubeconfig, "kubeconfig", "", "how to reach kube-apiserver")
 	command.Flags().BoolVar(&failures, "failures", false,
 		"let nodes and pods fail, and run the controllers that react to it")
+	command.Flags().BoolVar(&instant, "instant-kubelets", false,
+		"admit all pods, and start and end them at once")
 	command.Flags().BoolVar(&onlyBudgets, "only-budgets", false,
 		"only write the status of PodDisruptionBudgets, and leave all pods as they are")
 	return command
 }
 
-func runControllers(ctx context.Context, kubeconfig string, failures bool) error {
+func runControllers(ctx context.Context, kubeconfig string, failures, instant bool) error {
 	config, client, err := connect(kubeconfig)
 	if err != nil {
 		return err
@@ -106,18 +108,22 @@ func runControllers(ctx context.Context, kubeconfig string, failures bool) error
 	if err != nil {
 		return err
 	}
+	loops, err := newNamespaceControllers(ctx, config, client, factory)
+	if err != nil {
+		return err
+	}
 	standIns := newStandIns(client, factory)
-	var failureLoops []func(context.Context)
+	kubelets := newKubelets(client, factory, failures, instant)
 	if failures {
-		if failureLoops, err = newFailureControllers(ctx, standIns); err != nil {
+		failureLoops, err := newFailureControllers(ctx, kubelets)
+		if err != nil {
 			return err
 		}
-	} else {
-		standIns.runPodsAtOnce()
+		loops = append(loops, failureLoops...)
 	}
 	factory.StartWithContext(ctx)
 	var group wait.Group
-	for _, loop := range failureLoops {
+	for _, loop := range loops {
 		group.StartWithContext(ctx, loop)
 	}
 	group.StartWithContext(ctx, binder.Run)
@@ -129,6 +135,7 @@ func runControllers(ctx context.Context, kubeconfig string, failures bool) error
 	group.StartWithContext(ctx, func(ctx context.Context) { protection.Run(ctx, workers) })
 	group.StartWithContext(ctx, func(ctx context.Context) { disruptions.Run(ctx, workers) })
 	group.StartWithContext(ctx, standIns.run)
+	group.StartWithContext(ctx, kubelets.run)
 	fmt.Println("The controllers run.")
 	group.Wait()
 	return nil

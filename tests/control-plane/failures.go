@@ -10,8 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/tools/cache"
 	"k8s.io/klog/v2"
-	podutil "k8s.io/kubernetes/pkg/api/v1/pod"
 	"k8s.io/kubernetes/pkg/controller/nodelifecycle"
 	"k8s.io/kubernetes/pkg/controller/podgc"
 	"k8s.io/kubernetes/pkg/controller/tainteviction"
@@ -43,45 +43,45 @@ const (
 
 // newFailureControllers returns the loops of the controllers that react to failed nodes, and of the
 // heartbeats that they watch.
-func newFailureControllers(ctx context.Context, s *standIns) ([]func(context.Context), error) {
-	pods, nodes := s.factory.Core().V1().Pods(), s.factory.Core().V1().Nodes()
+func newFailureControllers(ctx context.Context, k *kubelets) ([]func(context.Context), error) {
+	pods, nodes := k.factory.Core().V1().Pods(), k.factory.Core().V1().Nodes()
 	lifecycle, err := nodelifecycle.NewNodeLifecycleController(ctx,
-		s.factory.Coordination().V1().Leases(), pods, nodes, s.factory.Apps().V1().DaemonSets(),
-		s.client, heartbeatPeriod, nodeGracePeriod, nodeGracePeriod,
+		k.factory.Coordination().V1().Leases(), pods, nodes, k.factory.Apps().V1().DaemonSets(),
+		k.client, heartbeatPeriod, nodeGracePeriod, nodeGracePeriod,
 		evictionRate, evictionRate, largeClusterNodes, unhealthyZoneShare)
 	if err != nil {
 		return nil, err
 	}
-	evictions, err := tainteviction.New(ctx, s.client, pods, nodes, "taint-eviction-controller")
+	evictions, err := tainteviction.New(ctx, k.client, pods, nodes, "taint-eviction-controller")
 	if err != nil {
 		return nil, err
 	}
 	collector := podgc.NewPodGCInternal(
-		ctx, s.client, pods, nodes, terminatedPodsMax, heartbeatPeriod, orphanGracePeriod)
-	kubelets := func(ctx context.Context) { wait.UntilWithContext(ctx, s.report, heartbeatPeriod) }
-	return []func(context.Context){lifecycle.Run, evictions.Run, collector.Run, kubelets}, nil
+		ctx, k.client, pods, nodes, terminatedPodsMax, heartbeatPeriod, orphanGracePeriod)
+	heartbeats := func(ctx context.Context) { wait.UntilWithContext(ctx, k.report, heartbeatPeriod) }
+	return []func(context.Context){lifecycle.Run, evictions.Run, collector.Run, heartbeats}, nil
 }
 
 // hasKubelet reports whether the node exists and is switched on.
-func (s *standIns) hasKubelet(name string) bool {
-	node, err := s.factory.Core().V1().Nodes().Lister().Get(name)
+func (k *kubelets) hasKubelet(name string) bool {
+	node, err := k.factory.Core().V1().Nodes().Lister().Get(name)
 	return err == nil && node.Annotations[annotationOff] != "true"
 }
 
 // report runs one round of all kubelets. The next round repeats what fails.
-func (s *standIns) report(ctx context.Context) {
-	core := s.factory.Core().V1()
+func (k *kubelets) report(ctx context.Context) {
+	core := k.factory.Core().V1()
 	nodes, _ := core.Nodes().Lister().List(labels.Everything())
 	pods, _ := core.Pods().Lister().List(labels.Everything())
 	var group wait.Group
 	for _, node := range nodes {
-		if s.hasKubelet(node.Name) {
-			group.Start(func() { logFailure(s.heartbeat(ctx, node), node) })
+		if k.hasKubelet(node.Name) {
+			group.Start(func() { logFailure(k.heartbeat(ctx, node), node) })
 		}
 	}
 	for _, pod := range pods {
-		if s.hasKubelet(pod.Spec.NodeName) {
-			group.Start(func() { logFailure(s.syncPod(ctx, pod), pod) })
+		if k.hasKubelet(pod.Spec.NodeName) {
+			k.queue.Add(cache.MetaObjectToName(pod))
 		}
 	}
 	group.Wait()
@@ -94,8 +94,8 @@ func logFailure(err error, object klog.KMetadata) {
 }
 
 // heartbeat renews the lease of the node, and reports the node as ready.
-func (s *standIns) heartbeat(ctx context.Context, node *v1.Node) error {
-	leases := s.client.CoordinationV1().Leases(v1.NamespaceNodeLease)
+func (k *kubelets) heartbeat(ctx context.Context, node *v1.Node) error {
+	leases := k.client.CoordinationV1().Leases(v1.NamespaceNodeLease)
 	lease, err := leases.Get(ctx, node.Name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
 		lease = &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: node.Name}}
@@ -117,35 +117,7 @@ func (s *standIns) heartbeat(ctx context.Context, node *v1.Node) error {
 		Type: v1.NodeReady, Status: v1.ConditionTrue, Reason: "KubeletReady",
 		LastHeartbeatTime: metav1.Now(), LastTransitionTime: metav1.Now(),
 	}}
-	_, err = s.client.CoreV1().Nodes().UpdateStatus(ctx, node, metav1.UpdateOptions{})
-	return err
-}
-
-// syncPod removes a deleted pod, and corrects the status of any other.
-func (s *standIns) syncPod(ctx context.Context, pod *v1.Pod) error {
-	if pod.DeletionTimestamp != nil {
-		s.end(pod)
-		return nil
-	}
-	status := statusOf(pod)
-	if pod.Annotations[annotationCrash] == "true" {
-		crash(&status)
-	}
-	isCurrent := pod.Status.Phase == status.Phase &&
-		podutil.IsPodReady(pod) == podutil.IsPodReadyConditionTrue(status)
-	if isCurrent || podutil.IsPodTerminal(pod) {
-		return nil
-	}
-
-	pod = pod.DeepCopy()
-	reported := status.Conditions
-	status.Conditions = pod.Status.Conditions
-	for _, condition := range reported {
-		podutil.UpdatePodCondition(&status, &condition)
-	}
-	status.QOSClass = pod.Status.QOSClass
-	pod.Status = status
-	_, err := s.client.CoreV1().Pods(pod.Namespace).UpdateStatus(ctx, pod, metav1.UpdateOptions{})
+	_, err = k.client.CoreV1().Nodes().UpdateStatus(ctx, node, metav1.UpdateOptions{})
 	return err
 }
 

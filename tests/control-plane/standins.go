@@ -2,9 +2,7 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"hash/fnv"
 	"slices"
 	"strings"
 	"time"
@@ -13,7 +11,6 @@ import (
 	storagev1 "k8s.io/api/storage/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/informers"
 	"k8s.io/client-go/kubernetes"
@@ -44,8 +41,7 @@ const (
 	retryAfter = 200 * time.Millisecond
 )
 
-// standIns are kubelets that take every pod for running, or for finished if it is to end, and a provisioner for each class that
-// names it.
+// standIns are the provisioners of the classes that name ours.
 type standIns struct {
 	client  kubernetes.Interface
 	factory informers.SharedInformerFactory
@@ -66,87 +62,6 @@ func onChange(react func(object any)) cache.ResourceEventHandler {
 		AddFunc:    react,
 		UpdateFunc: func(_, object any) { react(object) },
 	}
-}
-
-// runPodsAtOnce starts every bound pod and removes every deleted one, whatever the state of its node.
-func (s *standIns) runPodsAtOnce() {
-	_, _ = s.factory.Core().V1().Pods().Informer().AddEventHandler(onChange(func(object any) {
-		pod := object.(*v1.Pod)
-		switch {
-		case pod.Spec.NodeName == "":
-		case pod.DeletionTimestamp != nil:
-			go s.end(pod)
-		case pod.Status.Phase == v1.PodPending:
-			go s.start(pod)
-		}
-	}))
-}
-
-// start does what a kubelet does that can run the pod.
-func (s *standIns) start(pod *v1.Pod) {
-	patch, err := json.Marshal(map[string]v1.PodStatus{"status": statusOf(pod)})
-	if err == nil {
-		pods := s.client.CoreV1().Pods(pod.Namespace)
-		_, err = pods.Patch(context.Background(), pod.Name, types.StrategicMergePatchType,
-			patch, metav1.PatchOptions{}, "status")
-	}
-	if err != nil && !apierrors.IsNotFound(err) {
-		klog.ErrorS(err, "A pod was not started.", "pod", klog.KObj(pod))
-	}
-}
-
-// end does what a kubelet does after the containers of a deleted pod have ended, and what the garbage
-// collector does before it: nothing belongs to a pod.
-func (s *standIns) end(pod *v1.Pod) {
-	pods := s.client.CoreV1().Pods(pod.Namespace)
-	waits := slices.IndexFunc(pod.Finalizers, func(finalizer string) bool {
-		return finalizer == metav1.FinalizerDeleteDependents || finalizer == metav1.FinalizerOrphanDependents
-	})
-	options := metav1.NewPreconditionDeleteOptions(string(pod.UID))
-	options.GracePeriodSeconds = new(int64)
-	err := pods.Delete(context.Background(), pod.Name, *options)
-	if err == nil && waits >= 0 {
-		patch := fmt.Appendf(nil, `[{"op": "test", "path": "/metadata/uid", "value": %q},
-			{"op": "remove", "path": "/metadata/finalizers/%d"}]`, pod.UID, waits)
-		_, err = pods.Patch(context.Background(), pod.Name, types.JSONPatchType, patch,
-			metav1.PatchOptions{})
-	}
-	if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
-		klog.ErrorS(err, "A pod was not ended.", "pod", klog.KObj(pod))
-	}
-}
-
-func statusOf(pod *v1.Pod) v1.PodStatus {
-	phase, ready := v1.PodRunning, v1.ConditionTrue
-	if pod.Spec.RestartPolicy != v1.RestartPolicyAlways {
-		phase, ready = v1.PodSucceeded, v1.ConditionFalse
-	}
-	// Every address in 127.0.0.0/8 is this machine, so that programs can answer for pods.
-	hash := fnv.New32a()
-	_, _ = hash.Write([]byte(pod.UID))
-	sum := hash.Sum(nil)
-	address := fmt.Sprintf("127.%d.%d.%d", sum[0]|1, sum[1], sum[2]|1)
-	status := v1.PodStatus{
-		Phase:  phase,
-		PodIP:  address,
-		PodIPs: []v1.PodIP{{IP: address}},
-		Conditions: []v1.PodCondition{
-			{Type: v1.ContainersReady, Status: ready}, {Type: v1.PodReady, Status: ready},
-		},
-	}
-	if phase == v1.PodSucceeded {
-		return status
-	}
-	now := metav1.Now()
-	for _, container := range pod.Spec.Containers {
-		status.ContainerStatuses = append(status.ContainerStatuses, v1.ContainerStatus{
-			Name: container.Name, Image: container.Image, Ready: true,
-			State: v1.ContainerState{Running: &v1.ContainerStateRunning{StartedAt: now}},
-			// Without them, kube-apiserver refuses to resize the pod.
-			Resources: &container.Resources, AllocatedResources: container.Resources.Requests,
-		})
-	}
-	return status
 }
 
 // run makes volumes, as external-provisioner does: never two volumes for one claim at once, and

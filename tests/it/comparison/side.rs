@@ -79,7 +79,8 @@ impl Side {
             refusals: BTreeSet::new(),
             counted: BTreeMap::new(),
             process,
-            _controllers: plane.start_controllers(),
+            // Slow kubelets would report at different steps in the two copies.
+            _controllers: plane.start_controllers_with(&["--instant-kubelets"]),
             _plane: plane,
         };
         wait_for("the metrics of a scheduler", SOON, || side.metrics());
@@ -240,6 +241,8 @@ fn start_scheduler(scheduler: Scheduler, plane: &ControlPlane, port: u16) -> Pro
                 "--config",
                 file.to_str().unwrap(),
                 &format!("--http-port={port}"),
+                // No other scheduler runs on this side.
+                "--hold-namespace=",
                 "--log-format=json",
                 "--log-level=info,quorate=debug",
             ])

@@ -183,3 +183,35 @@ fn quorate_runs_as_a_child_with_a_kubeconfig() {
     let mut quorate = plane.start_quorate(&["--version"]);
     assert!(quorate.wait_for_exit(SOON).success());
 }
+
+#[test]
+#[ignore = "needs the control plane"]
+fn kubelets_report_late_reject_what_does_not_fit_and_respect_grace_periods() {
+    let plane = borrow();
+    let cluster = plane.cluster();
+    cluster.create(&node("n1").build());
+    let _controllers = plane.start_controllers();
+    let status = |name: &str| json!(cluster.get::<Pod>("default", name).unwrap().status);
+    let place = |name: &str| {
+        let placed = pod("default", name).request("cpu", "3").spec("nodeName", json!("n1"));
+        let mut placed = placed.spec("terminationGracePeriodSeconds", json!(8)).build();
+        let ending = ("stand-in.quorate.dev/ends-after".to_owned(), "1h".to_owned());
+        placed.metadata.annotations = Some([ending].into());
+
+        let start = Instant::now();
+        cluster.create(&placed);
+        let reported =
+            wait_for(name, SOON, || Some(status(name)).filter(|one| one["phase"] != "Pending"));
+        assert!(start.elapsed() >= Duration::from_millis(500));
+        reported
+    };
+    assert_eq!(place("first")["phase"], "Running");
+
+    let start = Instant::now();
+    let path = "/api/v1/namespaces/default/pods/first";
+    cluster.send(http::Request::delete(path).body(Vec::new()).unwrap()).unwrap();
+    assert_eq!(place("early")["reason"], "OutOfcpu");
+    wait_for("the end of the pod", SOON, || cluster.get_path(path).err());
+    assert!(start.elapsed() >= Duration::from_secs(8));
+    assert_eq!(place("late")["phase"], "Running");
+}
