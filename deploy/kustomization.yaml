@@ -8,6 +8,7 @@ resources:
   - namespace.yaml
   - serviceaccount.yaml
   - rbac.yaml
+  - holds.yaml
   - customresources.yaml
   - userroles.yaml
   - resourcequota.yaml

@@ -1,4 +1,6 @@
 # The values of the chart. Only image.repository has no default.
+# A value that has no effect without another one, such as repair.dryRun without repair.enabled, is an
+# error. `helm upgrade` only warns about it, so that you can always turn a part off.
 
 image:
   # Required: where your nodes can pull the image, without the tag. There is no published image yet.
@@ -6,6 +8,8 @@ image:
   repository: ""
   # By default the version of the chart.
   tag: ""
+  # Pins the content of the image, such as sha256:4a1c…. Nodes then ignore the tag.
+  digest: ""
   # IfNotPresent, Always or Never.
   pullPolicy: IfNotPresent
   # The names of Secrets for a private registry, in the namespace of the release.
@@ -13,6 +17,20 @@ image:
 
 # One replica schedules. The others take over if it fails.
 replicas: 2
+
+# Try Quorate without risk: it only reports how often it would choose the same nodes as other
+# schedulers (docs/reference/run.md). It places no pod, and gets no permission to write.
+shadow:
+  enabled: false
+  # The schedulers to compare with. If this is empty, those that the profiles in `config` name.
+  schedulers: [default-scheduler]
+
+# Keep kube-scheduler out of room that a member needs: while the victims of its preemption end, while it
+# waits for a new volume, while it restarts, and while repair moves it. A hold is a pod that never runs.
+holds:
+  enabled: true
+  # The chart creates this namespace, and deletes it with all that it contains. By default RELEASE-holds.
+  namespace: ""
 
 # The configuration of the scheduler, as in docs/reference/config.md but without `apiVersion` and `kind`.
 config:
@@ -36,6 +54,9 @@ presets: {}
 # error, warn, info, debug or trace.
 logLevel: info
 
+# More flags for `quorate run` (docs/reference/run.md), such as [--cache-audit-interval=10m].
+extraArgs: []
+
 # Evict other pods first. If this is empty, the pods have the default class of the cluster.
 priorityClassName: system-cluster-critical
 # Some clusters, such as those of GKE, allow critical pods only in namespaces with a ResourceQuota
@@ -51,6 +72,8 @@ resources:
 # Where the pods of Quorate can run, as in a pod.
 nodeSelector: {}
 tolerations: []
+# The affinity of the replicas. Unless it has a podAntiAffinity, they prefer different nodes.
+affinity: {}
 
 # More annotations and labels for the pods of the scheduler.
 podAnnotations: {}

@@ -1,5 +1,6 @@
 //! Which pods the webhook sends to Quorate, and which pods another scheduler gets after all.
 
+use crate::api::hold::HOLD;
 use crate::api::{DEFAULT_SCHEDULER, Pod, limits};
 use crate::framework::{extender_resource, unsupported_field};
 use crate::groups::Preset;
@@ -20,10 +21,12 @@ impl DatabasePods {
         Self { first_consumers: selectors.collect() }
     }
 
-    /// Whether a pod belongs to a database, and its owner has not opted out.
+    /// Whether a pod belongs to a database, and its owner has not opted out. A hold works only as a
+    /// pod of kube-scheduler.
     pub(crate) fn include(&self, view: &View<'_>, pod: &Pod) -> bool {
         let labels = &pod.metadata.labels;
         !labels.contains_key(BREAK_GLASS_LABEL)
+            && !labels.contains_key(HOLD)
             && (self.first_consumers.iter().any(|selector| selector.matches(labels))
                 || !view.memberships(&PodInfo::of_object(pod)).is_empty())
     }

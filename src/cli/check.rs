@@ -5,6 +5,8 @@ mod definitions;
 #[cfg(feature = "kubernetes")]
 mod extensions;
 #[cfg(feature = "kubernetes")]
+mod holds;
+#[cfg(feature = "kubernetes")]
 mod installed;
 mod schedulers;
 

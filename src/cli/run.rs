@@ -12,6 +12,7 @@ use super::extension::ExtensionFlags;
 use super::https::HttpsFlags;
 use super::leader::{LeaderFlags, candidacy, duration};
 use super::repair::{RepairFlags, namespace};
+use crate::api::hold::DEFAULT_HOLD_NAMESPACE;
 use crate::config::{
     self, ConfigError, EffectiveConfiguration, EffectiveProfile, GoDuration, SchedulerConfiguration,
 };
@@ -65,7 +66,7 @@ pub struct RunArgs {
     /// The namespace of holds: pods that never run, and keep kube-scheduler from taking room that a
     /// member needs. Use it for nothing else. An empty value turns holds off.
     #[arg(long, value_name = "NAMESPACE", value_parser = hold_namespace,
-        default_value = "quorate-holds")]
+        default_value = DEFAULT_HOLD_NAMESPACE)]
     hold_namespace: Str,
     #[command(flatten)]
     repair: RepairFlags,

@@ -1,6 +1,8 @@
 //! Finds out how Quorate is installed in a cluster. Only reads.
 
 mod extensions;
+mod flags;
+mod holds;
 mod objects;
 mod repair;
 
@@ -13,6 +15,8 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 pub(crate) use self::extensions::{ExtensionPart, Registration};
+use self::flags::Flags;
+pub(crate) use self::holds::{ExistingHold, HoldCreation, HoldSetup, InstalledHolds};
 pub(crate) use self::objects::{InstalledObjects, SchedulerDeployment};
 use self::repair::InstalledRepair;
 use super::connection::Connection;
@@ -95,9 +99,13 @@ pub(crate) fn inspect_installation(
         let may_list_pods = pods.is_some();
         let pods = pods.unwrap_or_default();
         let repair = pods.iter().find_map(InstalledRepair::of);
+        let scheduling = pods.iter().find(|pod| !Flags::of(pod).has("--shadow"));
+        let mut objects = InstalledObjects::read(client).await?;
+        objects.holds = InstalledHolds::read(client, scheduling).await?;
+        objects.only_shadows = scheduling.is_none() && !pods.is_empty();
+        let account = scheduling.or(pods.first()).map(SchedulerPod::of);
         let pods: Vec<SchedulerPod> = pods.iter().map(SchedulerPod::of).collect();
 
-        let mut objects = InstalledObjects::read(client).await?;
         let leases = list_if_allowed(client, LEASES).await?;
         objects.may_list_leases = leases.is_some();
         objects.may_list_pods = may_list_pods;
@@ -110,7 +118,10 @@ pub(crate) fn inspect_installation(
 
         let mut needed = permissions(ROLES, CLUSTER_ROLE);
         needed.extend(repair.iter().flat_map(InstalledRepair::needed));
-        let missing_permissions = match pods.first() {
+        if objects.only_shadows {
+            needed.retain(|permission| ["get", "list", "watch"].contains(&&*permission.verb));
+        }
+        let missing_permissions = match &account {
             Some(pod) => {
                 missing(client, pod, needed).await.map_err(failed("subjectaccessreviews"))?
             }

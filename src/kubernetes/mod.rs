@@ -43,7 +43,7 @@ pub use daemon::{Candidacy, DaemonError, Https, Options, RecordingOptions, run};
 pub(crate) use dry_run::try_change_on;
 pub use dry_run::{Tried, try_change};
 pub(crate) use extension::{ExtensionSettings, WebhookSettings};
-pub(crate) use installation::{ExtensionPart, Registration};
+pub(crate) use installation::{ExistingHold, ExtensionPart, HoldCreation, HoldSetup, Registration};
 pub use installation::{Installation, Leader, SchedulerPod, read_installation};
 pub(crate) use installation::{InstalledObjects, SchedulerDeployment, inspect_installation};
 pub use lease::lease_answer;

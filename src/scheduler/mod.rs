@@ -47,6 +47,8 @@ use self::evictions::Evictions;
 use self::gangs::Gangs;
 pub(crate) use self::holds::HoldSettings;
 use self::holds::Holds;
+#[cfg(feature = "kubernetes")]
+pub(crate) use self::holds::manifest as hold_manifest;
 use self::nominations::Nominations;
 use self::patience::Patience;
 pub(crate) use self::patience::{need_for, reported_patience};

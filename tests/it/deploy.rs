@@ -30,8 +30,8 @@ struct Manifests {
     /// The files of the kustomization, in order.
     resources: Vec<String>,
     deployment: Value,
-    /// The ClusterRole, and the Role for the lease.
-    roles: [Value; 2],
+    /// The ClusterRole, and the Roles for the lease and for holds.
+    roles: [Value; 3],
     /// The name of the ConfigMap, and its files.
     config_map: (String, Vec<String>),
 }
@@ -43,19 +43,20 @@ impl Manifests {
             strings(&kustomization["resources"]).iter().map(|name| read(name)).collect();
         let objects: Vec<Value> = resources.iter().flat_map(|text| yaml(text)).collect();
         // Another ClusterRole allows to read custom resources.
-        let of_kind = |kind: &str| {
+        let find = |kind: &str, name: &str| {
             let mut found = objects
                 .iter()
-                .filter(|object| object["kind"] == kind && object["metadata"]["name"] == "quorate");
+                .filter(|object| object["kind"] == kind && object["metadata"]["name"] == name);
             let object = found.next().unwrap_or_else(|| panic!("no {kind}"));
             assert!(found.next().is_none(), "more than one {kind}");
             object.clone()
         };
+        let of_kind = |kind| find(kind, "quorate");
         let generator = &kustomization["configMapGenerator"][0];
         let name = generator["name"].as_str().unwrap().to_owned();
         Self {
             deployment: of_kind("Deployment"),
-            roles: [of_kind("ClusterRole"), of_kind("Role")],
+            roles: [of_kind("ClusterRole"), of_kind("Role"), find("Role", "quorate-holds")],
             config_map: (name, strings(&generator["files"])),
             resources,
         }

@@ -16,6 +16,7 @@ use crate::storage::{STAND_IN, assert_reached, assert_sound, claim_spec, create_
 const SOON: Duration = Duration::from_secs(120);
 const NAMESPACE: &str = "db";
 const ROLES: &str = include_str!("../../deploy/rbac.yaml");
+const HOLDS: &str = include_str!("../../deploy/holds.yaml");
 const HOST: &str = "kubernetes.io/hostname";
 const RACK: &str = "topology.kubernetes.io/rack";
 const ZONE: &str = "topology.kubernetes.io/zone";
@@ -93,6 +94,7 @@ fn place(plane: &ControlPlane, zones: usize) -> BTreeMap<&'static str, Value> {
         cluster.create_namespace(namespace);
     }
     cluster.apply(ROLES);
+    cluster.apply(HOLDS);
     create_nodes(&cluster, zones);
     create_class(&cluster, "zonal", STAND_IN, &json!({"topology": ZONE}));
     install_policies(&cluster);

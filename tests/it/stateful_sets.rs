@@ -17,6 +17,7 @@ use crate::storage::{
 const SOON: Duration = Duration::from_secs(120);
 const NAMESPACE: &str = "db";
 const ROLES: &str = include_str!("../../deploy/rbac.yaml");
+const HOLDS: &str = include_str!("../../deploy/holds.yaml");
 /// How often the scheduler is killed by default.
 const RESTARTS: usize = 3;
 const RESTARTS_VARIABLE: &str = "QUORATE_TEST_RESTARTS";
@@ -112,6 +113,7 @@ fn all_parallel_members_are_bound_although_the_scheduler_is_killed() {
         cluster.create_namespace(namespace);
     }
     cluster.apply(ROLES);
+    cluster.apply(HOLDS);
     create_zones(&cluster, 3);
     create_class(&cluster, "local", STAND_IN, &json!({"topology": HOST, "delay": "200ms"}));
     create_class(&cluster, "zonal", STAND_IN, &json!({"topology": ZONE, "delay": "400ms"}));

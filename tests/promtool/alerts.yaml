@@ -24,6 +24,9 @@ tests:
       - { series: 'quorate_moves_total{result="succeeded"}', values: 0+1x90 }
       - { series: 'quorate_moves_total{result="failed"}', values: 1x90 }
       - { series: quorate_members_waiting_long, values: 0x90 }
+      # One hold has failed a moment ago, and preemption had stopped for a while.
+      - { series: quorate_hold_failures_total, values: 9x70 10x20 }
+      - { series: quorate_preemptions_stopped, values: 2x30 0x60 }
     promql_expr_test:
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 80m }
 
@@ -45,6 +48,8 @@ tests:
       - { series: 'quorate_moves{phase="Returning"}', values: 1x90 }
       - { series: 'quorate_moves_total{result="failed"}', values: 0x30 1x60 }
       - { series: quorate_members_waiting_long, values: 2x90 }
+      - { series: quorate_hold_failures_total, values: 0x70 3x20 }
+      - { series: quorate_preemptions_stopped, values: 1x90 }
     promql_expr_test:
       - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
         eval_time: 80m
@@ -53,6 +58,7 @@ tests:
           - { labels: '{alertname="QuorateBug"}', value: 1 }
           - { labels: '{alertname="QuorateDatabaseAtRisk"}', value: 1 }
           - { labels: '{alertname="QuorateForbidden"}', value: 1 }
+          - { labels: '{alertname="QuorateHoldsFailing"}', value: 1 }
           - { labels: '{alertname="QuorateMembersWaiting"}', value: 1 }
           - { labels: '{alertname="QuorateMoveFailed"}', value: 1 }
           - { labels: '{alertname="QuorateMoveStuck"}', value: 1 }
@@ -61,6 +67,7 @@ tests:
           - { labels: '{alertname="QuorateOtherScheduler"}', value: 1 }
           - { labels: '{alertname="QuoratePodsHeld"}', value: 1 }
           - { labels: '{alertname="QuoratePodsRejected"}', value: 1 }
+          - { labels: '{alertname="QuoratePreemptionStopped"}', value: 1 }
           - { labels: '{alertname="QuorateViewTooOld"}', value: 1 }
 
   - name: a proposed move is not stuck

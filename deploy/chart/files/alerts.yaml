@@ -44,6 +44,20 @@ groups:
         annotations:
           summary: '{{ $value }} members of databases have waited over 5 minutes for a safe failure domain.'
           runbook_url: docs/runbooks/QuorateRepair.md
+      # One failure can be a passing error of the API server.
+      - alert: QuorateHoldsFailing
+        expr: sum(increase(quorate_hold_failures_total[30m])) > 2
+        labels: { severity: warning }
+        annotations:
+          summary: Quorate cannot hold room for members, so kube-scheduler can give it to other pods.
+          runbook_url: docs/runbooks/QuorateHolds.md
+      - alert: QuoratePreemptionStopped
+        expr: max(quorate_preemptions_stopped) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} pods stay pending and preempt no more, because others took the room that was made for them.'
+          runbook_url: docs/runbooks/QuorateHolds.md
       - alert: QuorateBindingsUnanswered
         expr: max(quorate_bindings_in_doubt) > 0
         for: 5m

@@ -4,10 +4,11 @@ app.kubernetes.io/name: quorate
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 
-{{/* The image with its tag. */}}
+{{/* The image with its tag and its digest. */}}
 {{- define "quorate.image" -}}
 {{- $help := .Files.Get "files/no-image.txt" }}
 {{- required (printf "\n\n%s" $help) .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+{{- with .Values.image.digest }}@{{ . }}{{ end }}
 {{- end }}
 
 {{/* The name of the ConfigMap with the configuration. */}}
@@ -43,6 +44,22 @@ capabilities: { drop: [ALL] }
 {{/* The protocol of the endpoints, which is also the name of their port. */}}
 {{- define "quorate.protocol" -}}
 {{ ternary "https" "http" .Values.https.enabled }}
+{{- end }}
+
+{{/* The namespace of holds; empty if there are none. Values of older charts do not mention them. */}}
+{{- define "quorate.holdNamespace" -}}
+{{- $holds := .Values.holds | default dict }}
+{{- if and (dig "enabled" true $holds) (not (.Values.shadow).enabled) }}
+{{- $holds.namespace | default (printf "%s-holds" (replace "." "-" .Release.Name)) }}
+{{- end }}
+{{- end }}
+
+{{/* The flag of shadow mode or of holds, after a comma. The default needs no flag. */}}
+{{- define "quorate.modeFlags" -}}
+{{- $namespace := include "quorate.holdNamespace" . }}
+{{- if (.Values.shadow).enabled }}, {{ printf "--shadow=%s" (dig "schedulers" (list "default-scheduler") .Values.shadow | join ",") | quote }}
+{{- else if ne $namespace "quorate-holds" }}, --hold-namespace={{ $namespace }}
+{{- end }}
 {{- end }}
 
 {{/* The namespace of placeholder pods; empty if there are none. */}}

@@ -1,3 +1,4 @@
+{{- include "quorate.checkValues" . }}
 {{- $certificate := and .Values.https.enabled .Values.https.secretName }}
 {{- $certManager := and (include "quorate.isExtended" .) ((.Values.extensions).certManager).enabled }}
 apiVersion: apps/v1
@@ -61,6 +62,10 @@ spec:
       {{- end }}
       # Prefer different nodes, so that one failure does not stop all replicas.
       affinity:
+        {{- with .Values.affinity }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+        {{- if not (hasKey (.Values.affinity | default dict) "podAntiAffinity") }}
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
             - weight: 100
@@ -69,6 +74,7 @@ spec:
                 labelSelector:
                   matchLabels:
                     {{- include "quorate.labels" . | nindent 20 }}
+        {{- end }}
       # Enough time to complete bindings and release the lease.
       terminationGracePeriodSeconds: 30
       securityContext:
@@ -80,11 +86,13 @@ spec:
           {{- $protocol := include "quorate.protocol" . }}
           {{- $scheme := ternary ", scheme: HTTPS" "" .Values.https.enabled }}
           args: [run, --config=/etc/quorate/quorate.yaml, --log-format=json, --log-level={{ .Values.logLevel }}
+            {{- include "quorate.modeFlags" . }}
             {{- include "quorate.repairFlags" . }}
             {{- if .Values.presets }}, --presets=/etc/quorate-presets{{ end }}
             {{- include "quorate.extensionFlags" . }}
             {{- if .Values.https.enabled }}, --secure-port=10261{{ end }}
-            {{- if $certificate }}, --tls-cert-file=/etc/quorate-tls/tls.crt, --tls-private-key-file=/etc/quorate-tls/tls.key{{ end }}]
+            {{- if $certificate }}, --tls-cert-file=/etc/quorate-tls/tls.crt, --tls-private-key-file=/etc/quorate-tls/tls.key{{ end }}
+            {{- range .Values.extraArgs }}, {{ toJson . }}{{ end }}]
           ports:
             - { name: {{ $protocol }}, containerPort: 10261 }
             {{- if include "quorate.isExtended" . }}

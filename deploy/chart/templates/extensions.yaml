@@ -101,7 +101,10 @@ webhooks:
           operator: NotIn
           values: {{ list "kube-system" .Release.Namespace | uniq | toJson }}
     objectSelector:
-      matchExpressions: [{ key: quorate.dev/break-glass, operator: DoesNotExist }]
+      matchExpressions:
+        - { key: quorate.dev/break-glass, operator: DoesNotExist }
+        # A hold works only as a pod of kube-scheduler.
+        - { key: quorate.dev/hold, operator: DoesNotExist }
     failurePolicy: {{ .Values.webhook.failurePolicy | default "Ignore" }}
     # Another webhook may add something that Quorate cannot schedule.
     reinvocationPolicy: IfNeeded

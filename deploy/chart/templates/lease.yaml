@@ -1,8 +1,9 @@
 {{- /*
 Quorate creates its Lease itself, so Helm does not delete it. This hook does: Helm deletes objects with
 this name before it creates the hook, and deletes the hook again. By then Quorate has no permission to
-create the Lease once more.
+create the Lease once more. In shadow mode, the Lease can only be that of another release.
 */}}
+{{- if not (.Values.shadow).enabled }}
 apiVersion: coordination.k8s.io/v1
 kind: Lease
 metadata:
@@ -11,3 +12,4 @@ metadata:
   annotations:
     helm.sh/hook: post-delete
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+{{- end }}

@@ -57,6 +57,10 @@ spec:
   {{- $file := .Files.Get "files/alerts.yaml" | replace "name=\"quorate\"" $lease | fromYaml }}
   {{- $base := .Values.monitoring.runbookBaseUrl | default "docs/runbooks" | trimSuffix "/" }}
   {{- range $file.groups }}
+  {{- if ($.Values.shadow).enabled }}
+  {{- /* The first alert says that no replica schedules. */}}
+  {{- $_ := set . "rules" (rest .rules) }}
+  {{- end }}
   {{- range .rules }}
   {{- $_ := set .annotations "runbook_url" (printf "%s/%s" $base (base .annotations.runbook_url)) }}
   {{- end }}

@@ -1,3 +1,4 @@
+{{- $writes := not (.Values.shadow).enabled }}
 # The permissions that `quorate run` needs. Tests check that none is missing or unused.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -10,7 +11,7 @@ rules:
   # `delete` evicts pods for a pod with a higher priority that fits on no node. Without it, that pod waits.
   - apiGroups: [""]
     resources: [pods]
-    verbs: [get, list, watch, delete]
+    verbs: [get, list, watch{{ if $writes }}, delete{{ end }}]
   # To see nodes, and the objects that scheduling rules refer to.
   - apiGroups: [""]
     resources: [nodes, namespaces, services, replicationcontrollers]
@@ -31,12 +32,13 @@ rules:
   # free volume.
   - apiGroups: [""]
     resources: [persistentvolumeclaims, persistentvolumes]
-    verbs: [list, watch, patch]
+    verbs: [list, watch{{ if $writes }}, patch{{ end }}]
   # To see which nodes can reach a volume, how many volumes a node can attach, and how much storage is
   # left.
   - apiGroups: [storage.k8s.io]
     resources: [storageclasses, csidrivers, csinodes, csistoragecapacities, volumeattachments]
     verbs: [list, watch]
+  {{- if $writes }}
   # To bind pods.
   - apiGroups: [""]
     resources: [pods/binding]
@@ -47,21 +49,26 @@ rules:
   - apiGroups: [""]
     resources: [pods/status]
     verbs: [patch]
+  {{- end }}
   # To read placement policies and write their status. The kinds are defined in `crds/`.
   - apiGroups: [quorate.dev]
     resources: [placementpolicies, clusterplacementpolicies]
     verbs: [list, watch]
+  {{- if $writes }}
   - apiGroups: [quorate.dev]
     resources: [placementpolicies/status, clusterplacementpolicies/status]
     verbs: [patch]
+  {{- end }}
   # To see the moves of repair. Writing them needs the role that repair.enabled adds.
   - apiGroups: [quorate.dev]
     resources: [moves]
     verbs: [list, watch]
+  {{- if $writes }}
   # To write events. `patch` counts an event that repeats.
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -77,6 +84,7 @@ subjects:
   - kind: ServiceAccount
     name: {{ .Release.Name }}
     namespace: {{ .Release.Namespace }}
+{{- if $writes }}
 ---
 # For leader election. A role cannot limit `create` to a name.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -110,6 +118,7 @@ subjects:
   - kind: ServiceAccount
     name: {{ .Release.Name }}
     namespace: {{ .Release.Namespace }}
+{{- end }}
 {{- if .Values.https.enabled }}
 ---
 # To ask the API server who can read the metrics.

@@ -14,6 +14,7 @@ use crate::control_plane::{
 pub const NAMESPACE: &str = "db";
 /// The permissions of the daemon.
 pub const ROLES: &str = include_str!("../../../deploy/rbac.yaml");
+const HOLDS: &str = include_str!("../../../deploy/holds.yaml");
 /// The user name of the daemon in the API server.
 pub const ACCOUNT: &str = "system:serviceaccount:quorate-system:quorate";
 /// The namespace of the daemon's ServiceAccount.
@@ -44,6 +45,7 @@ impl Stage {
         cluster.create_namespace(OWN_NAMESPACE);
         cluster.create_namespace(NAMESPACE);
         cluster.apply(ROLES);
+        cluster.apply(HOLDS);
         let nodes: Vec<Node> =
             (0..nodes).map(|number| node(&format!("n{number}")).build()).collect();
         cluster.create_all(&nodes);

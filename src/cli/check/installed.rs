@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::{NAMES_SHOWN_MAX, definitions, extensions, start_scheduler};
+use super::{NAMES_SHOWN_MAX, definitions, extensions, holds, start_scheduler};
 use crate::analysis::audit::AuditQuestion;
 use crate::api::{Object, Pod};
 use crate::config::SCHEDULER_NAME;
@@ -57,15 +57,15 @@ impl<'a> Installed<'a> {
         checks.insert(0, AdvisedCheck::good("API server", &*self.running.version));
         checks
             .extend(definitions::check(self.objects.definitions.as_deref(), self.objects.repairs));
+        checks.extend(self.objects.holds.setup.iter().map(holds::check_setup));
+        let expired_before = self.may_run().then(|| Timestamp::now() - REACTION_MAX);
+        checks.extend(holds::check_leftovers(&self.objects.holds.existing, expired_before));
         checks
     }
 
     pub(super) fn extensions(&self, question: &AuditQuestion<'_>) -> Vec<AdvisedCheck> {
-        let is_running = self.running.pods.iter().any(|pod| pod.is_ready)
-            || self.active_leader().is_some()
-            || !self.objects.may_list_leases;
         let registrations = self.objects.registrations.iter();
-        registrations.map(|one| extensions::check(one, is_running, question)).collect()
+        registrations.map(|one| extensions::check(one, self.may_run(), question)).collect()
     }
 
     /// Leaves out the pods that a working leader has had no time for.
@@ -87,6 +87,13 @@ impl<'a> Installed<'a> {
             .collect();
         unserved.retain(|_, pods| pods.iter().any(|pod| !new.contains(pod)));
         unserved
+    }
+
+    /// False if Quorate is known to have no leader, and no ready pod that could become one.
+    fn may_run(&self) -> bool {
+        (self.running.pods.iter().any(|pod| pod.is_ready) && !self.objects.only_shadows)
+            || self.active_leader().is_some()
+            || !self.objects.may_list_leases
     }
 
     fn active_leader(&self) -> Option<&Leader> {
@@ -177,6 +184,9 @@ impl<'a> Installed<'a> {
     fn leader(&self, pod: &SchedulerPod) -> AdvisedCheck {
         let problem = match &self.running.leader {
             Some(leader) if leader.is_active => return AdvisedCheck::good("leader", &*leader.name),
+            _ if self.objects.only_shadows => {
+                return AdvisedCheck::good("leader", "none: in shadow mode, no pod is placed");
+            }
             Some(leader) => {
                 format!("{} has not renewed the Lease: no replica schedules", leader.name)
             }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use kube::Client;
 use serde_json::Value;
 
-use super::{Registration, extensions, list_if_allowed, text};
+use super::{InstalledHolds, Registration, extensions, list_if_allowed, text};
 use crate::api::DEFAULT_SCHEDULER;
 use crate::config::SCHEDULER_NAME;
 use crate::kubernetes::listing::ListError;
@@ -27,6 +27,9 @@ pub(crate) struct InstalledObjects {
     pub(crate) may_list_pods: bool,
     /// Whether a pod of the scheduler runs with `--repair`.
     pub(crate) repairs: bool,
+    /// Whether the scheduler has pods, and all of them run with `--shadow`.
+    pub(crate) only_shadows: bool,
+    pub(crate) holds: InstalledHolds,
 }
 
 #[derive(Debug)]
@@ -56,6 +59,8 @@ impl InstalledObjects {
             may_list_leases: false,
             may_list_pods: false,
             repairs: false,
+            only_shadows: false,
+            holds: InstalledHolds::default(),
         })
     }
 }

@@ -2,9 +2,9 @@
 
 use serde_json::Value;
 
+use super::flags::Flags;
 use super::{Permission, permissions};
 use crate::api::Kind;
-use crate::kubernetes::untyped::items;
 
 /// The permissions of repair with placeholders.
 const ROLES: &str = include_str!("../../../config/overlays/repair/repair.yaml");
@@ -20,15 +20,10 @@ pub(super) struct InstalledRepair {
 impl InstalledRepair {
     /// None if the pod runs without `--repair`.
     pub(super) fn of(pod: &Value) -> Option<Self> {
-        let container = &pod["spec"]["containers"][0];
-        let words = items(&container["command"]).chain(items(&container["args"]));
-        let words = words.filter_map(Value::as_str).flat_map(|word| word.splitn(2, '='));
-        let words: Vec<&str> = words.collect();
-        let after = |flag| words.iter().skip_while(move |word| **word != flag).nth(1).copied();
-
-        words.contains(&"--repair").then(|| Self {
-            dry_run: after("--repair") == Some("dry-run"),
-            placeholder_namespace: after(NAMESPACE_FLAG).map(str::to_owned),
+        let flags = Flags::of(pod);
+        flags.has("--repair").then(|| Self {
+            dry_run: flags.value("--repair") == Some("dry-run"),
+            placeholder_namespace: flags.value(NAMESPACE_FLAG).map(str::to_owned),
         })
     }
 

@@ -8,13 +8,15 @@ use std::time::Duration;
 
 use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::coordination::v1::Lease;
-use k8s_openapi::api::core::v1::{Namespace, Pod, ResourceQuota};
+use k8s_openapi::api::core::v1::{Namespace, Pod};
 use serde_json::{Value, json};
 
+use super::holds::hold;
 use super::{CHART, IMAGE, NAMESPACE, helm};
 use crate::control_plane::{
     ADMIN, Cluster, ControlPlane, Options, User, node, pod, programs, wait_for,
 };
+use crate::repair::rig::HOLDS;
 
 const SOON: Duration = Duration::from_secs(60);
 const AUDIT: &str = "quorate-audit";
@@ -52,15 +54,15 @@ fn a_release_is_installed_tested_upgraded_and_uninstalled() {
 
     let notes = run(&plane, &["install", "quorate", CHART, "--set", IMAGE, "--set", EVERYTHING]);
     assert!(notes.contains("rollout status deployment/quorate"), "{notes}");
-    // There is no controller that counts pods for quotas.
-    let counted = json!({"status": {"hard": {"pods": "1G"}, "used": {"pods": "0"}}});
-    cluster.patch_status::<ResourceQuota>(NAMESPACE, "quorate", &counted);
     wait_until_ready(&cluster, 2);
     run(&plane, &["test", "quorate"]);
     audit(&plane);
 
     run(&plane, &["upgrade", "quorate", CHART, "--reuse-values", "--set", "replicas=3"]);
     wait_until_ready(&cluster, 3);
+    let idle = "audit.enabled=false,audit.schedule=@daily";
+    let notes = run(&plane, &["upgrade", "quorate", CHART, "--reuse-values", "--set", idle]);
+    assert!(notes.contains("audit.schedule has no effect without audit.enabled"), "{notes}");
 
     // The pods are simulated. This process has the permissions of the chart and takes the Lease.
     let _daemon = plane.start_quorate(&["run", "--http-port=0"]);
@@ -69,20 +71,20 @@ fn a_release_is_installed_tested_upgraded_and_uninstalled() {
     assert!(cluster.get::<Lease>("kube-system", "quorate").is_some());
     cluster.delete::<Pod>("default", "db-0");
 
+    cluster.create(&hold("left", "2100-01-01T00:00:00Z"));
     run(&plane, &["uninstall", "quorate"]);
     wait_for("the end of the APIService", SOON, || {
         (!cluster.get_path("/apis").unwrap().to_string().contains("status.quorate.dev"))
             .then_some(())
     });
+    for name in [HOLDS, "quorate-placeholders"] {
+        wait_for(name, SOON, || cluster.get::<Namespace>("", name).is_none().then_some(()));
+    }
     let after = objects(&cluster);
     let left: Vec<&String> = after.difference(&before).collect();
     let crds = ["clusterplacementpolicies", "moves", "placementpolicies"];
     let crds = crds.map(|name| format!("customresourcedefinitions /{name}.quorate.dev"));
-    // There is no controller that finishes the deletion of a namespace.
-    let placeholders = cluster.get::<Namespace>("", "quorate-placeholders").unwrap();
-    assert!(placeholders.metadata.deletion_timestamp.is_some());
-    let terminating = "namespaces /quorate-placeholders".to_owned();
-    assert_eq!(left, crds.iter().chain([&terminating]).collect::<Vec<_>>());
+    assert_eq!(left, crds.iter().collect::<Vec<_>>());
 }
 
 /// A cluster with a node, the namespace of `deploy/`, and the kinds of the Prometheus Operator.

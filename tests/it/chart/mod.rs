@@ -2,6 +2,7 @@
 //! `tests/control-plane`.
 
 mod alerts;
+mod holds;
 mod https;
 mod install;
 mod krew;
@@ -9,13 +10,15 @@ mod kustomize;
 mod presets;
 pub mod prometheus;
 mod repair;
+mod shadow;
 mod values;
 
 use std::path::Path;
 use std::process::{Command, Output};
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
+use crate::control_plane::Cluster;
 use crate::control_plane::programs::{Programs, target};
 
 const CHART: &str = "deploy/chart";
@@ -65,6 +68,27 @@ fn render(values: &[&str]) -> Vec<(String, String)> {
 pub fn objects(values: &[&str]) -> Vec<Value> {
     let manifests = render(values).into_iter();
     manifests.map(|(_, manifest)| serde_saphyr::from_str(&manifest).unwrap()).collect()
+}
+
+/// The spec of the scheduler's pods.
+fn pod_spec(objects: &[Value]) -> &Value {
+    let deployment = objects.iter().find(|object| object["kind"] == "Deployment").unwrap();
+    &deployment["spec"]["template"]["spec"]
+}
+
+/// The flags of the scheduler after those that it always has.
+fn added_flags(objects: &[Value]) -> &[Value] {
+    &pod_spec(objects)["containers"][0]["args"].as_array().unwrap()[4..]
+}
+
+/// Creates a pod of the Deployment, for tests in which no controller runs.
+fn create_replica(cluster: &Cluster) {
+    let deployments = format!("/apis/apps/v1/namespaces/{NAMESPACE}/deployments");
+    let mut pod =
+        cluster.get_path(&format!("{deployments}/quorate")).unwrap()["spec"]["template"].take();
+    pod["metadata"]["name"] = json!("quorate-0");
+    pod["spec"]["priorityClassName"] = Value::Null;
+    cluster.post(&format!("/api/v1/namespaces/{NAMESPACE}/pods"), &pod).unwrap();
 }
 
 /// Compares a generated file with the one in the repository.

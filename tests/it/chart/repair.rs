@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{NAMESPACE, check_generated, objects, render};
+use super::{added_flags, check_generated, create_replica, objects, render};
 use crate::check::live::{SOON, follow, problems, shell};
 use crate::command::quorate;
 use crate::control_plane::{ControlPlane, Options, wait_for};
@@ -25,16 +25,15 @@ fn the_overlay_has_the_objects_of_the_chart() {
 fn each_mode_gets_only_its_flags_and_permissions() {
     let check = |values: &[&str], flags: &[&str], resources: &[&str]| {
         let objects = objects(&[&[IMAGE], values].concat());
-        let deployment = objects.iter().find(|object| object["kind"] == "Deployment").unwrap();
-        let arguments = &deployment["spec"]["template"]["spec"]["containers"][0]["args"];
-        assert_eq!(arguments.as_array().unwrap()[4..], *flags, "{values:?}");
+        assert_eq!(added_flags(&objects), flags, "{values:?}");
 
         let roles = objects.iter().filter(|object| object["metadata"]["name"] == "quorate-repair");
         let rules = roles.filter_map(|role| role["rules"].as_array()).flatten();
         let allowed: Vec<&Value> = rules.map(|rule| &rule["resources"][0]).collect();
         assert_eq!(json!(allowed), json!(resources), "{values:?}");
 
-        let has_namespace = objects.iter().any(|object| object["kind"] == "Namespace");
+        let has_namespace =
+            objects.iter().any(|object| object["metadata"]["name"] == "quorate-placeholders");
         assert_eq!(has_namespace, resources.contains(&"pods"), "{values:?}");
     };
     let limit = "--repair-evictions-per-hour=60";
@@ -83,13 +82,7 @@ fn check_names_what_repair_lacks() {
     let cluster = plane.cluster();
     shell(&plane, "kubectl apply -k config/overlays/repair");
 
-    // No controller runs, so the test creates the pod of the Deployment.
-    let deployments = format!("/apis/apps/v1/namespaces/{NAMESPACE}/deployments");
-    let mut pod =
-        cluster.get_path(&format!("{deployments}/quorate")).unwrap()["spec"]["template"].take();
-    pod["metadata"]["name"] = json!("quorate-0");
-    pod["spec"]["priorityClassName"] = Value::Null;
-    cluster.post(&format!("/api/v1/namespaces/{NAMESPACE}/pods"), &pod).unwrap();
+    create_replica(&cluster);
 
     let expect = |name: &str, text: Option<&str>| {
         wait_for(&format!("{name}: {text:?}"), SOON, || {

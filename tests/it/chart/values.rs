@@ -7,7 +7,7 @@ use std::path::Path;
 use quorate::api::{Kind, Need};
 use serde_json::{Value, json};
 
-use super::{CHART, helm, objects, template};
+use super::{CHART, added_flags, helm, objects, pod_spec, template};
 use crate::command::quorate;
 
 const IMAGE: &str = "image.repository=\"quorate\"";
@@ -90,6 +90,83 @@ fn wrong_values_are_rejected_with_a_helpful_message() {
     );
     let resources = "customResources={\"presets\": [\"nobody\"]}";
     check(&[IMAGE, resources], "nobody is not a preset that reads custom resources");
+    check(&[IMAGE, "image.digest=\"latest\""], "at '/image/digest'");
+    check(&[IMAGE, "affinity.node={}"], "invalid propertyName 'node'");
+    check(&[IMAGE, "holds.namespace=\"a.b\""], "at '/holds/namespace'");
+    for taken in ["quorate-system", "default", "kube-public", "quorate-placeholders"] {
+        let value = format!("holds.namespace=\"{taken}\"");
+        check(&[IMAGE, &value], &format!("holds.namespace: {taken} has another use"));
+    }
+    for part in ["repair", "admission", "webhook", "evictionGuard", "apiService"] {
+        let value = format!("{part}.enabled=true");
+        let expected = format!("{part}.enabled cannot be used with shadow.enabled");
+        check(&[IMAGE, "shadow.enabled=true", &value], &expected);
+    }
+}
+
+#[test]
+#[ignore = "needs the control plane"]
+fn a_value_without_an_effect_is_an_error_that_names_what_it_needs() {
+    let needs = [
+        (r#"shadow.schedulers=["other"]"#, "shadow.enabled"),
+        (r#"holds.namespace="room""#, "holds.enabled"),
+        ("repair.dryRun=true", "repair.enabled"),
+        ("repair.evictionsPerHour=0", "repair.enabled"),
+        (r#"repair.placeholders.image="pause""#, "repair.enabled"),
+        (r#"customResources.presets=["strimzi"]"#, "customResources.enabled"),
+        (r#"admission.presets=["rabbitmq"]"#, "admission.enabled"),
+        ("admission.spread=true", "admission.enabled"),
+        (r#"webhook.failurePolicy="Fail""#, "webhook.enabled"),
+        (r#"evictionGuard.refusalLimit="5m""#, "evictionGuard.enabled"),
+        ("extensions.port=9443", "webhook.enabled"),
+        ("extensions.certManager.enabled=true", "webhook.enabled"),
+        (r#"audit.schedule="@daily""#, "audit.enabled"),
+        (r#"audit.resources={"limits": {"memory": "2Gi"}}"#, "audit.enabled"),
+        (r#"https.secretName="own""#, "https.enabled"),
+        (r#"https.monitorConfig={"serverName": "quorate"}"#, "https.enabled"),
+        (r#"monitoring.runbookBaseUrl="https://wiki.example""#, "monitoring.alerts"),
+        (r#"monitoring.labels={"release": "prometheus"}"#, "monitoring.serviceMonitor"),
+        ("networkPolicy.apiServerPorts=[443]", "networkPolicy.enabled"),
+        (r#"networkPolicy.apiServerCidrs=["10.0.0.0/8"]"#, "networkPolicy.enabled"),
+    ];
+    let off = [IMAGE, "holds.enabled=false", "customResources.enabled=false"];
+    let output = template(&[&off[..], &needs.map(|(value, _)| value)].concat());
+    let error = String::from_utf8(output.stderr).unwrap();
+    assert!(!output.status.success());
+    for (value, switch) in needs {
+        let (name, _) = value.split_once('=').unwrap();
+        assert!(error.contains(&format!("{name} has no effect without {switch}")), "{error}");
+    }
+
+    // Shadow mode excludes most of the others, and a dry run has no placeholders.
+    let switches = needs[1..].iter().map(|(_, switch)| format!("{switch}=true"));
+    let on: Vec<String> =
+        needs[1..].iter().map(|(value, _)| (*value).to_owned()).chain(switches).collect();
+    for last in ["repair.dryRun=false", r#"repair.placeholders.image="""#] {
+        objects(&on.iter().map(String::as_str).chain([IMAGE, last]).collect::<Vec<_>>());
+    }
+}
+
+#[test]
+#[ignore = "needs the control plane"]
+fn digest_affinity_and_extra_arguments_reach_the_pods() {
+    let digest = format!("sha256:{}", "0a".repeat(32));
+    let extra = ["--seed=7", "--log-level=a=debug,b: [c] #\"d\""];
+    let pinned = objects(&[
+        IMAGE,
+        &format!("image.digest=\"{digest}\""),
+        &format!("extraArgs={}", json!(extra)),
+        r#"affinity={"nodeAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": []}}"#,
+    ]);
+    let spec = pod_spec(&pinned);
+    let version = env!("CARGO_PKG_VERSION");
+    assert_eq!(spec["containers"][0]["image"], format!("quorate:{version}@{digest}"));
+    assert_eq!(added_flags(&pinned), extra);
+    let kinds: Vec<&String> = spec["affinity"].as_object().unwrap().keys().collect();
+    assert_eq!(kinds, ["nodeAffinity", "podAntiAffinity"]);
+
+    let own = json!({"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": []}});
+    assert_eq!(pod_spec(&objects(&[IMAGE, &format!("affinity={own}")]))["affinity"], own);
 }
 
 #[test]

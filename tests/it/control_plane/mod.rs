@@ -12,6 +12,7 @@
 //! emptied for the next test. Tests that need other flags, or may break it, `start` their own one.
 
 mod apiserver;
+mod applications;
 mod audit;
 pub mod cluster;
 mod endpoints;
@@ -35,6 +36,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
+pub use applications::Application;
 pub use audit::AuditEntry;
 pub use cluster::{Cluster, block_on};
 pub use endpoints::{free_port, get};

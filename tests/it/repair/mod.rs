@@ -1,8 +1,8 @@
 //! Databases on a real control plane end in three zones, and keep their quorums on the way.
 
-mod quorums;
+pub mod quorums;
 mod restraint;
-mod rig;
+pub mod rig;
 mod takeover;
 
 use k8s_openapi::api::core::v1::Pod;

@@ -1,6 +1,8 @@
-//! Counts the ready members of each database at every revision of the pods.
+//! Counts the ready members of each database at every revision of the pods, and the pods that
+//! leave their nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex};
 use std::thread::{self, JoinHandle};
 
 use futures::StreamExt;
@@ -21,7 +23,10 @@ const END: &str = "end";
 const WATCH_SECONDS: u32 = 10;
 
 /// A watch that starts before the first pod is created.
-pub struct QuorumWatch(JoinHandle<Seen>);
+pub struct QuorumWatch {
+    thread: JoinHandle<()>,
+    seen: Arc<Mutex<Seen>>,
+}
 
 /// What has happened to the members.
 #[derive(Debug, Default)]
@@ -32,23 +37,41 @@ pub struct Seen {
     pub departures: BTreeMap<String, usize>,
     /// The members that went away and left their database without a quorum.
     pub losses: Vec<String>,
+    /// The uids of the bound pods that were deleted or have failed, by namespace.
+    departed: BTreeMap<String, BTreeSet<String>>,
 }
 
 impl QuorumWatch {
     pub fn start(cluster: &Cluster) -> Self {
         let pods = Api::<Pod>::all(cluster.kube());
         let list = block_on(pods.list(&ListParams::default())).unwrap();
-        Self(thread::spawn(move || follow(&pods, list.metadata.resource_version.unwrap())))
+        let version = list.metadata.resource_version.unwrap();
+        let seen = Arc::default();
+        let shared = Arc::clone(&seen);
+        Self { thread: thread::spawn(move || follow(&pods, version, &shared)), seen }
+    }
+
+    /// How many bound pods of a namespace were deleted or have failed so far.
+    pub fn departed(&self, namespace: &str) -> usize {
+        assert!(!self.thread.is_finished(), "the watch has failed");
+        self.seen.lock().unwrap().departed.get(namespace).map_or(0, BTreeSet::len)
     }
 
     pub fn finish(self, cluster: &Cluster) -> Seen {
         cluster.create(&pod("default", END).scheduler("none").build());
-        self.0.join().unwrap()
+        self.thread.join().unwrap();
+        std::mem::take(&mut self.seen.lock().unwrap())
     }
 }
 
 impl Seen {
     fn note(&mut self, pod: &Pod, is_ready: bool) {
+        let is_bound = pod.spec.as_ref().is_some_and(|spec| spec.node_name.is_some());
+        let phase = pod.status.as_ref().and_then(|status| status.phase.as_deref());
+        if is_bound && (pod.metadata.deletion_timestamp.is_some() || phase == Some("Failed")) {
+            self.departed.entry(pod.namespace().unwrap()).or_default().extend(pod.uid());
+        }
+
         let Some(database) = pod.labels().get(DATABASE) else { return };
         let ready = self.ready.entry(database.clone()).or_default();
         let uid = pod.uid().unwrap();
@@ -71,9 +94,8 @@ pub fn is_ready(pod: &Pod) -> bool {
         && conditions.any(|condition| condition["type"] == "Ready" && condition["status"] == "True")
 }
 
-fn follow(pods: &Api<Pod>, mut version: String) -> Seen {
+fn follow(pods: &Api<Pod>, mut version: String, seen: &Mutex<Seen>) {
     let parameters = WatchParams::default().timeout(WATCH_SECONDS);
-    let mut seen = Seen::default();
     loop {
         let mut events = block_on(pods.watch(&parameters, &version)).unwrap().boxed();
         while let Some(event) = block_on(events.next()) {
@@ -87,9 +109,9 @@ fn follow(pods: &Api<Pod>, mut version: String) -> Seen {
                 WatchEvent::Error(error) => panic!("{error}"),
             };
             if pod.name_any() == END {
-                return seen;
+                return;
             }
-            seen.note(&pod, is_ready);
+            seen.lock().unwrap().note(&pod, is_ready);
             version = pod.resource_version().unwrap();
         }
     }

@@ -5,19 +5,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, ResourceQuota};
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::ResourceExt;
 use serde_json::{Value, json};
 
 use super::quorums::{DATABASE, QuorumWatch, Seen, is_ready};
 use crate::chart::objects;
 use crate::command::quorate;
-use crate::control_plane::{Cluster, ControlPlane, Options, Process, node, wait_for};
+use crate::control_plane::{Application, Cluster, ControlPlane, Options, Process, node, wait_for};
 use crate::storage::{HOST, STAND_IN, ZONE, claim_spec};
 
 pub const TIMEOUT: Duration = Duration::from_secs(240);
 /// The StorageClasses, with the label of the nodes that reach a volume.
 pub const DISKS: [(&str, &str); 3] = [("zonal", ZONE), ("local", HOST), ("network", "")];
+pub const HOLDS: &str = "quorate-holds";
 pub const PLACEHOLDERS: &str = "quorate-placeholders";
 /// The namespace of the stateless pods.
 pub const WEB: &str = "web";
@@ -65,7 +66,9 @@ impl Rig {
 
     /// Runs the scheduler as its Deployment does.
     pub fn start_quorate(&self, flags: &[&str]) -> Process {
-        let arguments = self.arguments.iter().map(String::as_str).chain(["--http-port=0"]);
+        let has_port = flags.iter().any(|flag| flag.starts_with("--http-port"));
+        let no_port = (!has_port).then_some("--http-port=0");
+        let arguments = self.arguments.iter().map(String::as_str).chain(no_port);
         self.plane.start_quorate(&arguments.chain(flags.iter().copied()).collect::<Vec<_>>())
     }
 
@@ -78,20 +81,9 @@ impl Rig {
     /// Fills zone c with stateless pods of kube-scheduler, and then adds the empty zones a and b.
     pub fn fill_third_zone(&self, priority: i32) {
         self.add_nodes(&["c1", "c2"]);
-        self.cluster.create_namespace(WEB);
         self.cluster.create_priority_class(WEB, priority);
-
-        let replicas = 2 * CPUS_PER_NODE;
-        let container = json!({"name": WEB, "image": WEB, "resources": {"requests": {"cpu": "1"}}});
-        let deployment = json!({"metadata": {"name": WEB}, "spec": {
-            "replicas": replicas, "selector": {"matchLabels": {"app": WEB}},
-            "template": {
-                "metadata": {"labels": {"app": WEB}},
-                "spec": {"priorityClassName": WEB, "containers": [container]},
-            },
-        }});
-        self.cluster.post("/apis/apps/v1/namespaces/web/deployments", &deployment).unwrap();
-        self.wait_for_stateless_pods();
+        let application = Application::new(WEB, "1").spec("priorityClassName", json!(WEB));
+        application.start(&self.cluster, 2 * CPUS_PER_NODE, 0);
         self.add_nodes(&["a1", "a2", "b1", "b2"]);
     }
 
@@ -108,16 +100,23 @@ impl Rig {
         for (disk, _) in DISKS {
             for policy in ["OrderedReady", "Parallel"] {
                 let name = format!("{prefix}-{disk}-{}", policy.to_lowercase());
-                self.create_database(&name, disk, policy);
+                self.order(&database(&name, disk, policy));
                 names.push(name);
             }
         }
         names
     }
 
+    /// Creates a StatefulSet in a namespace of its name.
+    pub fn order(&self, set: &Value) {
+        let name = set["metadata"]["name"].as_str().unwrap();
+        self.cluster.create_namespace(name);
+        self.cluster.post(&format!("/apis/apps/v1/namespaces/{name}/statefulsets"), set).unwrap();
+    }
+
     /// Creates a database with network disks and two members in zone a. Quorate must not run.
     pub fn create_unsafe_database(&self, name: &str) {
-        self.create_database(name, "network", "Parallel");
+        self.order(&database(name, "network", "Parallel"));
 
         for (ordinal, node) in ["a1", "a2", "b1"].into_iter().enumerate() {
             let pod = format!("{name}-{ordinal}");
@@ -203,6 +202,11 @@ impl Rig {
         seen
     }
 
+    /// How many bound pods of a namespace were deleted or have failed.
+    pub fn departed(&self, namespace: &str) -> usize {
+        self.watch.as_ref().unwrap().departed(namespace)
+    }
+
     /// The uids of the pods in a namespace.
     pub fn uids(&self, namespace: &str) -> BTreeSet<String> {
         self.cluster.list::<Pod>(namespace).iter().filter_map(ResourceExt::uid).collect()
@@ -224,30 +228,37 @@ impl Rig {
         zones.values_mut().for_each(|zones| zones.sort_unstable());
         zones.into_iter().map(|(name, zones)| (name, zones.into_iter().collect())).collect()
     }
+}
 
-    fn create_database(&self, name: &str, disk: &str, policy: &str) {
-        let labels = json!({
-            DATABASE: name,
-            "app.kubernetes.io/name": "zookeeper", "app.kubernetes.io/component": "zookeeper",
-        });
-        let container = json!({
-            "name": "zookeeper", "image": "zookeeper", "resources": {"requests": {"cpu": "300m"}},
-        });
-        let set = json!({"metadata": {"name": name}, "spec": {
-            "replicas": 3, "podManagementPolicy": policy, "selector": {"matchLabels": labels},
-            "template": {
-                "metadata": {"labels": labels},
-                "spec": {
-                    "schedulerName": "quorate", "containers": [container],
-                    "tolerations": [{"key": RESERVED_FOR, "value": name}],
-                },
-            },
-            "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": claim_spec(disk)}],
-        }});
-
-        self.cluster.create_namespace(name);
-        self.cluster.post(&format!("/apis/apps/v1/namespaces/{name}/statefulsets"), &set).unwrap();
+impl Drop for Rig {
+    /// The watch ends before its API server does.
+    fn drop(&mut self) {
+        if let Some(watch) = self.watch.take().filter(|_| !thread::panicking()) {
+            watch.finish(&self.cluster);
+        }
     }
+}
+
+/// The StatefulSet of a database, with this StorageClass and this podManagementPolicy.
+pub fn database(name: &str, disk: &str, policy: &str) -> Value {
+    let labels = json!({
+        DATABASE: name,
+        "app.kubernetes.io/name": "zookeeper", "app.kubernetes.io/component": "zookeeper",
+    });
+    let container = json!({
+        "name": "zookeeper", "image": "zookeeper", "resources": {"requests": {"cpu": "300m"}},
+    });
+    json!({"metadata": {"name": name}, "spec": {
+        "replicas": 3, "podManagementPolicy": policy, "selector": {"matchLabels": labels},
+        "template": {
+            "metadata": {"labels": labels},
+            "spec": {
+                "schedulerName": "quorate", "containers": [container],
+                "tolerations": [{"key": RESERVED_FOR, "value": name}],
+            },
+        },
+        "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": claim_spec(disk)}],
+    }})
 }
 
 /// Creates the CRDs and the objects of the chart. The tests run the scheduler themselves, so this
@@ -263,12 +274,6 @@ fn install(cluster: &Cluster, values: &[&str]) -> Vec<String> {
     let mut needed: Vec<&Value> = objects.iter().filter(is_needed).collect();
     needed.sort_by_key(|object| object["kind"] != "Namespace");
     needed.iter().for_each(|object| cluster.apply(&object.to_string()));
-
-    // There is no controller that counts pods for quotas.
-    for quota in cluster.list::<ResourceQuota>(PLACEHOLDERS) {
-        let status = json!({"status": {"hard": json!(quota.spec)["hard"], "used": {"pods": "0"}}});
-        cluster.patch_status::<ResourceQuota>(PLACEHOLDERS, &quota.name_any(), &status);
-    }
 
     let deployment = objects.iter().find(|object| object["kind"] == "Deployment").unwrap();
     let arguments = deployment["spec"]["template"]["spec"]["containers"][0]["args"].clone();

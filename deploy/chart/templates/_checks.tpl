@@ -1,0 +1,60 @@
+{{/* Refuses values that contradict each other, and at an installation those without an effect. */}}
+{{- define "quorate.checkValues" -}}
+{{- if (.Values.shadow).enabled }}
+{{- range list "repair" "admission" "webhook" "evictionGuard" "apiService" }}
+{{- if (get $.Values . | default dict).enabled }}
+{{- fail (printf "%s.enabled cannot be used with shadow.enabled: in shadow mode, Quorate changes nothing" .) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- $holds := include "quorate.holdNamespace" . }}
+{{- $taken := list "default" .Release.Namespace (include "quorate.leaseNamespace" .) (printf "%s-placeholders" .Release.Name) }}
+{{- if or (has $holds $taken) (hasPrefix "kube-" ((.Values.holds).namespace | default "")) }}
+{{- fail (printf "holds.namespace: %s has another use. Holds need a namespace of their own, which the chart creates and deletes" $holds) }}
+{{- end }}
+{{- $idle := include "quorate.valuesWithoutEffect" . }}
+{{- if and $idle .Release.IsInstall }}
+{{- fail (printf "\n%s" $idle) }}
+{{- end }}
+{{- end }}
+
+{{/* A line for each value that differs from its default and has no effect. Each entry of the list has
+the name of a value, its default, whether it has an effect, and what it needs for that. */}}
+{{- define "quorate.valuesWithoutEffect" -}}
+{{- $v := .Values }}
+{{- $repairs := ($v.repair).enabled }}
+{{- $isExtended := include "quorate.isExtended" . }}
+{{- $extension := "webhook.enabled, evictionGuard.enabled or apiService.enabled" }}
+{{- $auditResources := dict "requests" (dict "cpu" "100m" "memory" "256Mi") "limits" (dict "memory" "1Gi") }}
+{{- range list
+  (list "shadow.schedulers" (list "default-scheduler") ($v.shadow).enabled "shadow.enabled")
+  (list "holds.namespace" "" (include "quorate.holdNamespace" .) "holds.enabled, outside of shadow mode")
+  (list "repair.dryRun" false $repairs "repair.enabled")
+  (list "repair.evictionsPerHour" 60 $repairs "repair.enabled")
+  (list "repair.placeholders.image" "" (and $repairs (include "quorate.placeholderNamespace" .)) "repair.enabled and repair.placeholders.enabled, outside of a dry run")
+  (list "customResources.presets" list $v.customResources.enabled "customResources.enabled")
+  (list "admission.presets" list $v.admission.enabled "admission.enabled")
+  (list "admission.spread" false $v.admission.enabled "admission.enabled")
+  (list "webhook.failurePolicy" "Ignore" ($v.webhook).enabled "webhook.enabled")
+  (list "evictionGuard.refusalLimit" "1h" ($v.evictionGuard).enabled "evictionGuard.enabled")
+  (list "extensions.port" 10262 $isExtended $extension)
+  (list "extensions.certManager.enabled" false $isExtended $extension)
+  (list "extensions.certManager.issuerRef" dict (($v.extensions).certManager).enabled "extensions.certManager.enabled")
+  (list "audit.schedule" "0 6 * * *" $v.audit.enabled "audit.enabled")
+  (list "audit.resources" $auditResources $v.audit.enabled "audit.enabled")
+  (list "https.secretName" "" $v.https.enabled "https.enabled")
+  (list "https.monitorConfig" (dict "insecureSkipVerify" true) (and $v.https.enabled $v.monitoring.serviceMonitor) "https.enabled and monitoring.serviceMonitor")
+  (list "monitoring.runbookBaseUrl" "" $v.monitoring.alerts "monitoring.alerts")
+  (list "monitoring.labels" dict (or $v.monitoring.serviceMonitor $v.monitoring.alerts $v.monitoring.dashboard) "monitoring.serviceMonitor, monitoring.alerts or monitoring.dashboard")
+  (list "networkPolicy.apiServerPorts" (list 443 6443) $v.networkPolicy.enabled "networkPolicy.enabled")
+  (list "networkPolicy.apiServerCidrs" list (and $v.networkPolicy.enabled $isExtended) (printf "networkPolicy.enabled, and %s" $extension))
+}}
+{{- $value := $v }}
+{{- range splitList "." (index . 0) }}
+{{- $value = index ($value | default dict) . }}
+{{- end }}
+{{- if not (or (index . 2) (kindIs "invalid" $value) (eq (toJson $value) (toJson (index . 1)))) }}
+{{ index . 0 }} has no effect without {{ index . 3 }}.
+{{- end }}
+{{- end }}
+{{- end }}

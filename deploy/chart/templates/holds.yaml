@@ -1,0 +1,51 @@
+{{- with $namespace := include "quorate.holdNamespace" . }}
+# Contains only holds: pods that never run, and keep kube-scheduler out of room that a member needs.
+# Deleting the namespace removes them.
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: {{ quote $namespace }}
+  labels:
+    {{- include "quorate.labels" $ | nindent 4 }}
+    pod-security.kubernetes.io/enforce: restricted
+---
+# Quorate has at most 256 holds. A quota counts a deleted pod for a moment longer.
+apiVersion: v1
+kind: ResourceQuota
+metadata:
+  name: holds
+  namespace: {{ quote $namespace }}
+  labels:
+    {{- include "quorate.labels" $ | nindent 4 }}
+spec:
+  hard: { pods: "512" }
+---
+# To create holds. The role of the scheduler allows to nominate their nodes, and to delete them.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $.Release.Name }}-holds
+  namespace: {{ quote $namespace }}
+  labels:
+    {{- include "quorate.labels" $ | nindent 4 }}
+rules:
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $.Release.Name }}-holds
+  namespace: {{ quote $namespace }}
+  labels:
+    {{- include "quorate.labels" $ | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: {{ $.Release.Name }}-holds
+subjects:
+  - kind: ServiceAccount
+    name: {{ $.Release.Name }}
+    namespace: {{ $.Release.Namespace }}
+{{- end }}

@@ -1,0 +1,58 @@
+# Generated from chart/templates/holds.yaml.
+# Contains only holds: pods that never run, and keep kube-scheduler out of room that a member needs.
+# Deleting the namespace removes them.
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: "quorate-holds"
+  labels:
+    app.kubernetes.io/name: quorate
+    app.kubernetes.io/instance: quorate
+    pod-security.kubernetes.io/enforce: restricted
+
+---
+# Quorate has at most 256 holds. A quota counts a deleted pod for a moment longer.
+apiVersion: v1
+kind: ResourceQuota
+metadata:
+  name: holds
+  namespace: "quorate-holds"
+  labels:
+    app.kubernetes.io/name: quorate
+    app.kubernetes.io/instance: quorate
+spec:
+  hard: { pods: "512" }
+
+---
+# To create holds. The role of the scheduler allows to nominate their nodes, and to delete them.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: quorate-holds
+  namespace: "quorate-holds"
+  labels:
+    app.kubernetes.io/name: quorate
+    app.kubernetes.io/instance: quorate
+rules:
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [create]
+
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: quorate-holds
+  namespace: "quorate-holds"
+  labels:
+    app.kubernetes.io/name: quorate
+    app.kubernetes.io/instance: quorate
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: quorate-holds
+subjects:
+  - kind: ServiceAccount
+    name: quorate
+    namespace: quorate-system
+

@@ -1,0 +1,83 @@
+//! The checks of holds: whether Quorate can create them, and whether some are left over.
+
+use std::collections::BTreeMap;
+
+use jiff::Timestamp;
+
+use super::NAMES_SHOWN_MAX;
+use crate::api::hold::HOLD;
+use crate::kubernetes::{ExistingHold, HoldCreation, HoldSetup};
+use crate::model::{PodKey, Str, all_of};
+use crate::report::AdvisedCheck;
+use crate::steps::{Command, Step};
+
+const NAME: &str = "holds";
+const LEFTOVERS: &str = "leftover holds";
+const EFFECT: &str = "kube-scheduler can take the room of members";
+
+pub(super) fn check_setup(setup: &HoldSetup) -> AdvisedCheck {
+    let HoldSetup::On(namespace, creation) = setup else {
+        return AdvisedCheck::unknown(NAME, format!("turned off, so {EFFECT}"));
+    };
+    let kubectl = |words| Command::kubectl(words).namespace(namespace);
+    let problem = |cause: String, step| {
+        AdvisedCheck::problem(NAME, format!("not possible, so {EFFECT}: {cause}"), step)
+    };
+    let install = Step::manual("install the chart or the manifests of this version again");
+
+    match creation {
+        HoldCreation::Possible => {
+            AdvisedCheck::good(NAME, format!("can be created in namespace {namespace}"))
+        }
+        HoldCreation::Unknown => AdvisedCheck::unknown(
+            NAME,
+            format!("you may not check whether they can be created in namespace {namespace}"),
+        ),
+        HoldCreation::NoNamespace => {
+            let list = Step::inspect("list the namespaces", Command::kubectl("get namespaces"));
+            problem(format!("the namespace {namespace} is missing"), list).then(install)
+        }
+        HoldCreation::NoPermission => {
+            let cause = format!("the ServiceAccount may not create pods in namespace {namespace}");
+            let roles = Step::inspect("look at its roles", kubectl("describe roles,rolebindings"));
+            problem(cause, roles).then(install)
+        }
+        HoldCreation::Refused(message) => {
+            let limits = kubectl("describe resourcequotas,limitranges");
+            let exempt = format!("exempt the namespace {namespace} from what refuses the pod");
+            problem(message.clone(), Step::inspect("look at the limits", limits))
+                .then(Step::manual(exempt))
+        }
+    }
+}
+
+/// One problem for each namespace with holds that nobody ends. `expired_before` is none if Quorate
+/// does not run.
+pub(super) fn check_leftovers(
+    holds: &[ExistingHold],
+    expired_before: Option<Timestamp>,
+) -> Vec<AdvisedCheck> {
+    let is_left = |hold: &&ExistingHold| {
+        expired_before.is_none_or(|time| hold.until.is_some_and(|until| until < time))
+    };
+    let mut left: BTreeMap<&Str, Vec<&PodKey>> = BTreeMap::new();
+    for hold in holds.iter().filter(is_left) {
+        left.entry(&hold.key.namespace).or_default().push(&hold.key);
+    }
+
+    let problems = left.into_iter().map(|(namespace, pods)| {
+        let delete = Command::kubectl("delete pods --ignore-not-found").namespace(namespace);
+        let (cause, delete) = match expired_before {
+            Some(_) => {
+                ("these holds have expired, but", delete.operands(pods.iter().map(|pod| &pod.name)))
+            }
+            None => (
+                "Quorate does not run, but these holds",
+                delete.flag("--selector", HOLD).flag("--field-selector", "spec.nodeName="),
+            ),
+        };
+        let text = format!("{cause} still keep room: {}", all_of(&pods, NAMES_SHOWN_MAX));
+        AdvisedCheck::problem(LEFTOVERS, text, Step::patch("delete them; they never run", delete))
+    });
+    problems.collect()
+}

@@ -1,0 +1,25 @@
+//! The flags with which an installed scheduler runs.
+
+use serde_json::Value;
+
+use crate::kubernetes::untyped::items;
+
+/// The words of a command line. `--flag=value` is two words.
+pub(super) struct Flags<'a>(Vec<&'a str>);
+
+impl<'a> Flags<'a> {
+    pub(super) fn of(pod: &'a Value) -> Self {
+        let container = &pod["spec"]["containers"][0];
+        let words = items(&container["command"]).chain(items(&container["args"]));
+        Self(words.filter_map(Value::as_str).flat_map(|word| word.splitn(2, '=')).collect())
+    }
+
+    pub(super) fn has(&self, flag: &str) -> bool {
+        self.0.contains(&flag)
+    }
+
+    /// The word after a flag.
+    pub(super) fn value(&self, flag: &str) -> Option<&'a str> {
+        self.0.iter().skip_while(|word| **word != flag).nth(1).copied()
+    }
+}
