@@ -54,6 +54,8 @@ mod evictions;
 mod extension;
 mod first_consumers;
 mod health;
+#[cfg(feature = "kubernetes")]
+mod holds;
 mod judge;
 #[cfg(all(feature = "kubernetes", target_os = "linux"))]
 mod large_pods;
