@@ -1,6 +1,7 @@
 {{- with $namespace := include "quorate.holdNamespace" . }}
 # Contains only holds: pods that never run, and keep kube-scheduler out of room that a member needs.
-# Deleting the namespace removes them.
+# Deleting the namespace removes them. Quorate limits their number itself: with a ResourceQuota, creations
+# wait for each other and fail with conflicts, and a hold can come too late.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -8,17 +9,6 @@ metadata:
   labels:
     {{- include "quorate.labels" $ | nindent 4 }}
     pod-security.kubernetes.io/enforce: restricted
----
-# Quorate has at most 256 holds. A quota counts a deleted pod for a moment longer.
-apiVersion: v1
-kind: ResourceQuota
-metadata:
-  name: holds
-  namespace: {{ quote $namespace }}
-  labels:
-    {{- include "quorate.labels" $ | nindent 4 }}
-spec:
-  hard: { pods: "512" }
 ---
 # To create holds. The role of the scheduler allows to nominate their nodes, and to delete them.
 apiVersion: rbac.authorization.k8s.io/v1

@@ -81,6 +81,7 @@ fn check_says_why_holds_are_not_possible() {
     expect(None);
 
     // There is no controller that counts pods for quotas.
+    shell(&plane, &format!("kubectl create --namespace {HOLDS} quota holds --hard pods=0"));
     let full = json!({"status": {"hard": {"pods": "0"}, "used": {"pods": "0"}}});
     let patch = format!("--subresource status --type merge --patch '{full}'");
     shell(&plane, &format!("kubectl patch --namespace {HOLDS} quota holds {patch}"));
