@@ -22,7 +22,7 @@ pub fn follow(shell: &Shell, cluster: &Cluster, operator: &Operator, database: &
         if rounds.len() == ROUNDS_MAX {
             break false;
         }
-        let commands = commands(&shell.quorate(&["fix", &name]));
+        let commands = commands(&shell.quorate(&["fix", &name, "--commands"]));
         let done = commands.iter().all(|command| {
             let done = shell.run(command);
             settle(cluster, operator, &[database]);

@@ -8,7 +8,7 @@ use serde_json::json;
 use super::audit::examine;
 use super::cluster::ScopeArgs;
 use super::terminal::screen;
-use super::{Output, print, print_json};
+use super::{Format, print, print_json, print_yaml};
 use crate::analysis::audit::GroupReport;
 use crate::report::assumptions_text;
 
@@ -23,7 +23,7 @@ pub struct AssumptionsArgs {
     scope: ScopeArgs,
     /// The format of the output.
     #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
-    output: Output,
+    output: Format,
 }
 
 pub fn run(args: &AssumptionsArgs) -> anyhow::Result<ExitCode> {
@@ -48,8 +48,9 @@ pub fn run(args: &AssumptionsArgs) -> anyhow::Result<ExitCode> {
     }
 
     match args.output {
-        Output::Json => print_json(&json!({"schema": SCHEMA, "groups": groups}))?,
-        Output::Text => print(&assumptions_text(&groups, &invocation, &screen()))?,
+        Format::Json => print_json(&json!({"schema": SCHEMA, "groups": groups}))?,
+        Format::Yaml => print_yaml(&json!({"schema": SCHEMA, "groups": groups}))?,
+        Format::Text => print(&assumptions_text(&groups, &invocation, &screen()))?,
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -8,15 +8,17 @@ use anyhow::{Context, anyhow};
 use clap::ValueEnum;
 
 use super::cluster::{Cluster, ScopeArgs, lacks_nodes, snapshot, warn};
+use super::selection::{Selection, SelectorArgs, node_name};
 use super::terminal::screen;
-use super::{FOUND, print, print_json};
+use super::{FOUND, print, print_json, print_yaml};
 use crate::analysis::audit::{
-    Acceptances, AuditQuestion, AuditReport, FindingKind, Gate, Loss, audit,
+    Acceptances, AuditQuestion, AuditReport, FindingKind, Gate, Loss, add_fragile, audit,
 };
 use crate::analysis::extenders::forget_managed_resources;
 use crate::framework::Framework;
 use crate::groups::built_in;
-use crate::model::{Str, decode_file, yaml_problem};
+use crate::model::{Str, yaml_problem_in};
+use crate::offline::input::read_small_file;
 use crate::placement::FailureDomains;
 use crate::placement::map::Map;
 use crate::plugins::registry;
@@ -28,8 +30,10 @@ use crate::sim::placer::{Placer, PlacerSettings};
 pub struct AuditArgs {
     #[command(flatten)]
     scope: ScopeArgs,
+    #[command(flatten)]
+    selector: SelectorArgs,
     /// Show what happens if these fail at the same time, as `quorate what-if lose` does.
-    #[arg(long, num_args = 1.., value_delimiter = ',', value_name = "WHAT")]
+    #[arg(long, hide = true, num_args = 1.., value_delimiter = ',', value_name = "WHAT")]
     if_lost: Vec<String>,
     /// Show all databases and all findings.
     #[arg(long, short)]
@@ -57,7 +61,10 @@ enum AuditFormat {
     Text,
     /// JSON with a documented schema.
     Json,
+    /// The same fields as YAML.
+    Yaml,
     /// JSON with the older schema quorate.dev/audit/v1.
+    #[value(hide = true)]
     JsonV1,
     /// The map as a page for browsers.
     Html,
@@ -73,18 +80,24 @@ pub struct Audited {
     pub report: AuditReport,
 }
 
-pub fn run(args: &AuditArgs) -> anyhow::Result<ExitCode> {
+pub fn run(args: &AuditArgs, database: Option<&str>) -> anyhow::Result<ExitCode> {
     let lost = losses(&args.if_lost).context("--if-lost")?;
     let named = args.accept.as_deref().map(read_accepted).transpose()?.unwrap_or_default();
     let accepted: Vec<String> = named.keys().cloned().collect();
-    let mut audited = ask(&args.scope, named, |question| {
-        let report = audit(&AuditQuestion { lost: &lost, seed: args.seed, ..*question });
-        let mut report = report.context("--if-lost")?;
-        if lacks_nodes(&question.view.snapshot().forbidden) {
-            withhold_advice(&mut report);
-        }
-        Ok(Audited { report, map: map(question) })
-    })?;
+    let selection = args.selector.and(database);
+    let mut audited =
+        ask_selected(&args.scope, args.scope.read()?, selection, named, |question| {
+            let report = audit(&AuditQuestion { lost: &lost, seed: args.seed, ..*question });
+            let mut report = report.context("--if-lost")?;
+            if lacks_nodes(&question.view.snapshot().forbidden) {
+                withhold_advice(&mut report);
+            }
+            let map = map(question);
+            if args.fail_on.contains(&Gate::Fragile) {
+                add_fragile(question, &map, &mut report);
+            }
+            Ok(Audited { report, map })
+        })?;
     audited.report.connect(&args.scope.invocation().connection());
     let Audited { map, report } = &audited;
     let is_known = |name: &String| {
@@ -92,19 +105,21 @@ pub fn run(args: &AuditArgs) -> anyhow::Result<ExitCode> {
         databases
             .any(|one| one.name == *name || format!("{}/{}", one.namespace, one.cluster) == *name)
     };
-    for name in accepted.iter().filter(|name| args.scope.namespace.is_none() && !is_known(name)) {
+    let shows_all = args.scope.namespace.is_none() && selection.arguments().is_empty();
+    for name in accepted.iter().filter(|name| shows_all && !is_known(name)) {
         warn(format_args!("--accept: there is no database {name}"));
     }
     let source = args.scope.source();
     match args.output {
         AuditFormat::Json => print_json(report)?,
+        AuditFormat::Yaml => print_yaml(report)?,
         AuditFormat::JsonV1 => print_json(&audit_v1(report)?)?,
         AuditFormat::Html => {
             let page =
                 HtmlPage::new(&headline_now(map, &report.health), &source, map, &report.findings);
-            print(&page.with_health(&report.health).render()?)?;
+            print(&page.with_health(&report.health).with_accepted(&report.accepted).render()?)?;
         }
-        AuditFormat::Sarif => print_json(&sarif(report, &source))?,
+        AuditFormat::Sarif => print_json(&sarif(report, &args.scope.first_source()))?,
         AuditFormat::Junit if args.fail_on.is_empty() => print(&junit(report)?)?,
         AuditFormat::Junit => print(&junit_failing_on(report, &args.fail_on)?)?,
         AuditFormat::Text => {
@@ -136,10 +151,13 @@ fn withhold_advice(report: &mut AuditReport) {
     }
 }
 
-/// Reads failure domains such as `zone=a`.
+/// Reads failure domains such as `zone=a` or `node/a1`.
 pub fn losses(texts: &[String]) -> anyhow::Result<Vec<Loss>> {
-    let losses: Result<Vec<Loss>, _> = texts.iter().map(|text| text.parse()).collect();
-    Ok(losses?)
+    let parse = |text: &String| match node_name(text).filter(|name| !name.contains('=')) {
+        Some(name) => format!("node={name}").parse(),
+        None => text.parse(),
+    };
+    Ok(texts.iter().map(parse).collect::<Result<_, _>>()?)
 }
 
 /// Reads a cluster and audits its databases.
@@ -167,12 +185,24 @@ pub(super) fn ask_about<T>(
     accepted: BTreeMap<String, Str>,
     answer: impl FnOnce(&AuditQuestion<'_>) -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
+    ask_selected(scope, cluster, Selection::default(), accepted, answer)
+}
+
+/// The same for some of its databases.
+fn ask_selected<T>(
+    scope: &ScopeArgs,
+    cluster: Cluster,
+    selection: Selection<'_>,
+    accepted: BTreeMap<String, Str>,
+    answer: impl FnOnce(&AuditQuestion<'_>) -> anyhow::Result<T>,
+) -> anyhow::Result<T> {
     let Cluster { mut objects, has_budgets, forbidden, rendered, .. } = cluster;
     forget_managed_resources(&mut objects);
     let presets = built_in()?;
     let mut snapshot = snapshot(&objects, &presets)?;
     snapshot.forbidden = forbidden;
     snapshot.rendered = rendered;
+    selection.apply(&mut snapshot, scope.namespace.as_deref())?;
     let view = snapshot.view();
     let topology = scope.topology(&view)?;
     // After an eviction, the pod can go to all nodes that kube-scheduler would accept.
@@ -204,10 +234,9 @@ fn map(question: &AuditQuestion<'_>) -> Map {
 
 fn read_accepted(file: &Path) -> anyhow::Result<BTreeMap<String, Str>> {
     let name = file.display();
-    let text =
-        std::fs::read(file).and_then(decode_file).with_context(|| format!("--accept: {name}"))?;
+    let text = read_small_file(file).with_context(|| format!("--accept: {name}"))?;
     serde_saphyr::from_str(&text).map_err(|error| {
-        let problem = yaml_problem(&error);
+        let problem = yaml_problem_in(&text, &error);
         anyhow!("--accept: {name}: expected lines such as `shop/queue: the reason`: {problem}")
     })
 }

@@ -7,7 +7,7 @@ use anyhow::ensure;
 use clap::{Subcommand, ValueEnum, value_parser};
 use serde::Serialize;
 
-use super::{Output, print, print_json, progress};
+use super::{Format, print, print_json, print_yaml, progress};
 use crate::api::{Objects, Pod};
 use crate::config::resolve;
 use crate::framework::Registry;
@@ -54,7 +54,7 @@ struct CoreArgs {
     seed: u64,
     /// The format of the output.
     #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
-    output: Output,
+    output: Format,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum, Serialize)]
@@ -124,8 +124,9 @@ pub fn run(args: &BenchArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
         decisions_hash: measurement.decisions_hash,
     };
     match args.output {
-        Output::Json => print_json(&report)?,
-        Output::Text => print(&text(&report))?,
+        Format::Json => print_json(&report)?,
+        Format::Yaml => print_yaml(&report)?,
+        Format::Text => print(&text(&report))?,
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -18,7 +18,7 @@ use serde::Serialize;
 use super::audit::ask_about;
 use super::cluster::ScopeArgs;
 use super::terminal::screen;
-use super::{FOUND, Output, print, print_json};
+use super::{FOUND, Format, print, print_json, print_yaml};
 use crate::analysis::audit::{Finding, FindingKind, audit};
 use crate::analysis::unserved::unserved;
 use crate::model::{PodKey, Str, all_of};
@@ -36,7 +36,7 @@ pub struct CheckArgs {
     scope: ScopeArgs,
     /// The format of the output.
     #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
-    output: Output,
+    output: Format,
 }
 
 #[derive(Serialize)]
@@ -46,6 +46,7 @@ struct CheckReport<'a> {
 }
 
 pub fn run(args: &CheckArgs) -> anyhow::Result<ExitCode> {
+    args.scope.refuse_manifests_without_dump()?;
     let cluster = args.scope.read()?;
     let mistakes = cluster.objects.mistakes.clone();
     let other_schedulers = schedulers::check(&cluster.objects);
@@ -73,8 +74,9 @@ pub fn run(args: &CheckArgs) -> anyhow::Result<ExitCode> {
     let invocation = args.scope.invocation();
     checks.iter_mut().for_each(|check| check.connect(&invocation));
     match args.output {
-        Output::Json => print_json(&CheckReport { schema: SCHEMA, checks: &checks })?,
-        Output::Text => print(&advised_text(&checks, &invocation, &screen()))?,
+        Format::Json => print_json(&CheckReport { schema: SCHEMA, checks: &checks })?,
+        Format::Yaml => print_yaml(&CheckReport { schema: SCHEMA, checks: &checks })?,
+        Format::Text => print(&advised_text(&checks, &invocation, &screen()))?,
     }
 
     let has_problem = checks.iter().any(|advised| advised.check.state == CheckState::Problem);

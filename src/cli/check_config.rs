@@ -10,7 +10,7 @@ use serde::Serialize;
 use serde_json::Value;
 use serde_saphyr::FlowMap;
 
-use super::{Output, print, print_json};
+use super::{Format, print, print_json, print_yaml};
 use crate::config::{self, EffectiveConfiguration, EffectiveElection, EffectiveProfile, load};
 use crate::framework::{Framework, Registry};
 use crate::model::Str;
@@ -24,7 +24,7 @@ pub struct CheckConfigArgs {
     file: PathBuf,
     /// The format of the output.
     #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
-    output: Output,
+    output: Format,
 }
 
 #[derive(Debug, Serialize)]
@@ -79,8 +79,9 @@ pub fn run(args: &CheckConfigArgs, registry: &Registry) -> anyhow::Result<ExitCo
     let config = check(&text, registry).context(file)?;
     let report = ConfigReport::of(&config);
     match args.output {
-        Output::Json => print_json(&report)?,
-        Output::Text => print(&report.text()?)?,
+        Format::Json => print_json(&report)?,
+        Format::Yaml => print_yaml(&report)?,
+        Format::Text => print(&report.text()?)?,
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -19,12 +19,12 @@ use super::demo;
 use super::progress;
 use super::terminal::{invocation, program};
 use crate::api::{Objects, from_value};
-use crate::groups::{Catalogue, Preset, PresetError};
+use crate::groups::{Catalogue, Preset, PresetError, own_names};
 #[cfg(feature = "kubernetes")]
 use crate::kubernetes::Connection;
 use crate::model::{Str, all_of};
 use crate::offline::infrastructure::{absent_levels, read_topology};
-use crate::offline::input::{Dump, read_dump};
+use crate::offline::input::{Dump, read_dumps};
 use crate::placement::{HOST, Topology};
 use crate::report::Invocation;
 use crate::snapshot::{Snapshot, View};
@@ -42,15 +42,19 @@ const OTHER_HOSTS: &str = "other";
 /// How many forbidden kinds a warning names.
 const KINDS_SHOWN_MAX: usize = 6;
 
+/// How many dumps a message names.
+const DUMPS_SHOWN_MAX: usize = 3;
+
 /// The phase of a claim that has a volume.
 const BOUND: &str = "Bound";
 
 #[derive(Debug, clap::Args)]
 pub struct ClusterArgs {
-    /// The dump of a cluster: a file, a folder, a tar or zip archive, or - for standard input. By
-    /// default, the command reads the running cluster.
+    /// The dump of a cluster: a file, a folder, a tar or zip archive, or - for standard input.
+    /// Repeat the flag to add more, such as a policy to try. By default, the command reads the
+    /// running cluster.
     #[arg(long, value_name = "FILE|FOLDER")]
-    snapshot: Option<PathBuf>,
+    snapshot: Vec<PathBuf>,
     /// Read the built-in demo cluster.
     #[arg(long, conflicts_with = "snapshot")]
     demo: bool,
@@ -152,7 +156,7 @@ impl ScopeArgs {
             cluster.infer_hosts()?;
         }
         // `quorate dump` says what it has left out.
-        if self.cluster.snapshot.is_some() && cluster.objects.dump.is_none() {
+        if self.cluster.has_snapshot() && cluster.objects.dump.is_none() {
             check_dump(&mut cluster, &source)?;
         }
 
@@ -182,8 +186,25 @@ impl ScopeArgs {
             .map_or_else(|| self.cluster.source(), |path| path.display().to_string())
     }
 
+    /// The same as a single path, if the databases come from files.
+    pub fn first_source(&self) -> String {
+        let path = self.manifests.path().or(self.cluster.snapshot.first().map(PathBuf::as_path));
+        path.map_or_else(|| self.source(), |path| path.display().to_string())
+    }
+
+    /// For a command that looks at a running installation, which manifests cannot stand in for.
+    pub fn refuse_manifests_without_dump(&self) -> anyhow::Result<()> {
+        if self.manifests.path().is_some() && !self.cluster.is_dump() {
+            bail!(
+                "--manifests: this command checks an installation. To check manifests, use `{} \
+                 audit`",
+                program()
+            );
+        }
+        Ok(())
+    }
+
     /// Whether the databases exist in a running cluster.
-    #[cfg(feature = "kubernetes")]
     pub fn is_live(&self) -> bool {
         !self.cluster.is_dump() && self.manifests.path().is_none()
     }
@@ -211,13 +232,12 @@ impl ClusterArgs {
         dump.collect()
     }
 
-    #[cfg(feature = "kubernetes")]
     pub fn is_dump(&self) -> bool {
-        self.demo || self.snapshot.is_some()
+        self.demo || self.has_snapshot()
     }
 
     pub(super) fn has_snapshot(&self) -> bool {
-        self.snapshot.is_some()
+        !self.snapshot.is_empty()
     }
 
     /// Where the cluster comes from, in a few words.
@@ -225,8 +245,8 @@ impl ClusterArgs {
         if self.demo {
             return "the demo".to_owned();
         }
-        if let Some(dump) = &self.snapshot {
-            return dump.display().to_string();
+        if self.has_snapshot() {
+            return all_of(self.snapshot.iter().map(|dump| dump.display()), DUMPS_SHOWN_MAX);
         }
         #[cfg(feature = "kubernetes")]
         if let Some(context) = &self.live.context {
@@ -237,15 +257,15 @@ impl ClusterArgs {
 
     /// `namespace` is the one to read if the user may not read all.
     pub fn read(&self, namespace: Option<&str>, with_events: bool) -> anyhow::Result<Cluster> {
-        let cluster = match &self.snapshot {
-            Some(path) => {
+        let cluster = match self.snapshot.as_slice() {
+            [] if self.demo => Cluster::new(demo::cluster()?, Vec::new()),
+            [] => self.list(namespace, with_events)?,
+            paths => {
                 progress::phase("Reading the dump");
-                let objects = warned(read_dump(path)?);
+                let objects = warned(read_dumps(paths, false)?);
                 let forbidden = objects.dump.clone().unwrap_or_default().forbidden;
                 Cluster::new(objects, forbidden)
             }
-            None if self.demo => Cluster::new(demo::cluster()?, Vec::new()),
-            None => self.list(namespace, with_events)?,
         };
 
         if !cluster.forbidden.is_empty() {
@@ -341,7 +361,7 @@ fn missing_storage(objects: &Objects) -> Option<&'static str> {
     (is_any_bound && objects.persistent_volumes.is_empty()).then_some("PersistentVolumes")
 }
 
-/// The cluster with its replica groups. Invalid policies are reported and ignored.
+/// The cluster with its replica groups. Invalid policies and unused presets are reported.
 pub fn snapshot(objects: &Objects, presets: &[Preset]) -> Result<Snapshot, PresetError> {
     let snapshot = Snapshot::from_objects(objects, Some(Catalogue::new(presets)?));
     for (policy, error) in snapshot.policies().refusals() {
@@ -350,6 +370,11 @@ pub fn snapshot(objects: &Objects, presets: &[Preset]) -> Result<Snapshot, Prese
             false => ("PlacementPolicy", policy.to_string()),
         };
         warn(format_args!("ignored {kind} {name}: {error}"));
+    }
+    for name in own_names() {
+        if snapshot.groups().iter().all(|(key, _)| key.preset != *name) {
+            warn(format_args!("--presets: the preset {name} matches no pod"));
+        }
     }
     Ok(snapshot)
 }

@@ -11,7 +11,7 @@ use anyhow::{Context, bail};
 use flate2::read::MultiGzDecoder;
 use indicatif::ProgressBar;
 
-use super::{FOUND, Output, new_table, print, print_json, progress};
+use super::{FOUND, Format, new_table, print, print_json, print_yaml, progress};
 use crate::analysis::conformance::{ConformanceReport, Difference, compare};
 use crate::config::{UPSTREAM_API_VERSION, UPSTREAM_KIND, load};
 use crate::framework::Framework;
@@ -29,7 +29,7 @@ pub struct ConformanceArgs {
     topic: Option<String>,
     /// The format of the output.
     #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
-    output: Output,
+    output: Format,
 }
 
 /// One file of recorded decisions.
@@ -48,8 +48,9 @@ pub fn run(args: &ConformanceArgs) -> anyhow::Result<ExitCode> {
     let report = compare_all(&framework, &recordings, &bar)?;
     bar.finish_and_clear();
     match args.output {
-        Output::Json => print_json(&report)?,
-        Output::Text => print(&text(&report))?,
+        Format::Json => print_json(&report)?,
+        Format::Yaml => print_yaml(&report)?,
+        Format::Text => print(&text(&report))?,
     }
     Ok(match report.mismatches {
         0 => ExitCode::SUCCESS,

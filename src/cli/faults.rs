@@ -6,7 +6,7 @@ use std::thread::available_parallelism;
 
 use serde::Serialize;
 
-use super::{FOUND, Output, new_table, print, print_json, progress};
+use super::{FOUND, Format, new_table, print, print_json, print_yaml, progress};
 use crate::config::{EffectiveConfiguration, SchedulerConfiguration, resolve};
 use crate::faults::{
     Campaign, CampaignReport, FAULTS, FaultSet, RepairCounts, SCHEMA, Setup, Violation,
@@ -70,7 +70,7 @@ struct Runner<'a> {
 pub(super) fn run(
     args: &FaultsArgs,
     seeds: Option<SeedRange>,
-    output: Output,
+    output: Format,
 ) -> anyhow::Result<ExitCode> {
     let (Some(faults), Some(SeedRange(seeds))) = (args.faults, seeds) else {
         anyhow::bail!("--faults and --seeds go together");
@@ -100,18 +100,19 @@ pub(super) fn run(
 }
 
 impl Runner<'_> {
-    fn run_once(&self, bug: Option<Bug>, output: Output) -> anyhow::Result<ExitCode> {
+    fn run_once(&self, bug: Option<Bug>, output: Format) -> anyhow::Result<ExitCode> {
         let report = self.report(bug)?;
         match output {
-            Output::Json => print_json(&report)?,
-            Output::Text => print(&text(&report))?,
+            Format::Json => print_json(&report)?,
+            Format::Yaml => print_yaml(&report)?,
+            Format::Text => print(&text(&report))?,
         }
         let failed = report.campaign.violated > 0;
         Ok(if failed { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
     }
 
     /// Plants each bug, one after the other. The exit code is 1 if one of them is not found.
-    fn run_all(&self, output: Output) -> anyhow::Result<ExitCode> {
+    fn run_all(&self, output: Format) -> anyhow::Result<ExitCode> {
         let mut found = PlantedBugsReport {
             schema: SCHEMA,
             faults: self.faults.to_string(),
@@ -126,8 +127,9 @@ impl Runner<'_> {
             found.planted.push(FoundBug { bug: bug.name(), seeds_needed, violation });
         }
         match output {
-            Output::Json => print_json(&found)?,
-            Output::Text => print(&planted_text(&found))?,
+            Format::Json => print_json(&found)?,
+            Format::Yaml => print_yaml(&found)?,
+            Format::Text => print(&planted_text(&found))?,
         }
         let missed = found.planted.iter().any(|bug| bug.violation.is_none());
         Ok(if missed { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })

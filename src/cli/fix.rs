@@ -3,18 +3,16 @@
 use std::collections::BTreeMap;
 use std::process::ExitCode;
 
-use anyhow::bail;
 use serde::Serialize;
 
 use super::audit::ask;
 use super::cluster::{ScopeArgs, require_nodes};
-use super::suggestion::suggestion;
 use super::terminal::screen;
-use super::{FOUND, Output, print, print_json};
+use super::{FOUND, Format, print, print_json, print_yaml, selection};
 use crate::analysis::audit::{AuditQuestion, Finding, Operation, audit_for};
 use crate::placement::FailureDomains;
 use crate::placement::map::Map;
-use crate::report::{Fix, fixes_text};
+use crate::report::{Fix, fixes_outline, fixes_text};
 
 /// The name of the JSON schema.
 const SCHEMA: &str = "quorate.dev/fix/v2";
@@ -26,9 +24,12 @@ pub struct FixArgs {
     database: String,
     #[command(flatten)]
     scope: ScopeArgs,
+    /// Show each step with its kubectl commands.
+    #[arg(long)]
+    commands: bool,
     /// The format of the output.
     #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
-    output: Output,
+    output: Format,
 }
 
 /// The changes that protect a database, the most important first.
@@ -66,15 +67,16 @@ pub fn run(args: &FixArgs) -> anyhow::Result<ExitCode> {
     }
     let answer = FixReport { schema: SCHEMA, changes };
     match args.output {
-        Output::Json => print_json(&answer)?,
-        Output::Text if answer.changes.is_empty() && database.is_fragile => {
+        Format::Json => print_json(&answer)?,
+        Format::Yaml => print_yaml(&answer)?,
+        Format::Text if answer.changes.is_empty() && database.is_fragile => {
             let text = format!(
                 "{} stops if its host fails: it has one member, so no placement helps.",
                 database.name
             );
             print(&screen().wrap("", &text))?;
         }
-        Output::Text => {
+        Format::Text => {
             let changes = answer.changes.iter().map(|change| Fix {
                 finding: change.finding,
                 patch: &change.patch,
@@ -83,7 +85,13 @@ pub fn run(args: &FixArgs) -> anyhow::Result<ExitCode> {
             });
             let changes: Vec<Fix<'_>> = changes.collect();
             let invocation = args.scope.invocation();
-            print(&fixes_text(&database.name, &changes, &invocation, &screen()))?;
+            let name = &*database.name;
+            let namespace = args.scope.namespace.iter().flat_map(|name| ["--namespace", name]);
+            let scope: Vec<&str> = std::iter::once(name).chain(namespace).collect();
+            print(&match args.commands {
+                true => fixes_text(name, &changes, &invocation, &screen()),
+                false => fixes_outline(name, &scope, &changes, &invocation, &screen()),
+            })?;
         }
     }
     let is_rejected = answer.changes.iter().any(|change| change.accepted == Some(false));
@@ -152,31 +160,8 @@ impl DatabaseFindings {
     }
 }
 
-fn find(map: &Map, name: &str) -> anyhow::Result<DatabaseFindings> {
-    let databases = map.databases.iter();
-    let mut found: Vec<String> = databases
-        .filter_map(|one| {
-            let short = format!("{}/{}", one.namespace, one.cluster);
-            match () {
-                () if one.name == name => Some(one.name.clone()),
-                () if short == name || *one.cluster == *name => Some(short),
-                () => None,
-            }
-        })
-        .collect();
-    found.dedup();
-    match found.as_slice() {
-        [only] => {
-            let mut found = DatabaseFindings { name: only.clone(), is_fragile: false };
-            found.is_fragile =
-                map.databases.iter().any(|group| found.has(&group.name) && group.size == 1);
-            Ok(found)
-        }
-        [] => {
-            let databases = map.databases.iter();
-            let names = databases.map(|one| format!("{}/{}", one.namespace, one.cluster));
-            bail!("found no database {name:?}{}", suggestion(name, names))
-        }
-        several => bail!("found several databases {name:?}: {}", several.join(", ")),
-    }
+fn find(map: &Map, typed: &str) -> anyhow::Result<DatabaseFindings> {
+    let mut found = DatabaseFindings { name: selection::find(map, typed)?, is_fragile: false };
+    found.is_fragile = map.databases.iter().any(|group| found.has(&group.name) && group.size == 1);
+    Ok(found)
 }

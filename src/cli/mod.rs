@@ -12,11 +12,13 @@ mod completion;
 mod conformance;
 mod crds;
 mod demo;
+mod demo_simulation;
 mod dump;
 #[cfg(feature = "kubernetes")]
 mod extension;
 mod faults;
 mod fix;
+mod format;
 #[cfg(feature = "kubernetes")]
 mod https;
 #[cfg(feature = "kubernetes")]
@@ -34,11 +36,13 @@ mod repair;
 mod replay;
 #[cfg(feature = "kubernetes")]
 mod run;
+mod selection;
 mod simulate;
 mod suggestion;
 mod sweep;
 mod terminal;
 mod timeline;
+mod version;
 mod what_if;
 mod why;
 
@@ -47,9 +51,11 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use clap::{Arg, ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum};
+use clap::{Arg, ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use comfy_table::Table;
 
+use self::format::{Format, PageFormat};
+pub use self::format::{Output, PageOutput};
 pub use self::program::main;
 use crate::framework::Registry;
 use crate::report::table;
@@ -79,9 +85,14 @@ pub struct Cli {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Shows which databases a single failure would stop. The same as no command.
-    Audit(audit::AuditArgs),
+    Audit {
+        /// Show only this database, as NAME or NAMESPACE/NAME.
+        database: Option<String>,
+        #[command(flatten)]
+        args: audit::AuditArgs,
+    },
     /// Shows why database pods wait for a node, and which command helps.
-    #[command(visible_alias = "explain")]
+    #[command(alias = "explain")]
     Why(why::WhyArgs),
     /// Shows which databases a failure or a drain would stop. Changes nothing.
     WhatIf(what_if::WhatIfArgs),
@@ -94,6 +105,8 @@ enum Command {
     /// Shows what a database needs, what of this is read or assumed, and how to correct it.
     Assumptions(assumptions::AssumptionsArgs),
     /// Checks how Quorate is installed: its pods, permissions, policies and scheduler names.
+    #[command(mut_arg("manifests", |flag| flag.hide(true)))]
+    #[command(mut_arg("example_zones", |flag| flag.hide(true)))]
     Check(check::CheckArgs),
     /// Writes all that these commands read from a cluster, without secrets, for --snapshot.
     Dump(dump::DumpArgs),
@@ -120,28 +133,8 @@ enum Command {
     Completion(completion::CompletionArgs),
     /// Prints the man page.
     Man,
-}
-
-/// The format of the output.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-pub enum Output {
-    /// Text and tables.
-    #[default]
-    Text,
-    /// JSON with a documented schema.
-    Json,
-}
-
-/// The format of the output of commands that compare two placements.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-pub enum PageOutput {
-    /// Text and tables.
-    #[default]
-    Text,
-    /// JSON with a documented schema.
-    Json,
-    /// A page for browsers that shows both placements.
-    Html,
+    /// Prints the version.
+    Version(version::VersionArgs),
 }
 
 impl Cli {
@@ -166,27 +159,29 @@ impl Cli {
         }
 
         preset_files::load(&self.presets)?;
-        let result = match self.command.unwrap_or(Command::Audit(self.audit)) {
-            Command::Assumptions(args) => assumptions::run(&args),
-            Command::Audit(args) => audit::run(&args),
-            Command::Check(args) => check::run(&args),
-            Command::CheckConfig(args) => check_config::run(&args, registry),
-            Command::Bench(args) => bench::run(&args, registry),
-            Command::Completion(args) => completion::run(&args),
-            Command::Conformance(args) => conformance::run(&args),
-            Command::Crds => crds::run(),
-            Command::Dump(args) => dump::run(&args),
-            Command::Fix(args) => fix::run(&args),
-            Command::Presets(args) => presets::run(&args),
-            Command::Man => completion::man(),
-            Command::Plan(args) => plan::run(&args, registry),
-            Command::Replay(args) => replay::run(&args, registry),
-            #[cfg(feature = "kubernetes")]
-            Command::Run(args) => run::run(args, registry),
-            Command::Simulate(args) => simulate::run(&args, registry),
-            Command::WhatIf(args) => what_if::run(&args),
-            Command::Why(args) => why::run(&args, registry),
-        };
+        let result =
+            match self.command.unwrap_or(Command::Audit { database: None, args: self.audit }) {
+                Command::Assumptions(args) => assumptions::run(&args),
+                Command::Audit { database, args } => audit::run(&args, database.as_deref()),
+                Command::Check(args) => check::run(&args),
+                Command::CheckConfig(args) => check_config::run(&args, registry),
+                Command::Bench(args) => bench::run(&args, registry),
+                Command::Completion(args) => completion::run(&args),
+                Command::Conformance(args) => conformance::run(&args),
+                Command::Crds => crds::run(),
+                Command::Dump(args) => dump::run(&args),
+                Command::Fix(args) => fix::run(&args),
+                Command::Presets(args) => presets::run(&args),
+                Command::Man => completion::man(),
+                Command::Plan(args) => plan::run(&args, registry),
+                Command::Replay(args) => replay::run(&args, registry),
+                #[cfg(feature = "kubernetes")]
+                Command::Run(args) => run::run(args, registry),
+                Command::Simulate(args) => simulate::run(&args, registry),
+                Command::Version(args) => version::run(&args),
+                Command::WhatIf(args) => what_if::run(&args),
+                Command::Why(args) => why::run(&args, registry),
+            };
         progress::end();
         result
     }
@@ -230,6 +225,13 @@ fn move_flags(command: &clap::Command, matches: &ArgMatches, args: &mut [OsStrin
 /// Writes a result as JSON. A closed pipe is not an error.
 fn print_json(value: &impl serde::Serialize) -> anyhow::Result<()> {
     print(&(serde_json::to_string_pretty(value)? + "\n"))
+}
+
+/// Writes the same fields as [`print_json`], sorted by name as kubectl sorts them.
+fn print_yaml(value: &impl serde::Serialize) -> anyhow::Result<()> {
+    // A command that is folded over several lines could not be copied.
+    let options = serde_saphyr::ser_options! { prefer_block_scalars: false };
+    print(&serde_saphyr::to_string_with_options(&serde_json::to_value(value)?, options)?)
 }
 
 /// Writes to standard output, with control characters escaped.

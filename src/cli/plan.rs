@@ -5,16 +5,16 @@ use std::process::ExitCode;
 use super::cluster::{Cluster, require_nodes, snapshot, warn};
 use super::planning::{PlanArgs, ask};
 use super::terminal::screen;
-use super::{FOUND, PageOutput, print, print_json, progress};
+use super::{FOUND, PageFormat, print, print_json, print_yaml, progress};
 use crate::analysis::extenders::forget_managed_resources;
 use crate::analysis::plan::{Plan, PlanQuestion, plan};
 use crate::framework::Registry;
-use crate::groups::built_in;
+use crate::groups::{Catalogue, built_in};
 use crate::placement::map::Map;
 use crate::placement::{FailureDomains, MapHealth};
-use crate::report::PlanText;
 use crate::report::page::{HtmlPage, Placement};
-use crate::snapshot::View;
+use crate::report::{PlanCall, PlanText};
+use crate::snapshot::{Snapshot, View};
 
 pub fn run(args: &PlanArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let Cluster { mut objects, forbidden, .. } = args.scope.read()?;
@@ -29,7 +29,9 @@ pub fn run(args: &PlanArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     }
     let presets = built_in()?;
     let mut today = snapshot(&objects, &presets)?;
-    let mut copy = snapshot(&objects, &presets)?;
+    args.selection().apply(&mut today, args.scope.namespace.as_deref())?;
+    let mut copy = Snapshot::from_objects(&objects, Some(Catalogue::new(&presets)?));
+    copy.selected.clone_from(&today.selected);
     today.forbidden.clone_from(&forbidden);
     copy.forbidden = forbidden;
 
@@ -64,26 +66,33 @@ fn show(
     let health = [view, afterwards]
         .map(|view| MapHealth::of_namespace(view, &FailureDomains::of(view, topology), namespace));
 
+    let text = PlanText {
+        plan,
+        today: &before,
+        afterwards: &after,
+        invocation: &args.scope.invocation(),
+        screen: &screen(),
+    };
+    let call = PlanCall {
+        arguments: args.arguments(),
+        is_live: args.scope.is_live(),
+        is_verbose: args.verbose,
+        applies: args.applies(),
+    };
+
     match args.output {
-        PageOutput::Json => print_json(plan),
-        PageOutput::Text => {
-            let screen = screen();
-            let text = PlanText {
-                plan,
-                today: &before,
-                afterwards: &after,
-                invocation: &args.scope.invocation(),
-                screen: &screen,
-            };
-            print(&text.text_with(&health))
-        }
-        PageOutput::Html => {
+        PageFormat::Json => print_json(plan),
+        PageFormat::Yaml => print_yaml(plan),
+        PageFormat::Text if args.commands => print(&text.text_with(&health)),
+        PageFormat::Text => print(&text.outline(&health, &call)),
+        PageFormat::Html => {
             let source = args.scope.cluster.source();
             let placements = [
                 Placement { title: "today", map: &before },
                 Placement { title: "after the plan", map: &after },
             ];
-            print(&HtmlPage::comparing(&source, placements).with_health(&health[0]).render()?)
+            let page = HtmlPage::comparing(&source, placements).with_health(&health[0]);
+            print(&page.with_plan(&text, &call).render()?)
         }
     }
 }

@@ -4,8 +4,9 @@ use std::path::PathBuf;
 
 use anyhow::Context;
 
-use super::PageOutput;
+use super::PageFormat;
 use super::cluster::ScopeArgs;
+use super::selection::{Selection, SelectorArgs};
 use crate::analysis::plan::{PlanQuestion, Schedulers};
 use crate::api::Pod;
 use crate::framework::{Framework, Registry};
@@ -16,14 +17,24 @@ use crate::snapshot::Snapshot;
 
 #[derive(Debug, clap::Args)]
 pub struct PlanArgs {
+    /// Move only members of this database, given as NAME or NAMESPACE/NAME.
+    database: Option<String>,
     #[command(flatten)]
     pub(super) scope: ScopeArgs,
+    #[command(flatten)]
+    selector: SelectorArgs,
+    /// Show each step with its kubectl commands.
+    #[arg(long)]
+    pub(super) commands: bool,
+    /// Show all moves, and all databases that they do not repair.
+    #[arg(long, short)]
+    pub(super) verbose: bool,
     /// The configuration of Quorate. It applies to pods whose schedulerName is one of its profiles.
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
     /// The format of the output.
     #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
-    pub(super) output: PageOutput,
+    pub(super) output: PageFormat,
     /// Make the moves. Each step is checked against the cluster first. Needs kubectl.
     #[cfg(feature = "kubernetes")]
     #[arg(long, conflicts_with_all = ["snapshot", "demo", "manifests", "output"])]
@@ -35,6 +46,18 @@ pub struct PlanArgs {
 }
 
 impl PlanArgs {
+    pub(super) fn selection(&self) -> Selection<'_> {
+        self.selector.and(self.database.as_deref())
+    }
+
+    /// The arguments that ask for the same plan again, apart from those for the cluster.
+    pub(super) fn arguments(&self) -> Vec<String> {
+        let namespace = self.scope.namespace.iter().map(|name| format!("--namespace={name}"));
+        let config = self.config.iter().map(|file| format!("--config={}", file.display()));
+        let flags = self.selection().arguments().into_iter().chain(namespace).chain(config);
+        std::iter::once("plan".to_owned()).chain(flags).collect()
+    }
+
     pub(super) fn applies(&self) -> bool {
         #[cfg(feature = "kubernetes")]
         return self.apply;

@@ -9,7 +9,7 @@ use clap::Subcommand;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::{Output, new_table, print, print_json, terminal};
+use super::{Format, new_table, print, print_json, print_yaml, terminal};
 use crate::groups::admission::{self, Stamp};
 use crate::groups::{
     Catalogue, DeclaringResource, ENGINES, Preset, PresetPart, SchedulerField, VerifiedBy,
@@ -25,17 +25,18 @@ pub struct PresetsArgs {
     command: Option<PresetsCommand>,
     /// The format of the output.
     #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
-    output: Output,
+    output: Format,
 }
 
 #[derive(Debug, Subcommand)]
 enum PresetsCommand {
     /// Lists the engines that Quorate finds by their images, and which of them are tested against
     /// real processes.
+    #[command(hide = true)]
     Engines {
         /// The format of the output.
         #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
-        output: Output,
+        output: Format,
     },
     /// Prints the file of a preset.
     Show {
@@ -95,27 +96,28 @@ struct ListedPreset<'a> {
 
 pub fn run(args: &PresetsArgs) -> anyhow::Result<ExitCode> {
     let presets = built_in()?;
+    let listed = || presets.iter().map(ListedPreset::of).collect::<Vec<_>>();
     match (&args.command, args.output) {
         (Some(PresetsCommand::Show { name }), _) => {
             let text = file(name).with_context(|| unknown(name))?;
             print(text)?;
         }
-        (Some(PresetsCommand::Engines { output: Output::Text }), _) => print(&engines())?,
-        (Some(PresetsCommand::Engines { output: Output::Json }), _) => {
+        (Some(PresetsCommand::Engines { output: Format::Text }), _) => print(&engines())?,
+        (Some(PresetsCommand::Engines { output }), _) => {
             let engines = ENGINES.iter().map(|one| {
                 json!({
                     "name": one.name, "title": one.title, "images": one.images,
                     "tested": one.tested,
                 })
             });
-            print_json(&engines.collect::<Vec<_>>())?;
+            let engines: Vec<Value> = engines.collect();
+            if *output == Format::Yaml { print_yaml(&engines)? } else { print_json(&engines)? }
         }
         (Some(PresetsCommand::Admission(args)), _) => print(&stamping(args, &presets)?)?,
         (Some(PresetsCommand::Rbac { names }), _) => print(&rbac(names, &presets)?)?,
-        (None, Output::Json) => {
-            print_json(&presets.iter().map(ListedPreset::of).collect::<Vec<_>>())?;
-        }
-        (None, Output::Text) => print(&format!("{}\n{}", list(&presets), engines()))?,
+        (None, Format::Json) => print_json(&listed())?,
+        (None, Format::Yaml) => print_yaml(&listed())?,
+        (None, Format::Text) => print(&format!("{}\n{}", list(&presets), engines()))?,
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -75,7 +75,7 @@ fn groups_table(rows: &[StrategyResult], groups: &BTreeSet<&Str>) -> Table {
 }
 
 /// The levels over which no placement on these nodes can spread a group.
-fn infeasible(report: &SimulationReport) -> String {
+pub fn infeasible(report: &SimulationReport) -> String {
     let all = report.databases.degraded.iter().filter(|degraded| !degraded.feasible);
     let lines: Vec<String> = all
         .map(|degraded| {

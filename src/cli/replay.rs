@@ -8,7 +8,7 @@ use std::process::ExitCode;
 use anyhow::Context;
 use serde::Serialize;
 
-use super::{FOUND, Output, print, print_json, progress};
+use super::{FOUND, Format, print, print_json, print_yaml, progress};
 use crate::framework::Registry;
 use crate::scheduler::recording::{self, Reader, Replay};
 
@@ -21,7 +21,7 @@ pub struct ReplayArgs {
     file: PathBuf,
     /// The format of the output.
     #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
-    output: Output,
+    output: Format,
 }
 
 #[derive(Debug, Serialize)]
@@ -39,8 +39,9 @@ pub fn run(args: &ReplayArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let file = args.file.display().to_string();
     let report = replay(args, registry).context(file)?;
     match args.output {
-        Output::Json => print_json(&report)?,
-        Output::Text => print(&report.text())?,
+        Format::Json => print_json(&report)?,
+        Format::Yaml => print_yaml(&report)?,
+        Format::Text => print(&report.text())?,
     }
     Ok(match report.replay.divergence {
         Some(_) => ExitCode::from(FOUND),

@@ -9,16 +9,16 @@ use comfy_table::Table;
 
 use super::cluster::warned;
 use super::faults::SeedRange;
-use super::terminal::screen;
+use super::terminal::{invocation, screen};
 use super::{
-    FOUND, Output, PageOutput, demo, faults, new_table, print, print_json, progress, quorums,
-    sweep, timeline,
+    FOUND, Format, PageFormat, demo_simulation, faults, new_table, print, print_json, print_yaml,
+    progress, quorums, sweep, timeline,
 };
 use crate::framework::Registry;
-use crate::model::plain;
-use crate::offline::input::read_strictly;
-use crate::report::Tone;
+use crate::model::{counted, plain};
+use crate::offline::input::read_dumps;
 use crate::report::page::{HtmlPage, Placement};
+use crate::report::{Tone, placements_text, simulation_verdict};
 use crate::sim::placer::Placer;
 use crate::sim::report::{PodReport, RunReport, SimulationReport};
 use crate::sim::simulation::Simulation;
@@ -38,12 +38,17 @@ pub struct SimulateArgs {
     #[arg(group = "input", conflicts_with = "config", value_name = "FOLDER")]
     experiment: Option<PathBuf>,
     /// The dump of a cluster: a file or a folder with Kubernetes objects. All its pending pods are
-    /// scheduled, whatever their schedulerName.
+    /// scheduled, whatever their schedulerName. Repeat the flag to add more.
     #[arg(long, group = "input", value_name = "FILE|FOLDER")]
-    snapshot: Option<PathBuf>,
-    /// Run a built-in experiment: Quorate and kube-scheduler place five databases in three racks.
+    snapshot: Vec<PathBuf>,
+    /// Let Quorate and the rules of kube-scheduler place the databases of the demo cluster anew.
     #[arg(long, group = "input", conflicts_with = "config")]
     demo: bool,
+    /// With --demo: show the filters and scores with which Quorate has placed this pod.
+    #[arg(long, value_name = "POD")]
+    #[arg(conflicts_with_all = ["experiment", "snapshot", "merge", "faults", "seeds", "timeline"])]
+    #[arg(conflicts_with_all = ["infrastructure", "output"])]
+    why: Option<String>,
     /// A configuration of Quorate or of kube-scheduler, for --snapshot. Experiments have their own.
     #[arg(long, requires = "snapshot", value_name = "FILE")]
     config: Option<PathBuf>,
@@ -80,9 +85,12 @@ pub struct SimulateArgs {
     infrastructure: Option<PathBuf>,
     #[command(flatten)]
     faults: faults::FaultsArgs,
+    /// Also show the tables of runs, strategies and workloads, and the hash of all decisions.
+    #[arg(long, short)]
+    verbose: bool,
     /// The format of the output.
     #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
-    output: PageOutput,
+    output: PageFormat,
     /// Exit with code 1 if this condition holds.
     #[arg(long, value_enum, value_name = "WHAT")]
     fail_on: Vec<FailOn>,
@@ -129,9 +137,13 @@ pub fn run(args: &SimulateArgs, registry: &Registry) -> anyhow::Result<ExitCode>
     })?;
     bar.finish_and_clear();
     match args.output {
-        PageOutput::Json => print_json(&report)?,
-        PageOutput::Text => print(&text(&report))?,
-        PageOutput::Html => print(&page(&report)?)?,
+        PageFormat::Json => print_json(&report)?,
+        PageFormat::Yaml => print_yaml(&report)?,
+        PageFormat::Text => match &args.why {
+            Some(pod) => print(&demo_simulation::decision(&report, pod, registry)?)?,
+            None => print(&(text(&report, args) + &args.next_command(&report)))?,
+        },
+        PageFormat::Html => print(&page(&report)?)?,
     }
     let failed = fails_on_pending && report.pending > 0;
     Ok(if failed { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
@@ -140,14 +152,14 @@ pub fn run(args: &SimulateArgs, registry: &Registry) -> anyhow::Result<ExitCode>
 impl SimulateArgs {
     fn read(&self, registry: &Registry) -> anyhow::Result<Simulation> {
         progress::phase("Reading the input");
-        let mut simulation = match (&self.experiment, &self.snapshot) {
+        let mut simulation = match (&self.experiment, self.snapshot.first()) {
             (Some(folder), _) => Simulation::of_experiment(folder, registry)?,
             (None, Some(dump)) => {
                 let name = dump.file_name().unwrap_or_default().to_string_lossy().into_owned();
-                let objects = warned(read_strictly(dump)?);
+                let objects = warned(read_dumps(&self.snapshot, true)?);
                 Simulation::of_objects(name, objects, self.config.as_deref(), 0, registry)?
             }
-            (None, None) if self.demo => demo::experiment(registry)?,
+            (None, None) if self.demo => demo_simulation::simulation(registry)?,
             (None, None) => bail!("expected the folder of an experiment, --snapshot or --demo"),
         };
 
@@ -166,7 +178,7 @@ impl SimulateArgs {
     ) -> anyhow::Result<Strategies<'a>> {
         if let Some(file) = timeline {
             let strategies = timeline::strategies(self.compare.as_deref())?;
-            let options = Options { is_dump: self.snapshot.is_some(), fill_percent: self.fill };
+            let options = Options { is_dump: !self.snapshot.is_empty(), fill_percent: self.fill };
             return Ok(Strategies::Timeline { file, options, strategies });
         }
         if self.fill.is_some() {
@@ -175,19 +187,32 @@ impl SimulateArgs {
 
         if let Some(names) = &self.compare {
             simulation.compare_with(&placers(names)?);
-        } else if self.output == PageOutput::Html {
+        } else if self.output == PageFormat::Html {
             simulation.compare_with(&[Placer::Parity]);
         }
         Ok(Strategies::Placers(simulation.placers()))
     }
 
     /// The format of the output with a flag that has no page.
-    fn output_with(&self, flag: &str) -> anyhow::Result<Output> {
+    fn output_with(&self, flag: &str) -> anyhow::Result<Format> {
         match self.output {
-            PageOutput::Text => Ok(Output::Text),
-            PageOutput::Json => Ok(Output::Json),
-            PageOutput::Html => bail!("--output html: expected text or json with {flag}"),
+            PageFormat::Text => Ok(Format::Text),
+            PageFormat::Json => Ok(Format::Json),
+            PageFormat::Yaml => Ok(Format::Yaml),
+            PageFormat::Html => bail!("--output html: expected text, json or yaml with {flag}"),
         }
+    }
+
+    /// Ends the text of the demo.
+    fn next_command(&self, report: &SimulationReport) -> String {
+        let pod = demo_simulation::decisive_pod(report)
+            .filter(|_| self.demo && self.infrastructure.is_none());
+        let Some(pod) = pod else { return String::new() };
+        let seed = self.seed.map(|seed| format!("--seed={seed}"));
+        let arguments = ["simulate", "--demo", "--why", &pod].into_iter().chain(seed.as_deref());
+        let invocation = invocation(Vec::new());
+        let command = invocation.command(arguments);
+        format!("\nTo see the filters and scores behind one decision of Quorate:\n  {command}\n")
     }
 
     /// The timeline to play, if there is one.
@@ -227,12 +252,61 @@ fn page(report: &SimulationReport) -> anyhow::Result<String> {
     Ok(HtmlPage::comparing(&report.simulation, placements).render()?)
 }
 
-fn text(report: &SimulationReport) -> String {
+fn text(report: &SimulationReport, args: &SimulateArgs) -> String {
     let screen = screen();
-    let mut text = screen.paint(Tone::Headline, &headline(report)) + "\n";
-    let SimulationReport { simulation, profile, seed, .. } = report;
-    text +=
-        &screen.wrap("", &format!("Simulated {simulation} with profile {profile}, seed {seed}."));
+    // The maps are those of the first run.
+    let verdict = simulation_verdict(&report.compare).filter(|_| report.runs.len() == 1);
+    let first = screen.wrap("", verdict.as_ref().unwrap_or(&headline(report)));
+    let mut text = screen.paint(Tone::Headline, first.trim_end()) + "\n";
+    text += &screen.wrap("", &source(report, args, verdict.is_some()));
+    text += &ignored_text(report);
+    if verdict.is_some() {
+        text += &placements_text(&report.compare, &screen);
+    }
+    if args.verbose || report.runs.len() > 1 {
+        text += &format!("\n{}\n", runs_table(&report.runs).trim_fmt());
+    }
+    text += &match args.verbose || verdict.is_none() {
+        true => quorums::text(report),
+        false => quorums::infeasible(report),
+    };
+    if args.verbose {
+        text += &spread_text(report);
+    }
+    text.extend(
+        report.runs.iter().filter(|run| args.verbose || run.claims.pending > 0).map(claims_text),
+    );
+    text.extend(report.runs.iter().map(pending_text));
+    if args.verbose {
+        text += &format!("\ndecisionsHash {}\n", report.decisions_hash);
+    }
+    text
+}
+
+/// What was simulated. Below a verdict, it also says which strategies leave pods pending.
+fn source(report: &SimulationReport, args: &SimulateArgs, has_verdict: bool) -> String {
+    let SimulationReport { simulation, profile, seed, placed, pending, compare, .. } = report;
+    let mut text = match args.demo {
+        true => format!(
+            "Each places the {} pods of the demo cluster on its empty nodes, with seed {seed}.",
+            placed + pending
+        ),
+        false => format!("Simulated {simulation} with profile {profile}, seed {seed}."),
+    };
+    for row in compare.iter().filter(|row| has_verdict && row.pending > 0) {
+        let pods = counted(row.pending, "pod");
+        text += &format!(" With {}, {pods} would stay Pending.", row.profile.title());
+    }
+    if has_verdict && !args.snapshot.is_empty() {
+        text += " The maps assume that all nodes and members are healthy.";
+    }
+    text
+}
+
+/// What in the input has no effect.
+fn ignored_text(report: &SimulationReport) -> String {
+    let screen = screen();
+    let mut text = String::new();
     if !report.ignored.is_empty() {
         let kinds = report.ignored.iter().map(|(kind, count)| format!("{count} {kind}"));
         let kinds = kinds.collect::<Vec<_>>().join(", ");
@@ -243,8 +317,12 @@ fn text(report: &SimulationReport) -> String {
         let name = format!("{}{of}{}", refused.namespace, refused.name);
         text += &screen.wrap("", &format!("Ignored invalid policy {name}: {}.", refused.error));
     }
-    text += &format!("\n{}\n", runs_table(&report.runs).trim_fmt());
-    text += &quorums::text(report);
+    text
+}
+
+fn spread_text(report: &SimulationReport) -> String {
+    let screen = screen();
+    let mut text = String::new();
     for run in &report.runs {
         if !run.spread.is_empty() {
             let name = match report.runs.len() {
@@ -260,13 +338,7 @@ fn text(report: &SimulationReport) -> String {
             text += &more_text(run.spread.len(), WORKLOADS_SHOWN_MAX);
         }
     }
-    for run in &report.runs {
-        text += &claims_text(run);
-    }
-    for run in &report.runs {
-        text += &pending_text(run);
-    }
-    text + &format!("\ndecisionsHash {}\n", report.decisions_hash)
+    text
 }
 
 /// Whether all pods have a node.

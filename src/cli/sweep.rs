@@ -9,7 +9,7 @@ use std::process::ExitCode;
 use anyhow::{Context, ensure};
 
 use super::terminal::screen;
-use super::{Output, new_table, print, print_json, progress};
+use super::{Format, new_table, print, print_json, print_yaml, progress};
 use crate::framework::Registry;
 use crate::model::plain;
 use crate::report::Tone;
@@ -25,7 +25,7 @@ pub(super) fn run(
     seeds: Range<u64>,
     shard: Option<Shard>,
     registry: &Registry,
-    output: Output,
+    output: Format,
 ) -> anyhow::Result<ExitCode> {
     ensure!(seeds.end - seeds.start <= SEEDS_MAX, "--seeds: expected at most {SEEDS_MAX} seeds");
     let sweep = Sweep::new(simulation, strategies, seeds)?;
@@ -43,7 +43,7 @@ pub(super) fn run(
     Ok(ExitCode::SUCCESS)
 }
 
-pub(super) fn merge(files: &[PathBuf], output: Output) -> anyhow::Result<ExitCode> {
+pub(super) fn merge(files: &[PathBuf], output: Format) -> anyhow::Result<ExitCode> {
     let mut shards = Vec::new();
     for file in files {
         shards.extend(read_shards(file).with_context(|| format!("--merge: {}", file.display()))?);
@@ -70,10 +70,11 @@ fn read_shards(file: &Path) -> anyhow::Result<Vec<ShardReport>> {
     lines.map(parse).collect()
 }
 
-fn show(report: &SweepReport, output: Output) -> anyhow::Result<ExitCode> {
+fn show(report: &SweepReport, output: Format) -> anyhow::Result<ExitCode> {
     match output {
-        Output::Json => print_json(report)?,
-        Output::Text => print(&text(report))?,
+        Format::Json => print_json(report)?,
+        Format::Yaml => print_yaml(report)?,
+        Format::Text => print(&text(report))?,
     }
     Ok(ExitCode::SUCCESS)
 }

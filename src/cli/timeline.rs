@@ -7,7 +7,7 @@ use anyhow::Context;
 use rayon::prelude::*;
 
 use super::terminal::screen;
-use super::{FOUND, PageOutput, print, print_json, progress};
+use super::{FOUND, PageFormat, print, print_json, print_yaml, progress};
 use crate::framework::Registry;
 use crate::report::timeline;
 use crate::sim::timeline::{Scenario, Strategy, StrategyReport};
@@ -30,14 +30,15 @@ pub(super) fn run(
     scenario: &Scenario<'_>,
     strategies: &[Strategy],
     registry: &Registry,
-    output: PageOutput,
+    output: PageFormat,
     fails_on_pending: bool,
 ) -> anyhow::Result<ExitCode> {
     let report = scenario.report(play(scenario, strategies, registry)?);
     match output {
-        PageOutput::Json => print_json(&report)?,
-        PageOutput::Text => print(&timeline::text(&report, &screen()))?,
-        PageOutput::Html => print(&timeline::page(&report)?)?,
+        PageFormat::Json => print_json(&report)?,
+        PageFormat::Yaml => print_yaml(&report)?,
+        PageFormat::Text => print(&timeline::text(&report, &screen()))?,
+        PageFormat::Html => print(&timeline::page(&report)?)?,
     }
 
     // The strategies of Quorate come last.

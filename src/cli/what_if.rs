@@ -3,15 +3,18 @@
 use std::collections::BTreeMap;
 use std::process::ExitCode;
 
+use anyhow::ensure;
 use serde::Serialize;
 
 use super::audit::{ask_about, losses};
 use super::cluster::{ScopeArgs, require_nodes};
 use super::recovery::examine_loss;
+use super::selection::{node_name, selector};
 use super::terminal::screen;
-use super::{Output, print, print_json};
+use super::{FOUND, Format, print, print_json, print_yaml};
 use crate::analysis::audit::{DrainReport, IfLost, LostMember, drain};
-use crate::model::Str;
+use crate::api::Node;
+use crate::model::{Selector, Str};
 use crate::report::{drain_text, if_lost_text, recovery_text};
 
 /// The names of the JSON schemas.
@@ -43,19 +46,35 @@ struct LoseArgs {
     scope: ScopeArgs,
     /// The format of the output.
     #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
-    output: Output,
+    output: Format,
 }
 
 #[derive(Debug, clap::Args)]
 struct DrainArgs {
     /// The names of the nodes, in the order in which they are drained.
-    #[arg(required = true, value_name = "NODE")]
-    nodes: Vec<Str>,
+    #[arg(required_unless_present = "selector", value_name = "NODE")]
+    nodes: Vec<String>,
+    /// Drain the nodes with these labels instead, such as pool=db, in the order of their names.
+    #[arg(long, short = 'l', value_name = "SELECTOR", value_parser = selector)]
+    #[arg(conflicts_with = "nodes")]
+    selector: Option<Selector>,
+    /// What makes the exit code 1. Separate several with commas. By default, nothing does.
+    #[arg(long, value_enum, value_delimiter = ',', value_name = "WHAT")]
+    fail_on: Vec<DrainGate>,
     #[command(flatten)]
     scope: ScopeArgs,
     /// The format of the output.
     #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
-    output: Output,
+    output: Format,
+}
+
+/// A reason for a drain to fail a job.
+#[derive(Clone, Copy, Debug, clap::ValueEnum)]
+enum DrainGate {
+    /// A database that loses a member would be down or may be, even for a moment.
+    Stop,
+    /// The drain would not complete, or may not.
+    Blocked,
 }
 
 #[derive(Serialize)]
@@ -83,8 +102,9 @@ pub fn run(args: &WhatIfArgs) -> anyhow::Result<ExitCode> {
 fn lose(args: &LoseArgs) -> anyhow::Result<ExitCode> {
     if let (Some(if_lost), members) = &examine_loss(&args.scope, &losses(&args.lost)?)? {
         match args.output {
-            Output::Json => print_json(&LossReport { schema: LOSE_SCHEMA, if_lost, members })?,
-            Output::Text => {
+            Format::Json => print_json(&LossReport { schema: LOSE_SCHEMA, if_lost, members })?,
+            Format::Yaml => print_yaml(&LossReport { schema: LOSE_SCHEMA, if_lost, members })?,
+            Format::Text => {
                 print(&if_lost_text(if_lost, args.scope.namespace.as_deref(), &screen()))?;
                 print(&recovery_text(members, &screen()))?;
             }
@@ -99,18 +119,54 @@ fn drain_nodes(args: &DrainArgs) -> anyhow::Result<ExitCode> {
     let objects = &cluster.objects;
     let is_foreign_dump = args.scope.cluster.has_snapshot() && objects.dump.is_none();
     let may_lack_budgets = is_foreign_dump && objects.pod_disruption_budgets.is_empty();
+    let nodes = args.nodes(&objects.nodes)?;
 
-    let report = ask_about(&args.scope, cluster, BTreeMap::new(), |question| {
-        Ok(drain(question, &args.nodes)?)
-    })?;
+    let report =
+        ask_about(&args.scope, cluster, BTreeMap::new(), |question| Ok(drain(question, &nodes)?))?;
     match args.output {
-        Output::Json => print_json(&Drained { schema: DRAIN_SCHEMA, report: &report })?,
-        Output::Text => {
+        Format::Json => print_json(&Drained { schema: DRAIN_SCHEMA, report: &report })?,
+        Format::Yaml => print_yaml(&Drained { schema: DRAIN_SCHEMA, report: &report })?,
+        Format::Text => {
             print(&drain_text(&report, &screen()))?;
             if may_lack_budgets {
                 print("\nThe dump has no PodDisruptionBudgets, which can block a drain.\n")?;
             }
         }
     }
-    Ok(ExitCode::SUCCESS)
+    let fails = args.fail_on.iter().any(|gate| gate.fails(&report));
+    Ok(if fails { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
+}
+
+impl DrainArgs {
+    /// The names of the nodes to drain.
+    fn nodes(&self, all: &[Node]) -> anyhow::Result<Vec<Str>> {
+        let Some(selector) = &self.selector else {
+            return Ok(self
+                .nodes
+                .iter()
+                .map(|name| node_name(name).unwrap_or(name).into())
+                .collect());
+        };
+        let nodes = all.iter().filter(|node| selector.matches(&node.metadata.labels));
+        let mut names: Vec<Str> = nodes.map(|node| node.metadata.name.clone()).collect();
+        ensure!(!names.is_empty(), "--selector: no node matches {selector}");
+        names.sort();
+        Ok(names)
+    }
+}
+
+impl DrainGate {
+    fn fails(self, report: &DrainReport) -> bool {
+        match self {
+            Self::Stop => {
+                let down = [&report.stops, &report.interrupted, &report.already_down];
+                down.iter().any(|names| !names.is_empty()) || !report.may_stop.is_empty()
+            }
+            Self::Blocked => {
+                let mut nodes = report.nodes.iter();
+                nodes.any(|node| !node.blocked.is_empty() || node.is_stuck())
+                    || !report.may_block.is_empty()
+            }
+        }
+    }
 }

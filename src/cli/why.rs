@@ -1,5 +1,6 @@
 //! `quorate why`, also called `quorate explain`: why a pod waits, or why it is on its node.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -7,19 +8,20 @@ use anyhow::{Context, bail};
 use serde::Serialize;
 
 use super::cluster::{Cluster, ScopeArgs, require_nodes, snapshot, warn};
+use super::selection::SelectorArgs;
 use super::suggestion::suggestion;
 use super::terminal::screen;
-use super::{Output, print, print_json};
+use super::{Format, print, print_json, print_yaml};
 use crate::analysis::explain::{ExplainQuestion, Explanation, down_reason, explain, refusal};
 use crate::api::{self, DEFAULT_SCHEDULER, Objects};
 use crate::config::{EffectiveConfiguration, EffectiveProfile};
 use crate::framework::{Framework, Registry};
 use crate::groups::{Preset, built_in};
-use crate::model::Str;
+use crate::model::{PodKey, Str};
 use crate::offline::admission::admit;
 use crate::offline::expand::missing_pods_within_limits;
 use crate::placement::map::Map;
-use crate::placement::{FailureDomains, MapHealth};
+use crate::placement::{FailureDomains, MapHealth, Topology};
 use crate::report::{Detail, waiting_text};
 use crate::sim::placer::{Placer, PlacerSettings};
 use crate::snapshot::{Overlay, PodInfo, Snapshot};
@@ -30,10 +32,14 @@ const SCHEMA: &str = "quorate.dev/why/v1";
 #[derive(Debug, clap::Args)]
 pub struct WhyArgs {
     /// The pod, as NAME or NAMESPACE/NAME. It can be pending or running, or a pod that its
-    /// controller has not created yet. By default, all pods of databases that wait or are down.
+    /// controller has not created yet. The name of a database stands for its pods that wait or are
+    /// down. By default, those of all databases.
+    #[arg(value_name = "POD|DATABASE", conflicts_with = "selector")]
     pod: Option<String>,
     #[command(flatten)]
     scope: ScopeArgs,
+    #[command(flatten)]
+    selector: SelectorArgs,
     /// A configuration of Quorate or of kube-scheduler.
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
@@ -42,7 +48,7 @@ pub struct WhyArgs {
     verbose: bool,
     /// The format of the output.
     #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
-    output: Output,
+    output: Format,
 }
 
 /// The schedulers whose rules explain a pod.
@@ -76,20 +82,15 @@ pub fn run(args: &WhyArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let Cluster { mut objects, has_volumes, forbidden, .. } = args.scope.read_with_events()?;
     require_nodes(&forbidden)?;
     forget_replaced_claims(&mut objects);
-    let (mut missing, too_large) = missing_pods_within_limits(&mut objects)?;
-    for workload in too_large {
-        warn(format_args!("ignored the missing pods of {workload}: it asks for too many"));
-    }
-    if args.pod.is_none() {
-        // The others are not created yet, because their controller waits.
-        missing.retain(|pod| refusal(&objects.events, pod).is_some());
-    }
-    objects.pods.extend(missing);
+    let pod_name = add_missing_pods(&mut objects, args.pod.as_deref())?;
     let classes = &objects.priority_classes;
     objects.pods.iter_mut().for_each(|pod| admit(pod, classes));
     let presets = built_in()?;
     let mut snapshot = snapshot(&objects, &presets)?;
     snapshot.forbidden = forbidden;
+    if pod_name.is_none() {
+        select(args, &objects, &mut snapshot)?;
+    }
     let schedulers = SchedulerProfiles::read(args, &snapshot, registry)?;
     let cluster =
         ReadCluster { objects: &objects, has_volumes, snapshot: &snapshot, presets: &presets };
@@ -100,13 +101,14 @@ pub fn run(args: &WhyArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
         anyhow::Ok(report)
     };
 
-    match &args.pod {
+    match pod_name {
         Some(name) => {
             let pod = find(&objects, name, args.scope.namespace.as_deref())?;
             let report = explain(pod)?;
             match args.output {
-                Output::Json => print_json(&report)?,
-                Output::Text => {
+                Format::Json => print_json(&report)?,
+                Format::Yaml => print_yaml(&report)?,
+                Format::Text => {
                     let view = snapshot.view();
                     let topology = args.scope.topology(&view)?;
                     let domains = FailureDomains::of(&view, &topology);
@@ -125,16 +127,80 @@ pub fn run(args: &WhyArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
             });
             let pods: Vec<Explanation> = waiting.map(explain).collect::<anyhow::Result<_>>()?;
             match args.output {
-                Output::Json => {
-                    let (pods, down) =
-                        pods.into_iter().partition(|pod| pod.down.is_none() || pod.is_stuck());
-                    print_json(&WaitingReport { schema: SCHEMA, pods, down })?;
+                Format::Json => print_json(&WaitingReport::of(pods))?,
+                Format::Yaml => print_yaml(&WaitingReport::of(pods))?,
+                Format::Text if pods.is_empty() && snapshot.selected.is_some() => {
+                    print("No pod of the selected databases waits for a node.\n")?;
                 }
-                Output::Text => print(&waiting_text(&pods, &invocation, &screen()))?,
+                Format::Text => print(&waiting_text(&pods, &invocation, &screen()))?,
             }
         }
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// The filters and scores of Quorate for a pod that it has just placed.
+pub(super) fn decision_text(
+    objects: &Objects,
+    pod: &PodKey,
+    registry: &Registry,
+) -> anyhow::Result<String> {
+    let presets = built_in()?;
+    let snapshot = snapshot(objects, &presets)?;
+    let quorate = PlacerSettings::read(None, registry)?.as_written()?;
+    let schedulers =
+        SchedulerProfiles { registry, kube_scheduler: quorate.clone(), quorate, is_given: true };
+    let cluster =
+        ReadCluster { objects, has_volumes: true, snapshot: &snapshot, presets: &presets };
+    let report = schedulers.explain(&cluster, find(objects, &pod.to_string(), None)?)?;
+
+    let view = snapshot.view();
+    let map = Map::of(&view, &FailureDomains::of(&view, &Topology::default()), None);
+    Ok(Detail { report: &report, map: &map, is_verbose: true }.decision(&screen()))
+}
+
+impl WaitingReport {
+    fn of(pods: Vec<Explanation>) -> Self {
+        let (pods, down) = pods.into_iter().partition(|pod| pod.down.is_none() || pod.is_stuck());
+        Self { schema: SCHEMA, pods, down }
+    }
+}
+
+/// Adds the pods that controllers have not created. Returns `name` if it is that of a pod.
+fn add_missing_pods<'a>(
+    objects: &mut Objects,
+    name: Option<&'a str>,
+) -> anyhow::Result<Option<&'a str>> {
+    let (mut missing, too_large) = missing_pods_within_limits(objects)?;
+    for workload in too_large {
+        warn(format_args!("ignored the missing pods of {workload}: it asks for too many"));
+    }
+    let pod_name = name.filter(|name| {
+        let name = name.rsplit('/').next().unwrap_or(name);
+        objects.pods.iter().chain(&missing).any(|pod| *pod.metadata.name == *name)
+    });
+    if pod_name.is_none() {
+        // The others are not created yet, because their controller waits.
+        missing.retain(|pod| refusal(&objects.events, pod).is_some());
+    }
+    objects.pods.extend(missing);
+    Ok(pod_name)
+}
+
+/// Limits the answer to some databases.
+fn select(args: &WhyArgs, objects: &Objects, snapshot: &mut Snapshot) -> anyhow::Result<()> {
+    let name = args.pod.as_deref();
+    let keys = || snapshot.groups().iter().map(|(key, _)| key);
+    let is_database = |name: &str| {
+        keys().any(|key| *key.cluster == *name || key.database() == name || key.to_string() == name)
+    };
+    if let Some(name) = name.filter(|name| !is_database(name)) {
+        let name = name.strip_prefix("pod/").unwrap_or(name);
+        let pods = objects.pods.iter().map(|pod| api::Object::key(pod).to_string());
+        let names = pods.chain(keys().map(|key| key.database()));
+        bail!("found no pod or database {name:?}{}", suggestion(name, names));
+    }
+    args.selector.and(name).apply(snapshot, args.scope.namespace.as_deref())
 }
 
 /// Each replacement of a volume leaves an event that a pod could not be created.
@@ -152,7 +218,11 @@ fn forget_replaced_claims(objects: &mut Objects) {
 fn needs_help(snapshot: &Snapshot, pod: &api::Pod) -> bool {
     let info = PodInfo::of_object(pod);
     let view = snapshot.view();
+    let is_selected = |selected: &BTreeSet<String>| {
+        view.memberships(&info).iter().any(|member| selected.contains(&member.key.database()))
+    };
     !info.terminal
+        && snapshot.selected.as_ref().is_none_or(is_selected)
         && (pod.spec.node_name.is_empty() || down_reason(&view, &info.uid).is_some())
         && (info.has_claims() || !view.memberships(&info).is_empty())
 }
@@ -202,7 +272,7 @@ impl<'a> SchedulerProfiles<'a> {
     }
 }
 
-fn find<'a>(
+pub(super) fn find<'a>(
     objects: &'a Objects,
     name: &str,
     namespace: Option<&str>,

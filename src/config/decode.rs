@@ -8,11 +8,11 @@ use serde_json::{Map, Value};
 
 use super::error::shown;
 use super::{ConfigError, FieldPath};
-use crate::model::yaml_problem;
+use crate::model::yaml_problem_in;
 
 /// Reads a text with one YAML or JSON document.
 pub(super) fn parse_yaml(text: &str) -> Result<Value, ConfigError> {
-    serde_saphyr::from_str(text).map_err(|error| ConfigError::Syntax(yaml_problem(&error)))
+    serde_saphyr::from_str(text).map_err(|error| ConfigError::Syntax(yaml_problem_in(text, &error)))
 }
 
 /// Decodes `value`, which is at `path`, and rejects fields that `T` does not have.

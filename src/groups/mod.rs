@@ -38,7 +38,7 @@ pub use policy::{LEVELS_MAX, MEMBERS_MAX, PolicyError};
 pub use preset::{
     DeclaringResource, OwnerKind, PartSize, Preset, PresetError, PresetPart, SchedulerField,
 };
-pub(crate) use presets::add_own;
+pub(crate) use presets::{add_own, own_names};
 pub use presets::{built_in, built_in_catalogue, file};
 pub use remedy::{
     CaughtUp, OwnedBudget, PLACEHOLDERS, PresetRemedy, RemedyObject, Replacement, Setting,

@@ -13,7 +13,7 @@ use super::rule::{Rule, RuleError, RuleName};
 use super::terms::Terms;
 use crate::api::meta::is_false;
 use crate::api::{self, Preemption, Primaries};
-use crate::model::{LabelSelector, SelectorError, Str};
+use crate::model::{LabelSelector, SelectorError, Str, yaml_problem_in};
 
 /// One operator.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
@@ -207,7 +207,8 @@ impl Preset {
     /// Reads one file.
     pub fn parse(name: &str, text: &str) -> Result<Self, PresetError> {
         let syntax = |reason: String| PresetError::Syntax { preset: name.into(), reason };
-        let fields = serde_saphyr::from_str(text).map_err(|error| syntax(error.to_string()))?;
+        let fields =
+            serde_saphyr::from_str(text).map_err(|error| syntax(yaml_problem_in(text, &error)))?;
         let preset: Self = api::from_value(&fields).map_err(|error| syntax(error.to_string()))?;
         preset.definitions()?;
         if preset.verified.release.is_none() && preset.verified.by != VerifiedBy::Guess {

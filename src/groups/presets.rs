@@ -4,6 +4,7 @@ use std::sync::OnceLock;
 
 use super::catalogue::Catalogue;
 use super::preset::{Preset, PresetError};
+use crate::model::Str;
 
 /// The presets of the user, with their files.
 static OWN: OnceLock<Vec<(Preset, String)>> = OnceLock::new();
@@ -37,6 +38,11 @@ fn parsed() -> Result<&'static [Preset], PresetError> {
 pub fn file(name: &str) -> Option<&'static str> {
     let own = own().map(|(preset, text)| (&*preset.name, text.as_str()));
     own.chain(FILES.iter().copied()).find(|(own, _)| *own == name).map(|(_, text)| text)
+}
+
+/// The names of the presets of the user.
+pub(crate) fn own_names() -> impl Iterator<Item = &'static Str> {
+    own().map(|(preset, _)| &preset.name)
 }
 
 fn own() -> impl Iterator<Item = &'static (Preset, String)> {

@@ -30,6 +30,7 @@ pub use node_selector::{
     NODE_NAME_FIELD, NodeSelector, NodeSelectorError, NodeSelectorRequirement, NodeSelectorTerm,
     NodeTerms, PreferredSchedulingTerm, PreferredTerms,
 };
+pub(crate) use plain::{odd_space_note, yaml_problem_in};
 pub use plain::{plain, quoted, yaml_problem};
 #[doc(hidden)] // Its name in the first release.
 pub use quantity::QuantityFormat as Format;

@@ -6,8 +6,8 @@ use serde_json::Value;
 use strsim::damerau_levenshtein;
 
 use crate::api::{self, FieldProblem};
-use crate::model::{Str, decode_file, plain, yaml_problem};
-
+use crate::model::{Str, plain, yaml_problem_in};
+use crate::offline::input::read_small_file;
 use crate::placement::{Declaration, InfrastructureError, Topology};
 use crate::snapshot::View;
 
@@ -53,8 +53,7 @@ pub fn read_declared(
     path: &Path,
     view: &View<'_>,
 ) -> Result<InfrastructureFile, InfrastructureFileError> {
-    let text = std::fs::read(path)
-        .and_then(decode_file)
+    let text = read_small_file(path)
         .map_err(|source| InfrastructureFileError::Read { path: path.to_owned(), source })?;
     let declared = parse(&text, path)?;
     let fits = declared.topology.infrastructure.check_against(view);
@@ -128,7 +127,8 @@ impl InfrastructureFileError {
 fn parse(text: &str, path: &Path) -> Result<InfrastructureFile, InfrastructureFileError> {
     let syntax =
         |problem: String| InfrastructureFileError::Syntax { path: path.to_owned(), problem };
-    let file: Value = serde_saphyr::from_str(text).map_err(|error| syntax(yaml_problem(&error)))?;
+    let file: Value =
+        serde_saphyr::from_str(text).map_err(|error| syntax(yaml_problem_in(text, &error)))?;
     let Value::Object(mut fields) = file else {
         return Err(syntax(format!("expected an object of kind {KIND}")));
     };

@@ -1,6 +1,7 @@
 //! Reads the objects of a cluster from a dump, a manifest, an export, an archive, a folder or
 //! standard input.
 
+use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
@@ -10,10 +11,14 @@ use xxhash_rust::xxh3::xxh3_64;
 use self::sources::{Opened, is_hidden, list_files};
 use crate::api::Kind;
 use crate::api::decode::{Conflict, DecodeError, DumpFile, Objects, decode_dump};
-use crate::model::{Str, all_of, counted};
+use crate::model::{Str, all_of, counted, decode_file};
 
 /// The maximum size of a file: enough for 250,000 pods of 16 KiB, as kubectl prints them.
 const FILE_BYTES_MAX: u64 = 4 << 30;
+
+/// The maximum size of a file that a person writes: enough for some lines about each of 50,000
+/// hosts or databases.
+const SMALL_FILE_BYTES_MAX: u64 = 16 << 20;
 
 /// The maximum depth of folders. Links that form a circle exceed it.
 const FOLDER_DEPTH_MAX: usize = 32;
@@ -75,17 +80,19 @@ struct Reader<'a> {
 /// Reads a file, an archive, or all manifests in a folder and its subfolders. Any invalid object is
 /// an error.
 pub fn read_snapshot(path: &Path) -> Result<Objects, InputError> {
-    Ok(read_strictly(path)?.objects)
+    Ok(read_dumps(&[path.to_owned()], true)?.objects)
 }
 
-/// The same with warnings.
-pub(crate) fn read_strictly(path: &Path) -> Result<Dump, InputError> {
-    Reader::read(path, &|_, _| Ok(()))?.without_doubts()?.finish(path)
-}
-
-/// The same, but skips invalid objects that do not concern databases.
-pub(crate) fn read_dump(path: &Path) -> Result<Dump, InputError> {
-    Reader::read(path, &|_, _| Ok(()))?.finish(path)
+/// Reads several dumps as one. Of the copies of an object, the newest or last one counts. Unless
+/// `is_strict` is set, it skips invalid objects that do not concern databases.
+pub(crate) fn read_dumps(paths: &[PathBuf], is_strict: bool) -> Result<Dump, InputError> {
+    let paths: Vec<&Path> = paths.iter().map(PathBuf::as_path).collect();
+    let mut reader = Reader::read(&paths, &|_, _| Ok(()))?;
+    if paths.len() > 1 {
+        reader.doubts.retain(|doubt| !matches!(doubt, InputError::Duplicate(_)));
+    }
+    let reader = if is_strict { reader.without_doubts()? } else { reader };
+    reader.finish(paths.first().copied().unwrap_or(Path::new("")))
 }
 
 /// Does the same as [`read_snapshot`], but puts the objects of each file into their own namespace.
@@ -96,7 +103,7 @@ pub fn read_isolated(root: &Path, path: &Path) -> Result<Objects, InputError> {
         objects.move_to_namespace(&namespace_of(&below.to_string_lossy()))
     };
     let path = root.join(path);
-    Ok(Reader::read(&path, &isolate)?.without_doubts()?.finish(&path)?.objects)
+    Ok(Reader::read(&[&path], &isolate)?.without_doubts()?.finish(&path)?.objects)
 }
 
 /// The text of a file, decompressed if necessary.
@@ -104,8 +111,18 @@ pub fn read_text(path: &Path) -> Result<String, InputError> {
     Opened::file(path)?.text(path)
 }
 
+/// The text of a file that a person writes. It stops at a limit, so that endless input is an error.
+pub(crate) fn read_small_file(path: &Path) -> io::Result<String> {
+    let mut bytes = Vec::new();
+    File::open(path)?.take(SMALL_FILE_BYTES_MAX + 1).read_to_end(&mut bytes)?;
+    if bytes.len() as u64 > SMALL_FILE_BYTES_MAX {
+        return Err(io::Error::other(format!("larger than {SMALL_FILE_BYTES_MAX} bytes")));
+    }
+    decode_file(bytes)
+}
+
 impl<'a> Reader<'a> {
-    fn read(path: &Path, change: &'a Change<'a>) -> Result<Self, InputError> {
+    fn read(paths: &[&Path], change: &'a Change<'a>) -> Result<Self, InputError> {
         let mut reader = Self {
             change,
             objects: Objects::with_copies(),
@@ -116,12 +133,14 @@ impl<'a> Reader<'a> {
             other_files: Vec::new(),
             files_read: 0,
         };
-        if path.is_dir() {
-            reader.add_folder(path)?;
-        } else if let Some(objects) = long_list::read(path) {
-            reader.add(path, DumpFile { objects, ..DumpFile::default() })?;
-        } else {
-            reader.add_file(path)?;
+        for path in paths {
+            if path.is_dir() {
+                reader.add_folder(path)?;
+            } else if let Some(objects) = long_list::read(path) {
+                reader.add(path, DumpFile { objects, ..DumpFile::default() })?;
+            } else {
+                reader.add_file(path)?;
+            }
         }
 
         let conflicts = reader.objects.merge_copies();
@@ -130,6 +149,7 @@ impl<'a> Reader<'a> {
     }
 
     fn add_folder(&mut self, folder: &Path) -> Result<(), InputError> {
+        let read_before = self.files_read;
         let mut files = Vec::new();
         list_files(folder, 0, &mut files)?;
         for file in files {
@@ -143,7 +163,7 @@ impl<'a> Reader<'a> {
             }
         }
 
-        if self.files_read == 0 {
+        if self.files_read == read_before {
             return Err(InputError::NoFiles { path: folder.to_owned() });
         }
         Ok(())

@@ -91,8 +91,11 @@ impl<'a> ClusterStanding<'a> {
         namespace: Option<&str>,
         state: State,
     ) -> Self {
-        let is_asked =
-            |key: &&GroupKey| namespace.is_none_or(|namespace| *key.namespace == *namespace);
+        let selected = view.snapshot().selected.as_ref();
+        let is_asked = |key: &&GroupKey| {
+            namespace.is_none_or(|namespace| *key.namespace == *namespace)
+                && selected.is_none_or(|selected| selected.contains(&key.database()))
+        };
         let rendered = &view.snapshot().rendered;
         let is_shown = |(_, group): &(&GroupKey, &Group)| {
             let mut uids = group.members.keys().chain(group.waiting.keys());

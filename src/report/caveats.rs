@@ -1,12 +1,12 @@
-//! The lines below a headline: what is down, and what is not known.
+//! The lines below a headline: what all nodes share, what is down, and what is not known.
 
 use std::collections::BTreeMap;
 
 use super::headline::word;
 use super::screen::Screen;
 use crate::model::{all_of, counted};
-use crate::placement::MapHealth;
 use crate::placement::map::Map;
+use crate::placement::{MapHealth, REGION};
 
 /// The number of names in a line.
 const NAMES_SHOWN_MAX: usize = 4;
@@ -14,11 +14,15 @@ const NAMES_SHOWN_MAX: usize = 4;
 const GAPS_SHOWN_MAX: usize = 5;
 
 pub(super) fn caveats(map: &Map, health: &MapHealth, screen: &Screen) -> String {
+    caveat_lines(map, health).iter().map(|line| screen.wrap("", line)).collect()
+}
+
+pub(super) fn caveat_lines(map: &Map, health: &MapHealth) -> Vec<String> {
     let gaps = health
         .databases
         .iter()
         .flat_map(|(name, health)| health.unknown.iter().map(move |gap| (name, gap)));
-    down_domains(map, health, screen) + &gaps_text(gaps, screen)
+    only_domains(map).into_iter().chain(down_domains(map, health)).chain(gap_lines(gaps)).collect()
 }
 
 /// A line for each thing that is not known. `gaps` has pairs of a database and such a thing.
@@ -26,6 +30,10 @@ pub(super) fn gaps_text<'a>(
     gaps: impl Iterator<Item = (&'a String, &'a String)>,
     screen: &Screen,
 ) -> String {
+    gap_lines(gaps).iter().map(|line| screen.wrap("", line)).collect()
+}
+
+fn gap_lines<'a>(gaps: impl Iterator<Item = (&'a String, &'a String)>) -> Vec<String> {
     let mut databases: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for (database, gap) in gaps {
         databases.entry(gap).or_default().push(database);
@@ -41,16 +49,33 @@ pub(super) fn gaps_text<'a>(
             format!("Not known for {}: {gap}.", all_of(databases, NAMES_SHOWN_MAX))
         })
         .chain((hidden > 0).then_some(more))
-        .map(|line| screen.wrap("", &line))
         .collect()
 }
 
+/// Names the domains that have all nodes, which the headline leaves out because no placement helps.
+/// A cluster never spans regions, so that one is no news.
+fn only_domains(map: &Map) -> Option<String> {
+    let [first, _, ..] = map.hosts.as_slice() else { return None };
+    let levels = map.levels.iter().enumerate().filter(|(_, key)| word(key) != word(REGION));
+    let shared = levels.filter_map(|(level, key)| {
+        let name = first.domains[level].as_ref()?;
+        let has_all = map.hosts.iter().all(|host| host.domains[level].as_ref() == Some(name));
+        has_all.then(|| format!("{} {name}", word(key)))
+    });
+    let shared: Vec<String> = shared.collect();
+    let which = if shared.len() == 1 { "it" } else { "one of them" };
+    (!shared.is_empty() && !map.databases.is_empty()).then(|| {
+        let names = all_of(&shared, NAMES_SHOWN_MAX);
+        format!("All nodes are in {names}. If {which} fails, all databases stop.")
+    })
+}
+
 /// Names the widest domains in which no host is ready.
-fn down_domains(map: &Map, health: &MapHealth, screen: &Screen) -> String {
+fn down_domains(map: &Map, health: &MapHealth) -> Option<String> {
     let mut hosts: Vec<_> =
         map.hosts.iter().filter(|host| health.down_hosts.contains(&host.name)).collect();
     if hosts.is_empty() {
-        return String::new();
+        return None;
     }
 
     let mut names = Vec::new();
@@ -64,5 +89,5 @@ fn down_domains(map: &Map, health: &MapHealth, screen: &Screen) -> String {
     }
     names.extend(hosts.iter().map(|host| format!("host {}", host.name)));
 
-    screen.wrap("", &format!("Down now: {}.", all_of(&names, NAMES_SHOWN_MAX)))
+    Some(format!("Down now: {}.", all_of(&names, NAMES_SHOWN_MAX)))
 }

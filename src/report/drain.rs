@@ -35,7 +35,7 @@ pub fn drain_text(report: &DrainReport, screen: &Screen) -> String {
                 text += &screen.wrap("  ", &pending_text(step));
             }
         }
-        if is_stuck(node) {
+        if node.is_stuck() {
             let stuck = "The node is not ready. Its evicted pods stay Terminating, and kubectl \
                          waits, until it returns, is deleted, or gets the out-of-service taint.";
             text += &screen.wrap("  ", stuck);
@@ -56,7 +56,7 @@ fn headline(report: &DrainReport) -> String {
         } else {
             "would not complete"
         }
-    } else if report.nodes.iter().any(is_stuck) {
+    } else if report.nodes.iter().any(DrainedNode::is_stuck) {
         "would evict pods, and then wait for a node that is not ready"
     } else if report.may_block.is_empty() {
         "would complete"
@@ -93,11 +93,6 @@ fn databases(report: &DrainReport) -> Vec<String> {
         .chain(report.may_stop.iter().map(|(name, reason)| format!("{name} may stop: {reason}.")))
         .collect();
     if sentences.is_empty() { vec!["No database would stop.".to_owned()] } else { sentences }
-}
-
-/// Whether evicted pods wait for a kubelet that does not answer.
-fn is_stuck(node: &DrainedNode) -> bool {
-    node.not_ready && !node.steps.is_empty()
 }
 
 /// The pods of a step that fit on no other node.

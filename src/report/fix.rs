@@ -4,7 +4,7 @@ use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
 use super::steps::StepsText;
 use crate::analysis::audit::{Finding, Operation};
-use crate::steps::{Action, by_hand};
+use crate::steps::{Action, Brief, Step, by_hand};
 
 /// A change for a database.
 #[derive(Clone, Copy)]
@@ -17,12 +17,49 @@ pub struct Fix<'a> {
     pub rejected: Option<&'a str>,
 }
 
-/// The changes for a database, the most important first.
+/// The changes for a database, the most important first, with all their commands.
 pub fn fixes_text(
     database: &str,
     changes: &[Fix<'_>],
     invocation: &Invocation,
     screen: &Screen,
+) -> String {
+    let printer = StepsText { invocation, screen, indent: "" };
+    changes_text(database, changes, screen, |steps| printer.remedy(steps))
+}
+
+/// The same with a line for each move, and how to go on. `scope` has the arguments that select the
+/// database.
+pub(crate) fn fixes_outline(
+    database: &str,
+    scope: &[&str],
+    changes: &[Fix<'_>],
+    invocation: &Invocation,
+    screen: &Screen,
+) -> String {
+    let printer = StepsText { invocation, screen, indent: "" };
+    let mut text = changes_text(database, changes, screen, |steps| printer.outline(steps));
+
+    let mut steps = changes.iter().flat_map(|change| &change.finding.remedy.steps);
+    let command = |name, flags: &[&str]| invocation.command([&[name], scope, flags].concat());
+    if steps.clone().any(|step| step.brief != Brief::Text) {
+        let fix = command("fix", &["--commands"]);
+        text += &format!("\nTo get each step with its commands:\n  {fix}\n");
+    }
+    if steps.any(|step| matches!(step.action, Action::Evict { .. } | Action::ReplaceVolume { .. }))
+    {
+        let plan = command("plan", &[]);
+        text +=
+            &format!("To get a plan of moves, which Quorate can make with --apply:\n  {plan}\n");
+    }
+    text
+}
+
+fn changes_text(
+    database: &str,
+    changes: &[Fix<'_>],
+    screen: &Screen,
+    remedy: impl Fn(&[Step]) -> String,
 ) -> String {
     let several = match changes.len() {
         0 => return screen.wrap("", &format!("{database}: there is nothing to repair.")),
@@ -32,12 +69,12 @@ pub fn fixes_text(
             screen.paint(Tone::Headline, screen.wrap("", &text).trim_end()) + "\n\n"
         }
     };
-    let changes = changes.iter().map(|change| change.text(invocation, screen));
+    let changes = changes.iter().map(|change| change.text(screen, &remedy));
     several + &changes.collect::<Vec<_>>().join("\n")
 }
 
 impl Fix<'_> {
-    fn text(&self, invocation: &Invocation, screen: &Screen) -> String {
+    fn text(&self, screen: &Screen, remedy: impl Fn(&[Step]) -> String) -> String {
         let finding = self.finding;
         let severity = format!("{:?}", finding.severity);
         let group = finding.group.as_deref().unwrap_or_default();
@@ -50,7 +87,7 @@ impl Fix<'_> {
             let refused = steps.split_off(patch);
             steps.push(by_hand(format!("{} (rejected, see below)", refused[0].text), &refused));
         }
-        text += &format!("\n{}", StepsText { invocation, screen, indent: "" }.remedy(&steps));
+        text += &format!("\n{}", remedy(&steps));
         let tried = match (self.is_accepted, self.rejected) {
             (Some(true), _) => screen.paint(Tone::Good, "The API server accepts this change."),
             (_, Some(why)) => {

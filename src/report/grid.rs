@@ -110,6 +110,22 @@ pub fn grid(map: &Map, health: &MapHealth, databases: &[&Database], screen: &Scr
     text
 }
 
+/// The databases of a map by their ratings. Of those that one failure stops, the one comes first
+/// that the smallest domain stops.
+pub(super) fn worst_first<'a>(map: &'a Map, health: &MapHealth) -> Vec<&'a Database> {
+    let width = |level: &Str| match map.levels.iter().rev().position(|known| known == level) {
+        Some(narrower) => narrower + 1,
+        None if **level == *HOST => 0,
+        None => usize::MAX,
+    };
+    let mut databases: Vec<&Database> = map.databases.iter().collect();
+    databases.sort_by_cached_key(|database| {
+        let narrowest = database.stops_without.iter().map(|stopping| width(&stopping.level)).min();
+        (health.rating(map, database), narrowest)
+    });
+    databases
+}
+
 /// How a database stands, at a glance.
 fn mark(rating: Rating) -> (&'static str, Tone) {
     match rating {

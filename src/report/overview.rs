@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::caveats::{caveats, gaps_text};
-use super::grid::grid;
+use super::grid::{grid, worst_first};
 use super::headline::{headline_now, within, word};
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
@@ -11,7 +11,7 @@ use super::steps::StepsText;
 use crate::analysis::audit::{AuditReport, Finding, IfLost, LostGroup, Severity, Spread, Unknown};
 use crate::groups::Outage;
 use crate::model::{all_of, counted};
-use crate::placement::map::{Database, Map};
+use crate::placement::map::Map;
 use crate::steps::{Action, Command, Step};
 
 /// The number of databases in the map. `--verbose` shows all.
@@ -55,11 +55,10 @@ impl Overview<'_> {
 
     /// The map, the worst databases first.
     fn databases(&self) -> String {
-        let mut databases: Vec<&Database> = self.map.databases.iter().collect();
+        let databases = worst_first(self.map, &self.report.health);
         if databases.is_empty() {
             return String::new();
         }
-        databases.sort_by_cached_key(|database| self.report.health.rating(self.map, database));
         let shown = if self.is_verbose { databases.len() } else { DATABASES_SHOWN_MAX };
         let shown = &databases[..shown.min(databases.len())];
         let text = format!("\n{}", grid(self.map, &self.report.health, shown, self.screen));
@@ -70,7 +69,7 @@ impl Overview<'_> {
     fn guarantees(&self) -> String {
         let clauses = [
             (Spread::Guaranteed, "the manifests guarantee the spread over"),
-            (Spread::Scheduler, "Quorate spreads it over"),
+            (Spread::Scheduler, "while there is room, Quorate spreads it over"),
             (Spread::Allowed, "the manifests only allow the spread over"),
         ];
         let groups = self.report.groups.iter().filter(|group| !group.spread.is_empty());

@@ -4,14 +4,20 @@
 //! only uses them as text. Browsers run no other script than this one, because the page has a
 //! policy with its hash.
 
+mod advice;
+
 use base64::prelude::{BASE64_STANDARD, Engine};
 use minijinja::value::Serde;
 use minijinja::{Environment, context};
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 
+use self::advice::Advice;
+use super::caveats::caveat_lines;
 use super::comparison::{self, MovedPod};
-use crate::analysis::audit::Finding;
+use super::grid::worst_first;
+use super::plan::{PlanCall, PlanText};
+use crate::analysis::audit::{Accepted, Finding};
 use crate::placement::MapHealth;
 use crate::placement::map::Map;
 
@@ -52,7 +58,9 @@ pub struct HtmlPage<'a> {
     source: &'a str,
     placements: Vec<Placement<'a>>,
     moves: Vec<MovedPod>,
-    findings: &'a [Finding],
+    advice: Vec<Advice>,
+    /// How to carry out all the advice: a sentence, and perhaps a command.
+    apply: Option<(&'static str, Option<String>)>,
     health: Option<&'a MapHealth>,
 }
 
@@ -61,6 +69,14 @@ pub struct Placement<'a> {
     /// Ends the sentence "2 failures would stop a database …": `today`, `with Quorate`.
     pub title: &'a str,
     pub map: &'a Map,
+}
+
+/// What the script reads.
+#[derive(Serialize)]
+struct PageData<'a> {
+    #[serde(flatten)]
+    page: &'a HtmlPage<'a>,
+    orders: Vec<Vec<&'a String>>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -74,7 +90,8 @@ impl<'a> HtmlPage<'a> {
             source,
             placements: vec![Placement { title: "", map }],
             moves: Vec::new(),
-            findings,
+            advice: findings.iter().map(Advice::of_finding).collect(),
+            apply: None,
             health: None,
         }
     }
@@ -89,7 +106,8 @@ impl<'a> HtmlPage<'a> {
             source,
             placements: placements.to_vec(),
             moves,
-            findings: &[],
+            advice: Vec::new(),
+            apply: None,
             health: None,
         }
     }
@@ -100,14 +118,43 @@ impl<'a> HtmlPage<'a> {
         Self { health: Some(health), ..self }
     }
 
+    /// Also lists the findings that users have accepted, with their reasons.
+    pub(crate) fn with_accepted(mut self, accepted: &[Accepted]) -> Self {
+        self.advice.extend(accepted.iter().map(Advice::of_accepted));
+        self
+    }
+
+    /// Also shows the moves of a plan, and how to make them.
+    pub(crate) fn with_plan(self, plan: &PlanText<'_>, call: &PlanCall) -> Self {
+        let headline = plan.verdict(self.health.unwrap_or(&MapHealth::default()));
+        Self {
+            headline,
+            advice: Advice::of_plan(plan.plan),
+            apply: plan.how_to_apply(call),
+            ..self
+        }
+    }
+
     pub fn render(&self) -> Result<String, PageError> {
+        let well = MapHealth::default();
+        let health = self.health.unwrap_or(&well);
+        let maps = || self.placements.iter().map(|placement| placement.map);
+        let caveats = maps().next().map(|map| caveat_lines(map, health)).unwrap_or_default();
+        // The names of the databases of each placement, in the order of the terminal.
+        let orders: Vec<Vec<&String>> = maps()
+            .map(|map| {
+                worst_first(map, health).into_iter().map(|database| &database.name).collect()
+            })
+            .collect();
+
         let values = context! {
+            caveats => Serde(caveats),
             policy => policy(),
             headline => self.headline.as_str(),
             source => self.source,
             style => STYLE,
             script => SCRIPT,
-            data => Serde(self),
+            data => Serde(PageData { page: self, orders }),
         };
         Ok(Environment::new().render_named_str(TEMPLATE_NAME, TEMPLATE, values)?)
     }

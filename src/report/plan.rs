@@ -1,4 +1,4 @@
-//! The text of `quorate plan`: the result, today and afterwards as maps, the steps, and what they
+//! The text of `quorate plan`: the result, today and afterwards as maps, the moves, and what they
 //! do not repair.
 
 use std::collections::BTreeSet;
@@ -7,17 +7,22 @@ use super::caveats::caveats;
 use super::grid::grid;
 use super::headline::headline_now;
 use super::invocation::Invocation;
+use super::outline::Outline;
 use super::screen::{Screen, Tone};
 use super::steps::{StepsText, sentence};
 use crate::analysis::plan::{Move, Plan, Remaining};
-use crate::model::any_of;
+use crate::model::{any_of, counted};
 use crate::placement::MapHealth;
 use crate::placement::map::{Database, Map};
+use crate::steps::Step;
 
 /// So many failures of one database are named.
 const DOMAINS_SHOWN_MAX: usize = 4;
 /// More databases would hide the steps.
 const DATABASES_SHOWN_MAX: usize = 12;
+/// How many moves, and how many databases that they do not repair, are shown without `--verbose`.
+const MOVES_SHOWN_MAX: usize = 20;
+const REMAINING_SHOWN_MAX: usize = 5;
 const INDENT: &str = "   ";
 
 /// A plan, and the databases before and after it.
@@ -30,7 +35,19 @@ pub struct PlanText<'a> {
     pub screen: &'a Screen,
 }
 
+/// How the user has asked for a plan.
+pub(crate) struct PlanCall {
+    /// The arguments that ask for it again, apart from those for the cluster.
+    pub arguments: Vec<String>,
+    /// Whether the plan is about a running cluster.
+    pub is_live: bool,
+    pub is_verbose: bool,
+    /// Whether the moves are made next.
+    pub applies: bool,
+}
+
 impl PlanText<'_> {
+    /// The text with all steps and their commands.
     pub fn text(&self) -> String {
         self.text_with(&Default::default())
     }
@@ -47,13 +64,80 @@ impl PlanText<'_> {
         text.extend(by_database.map(|moves| self.moves(moves)));
         if !self.plan.remaining.is_empty() {
             text += "\nThe plan does not repair these:\n";
-            self.plan.remaining.iter().for_each(|one| text += &self.remaining(one));
+            self.plan.remaining.iter().for_each(|one| {
+                text += &self.remaining(one);
+                text += &self.steps(INDENT).remedy(&one.steps);
+            });
         }
         text
     }
 
-    fn headline(&self, health: &MapHealth) -> String {
+    /// The text with a line for each move.
+    pub(crate) fn outline(&self, health: &[MapHealth; 2], call: &PlanCall) -> String {
         let screen = self.screen;
+        let Plan { moves, remaining, .. } = self.plan;
+        // Nobody agrees to moves that are not shown.
+        let shown = |most| if call.is_verbose || call.applies { usize::MAX } else { most };
+        let more = |all: usize, most, word| match all.saturating_sub(shown(most)) {
+            0 => String::new(),
+            more => format!("{}: {}\n", counted(more, word), self.again(call, "--verbose")),
+        };
+
+        let mut text = self.headline(&health[0]);
+        text += &caveats(self.today, &health[0], screen);
+        text += &self.maps(health);
+        if !moves.is_empty() {
+            let outline = Outline::of_all(&steps_of(moves));
+            text += &format!("\nMoves:\n{}", outline.list(shown(MOVES_SHOWN_MAX), "", screen));
+            text += &more(outline.lines.len(), MOVES_SHOWN_MAX, "more move");
+            text += &outline.notes_text("", screen);
+        }
+        if !remaining.is_empty() {
+            text += "\nThe plan does not repair these:\n";
+            for one in remaining.iter().take(shown(REMAINING_SHOWN_MAX)) {
+                text += &self.remaining(one);
+                text += &self.steps(INDENT).outline(&one.steps);
+            }
+            text += &more(remaining.len(), REMAINING_SHOWN_MAX, "more database");
+        }
+
+        let has_hidden_steps = remaining.iter().any(|one| Outline::of(&one.steps).is_some());
+        if !call.applies && (!moves.is_empty() || has_hidden_steps) {
+            let commands = self.again(call, "--commands");
+            text += &format!("\nTo get each step with its commands:\n  {commands}\n");
+            text += &match self.how_to_apply(call) {
+                Some((sentence, Some(command))) => format!("{sentence}\n  {command}\n"),
+                Some((sentence, None)) => format!("{sentence}\n"),
+                None => String::new(),
+            };
+        }
+        text
+    }
+
+    /// A sentence, and the command if there is a cluster to run it in. None if all moves need a
+    /// person.
+    pub(super) fn how_to_apply(&self, call: &PlanCall) -> Option<(&'static str, Option<String>)> {
+        self.plan.moves.iter().any(|moved| moved.waits).then(|| match call.is_live {
+            true => (
+                "To make the moves (Quorate asks before a member gives up data):",
+                Some(self.again(call, "--apply")),
+            ),
+            false => ("In a running cluster, add --apply to make the moves.", None),
+        })
+    }
+
+    /// The command for the same plan, with one more flag.
+    fn again(&self, call: &PlanCall, flag: &str) -> String {
+        self.invocation.command(call.arguments.iter().map(String::as_str).chain([flag]))
+    }
+
+    fn headline(&self, health: &MapHealth) -> String {
+        let text = self.screen.wrap("", &self.verdict(health));
+        self.screen.paint(Tone::Headline, text.trim_end()) + "\n"
+    }
+
+    /// What one failure would stop today, and after the moves.
+    pub(super) fn verdict(&self, health: &MapHealth) -> String {
         let today = headline_now(self.today, health);
         let moves = self.plan.moves.len();
         let change = match (self.plan.before.stops, self.plan.after.stops) {
@@ -78,8 +162,7 @@ impl PlanText<'_> {
                 }
             }
         };
-        let text = screen.wrap("", &format!("{today} {change}"));
-        screen.paint(Tone::Headline, text.trim_end()) + "\n"
+        format!("{today} {change}")
     }
 
     /// The databases that the plan is about, today and afterwards.
@@ -115,8 +198,7 @@ impl PlanText<'_> {
             text += &self.screen.wrap("", &format!("Move {pod} from {from} to {to}.{volume}"));
         }
 
-        let steps: Vec<_> = moves.iter().flat_map(|moved| moved.steps.clone()).collect();
-        text + &self.steps("").numbered(&steps)
+        text + &self.steps("").numbered(&steps_of(moves))
     }
 
     fn remaining(&self, one: &Remaining) -> String {
@@ -127,11 +209,14 @@ impl PlanText<'_> {
                 format!("It would stop if {} failed.", any_of(&one.domains, DOMAINS_SHOWN_MAX));
             text += &screen.wrap(INDENT, &stops);
         }
-        text += &screen.wrap(INDENT, &sentence(&one.because));
-        text + &self.steps(INDENT).remedy(&one.steps)
+        text + &screen.wrap(INDENT, &sentence(&one.because))
     }
 
     fn steps(&self, indent: &'static str) -> StepsText<'_> {
         StepsText { invocation: self.invocation, screen: self.screen, indent }
     }
+}
+
+pub(super) fn steps_of(moves: &[Move]) -> Vec<Step> {
+    moves.iter().flat_map(|moved| moved.steps.clone()).collect()
 }

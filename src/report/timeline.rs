@@ -20,10 +20,10 @@ const HEIGHT: f64 = 80.0;
 const DAY_SECONDS: f64 = 86_400.0;
 
 const HEADER: [&str; 7] =
-    ["strategy", "stopped", "exposed", "raw", "pending", "evictions", "nodes"];
-const LEGEND: &str = "Times are hours, summed over databases, pending members or the nodes that \
-    the autoscaler has added. A database is exposed while one more failure would stop it. The \
-    raw exposure also includes restarts and scripted outages.";
+    ["strategy", "stopped", "exposed", "raw", "pending", "evictions", "node-hours"];
+const LEGEND: &str = "Times are hours, summed over databases or pending members. Node-hours are \
+    those of nodes that the autoscaler has added. A database is exposed while one more failure \
+    would stop it. The raw exposure also includes restarts and scripted outages.";
 
 /// The exposure with one strategy.
 #[derive(Serialize)]

@@ -219,6 +219,20 @@ impl Detail<'_> {
         text
     }
 
+    /// How a simulation has chosen the node of the pod.
+    pub(crate) fn decision(&self, screen: &Screen) -> String {
+        let Explanation { namespace, pod, node, feasible, nodes, best, .. } = self.report;
+        let node = node.as_deref().unwrap_or("no node");
+        let mut text = format!(
+            "Quorate placed {namespace}/{pod} on {node}. {feasible} of {nodes} nodes passed the \
+             filters."
+        );
+        if matches!(best.as_slice(), [first, second, ..] if first.total == second.total) {
+            text += " The seed decides between nodes with the same score.";
+        }
+        screen.wrap("", &text) + &self.zones(screen) + &self.tables(screen)
+    }
+
     /// What keeps the pod out of each zone.
     fn zones(&self, screen: &Screen) -> String {
         let mut text = String::new();

@@ -17,7 +17,7 @@ use super::workloads::{COUNT_MAX, Workload};
 use crate::api::storage::{CsiNodeDriver, CsiNodeSpec};
 use crate::api::{self, NodeSpec, NodeStatus, ObjectMeta, ResourceList};
 use crate::config::{self, FieldPath};
-use crate::model::{Str, Taint, quoted, yaml_problem};
+use crate::model::{Str, Taint, quoted, yaml_problem_in};
 
 pub const API_VERSION: &str = "quorate.dev/v1alpha1";
 pub const KIND: &str = "Experiment";
@@ -231,7 +231,7 @@ pub(super) fn parse_document<T: DeserializeOwned>(
         return Err(ExperimentError::TooLarge { path, bytes_max: FILE_BYTES_MAX });
     }
     let document: Value = serde_saphyr::from_str(text).map_err(|error| {
-        let reason = yaml_problem(&error);
+        let reason = yaml_problem_in(text, &error);
         ExperimentError::Syntax { path: path.clone(), reason }
     })?;
     config::decode(&document, &FieldPath::root())

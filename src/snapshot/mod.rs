@@ -92,6 +92,8 @@ pub struct Snapshot {
     pub(crate) forbidden: Vec<Str>,
     /// The uids of the pods that come from manifests. If any do, only their groups are shown.
     pub(crate) rendered: std::collections::BTreeSet<Str>,
+    /// If set, only these databases are shown. The names have their namespaces.
+    pub(crate) selected: Option<std::collections::BTreeSet<String>>,
     topology: RefCell<TopologyCache>,
     /// Columns of domains that are named with the domains they lie in.
     paths: RefCell<FxHashMap<Vec<Str>, Arc<TopologyColumn>>>,

@@ -29,6 +29,21 @@ pub struct Step {
     /// What takes the step back if a later command fails.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub undo: Option<Command>,
+    #[serde(skip)]
+    pub(crate) brief: Brief,
+}
+
+/// What the short form of advice, which has no commands, shows for a step.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Brief {
+    /// The text of the step.
+    Text,
+    /// This line, which stands for all steps of a move.
+    Move(String),
+    /// This sentence below the list, once for all steps that have it.
+    Note(&'static str),
+    /// Nothing, because the step only checks, waits or prepares.
+    Omitted,
 }
 
 /// What a step does to the cluster.
@@ -89,12 +104,16 @@ pub enum Closing {
 
 impl Step {
     pub(crate) fn new(action: Action, text: impl Into<String>) -> Self {
-        Self { action, text: text.into(), commands: Vec::new(), undo: None }
+        Self { action, text: text.into(), commands: Vec::new(), undo: None, brief: Brief::Text }
     }
 
     pub(crate) fn with(mut self, commands: impl IntoIterator<Item = Command>) -> Self {
         self.commands.extend(commands);
         self
+    }
+
+    pub(crate) fn briefly(self, brief: Brief) -> Self {
+        Self { brief, ..self }
     }
 
     pub(crate) fn is_manual(&self) -> bool {

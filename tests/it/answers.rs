@@ -37,7 +37,15 @@ fn text_fits_80_columns_and_commands_stay_on_one_line() {
     let mut copied = 0;
     for dump in dumps {
         let dump = dump.to_str().unwrap();
-        let commands = [&[][..], &["why"], &["plan"], &["check"], &["--verbose"], &["simulate"]];
+        let commands = [
+            &[][..],
+            &["why"],
+            &["plan"],
+            &["plan", "--commands"],
+            &["check"],
+            &["--verbose"],
+            &["simulate", "--verbose"],
+        ];
         for command in commands {
             let arguments = [command, &["--snapshot", dump]].concat();
             let (text, code) = run(&arguments);
@@ -62,8 +70,12 @@ fn a_printed_command_works_when_it_is_copied() {
     assert_eq!(code, 1);
     assert!(text.starts_with("The only database in namespace billing would stop"), "{text}");
     let copied = text.lines().find_map(|line| line.split_once("quorate fix ")).unwrap().1;
-    let arguments: Vec<&str> = ["fix"].into_iter().chain(copied.split_whitespace()).collect();
-    let (text, code) = run(&arguments);
+    let fix = |copied: &str| {
+        run(&["fix"].into_iter().chain(copied.split_whitespace()).collect::<Vec<_>>())
+    };
+    let (outline, _) = fix(copied);
+    let (text, code) =
+        fix(outline.lines().find_map(|line| line.split_once("quorate fix ")).unwrap().1);
     assert_eq!(code, 0);
     let patch = "kubectl patch --namespace billing perconaxtradbcluster.pxc.percona.com ledger";
     assert!(text.contains(patch), "{text}");
@@ -232,7 +244,7 @@ fn a_drain_names_the_databases_that_are_down_while_their_only_pod_moves() {
 
 #[test]
 fn a_member_on_a_local_disk_first_needs_a_volume_elsewhere() {
-    let (text, _) = run(&["fix", "infra/zebra", "--snapshot", TIKV]);
+    let (text, _) = run(&["fix", "infra/zebra", "--commands", "--snapshot", TIKV]);
     let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
     let volume = "create a PersistentVolume of class local-storage for zebra-tikv-2 on ";
     let (_, after) = text.split_once(volume).unwrap();

@@ -1,8 +1,11 @@
 //! The program shows its demos without any file, and its help leads with the commands for users.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 use std::process::Command;
+
+use serde_json::Value;
 
 use crate::command::quorate;
 
@@ -12,11 +15,9 @@ fn the_built_in_demos_are_those_of_the_repository() {
     _ = fs::remove_dir_all(&empty);
     fs::create_dir_all(&empty).unwrap();
 
-    for (command, files) in [
-        ("simulate", "simulations/quickstart"),
-        ("audit", "--snapshot=simulations/demo"),
-        ("plan", "--snapshot=simulations/demo"),
-    ] {
+    for (command, files) in
+        [("audit", "--snapshot=simulations/demo"), ("plan", "--snapshot=simulations/demo")]
+    {
         let mut demo = Command::new(env!("CARGO_BIN_EXE_quorate"));
         demo.args([command, "--demo", "--output=json"]).current_dir(&empty).env("TMPDIR", &empty);
         let demo = demo.output().unwrap();
@@ -28,12 +29,72 @@ fn the_built_in_demos_are_those_of_the_repository() {
 }
 
 #[test]
-fn help_does_not_list_the_tools_for_testing() {
+fn help_does_not_list_the_tools_for_testing_or_second_ways() {
     let help = |arguments: &[&str]| String::from_utf8(quorate(arguments).stdout).unwrap();
     let text = help(&["--help"]) + &help(&["simulate", "--help"]);
 
     assert!(text.contains("--demo"), "{text}");
-    for tool in ["conformance", "bench", "--faults", "--plant"] {
+    let text = text + &help(&["presets", "--help"]);
+    assert!(!text.contains("\n  engines") && !help(&["check", "--help"]).contains("--manifests"));
+    for tool in ["conformance", "bench", "--faults", "--plant", "--if-lost", "explain", "json-v1"] {
         assert!(!text.contains(tool), "{tool}: {text}");
+    }
+}
+
+fn printed(line: &str) -> String {
+    let output = quorate(&line.split_whitespace().collect::<Vec<_>>());
+    assert!(output.stderr.is_empty(), "{line}: {output:?}");
+    String::from_utf8(output.stdout).unwrap().replace(env!("CARGO_BIN_EXE_quorate"), "quorate")
+}
+
+#[test]
+fn each_answer_fits_one_screen() {
+    for (line, lines_max) in [("simulate", 45), ("plan", 45), ("fix shop/queue", 35)] {
+        let text = printed(&format!("{line} --demo"));
+        assert!(text.lines().count() <= lines_max, "{text}");
+        assert!(text.lines().all(|line| line.chars().count() <= 80), "{text}");
+        assert!(!text.contains("kubectl") && !text.contains("decisionsHash"), "{text}");
+    }
+    assert!(printed("simulate --demo -v").contains("decisionsHash"));
+}
+
+#[test]
+fn the_simulation_shows_the_databases_of_the_audit_twice_and_counts_the_marks() {
+    let rows = |text: &str| -> Vec<(char, String)> {
+        let rows = text.lines().filter(|line| line.starts_with(['✓', '✗', '!']));
+        rows.map(|row| (row.chars().next().unwrap(), row.split(' ').nth(1).unwrap().to_owned()))
+            .collect()
+    };
+    let names = |rows: &[(char, String)]| rows.iter().map(|row| row.1.clone()).collect();
+    let text = printed("simulate --demo");
+    let (theirs, ours) = text.split_once("With Quorate:").unwrap();
+    let audited: BTreeSet<String> = names(&rows(&printed("--demo")));
+    assert_eq!([names(&rows(theirs)), names(&rows(ours))], [audited.clone(), audited]);
+
+    assert!(rows(ours).iter().all(|(mark, _)| *mark == '✓'), "{text}");
+    let stopped = rows(theirs).into_iter().filter(|(mark, _)| *mark == '✗');
+    let stopped: BTreeSet<String> =
+        stopped.map(|(_, name)| name.split('/').take(2).collect()).collect();
+    let verdict = format!("would stop {} of 6 databases with kube-scheduler", stopped.len());
+    assert!(text.lines().next().unwrap().contains(&verdict), "{text}");
+}
+
+#[test]
+fn the_last_command_shows_the_scores_that_have_decided() {
+    let text = printed("simulate --demo");
+    let command = text.lines().last().unwrap().trim().strip_prefix("quorate ").unwrap();
+    assert!(printed(command).contains("QuorumSpread"), "{command}");
+
+    let report: Value = serde_json::from_str(&printed("simulate --demo -o json")).unwrap();
+    for pod in report["pods"].as_array().unwrap().iter().step_by(4) {
+        let [name, node] = ["name", "node"].map(|field| pod[field].as_str().unwrap());
+        let text = printed(&format!("simulate --demo --why {name}"));
+        let table = text.split_once("best nodes").unwrap().1.lines().skip(2);
+        let scores: Vec<Vec<&str>> = table.map(|row| row.split_whitespace().collect()).collect();
+        // The table has five nodes, so with more equal ones it can lack the chosen one.
+        let nodes: Vec<_> =
+            scores.iter().filter(|row| row.first().is_some_and(|name| name.len() == 2)).collect();
+        let chosen = nodes.iter().find(|row| row[0] == node).or(nodes.last()).unwrap();
+        assert_eq!(chosen[1], nodes[0][1], "{text}");
     }
 }

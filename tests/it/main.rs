@@ -85,6 +85,7 @@ mod safe_advice;
 #[allow(dead_code, reason = "the longer scenarios run on demand: examples/chaos")]
 #[path = "../../examples/chaos/scenarios/mod.rs"]
 mod scenarios;
+mod screens;
 #[cfg(feature = "kubernetes")]
 mod secrets;
 #[cfg(feature = "kubernetes")]

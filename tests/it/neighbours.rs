@@ -59,7 +59,7 @@ fn pods_that_need_an_extender_are_named() {
 #[test]
 fn a_plan_ignores_the_resource_of_an_extender_and_says_so() {
     let text = run("plan", ["n0", "n0", "n1"], "default-scheduler");
-    assert!(text.contains("to n2") && text.contains("may refuse a node"), "{text}");
+    assert!(text.contains("→ n2") && text.contains("may refuse a node"), "{text}");
 }
 
 #[test]

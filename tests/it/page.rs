@@ -158,7 +158,7 @@ fn a_click_stops_the_databases_that_the_audit_names() {
 fn the_page_draws_what_is_down_and_shows_nothing_unknown_as_safe() {
     let mut browser = Browser::start("health");
     for (name, signs, members_down, domains_down) in [
-        ("day-two/zone-down", "✗!", 3, 1),
+        ("day-two/zone-down", "✗✗", 3, 1),
         ("inputs/node-missing", "!", 2, 0),
         ("inputs/no-zone", "!", 0, 0),
     ] {
@@ -175,6 +175,39 @@ fn the_page_draws_what_is_down_and_shows_nothing_unknown_as_safe() {
         assert_eq!(all(".sign").concat(), signs, "{name}");
         assert_eq!(all(".member.down").len(), members_down, "{name}");
         assert_eq!(all("section.outage").len(), domains_down, "{name}");
+    }
+    assert_eq!(browser.errors, [""; 0]);
+}
+
+#[test]
+#[ignore = "needs Chromium"]
+fn the_page_has_the_marks_the_order_and_the_moves_of_the_terminal() {
+    let mut browser = Browser::start("terminal");
+    let worst = ["--snapshot", "tests/data/newcomer/worst-hidden.json"];
+    for (arguments, selector, is_shown) in [
+        (&["--demo"][..], ".databases summary", ['✗', '✓', '!']),
+        (&["-v", worst[0], worst[1]], ".databases summary", ['✗', '✓', '!']),
+        (&["plan", "--demo"], ".finding > .steps li", ['1', '2', '3']),
+    ] {
+        let run = |format| crate::command::quorate(&[arguments, &[format]].concat()).stdout;
+        let file = folder().join("terminal.html");
+        std::fs::write(&file, run("-o=html")).unwrap();
+        browser.open(&file, "", WIDTHS[2]);
+        let shown = texts(&browser.value(&format!(
+            "[...document.querySelectorAll('{selector}')].map((node) => node.textContent)"
+        )));
+
+        let text = String::from_utf8(run("-o=text")).unwrap();
+        let rows: Vec<&str> =
+            text.lines().skip(1).filter(|line| line.starts_with(is_shown)).collect();
+        assert_eq!(shown.len(), rows.len(), "{shown:?} {text}");
+        for (shown, row) in shown.iter().zip(rows) {
+            let expected = match row.split_once(". ") {
+                Some((_, line)) => line.to_owned(),
+                None => row.split(' ').take(2).collect(),
+            };
+            assert!(shown.starts_with(&expected), "{shown}: {row}");
+        }
     }
     assert_eq!(browser.errors, [""; 0]);
 }

@@ -40,7 +40,7 @@ fn advice_names_the_object_of_the_user_and_a_field_that_it_has() {
     let dump = std::fs::read_to_string("tests/data/cases/11-tikv-two-zones/dump.json").unwrap();
     let dump = dump.replace("kubernetes.io/no-provisioner", "disks.example.org");
     let file = written("provisioned", &serde_json::from_str(&dump).unwrap());
-    let text = text_about(&["fix", "infra/zebra"], &file);
+    let text = text_about(&["fix", "infra/zebra", "--commands"], &file);
     let object = "--namespace infra tidbcluster.pingcap.com zebra";
     assert!(
         text.contains(&format!("kubectl patch {object} --type merge --patch '{patch}'")),
@@ -130,16 +130,19 @@ fn values_of_a_chart_are_not_written_into_its_stateful_set() {
         }
     }
     let file = written("arbiter", &dump);
-    let text = text_about(&["fix", "infra/chat"], &file);
+    let text = text_about(&["fix", "infra/chat", "--commands"], &file);
     // No other member gives up its volume because the arbiter has to wait.
-    assert!(!text.contains("Retain") && !text_about(&["plan"], &file).contains("Retain"), "{text}");
+    assert!(
+        !text.contains("Retain") && !text_about(&["plan", "--commands"], &file).contains("Retain"),
+        "{text}"
+    );
     assert!(text.contains("chat-mongodb-arbiter (also in the values of its Helm chart"), "{text}");
 }
 
 #[test]
 fn a_new_volume_is_on_a_node_that_helps_the_whole_database() {
     let volume = "reate a PersistentVolume of class local-storage for zebra-tikv-2 on zf-0 or zf-1";
-    for command in [&["fix", "infra/zebra"][..], &["plan"]] {
+    for command in [&["fix", "infra/zebra", "--commands"][..], &["plan", "--commands"]] {
         let text = text(command, "11-tikv-two-zones");
         assert!(text.contains(volume), "{text}");
     }
@@ -201,7 +204,7 @@ fn constraints_that_the_pods_do_not_have_yet_stay() {
                 json!({"pod": {"topologySpreadConstraints": [constraint]}});
         }
     }
-    let text = text_about(&["fix", "streams/orders"], &written("constrained", &dump));
+    let text = text_about(&["fix", "streams/orders", "--commands"], &written("constrained", &dump));
     let add =
         "Add an entry to spec.template.pod.topologySpreadConstraints in the KafkaNodePool ctl";
     assert!(text.contains(add), "{text}");
@@ -214,7 +217,7 @@ fn a_plan_has_no_commands_for_volumes_that_the_dump_lacks() {
     let mut dump: Value = serde_json::from_str(&std::fs::read_to_string(dump).unwrap()).unwrap();
     let is_kept = |object: &Value| object["kind"] == "Node" || object["kind"] == "Pod";
     dump["items"].as_array_mut().unwrap().retain(is_kept);
-    let text = text_about(&["plan"], &written("no-volumes", &dump));
+    let text = text_about(&["plan", "--commands"], &written("no-volumes", &dump));
     assert!(text.contains("Move shop-dc1-r3-sts-0"), "{text}");
     assert!(!text.contains("kubectl"), "{text}");
 }
@@ -235,12 +238,12 @@ fn a_node_where_the_volume_is_does_not_help_if_another_member_is_there() {
 
 #[test]
 fn a_budget_over_pinned_pods_needs_more_nodes_or_allows_more() {
-    let text = text(&["fix", "streams/orders"], "01-strimzi-pdb");
+    let text = text(&["fix", "streams/orders", "--commands"], "01-strimzi-pdb");
     let nodes = "add 3 nodes, so that each has at most 1 of these 6 pods, or let \
                  PodDisruptionBudget orders-kafka allow 2 pods to be down";
     assert!(text.contains(nodes), "{text}");
     // One host has two racks.
-    let text = self::text(&["fix", "k8ssandra/shop"], "07-cassandra-rack-pdb");
+    let text = self::text(&["fix", "k8ssandra/shop", "--commands"], "07-cassandra-rack-pdb");
     assert!(!text.contains("or let PodDisruptionBudget"), "{text}");
 }
 

@@ -12,7 +12,10 @@ fn case(name: &str) -> String {
 }
 
 fn printed(arguments: &str, file: &str) -> String {
-    let arguments: Vec<&str> = arguments.split(' ').chain(["--snapshot", file]).collect();
+    let mut arguments: Vec<&str> = arguments.split(' ').chain(["--snapshot", file]).collect();
+    if matches!(arguments[0], "plan" | "fix") {
+        arguments.push("--commands");
+    }
     String::from_utf8(quorate(&arguments).stdout).unwrap()
 }
 

@@ -96,7 +96,7 @@ fn in_the_quickstart_only_the_unavoidable_rack_would_stop_a_database() {
 
 #[test]
 fn the_quickstart_prints_tables() {
-    let output = quorate(&["simulate", "simulations/quickstart"]);
+    let output = quorate(&["simulate", "simulations/quickstart", "--verbose"]);
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
     // The strategy, the number of placed pods, and the number of pending pods.
     for expected in [["Quorate", "18", "0"], ["kube-scheduler", "18", "0"]] {

@@ -26,14 +26,17 @@ fn check(name: &str, dump: &str) {
     let commands = [
         "audit -v",
         "audit -o json",
+        "audit -o yaml",
         "why",
         "why -v shop/ledger-0",
         "check",
         "plan",
+        "plan --commands",
         "fix shop/ledger",
+        "fix shop/ledger --commands",
         "what-if drain a1",
         "what-if lose zone=a",
-        "simulate",
+        "simulate -v --compare parity",
     ];
     let mut is_shown = false;
     for command in commands {

@@ -52,7 +52,7 @@ fn all_commands_ignore_volumes_that_a_dump_lacks() {
         let warning = format!("quorate: {dump} has no {missing}, so the result ignores volumes\n");
         for (command, expected) in [
             (&["why", pod][..], "It would fit on 4 of 4 nodes now."),
-            (&["plan"], "Move shop-dc1-r3-sts-0 from n3 to n4.\n"),
+            (&["plan", "--commands"], "Move shop-dc1-r3-sts-0 from n3 to n4.\n"),
             (&["what-if", "drain", "n3"], "would complete"),
         ] {
             let [text, errors] = run(&[command, &["--snapshot", &dump]].concat());
@@ -154,7 +154,7 @@ fn errors_name_the_mistake_on_one_short_line() {
         (&["check-config", "deploy/rbac.yaml"], "only single YAML document expected"),
         (&["what-if", "lose", "b", "--snapshot", DEMO], "\"b\": expected KEY=VALUE, such as"),
         (&["fix", "shop/quue", "--snapshot", DEMO], "\"shop/quue\": try shop/queue\n"),
-        (&["why", "shop/queue", "--snapshot", DEMO], "\"shop/queue\": try shop/queue-server-0, "),
+        (&["why", "shop/queue-server", "--snapshot", DEMO], "server\": try shop/queue-server-0, "),
     ] {
         let [text, errors] = run(arguments);
         assert!(text.is_empty() && errors.contains(expected), "{arguments:?}: {errors}");

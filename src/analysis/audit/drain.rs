@@ -96,6 +96,13 @@ struct Course<'q, 'a> {
     report: DrainReport,
 }
 
+impl DrainedNode {
+    /// Whether evicted pods wait for a kubelet that does not answer.
+    pub(crate) fn is_stuck(&self) -> bool {
+        self.not_ready && !self.steps.is_empty()
+    }
+}
+
 /// Plays a drain through. The names have to be those of nodes.
 pub fn drain(question: &AuditQuestion<'_>, nodes: &[Str]) -> Result<DrainReport, LossError> {
     let view = question.view;

@@ -1,14 +1,22 @@
 //! Which findings fail a CI job.
 
+use std::collections::BTreeSet;
+
+use super::AuditQuestion;
 use super::report::{AuditReport, Finding, FindingKind, Severity};
+use crate::placement::map::Map;
+use crate::placement::{ClusterStanding, FailureDomains};
 
 /// A reason to fail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum Gate {
-    /// A single failure would stop a database, now or when all its members are healthy.
+    /// A single failure would stop a database that is built to lose a member, now or when all its
+    /// members are healthy.
     Risk,
     /// A single failure would stop a database even when all its members are healthy.
     Placement,
+    /// A database can lose no member, for example because it has only one, or a fixed primary.
+    Fragile,
     /// A database has no quorum now.
     Down,
     /// A node, a label, a custom resource or a permission is missing to judge a database.
@@ -28,6 +36,7 @@ impl Gate {
                 FindingKind::Dependency => finding.takes_quorum,
                 _ => false,
             },
+            Self::Fragile => is_fragile(finding),
             Self::Down => {
                 finding.severity == Severity::Critical
                     && finding.group.iter().any(|group| report.health.is_down(group))
@@ -38,4 +47,38 @@ impl Gate {
             Self::Unknown => finding.kind == FindingKind::Incomplete,
         }
     }
+}
+
+fn is_fragile(finding: &Finding) -> bool {
+    matches!(finding.kind, FindingKind::Untolerant | FindingKind::SinglePoint)
+}
+
+/// Gives each database that can lose no member a finding for [`Gate::Fragile`]. Without that gate,
+/// a database with a single member has none, because its owner knows that.
+pub(crate) fn add_fragile(question: &AuditQuestion<'_>, map: &Map, report: &mut AuditReport) {
+    let known = report.findings.iter().chain(report.accepted.iter().map(|one| &one.finding));
+    let known: BTreeSet<&String> =
+        known.filter(|finding| is_fragile(finding)).flat_map(|finding| &finding.group).collect();
+    let fragile = map.databases.iter().filter(|database| {
+        let can_lose_none = database.can_lose == 0 || map.hosts.len() == 1;
+        can_lose_none && !database.is_down && !known.contains(&database.name)
+    });
+    let findings = fragile.map(|database| Finding {
+        group: Some(database.name.clone()),
+        text: "the database stops if one of its hosts fails: it can lose no member".to_owned(),
+        remedy: "run more members on other hosts, or list it in --accept".to_owned().into(),
+        ..Finding::about_cluster(Severity::Medium, FindingKind::Untolerant)
+    });
+    let mut findings: Vec<Finding> = findings.collect();
+
+    let view = question.view;
+    let domains = FailureDomains::of(view, question.topology);
+    let groups = ClusterStanding::of_namespace(view, &domains, question.namespace).groups;
+    report.accepted.extend(question.accepted.take(view.snapshot(), &groups, &mut findings));
+    for finding in &findings {
+        *report.summary.findings.entry(finding.severity).or_default() += 1;
+    }
+    let worse = report.findings.iter().rposition(|other| other.severity <= Severity::Medium);
+    let place = worse.map_or(0, |last| last + 1);
+    report.findings.splice(place..place, findings);
 }

@@ -6,14 +6,18 @@ use super::remedies::{OURS, Remedies};
 use super::report::{Finding, FindingKind, Severity, Spread};
 use super::words;
 use crate::api::{PodSpec, TopologySpreadConstraint};
+use crate::groups::Mode;
 use crate::model::{Selector, Str};
 use crate::placement::{FailureDomains, GroupStanding, LevelDomains, UnitKind};
 use crate::plugins::eligibility::eligible_nodes;
 use crate::snapshot::{Member, NodeSet, PodInfo, View};
 
-/// A member, with what its manifest says.
-struct Declared<'a> {
+/// Members that no rule tells apart, with what their manifest says. The pods of a StatefulSet are
+/// usually one class, so the work does not grow with the number of pairs of them.
+struct MemberClass<'a> {
+    /// The first of `members`.
     member: &'a Member,
+    members: Vec<&'a Member>,
     spec: &'a PodSpec,
     eligible: NodeSet,
 }
@@ -28,21 +32,18 @@ pub(super) fn spread(
     if view.snapshot().rendered.is_empty() || group.placed < group.size {
         return BTreeMap::new();
     }
-    let members = group.pods.voters().filter_map(|member| {
-        let spec = remedies.spec(member)?;
-        let pending = PodInfo { spec: spec.clone().into(), ..PodInfo::clone(&member.pod) };
-        Some(Declared { member, spec, eligible: eligible_nodes(&pending, view) })
-    });
-    let members: Vec<Declared<'_>> = members.collect();
-    let is_ours = members.iter().all(|one| *one.spec.scheduler_name == *OURS);
+    let classes = classes(view, remedies, group);
+    let is_ours = classes.iter().all(|class| *class.spec.scheduler_name == *OURS);
 
     // What holds for a zone holds for each of its hosts.
-    let mut most = usize::MAX;
+    let mut is_guaranteed = false;
     let mut found = BTreeMap::new();
     for standing in group.spread_levels() {
         let Some(level) = domains.level(&standing.key) else { continue };
-        most = most.min(most_in_a_domain(view, level, group, &members));
-        let spread = match most <= group.units.tolerance as usize {
+        is_guaranteed = is_guaranteed
+            || (is_ours && standing.mode == Mode::Required && standing.quota.feasible)
+            || most_in_a_domain(view, level, group, &classes) <= group.units.tolerance as usize;
+        let spread = match is_guaranteed {
             true => Spread::Guaranteed,
             false if is_ours => Spread::Scheduler,
             false => Spread::Allowed,
@@ -52,23 +53,67 @@ pub(super) fn spread(
     found
 }
 
+fn classes<'a>(
+    view: &View<'_>,
+    remedies: &Remedies<'a>,
+    group: &'a GroupStanding<'_>,
+) -> Vec<MemberClass<'a>> {
+    let members = group.pods.voters().filter_map(|member| Some((member, remedies.spec(member)?)));
+    let members: Vec<(&Member, &PodSpec)> = members.collect();
+    let keys: BTreeSet<&Str> =
+        members.iter().flat_map(|(member, spec)| keys_in_rules(member, spec)).collect();
+
+    let mut classes: Vec<MemberClass<'a>> = Vec::new();
+    for (member, spec) in members {
+        let pod = &member.pod;
+        let pending = PodInfo { spec: spec.clone().into(), ..PodInfo::clone(pod) };
+        let eligible = eligible_nodes(&pending, view);
+        let is_like = |class: &&mut MemberClass<'_>| {
+            let other = &class.member.pod;
+            class.eligible == eligible
+                && class.spec.scheduler_name == spec.scheduler_name
+                && class.spec.topology_spread_constraints == spec.topology_spread_constraints
+                && other.template.terms == pod.template.terms
+                && keys.iter().all(|key| other.labels.get(key) == pod.labels.get(key))
+        };
+        match classes.iter_mut().find(is_like) {
+            Some(class) => class.members.push(member),
+            None => classes.push(MemberClass { member, members: vec![member], spec, eligible }),
+        }
+    }
+    classes
+}
+
+/// The labels of other members that the rules of this one look at.
+fn keys_in_rules<'a>(member: &'a Member, spec: &'a PodSpec) -> impl Iterator<Item = &'a Str> {
+    let terms = member.pod.template.terms.required_anti_affinity.iter();
+    let of_terms = terms.flat_map(|term| term.selector.requirements()).map(|rule| &rule.key);
+    let constraints = spec.topology_spread_constraints.iter();
+    of_terms.chain(constraints.flat_map(|constraint| &constraint.match_label_keys))
+}
+
 /// A finding if the placement is safe only by luck. An unsafe one has its own.
 pub(super) fn finding(
     group: &GroupStanding<'_>,
     spread: &BTreeMap<Str, Spread>,
 ) -> Option<Finding> {
     let mut lucky = group.spread_levels().filter(|level| {
-        level.lost_by.is_empty() && spread.get(&level.key) == Some(&Spread::Allowed)
+        level.lost_by.is_empty()
+            && spread.get(&level.key).is_some_and(|spread| *spread != Spread::Guaranteed)
     });
     let level = &lucky.next().filter(|_| !group.is_stateless_guess())?.key;
     let word = words::level(level);
+    let remedy = match spread.get(level) {
+        Some(Spread::Scheduler) => format!("add a PlacementPolicy with mode: Required for {level}"),
+        _ => advice(group, level),
+    };
     Some(Finding {
         text: format!(
             "the manifests do not guarantee this spread: in a fuller cluster, one {word} can get \
              enough members to stop the database ({})",
             words::rule(group),
         ),
-        remedy: advice(group, level).into(),
+        remedy: remedy.into(),
         ..Finding::about(group, Severity::Medium, FindingKind::NotGuaranteed)
     })
 }
@@ -77,11 +122,12 @@ pub(super) fn finding(
 pub(super) fn advice(group: &GroupStanding<'_>, level: &str) -> String {
     let field = group.definition.remedy.spread.as_ref().map(|setting| setting.field.clone());
     let place = field.as_ref().map_or_else(String::new, |field| format!(" ({field})"));
+    let ours = format!("set schedulerName: {OURS} and add a PlacementPolicy with mode: Required");
     match group.definition.terms.subset {
-        Some(_) => format!("set schedulerName: {OURS}, because no label tells these pods apart"),
+        Some(_) => format!("{ours}, because no label tells these pods apart"),
         None => format!(
             "require the spread over {level} with a topology spread constraint or an \
-             anti-affinity{place}, or set schedulerName: {OURS}"
+             anti-affinity{place}, or {ours}"
         ),
     }
 }
@@ -91,48 +137,53 @@ fn most_in_a_domain(
     view: &View<'_>,
     level: &LevelDomains,
     group: &GroupStanding<'_>,
-    members: &[Declared<'_>],
+    classes: &[MemberClass<'_>],
 ) -> usize {
     let kind = group.units.kind;
-    let is_apart = |one: &Declared<'_>, other: &Declared<'_>| {
-        let terms = &one.member.pod.template.terms.required_anti_affinity;
-        let mut terms = terms.iter().filter(|term| term.topology_key == level.key);
-        terms.any(|term| term.selector.matches(&other.member.pod.labels))
-    };
-    let may_meet = |one: &Declared<'_>, other: &Declared<'_>| {
-        kind.count(&[one.member, other.member]) > 1
-            && one.member.pod.uid != other.member.pod.uid
-            && !is_apart(one, other)
-            && !is_apart(other, one)
-    };
+    let members: Vec<&Member> = classes.iter().flat_map(|class| &class.members).copied().collect();
     // A database that takes its racks from the nodes only needs its members in all of them.
     let is_own_level = group.pods.apart_by(&group.definition) == Some(&level.key);
-    let skewed = members.iter().map(|one| most_by_skew(view, level, one, members)).max();
+    let skewed = classes.iter().map(|class| most_by_skew(view, level, class, &members)).max();
     if is_own_level && kind == UnitKind::Racks {
         let fewest = skewed.map_or(1, |most| members.len().div_ceil(most.max(1)));
         return if fewest >= group.units.size as usize { 1 } else { members.len() };
     }
 
+    let avoids = |class: usize, other: usize| {
+        let terms = &classes[class].member.pod.template.terms.required_anti_affinity;
+        let mut terms = terms.iter().filter(|term| term.topology_key == level.key);
+        terms.any(|term| term.selector.matches(&classes[other].member.pod.labels))
+    };
+    // One member of a class, and all that may share a domain with it.
+    let beside = |class: usize, there: &[usize]| {
+        let others =
+            there.iter().filter(|other| !avoids(class, **other) && !avoids(**other, class));
+        let mut all: Vec<&Member> =
+            others.flat_map(|other| &classes[*other].members).copied().collect();
+        let without = kind.count(&all);
+        if avoids(class, class) {
+            all.extend(&classes[class].members);
+        }
+        kind.count(&all).min(without + 1)
+    };
     let by_domain = level.column.domains().map(|domain| {
         let nodes = level.column.nodes(domain);
-        let inside = |one: &&Declared<'_>| nodes.iter().any(|node| one.eligible.contains(*node));
-        let there: Vec<&Declared<'_>> = members.iter().filter(inside).collect();
-        let beside = |one: &&Declared<'_>| {
-            let others = there.iter().filter(|other| may_meet(one, other));
-            let all: Vec<&Member> = others.chain([one]).map(|other| other.member).collect();
-            kind.count(&all)
-        };
-        there.iter().map(beside).max().unwrap_or(0)
+        let inside =
+            |class: &usize| nodes.iter().any(|node| classes[*class].eligible.contains(*node));
+        (0..classes.len()).filter(inside).collect()
     });
-    by_domain.max().unwrap_or(0).min(skewed.unwrap_or(usize::MAX))
+    let different: BTreeSet<Vec<usize>> = by_domain.collect();
+    let most =
+        different.iter().flat_map(|there| there.iter().map(move |class| beside(*class, there)));
+    most.max().unwrap_or(0).min(skewed.unwrap_or(usize::MAX))
 }
 
 /// The most that a domain can have by the hard spread constraints of one member.
 fn most_by_skew(
     view: &View<'_>,
     level: &LevelDomains,
-    one: &Declared<'_>,
-    members: &[Declared<'_>],
+    one: &MemberClass<'_>,
+    members: &[&Member],
 ) -> usize {
     let domains: BTreeSet<_> = one.eligible.iter().filter_map(|node| level.domain(node)).collect();
     let domains = domains.len().max(1);
@@ -145,7 +196,7 @@ fn most_by_skew(
                 && selector.matches(&pod.labels)
                 && keys.all(|key| pod.labels.get(key) == own.labels.get(key))
         };
-        members.iter().all(|other| is_counted(&other.member.pod)).then_some(())?;
+        members.iter().all(|other| is_counted(&other.pod)).then_some(())?;
 
         // Other pods that it counts can fill the other domains.
         let counted = view.snapshot().pods().filter(|(pod, _)| is_counted(pod)).count();

@@ -43,12 +43,14 @@ mod tests;
 mod unknown;
 mod words;
 
+use std::collections::BTreeSet;
+
 pub use accepted::Acceptances;
 pub use basis::Basis;
 pub(crate) use destination::{CLOSED_MAX, Obstacle};
 pub use drain::{DrainReport, DrainStep, DrainedNode, drain};
 pub use field_change::{FieldChange, Operation};
-pub(crate) use gates::Gate;
+pub(crate) use gates::{Gate, add_fragile};
 pub use losses::{Loss, LossError};
 pub(crate) use moves::Relocation;
 pub use moves::with_warning;
@@ -59,6 +61,7 @@ pub use placed::{StoppingLevel, degraded};
 pub(crate) use recovery::{LostMember, Recovery, recovery};
 pub use relocations::{Hold, Relocations, Steps};
 pub(crate) use remedies::has_leader;
+pub(crate) use report::Accepted;
 pub use report::{
     AuditReport, ClusterLevel, DomainReport, Drain, Finding, FindingKind, GroupReport, IfLost,
     LevelReport, LostGroup, PairReport, PrimariesReport, Remedy, Severity, Spread, Summary,
@@ -134,6 +137,9 @@ pub(crate) fn audit_for(
     let blocked = Drains::new(question, &budgets).blocked();
     drains::add_findings(&blocked, &budgets, groups, &mut findings);
     let mut findings = findings.ranked();
+    if view.snapshot().selected.is_some() {
+        keep_selected(&mut findings, &reports);
+    }
     let health = MapHealth::of(view, groups);
     // A database that is down matters more than one that could stop.
     findings.sort_by_cached_key(|finding| {
@@ -159,6 +165,15 @@ pub(crate) fn audit_for(
         if_lost,
         health,
     })
+}
+
+/// Drops the findings that can be about other databases than the selected ones.
+fn keep_selected(findings: &mut Vec<Finding>, selected: &[GroupReport]) {
+    let names: BTreeSet<String> = selected.iter().map(GroupReport::name).collect();
+    findings.retain(|finding| match &finding.group {
+        Some(group) => names.contains(group),
+        None => !matches!(finding.kind, FindingKind::Policy | FindingKind::DrainBlocked),
+    });
 }
 
 /// What the audit reports about these groups alone.

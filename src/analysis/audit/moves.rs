@@ -11,7 +11,7 @@ use crate::groups::{Preset, PresetRemedy, Replacement, VerifiedBy};
 use crate::model::Str;
 use crate::placement::{GroupStanding, Health};
 use crate::snapshot::{Member, View};
-use crate::steps::{Action, Command, Step, WAIT_MAX, by_hand};
+use crate::steps::{Action, Brief, Command, Step, WAIT_MAX, by_hand};
 
 /// When the next member can move.
 const READY: &str = "all members are ready again";
@@ -58,13 +58,17 @@ impl Relocation<'_> {
             steps.extend(new_volumes::retain(self.view, pod));
         }
         steps.extend(close);
-        steps.push(self.departure());
+        steps.push(self.departure().briefly(self.brief(None)));
         if let Some(open) = open {
             steps.extend([self.wait("has a node", "condition=PodScheduled"), open]);
         }
         let action = Action::Wait { ready: vec![pod.uid.clone()] };
         steps.push(Step { action, ..self.wait("is ready", "condition=Ready") });
         steps.extend(self.catch_up());
+
+        for step in steps.iter_mut().filter(|step| step.brief == Brief::Text) {
+            step.brief = Brief::Omitted;
+        }
         steps
     }
 
@@ -72,7 +76,8 @@ impl Relocation<'_> {
     pub(crate) fn advice(&self) -> Vec<Step> {
         let name = &self.member.pod.key.name;
         if self.has_unknown_volumes() {
-            return vec![Step::manual(format!("move {name} to another node; {UNKNOWN_VOLUMES}"))];
+            let step = Step::manual(format!("move {name} to another node; {UNKNOWN_VOLUMES}"));
+            return vec![step.briefly(self.brief(None))];
         }
 
         let mut steps = self.steps();
@@ -87,7 +92,8 @@ impl Relocation<'_> {
         }
         text += &format!(". Continue only when {}", self.until());
         let has_procedure = !self.departure().commands.is_empty();
-        steps.push(by_hand(text, if has_procedure { &rest } else { &[] }));
+        let brief = self.brief(Some(&format!("a person has to make this move. {reason}")));
+        steps.push(by_hand(text, if has_procedure { &rest } else { &[] }).briefly(brief));
         steps
     }
 
@@ -95,6 +101,39 @@ impl Relocation<'_> {
     pub(crate) fn deferred(&self) -> Step {
         let name = &self.member.pod.key.name;
         Step::manual(format!("run this command again to get the steps that move {name}"))
+            .briefly(self.brief(Some("run this command again after the moves before it")))
+    }
+
+    /// The move and its cost in one line. `condition` is what keeps commands from making it now.
+    pub(crate) fn brief(&self, condition: Option<&str>) -> Brief {
+        let pod = &self.member.pod;
+        let from = self.from().unwrap_or("no node");
+        let to = self.to.as_deref().unwrap_or("another node");
+        let mut line = format!("{}: {from} → {to}, {}", pod.key, self.cost());
+        if let Some(condition) = condition {
+            line += &format!("; {condition}");
+        }
+
+        let untested = self.procedure().filter(|procedure| procedure.by == VerifiedBy::Guess);
+        let room = new_volumes::unknown_room(self.view, pod).filter(|_| self.new_volumes);
+        let line = with_warning(line, untested.map(|_| "The procedure is untested"));
+        Brief::Move(with_warning(line, room))
+    }
+
+    /// What the move does to the data of the member, to be read after its name.
+    fn cost(&self) -> String {
+        if self.has_unknown_volumes() {
+            return format!("but {UNKNOWN_VOLUMES}");
+        }
+        let is_moved = self.procedure().is_some_and(|procedure| procedure.moves_data);
+        let cost = match (self.new_volumes, self.member.pod.has_claims()) {
+            (false, true) => "restarts and keeps its volume",
+            (false, false) => "restarts and loses any data that it keeps on its node",
+            (true, _) if is_moved => "is replaced after the operator has moved its data",
+            (true, true) => "gets a new volume and copies all data",
+            (true, false) => "is replaced and copies all data",
+        };
+        cost.to_owned()
     }
 
     /// Whether the commands end with the member back under its name, so that more can follow.

@@ -6,7 +6,7 @@ use super::{pinned, words};
 use crate::model::any_of;
 use crate::snapshot::volumes::{ClaimInfo, VolumeInfo};
 use crate::snapshot::{Member, NodeSet, PodInfo, View};
-use crate::steps::{Action, Command, Step, WAIT_MAX};
+use crate::steps::{Action, Brief, Command, Step, WAIT_MAX};
 
 /// So many nodes are named on which a volume is missing.
 const NODES_NAMED_MAX: usize = 3;
@@ -123,7 +123,9 @@ pub(super) fn retain(view: &View<'_>, pod: &PodInfo) -> Option<Step> {
          no longer need it",
         words::names(names)
     );
-    Some(Step::new(Action::Patch { restarts: Vec::new(), spec: None }, text).with(commands))
+    let note = "A member that gets a new volume loses its claim. The steps keep the old volume.";
+    let step = Step::new(Action::Patch { restarts: Vec::new(), spec: None }, text);
+    Some(step.with(commands).briefly(Brief::Note(note)))
 }
 
 /// Evicts a pod and deletes its claims. With `is_recreated`, claims of the same names follow.

@@ -222,9 +222,9 @@ pub struct DomainMembersReport {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Spread {
-    /// Required rules allow no other placement.
+    /// Required rules, of the pods or of a policy, allow no other placement.
     Guaranteed,
-    /// The pods name Quorate as their scheduler.
+    /// The pods name Quorate as their scheduler, which spreads them while there is room.
     Scheduler,
     /// The rules also allow a placement that one domain stops.
     Allowed,

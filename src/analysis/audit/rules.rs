@@ -12,7 +12,7 @@ use crate::groups::{PresetRemedy, Setting};
 use crate::model::{Labels, PodKey, Selector, Str, compile_optional};
 use crate::placement::GroupStanding;
 use crate::snapshot::Member;
-use crate::steps::{Action, Step, by_hand};
+use crate::steps::{Action, Brief, Step, by_hand};
 
 /// The fields of StatefulSets that nothing else manages.
 const STATEFUL_SET_SCHEDULER: &str = "spec.template.spec.schedulerName";
@@ -134,8 +134,9 @@ impl Remedies<'_> {
         let mut steps = remedy.steps.clone();
         if let Some(step) = steps.first_mut().filter(|step| !step.is_manual()) {
             step.action = Action::Patch { restarts, spec };
-            let wait =
-                Step::wait("wait until all members have restarted").with(target.await_restarts());
+            let wait = Step::wait("wait until all members have restarted")
+                .with(target.await_restarts())
+                .briefly(Brief::Omitted);
             steps.extend(target.is_stateful_set().then_some(wait));
         }
         remedy.with_steps(steps)

@@ -17,7 +17,7 @@ use crate::analysis::safety::{
 };
 use crate::placement::{GroupStanding, LevelDomains, UnitKind};
 use crate::snapshot::{Member, NodeIndex, NodeSet, Overlay, PodInfo, View};
-use crate::steps::{Command, Step, by_hand};
+use crate::steps::{Brief, Command, Step, by_hand};
 
 /// A move that repairs only a part is tried on this many nodes.
 const NODES_TRIED_MAX: usize = 64;
@@ -103,7 +103,8 @@ impl<'s> Separation<'s, '_> {
         let ready = Command::are_ready(&self.group.key.namespace, members);
         steps.push(
             Step::wait("check that all members are ready, because the next step restarts them")
-                .with(ready),
+                .with(ready)
+                .briefly(Brief::Omitted),
         );
         steps.extend(rule.steps.clone());
         rule.with_steps(steps)

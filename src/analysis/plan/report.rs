@@ -202,7 +202,11 @@ impl PlanWriter<'_, '_> {
                     *progress = relocation.is_automatic().then_some(after);
                     relocation.advice()
                 }
-                Some(Err(blocker)) => vec![Obstacle::from(blocker).into_step()],
+                Some(Err(blocker)) => {
+                    let step = Obstacle::from(blocker).into_step();
+                    let brief = relocation.brief(Some(&format!("first {}", step.text)));
+                    vec![step.briefly(brief)]
+                }
                 None => vec![relocation.deferred()],
             };
 

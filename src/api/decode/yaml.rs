@@ -7,7 +7,7 @@ use serde::{Deserializer, Serialize};
 
 use super::error::{DecodeError, TextLocation};
 use super::scalars::with_quoted_texts;
-use crate::model::plain;
+use crate::model::{odd_space_note, plain};
 
 /// The maximum depth of serde_json.
 const DEPTH_MAX: usize = 128;
@@ -111,7 +111,8 @@ impl<'a> Document<'a> {
         let problem = error.render_with_formatter(&serde_saphyr::UserMessageFormatter);
         // The library counts lines in this document. The message has the line in the whole text.
         let position = format!(" at line {line}, column {column}");
-        let problem = plain(problem.strip_suffix(&position).unwrap_or(&problem));
+        let problem = plain(problem.strip_suffix(&position).unwrap_or(&problem))
+            + &odd_space_note(self.text, line, self.lines_before).unwrap_or_default();
         YamlError { line: line.saturating_add(self.lines_before), column, problem }
     }
 }

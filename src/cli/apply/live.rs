@@ -1,5 +1,6 @@
 //! The running cluster, which is read again for each decision.
 
+use std::collections::BTreeSet;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -21,12 +22,19 @@ pub(super) struct Live<'a> {
     pub args: &'a PlanArgs,
     registry: &'a Registry,
     presets: Vec<Preset>,
+    /// The databases of the first plan. Labels of pods can change during a move.
+    selected: Option<BTreeSet<String>>,
 }
 
 impl<'a> Live<'a> {
-    pub(super) fn connect(args: &'a PlanArgs, registry: &'a Registry) -> anyhow::Result<Self> {
+    pub(super) fn connect(
+        args: &'a PlanArgs,
+        registry: &'a Registry,
+        first: &PlanQuestion<'_>,
+    ) -> anyhow::Result<Self> {
         let session = Session::start(args.scope.cluster.connection()?)?;
-        Ok(Self { session, args, registry, presets: built_in()? })
+        let selected = first.view.snapshot().selected.clone();
+        Ok(Self { session, args, registry, presets: built_in()?, selected })
     }
 
     /// Answers a question about the cluster as it is now.
@@ -83,6 +91,8 @@ impl<'a> Live<'a> {
 
     /// Does not repeat the warnings of the first plan.
     fn snapshot(&self, objects: &Objects) -> anyhow::Result<Snapshot> {
-        Ok(Snapshot::from_objects(objects, Some(Catalogue::new(&self.presets)?)))
+        let mut snapshot = Snapshot::from_objects(objects, Some(Catalogue::new(&self.presets)?));
+        snapshot.selected.clone_from(&self.selected);
+        Ok(snapshot)
     }
 }

@@ -42,7 +42,7 @@ pub(super) fn run(
         );
     }
 
-    let live = Live::connect(args, registry)?;
+    let live = Live::connect(args, registry, question)?;
     match apply(&live, shown, args.yes) {
         Ok(true) => Ok(ExitCode::SUCCESS),
         Ok(false) => Ok(ExitCode::from(FOUND)),

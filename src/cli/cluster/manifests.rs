@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, bail};
 
 use super::{Cluster, warn};
+use crate::analysis::audit::has_leader;
 use crate::api::Objects;
 use crate::model::Str;
 use crate::offline::input::read_snapshot;
@@ -54,7 +55,9 @@ impl ManifestArgs {
             objects.nodes = example_nodes(&rendered);
             Cluster::new(objects, Vec::new())
         } else {
-            read()?
+            let cluster = read()?;
+            warn_if_unserved(&rendered, &cluster);
+            cluster
         };
         if cluster.objects.nodes.is_empty() {
             bail!("--manifests: no nodes are known. To do without a cluster, add --example-zones");
@@ -72,12 +75,17 @@ impl ManifestArgs {
 fn rendered(path: &Path, namespace: Option<&str>) -> anyhow::Result<Objects> {
     let mut objects = read_snapshot(path)?;
     if objects.stateful_sets.is_empty() && objects.deployments.is_empty() {
+        if let Some(mistake) = objects.mistakes.first() {
+            bail!("{} has no StatefulSet and no Deployment: {mistake}", path.display());
+        }
         bail!(
             "{} has no StatefulSet and no Deployment. If an operator creates the pods, audit the \
              cluster when they exist",
             path.display()
         );
     }
+
+    objects.mistakes.iter().for_each(|mistake| warn(format_args!("--manifests: {mistake}")));
 
     // `helm template` leaves the namespace of many charts to `kubectl apply`.
     let sets = objects.stateful_sets.iter().map(|set| &set.metadata);
@@ -90,6 +98,21 @@ fn rendered(path: &Path, namespace: Option<&str>) -> anyhow::Result<Objects> {
         objects.move_to_namespace(&namespace.into())?;
     }
     Ok(objects)
+}
+
+/// Pods that name Quorate stay pending in a cluster without it.
+fn warn_if_unserved(rendered: &Objects, cluster: &Cluster) {
+    let sets = rendered.stateful_sets.iter().map(|set| &set.spec);
+    let workloads = sets.chain(rendered.deployments.iter().map(|one| &one.spec));
+    let mut templates = workloads.filter_map(|workload| workload.template.as_ref());
+    if templates.any(|template| &*template.spec.scheduler_name == "quorate")
+        && !has_leader(&cluster.objects.pods)
+    {
+        warn(format_args!(
+            "--manifests: the pods name the scheduler quorate, but found no ready pod of it in the \
+             cluster. Without it, they stay Pending"
+        ));
+    }
 }
 
 /// Whether kubectl would find a cluster without a flag.

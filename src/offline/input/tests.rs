@@ -184,7 +184,7 @@ fn json_pod(name: &str) -> String {
 /// The pods of a dump, and its warnings.
 #[track_caller]
 fn check_dump(path: &Path, pods: &[&str], warnings: &[&str]) {
-    let dump = read_dump(path).unwrap();
+    let dump = read_dumps(&[path.into()], false).unwrap();
     assert_eq!(names(&dump.objects), pods);
     let found: Vec<&String> = dump.warnings.iter().chain(&dump.objects.mistakes).collect();
     assert_eq!(found.len(), warnings.len(), "{found:#?}");
@@ -234,7 +234,7 @@ fn what_would_change_the_result_is_not_skipped() {
         ("kind: Node\nmetadata: {name: b}\nspec: 5\n", "Node b: spec"),
     ] {
         folder.write("other.yaml", text);
-        let error = read_dump(&folder.0).err().unwrap().to_string();
+        let error = read_dumps(std::slice::from_ref(&folder.0), false).err().unwrap().to_string();
         assert!(error.contains("other.yaml") && error.contains(expected), "{error}");
     }
 }

@@ -94,7 +94,7 @@ pub fn check_program(group: &str, number: usize, case: &Case) -> Result<(), Stri
     let input = case.input();
     let files = Files::write(group, number, case, &input);
     let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
-    command.arg("simulate");
+    command.args(["simulate", "--verbose"]);
     match &files.experiment {
         Some(experiment) => _ = command.arg(experiment),
         None => _ = command.arg("--snapshot").arg(files.snapshot()),

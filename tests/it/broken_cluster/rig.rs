@@ -130,7 +130,9 @@ impl BreakableCluster {
     /// The commands that Quorate prints. Lines that continue each other form one script.
     pub fn scripts(&self, command: &str) -> Vec<String> {
         let mut scripts: Vec<String> = Vec::new();
-        for line in self.quorate(command).lines().map(str::trim) {
+        let is_outlined = command.starts_with("plan") || command.starts_with("fix");
+        let flag = if is_outlined { " --commands" } else { "" };
+        for line in self.quorate(&format!("{command}{flag}")).lines().map(str::trim) {
             let starts = ["kubectl ", "echo ", "printf ", "{ ", QUORATE];
             match scripts.last_mut().filter(|script| script.ends_with(['&', '|'])) {
                 Some(script) => *script += &format!("\n{line}"),

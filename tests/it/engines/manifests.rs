@@ -120,6 +120,6 @@ fn a_helm_value_has_the_form_that_its_chart_takes() {
     let mut objects = workloads(&[servers.label("release", "kv")]);
     objects.iter_mut().for_each(|one| _ = one["spec"].as_object_mut().unwrap().remove("volumes"));
 
-    let (_, shown) = text(&["fix", "shop/kv", "--snapshot", &dump(&[], &objects)]);
+    let (_, shown) = text(&["fix", "shop/kv", "--commands", "--snapshot", &dump(&[], &objects)]);
     assert!(shown.contains(r#"server.topologySpreadConstraints: "[{\""#), "{shown}");
 }

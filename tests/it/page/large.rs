@@ -97,3 +97,16 @@ fn database(number: usize, places: [usize; MEMBERS], hosts: &[Host]) -> Database
         stops_without: levels.into_iter().filter_map(|(level, key)| stops(level, key)).collect(),
     }
 }
+
+#[test]
+#[ignore = "needs Chromium"]
+fn the_advice_for_a_large_cluster_starts_on_the_second_screen() {
+    let mut browser = Browser::start("advice");
+    let findings = super::Cluster::case(super::CASES[1]).audit(&[]).findings;
+    let file = write("advice", &HtmlPage::new("Large", "", &large(), &findings));
+    for width in [400, 1280] {
+        browser.open(&file, "", width);
+        let top = browser.value("document.getElementById('findings').offsetTop").as_f64().unwrap();
+        assert!((1.0..1500.0).contains(&top), "{top} at a width of {width}");
+    }
+}

@@ -30,7 +30,7 @@ function standing(database, lost, stops, hosts) {
   }
   if (!isTolerant) return warning("can never lose a member");
   if (stopsWithout.length > 0) {
-    return { rank: 3, sign: "!", kind: "risky", text: `stops if ${cause(stopsWithout)} fails` };
+    return { rank: 3, sign: "✗", kind: "exposed", text: `stops if ${cause(stopsWithout)} fails` };
   }
   if (hosts.length === 1) return warning("stops if the only host fails");
   if (doubt) return doubt;
@@ -59,7 +59,7 @@ class DatabaseList {
       return { database, index, ...state };
     });
     const shown = rows.filter(({ index }) => filter.database(index));
-    const worst = ({ database }) => -database.stopsWithout.length;
+    const worst = ({ database }) => placement.ranks.get(database.name);
     shown.sort((one, other) => one.rank - other.rank || worst(one) - worst(other));
     const create = (row) => [this.row(placement, row)];
     this.root.replaceChildren(...list("databases", shown, create, DATABASES_FIRST));

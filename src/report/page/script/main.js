@@ -2,7 +2,9 @@
 
 const part = (id) => document.getElementById(id);
 const data = JSON.parse(part("data").textContent);
-const placements = data.placements.map((placement) => readPlacement(placement, data.health));
+const placements = data.placements.map((placement, index) => {
+  return readPlacement(placement, data.health, data.orders[index]);
+});
 const databases = new DatabaseList(part("databases"));
 let state = readState(placements);
 let filter = null;
@@ -17,7 +19,7 @@ function draw() {
   const moves = moveNotes(data.moves, state.placement);
   parts = new Parts(part("map"), placement, { moves, onSwitch: switchDomain });
   new ClusterMap(part("map"), placement, filter, parts);
-  const findings = data.findings.filter(({ group }) => filter.finding(group));
+  const findings = data.advice.filter(({ group }) => filter.finding(group));
   drawFindings(part("findings-list"), findings, placement);
   update();
 }
@@ -60,8 +62,11 @@ addEventListener("hashchange", () => {
   draw();
 });
 part("size").textContent = size(placements[0]);
-part("findings").hidden = data.findings.length === 0;
-part("moves").hidden = data.moves.length === 0;
+part("findings").hidden = data.advice.length === 0;
+// The advice of a plan has its moves already.
+part("moves").hidden = data.moves.length === 0 || data.advice.length > 0;
+if (data.apply) drawApply(part("apply"), data.apply);
 drawMoves(part("moves-list"), data.moves);
+document.body.classList.toggle("large", isLarge(placements[0].map));
 document.querySelector("main").hidden = false;
 draw();

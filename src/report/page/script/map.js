@@ -4,8 +4,15 @@
 const HOSTS_OPEN_MAX = 200;
 const DECLARED_OPEN_MAX = 24;
 const WAITING_MAX = 200;
+/** With more hosts or databases, the map and the list scroll, so that the advice stays near. */
+const SMALL_HOSTS_MAX = 18;
+const SMALL_DATABASES_MAX = 12;
 
 const BY_NAME = new Intl.Collator("en", { numeric: true });
+
+function isLarge({ hosts, databases }) {
+  return hosts.length > SMALL_HOSTS_MAX || databases.length > SMALL_DATABASES_MAX;
+}
 
 class ClusterMap {
   constructor(root, placement, filter, parts) {

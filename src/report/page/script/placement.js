@@ -1,7 +1,7 @@
 // One placement: the hosts of a cluster, its failure domains, and the members of its databases.
 
 /** Adds to a map what the page looks up. */
-function readPlacement({ title, map }, health) {
+function readPlacement({ title, map }, health, order) {
   addHealth(map, health ?? { downHosts: [], databases: {} });
   const { hosts, levels, databases } = map;
   const members = hosts.map(() => []);
@@ -23,6 +23,8 @@ function readPlacement({ title, map }, health) {
     levels: levels.map((_, level) => level).filter(isSplit),
     /** What the map calls the databases. */
     labels: shortNames(databases),
+    /** How bad each database stands, by its name. The worst has 0. */
+    ranks: new Map(order.map((name, rank) => [name, rank])),
     /** The places of the databases by their names. */
     places: new Map(databases.map(({ name }, index) => [name, index])),
   };

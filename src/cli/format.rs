@@ -1,0 +1,46 @@
+//! The values of `--output`.
+
+use clap::ValueEnum;
+
+/// The format of the output.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+pub(super) enum Format {
+    /// Text and tables.
+    #[default]
+    Text,
+    /// JSON with a documented schema.
+    Json,
+    /// The same fields as YAML.
+    Yaml,
+}
+
+/// The format of the output of commands that compare two placements.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+pub(super) enum PageFormat {
+    /// Text and tables.
+    #[default]
+    Text,
+    /// JSON with a documented schema.
+    Json,
+    /// The same fields as YAML.
+    Yaml,
+    /// A page for browsers that shows both placements.
+    Html,
+}
+
+/// The formats of earlier releases. Other crates can match on all variants, so it cannot grow.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+pub enum Output {
+    #[default]
+    Text,
+    Json,
+}
+
+/// The same as [`Output`], for commands that have a page.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+pub enum PageOutput {
+    #[default]
+    Text,
+    Json,
+    Html,
+}
