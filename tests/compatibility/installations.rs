@@ -4,7 +4,7 @@
 use k8s_openapi::api::core::v1::Pod;
 use serde_json::Value;
 
-use super::{fields, path, read};
+use super::{path, read};
 use crate::check::live::{SOON, follow, problems, shell, try_shell};
 use crate::command::quorate;
 use crate::control_plane::{ControlPlane, Options, free_port, get, node, pod, wait_for};
@@ -91,9 +91,27 @@ fn the_released_chart_upgrades_with_all_its_values() {
     assert!(!installed().contains("--repair") && !installed().contains("pods/eviction"));
     upgrade(&plane, "repair.enabled=true");
     assert!(installed().contains("--repair") && installed().contains("pods/eviction"));
+}
 
-    let released = std::fs::read_to_string(plane.file("release/deploy/chart/values.yaml")).unwrap();
-    let [released, current] = [&released, include_str!("../../deploy/chart/values.yaml")]
-        .map(|values| fields(&serde_saphyr::from_str(values).unwrap(), ""));
-    assert_eq!(released.difference(&current).next(), None);
+#[test]
+#[ignore = "needs the control plane"]
+fn the_chart_with_repair_upgrades_and_keeps_its_moves() {
+    let plane = install(
+        "e0ed4b8",
+        "helm install quorate deploy/chart --namespace quorate-system --create-namespace \
+         --values deploy/chart/values.yaml --set image.repository=registry.example/quorate \
+         --set repair.enabled=true",
+    );
+    let moves = "/apis/quorate.dev/v1alpha1/namespaces/shop/moves";
+    plane.cluster().wait_until_served(moves);
+    plane.cluster().create_namespace("shop");
+    let stored: Value = serde_saphyr::from_str(&read("e0ed4b8", "move.yaml")).unwrap();
+    plane.cluster().post(moves, &stored).unwrap();
+
+    upgrade(&plane, "chart/crds/");
+    upgrade(&plane, "helm upgrade");
+    let kept = plane.cluster().get_path(&format!("{moves}/queue-1")).unwrap();
+    assert_eq!([&kept["spec"], &kept["status"]], [&stored["spec"], &stored["status"]]);
+    assert!(shell(&plane, "helm get manifest quorate -n quorate-system").contains("--repair"));
+    check_upgraded(&plane, "e0ed4b8");
 }

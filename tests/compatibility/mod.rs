@@ -2,9 +2,12 @@
 //!
 //! Each release has a folder, which never changes. `installation.tar.gz` is its `deploy/` and
 //! `config/quorate.yaml`, and `custom_plugin.rs.in` its example without the first comment. The
-//! lists of 81d88c8 come from its program, those of 1a58461 from its source. The recordings are
-//! synthetic; the program of 81d88c8 replays its own without a difference.
+//! lists of 1a58461 come from its source, the later ones from the programs. The recordings are
+//! synthetic; the program of 81d88c8 replays its own without a difference, and e0ed4b8 has the same
+//! format. `inputs.tar.gz` has the presets and the timeline of a release, and `dump.json` is what
+//! its `quorate dump --demo` wrote.
 
+mod files;
 mod installations;
 mod plugins;
 
@@ -15,7 +18,7 @@ use serde_json::Value;
 
 use crate::command::quorate;
 
-const RELEASES: [&str; 2] = ["1a58461", "81d88c8"];
+const RELEASES: [&str; 3] = ["1a58461", "81d88c8", "e0ed4b8"];
 
 fn path(release: &str, file: &str) -> String {
     format!("{}/tests/compatibility/{release}/{file}", env!("CARGO_MANIFEST_DIR"))
@@ -106,7 +109,7 @@ fn all_metrics_exist() {
 
 #[test]
 fn recordings_replay_to_the_same_calls() {
-    for release in RELEASES {
+    for release in ["1a58461", "81d88c8"] {
         let report =
             json(&format!("replay tests/compatibility/{release}/recording.jsonl --output json"));
         assert!(report["effects"] == 2 && report["divergence"].is_null(), "{release}: {report}");

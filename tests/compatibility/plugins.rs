@@ -27,6 +27,11 @@ mod second {
     }
 }
 
+#[allow(dead_code, reason = "its `main` is the whole program; its own test runs")]
+mod third {
+    include!("e0ed4b8/custom_plugin.rs.in");
+}
+
 /// The plugin refuses a node that is due for service, and prefers one with this label.
 fn check(plugin: Registration, label: &str) {
     let mut snapshot = Snapshot::default();
