@@ -104,4 +104,5 @@ mod verdicts;
 #[cfg(feature = "kubernetes")]
 mod volumes;
 mod waiting;
+mod walk_through;
 mod why_sick;
