@@ -114,9 +114,14 @@ impl Scheduler {
     fn is_tied(&self, pod: &PodInfo) -> bool {
         let view = self.cache.snapshot.view();
         let Some(node) = view.snapshot().node(&pod.node_name) else { return false };
-        let has_choice =
-            || reaching_claims_of(pod, view.nodes().present().clone(), &view).len() > 1;
-        has_volume(pod, &view) && !node.is_not_ready() && !(node.is_cordoned() && has_choice())
+        // On a node that is down, a pod can stay terminating for hours. Its hold begins afterwards.
+        if node.is_not_ready() && view.snapshot().pod(&pod.uid).is_some() {
+            return false;
+        }
+
+        let takes_pods = !node.is_not_ready() && !node.is_cordoned();
+        let nodes = || reaching_claims_of(pod, view.nodes().present().clone(), &view);
+        has_volume(pod, &view) && (takes_pods || nodes().len() == 1)
     }
 
     /// How long the place of a pod is held after the pod is gone. None if it will not return to

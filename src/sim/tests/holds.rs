@@ -178,6 +178,18 @@ fn a_member_keeps_its_node_through_a_drain_and_a_reboot() {
 }
 
 #[test]
+fn on_a_node_that_is_down_the_hold_begins_when_the_pod_is_gone() {
+    let mut site = local_disks();
+    site.add_node(host("b1", "4").taint("node.kubernetes.io/unreachable", "", "NoSchedule"));
+    site.delete("db-1");
+    site.pass(SECOND / 2);
+    assert_eq!(holds(&site), [""; 0]);
+
+    site.pass(10 * SECOND);
+    assert_eq!(holds(&site), ["db-1 b1 Restart"]);
+}
+
+#[test]
 fn the_place_of_a_member_is_held_only_while_it_may_return() {
     let check = |case: &str, change: fn(&mut Site), after: Duration| {
         let mut site = local_disks();

@@ -81,6 +81,7 @@ impl Site {
         let labels = &node.metadata.labels;
 
         !node.spec.unschedulable
+            && node.spec.taints.is_empty()
             && pod.spec.node_selector.iter().all(|(key, value)| labels.get(key) == Some(value))
             && counted.chain([pod]).map(cpu).sum::<i64>()
                 <= node.status.allocatable["cpu"].milli_value()
