@@ -3,11 +3,9 @@
 use std::time::Duration;
 
 use super::dice::Dice;
+use super::pods::is_hold;
 use super::world::World;
 use crate::framework::ProfileError;
-use crate::model::PodKey;
-
-pub const HOLD_NAMESPACE: &str = "holds";
 
 /// So many clusters in a thousand refuse all holds until the faults end.
 const REFUSING_PERMILLE: u64 = 200;
@@ -18,10 +16,6 @@ const NEXT_LOOK: Duration = Duration::from_secs(20);
 pub(super) const STOPPED: &str = "preemption: stopped";
 /// How long a pod may wait after its preemption has stopped: the pause, and then its next attempt.
 pub(super) const PREEMPTS_AGAIN_WITHIN: Duration = Duration::from_secs(37 * 60);
-
-pub(super) fn is_hold(key: &PodKey) -> bool {
-    key.namespace == HOLD_NAMESPACE
-}
 
 impl World<'_> {
     /// Whether Quorate lacks the right to create holds.

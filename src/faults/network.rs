@@ -50,7 +50,8 @@ impl World<'_> {
         self.push(give_up, WorldEvent::GiveUp(who, effect.id));
         self.tell(|| format!("process {} sends {:?}", who.seat, effect.op));
         let Effect { id, op, .. } = effect;
-        if matches!(&op, Op::PatchCondition { condition, .. } if condition.message.contains(STOPPED))
+        if let Op::PatchCondition { condition, .. } = &op
+            && condition.message.contains(STOPPED)
         {
             self.checker.repair.counts.preemptions_stopped += 1;
             self.let_pods_wait(PREEMPTS_AGAIN_WITHIN);

@@ -3,11 +3,14 @@
 use super::dice::Dice;
 use crate::api;
 use crate::config::SCHEDULER_NAME;
+use crate::model::PodKey;
 use crate::testing::{NodeBuilder, PodBuilder, node, pod};
 
 /// The schedulerName of our pods, and of those of the other scheduler.
 pub const OURS: &str = SCHEDULER_NAME;
 pub const FOREIGN: &str = "default-scheduler";
+
+pub const HOLD_NAMESPACE: &str = "holds";
 
 pub const HOST: &str = "kubernetes.io/hostname";
 pub const ZONE: &str = "topology.kubernetes.io/zone";
@@ -29,6 +32,10 @@ pub struct RelatedPods {
 struct Size {
     milli_cpu: u64,
     mebibytes: u64,
+}
+
+pub fn is_hold(key: &PodKey) -> bool {
+    key.namespace == HOLD_NAMESPACE
 }
 
 /// Small clusters are more frequent: there pods get in each other's way.

@@ -5,11 +5,10 @@
 //! ```
 //!
 //! The nomination and the hold are written first. The hold keeps the room from kube-scheduler, and
-//! the nomination tells the next leader for which node the pod waits.
-//! All writes can be repeated without harm, so a write without an answer is
-//! sent again. An eviction ends when the watch shows that the pod is deleted. Just before each
-//! call, the scheduler checks whether the room is still needed, and whether the victims may still
-//! leave.
+//! the nomination tells the next leader for which node the pod waits. All writes can be repeated
+//! without harm, so a write without an answer is sent again. An eviction ends when the watch shows
+//! that the pod is deleted. Just before each call, the scheduler checks whether the room is still
+//! needed, and whether the victims may still leave.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -60,7 +59,7 @@ pub(super) struct Round {
     pub message: String,
     /// The call that writes the nomination, until it has an answer.
     pub nomination: Option<EffectId>,
-    /// Whether the victims may be evicted: the node is nominated, and the hold is set or has failed.
+    /// Whether the evictions may begin: the node is nominated, and the hold is set or has failed.
     pub is_released: bool,
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::Checker;
 use crate::faults::history::{History, StoredObject, StoredWrite};
-use crate::faults::holds::is_hold;
+use crate::faults::pods::is_hold;
 use crate::model::{Instant, PodKey, Str};
 
 /// How often a process may begin to preempt for one pod in `ROUNDS_WITHIN`. It gives up after three

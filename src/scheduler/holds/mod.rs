@@ -16,9 +16,9 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 
-use self::hold::{Hold, covers};
+use self::hold::{Hold, Progress, covers};
 pub(crate) use self::manifest::manifest;
-use self::pods::{HoldPods, Progress};
+use self::pods::HoldPods;
 use super::{Change, Reply, Scheduler};
 use crate::api;
 use crate::api::hold::{HeldRoom, Purpose};
@@ -190,7 +190,6 @@ impl Scheduler {
                 hold.progress = old.progress;
             }
         }
-        hold.count(&mut self.cache);
         self.holds.table.insert(key, hold);
     }
 
@@ -246,9 +245,9 @@ impl Scheduler {
         self.count_holds();
     }
 
-    /// Lets the snapshot count each hold whose member does not count on its node.
+    /// Brings the stand-ins up to date. Call it after a pod has got or lost a node.
     pub(super) fn count_holds(&mut self) {
-        self.holds.table.values_mut().for_each(|hold| hold.count(&mut self.cache));
+        hold::count(self.holds.table.values_mut(), &mut self.cache);
     }
 
     /// Creates and deletes the pods of holds. Returns when to call again.

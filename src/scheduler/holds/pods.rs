@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::hold::Hold;
+use super::hold::{Hold, Step};
 use super::{HoldSettings, HoldState, Table, manifest};
 use crate::api::hold::{HOLD, HeldRoom};
 use crate::api::{self, Change};
@@ -27,8 +27,11 @@ const OPEN_CALLS_MAX: usize = 32;
 const SHOWN_WITHIN: Duration = Duration::from_secs(5);
 /// The pause after a call that got lost.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
-/// After so many calls, nothing waits for the hold any more. It needs two.
-const QUICK_CALLS_MAX: u32 = 6;
+/// The pause after a conflict. Each creation writes to the quota of the namespace, if it has one.
+const CONFLICT_PAUSE: Duration = Duration::from_millis(50);
+/// After so many calls or so much time, nothing waits for the hold any more. It needs two calls.
+const QUICK_CALLS_MAX: u32 = 20;
+const PENDING_MAX: Duration = Duration::from_secs(20);
 /// The pause between the calls for a hold that has failed.
 const FAILURE_PAUSE: Duration = Duration::from_secs(30);
 /// The longest value of a label.
@@ -55,31 +58,6 @@ struct ShownPod {
     is_adopted: bool,
     /// When the next call to remove it may be sent.
     removal_due: Instant,
-}
-
-/// How far the pod of one hold has come.
-#[derive(Debug)]
-pub(super) struct Progress {
-    pub pod_name: Str,
-    pub state: HoldState,
-    /// The last call, and when it may be sent again.
-    last: Option<(Step, Instant)>,
-    calls: u32,
-    is_failure_reported: bool,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Step {
-    Create,
-    Nominate,
-    Remove,
-}
-
-impl Progress {
-    pub(super) fn new(pod_name: Str) -> Self {
-        let state = HoldState::Pending;
-        Self { pod_name, state, last: None, calls: 0, is_failure_reported: false }
-    }
 }
 
 impl HoldPods {
@@ -140,18 +118,18 @@ impl HoldPods {
         let progress = &mut hold.progress;
         let shown = self.shown.get(&progress.pod_name);
         let is_set = shown.is_some_and(|shown| shown.pod.nominated_node == hold.room.node);
-        let is_overdue =
-            progress.calls >= QUICK_CALLS_MAX && progress.last.is_none_or(|(_, due)| due <= now);
+        let is_overdue = progress.calls >= QUICK_CALLS_MAX
+            || progress.unset_since.is_some_and(|since| now.since(since) >= PENDING_MAX);
 
         match (&progress.state, is_set) {
             (HoldState::Set { .. }, true) | (HoldState::Failed(_), false) => {}
             (_, true) => {
                 progress.state = HoldState::Set { since: now };
                 progress.last = None;
+                progress.unset_since = None;
             }
             (_, false) if is_overdue => {
-                let cause = format!("the hold was not in place after {QUICK_CALLS_MAX} calls");
-                progress.state = HoldState::Failed(cause.into());
+                progress.state = HoldState::Failed("the hold could not be set in time".into());
             }
             // Somebody may have deleted the pod, or kube-scheduler has preempted on its node.
             (_, false) => progress.state = HoldState::Pending,
@@ -181,6 +159,11 @@ impl HoldPods {
     pub(super) fn on_reply(&mut self, reply: &Reply, holds: &mut Table, now: Instant) -> bool {
         let Some((name, step)) = self.open.remove(&reply.id) else { return false };
         let (pause, is_refused) = match (&reply.outcome, step) {
+            (Outcome::Refused { code: 409, .. }, Step::Create)
+                if !reply.message.contains("already exists") =>
+            {
+                (CONFLICT_PAUSE, false)
+            }
             // The pod exists already, or not any more. The watch will show it.
             (Outcome::Applied(_) | Outcome::Refused { code: 409, .. }, _)
             | (Outcome::Refused { code: 404, .. }, Step::Nominate | Step::Remove) => return true,
@@ -234,6 +217,7 @@ impl HoldPods {
         self.open.insert(calls.send_unshared(op, now), (progress.pod_name.clone(), step));
 
         progress.calls += 1;
+        progress.unset_since.get_or_insert(now);
         let pause = if progress.state == HoldState::Pending { SHOWN_WITHIN } else { FAILURE_PAUSE };
         progress.last = Some((step, now.plus(pause)));
         Some(now.plus(pause))

@@ -9,7 +9,7 @@ use crate::api::hold::HeldRoom;
 use crate::api::{self, MovePhase};
 use crate::model::PodKey;
 use crate::placement::{HOST, ZONE};
-use crate::scheduler::{Event, Op, RepairOp};
+use crate::scheduler::{Event, Op, Outcome, RepairOp, Reply};
 use crate::testing::storage::{claim, volume};
 use crate::testing::{PodBuilder, pod};
 
@@ -161,6 +161,38 @@ fn a_member_keeps_its_node_through_a_restart() {
     check("no holds", |_| {}, "");
     check("new leader", Site::change_leader, "b1");
     check("a pod of Quorate", |site| site.set(web("other", "").scheduler_name("quorate")), "b1");
+}
+
+#[test]
+fn two_members_do_not_keep_the_last_place_on_a_node_from_each_other() {
+    let mut site = Site::new(None);
+    site.add_node(host("c1", "4"));
+    for ordinal in [0, 1] {
+        site.add_volume(ordinal, &["c"]);
+        site.set(ready(with_disk(ordinal).on("c1"), true));
+        site.delete(&format!("db-{ordinal}"));
+    }
+    site.pass(10 * SECOND);
+    site.set(web("important", "c1").priority(1));
+
+    (0..2).for_each(|ordinal| site.set(with_disk(ordinal).uid(&format!("new-{ordinal}"))));
+    site.pass(SECOND);
+    assert_eq!(bound(&site), 1);
+}
+
+#[test]
+fn a_hold_that_meets_a_conflict_on_the_quota_is_set_before_the_pod_ends() {
+    let mut site = local_disks();
+    site.loses = is_creation;
+    site.delete("db-1");
+    site.pass(SECOND / 10);
+    site.loses = |_| false;
+
+    let outcome = Outcome::Refused { code: 409, retry_after: None };
+    let message = "Operation cannot be fulfilled on resourcequotas".into();
+    site.answer(Reply { message, ..Reply::new(site.lost[0].id, outcome) });
+    site.pass(SECOND / 2);
+    assert_eq!(holds(&site), ["db-1 b1 Restart"]);
 }
 
 #[test]
