@@ -17,6 +17,7 @@ use crate::snapshot::{NodeSet, PodInfo};
 const RUNNING: &str = "preemption: waiting for the preemption for this pod to be finished";
 const UNSAFE: &str = "preemption: it would only make room on a node that the pod does not take \
     while it waits for a safer one.";
+const REPAIRING: &str = "preemption: not needed, because repair is making room for this pod";
 const BUSY: &str = "preemption: waiting for earlier preemptions of this namespace to be finished";
 
 /// What preemption does for a pod.
@@ -178,6 +179,9 @@ impl Scheduler {
     ) -> Help {
         if self.evictions.is_running(&pod.uid) {
             return Help { message: RUNNING.to_owned(), waits: true, ..Help::default() };
+        }
+        if self.is_getting_room(pod) {
+            return Help { message: REPAIRING.to_owned(), waits: true, ..Help::default() };
         }
         if let Some(reason) = self.evictions.forbidden(now) {
             return Help { message: format!("preemption: {reason}"), ..Help::default() };

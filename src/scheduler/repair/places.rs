@@ -55,6 +55,13 @@ impl Scheduler {
         Some(steered)
     }
 
+    /// Whether a move is displacing pods for this pending pod.
+    pub(in crate::scheduler) fn is_getting_room(&self, pod: &PodInfo) -> bool {
+        self.active_moves().any(|object| {
+            object.spec.pod_uid == pod.uid && object.status.phase == MovePhase::MakingRoom
+        })
+    }
+
     fn active_moves(&self) -> impl Iterator<Item = &Move> {
         self.repair.iter().flat_map(|repair| repair.moves.active()).map(|record| &record.wanted)
     }

@@ -36,7 +36,7 @@ fn the_last_ready_pod_of_an_application_is_taken_last() {
         let mut site = with_repair();
         site.add_node(host("c1", &on_target.len().to_string()));
         for name in on_target {
-            site.set(replica(name, "c1"));
+            site.set(replica(name, "c1").priority(if name.starts_with("low") { -1 } else { 0 }));
         }
         elsewhere.into_iter().for_each(|pod| site.set(pod));
         assert_eq!(displaced_for(third(), site), expected);
@@ -45,6 +45,7 @@ fn the_last_ready_pod_of_an_application_is_taken_last() {
 
     check(&["cart-1", "cart-2", "web-1", "web-2"], web(), &["web-1", "web-2"]);
     check(&["cart-1", "cart-2", "web-1", "web-2"], vec![], &["cart-1", "web-1"]);
+    check(&["low-1", "web-1", "web-2"], web(), &["web-1", "web-2"]);
     for sick in [ready(replica("cart-2", "a1"), false), replica("cart-2", "a1").terminating()] {
         let others = vec![sick, replica("web-3", "a1")];
         check(&["cart-1", "web-1", "web-2"], others, &["web-1", "web-2"]);
