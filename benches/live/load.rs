@@ -165,7 +165,7 @@ pub fn zone_of(node: u32) -> String {
     format!("zone-{}", node % ZONES)
 }
 
-fn node_of(number: u32) -> Node {
+pub fn node_of(number: u32) -> Node {
     node(&node_name(number)).label(ZONE, &zone_of(number)).build()
 }
 

@@ -14,6 +14,7 @@ mod databases;
 mod load;
 mod measurement;
 mod observer;
+mod preempting;
 mod provisioner;
 mod rival;
 mod table;
@@ -21,12 +22,16 @@ mod usage;
 
 use std::collections::BTreeMap;
 
-use clap::{Parser, Subcommand};
+use clap::builder::PossibleValuesParser;
+use clap::{Parser, Subcommand, ValueEnum};
 
 use control_plane::{ControlPlane, Options};
-use load::{Load, Shape};
+use load::{GROUP_SIZE, Load, Shape};
 use measurement::{Measurement, measure};
 use rival::Rival;
+
+/// The shape whose result is not a speed.
+const PREEMPTING: &str = "preempting";
 
 /// Compares Quorate, kube-scheduler and a client without scheduling on one API server.
 #[derive(Debug, Parser)]
@@ -43,6 +48,9 @@ struct Arguments {
     /// The number of members of databases, for the shapes member and returning. 0 skips them.
     #[arg(long, default_value_t = 1500)]
     members: u32,
+    /// The number of members for the shape preempting, each with a full node. 0 skips them.
+    #[arg(long, default_value_t = 30)]
+    preempting_members: u32,
     /// The number of pods that are created one at a time afterwards, to measure their latency.
     #[arg(long, default_value_t = 100)]
     single_pods: u32,
@@ -50,13 +58,13 @@ struct Arguments {
     #[arg(long)]
     full: bool,
     /// The kinds of pods to measure. By default all.
-    #[arg(long, value_enum, value_delimiter = ',')]
-    shapes: Vec<Shape>,
+    #[arg(long, value_delimiter = ',', value_parser = shape_names())]
+    shapes: Vec<String>,
     /// The number of rounds. The result is the median.
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
     /// The programs to measure.
-    #[arg(long, value_enum, value_delimiter = ',', default_values_t = Rival::ALL)]
+    #[arg(long, value_enum, value_delimiter = ',', default_values_t = Rival::DEFAULT)]
     rivals: Vec<Rival>,
     /// How many pods the ceiling binds at the same time.
     #[arg(long, default_value_t = 32, value_parser = clap::value_parser!(u32).range(1..))]
@@ -79,6 +87,24 @@ enum Role {
 /// The results by kind of pods and program, with one value for each round.
 type Results = BTreeMap<(Shape, Rival), Vec<Measurement>>;
 
+impl Arguments {
+    fn asks_for(&self, shape: &str) -> bool {
+        self.shapes.is_empty() || self.shapes.iter().any(|asked| asked == shape)
+    }
+
+    /// Each round starts with another program.
+    fn rivals_of(&self, round: u32) -> Vec<Rival> {
+        let mut rivals = self.rivals.clone();
+        rivals.rotate_left(round as usize % self.rivals.len());
+        rivals
+    }
+}
+
+fn shape_names() -> PossibleValuesParser {
+    let names = Shape::value_variants().iter().map(|shape| shape.label());
+    PossibleValuesParser::new(names.chain([PREEMPTING]))
+}
+
 fn main() {
     let arguments = Arguments::parse();
     if let Some(Role::Ceiling(ceiling)) = arguments.role {
@@ -89,18 +115,23 @@ fn main() {
     let mut plane = ControlPlane::start(options);
     let results = run(&mut plane, &arguments);
     println!("{}", table::head(&arguments));
-    println!("{}", table::of(&results));
+    if !results.is_empty() {
+        println!("{}", table::of(&results));
+    }
+
+    let databases = arguments.preempting_members.div_ceil(GROUP_SIZE);
+    if databases > 0 && arguments.asks_for(PREEMPTING) {
+        let results = run_preempting(&mut plane, &arguments, databases);
+        println!("{}", preempting::table(databases, &results));
+    }
 }
 
-/// Runs all rounds. Each one starts with another program.
+/// Runs all rounds of the shapes that measure a speed.
 fn run(plane: &mut ControlPlane, arguments: &Arguments) -> Results {
     let mut results = Results::new();
     for round in 0..arguments.rounds {
-        let mut rivals = arguments.rivals.clone();
-        let first = round as usize % rivals.len();
-        rivals.rotate_left(first);
         for load in loads(arguments) {
-            for &rival in &rivals {
+            for rival in arguments.rivals_of(round) {
                 let measured = measure(plane, &load, rival, arguments.connections);
                 let shape = load.shape.label();
                 let rival_name = rival.label();
@@ -112,8 +143,25 @@ fn run(plane: &mut ControlPlane, arguments: &Arguments) -> Results {
     results
 }
 
+/// The ceiling has no part in it, because it cannot preempt.
+fn run_preempting(
+    plane: &mut ControlPlane,
+    arguments: &Arguments,
+    databases: u32,
+) -> BTreeMap<Rival, Vec<preempting::Outcome>> {
+    let mut results: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for round in 0..arguments.rounds {
+        for rival in arguments.rivals_of(round).into_iter().filter(|one| *one != Rival::Ceiling) {
+            let outcome = preempting::measure(plane, databases, rival);
+            eprintln!("round {}, {PREEMPTING}, {}: {outcome:?}", round + 1, rival.label());
+            results.entry(rival).or_default().push(outcome);
+        }
+    }
+    results
+}
+
 fn loads(arguments: &Arguments) -> Vec<Load> {
-    let Arguments { nodes, single_pods, full, ref shapes, .. } = *arguments;
+    let Arguments { nodes, single_pods, full, .. } = *arguments;
     let loads = [
         (Shape::Basic, arguments.pods),
         (Shape::Group, arguments.group_pods),
@@ -121,6 +169,8 @@ fn loads(arguments: &Arguments) -> Vec<Load> {
         (Shape::Returning, arguments.members),
     ];
     let loads = loads.map(|(shape, pods)| Load { shape, nodes, pods, single_pods, is_full: full });
-    let is_asked = |load: &Load| shapes.is_empty() || shapes.contains(&load.shape);
-    loads.into_iter().filter(|load| load.pods > 0 && is_asked(load)).collect()
+    loads
+        .into_iter()
+        .filter(|load| load.pods > 0 && arguments.asks_for(load.shape.label()))
+        .collect()
 }

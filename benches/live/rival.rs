@@ -9,20 +9,24 @@ use crate::load::Load;
 
 /// The permissions of the daemon. The ceiling uses the same account.
 const ROLES: &str = include_str!("../../deploy/rbac.yaml");
+const HOLDS: &str = include_str!("../../deploy/holds.yaml");
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 pub enum Rival {
     Quorate,
+    /// Quorate with `--hold-namespace=`.
+    QuorateWithoutHolds,
     KubeScheduler,
     Ceiling,
 }
 
 impl Rival {
-    pub const ALL: [Self; 3] = [Self::Quorate, Self::KubeScheduler, Self::Ceiling];
+    pub const DEFAULT: [Self; 3] = [Self::Quorate, Self::KubeScheduler, Self::Ceiling];
 
     pub fn label(self) -> &'static str {
         match self {
             Self::Quorate => "quorate",
+            Self::QuorateWithoutHolds => "quorate-without-holds",
             Self::KubeScheduler => "kube-scheduler",
             Self::Ceiling => "ceiling",
         }
@@ -32,7 +36,7 @@ impl Rival {
     pub fn scheduler_name(self) -> &'static str {
         match self {
             Self::KubeScheduler => "default-scheduler",
-            Self::Quorate => "quorate",
+            Self::Quorate | Self::QuorateWithoutHolds => "quorate",
             Self::Ceiling => "nobody",
         }
     }
@@ -41,17 +45,22 @@ impl Rival {
     pub fn prepare(self, plane: &ControlPlane) {
         if self != Self::KubeScheduler {
             plane.cluster().apply(ROLES);
+            plane.cluster().apply(HOLDS);
         }
+    }
+
+    pub fn start_quorate(self, plane: &ControlPlane) -> Process {
+        let kubeconfig = plane.kubeconfig(QUORATE).display().to_string();
+        let mut arguments = vec!["run", "--kubeconfig", &kubeconfig, "--http-port", "0"];
+        arguments.extend((self == Self::QuorateWithoutHolds).then_some("--hold-namespace="));
+        plane.start_quorate(&arguments)
     }
 
     pub fn start(self, plane: &ControlPlane, load: &Load, connections: u32) -> Process {
         let kubeconfig = || plane.kubeconfig(QUORATE).display().to_string();
         match self {
             Self::KubeScheduler => plane.start_scheduler(),
-            Self::Quorate => {
-                let kubeconfig = kubeconfig();
-                plane.start_quorate(&["run", "--kubeconfig", &kubeconfig, "--http-port", "0"])
-            }
+            Self::Quorate | Self::QuorateWithoutHolds => self.start_quorate(plane),
             Self::Ceiling => {
                 let program = std::env::current_exe().expect("the path of this program");
                 let mut command = Command::new(program);

@@ -98,7 +98,7 @@ fn row(results: &Results, shape: Shape, rival: Rival) -> [String; 11] {
 }
 
 /// The middle value, or the mean of the two middle ones.
-fn median(measured: &[Measurement], of: impl Fn(&Measurement) -> f64) -> f64 {
+pub fn median<T>(measured: &[T], of: impl Fn(&T) -> f64) -> f64 {
     let mut values: Vec<f64> = measured.iter().map(of).collect();
     values.sort_by(f64::total_cmp);
     let middle = values.len() / 2;
