@@ -85,7 +85,7 @@ pub(crate) fn expected_zones(pod: &PodInfo, view: &View<'_>, model: NodeIndex) -
             || nodes.any(|node| node.takes(pod, view))
     };
 
-    let zones = of_classes.union(&of_pools).map(|zone| Str::clone(zone));
+    let zones = of_classes.union(&of_pools).copied().cloned();
     zones.filter(|zone| !has_node(zone) && would_suit(zone) && may_get_node(zone)).collect()
 }
 

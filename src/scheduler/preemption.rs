@@ -8,6 +8,7 @@ use super::Scheduler;
 use super::evictions::{EndedRound, Round, RoundResult};
 use super::holds::HoldState;
 use super::report::Refusal;
+use super::waste::PROBE_EVERY;
 use crate::framework::{Candidate, Diagnosis, Framework, KnownEvictions, PostFiltered};
 use crate::metrics;
 use crate::model::{Instant, Str};
@@ -31,6 +32,8 @@ struct Help {
     rejectors: BTreeSet<Str>,
     /// All holds of the namespace are in use, so the pod is tried again soon.
     is_early: bool,
+    /// When a pod is tried again for which preemption has stopped.
+    retry_at: Option<Instant>,
     /// The node that is to have room, and who has to leave it.
     found: Option<Candidate>,
 }
@@ -63,6 +66,7 @@ impl Scheduler {
                     self.give_up_nomination(pod, now);
                 }
                 self.put_off(pod, help.is_early, rejectors, now);
+                help.retry_at.into_iter().for_each(|at| self.queue.retry_at(&pod.uid, at));
             }
         }
     }
@@ -147,9 +151,10 @@ impl Scheduler {
         now: Instant,
     ) -> Help {
         let help = self.find_victims(pod, framework, diagnosis, now);
-        if help.waits {
+        let nominated = self.cache.nominated_node(pod).clone();
+        if help.waits && self.cache.snapshot.is_nominated(&pod.uid, &nominated) {
             // An earlier leader may have left no hold.
-            self.hold_for_preemption(pod, &self.cache.nominated_node(pod).clone(), now);
+            self.hold_for_preemption(pod, &nominated, now);
         }
         let mut victims = help.found.iter().flat_map(|found| &found.victims);
         if victims.all(|victim| victim.terminating) {
@@ -162,7 +167,12 @@ impl Scheduler {
                 let calls = &mut self.binder.calls;
                 calls.record(pod, "Warning", "PreemptionStopped", "Preempting", &stop.message, now);
             }
-            return Help { message: stop.message, ..Help::default() };
+            if let Some(found) = help.found.filter(|_| stop.probes) {
+                let node = self.cache.snapshot.nodes().name(found.node).clone();
+                self.hold_for_preemption(pod, &node, now);
+            }
+            let retry_at = Some(now.plus(PROBE_EVERY));
+            return Help { message: stop.message, retry_at, ..Help::default() };
         }
         if self.holds.is_busy_for(&pod.key) {
             return Help { message: BUSY.to_owned(), is_early: true, ..Help::default() };

@@ -2,7 +2,8 @@
 //!
 //! A round is wasted if its victims have left and the pod needs more victims. The wasted rounds of
 //! a pod count against the pod. Those without a hold also count against its namespace, whose other
-//! pods would fare no better.
+//! pods would fare no better. While a namespace is stopped, one of its pods asks for a hold from
+//! time to time. If it gets one, preemption goes on.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -15,6 +16,9 @@ use crate::snapshot::PodInfo;
 const WASTED_ROUNDS_MAX: usize = 3;
 /// How long a wasted round counts.
 const COUNTS_FOR: Duration = Duration::from_secs(30 * 60);
+/// How often a stopped namespace asks for a hold, and how long this hold may take.
+pub(super) const PROBE_EVERY: Duration = Duration::from_secs(60);
+const PROBE_TIME: Duration = Duration::from_secs(10);
 /// How the reason starts in the condition of a pod.
 const STOPPED: &str = "preemption: stopped, because ";
 
@@ -22,8 +26,8 @@ const STOPPED: &str = "preemption: stopped, because ";
 pub(super) struct Waste {
     /// The pending pods that have preempted, by uid.
     pods: BTreeMap<Str, Attempts>,
-    /// When rounds without a hold were wasted and why the last one had none, by namespace.
-    unheld: BTreeMap<Str, (Vec<Instant>, Str)>,
+    /// By namespace.
+    unheld: BTreeMap<Str, Unheld>,
     /// The uids of the pods for which preemption has stopped.
     stopped: BTreeSet<Str>,
 }
@@ -35,6 +39,17 @@ struct Attempts {
     /// Why the last round had no hold.
     unheld_because: Option<Str>,
     wasted: Vec<Instant>,
+    /// When the pod last asked for a hold although preemption had stopped.
+    probed: Option<Instant>,
+}
+
+/// The rounds of one namespace that were wasted without a hold.
+#[derive(Debug, Default)]
+struct Unheld {
+    wasted: Vec<Instant>,
+    /// Why the last one had no hold.
+    because: Str,
+    next_probe: Instant,
 }
 
 /// Why a pod may not preempt.
@@ -42,6 +57,8 @@ pub(super) struct Stop {
     pub message: String,
     /// The pod has not been told yet.
     pub is_new: bool,
+    /// The pod should ask for a hold, to find out whether holds work again.
+    pub probes: bool,
 }
 
 /// Why preemption has stopped, according to the condition of a pod.
@@ -60,9 +77,9 @@ impl Waste {
     /// A pod needs new victims. Returns why it may not have them.
     pub(super) fn check(&mut self, pod: &PodInfo, cache: &Cache, now: Instant) -> Option<Stop> {
         let counts = |at: &Instant| now.since(*at) < COUNTS_FOR;
-        self.unheld.retain(|_, (times, _)| {
-            times.retain(counts);
-            !times.is_empty()
+        self.unheld.retain(|_, unheld| {
+            unheld.wasted.retain(counts);
+            !unheld.wasted.is_empty()
         });
 
         let attempts = self.pods.entry(pod.uid.clone()).or_default();
@@ -71,16 +88,22 @@ impl Waste {
         if std::mem::take(&mut attempts.victims).iter().any(has_left) {
             attempts.wasted.push(now);
             if let Some(reason) = attempts.unheld_because.take() {
-                let (times, last) = self.unheld.entry(pod.key.namespace.clone()).or_default();
-                times.push(now);
-                *last = reason;
+                let unheld = self.unheld.entry(pod.key.namespace.clone()).or_default();
+                unheld.wasted.push(now);
+                unheld.because = reason;
             }
         }
 
-        let unheld = self.unheld.get(&pod.key.namespace);
-        let why = match unheld.filter(|(times, _)| times.len() >= WASTED_ROUNDS_MAX) {
-            Some((_, reason)) => {
-                format!("for this namespace, and Quorate cannot hold it: {reason}")
+        let unheld = self.unheld.get_mut(&pod.key.namespace);
+        let mut probes = false;
+        let why = match unheld.filter(|unheld| unheld.wasted.len() >= WASTED_ROUNDS_MAX) {
+            Some(unheld) => {
+                probes = unheld.next_probe <= now;
+                if probes {
+                    unheld.next_probe = now.plus(PROBE_EVERY);
+                    attempts.probed = Some(now);
+                }
+                format!("for this namespace, and Quorate cannot hold it: {}", unheld.because)
             }
             None if attempts.wasted.len() >= WASTED_ROUNDS_MAX => "for this pod".to_owned(),
             None => {
@@ -93,7 +116,26 @@ impl Waste {
             "{STOPPED}{WASTED_ROUNDS_MAX} times in {minutes} minutes, others took the room that \
              was made {why}."
         );
-        Some(Stop { message, is_new: self.stopped.insert(pod.uid.clone()) })
+        Some(Stop { message, is_new: self.stopped.insert(pod.uid.clone()), probes })
+    }
+
+    /// Until when a pod may keep the hold that it has asked for as a probe.
+    pub(super) fn end_of_probe(&self, uid: &str) -> Option<Instant> {
+        self.pods.get(uid)?.probed.map(|at| at.plus(PROBE_TIME))
+    }
+
+    /// A hold for this pod is set. If preemption had stopped for want of one, returns the uids of
+    /// the pods to try again.
+    pub(super) fn resume(&mut self, pod: &PodInfo) -> Vec<Str> {
+        let attempts = self.pods.get_mut(&pod.uid).filter(|attempts| attempts.probed.is_some());
+        let Some(attempts) = attempts.filter(|_| self.stopped.contains(&pod.uid)) else {
+            return Vec::new();
+        };
+        if self.unheld.remove(&pod.key.namespace).is_none() {
+            return Vec::new();
+        }
+        attempts.wasted.clear();
+        self.stopped.iter().cloned().collect()
     }
 
     /// A pod has a node, or is gone.

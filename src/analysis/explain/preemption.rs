@@ -20,6 +20,12 @@ pub(super) fn evictions(
     let nothing = KnownEvictions::default();
     let found =
         question.framework.post_filter(pod, question.view, diagnosis, &nothing, 0).ok()??;
+    if matches!(found, PostFiltered::NotEligible { waits: true, .. }) {
+        let cause = format!("preempted pods are leaving node {} for it", pod.nominated_node);
+        let steps =
+            vec![Step::wait("wait until they have ended").with([describe("pod", &pod.key)])];
+        return Some(SuggestedChange::new(PREEMPTION, cause, steps, 1));
+    }
     let PostFiltered::Found { candidates, .. } = found else { return None };
     if let Some(reason) = last_refusal(question, pod).and_then(|text| reported_stop(text)) {
         let cause = format!("Quorate has stopped preempting for it: {reason}");

@@ -225,6 +225,9 @@ impl Scheduler {
         for hold in self.holds.table.values_mut() {
             hold.follow(&self.cache, now);
             self.holds.pods.iter().for_each(|pods| pods.refresh(hold, now));
+            if matches!(hold.progress.state, HoldState::Set { .. }) {
+                self.waste.resume(&hold.model).iter().for_each(|uid| self.queue.retry(uid));
+            }
         }
         let ends = self.holds.table.values().map(|hold| self.end_of(hold).filter(|end| *end > now));
         let ends: Vec<Option<Instant>> = ends.collect();

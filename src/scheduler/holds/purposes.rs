@@ -29,9 +29,7 @@ impl Scheduler {
         node: &Str,
         now: Instant,
     ) {
-        if self.cache.snapshot.is_nominated(&pod.uid, node) {
-            self.keep_room(pending(pod, node, Purpose::Preemption), pod, now);
-        }
+        self.keep_room(pending(pod, node, Purpose::Preemption), pod, now);
     }
 
     /// If a node is nearly full, holds the room of the pods that wait for their volumes there.
@@ -58,7 +56,6 @@ impl Scheduler {
         let may_return = self.holds.pods.is_some()
             && !pod.node_name.is_empty()
             && pod.has_claims()
-            && !pod.preempted
             && is_recreated(pod)
             && self.frameworks.contains_key(&pod.template.scheduler_name);
         if may_return {
@@ -100,7 +97,7 @@ impl Scheduler {
                 let uid = &heir?.uid;
                 let is_expected =
                     snapshot.is_nominated(uid, node) || snapshot.node_of(uid) == Some(index);
-                is_expected.then_some(latest)
+                is_expected.then_some(latest).or_else(|| self.waste.end_of_probe(uid))
             }
             Purpose::Restart => {
                 let limit = self.restart_limit(&hold.model)?;

@@ -120,7 +120,7 @@ fn nobody_is_evicted_before_the_hold_has_its_node() {
 #[test]
 fn without_holds_preemption_stops_and_says_why() {
     let mut site = preempting(is_creation);
-    site.pass(25 * MINUTE);
+    site.pass(5 * MINUTE);
     assert_eq!((bound(&site), site.evicted().len()), (0, 15));
 
     let stops = events(&site, "PreemptionStopped");
@@ -129,7 +129,7 @@ fn without_holds_preemption_stops_and_says_why() {
     assert!(events(&site, "HoldFailed")[0].ends_with("exceeded quota"));
 
     site.refuses = |_| false;
-    site.pass(12 * MINUTE);
+    site.pass(2 * MINUTE);
     assert_eq!((bound(&site), site.evicted().len()), (3, 24));
 }
 
