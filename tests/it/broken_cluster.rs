@@ -18,6 +18,7 @@ const LATE_BUDGET: &str = "\
 
 /// The databases have no budgets, so only the advice protects them.
 #[test]
+#[ignore = "needs the control plane"]
 fn printed_commands_cost_no_quorum_while_a_zone_is_down_or_a_member_crashes() {
     let rig = BreakableCluster::start(&[
         ("ledger", Engine::Galera, ["a1", "a2", "b1"]),
@@ -62,11 +63,13 @@ fn follow_all_advice(rig: &BreakableCluster, databases: &[&str], pods: &[&str]) 
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn the_commands_of_plan_repair_healthy_databases() {
     check_repair(&["plan"]);
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn the_commands_of_fix_repair_healthy_databases() {
     check_repair(&["fix default/ledger", "fix default/locks"]);
 }
@@ -94,6 +97,7 @@ fn check_repair(commands: &[&str]) {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_sequence_stops_if_the_cluster_has_changed_since_it_was_printed() {
     let rig = BreakableCluster::start(&[("ledger", Engine::Galera, ["a1", "a2", "b1"])]);
     // kube-scheduler now prefers the other zones, so the plan has to cordon them.
@@ -127,6 +131,7 @@ fn a_sequence_stops_if_the_cluster_has_changed_since_it_was_printed() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn a_sequence_stops_if_another_member_is_shutting_down_but_still_ready() {
     let rig = BreakableCluster::start(&[("ledger", Engine::Galera, ["a1", "a2", "b1"])]);
     let script = rig.scripts("plan").join("\n");
@@ -140,6 +145,7 @@ fn a_sequence_stops_if_another_member_is_shutting_down_but_still_ready() {
 }
 
 #[test]
+#[ignore = "needs the control plane"]
 fn no_claim_stays_half_deleted_if_the_new_pod_is_faster_than_the_commands() {
     let rig = BreakableCluster::start(&[("ledger", Engine::Galera, ["a1", "a2", "b1"])]);
     let script = rig.scripts("plan").join("\n");

@@ -114,7 +114,7 @@ fn a_value_without_an_effect_is_an_error_that_names_what_it_needs() {
         ("repair.evictionsPerHour=0", "repair.enabled"),
         (r#"repair.placeholders.image="pause""#, "repair.enabled"),
         (r#"customResources.presets=["strimzi"]"#, "customResources.enabled"),
-        (r#"admission.presets=["rabbitmq"]"#, "admission.enabled"),
+        (r#"admission.presets=["vault"]"#, "admission.enabled"),
         ("admission.spread=true", "admission.enabled"),
         (r#"webhook.failurePolicy="Fail""#, "webhook.enabled"),
         (r#"evictionGuard.refusalLimit="5m""#, "evictionGuard.enabled"),
