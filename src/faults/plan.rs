@@ -54,6 +54,7 @@ pub struct RunPlan {
     pub webhook: Option<Webhook>,
     /// Databases and stateless pods. Quorate runs with repair if there are any.
     pub workloads: Option<Arc<Workloads>>,
+    pub has_holds: bool,
     pub acts: Vec<(Instant, Act)>,
 }
 
@@ -65,6 +66,8 @@ pub struct Scope {
     pub without: BTreeSet<String>,
     /// Whether the cluster has databases, and Quorate repairs them.
     pub repair: bool,
+    /// Whether Quorate runs with `--hold-namespace=`.
+    pub without_holds: bool,
 }
 
 impl RunPlan {
@@ -95,6 +98,7 @@ impl RunPlan {
             claims: BTreeMap::new(),
             webhook: None,
             workloads: None,
+            has_holds: !scope.without_holds,
             acts: Vec::new(),
         };
         plan.add_pods(members, scope);

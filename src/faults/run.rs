@@ -110,7 +110,7 @@ mod tests {
         let RepairCounts { succeeded, cancelled, proposed, fences, placeholders, .. } = counts;
         let removed = [counts.members_evicted, counts.members_preempted, counts.stateless_evicted];
         assert!(!removed.contains(&0), "{counts:?}");
-        assert!(counts.holds > 0, "{counts:?}");
+        assert!(counts.holds > 0 && counts.preemptions_stopped > 0, "{counts:?}");
         assert!(![succeeded, cancelled, proposed, fences, placeholders].contains(&0), "{counts:?}");
     }
 

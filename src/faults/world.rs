@@ -297,7 +297,9 @@ impl<'a> World<'a> {
         if let Some(workloads) = &self.plan.workloads {
             scheduler = scheduler.with_repair(workloads.repair_settings());
         }
-        scheduler.turn_on_holds(HoldSettings { namespace: HOLD_NAMESPACE.into() });
+        if self.plan.has_holds {
+            scheduler.turn_on_holds(HoldSettings { namespace: HOLD_NAMESPACE.into() });
+        }
         let now = self.now;
         let clock = self.new_clock();
         let Some(place) = self.seats.get_mut(seat).filter(|place| place.host.is_none()) else {

@@ -84,7 +84,9 @@ const FINDINGS: &[(Bug, u64, &str)] = &[
 
 /// Each bug breaks its promise, and the same seed keeps all promises without the bug.
 fn check(bugs: &[Bug], repair: bool) {
-    let scope = Scope { faults: FaultSet::all(), repair, ..Scope::default() };
+    // The bugs in scheduling have nothing to do with holds, whose calls would only shift the seeds.
+    let faults = FaultSet::all();
+    let scope = Scope { faults, repair, without_holds: !repair, ..Scope::default() };
     let seeds_to_search = std::env::var(SEARCH).map_or(0, |count| count.parse().expect(SEARCH));
     let mut seeds = BTreeSet::new();
     let mut stale = Vec::new();
