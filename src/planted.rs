@@ -200,10 +200,9 @@ impl Bug {
     ];
 
     /// The bugs that only a run with repair finds.
-    pub(crate) const IN_REPAIR: [Self; 14] = [
+    pub(crate) const IN_REPAIR: [Self; 13] = [
         Self::MoveWhileDown,
         Self::SkipEvictionFence,
-        Self::LeadWithoutFence,
         Self::EvictBeforeStored,
         Self::EvictAnyVersion,
         Self::EvictOldVersion,
@@ -218,7 +217,8 @@ impl Bug {
     ];
 
     /// Bugs for runs with repair that no known seed finds. They can be planted by name.
-    const NOT_FOUND: [Self; 4] = [
+    const NOT_FOUND: [Self; 5] = [
+        Self::LeadWithoutFence,
         Self::TwoMovesAtOnce,
         Self::PreemptDuringMove,
         Self::PreemptWithoutRecheck,

@@ -7,6 +7,7 @@ use super::waiting::{fill_zone_c, third, two_members};
 use crate::api::MovePhase::{Cancelled, Failed, Proposed, Returning, Succeeded};
 use crate::api::{self, Kind, Present};
 use crate::placement::ZONE;
+use crate::planted::{Bug, plant};
 use crate::scheduler::{Op, Outcome, PlaceholderSettings, RepairOp, RepairSettings, Reply};
 use crate::testing::PodBuilder;
 
@@ -217,7 +218,7 @@ fn nothing_is_evicted_before_the_move_is_stored() {
 
 #[test]
 fn an_eviction_cannot_succeed_after_its_move_is_cancelled() {
-    let check = |doubt: fn(&mut Site)| {
+    let node_after = |doubt: fn(&mut Site)| {
         let mut site = usual();
         site.loses = is_eviction;
         site.pass(MINUTE * 3 / 4);
@@ -227,8 +228,10 @@ fn an_eviction_cannot_succeed_after_its_move_is_cancelled() {
 
         let late = site.lost[0].clone();
         site.carry_out(&late);
-        assert_eq!(site.node_of("db-2"), "a2");
+        site.pass(MINUTE / 10);
+        site.node_of("db-2")
     };
+    let check = |doubt: fn(&mut Site)| assert_eq!(node_after(doubt), "a2");
     check(|site| site.answer(Reply::new(site.lost[0].id, Outcome::Unknown)));
     check(Site::change_leader);
     // A proxy has sent the call twice.
@@ -236,6 +239,10 @@ fn an_eviction_cannot_succeed_after_its_move_is_cancelled() {
         let refusal = Outcome::Refused { code: 429, retry_after: None };
         site.answer(Reply::new(site.lost[0].id, refusal));
     });
+
+    plant(Some(Bug::LeadWithoutFence));
+    assert_eq!(node_after(Site::change_leader), "", "without a fence, the member leaves");
+    plant(None);
 }
 
 #[test]
