@@ -84,7 +84,9 @@ fn a_pod_that_would_fit_nowhere_has_a_reason() {
 fn an_answer_about_one_namespace_names_it() {
     let scope = ["--namespace", "shop", "--snapshot", DEMO];
     let lost = text(&[&["what-if", "lose", "zone=b"], &scope[..]].concat());
-    assert_eq!(lost, "If zone b (4 hosts) failed, no database in namespace shop would stop.");
+    let (verdict, next) = lost.split_once(" What happens next").unwrap();
+    assert_eq!(verdict, "If zone b (4 hosts) failed, no database in namespace shop would stop.");
+    assert!(next.starts_with(" to the 3 lost members"), "{next}");
     assert!(text(&scope).starts_with("1 of 3 databases in namespace shop would stop if"));
     let drained = text(&[&["what-if", "drain", "b1", "b2", "b3", "b4"], &scope[..]].concat());
     assert!(drained.contains("billing/ledger/pxc would stop."), "{drained}");
