@@ -43,7 +43,20 @@ impl Sharing {
             }
         }
         pod.labels = self.share_labels(&pod.labels, &pod.key.name);
-        pod.template = self.templates.share(pod.template.clone());
+        pod.template = self.share_template(&pod.template);
+    }
+
+    fn share_template(&mut self, template: &Arc<Template>) -> Arc<Template> {
+        if let Some(known) = self.templates.values.get(template) {
+            return known.clone();
+        }
+        let mut new = Template::clone(template);
+        for text in [&mut new.priority_class, &mut new.scheduler_name, &mut new.program] {
+            if !text.is_empty() {
+                *text = self.texts.share(text.clone());
+            }
+        }
+        self.templates.share(Arc::new(new))
     }
 
     fn share_labels(&mut self, labels: &Labels, name: &Str) -> Labels {
