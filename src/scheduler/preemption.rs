@@ -8,7 +8,6 @@ use super::Scheduler;
 use super::evictions::{EndedRound, Round, RoundResult};
 use super::holds::HoldState;
 use super::report::Refusal;
-use super::waste::PROBE_EVERY;
 use crate::framework::{Candidate, Diagnosis, Framework, KnownEvictions, PostFiltered};
 use crate::metrics;
 use crate::model::{Instant, Str};
@@ -158,6 +157,7 @@ impl Scheduler {
         }
         let mut victims = help.found.iter().flat_map(|found| &found.victims);
         if victims.all(|victim| victim.terminating) {
+            self.waste.note_no_victims(&pod.uid);
             return help;
         }
 
@@ -171,8 +171,7 @@ impl Scheduler {
                 let node = self.cache.snapshot.nodes().name(found.node).clone();
                 self.hold_for_preemption(pod, &node, now);
             }
-            let retry_at = Some(now.plus(PROBE_EVERY));
-            return Help { message: stop.message, retry_at, ..Help::default() };
+            return Help { message: stop.message, retry_at: stop.next_probe, ..Help::default() };
         }
         if self.holds.is_busy_for(&pod.key) {
             return Help { message: BUSY.to_owned(), is_early: true, ..Help::default() };

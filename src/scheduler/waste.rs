@@ -5,7 +5,7 @@
 //! pods would fare no better. While a namespace is stopped, one of its pods asks for a hold from
 //! time to time. If it gets one, preemption goes on.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::cache::Cache;
@@ -17,7 +17,7 @@ const WASTED_ROUNDS_MAX: usize = 3;
 /// How long a wasted round counts.
 const COUNTS_FOR: Duration = Duration::from_secs(30 * 60);
 /// How often a stopped namespace asks for a hold, and how long this hold may take.
-pub(super) const PROBE_EVERY: Duration = Duration::from_secs(60);
+const PROBE_EVERY: Duration = Duration::from_secs(60);
 const PROBE_TIME: Duration = Duration::from_secs(10);
 /// How the reason starts in the condition of a pod.
 const STOPPED: &str = "preemption: stopped, because ";
@@ -28,8 +28,8 @@ pub(super) struct Waste {
     pods: BTreeMap<Str, Attempts>,
     /// By namespace.
     unheld: BTreeMap<Str, Unheld>,
-    /// The uids of the pods for which preemption has stopped.
-    stopped: BTreeSet<Str>,
+    /// The namespaces of the pods for which preemption has stopped, by uid.
+    stopped: BTreeMap<Str, Str>,
 }
 
 #[derive(Debug, Default)]
@@ -59,6 +59,8 @@ pub(super) struct Stop {
     pub is_new: bool,
     /// The pod should ask for a hold, to find out whether holds work again.
     pub probes: bool,
+    /// When its namespace asks for a hold again. None if a hold would not help.
+    pub next_probe: Option<Instant>,
 }
 
 /// Why preemption has stopped, according to the condition of a pod.
@@ -96,6 +98,7 @@ impl Waste {
 
         let unheld = self.unheld.get_mut(&pod.key.namespace);
         let mut probes = false;
+        let mut next_probe = None;
         let why = match unheld.filter(|unheld| unheld.wasted.len() >= WASTED_ROUNDS_MAX) {
             Some(unheld) => {
                 probes = unheld.next_probe <= now;
@@ -103,6 +106,7 @@ impl Waste {
                     unheld.next_probe = now.plus(PROBE_EVERY);
                     attempts.probed = Some(now);
                 }
+                next_probe = Some(unheld.next_probe);
                 format!("for this namespace, and Quorate cannot hold it: {}", unheld.because)
             }
             None if attempts.wasted.len() >= WASTED_ROUNDS_MAX => "for this pod".to_owned(),
@@ -116,7 +120,13 @@ impl Waste {
             "{STOPPED}{WASTED_ROUNDS_MAX} times in {minutes} minutes, others took the room that \
              was made {why}."
         );
-        Some(Stop { message, is_new: self.stopped.insert(pod.uid.clone()), probes })
+        let is_new = self.stopped.insert(pod.uid.clone(), pod.key.namespace.clone()).is_none();
+        Some(Stop { message, is_new, probes, next_probe })
+    }
+
+    /// Preemption would evict nobody for a pod, so the limit is not why the pod waits.
+    pub(super) fn note_no_victims(&mut self, uid: &str) {
+        self.stopped.remove(uid);
     }
 
     /// Until when a pod may keep the hold that it has asked for as a probe.
@@ -128,14 +138,15 @@ impl Waste {
     /// the pods to try again.
     pub(super) fn resume(&mut self, pod: &PodInfo) -> Vec<Str> {
         let attempts = self.pods.get_mut(&pod.uid).filter(|attempts| attempts.probed.is_some());
-        let Some(attempts) = attempts.filter(|_| self.stopped.contains(&pod.uid)) else {
+        let Some(attempts) = attempts.filter(|_| self.stopped.contains_key(&pod.uid)) else {
             return Vec::new();
         };
         if self.unheld.remove(&pod.key.namespace).is_none() {
             return Vec::new();
         }
         attempts.wasted.clear();
-        self.stopped.iter().cloned().collect()
+        let beside = self.stopped.iter().filter(|(_, namespace)| **namespace == pod.key.namespace);
+        beside.map(|(uid, _)| uid.clone()).collect()
     }
 
     /// A pod has a node, or is gone.

@@ -19,6 +19,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use self::hold::{Hold, Progress, covers};
 pub(crate) use self::manifest::manifest;
 use self::pods::HoldPods;
+use super::binder::OpenCalls;
 use super::{Change, Reply, Scheduler};
 use crate::api;
 use crate::api::hold::{HeldRoom, Purpose};
@@ -36,6 +37,7 @@ const CROWDED_FROM: usize = 128;
 const OF_NAMESPACE_IF_CROWDED_MAX: usize = 8;
 /// Preemption may exceed each limit by so many, because it evicts pods in vain without a hold.
 const SPARE_FOR_PREEMPTION: usize = 16;
+const AT_LIMIT: &str = "the limit on holds is reached";
 
 /// The settings of `quorate run --hold-namespace`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -80,7 +82,7 @@ impl Holds {
     pub(super) fn state(&self, member: &PodKey, node: &Str) -> HoldState {
         match (&self.pods, self.get(member, node)) {
             (None, _) => HoldState::Failed("holds are turned off".into()),
-            (_, None) => HoldState::Failed("the limit on holds is reached".into()),
+            (_, None) => HoldState::Failed(AT_LIMIT.into()),
             (_, Some(hold)) => hold.progress.state.clone(),
         }
     }
@@ -167,17 +169,7 @@ impl Scheduler {
             return;
         }
         if old.is_none() && !self.holds.has_slot(&room.member.namespace, room.purpose) {
-            metrics::hold_failed();
-            let text = format!("other schedulers may take the room on node {}: ", room.node);
-            let text = text + "the limit on holds is reached";
-            return self.binder.calls.record(
-                model,
-                "Warning",
-                "HoldFailed",
-                "Scheduling",
-                &text,
-                now,
-            );
+            return report_failure(&room, Some(model), AT_LIMIT, &mut self.binder.calls, now);
         }
 
         let identity = format!("{} {} {}", model.uid, room.node, now.0);
@@ -266,6 +258,23 @@ impl Scheduler {
         let due = due.into_iter().chain(*next_end).min();
         self.holds.report();
         due
+    }
+}
+
+/// Says that room is not held, also in an event of the member if it has a `pod`.
+fn report_failure(
+    room: &HeldRoom,
+    pod: Option<&Arc<PodInfo>>,
+    cause: &str,
+    calls: &mut OpenCalls,
+    now: Instant,
+) {
+    let HeldRoom { member, node, .. } = room;
+    metrics::hold_failed();
+    tracing::warn!(pod = %member, %node, %cause, "Room is not held.");
+    if let Some(pod) = pod {
+        let text = format!("other schedulers may take the room on node {node}: {cause}");
+        calls.record(pod, "Warning", "HoldFailed", "Scheduling", &text, now);
     }
 }
 

@@ -11,11 +11,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::hold::{Hold, Step};
-use super::{HoldSettings, HoldState, Table, manifest};
+use super::{HoldSettings, HoldState, Table, manifest, report_failure};
 use crate::api::hold::{HOLD, HeldRoom};
 use crate::api::{self, Change};
 use crate::cache::Cache;
-use crate::metrics;
 use crate::model::{Instant, PodKey, Str};
 use crate::scheduler::binder::OpenCalls;
 use crate::scheduler::{EffectId, Op, Outcome, RepairOp, Reply};
@@ -147,7 +146,7 @@ impl HoldPods {
         let mut times = Vec::new();
         for hold in holds.values_mut() {
             times.extend(self.set(hold, calls, now));
-            report_failure(hold, cache, calls, now);
+            report_once(hold, cache, calls, now);
         }
         times.extend(self.remove_unwanted(holds, calls, now));
 
@@ -258,17 +257,10 @@ impl HoldPods {
 }
 
 /// Tells the member once that its hold has failed.
-fn report_failure(hold: &mut Hold, cache: &Cache, calls: &mut OpenCalls, now: Instant) {
+fn report_once(hold: &mut Hold, cache: &Cache, calls: &mut OpenCalls, now: Instant) {
     let HoldState::Failed(cause) = &hold.progress.state else { return };
-    if std::mem::replace(&mut hold.progress.is_failure_reported, true) {
-        return;
-    }
-
-    metrics::hold_failed();
-    let HeldRoom { member, node, .. } = &hold.room;
-    tracing::warn!(pod = %member, %node, %cause, "Room is not held.");
-    if let Some(pod) = hold.heir(cache).or_else(|| cache.pod(&hold.room.predecessor)) {
-        let text = format!("other schedulers may take the room on node {node}: {cause}");
-        calls.record(pod, "Warning", "HoldFailed", "Scheduling", &text, now);
+    if !std::mem::replace(&mut hold.progress.is_failure_reported, true) {
+        let pod = hold.heir(cache).or_else(|| cache.pod(&hold.room.predecessor));
+        report_failure(&hold.room, pod, cause, calls, now);
     }
 }

@@ -164,6 +164,20 @@ fn a_member_keeps_its_node_through_a_restart() {
 }
 
 #[test]
+fn a_preempted_member_gets_its_node_back_when_the_preemptor_has_left() {
+    let mut site = local_disks();
+    let job = pod("job").scheduler_name("quorate").priority(100).node_selector(&[(HOST, "b1")]);
+    site.set(job.requests(&[("cpu", "4")]));
+    site.pass(10 * SECOND);
+    assert_eq!(site.node_of("job"), "b1");
+
+    site.set(with_disk(1).uid("successor"));
+    site.delete("job");
+    site.pass(MINUTE);
+    assert_eq!(site.node_of("db-1"), "b1");
+}
+
+#[test]
 fn two_members_do_not_keep_the_last_place_on_a_node_from_each_other() {
     let mut site = Site::new(None);
     site.add_node(host("c1", "4"));
