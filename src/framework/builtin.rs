@@ -6,6 +6,7 @@ use serde_json::json;
 use super::advice::{Advice, BlockedPod, Effort};
 use super::{ClusterEvent, Hint};
 use crate::api::{DEFAULT_SCHEDULER, Pod};
+use crate::model::all_of;
 
 /// The pod needs something that is not supported yet.
 pub const UNSUPPORTED_FIELDS: &str = "UnsupportedFields";
@@ -17,6 +18,9 @@ pub const GANG_SCHEDULING: &str = "GangScheduling";
 
 /// Pods are being evicted for the pod. Only the end of this wakes it.
 pub const PREEMPTION: &str = "DefaultPreemption";
+
+/// So many nodes and pods are named in a sentence.
+const NAMED_MAX: usize = 3;
 
 /// Whether an event may help a pod that is pending for one of these reasons; none for other
 /// reasons.
@@ -63,10 +67,26 @@ pub(super) fn advice(name: &str, blocked: &BlockedPod<'_>) -> Option<Advice> {
             let text = "wait until the pods for which the nodes are reserved have started, or give \
                         this pod a higher priority than theirs";
             let raise = |pod: &mut Pod| pod.spec.priority = Some(i32::MAX);
-            let cause = "the room on its nodes is reserved for pods of equal or higher priority";
-            let advice = blocked.change_pod(Effort::PodField, text, raise).because(cause);
+            let advice = blocked.change_pod(Effort::PodField, text, raise);
+            let advice = advice.because(reserved_room(blocked)?);
             Some(Advice { patch: None, ..advice })
         }
         _ => None,
     }
+}
+
+/// Names the nodes that are reserved, and the pods that they are reserved for.
+fn reserved_room(blocked: &BlockedPod<'_>) -> Option<String> {
+    let mut reserved = blocked.view.nominated(blocked.pod);
+    reserved.retain(|(node, _)| blocked.nodes.contains(*node));
+    reserved.first()?;
+
+    let noun = if reserved.len() == 1 { "node" } else { "nodes" };
+    let nodes = reserved.iter().map(|(node, _)| blocked.view.nodes().name(*node));
+    let pods = reserved.iter().flat_map(|(_, pods)| pods).map(|pod| &pod.key);
+    Some(format!(
+        "the room on {noun} {} is reserved for {}, whose priority is not lower",
+        all_of(nodes, NAMED_MAX),
+        all_of(pods, NAMED_MAX)
+    ))
 }

@@ -258,7 +258,7 @@ impl Detail<'_> {
     fn others(&self, invocation: &Invocation, screen: &Screen) -> String {
         let printer = StepsText { invocation, screen, indent: "  " };
         let others = self.report.unblock.iter().skip(1);
-        let others: String = others.map(|change| help("Or ", change, printer)).collect();
+        let others: String = others.map(|change| help("You could ", change, printer)).collect();
         if others.is_empty() {
             others
         } else {

@@ -3,6 +3,7 @@
 mod advice;
 
 use super::*;
+use crate::api::hold::{HELD_BECAUSE, HELD_FOR, HELD_NODE, HOLD};
 use crate::config::resolve;
 use crate::placement::ZONE;
 use crate::plugins::registry;
@@ -55,6 +56,37 @@ fn a_pod_that_fits_has_its_best_nodes_and_nothing_to_unblock() {
     assert_eq!((report.nodes, report.feasible, report.unblock.len()), (2, 2, 0));
     let best = &report.best[0];
     assert_eq!((&*best.node, best.total), ("b", best.scores.values().sum()));
+}
+
+#[test]
+fn room_that_is_held_is_told_with_its_member() {
+    let mut snapshot = Snapshot::default();
+    snapshot.set_node(NodeInfo::new(&server("a", "z1").build()));
+    let hold = serde_json::json!({
+        "metadata": {"name": "hold-1", "namespace": "holds", "uid": "h", "labels": {HOLD: "quorate"},
+            "annotations": {HELD_FOR: "shop/db-0", HELD_NODE: "a", HELD_BECAUSE: "Restart"}},
+        "spec": {"schedulingGates": [{"name": HOLD}],
+            "containers": [{"name": "hold", "resources": {"requests": {"cpu": "3"}}}]},
+        "status": {"nominatedNodeName": "a"},
+    });
+    snapshot.apply(api::Change::upsert(serde_json::from_value::<api::Pod>(hold).unwrap()).into());
+
+    let report = explain_in(&snapshot, &pod("p").requests(&[("cpu", "2")]).build());
+    let cause = "the room on node a is reserved for shop/db-0, whose priority is not lower";
+    assert_eq!(report.unblock[0].cause, cause);
+}
+
+#[test]
+fn a_pod_whose_victims_are_leaving_is_told_to_wait() {
+    let victim = pod("x").requests(&[("cpu", "3")]).on("a").with(|pod| {
+        let target = serde_json::json!(
+            {"type": "DisruptionTarget", "status": "True", "reason": "PreemptionByScheduler"});
+        pod.status.conditions.push(serde_json::from_value(target).unwrap());
+        pod.metadata.deletion_timestamp = Some(jiff::Timestamp::UNIX_EPOCH);
+    });
+    let preemptor = pod("p").requests(&[("cpu", "2")]).priority(1).nominated("a");
+    let report = explain_on(&[server("a", "z1").build()], &[victim.build()], &preemptor.build());
+    assert_eq!(report.unblock[0].cause, "preempted pods are leaving node a for it");
 }
 
 #[test]
