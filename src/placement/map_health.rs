@@ -17,6 +17,9 @@ pub struct MapHealth {
     pub(crate) down_hosts: BTreeSet<Str>,
     /// By name, without those that are well.
     pub(crate) databases: BTreeMap<String, DatabaseHealth>,
+    /// Only the databases that a user has selected were looked at.
+    #[serde(skip)]
+    pub(crate) is_of_selection: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -81,7 +84,7 @@ impl MapHealth {
             .map(|group| (group.key.to_string(), DatabaseHealth::of(view, group)))
             .filter(|(_, health)| *health != WELL)
             .collect();
-        Self { down_hosts, databases }
+        Self { down_hosts, databases, is_of_selection: view.snapshot().selected.is_some() }
     }
 
     /// The health that belongs to [`Map::of`] with the same arguments.

@@ -26,16 +26,18 @@ pub(crate) fn headline_now(map: &Map, health: &MapHealth) -> String {
 
     let within = within(map.namespace.as_deref());
     let all = ratings.len();
+    let database = if health.is_of_selection { "selected database" } else { "database" };
     // So many databases, as the subject of a sentence.
     let some = |count: usize| match all {
+        1 if health.is_of_selection => format!("The {database}"),
         1 => format!("The only database{within}"),
-        _ => format!("{count} of {all} databases{within}"),
+        _ => format!("{count} of {all} {database}s{within}"),
     };
     if all == 0 {
         return format!("Found no databases{within}.");
     }
     if all > 1 && down == all {
-        return format!("All {all} databases{within} have no quorum now.");
+        return format!("All {all} {database}s{within} have no quorum now.");
     }
 
     let mut sentences = Vec::new();
@@ -50,7 +52,7 @@ pub(crate) fn headline_now(map: &Map, health: &MapHealth) -> String {
     if down < all && at_risk + fragile + unknown == 0 {
         let no = if down == 0 { "No" } else { "No other" };
         let failure = failure(levels(map));
-        sentences.push(format!("{no} database{within} would stop if a single {failure} failed."));
+        sentences.push(format!("{no} {database}{within} would stop if a single {failure} failed."));
     }
     sentences.join(" ")
 }

@@ -143,8 +143,8 @@ fn nodes_are_named_and_selected_as_in_kubectl() {
 
 #[test]
 fn databases_are_selected_by_name_or_by_labels() {
-    check("audit queue --demo", 1, &["shop/queue/nodes", "-ledger"]);
-    check("audit shop/catalog --demo", 0, &["✓ shop/catalog", "-queue"]);
+    check("audit queue --demo", 1, &["The selected database", "shop/queue/nodes", "-ledger"]);
+    check("audit shop/catalog --demo", 0, &["No selected", "✓ shop/catalog", "-queue"]);
     check("-l app.kubernetes.io/instance=ledger --demo", 1, &["billing/ledger", "-queue"]);
     check("plan shop/queue --demo", 0, &["1. shop/queue", "-ledger", "shop/queue --commands"]);
     check("why shop/orders --demo", 0, &["shop/orders-3 waits"]);
