@@ -170,13 +170,17 @@ impl SchedulerPod {
             })
         });
         let unscheduled = is("PodScheduled", "False").and_then(|one| text(&one["message"]));
+        // Only the controller of nodes marks a pod as not ready whose containers are ready.
+        let is_cut_off = is("Ready", "False").and(is("ContainersReady", "True")).is_some();
+        let node = text(&spec["nodeName"]).filter(|_| is_cut_off);
+        let dead_node = node.map(|node| format!("its node {node} is not ready"));
         Self {
             namespace: text(&pod["metadata"]["namespace"]).unwrap_or_default(),
             name: text(&pod["metadata"]["name"]).unwrap_or_default(),
             image: text(&spec["containers"][0]["image"]).unwrap_or_default(),
             service_account: text(&spec["serviceAccountName"]).unwrap_or_default(),
             is_ready: is("Ready", "True").is_some(),
-            problem: waiting.chain(unscheduled).next(),
+            problem: waiting.chain(unscheduled).chain(dead_node).next(),
         }
     }
 }
@@ -251,6 +255,20 @@ fn text(value: &Value) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_replica_on_a_dead_node_names_the_node() {
+        let problem = |containers: &str| {
+            let conditions = json!([
+                {"type": "Ready", "status": "False"},
+                {"type": "ContainersReady", "status": containers},
+            ]);
+            let pod = json!({"spec": {"nodeName": "b1"}, "status": {"conditions": conditions}});
+            SchedulerPod::of(&pod).problem
+        };
+        assert_eq!(problem("True").as_deref(), Some("its node b1 is not ready"));
+        assert_eq!(problem("False"), None);
+    }
 
     #[test]
     fn the_manifest_says_what_the_scheduler_needs() {

@@ -99,8 +99,8 @@ fn render(checks: &[(&Check, String)], screen: &Screen) -> String {
             CheckState::Problem => ("✗", Tone::Danger),
             CheckState::Unknown => ("?", Tone::Faint),
         };
-        let line = screen.wrap("", &format!("{mark} {}: {}", check.name, check.text));
-        text += &line.replacen(mark, &screen.paint(tone, mark), 1);
+        let lines = screen.wrap("  ", &format!("{}: {}", check.name, check.text));
+        text += &lines.replacen(' ', &screen.paint(tone, mark), 1);
         text += advice;
     }
     text

@@ -68,11 +68,23 @@ impl<'a> Installed<'a> {
         registrations.map(|one| extensions::check(one, self.may_run(), question)).collect()
     }
 
-    /// Leaves out the pods that a working leader has had no time for.
+    /// Leaves out the pods that a working leader has had no time for. If Quorate does not run, all
+    /// its pending pods count, also those that it has tried before.
     pub(super) fn overdue(
         &self,
         mut unserved: BTreeMap<Str, Vec<PodKey>>,
     ) -> BTreeMap<Str, Vec<PodKey>> {
+        if !self.may_run() {
+            let waiting = self.users.iter().filter(|pod| {
+                pod.spec.node_name.is_empty() && pod.spec.scheduling_gates.is_empty()
+            });
+            for pod in waiting {
+                let pods = unserved.entry(pod.spec.scheduler_name.clone()).or_default();
+                if !pods.contains(&pod.key()) {
+                    pods.push(pod.key());
+                }
+            }
+        }
         if self.active_leader().is_none() {
             return unserved;
         }

@@ -4,6 +4,7 @@ use std::process::{Command, Output};
 use std::time::Duration;
 
 use k8s_openapi::api::apps::v1::Deployment;
+use k8s_openapi::api::core::v1::Pod;
 use serde_json::{Value, json};
 
 use crate::command::quorate;
@@ -85,4 +86,10 @@ fn pods_and_admission_policies_need_a_scheduler_inside_or_outside_the_cluster() 
     follow(&plane, "default/db-0");
     follow(&plane, "admission policies");
     assert_eq!(problems(&plane).len(), 1);
+
+    // It has refused this pod before, so the pod looks as if a scheduler ran.
+    cluster.create(&pod("default", "db-1").scheduler("quorate").build());
+    let refused = json!({"type": "PodScheduled", "status": "False", "reason": "Unschedulable"});
+    cluster.patch_status::<Pod>("default", "db-1", &json!({"status": {"conditions": [refused]}}));
+    follow(&plane, "these pods wait: default/db-1");
 }
