@@ -1,5 +1,6 @@
 //! The aggregated API: discovery, get, list and watch of Quorums, also as tables.
 
+mod openapi;
 mod watch;
 
 use std::collections::BTreeMap;
@@ -53,6 +54,7 @@ impl Api {
 
         let path: Vec<&str> = request.uri.path().trim_matches('/').split('/').collect();
         let (namespace, name) = match path[..] {
+            ["openapi", "v2"] => return json_response(StatusCode::OK, &openapi::document()),
             ["apis", GROUP] => return json_response(StatusCode::OK, &group()),
             ["apis", GROUP, VERSION] => return json_response(StatusCode::OK, &resources()),
             ["apis", GROUP, VERSION, PLURAL] => (None, None),

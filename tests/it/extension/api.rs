@@ -39,6 +39,14 @@ fn a_tenant_sees_only_its_databases_and_nobody_gets_past_the_aggregator() {
         assert!(!is_ok && text.contains("Forbidden"), "{text}");
     }
 
+    let explain = || Some(rig.kubectl("explain quorums.status")).filter(|got| got.0);
+    let (_, explained) = wait_for("the schema", SOON, explain);
+    let (_, object) = rig.kubectl("get quorum orders -n shop -o json");
+    let object: serde_json::Value = serde_json::from_str(&object).unwrap();
+    for field in object["status"].as_object().unwrap().keys() {
+        assert!(explained.contains(&format!(" {field} <")), "{field}: {explained}");
+    }
+
     let mut watch = rig.spawn_kubectl("get quorums -n shop --as jane --watch");
     watch.wait_for_line("3/3", SOON);
     rig.set_ready("shop", "orders-2", "False");
