@@ -10,6 +10,8 @@ use crate::report::{Invocation, Screen};
 const PLUGIN: [&str; 2] = ["kubectl-quorate", "kubectl_quorate"];
 /// What users type for it.
 const PLUGIN_COMMAND: &str = "kubectl quorate";
+/// Where the image has the binary.
+const IN_IMAGE: &str = "/quorate";
 
 /// Narrower terminals get lines of this width, which they break themselves.
 const COLUMNS_MIN: usize = 60;
@@ -35,10 +37,15 @@ pub fn invocation(cluster: Vec<String>) -> Invocation {
 
 /// The program as the user has typed it.
 pub fn program() -> String {
-    let program = env::args().next().unwrap_or_default();
-    match is_plugin(&program) {
-        true => PLUGIN_COMMAND.to_owned(),
-        false => program,
+    typed_as(env::args().next().unwrap_or_default())
+}
+
+fn typed_as(program: String) -> String {
+    match program.as_str() {
+        // Whoever reads the log of a pod has the program somewhere else.
+        IN_IMAGE => "quorate".to_owned(),
+        name if is_plugin(name) => PLUGIN_COMMAND.to_owned(),
+        _ => program,
     }
 }
 
@@ -58,5 +65,11 @@ mod tests {
             assert!(is_plugin(program), "{program}");
         }
         assert!(!is_plugin("target/release/quorate"));
+    }
+
+    #[test]
+    fn commands_in_the_log_of_a_pod_can_be_pasted() {
+        assert_eq!(typed_as("/quorate".into()), "quorate");
+        assert_eq!(typed_as("./quorate".into()), "./quorate");
     }
 }
