@@ -93,7 +93,8 @@ fn a_pod_on_a_dead_node_is_listed_and_only_a_person_gives_the_node_up() {
     for arguments in [&[][..], &["w/dead-1"]] {
         check(&case("day-two/why-causes"), arguments, &["dead-1 is stuck", "out-of-service"], &[]);
     }
-    check(&case("day-two/zone-down"), &[], &["stuck", "zone c is down"], &["kubectl delete"]);
+    let wanted = ["stuck", "zone c is down", "no other node reaches the data", "stays pending"];
+    check(&case("day-two/zone-down"), &[], &wanted, &["kubectl delete", "created again"]);
 }
 
 #[test]

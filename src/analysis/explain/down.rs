@@ -1,5 +1,6 @@
 //! Pods that have a node but do not work.
 
+use super::located::located;
 use super::{ExplainQuestion, SuggestedChange};
 use crate::framework::{describe, describe_node};
 use crate::model::Str;
@@ -27,7 +28,7 @@ pub(super) fn change(
     reason: DownReason,
 ) -> SuggestedChange {
     let (cause, text) = match reason {
-        DownReason::NodeNotReady => return on_dead_node(question.view, node),
+        DownReason::NodeNotReady => return on_dead_node(question.view, pod, node),
         DownReason::NodeMissing => (
             format!("node {node} was deleted, or is not in the dump"),
             "wait until Kubernetes removes the pod, so that it is created again",
@@ -45,20 +46,30 @@ pub(super) fn change(
 }
 
 /// Only a person can tell a machine that is off from one that is cut off and still writes.
-fn on_dead_node(view: &View<'_>, node: &Str) -> SuggestedChange {
+fn on_dead_node(view: &View<'_>, pod: &PodInfo, node: &Str) -> SuggestedChange {
     let zone = view.nodes().find(node).and_then(|node| down_zone(view, node));
     let zone = zone.map_or_else(String::new, |zone| format!(" (zone {zone} is down)"));
-    let cause = format!("node {node} is not ready{zone}");
+    let is_down = |node| view.nodes().info(node).is_not_ready();
+    let is_tied = located(view, pod).any(|volume| volume.nodes.iter().all(is_down));
+    let tie = if is_tied { ", and no other node reaches the data" } else { "" };
+    let cause = format!("node {node} is not ready{zone}{tie}");
 
     let wait = Step::wait(format!("wait, or bring node {node} back")).with([describe_node(node)]);
     let taint = Command::kubectl("taint nodes")
         .operand(node)
         .operand(format!("{OUT_OF_SERVICE}=nodeshutdown:NoExecute"));
-    let text = format!(
-        "only if you are sure that {node} is powered off, taint it as out-of-service or delete the \
-         Node, so that its pods are created again. If it still runs, two pods can write to one \
-         volume. Remove the taint when the node is back"
-    );
+    let text = match is_tied {
+        true => format!(
+            "only if {node} is powered off and will not return, taint it as out-of-service or \
+             delete the Node. The new pod stays pending until a node reaches its volume, or until \
+             you give up that volume"
+        ),
+        false => format!(
+            "only if you are sure that {node} is powered off, taint it as out-of-service or delete \
+             the Node, so that its pods are created again. If it still runs, two pods can write to \
+             one volume. Remove the taint when the node is back"
+        ),
+    };
     let give_up = Step::new(Action::Manual { hints: vec![taint] }, text);
     SuggestedChange::new(HEALTH, cause, vec![wait, give_up], 0)
 }
