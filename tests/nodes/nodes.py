@@ -1,0 +1,113 @@
+"""Boots nodes, gives them volumes, and makes them fail. The first letter of a node is its zone."""
+
+from collections.abc import Iterator
+from pathlib import Path
+
+import kube
+from checks import say, wait_until
+from kube import HOST, ZONE, Json, manifest
+
+SIX = ("a1", "a2", "b1", "b2", "c1", "c2")
+SWITCH = Path(__file__).parent / "cluster/switch.sh"
+
+
+def start(*names: str, volumes_in_zone: int = 12) -> None:
+    """Adds nodes, with free volumes of all classes."""
+    on(*names)
+    kube.apply(manifest("v1", "Namespace", kube.NAMESPACE), *_storage(names, volumes_in_zone))
+
+    accounts = f"/api/v1/namespaces/{kube.NAMESPACE}/serviceaccounts"
+    wait_until("the namespace takes pods", lambda: kube.get(accounts)["items"])
+
+
+def on(*names: str) -> None:
+    # A node that was off for a short time has looked ready all along.
+    old_boots = {_boot_id(node) for node in _all() if node["metadata"]["name"] in names}
+    _switch("on", *names)
+
+    def have_booted() -> bool:
+        booted = (node for node in _all() if _boot_id(node) not in old_boots and _is_ready(node))
+        return set(names) <= {node["metadata"]["name"] for node in booted}
+
+    wait_until(f"ready: {' '.join(names)}", have_booted)
+
+
+def off(*names: str) -> None:
+    _switch("off", *names)
+
+
+def cut(*names: str) -> None:
+    _switch("cut", *names)
+
+
+def heal(*names: str) -> None:
+    _switch("heal", *names)
+
+
+def enter(name: str, *command: str) -> str:
+    return kube.run(SWITCH, "enter", name, *command)
+
+
+def kill(pod: kube.Pod) -> None:
+    """Ends the first container of a pod at once, as a crash does."""
+    container = pod.json["status"]["containerStatuses"][0]["containerID"].split("/")[-1]
+    enter(pod.node, "ctr", "--namespace=k8s.io", "task", "kill", "--signal=KILL", container)
+    say(f"killed {pod.name}")
+
+
+def in_zone(zone: str) -> list[str]:
+    return [name for node in _all() if (name := node["metadata"]["name"]).startswith(zone)]
+
+
+def looks_ready(name: str) -> bool:
+    return _is_ready(kube.get(f"/api/v1/nodes/{name}"))
+
+
+def _switch(verb: str, *names: str) -> None:
+    kube.run(SWITCH, verb, *names)
+    say(f"{verb}: {' '.join(names)}")
+
+
+def _all() -> list[Json]:
+    return list(kube.get("/api/v1/nodes")["items"])
+
+
+def _boot_id(node: Json) -> str:
+    return str(node["status"]["nodeInfo"]["bootID"])
+
+
+def _is_ready(node: Json) -> bool:
+    taints = {taint["key"].split("/")[-1] for taint in node["spec"].get("taints", [])}
+    return kube.has_condition(node, "Ready") and not taints & {"not-ready", "unreachable"}
+
+
+def _storage(names: tuple[str, ...], volumes_in_zone: int) -> Iterator[Json]:
+    """A volume of the class node, zone or region is a folder that all nodes of its domain mount."""
+    classes = [
+        ("node", HOST, set(names), 4),
+        ("zone", ZONE, {name[0] for name in names}, volumes_in_zone),
+        ("region", "topology.kubernetes.io/region", {"test"}, 12),
+    ]
+    for name, label, domains, count in classes:
+        yield manifest(
+            "storage.k8s.io/v1",
+            "StorageClass",
+            name,
+            provisioner="kubernetes.io/no-provisioner",
+            volumeBindingMode="WaitForFirstConsumer",
+        )
+        for domain in domains:
+            yield from (_volume(name, label, domain, number) for number in range(count))
+
+
+def _volume(storage_class: str, label: str, domain: str, number: int) -> Json:
+    (kube.STATE / "disks" / domain / str(number)).mkdir(exist_ok=True)
+    reach = {"matchExpressions": [{"key": label, "operator": "In", "values": [domain]}]}
+    spec = {
+        "storageClassName": storage_class,
+        "capacity": {"storage": "1Gi"},
+        "accessModes": ["ReadWriteOnce"],
+        "local": {"path": f"/var/lib/disks/{storage_class}/{number}"},
+        "nodeAffinity": {"required": {"nodeSelectorTerms": [reach]}},
+    }
+    return manifest("v1", "PersistentVolume", f"{storage_class}-{domain}-{number}", spec=spec)

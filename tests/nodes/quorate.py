@@ -1,0 +1,68 @@
+"""Installs Quorate with its chart, and asks it questions."""
+
+import json
+from pathlib import Path
+
+import kube
+from checks import say, wait_until
+from kube import Json, Pod
+
+NAMESPACE = "quorate-system"
+CHART = kube.REPOSITORY / "deploy/chart"
+
+GUARD = "evictionGuard.enabled=true"
+REPAIR = "repair.enabled=true,repair.placeholders.image=test.invalid/pause:1"
+
+
+def install(*values: str, chart: Path = CHART) -> None:
+    image = "image.repository=test.invalid/quorate,image.tag=new,image.pullPolicy=Never"
+    settings = [f"--set={value}" for value in (image, *values)]
+    helm("install", "quorate", chart, "--create-namespace", "--wait", *settings)
+    wait_until("Quorate has a leader", leader)
+
+
+def helm(*arguments: str | Path) -> str:
+    return kube.run("helm", "--namespace", NAMESPACE, *arguments)
+
+
+def replicas() -> list[Pod]:
+    return [pod for pod in kube.pods(namespace=NAMESPACE) if pod.is_ready]
+
+
+def leader() -> Pod | None:
+    leases = kube.get("/apis/coordination.k8s.io/v1/namespaces/kube-system/leases")["items"]
+    specs = [lease["spec"] for lease in leases if lease["metadata"]["name"] == "quorate"]
+    holder = specs[0].get("holderIdentity", "") if specs else ""
+    return next((pod for pod in replicas() if holder.startswith(pod.name)), None)
+
+
+def ask(*arguments: str) -> Json:
+    """The exit code 1 only says that the command has found something."""
+    return dict(json.loads(kube.run("quorate", *arguments, "--output=json", codes=(0, 1))))
+
+
+def problems() -> list[str]:
+    return [check["text"] for check in ask("check")["checks"] if check["state"] == "problem"]
+
+
+def would_stop(zone: str) -> tuple[set[str], set[str]]:
+    """The databases that stop without a zone, and those of which Quorate does not know it."""
+    answer = ask("what-if", "lose", f"zone={zone}")
+    stop = {group["group"].split("/")[1] for group in answer["groups"]}
+    unknown = {group.split("/")[1] for group in answer["unknown"]} - stop
+    say(f"what-if lose zone={zone}: stops {sorted(stop)}, unknown {sorted(unknown)}")
+    return stop, unknown
+
+
+def allow_repair(is_allowed: bool) -> None:
+    label = "quorate.dev/repair" + ("-" if is_allowed else "=disabled")
+    kube.kubectl("label", "namespace", kube.NAMESPACE, label)
+
+
+def moves(*phases: str) -> list[Json]:
+    found = kube.get(f"/apis/quorate.dev/v1alpha1/namespaces/{kube.NAMESPACE}/moves")["items"]
+    return [move for move in found if move.get("status", {}).get("phase") in phases]
+
+
+def holds() -> list[Pod]:
+    return kube.pods(namespace="quorate-holds")
