@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::caveats::caveats;
-use super::grid::grid;
+use super::grid::{grid, worst_first};
 use super::headline::headline_now;
 use super::invocation::Invocation;
 use super::outline::Outline;
@@ -157,8 +157,8 @@ impl PlanText<'_> {
                         format!("After {moves}, only those would that can lose no member.")
                     }
                     0 => format!("After {moves}, none would."),
-                    1 => format!("After {moves}, one such failure is left."),
-                    left => format!("After {moves}, {left} such failures are left."),
+                    1 => format!("After {moves}, one failure can still stop a database."),
+                    left => format!("After {moves}, {left} failures can still stop a database."),
                 }
             }
         };
@@ -173,9 +173,11 @@ impl PlanText<'_> {
         if self.plan.moves.is_empty() || named.len() > DATABASES_SHOWN_MAX {
             return String::new();
         }
+        let mut rows = worst_first(self.today, today);
+        rows.retain(|one| named.contains(&one.name));
         let map = |title: &str, map: &Map, health: &MapHealth| {
-            let databases = map.databases.iter().filter(|one| named.contains(&one.name));
-            let databases: Vec<&Database> = databases.collect();
+            let find = |row: &&Database| map.databases.iter().find(|one| one.name == row.name);
+            let databases: Vec<&Database> = rows.iter().filter_map(find).collect();
             format!("\n{title}:\n{}", grid(map, health, &databases, self.screen))
         };
         map("Today", self.today, today) + &map("Afterwards", self.afterwards, afterwards)

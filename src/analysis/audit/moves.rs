@@ -101,7 +101,7 @@ impl Relocation<'_> {
     pub(crate) fn deferred(&self) -> Step {
         let name = &self.member.pod.key.name;
         Step::manual(format!("run this command again to get the steps that move {name}"))
-            .briefly(self.brief(Some("run this command again after the moves before it")))
+            .briefly(self.brief(Some("its steps are known only after the moves before it")))
     }
 
     /// The move and its cost in one line. `condition` is what keeps commands from making it now.

@@ -1,5 +1,6 @@
 //! Repairs one database after the other, and tries another order if they are in each other's way.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use petgraph::unionfind::UnionFind;
@@ -258,7 +259,8 @@ impl<'s, 'a> Planner<'s, 'a> {
     }
 }
 
-/// The crowded databases. Those that share members, directly or through others, are together.
+/// The crowded databases, the worst first. Those that share members, directly or through others,
+/// are together.
 fn together(groups: &[GroupStanding<'_>], domains: &FailureDomains) -> Vec<Vec<GroupKey>> {
     let mut sets = UnionFind::<usize>::new(groups.len());
     let mut first_of: FxHashMap<&Str, usize> = FxHashMap::default();
@@ -271,12 +273,19 @@ fn together(groups: &[GroupStanding<'_>], domains: &FailureDomains) -> Vec<Vec<G
     let is_crowded = |group: &GroupStanding<'_>| Crowding::of(group, domains).need().surplus > 0;
     let crowded = groups.iter().enumerate().filter(|(_, group)| is_crowded(group));
     let crowded: BTreeSet<usize> = crowded.map(|(place, _)| sets.find(place)).collect();
-    let mut together: BTreeMap<usize, Vec<GroupKey>> = BTreeMap::new();
+    let mut together: BTreeMap<usize, Vec<&GroupStanding<'_>>> = BTreeMap::new();
     for (place, group) in groups.iter().enumerate() {
         let set = sets.find(place);
         if crowded.contains(&set) {
-            together.entry(set).or_default().push(group.key.clone());
+            together.entry(set).or_default().push(group);
         }
     }
-    together.into_values().collect()
+
+    // A database that one host stops is also stopped by the rack and the zone of that host.
+    let stopping_levels = |group: &&GroupStanding<'_>| {
+        group.spread_levels().filter(|level| !level.lost_by.is_empty()).count()
+    };
+    let mut together: Vec<_> = together.into_values().collect();
+    together.sort_by_cached_key(|groups| Reverse(groups.iter().map(stopping_levels).max()));
+    together.iter().map(|groups| groups.iter().map(|group| group.key.clone()).collect()).collect()
 }
