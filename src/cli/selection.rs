@@ -50,7 +50,10 @@ impl Selection<'_> {
         }
         let view = snapshot.view();
         let map = Map::of(&view, &FailureDomains::of(&view, &Topology::default()), namespace);
-        let name = self.name.map(|name| find(&map, name)).transpose()?;
+        let name = match (self.name.map(|name| find(&map, name)).transpose(), namespace) {
+            (Err(error), Some(namespace)) => bail!("in namespace {namespace}: {error}"),
+            (name, _) => name?,
+        };
 
         // The name of a part stands for its whole database.
         let is_named = |part: &&Database| {
@@ -60,7 +63,8 @@ impl Selection<'_> {
             map.databases.iter().filter(is_named).map(whole_name).collect();
         if let Some(labels) = self.labels {
             selected = &selected & &labelled(snapshot, labels);
-            ensure!(!selected.is_empty(), "--selector: no pod of a database matches {labels}");
+            let database = name.as_deref().unwrap_or("a database");
+            ensure!(!selected.is_empty(), "--selector: no pod of {database} matches {labels}");
         }
         snapshot.selected = Some(selected);
         Ok(())

@@ -15,6 +15,9 @@ pub struct VersionArgs {
     /// The format of the output.
     #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
     output: Format,
+    /// Has no effect: unlike kubectl, this command never asks a cluster.
+    #[arg(long = "client", hide = true)]
+    _client: bool,
 }
 
 pub fn run(args: &VersionArgs) -> anyhow::Result<ExitCode> {

@@ -141,11 +141,10 @@ impl DrainArgs {
     /// The names of the nodes to drain.
     fn nodes(&self, all: &[Node]) -> anyhow::Result<Vec<Str>> {
         let Some(selector) = &self.selector else {
-            return Ok(self
-                .nodes
-                .iter()
-                .map(|name| node_name(name).unwrap_or(name).into())
-                .collect());
+            let names = self.nodes.iter().map(|typed| {
+                node_name(typed).or(typed.strip_prefix("node=")).unwrap_or(typed).into()
+            });
+            return Ok(names.collect());
         };
         let nodes = all.iter().filter(|node| selector.matches(&node.metadata.labels));
         let mut names: Vec<Str> = nodes.map(|node| node.metadata.name.clone()).collect();

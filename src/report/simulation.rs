@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::caveats::caveats;
 use super::grid::{grid, worst_first};
 use super::screen::Screen;
-use crate::model::counted;
+use crate::model::{any_of, counted};
 use crate::placement::map::{Database, Map};
 use crate::placement::{MapHealth, Rating};
 use crate::sim::compare::StrategyResult;
@@ -19,6 +19,10 @@ pub(crate) fn simulation_verdict(results: &[StrategyResult]) -> Option<String> {
     let maps: Vec<_> = maps(results).collect();
     if maps.len() < 2 || maps.iter().all(|(_, map)| map.databases.is_empty()) {
         return None;
+    }
+    if maps.iter().all(|(_, map)| count(exposed_databases(map)) == 0) {
+        let titles = any_of(maps.iter().map(|(title, _)| title), maps.len());
+        return Some(format!("No single failure would stop a database with {titles}."));
     }
     let counts = maps.iter().enumerate().map(|(place, (title, map))| {
         let exposed = match count(exposed_databases(map)) {

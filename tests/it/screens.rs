@@ -52,7 +52,7 @@ fn required(name: &str) -> String {
 #[test]
 fn a_move_is_one_line_with_its_cost() {
     let copy = "gets a new volume and copies all data.";
-    let ledger = format!("1. billing/ledger-pxc-1: b4 → a4, {copy} 2. shop/queue-server-1");
+    let ledger = format!("{copy} 2. billing/ledger-pxc-1: b4 → a4, {copy}");
     check("plan --demo", 0, &[&ledger, "loses its claim", "cordons up to 4 nodes", "add --apply"]);
     check("fix shop/queue --demo", 0, &[copy, "The members restart", "queue --commands --demo"]);
     check("plan --demo --commands", 0, &["kubectl delete --namespace billing pvc/"]);
@@ -74,6 +74,11 @@ fn a_long_plan_names_the_command_for_the_rest() {
 #[test]
 fn the_map_starts_with_the_worst_database() {
     check("--snapshot @worst-hidden.json", 1, &["stops without ✗ shop/worst/members"]);
+}
+
+#[test]
+fn a_plan_starts_with_the_worst_database() {
+    check("plan --snapshot @worst-hidden.json", 0, &["1. shop/worst-"]);
 }
 
 #[test]
@@ -151,6 +156,8 @@ fn databases_are_selected_by_name_or_by_labels() {
     check("why shop/queue --demo", 0, &["No pod of the selected databases", "-orders"]);
     check("audit shop/quue --demo", 2, &["try shop/queue"]);
     check("-l app=none --demo", 2, &["no pod of a database matches"]);
+    check("audit queue -l app=none --demo", 2, &["no pod of shop/queue matches"]);
+    check("audit shop/queue -n billing --demo", 2, &["in namespace billing: found no database"]);
 
     // The policy of another database is not unused.
     let policy = required("selected.yaml");
