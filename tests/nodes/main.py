@@ -2,8 +2,10 @@
 
 import sys
 import time
+from pathlib import Path
 
 import drills
+import headline
 import kube
 import nodes
 import quorate
@@ -72,6 +74,11 @@ def main() -> None:
             select(names)
         case ["drill", name]:
             run_drill(name)
+        case ["measure", seed, results]:
+            Journal()
+            headline.measure(int(seed), Path(results))
+        case ["report", results]:
+            headline.report(Path(results))
         case ["up", *names]:
             up(names)
         case ["write", engine, name] if engine in ENGINES:
