@@ -116,11 +116,12 @@ def constraints(name: str) -> list[Json]:
 def restore(databases: list[Database]) -> None:
     """Each outage finds healthy databases, and each Redis Cluster with its first masters."""
     for each in databases:
-        each.wait()
         if isinstance(each, RedisCluster):
+            wait_until(f"{each.name} replicates", each.reconnect)
             for host in each.hosts()[:3]:
                 promote(host)
-            each.wait()
+    for each in databases:
+        each.wait()
 
 
 def promote(host: str) -> None:

@@ -52,12 +52,12 @@ class Database(ABC):
 
     def wait(self) -> Self:
         """Waits until the database could fail over."""
-        wait_until(f"{self.name} is healthy", self._is_healthy, seconds=180)
+        wait_until(f"{self.name} is healthy", self._is_healthy, seconds=240)
         return self
 
+    @abstractmethod
     def is_replicating(self) -> bool:
-        """For databases whose pods are ready before they have all replicas."""
-        return True
+        """Asks the servers: a pod can look ready too early, and for some time after a failure."""
 
     def members(self) -> list[Pod]:
         return kube.pods(f"app={self.name}")

@@ -27,6 +27,10 @@ class Etcd(Database):
             readinessProbe=probe(httpGet={"path": "/health", "port": 2379}),
         )
 
+    def is_replicating(self) -> bool:
+        # A member answers a read only when it has caught up with the leader.
+        return all(_call(host, "range", WRITE_SECONDS, key=_encode("any")) for host in self.hosts())
+
     def write(self, host: str, key: str) -> None:
         _call(host, "put", WRITE_SECONDS, key=_encode(key), value="")
 

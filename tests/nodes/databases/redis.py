@@ -93,6 +93,24 @@ class RedisCluster(Database):
         shards = (call(_owner(host, tag), f"KEYS {tag}*") for tag in SHARD_TAGS)
         return set.intersection(*({key.partition("}")[2] for key in keys} for keys in shards))
 
+    def reconnect(self) -> bool:
+        """If a replica and its master both restart, the replica keeps calling the old address.
+
+        This tells such replicas to follow the same master again. Returns whether all do.
+        """
+        try:
+            for host in self.hosts():
+                if "master_link_status:down" not in call(host, "INFO replication"):
+                    continue
+                nodes = [line.split() for line in call(host, "CLUSTER NODES").splitlines()]
+                master = next(node[3] for node in nodes if "myself" in node[2])
+                address = next(node[1] for node in nodes if node[0] == master).partition(":")[0]
+                if call(host, "ROLE")[1] != address:
+                    call(host, f"CLUSTER REPLICATE {master}")
+            return self.is_replicating()
+        except (*ERRORS, StopIteration):
+            return False
+
     def _all_answer(self) -> bool:
         try:
             return all(call(host, "PING") == "PONG" for host in self.hosts())
