@@ -1,0 +1,62 @@
+"""PostgreSQL with the operator CloudNativePG."""
+
+import json
+
+import kube
+from checks import wait_until
+from databases import DOMAIN
+from databases.postgresql import PostgreSql
+from kube import ZONE, Json, Pod, manifest
+
+OPERATOR = "cnpg-system"
+
+
+class CloudNativePg(PostgreSql):
+    def objects(self) -> list[Json]:
+        spec = {
+            "instances": self.size,
+            "schedulerName": self.scheduler,
+            "imageName": "test.invalid/postgresql:15",
+            "storage": {"size": "1Gi", "storageClass": self.storage},
+            "resources": {"requests": {"cpu": self.cpu}},
+            "postgresql": {"pg_hba": ["host all all all trust"]},
+        }
+        # The client has no kube-proxy. This Service selects the same pod as the operator's NAME-rw.
+        selector = {"cnpg.io/cluster": self.name, "cnpg.io/instanceRole": "primary"}
+        service = {"clusterIP": "None", "selector": selector}
+        return [
+            manifest("postgresql.cnpg.io/v1", "Cluster", self.name, spec=spec),
+            manifest("v1", "Service", self.name, spec=service),
+        ]
+
+    def members(self) -> list[Pod]:
+        return kube.pods(f"cnpg.io/cluster={self.name},cnpg.io/podRole=instance")
+
+    def primary(self) -> Pod:
+        (pod,) = kube.pods(f"cnpg.io/cluster={self.name},cnpg.io/instanceRole=primary")
+        return pod
+
+    def hosts(self) -> list[str]:
+        return [f"{self.name}.{DOMAIN}"]
+
+
+def install_operator() -> None:
+    """As it is released, but without its low CPU limit, and with a spare in another zone."""
+    kube.run("kubectl", "create", "--filename", kube.STATE / "store/cloudnative-pg.yaml")
+    spread = {
+        "topologyKey": ZONE,
+        "maxSkew": 1,
+        "whenUnsatisfiable": "DoNotSchedule",
+        "labelSelector": {},
+        "matchLabelKeys": ["pod-template-hash"],
+    }
+    container = {"name": "manager", "resources": {"limits": None}}
+    pod = {"containers": [container], "topologySpreadConstraints": [spread]}
+    spec = {"replicas": 2, "strategy": {"$retainKeys": ["type"], "type": "Recreate"}}
+    patch = json.dumps({"spec": spec | {"template": {"spec": pod}}})
+    kube.kubectl("patch", "deployment/cnpg-controller-manager", "-p", patch, namespace=OPERATOR)
+
+    wait_until(
+        "the operator is ready",
+        lambda: [pod.is_ready for pod in kube.pods(namespace=OPERATOR)] == [True, True],
+    )
