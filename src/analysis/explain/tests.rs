@@ -63,7 +63,8 @@ fn room_that_is_held_is_told_with_its_member() {
     let mut snapshot = Snapshot::default();
     snapshot.set_node(NodeInfo::new(&server("a", "z1").build()));
     let hold = serde_json::json!({
-        "metadata": {"name": "hold-1", "namespace": "holds", "uid": "h", "labels": {HOLD: "quorate"},
+        "metadata": {"name": "hold-1", "namespace": "holds", "uid": "h",
+            "labels": {HOLD: "quorate"},
             "annotations": {HELD_FOR: "shop/db-0", HELD_NODE: "a", HELD_BECAUSE: "Restart"}},
         "spec": {"schedulingGates": [{"name": HOLD}],
             "containers": [{"name": "hold", "resources": {"requests": {"cpu": "3"}}}]},
