@@ -54,8 +54,8 @@ fn apply_repairs_databases_but_asks_about_data_and_skips_manual_steps() {
     assert!(refused.contains("add --yes"), "{refused}");
     assert_eq!(uids(&rig), pods);
 
-    // `script` of util-linux provides the terminal. The first question is about ledger.
-    let answers = r"printf 'n\ny\nyes\n'";
+    // `script` of util-linux provides the terminal. The two moves of locks, the worst, come first.
+    let answers = r"printf 'y\nyes\nn\n'";
     let line = format!("{answers} | script -qec \"{}\" /dev/null", rig.apply_line(""));
     let asked = rig.run(&format!("{line}; test $? = 1")).unwrap();
     println!("{asked}");
