@@ -53,9 +53,12 @@ fn rule_for_group(
     leaving: &BTreeSet<Str>,
 ) -> Ruling {
     // The scheduler counts a member on its node from the decision on, long before it runs.
-    let unbound = group.needed_voters().filter(|member| member.pod.node_name.is_empty());
+    // A bound pod looks healthy until the first report of its kubelet, but is still Pending.
+    let unstarted = group.needed_voters().filter(|member| {
+        member.pod.node_name.is_empty() || (member.pod.starting && !member.pod.ready)
+    });
     let mut lost = leaving.clone();
-    lost.extend(unbound.map(|member| member.pod.uid.clone()));
+    lost.extend(unstarted.map(|member| member.pod.uid.clone()));
     lost.remove(&pod.uid);
     let before = group.serves_without(State::Now, &lost);
     lost.insert(pod.uid.clone());
@@ -91,7 +94,8 @@ mod tests {
     use crate::placement::Topology;
     use crate::snapshot::Snapshot;
 
-    /// The ruling on `db-0`. Each letter is a member: ready, not ready, leaving, or just assumed.
+    /// The ruling on `db-0`. Each letter is a member: ready, not ready, leaving, just assumed, or
+    /// just bound.
     fn ruling(members: &str, has_policy: bool) -> Ruling {
         let size = members.len();
         let mut text = format!(
@@ -104,13 +108,17 @@ mod tests {
         }
         for (index, state) in members.chars().enumerate() {
             let ready = if state == 'n' { "False" } else { "True" };
+            let status = match state {
+                'b' => "{phase: Pending}".to_owned(),
+                _ => format!("{{conditions: [{{type: Ready, status: '{ready}'}}]}}"),
+            };
             text += &format!(
                 "---\nkind: Pod\nmetadata:\n  name: db-{index}\n  uid: u{index}\n  \
                  labels: {{app: db}}\n  \
                  ownerReferences: [{{apiVersion: apps/v1, kind: StatefulSet, name: db, uid: set, \
                  controller: true}}]\nspec:\n  nodeName: n1\n  \
                  volumes: [{{name: data, persistentVolumeClaim: {{claimName: data-db-{index}}}}}]\n\
-                 status: {{conditions: [{{type: Ready, status: '{ready}'}}]}}\n"
+                 status: {status}\n"
             );
         }
 
@@ -131,7 +139,7 @@ mod tests {
         assert_eq!(ruling("rrr", true), Ruling::Pass);
         assert_eq!(ruling("lrr", true), Ruling::Pass);
         assert_eq!(ruling("rlrrr", true), Ruling::Pass);
-        for members in ["rnr", "rlr", "rar", "rnn", "rlnrr"] {
+        for members in ["rnr", "rlr", "rar", "rbr", "rnn", "rlnrr"] {
             assert!(matches!(ruling(members, true), Ruling::Refuse(_)), "{members}");
         }
 

@@ -1,7 +1,5 @@
 """Cases in which Quorate does harm, or says too little. A drill leaves this file with its fix."""
 
-from functools import partial
-
 import kube
 import nodes
 import quorate
@@ -73,24 +71,6 @@ def repair_without_probe() -> None:
 
     wait_for_evictions(history, "orders")
     client.expect_no_harm()
-
-
-@known_to_fail
-def guard_with_slow_kubelet() -> None:
-    """The guard does not count a member that has a node, but has not started."""
-    nodes.start("a1", "b1", "c1")
-    quorate.install(quorate.GUARD)
-    orders = Etcd("orders").start()
-    first, second, _ = orders.members()
-    spare = f"{first.zone}2"
-    nodes.start(spare)
-    kube.kubectl("cordon", first.node)
-    nodes.enter(spare, "sh", "-c", 'kill -STOP "$(pidof kubelet)"')
-
-    expect(kube.evict(first), f"{first.name} is evicted")
-    wait_until("its successor has a node", partial(kube.successor, first))
-
-    expect(not within(5, lambda: kube.evict(second, dry_run=True)), f"{second.name} has to stay")
 
 
 @known_to_fail
