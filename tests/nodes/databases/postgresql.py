@@ -5,7 +5,7 @@ import socket
 
 import kube
 from databases import READ_SECONDS, WRITE_SECONDS, Database, probe, variables
-from kube import Json, Pod, manifest
+from kube import Json, manifest
 
 
 class PostgreSql(Database):
@@ -53,9 +53,6 @@ class Patroni(PostgreSql):
         )
         labels = {"application": "spilo", "cluster-name": self.name}
         return [rights, self.service(), self.stateful_set([server], labels)]
-
-    def replicas(self) -> list[Pod]:
-        return [pod for pod in self.members() if pod.labels.get("spilo-role") == "replica"]
 
     def _configuration(self) -> Json:
         settings = {"use_pg_rewind": True, "parameters": {"shared_buffers": "16MB"}}
