@@ -22,7 +22,8 @@ use crate::process::{
 };
 use crate::scheduler::{EffectId, Note, Reply};
 
-/// The timeout of a report.
+/// The timeout of a report. Its time in the backlog does not count: the API server goes on with a
+/// request that was given up, so a short timeout would only add to its load.
 const DEADLINE: Duration = Duration::from_secs(10);
 /// How often an event is tried.
 const ATTEMPTS_MAX: u32 = 5;
@@ -161,13 +162,12 @@ impl ReportWriter {
 
     /// Returns whether the API server needs a pause.
     async fn write_condition(&self, statement: Statement) -> bool {
-        let deadline = self.clock.point(statement.not_after);
         let not_after = statement.not_after;
         let permit = Permit::new(self.clock, &self.tenure, statement.epoch, not_after);
         let pod = &statement.pod;
         let uid = &statement.uid;
         let written = requests::condition(pod, uid, &statement.condition, Timestamp::now());
-        let answer = self.ask("condition", written, &permit, deadline).await;
+        let answer = self.ask("condition", written, &permit).await;
         self.reply(statement.id, &answer);
 
         // A binding does not wait for the condition. If it came first, the condition is wrong now.
@@ -175,7 +175,7 @@ impl ReportWriter {
             let not_after = self.clock.now().plus(DEADLINE);
             let permit = Permit::in_any_term(self.clock, &self.tenure, not_after);
             let written = requests::scheduled(pod, uid, Timestamp::now());
-            self.ask("condition", written, &permit, Point::now() + DEADLINE).await;
+            self.ask("condition", written, &permit).await;
         }
         answer.is_transient()
     }
@@ -186,12 +186,12 @@ impl ReportWriter {
         let written = requests::policy_status(patch);
         let not_after = self.clock.now().plus(DEADLINE);
         let permit = Permit::in_any_term(self.clock, &self.tenure, not_after);
-        let answer = self.ask("policy_status", written, &permit, Point::now() + DEADLINE).await;
+        let answer = self.ask("policy_status", written, &permit).await;
         if let Some(warning) = patch.warning.as_ref().filter(|_| answer.label() == "done") {
             let wall = Timestamp::now();
             let name = requests::event_name(&patch.policy, self.state().next_event(wall));
             let written = requests::policy_event(patch, warning, &name, &self.instance, wall);
-            self.ask("event", written, &permit, Point::now() + DEADLINE).await;
+            self.ask("event", written, &permit).await;
         }
         answer.is_transient()
     }
@@ -207,7 +207,7 @@ impl ReportWriter {
         };
         let not_after = self.clock.now().plus(DEADLINE);
         let permit = Permit::in_any_term(self.clock, &self.tenure, not_after);
-        let answer = self.ask("event", written, &permit, Point::now() + DEADLINE).await;
+        let answer = self.ask("event", written, &permit).await;
         if !answer.is_transient() {
             self.note_absent(&happening.what, &answer);
             return false;
@@ -236,8 +236,8 @@ impl ReportWriter {
         what: &'static str,
         written: Result<Request<Vec<u8>>, RequestError>,
         permit: &Permit,
-        deadline: Point,
     ) -> HttpAnswer {
+        let deadline = Point::now() + DEADLINE;
         let answer = match written {
             Ok(request) => ask(&self.client, request, Some(permit), deadline).await,
             Err(error) => {
