@@ -199,7 +199,14 @@ fn reach_of(claim: &ClaimInfo, view: &View<'_>) -> Option<Str> {
     };
 
     match &example.affinity {
-        Some(terms) => Some(terms.demanded_label().map_or(HOST.into(), |(key, _)| key.clone())),
+        Some(terms) => {
+            let key: Str = terms.demanded_label().map_or(HOST.into(), |(key, _)| key.clone());
+            // With a single zone, all nodes also reach a zonal volume.
+            let is_regional = !is_zone_label(&key)
+                && view.topology(&ZONE.into()).len() > 1
+                && view.nodes().present().is_subset(&view.nodes_reaching(example));
+            (!is_regional).then_some(key)
+        }
         None => example.labels.iter().map(|(key, _)| key).find(|key| is_zone_label(key)).cloned(),
     }
 }
