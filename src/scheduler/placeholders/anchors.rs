@@ -81,7 +81,7 @@ impl Anchors {
         let mut due = Vec::new();
 
         let earlier = std::mem::take(&mut self.unneeded_since);
-        for pod in self.shown.values() {
+        for pod in self.shown.values_mut() {
             self.new_nodes.entry(pod.node.clone()).and_modify(|node| node.is_chosen = false);
             let node = open(&pod.node);
             if node.is_some_and(|node| is_needed(node, view, domains)) {
@@ -90,10 +90,7 @@ impl Anchors {
             let since = earlier.get(&pod.node).copied().unwrap_or(now);
             self.unneeded_since.insert(pod.node.clone(), since);
             if node.is_none() || now.since(since) >= GRACE {
-                calls.send_unshared(
-                    Op::DeletePod { pod: pod.key.clone(), uid: pod.uid.clone() },
-                    now,
-                );
+                pod.delete(calls, now);
             }
             due.push(now.plus(RETRY));
         }

@@ -27,6 +27,8 @@ const CREATION_PAUSE: Duration = Duration::from_secs(5 * 60);
 /// The same after it was bound to a new node. All placeholders can pass through the room there, and
 /// only one member takes it.
 const HANDOVER_PAUSE: Duration = Duration::from_secs(30);
+/// A deletion that has had no effect is not repeated any sooner.
+const DELETION_PAUSE: Duration = Duration::from_secs(5);
 /// How soon the pods follow a change that concerns them. After a second, Karpenter adds another
 /// node for a placeholder whose member has taken the first one.
 const SOON: Duration = Duration::from_millis(200);
@@ -63,6 +65,17 @@ struct ShownPod {
     uid: Str,
     /// Empty while it is pending.
     node: Str,
+    next_deletion: Instant,
+}
+
+impl ShownPod {
+    fn delete(&mut self, calls: &mut OpenCalls, now: Instant) {
+        if self.next_deletion <= now {
+            self.next_deletion = now.plus(DELETION_PAUSE);
+            let op = Op::DeletePod { pod: self.key.clone(), uid: self.uid.clone() };
+            calls.send_unshared(op, now);
+        }
+    }
 }
 
 impl Placeholders {
@@ -98,6 +111,7 @@ impl Placeholders {
             key: key.clone(),
             uid: pod.metadata.uid.clone(),
             node: pod.spec.node_name.clone(),
+            next_deletion: Instant::default(),
         };
         if pod.metadata.labels.contains_key(PLACEHOLDER_LABEL) {
             self.anchors.note_placeholder_on(&shown.node);
@@ -120,12 +134,9 @@ impl Placeholders {
         self.paused_until.retain(|_, end| now < *end);
 
         let mut due = Vec::new();
-        for (name, pod) in &self.shown {
+        for (name, pod) in &mut self.shown {
             if !pod.node.is_empty() || !self.wanted.contains_key(name) {
-                calls.send_unshared(
-                    Op::DeletePod { pod: pod.key.clone(), uid: pod.uid.clone() },
-                    now,
-                );
+                pod.delete(calls, now);
                 due.push(now.plus(LATER));
             }
             if !pod.node.is_empty() {
