@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::new_volumes::missing_volume;
+use super::pinned::is_pinned;
 use super::words;
 use crate::analysis::replay::{Progress, Replay};
 use crate::framework::{Code, Framework};
@@ -31,10 +32,10 @@ impl Obstacle {
     ) -> Option<Self> {
         let domains = &replay.domains;
         let member = *crowded_members(group, domains).first()?;
-        let new_volumes = member.pod.has_claims();
         let mut wanted = group.eligible.clone();
         wanted.difference_with(&group.full_for(domains, member));
         wanted.remove(member.node);
+        let new_volumes = member.pod.has_claims() && is_pinned(view, &member.pod, &wanted);
 
         let without = view.with(Overlay::without([&member.pod]));
         let (pod, without) = Members::successor(replay, without, &member.pod, new_volumes)?;
@@ -136,7 +137,8 @@ fn make_room(pod: &PodInfo, view: &View<'_>, wanted: &NodeSet, occupied: &NodeSe
     if wanted.iter().all(|node| nodes.info(node).is_not_ready()) {
         return format!("wait until the nodes{place} are ready again");
     }
-    if let Some(volume) = missing_volume(view, pod, wanted) {
+    if let Some(volume) = missing_volume(view, pod, wanted).filter(|_| is_pinned(view, pod, wanted))
+    {
         return volume;
     }
 
