@@ -85,6 +85,7 @@ fn only_pods_of_the_operator_in_labelled_namespaces_get_the_scheduler_name() {
     };
     check(tablet("shop", "member"), "quorate");
     check(tablet("shop", "named").scheduler("default-scheduler"), "quorate");
+    check(tablet("shop", "on-gke").scheduler("gke.io/optimize-utilization-scheduler"), "quorate");
     check(tablet("shop", "broken").label("quorate.dev/break-glass", ""), "default-scheduler");
     check(tablet("elsewhere", "member"), "default-scheduler");
     check(tablet("shop", "other").scheduler("somebody-else"), "somebody-else");

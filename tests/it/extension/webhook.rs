@@ -52,6 +52,8 @@ fn quorate_binds_the_pods_of_an_operator_and_kube_scheduler_does_while_it_is_dow
     };
     wait_for_scheduler(&rig, Some("quorate"));
     assert_eq!(bound_by("queue-server-0"), "quorate");
+    let on_gke = member("shop", "on-gke").scheduler("gke.io/optimize-utilization-scheduler");
+    assert_eq!(scheduler_of(&rig, on_gke).as_deref(), Some("quorate"));
 
     let storage = json!({"limits": {"topolvm.io/capacity": "1"}});
     let containers = json!([{"name": "main", "image": "none", "resources": storage}]);
