@@ -12,10 +12,10 @@ use super::recovery::examine_loss;
 use super::selection::{node_name, selector};
 use super::terminal::screen;
 use super::{FOUND, Format, print, print_json, print_yaml};
-use crate::analysis::audit::{DrainReport, IfLost, LostMember, drain};
+use crate::analysis::audit::{DrainReport, IfLost, LostMember, drain_with_waits};
 use crate::api::Node;
 use crate::model::{Selector, Str};
-use crate::report::{drain_text, if_lost_text, recovery_text};
+use crate::report::{drain_text, if_lost_text, recovery_text, waits_text};
 
 /// The names of the JSON schemas.
 const LOSE_SCHEMA: &str = "quorate.dev/what-if/v1";
@@ -86,10 +86,12 @@ struct LossReport<'a> {
 }
 
 #[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
 struct Drained<'a> {
     schema: &'static str,
     #[serde(flatten)]
     report: &'a DrainReport,
+    without_safe_room: Vec<String>,
 }
 
 pub fn run(args: &WhatIfArgs) -> anyhow::Result<ExitCode> {
@@ -121,13 +123,17 @@ fn drain_nodes(args: &DrainArgs) -> anyhow::Result<ExitCode> {
     let may_lack_budgets = is_foreign_dump && objects.pod_disruption_budgets.is_empty();
     let nodes = args.nodes(&objects.nodes)?;
 
-    let report =
-        ask_about(&args.scope, cluster, BTreeMap::new(), |question| Ok(drain(question, &nodes)?))?;
+    let (report, without_safe_room) =
+        ask_about(&args.scope, cluster, BTreeMap::new(), |question| {
+            Ok(drain_with_waits(question, &nodes)?)
+        })?;
+    let drained = Drained { schema: DRAIN_SCHEMA, report: &report, without_safe_room };
     match args.output {
-        Format::Json => print_json(&Drained { schema: DRAIN_SCHEMA, report: &report })?,
-        Format::Yaml => print_yaml(&Drained { schema: DRAIN_SCHEMA, report: &report })?,
+        Format::Json => print_json(&drained)?,
+        Format::Yaml => print_yaml(&drained)?,
         Format::Text => {
             print(&drain_text(&report, &screen()))?;
+            print(&waits_text(&drained.without_safe_room, &screen()))?;
             if may_lack_budgets {
                 print("\nThe dump has no PodDisruptionBudgets, which can block a drain.\n")?;
             }

@@ -48,6 +48,20 @@ pub fn drain_text(report: &DrainReport, screen: &Screen) -> String {
     text
 }
 
+/// What happens to the members for which no safe node has room.
+pub(crate) fn waits_text(members: &[String], screen: &Screen) -> String {
+    if members.is_empty() {
+        return String::new();
+    }
+    let text = format!(
+        "No safe node has room for {}. Quorate preempts pods there if it can. Otherwise, such a \
+         member may wait up to 15 minutes, and then shares a failure domain with another one. To \
+         avoid this, first add a node beside the drained one.",
+        all_of(members, NAMES_SHOWN_MAX)
+    );
+    format!("\n{}", screen.wrap("", &text))
+}
+
 fn headline(report: &DrainReport) -> String {
     let nodes: Vec<&str> = report.nodes.iter().map(|node| &*node.node).collect();
     let outcome = if report.nodes.iter().any(|node| !node.blocked.is_empty()) {

@@ -29,6 +29,7 @@ pub(crate) use audit_v1::audit_v1;
 pub(crate) use check::{AdvisedCheck, advised_text};
 pub use check::{Check, CheckState, check_text};
 pub use drain::drain_text;
+pub(crate) use drain::waits_text;
 pub(crate) use fix::fixes_outline;
 pub use fix::{Fix, fixes_text};
 pub use headline::headline;

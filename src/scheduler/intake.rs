@@ -165,6 +165,7 @@ impl Scheduler {
             }
             PodChange::Gone { pod, held } => {
                 self.note_departure(&pod);
+                self.patience.last_nodes.note_gone(&pod);
                 self.waste.forget(&pod.uid);
                 let ended = self.evictions.forget(&pod.uid);
                 self.end_rounds(ended, now);

@@ -2,6 +2,7 @@
 //! for one, or takes the best node that is left. `docs/policies.md` has the rules.
 
 mod absences;
+mod last_nodes;
 mod need;
 mod provisioning;
 mod requests;
@@ -13,6 +14,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 
 use self::absences::Absences;
+use self::last_nodes::LastNodes;
 pub(crate) use self::need::need_for;
 use self::need::{NeededTo, can_protect, is_of_new_database, is_proven_spare};
 use self::start::WaitStart;
@@ -29,6 +31,7 @@ use crate::snapshot::{NodeIndex, NodeSet, PodInfo};
 /// A longer wait needs proof that the database serves without the member.
 const UNPROVEN_WAIT_MAX: Duration = Duration::from_secs(5 * 60);
 /// The same if a placeholder asks for a node: `--max-node-provision-time` of Cluster Autoscaler.
+/// A member that has its data never waits for longer.
 const NODE_WAIT_MAX: Duration = Duration::from_secs(15 * 60);
 /// The default patience while repair or a placeholder works on a safe place.
 const PATIENCE_WITH_HELP: Duration = Duration::from_secs(24 * 60 * 60);
@@ -49,6 +52,7 @@ pub(super) struct Patience {
     /// The date of `Instant(0)`, if it is known.
     start_time: Option<Timestamp>,
     absences: Absences,
+    pub last_nodes: LastNodes,
     /// When each pending member first had only an unsafe node, by uid.
     held_since: BTreeMap<Str, WaitStart>,
     waits: BTreeMap<Str, Wait>,
@@ -212,7 +216,7 @@ impl Scheduler {
         let since = self.start_of_wait(queued);
         let patience = self.patience_of(pod, safer.patience);
         let asks = self.waits_for_nodes(pod, instead, safer);
-        let awaited = self.awaited_nodes(pod, safer, asks);
+        let awaited = self.awaited_nodes(queued, safer, asks);
         if (awaited.is_none() && !safer.is_pinned) || since.plus(patience) <= now {
             return None;
         }
@@ -288,13 +292,19 @@ impl Scheduler {
     }
 
     /// The nodes that are worth the patience of a member, because it would never get there later.
-    fn awaited_nodes(&self, pod: &PodInfo, safer: &SaferPlaces, asks: bool) -> Option<NodeSet> {
+    fn awaited_nodes(
+        &self,
+        queued: &QueuedPod,
+        safer: &SaferPlaces,
+        asks: bool,
+    ) -> Option<NodeSet> {
         if safer.is_pinned && !safer.is_precaution {
             return Some(safer.out_of_reach.clone());
         }
-        // A member that has its data would stall drains and rolling updates.
+        let pod = &queued.pod;
         let view = self.cache.snapshot.view();
-        if !asks || new_claims(pod, &view).next().is_none() {
+        let is_new = new_claims(pod, &view).next().is_some();
+        if !asks || !(is_new || self.had_safer_place(queued, safer)) {
             return None;
         }
 
@@ -304,8 +314,21 @@ impl Scheduler {
             return None;
         }
 
-        let nodes = safer.protecting.iter();
-        Some(nodes.filter(|node| !view.nodes().info(*node).is_cordoned()).collect())
+        // A member with data waits out the reboot of a drained node, but not an outage.
+        let is_awaited = |node: &NodeIndex| {
+            let node = view.nodes().info(*node);
+            if is_new { !node.is_cordoned() } else { node.is_cordoned() || !node.is_not_ready() }
+        };
+        Some(safer.protecting.iter().filter(is_awaited).collect())
+    }
+
+    /// A member with data waits only to keep the safety that it had. Otherwise, each rolling update
+    /// of a badly placed database would stall.
+    fn had_safer_place(&self, queued: &QueuedPod, safer: &SaferPlaces) -> bool {
+        let view = self.cache.snapshot.view();
+        let of_earlier_process = queued.first_condition.as_deref();
+        self.patience.last_nodes.was_among(&queued.pod.key, &safer.protecting, &view)
+            || of_earlier_process.is_some_and(|(_, text)| reported_patience(text).is_some())
     }
 
     /// A volume pins a member for good, so even one that a new database needs lets repair try to
@@ -318,12 +341,16 @@ impl Scheduler {
     }
 
     fn patience_of(&self, pod: &PodInfo, stated: Duration) -> Duration {
-        let memberships = self.cache.snapshot.view().memberships(pod);
+        let view = self.cache.snapshot.view();
+        let memberships = view.memberships(pod);
         // A guessed rule gives no proof for a longer wait.
         let mut definitions = memberships.iter().map(|membership| &membership.definition);
         let is_fixed = definitions.any(|one| one.patience_is_set || one.rule_is_guess);
         let is_helped = self.repairs_for(pod) || self.asks_nodes_for(pod);
-        if is_helped && !is_fixed { PATIENCE_WITH_HELP } else { stated }
+        let patience = if is_helped && !is_fixed { PATIENCE_WITH_HELP } else { stated };
+
+        let is_new = new_claims(pod, &view).next().is_some();
+        if is_new { patience } else { patience.min(NODE_WAIT_MAX) }
     }
 
     /// Ends the wait of a pod. If it has lasted to its end, nobody waits as long for its zones.

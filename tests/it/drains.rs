@@ -157,3 +157,71 @@ fn the_audit_of_a_namespace_leaves_out_the_budgets_of_others() {
         assert!(!case.text(&audit).contains(other));
     }
 }
+
+/// An etcd on `a1`, `b1` and this node, or with a pending member. Its volumes are made by hand, and
+/// all nodes reach them. An application fills `c2`, and `c1` exists only with a member on it.
+fn beside_full_zone(third: &str) -> DrainCase {
+    let object = |kind: &str, name: &str, spec: Value| {
+        let metadata = json!({"name": name, "uid": name});
+        json!({"apiVersion": "v1", "kind": kind, "metadata": metadata, "spec": spec})
+    };
+    let ready = json!([{"type": "Ready", "status": "True"}]);
+    let pod = |name: &str, image: &str, node: &str| {
+        let main = json!({"name": "main", "image": image, "resources": {"requests": {"cpu": "1"}}});
+        let spec = json!({"schedulerName": "quorate", "nodeName": node, "containers": [main]});
+        let mut pod = object("Pod", name, spec);
+        pod["status"] = json!({"phase": "Running", "conditions": ready});
+        pod
+    };
+    let class = json!({
+        "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "nfs"},
+        "provisioner": "kubernetes.io/no-provisioner", "volumeBindingMode": "WaitForFirstConsumer",
+    });
+    let mut objects = vec![class, pod("web", "web", "c2")];
+
+    for name in ["a1", "a2", "b1", "c2"].into_iter().chain((third == "c1").then_some(third)) {
+        let mut node = object("Node", name, json!({}));
+        node["metadata"]["labels"] =
+            json!({"kubernetes.io/hostname": name, "topology.kubernetes.io/zone": name[..1]});
+        node["status"] = json!({"allocatable": {"cpu": "1", "pods": "9"}, "conditions": ready});
+        objects.push(node);
+    }
+    for (name, node) in [("db-0", "a1"), ("db-1", "b1"), ("db-2", third)] {
+        let mut member = pod(name, "etcd:3.6", node);
+        member["metadata"]["ownerReferences"] = json!([{
+            "apiVersion": "apps/v1", "kind": "StatefulSet", "name": "db", "controller": true,
+        }]);
+        member["spec"]["volumes"] =
+            json!([{"name": "data", "persistentVolumeClaim": {"claimName": name}}]);
+        let spec = json!({"storageClassName": "nfs", "volumeName": name});
+        let mut claim = object("PersistentVolumeClaim", name, spec);
+        claim["metadata"]["annotations"] = json!({"pv.kubernetes.io/bind-completed": "yes"});
+        let owner = json!({"namespace": "default", "name": name, "uid": name});
+        let spec = json!({"storageClassName": "nfs", "claimRef": owner});
+        objects.extend([member, claim, object("PersistentVolume", name, spec)]);
+    }
+    DrainCase(objects)
+}
+
+#[test]
+fn a_drain_names_the_member_that_would_lose_its_safe_place() {
+    let case = beside_full_zone("c1");
+    case.check("what-if drain c1", "No safe node has room for default/db-2.");
+    case.check("what-if drain a1 --output json", r#""withoutSafeRoom": []"#);
+}
+
+#[test]
+fn why_knows_the_wait_of_a_drained_member() {
+    let case = beside_full_zone("").with("Pod", "db-2", |pod| {
+        pod["status"] = json!({"phase": "Pending", "conditions": [{
+            "type": "PodScheduled", "status": "False", "reason": "Unschedulable",
+            "message": "waiting up to 900 s for room on node c2",
+        }]});
+    });
+    case.check("why", "node c2 has no room, and Quorate waits for it");
+}
+
+#[test]
+fn a_member_whose_volume_reaches_the_full_zone_needs_room_and_no_new_volume() {
+    beside_full_zone("a2").check("plan", "add a node in zone c");
+}

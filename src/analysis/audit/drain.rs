@@ -19,6 +19,7 @@ use super::rescheduling::Rescheduling;
 use super::{AuditQuestion, words};
 use crate::api::Pod;
 use crate::model::Str;
+use crate::moves::OURS;
 use crate::placement::{ClusterStanding, FailureDomains, Health, Serves, State};
 use crate::safety::{GUARD_LABEL, Ruling, is_guarded, rule_on_eviction};
 use crate::snapshot::{Allowance, Member, NodeIndex, NodeInfo, NodeSet, Overlay, PodInfo};
@@ -95,8 +96,10 @@ struct Course<'q, 'a> {
     groups: GroupsByPod<'q, 'a>,
     /// The groups that need the database of a member.
     clients: GroupsByPod<'q, 'a>,
-    /// The failure domains, if the eviction guard runs.
-    guard: Option<&'q FailureDomains>,
+    domains: &'q FailureDomains,
+    has_guard: bool,
+    /// The members that have a safe node now, and find no other one with room.
+    without_safe_room: Vec<String>,
     report: DrainReport,
 }
 
@@ -109,6 +112,14 @@ impl DrainedNode {
 
 /// Plays a drain through. The names have to be those of nodes.
 pub fn drain(question: &AuditQuestion<'_>, nodes: &[Str]) -> Result<DrainReport, LossError> {
+    drain_with_waits(question, nodes).map(|(report, _)| report)
+}
+
+/// Also returns the members that Quorate may hold back, because no safe node has room for them.
+pub(crate) fn drain_with_waits(
+    question: &AuditQuestion<'_>,
+    nodes: &[Str],
+) -> Result<(DrainReport, Vec<String>), LossError> {
     let view = question.view;
     let found = nodes.iter().map(|name| {
         let exists = |node: &NodeIndex| view.nodes().present().contains(*node);
@@ -137,7 +148,9 @@ pub fn drain(question: &AuditQuestion<'_>, nodes: &[Str]) -> Result<DrainReport,
         replaced: BTreeSet::new(),
         groups: groups_by_pod(&standing.groups),
         clients: clients_by_pod(&standing.groups),
-        guard: question.pods.iter().any(runs_guard).then_some(&domains),
+        domains: &domains,
+        has_guard: question.pods.iter().any(runs_guard),
+        without_safe_room: Vec::new(),
         report: DrainReport::default(),
     };
     let mut seen = BTreeSet::new();
@@ -161,7 +174,7 @@ pub fn drain(question: &AuditQuestion<'_>, nodes: &[Str]) -> Result<DrainReport,
     {
         report.may_block.extend(course.copies.warning(seen.len()));
     }
-    Ok(report)
+    Ok((report, course.without_safe_room))
 }
 
 impl Course<'_, '_> {
@@ -204,7 +217,7 @@ impl Course<'_, '_> {
         if is_admitted {
             self.leaving.insert(pod.uid.clone());
         }
-        if is_admitted && self.guard.is_some() && self.groups.contains_key(&pod.uid) {
+        if is_admitted && self.has_guard && self.groups.contains_key(&pod.uid) {
             self.gone.insert(pod.uid.clone());
         }
         is_admitted
@@ -216,8 +229,10 @@ impl Course<'_, '_> {
 
     fn guard_refusal_without(&self, pod: &PodInfo, leaving: &BTreeSet<Str>) -> Option<String> {
         let view = self.question.view;
-        let domains = self.guard.filter(|_| is_guarded(view, pod))?;
-        match rule_on_eviction(view, domains, pod, leaving) {
+        if !self.has_guard || !is_guarded(view, pod) {
+            return None;
+        }
+        match rule_on_eviction(view, self.domains, pod, leaving) {
             Ruling::Refuse(reason) => Some(reason),
             Ruling::Pass | Ruling::Warn(_) => None,
         }
@@ -271,10 +286,12 @@ impl Course<'_, '_> {
         let mut pending = Vec::new();
         let info = self.question.view.nodes().info(node);
         for pod in leaving.iter().filter(|pod| is_created_again(pod, info)) {
+            let loses_safety = self.loses_safe_place(node, pod);
             if !self.rescheduling.starts_elsewhere(&self.drained, pod, &mut self.moved) {
                 pending.push(pod.key.to_string());
                 continue;
             }
+            self.without_safe_room.extend(loses_safety.then(|| pod.key.to_string()));
             self.gone.remove(&pod.uid);
             self.restarted.insert(pod.uid.clone());
             for place in self.budgets.of_pod(&pod.uid) {
@@ -289,6 +306,22 @@ impl Course<'_, '_> {
             other_pods: others.len(),
             pending,
         }
+    }
+
+    /// Whether a member of Quorate with a claim is safe on its node, and fits on no other safe one.
+    fn loses_safe_place(&mut self, node: NodeIndex, pod: &PodInfo) -> bool {
+        if *pod.template.scheduler_name != *OURS || !pod.has_claims() {
+            return false;
+        }
+        let mut closed = NodeSet::default();
+        for group in self.groups.get(&pod.uid).into_iter().flatten() {
+            if let Some(member) = group.pods.members.get(&pod.uid) {
+                closed.union_with(&group.full_for(self.domains, member));
+            }
+        }
+        let is_safe = !closed.is_empty() && !closed.contains(node);
+        closed.union_with(&self.drained);
+        is_safe && !self.rescheduling.starts_elsewhere(&closed, pod, &mut self.moved.clone())
     }
 
     /// If the budget of a member is used up, the drain has waited for an earlier one.

@@ -47,6 +47,7 @@ use std::collections::BTreeSet;
 
 pub use accepted::Acceptances;
 pub use basis::Basis;
+pub(crate) use drain::drain_with_waits;
 pub use drain::{DrainReport, DrainStep, DrainedNode, drain};
 pub use field_change::{FieldChange, Operation};
 pub(crate) use gates::{Gate, add_fragile};

@@ -27,15 +27,14 @@ pub(super) fn delay(
         return Some(SuggestedChange::new("", cause, vec![Step::manual("add a node")], 1));
     }
 
-    // All other delays are about a volume that does not exist yet.
     let claims = question.view.volumes().shown().claims_of(pod).flatten();
     let mut unbound = claims.filter(|claim| claim.volume.is_empty());
     let change = unbound.find_map(|claim| {
         refused_volume(question, pod, claim)
             .or_else(|| provisioning(question, claim))
             .or_else(|| no_free_storage(question, pod, claim))
-            .or_else(|| patience(question, pod, &best.first()?.node))
-    })?;
+    });
+    let change = change.or_else(|| patience(question, pod, &best.first()?.node))?;
     Some(SuggestedChange { nodes, ..change })
 }
 

@@ -2,12 +2,13 @@
 
 use serde_json::json;
 
-use super::site::{HOLDS, MINUTE, Site, host, member, web};
+use super::site::{HOLDS, MINUTE, Site, host, member, ready, web};
 use super::waiting::{fill_zone_c, minutes_waited, third, two_members};
 use crate::api;
 use crate::api::moves::{ANCHOR_LABEL, PLACEHOLDER_LABEL};
 use crate::model::PodKey;
-use crate::scheduler::{Event, PlaceholderSettings};
+use crate::placement::HOST;
+use crate::scheduler::{Event, Op, PlaceholderSettings};
 use crate::testing::storage;
 
 /// The third member has no room in zone c.
@@ -116,11 +117,69 @@ fn only_a_database_that_has_never_served_waits_for_a_member_that_it_needs() {
     }
 }
 
-#[test]
-fn a_member_that_has_its_data_does_not_wait() {
+/// The third member has a volume that all zones reach, and its pod has left this node.
+fn evicted_from(node: &str) -> Site {
     let mut site = full(false);
     site.add_volume(2, &[]);
+    site.add_node(host(node, "2").unschedulable());
+    site.set(third().uid("old").on(node));
+    let deletion = site.api.delete(&PodKey::new("default", "db-2")).unwrap();
+    site.see(deletion);
+    site
+}
+
+#[test]
+fn a_member_with_data_waits_for_minutes_and_only_if_it_was_safe() {
+    assert_eq!(minutes_waited(&mut evicted_from("c2")), 15);
+    assert_eq!(minutes_waited(&mut evicted_from("a3")), 0);
+}
+
+#[test]
+fn a_drained_member_asks_for_a_node_also_under_a_new_leader() {
+    let mut site = evicted_from("c2");
+    site.set(third());
+    site.pass(MINUTE);
+    site.change_leader();
+    site.pass(MINUTE);
+    assert_eq!(labelled(&site, PLACEHOLDER_LABEL).len(), 1);
+
+    site.add_node(host("c3", "8"));
+    site.pass(MINUTE);
+    assert_eq!(site.node_of("db-2"), "c3");
+}
+
+#[test]
+fn a_drained_member_stops_waiting_when_another_one_fails() {
+    let mut site = evicted_from("c2");
+    site.set(third());
+    site.pass(MINUTE);
+    assert_eq!(site.node_of("db-2"), "");
+
+    site.set(ready(member(1).claim("data-1").on("b1"), false));
+    site.pass(MINUTE / 6);
+    assert_ne!(site.node_of("db-2"), "");
+}
+
+#[test]
+fn a_volume_that_all_nodes_reach_pins_nobody() {
+    let mut site = two_members(None, false);
+    fill_zone_c(&mut site, |pod| pod);
+    let disk = storage::volume("other").class("disks").of("other", "other");
+    let disk = disk.reached_from(HOST, &["a1", "a2", "b1", "c1"]).build();
+    site.see(Event::upsert(disk));
     assert_eq!(minutes_waited(&mut site), 0);
+}
+
+#[test]
+fn a_refused_deletion_is_not_repeated_with_each_change() {
+    let mut site = on_new_node(&[]);
+    site.refuses = |op| matches!(op, Op::DeletePod { .. });
+    site.calls.clear();
+    for _ in 0..4 {
+        site.add_node(host("c2", "8").unschedulable());
+        site.pass(MINUTE / 60);
+    }
+    assert_eq!(site.calls.iter().filter(|op| matches!(op, Op::DeletePod { .. })).count(), 1);
 }
 
 #[test]
