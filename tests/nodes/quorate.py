@@ -11,7 +11,8 @@ NAMESPACE = "quorate-system"
 CHART = kube.REPOSITORY / "deploy/chart"
 
 GUARD = "evictionGuard.enabled=true"
-REPAIR = "repair.enabled=true,repair.placeholders.image=test.invalid/pause:1"
+PAUSE_IMAGE = "repair.placeholders.image=test.invalid/pause:1"
+REPAIR = f"repair.enabled=true,{PAUSE_IMAGE}"
 
 
 def install(*values: str, chart: Path = CHART) -> None:
@@ -66,3 +67,8 @@ def moves(*phases: str) -> list[Json]:
 
 def holds() -> list[Pod]:
     return kube.pods(namespace="quorate-holds")
+
+
+def own_pods(kind: str) -> list[Pod]:
+    """The placeholders or the anchors of an installation without repair."""
+    return kube.pods(f"quorate.dev/{kind}", namespace="quorate-holds")

@@ -45,7 +45,9 @@ def lose_zone(fail: Callable[..., None], recover: Callable[..., None]) -> None:
     expect(silent == predicted, f"the databases that have stopped are these: {sorted(silent)}")
     # Quorate avoids the zone only after Kubernetes has noticed the failure.
     wait_until("the zone is not ready", lambda: not any(map(nodes.looks_ready, doomed)))
-    Etcd("newcomer", storage="region").start()
+    newcomer = Etcd("newcomer", storage="region").create()
+    wait_until("a new database gets the other zones", lambda: len(set(newcomer.zones())) == 2)
+    clients.append(Client(newcomer))
     wait_until(
         "`check` names the leader's node",
         lambda: f"node {leader.node}" in str(quorate.problems()),
@@ -60,6 +62,7 @@ def lose_zone(fail: Callable[..., None], recover: Callable[..., None]) -> None:
         else:
             # These replicate asynchronously, so any failover can lose the last writes.
             client.finish()
+    expect(set(newcomer.zones()) == set("abc"), "the last new member has waited for the zone")
 
 
 @drill
