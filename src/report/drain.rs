@@ -55,8 +55,9 @@ pub(crate) fn waits_text(members: &[String], screen: &Screen) -> String {
     }
     let text = format!(
         "No safe node has room for {}. Quorate preempts pods there if it can. Otherwise, such a \
-         member may wait up to 15 minutes, and then shares a failure domain with another one. To \
-         avoid this, first add a node beside the drained one.",
+         member may wait up to 15 minutes, and then shares a failure domain with another one. A \
+         drain of the other members may have to wait as long. To avoid this, first add a node \
+         beside the drained one.",
         all_of(members, NAMES_SHOWN_MAX)
     );
     format!("\n{}", screen.wrap("", &text))

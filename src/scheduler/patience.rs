@@ -23,6 +23,7 @@ use super::cycle::Decision;
 use crate::framework::{Framework, SaferPlaces};
 use crate::metrics;
 use crate::model::{Instant, Str};
+use crate::plugins::absence::OUT_OF_SERVICE;
 use crate::plugins::usable::new_claims;
 use crate::queue::QueuedPod;
 use crate::safety::{Restriction, restrictions};
@@ -277,11 +278,16 @@ impl Scheduler {
         Some(wait)
     }
 
-    /// Whether the longer waits of `--placeholder-priority-class` apply to a member.
-    fn waits_for_nodes(&self, pod: &PodInfo, instead: NodeIndex, safer: &SaferPlaces) -> bool {
-        let view = self.cache.snapshot.view();
+    /// Whether the longer waits of `--placeholder-priority-class` are on for a member.
+    pub(super) fn may_wait_longer(&self, pod: &PodInfo) -> bool {
         self.hold_settings().is_some_and(|holds| holds.placeholders.is_some())
             && self.asks_nodes_for(pod)
+    }
+
+    /// Whether such a wait can protect its database.
+    fn waits_for_nodes(&self, pod: &PodInfo, instead: NodeIndex, safer: &SaferPlaces) -> bool {
+        let view = self.cache.snapshot.view();
+        self.may_wait_longer(pod)
             && (!safer.zones.is_empty()
                 || can_protect(
                     pod,
@@ -314,10 +320,14 @@ impl Scheduler {
             return None;
         }
 
-        // A member with data waits out the reboot of a drained node, but not an outage.
+        // A member with data waits out a drain or a reboot, unless the node is declared dead.
         let is_awaited = |node: &NodeIndex| {
             let node = view.nodes().info(*node);
-            if is_new { !node.is_cordoned() } else { node.is_cordoned() || !node.is_not_ready() }
+            if is_new {
+                !node.is_cordoned()
+            } else {
+                node.taints.iter().all(|taint| taint.key != OUT_OF_SERVICE)
+            }
         };
         Some(safer.protecting.iter().filter(is_awaited).collect())
     }

@@ -63,10 +63,10 @@ impl Scheduler {
         }
     }
 
-    /// Holds the places of the pods that have left and that a volume ties to their node or zone.
+    /// Holds the places of the pods that have left, and may need them again.
     pub(super) fn hold_for_restarts(&mut self, now: Instant) {
         for pod in std::mem::take(&mut self.holds.departures).into_values() {
-            if self.is_tied(&pod) && self.restart_limit(&pod).is_some() {
+            if self.needs_its_place(&pod) && self.restart_limit(&pod).is_some() {
                 let room = HeldRoom {
                     predecessor: pod.uid.clone(),
                     ..pending(&pod, &pod.node_name, Purpose::Restart)
@@ -107,13 +107,18 @@ impl Scheduler {
         }
     }
 
-    /// Whether a volume ties the pod to its node, or to its zone while its node takes pods.
-    fn is_tied(&self, pod: &PodInfo) -> bool {
+    /// Whether a volume ties the pod to its node, or to its zone while its node takes pods. A member
+    /// that would wait for a safe node needs its place too, also through a drain.
+    fn needs_its_place(&self, pod: &PodInfo) -> bool {
         let view = self.cache.snapshot.view();
         let Some(node) = view.snapshot().node(&pod.node_name) else { return false };
         // On a node that is down, a pod can stay terminating for hours. Its hold begins afterwards.
         if node.is_not_ready() && view.snapshot().pod(&pod.uid).is_some() {
             return false;
+        }
+
+        if !node.is_not_ready() && self.may_wait_longer(pod) {
+            return true;
         }
 
         let takes_pods = !node.is_not_ready() && !node.is_cordoned();

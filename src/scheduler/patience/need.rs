@@ -31,6 +31,10 @@ pub(crate) fn need_for(
 ) -> Option<NeededTo> {
     let view = &view.with_nominated(pod);
     let is_lost = |member: &&Member| match Health::of(view, &member.pod, member.node) {
+        // Its place is held, but it cannot start there yet.
+        _ if member.pod.node_name.is_empty() && view.nodes().info(member.node).is_cordoned() => {
+            true
+        }
         Health::Down(DownReason::NotReady) if !member.pod.unready => false,
         Health::Down(DownReason::NotReady) => {
             failed.contains(&member.pod.uid)

@@ -8,6 +8,7 @@ use crate::api;
 use crate::api::moves::{ANCHOR_LABEL, PLACEHOLDER_LABEL};
 use crate::model::PodKey;
 use crate::placement::HOST;
+use crate::plugins::absence::OUT_OF_SERVICE;
 use crate::scheduler::{Event, Op, PlaceholderSettings};
 use crate::testing::storage;
 
@@ -158,6 +159,32 @@ fn a_drained_member_stops_waiting_when_another_one_fails() {
     site.set(ready(member(1).claim("data-1").on("b1"), false));
     site.pass(MINUTE / 6);
     assert_ne!(site.node_of("db-2"), "");
+}
+
+#[test]
+fn a_drained_member_waits_for_a_node_that_is_down_unless_it_is_out_of_service() {
+    for (taint, minutes) in [("node.kubernetes.io/unreachable", 15), (OUT_OF_SERVICE, 0)] {
+        let mut site = evicted_from("c2");
+        for name in ["c1", "c2"] {
+            site.add_node(host(name, "2").taint(taint, "", "NoExecute"));
+        }
+        assert_eq!(minutes_waited(&mut site), minutes, "{taint}");
+    }
+}
+
+#[test]
+fn the_place_of_a_drained_member_is_held_but_does_not_count_as_a_working_member() {
+    let mut site = evicted_from("c2");
+    site.set(third());
+    site.pass(MINUTE);
+    assert_eq!(labelled(&site, api::hold::HOLD)[0].status.nominated_node_name, "c2");
+
+    site.add_node(host("b1", "8").unschedulable());
+    let deletion = site.api.delete(&PodKey::new("default", "db-1")).unwrap();
+    site.see(deletion);
+    site.set(member(1).uid("new").claim("data-1"));
+    site.pass(MINUTE / 6);
+    assert_ne!([site.node_of("db-1"), site.node_of("db-2")], ["", ""]);
 }
 
 #[test]
