@@ -225,3 +225,11 @@ fn why_knows_the_wait_of_a_drained_member() {
 fn a_member_whose_volume_reaches_the_full_zone_needs_room_and_no_new_volume() {
     beside_full_zone("a2").check("plan", "add a node in zone c");
 }
+
+#[test]
+fn why_advises_room_in_the_safe_zone_if_all_nodes_are_full() {
+    let case = beside_full_zone("")
+        .with("Pod", "db-2", |pod| pod["status"] = json!({"phase": "Pending"}))
+        .with("Node", "a2", |node| node["status"]["allocatable"]["cpu"] = json!("100m"));
+    case.check("why db-2", "add a node like c2 in zone c");
+}

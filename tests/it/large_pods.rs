@@ -12,7 +12,8 @@ const ROLES: &str = include_str!("../../deploy/rbac.yaml");
 const VALUES: &str = include_str!("../../deploy/chart/values.yaml");
 const PODS: usize = 1_000;
 /// The values in the node affinity of each pod. The daemon would need more than its limit to keep
-/// them. `QUORATE_LARGE_POD_VALUES` sets another number: 150,000 make a pod of about 1 MB.
+/// them. `QUORATE_LARGE_POD_VALUES` sets another number: 150,000 make a pod of about 1 MB, for
+/// which the control plane needs over 24 GB of memory.
 const VALUES_PER_POD: usize = 15_000;
 
 /// Half of the pods name Quorate, and the others a scheduler that does not run.

@@ -9,6 +9,7 @@ use super::{ExplainQuestion, SuggestedChange, obstacles, room, volumes};
 use crate::analysis::replay::Replay;
 use crate::framework::{Advice, BlockedPod, Effort, Proposal, Subject, describe_node};
 use crate::model::Str;
+use crate::plugins::usable::usable_nodes;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo};
 use crate::steps::{Action, Step};
 
@@ -74,7 +75,8 @@ pub(super) fn unblock(
             continue;
         }
 
-        let mut proposals = proposals(question, pod, verdict, &nodes, replay);
+        let mut proposals = safest_room(question, pod, verdict, &nodes, replay)
+            .unwrap_or_else(|| proposals(question, pod, verdict, &nodes, replay));
         if proposals.is_empty() && !is_named {
             let reasons = verdict.reasons_on(&nodes).into_keys().collect::<Vec<Str>>().join("; ");
             let plugin = &verdict.plugin;
@@ -116,6 +118,34 @@ fn join_alternatives(found: &mut Vec<(Impact, SuggestedChange)>) {
         let both = format!("{}, or {}", found[0].1.change, moving.change);
         found[0].1 = moving.titled(both);
     }
+}
+
+/// Advice for a member that finds all nodes full. Room beside another member would leave its
+/// database unsafe. None if the nodes are equally safe.
+fn safest_room(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    verdict: &StageVerdict,
+    nodes: &NodeSet,
+    replay: &Replay<'_>,
+) -> Option<Vec<Proposal>> {
+    let view = question.view;
+    if verdict.plugin != "NodeResourcesFit" {
+        return None;
+    }
+    let usable: NodeSet = usable_nodes(pod, view).intersection(nodes).collect();
+    let safest = question.framework.safest(pod, view, &usable);
+    if safest.is_empty() || safest.len() == usable.len() {
+        return None;
+    }
+
+    let cause = match located(view, pod).next() {
+        Some(volume) => format!("its volume is {}, where no node has room", volume.place(view)),
+        None => "no node that it can use has room for it".to_owned(),
+    };
+    let mut found = proposals(question, pod, verdict, &safest, replay);
+    found.iter_mut().for_each(|proposal| proposal.advice.cause.clone_from(&cause));
+    Some(found)
 }
 
 /// Asks a plugin about the nodes that only it rejects.

@@ -142,7 +142,7 @@ fn patience(question: &ExplainQuestion<'_>, pod: &PodInfo, best: &Str) -> Option
             Some(key) => format!("node {} has the taint {key}", table.name(node)),
             None => format!("node {} is cordoned", table.name(node)),
         }
-    } else if let Some(node) = full.iter().next() {
+    } else if let Some(node) = question.framework.safest(pod, view, &full).iter().next() {
         format!("node {} has no room", table.name(node))
     } else {
         format!("zone {} has no node yet", safer.zones.first()?)
