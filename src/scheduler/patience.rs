@@ -16,7 +16,7 @@ use jiff::Timestamp;
 use self::absences::Absences;
 use self::last_nodes::LastNodes;
 pub(crate) use self::need::need_for;
-use self::need::{NeededTo, can_protect, is_of_new_database, is_proven_spare};
+use self::need::{NeededTo, can_protect, holds_up_drain, is_of_new_database, is_proven_spare};
 use self::start::WaitStart;
 use super::Scheduler;
 use super::cycle::Decision;
@@ -248,7 +248,11 @@ impl Scheduler {
         }
 
         let proof_due = since.plus(if asks { NODE_WAIT_MAX } else { UNPROVEN_WAIT_MAX });
-        let lacks_proof = proof_due <= now && !is_proven_spare(pod, &view, &domains);
+        // An outage holds up the drains of all databases, so a drain is no reason to pin a member.
+        let is_outage = asks && !nodes.is_empty() && nodes.is_subset(view.nodes().not_ready());
+        let lacks_proof = proof_due <= now
+            && (!is_proven_spare(pod, &view, &domains)
+                || (!is_outage && holds_up_drain(pod, &view, &domains)));
         // A new database has nothing to lose yet, so it goes on waiting for nodes that exist.
         if lacks_proof && need.is_none() {
             return None;

@@ -107,8 +107,8 @@ impl Scheduler {
         }
     }
 
-    /// Whether a volume ties the pod to its node, or to its zone while its node takes pods. A member
-    /// that would wait for a safe node needs its place too, also through a drain.
+    /// Whether a volume ties the pod to its node, or to its zone while its node takes pods. A
+    /// member that would wait for a safe node needs its place too, also through a drain.
     fn needs_its_place(&self, pod: &PodInfo) -> bool {
         let view = self.cache.snapshot.view();
         let Some(node) = view.snapshot().node(&pod.node_name) else { return false };

@@ -93,21 +93,23 @@ pub(super) fn can_protect(
     })
 }
 
-/// Whether the database is known to serve without this pending pod, and no other member is down or
-/// about to be drained.
+/// Whether the database is known to serve without this pending pod, and no other member is down.
 pub(super) fn is_proven_spare(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains) -> bool {
-    let is_steady = |member: &Member| {
-        let node = view.nodes().info(member.node);
-        Health::of(view, &member.pod, member.node).is_ready()
-            && !node.is_cordoned()
-            && !node.taints.iter().any(|taint| taint.is_leaving())
-    };
-
+    let is_ready = |member: &Member| Health::of(view, &member.pod, member.node).is_ready();
     groups(pod, view, domains, State::Now).iter().all(|group| {
         !group.definition.rule_is_guess
             && group.serves().is_yes()
-            && group.pods.voters().all(is_steady)
+            && group.pods.voters().all(is_ready)
     })
+}
+
+/// Whether another member of the database is about to be drained.
+pub(super) fn holds_up_drain(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains) -> bool {
+    let is_drained = |member: &Member| {
+        let node = view.nodes().info(member.node);
+        node.is_cordoned() || node.taints.iter().any(|taint| taint.is_leaving())
+    };
+    groups(pod, view, domains, State::Now).iter().any(|group| group.pods.voters().any(is_drained))
 }
 
 fn groups<'a>(

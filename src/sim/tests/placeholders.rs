@@ -53,6 +53,17 @@ fn a_member_that_nobody_would_move_waits_for_a_day_unless_a_policy_says_otherwis
 }
 
 #[test]
+fn a_drain_of_another_member_ends_the_wait_for_a_full_zone_but_not_for_one_that_is_down() {
+    let down = host("c1", "2").taint("node.kubernetes.io/unreachable", "", "NoExecute");
+    for (node, minutes) in [(host("c1", "2"), 15), (down, 24 * 60)] {
+        let mut site = full(true);
+        site.add_node(node);
+        site.add_node(host("b1", "8").unschedulable());
+        assert_eq!(minutes_waited(&mut site), minutes);
+    }
+}
+
+#[test]
 fn a_placeholder_has_all_requests_of_its_member() {
     let mut site = full(true);
     let resources = [("cpu", "2"), ("hugepages-2Mi", "1Gi"), ("pods", "50")];
