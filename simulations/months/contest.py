@@ -76,7 +76,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("months", nargs="*", type=Path, help="folders; by default all")
     parser.add_argument("--program", default="quorate", help="an optimized build")
-    parser.add_argument("--first-seed", type=int, default=101)
+    parser.add_argument("--first-seed", type=int, default=301)
     parser.add_argument("--seeds", type=int, default=20, help="how many")
     args = parser.parse_args()
     if args.seeds < 2:
