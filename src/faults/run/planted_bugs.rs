@@ -67,7 +67,7 @@ const FINDINGS: &[(Bug, u64, &str)] = &[
     (Bug::EvictWithoutRecheck, 78, "S14"),
     // These need a run with repair.
     (Bug::MoveWhileDown, 221, "S16"),
-    (Bug::SkipEvictionFence, 328, "S17"),
+    (Bug::SkipEvictionFence, 378, "S17"),
     (Bug::EvictBeforeStored, 55, "S17"),
     (Bug::EvictAnyVersion, 213, "S17"),
     (Bug::EvictOldVersion, 13, "S19"),
