@@ -15,6 +15,8 @@
 //! - Only the current holder releases the lease, and a lost lease is not released.
 //! - A standby asks again exactly when the lease expires. Its retry period varies by up to 20 %. In
 //!   client-go, it can more than double.
+//! - A new candidate leaves a released lease to the standbys for one and a half retry periods.
+//!   Their caches are filled, and they have seen what happened while the leader ended.
 
 use std::time::Duration;
 
@@ -293,8 +295,13 @@ impl Election {
         }
         match (open.kind, answer) {
             (CallKind::Get, LeaseAnswer::Found(lease)) => {
+                let yields = self.observed.is_none() && lease.record.holder.is_empty();
                 self.observe(now, lease);
-                self.on_seen(now, random);
+                if yields {
+                    self.due = now.plus(self.settings.retry_period.saturating_mul(3) / 2);
+                } else {
+                    self.on_seen(now, random);
+                }
             }
             (CallKind::Get, LeaseAnswer::Missing) => self.on_missing(now, random),
             (CallKind::Write | CallKind::Renew, LeaseAnswer::Found(lease)) => {

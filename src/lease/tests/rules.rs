@@ -124,9 +124,7 @@ fn a_lease_is_taken_if_it_is_free_or_expired_or_has_our_name() {
         rig.expect("get").answer(lease).expect(expected);
     };
     check(found(5, "other", 15, 3, "t0"), "wait 2000");
-    // Nobody holds it: it was released, or has no duration.
-    check(found(5, "", 1, 3, "t0"), "update at 5: me 15s 4 now");
-    check(found(5, "", 15, 3, "t0"), "update at 5: me 15s 4 now");
+    // Nobody holds a lease without a duration.
     check(found(5, "other", 0, 3, "t0"), "update at 5: me 15s 4 now");
     check(found(5, "other", -1, 3, "t0"), "update at 5: me 15s 4 now");
     // The answer to our own write was lost.
@@ -171,10 +169,23 @@ fn a_renewal_by_another_restarts_the_wait() {
 }
 
 #[test]
+fn a_released_lease_goes_to_a_standby_before_a_new_process() {
+    for released in [found(5, "", 1, 3, "t0"), found(5, "", 15, 3, "t0")] {
+        let mut standby = Rig::new();
+        standby.expect("get").answer(found(4, "other", 15, 3, "t0")).pass(2000);
+        standby.expect("get").answer(released.clone()).expect("update at 5: me 15s 4 now");
+
+        let mut new = Rig::new();
+        new.expect("get").answer(released.clone()).expect("wait 3000").pass(3000);
+        new.expect("get").answer(released).expect("update at 5: me 15s 4 now");
+    }
+}
+
+#[test]
 fn the_first_write_gets_the_lease() {
     for answer in [LeaseAnswer::Conflict, LeaseAnswer::Failed] {
         let mut rig = Rig::new();
-        rig.expect("get").answer(found(5, "", 1, 3, "t0")).expect("update at 5: me 15s 4 now");
+        rig.expect("get").answer(found(5, "other", 0, 3, "t0")).expect("update at 5: me 15s 4 now");
         rig.answer(answer).expect_term(None);
         rig.pass(3000).expect("get").answer(found(6, "other", 15, 4, "t1")).expect("wait 5000");
     }
@@ -257,7 +268,7 @@ fn answers_to_earlier_calls_are_ignored() {
     let mut rig = Rig::new();
     rig.expect("get").pass(5000).expect("wait 7000");
     rig.answer(found(5, "", 1, 3, "t0")).expect("wait 7000");
-    rig.pass(2000).expect("get").answer(found(5, "", 1, 3, "t0"));
+    rig.pass(2000).expect("get").answer(found(5, "other", 0, 3, "t0"));
     rig.expect("update at 5: me 15s 4 now");
     let answer = found(6, "me", 15, 4, "t1");
     rig.election.answered(rig.now, 1, answer.clone(), 0);
@@ -327,7 +338,7 @@ fn a_candidate_that_ends_releases_a_lease_that_it_may_hold() {
     rig.expect("ended, released: false");
     // It may have become the holder without knowing it.
     let mut rig = Rig::new();
-    rig.expect("get").answer(found(5, "", 1, 3, "t0")).expect("update at 5: me 15s 4 now");
+    rig.expect("get").answer(found(5, "other", 0, 3, "t0")).expect("update at 5: me 15s 4 now");
     rig.resign();
     rig.expect("wait 5000").answer(LeaseAnswer::Failed).expect("get");
     rig.answer(found(6, "me", 15, 4, "t1")).expect("update at 6:  1s 4 now");
