@@ -156,6 +156,11 @@ impl Evictions {
         self.forbidden.as_ref().filter(|(until, _)| *until > now).map(|(_, reason)| reason)
     }
 
+    /// When all pods whose eviction was refused may be tried again.
+    pub(super) fn refused_until(&self, now: Instant) -> Option<Instant> {
+        self.refused.values().map(|(until, _)| *until).max().filter(|until| *until > now)
+    }
+
     /// How many pods the API server may still delete although no call is open.
     pub(super) fn in_doubt(&self) -> usize {
         let due =

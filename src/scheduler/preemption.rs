@@ -33,7 +33,7 @@ struct Help {
     rejectors: BTreeSet<Str>,
     /// All holds of the namespace are in use, so the pod is tried again soon.
     is_early: bool,
-    /// When a pod is tried again for which preemption has stopped.
+    /// When a pod is tried again for which preemption has stopped, or an eviction was refused.
     retry_at: Option<Instant>,
     /// The node that is to have room, and who has to leave it.
     found: Option<Candidate>,
@@ -160,7 +160,7 @@ impl Scheduler {
         let mut victims = help.found.iter().flat_map(|found| &found.victims);
         if victims.all(|victim| victim.terminating) {
             self.waste.note_no_victims(&pod.uid);
-            return help;
+            return Help { retry_at: self.evictions.refused_until(now), ..help };
         }
 
         if let Some(stop) = self.waste.check(pod, &self.cache, now) {

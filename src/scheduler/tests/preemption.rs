@@ -271,7 +271,7 @@ fn without_the_permission_the_pod_waits_and_says_so() {
     cluster.see(&relabelled);
     cluster.wait(Duration::from_secs(20));
     assert_eq!(cluster.advance(), []);
-    cluster.wait(REFUSED_FOR);
+    cluster.wait(REFUSED_FOR - Duration::from_secs(20));
     assert_eq!(next(&mut cluster).1, "nominate");
 }
 
