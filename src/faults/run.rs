@@ -146,6 +146,14 @@ mod tests {
         assert_eq!(run_seed(18606, &scope).broken, None);
     }
 
+    /// In this run, a better host has room, but the filters would not send the member there.
+    #[test]
+    #[ignore = "needs an optimized build"]
+    fn repair_passes_over_a_target_that_the_member_would_not_take() {
+        let scope = Scope { faults: FaultSet::NONE, repair: true, ..Scope::default() };
+        assert_eq!(run_seed(16214, &scope).broken, None);
+    }
+
     /// In this run, two groups of one database each ask for another move.
     #[test]
     #[ignore = "needs an optimized build"]

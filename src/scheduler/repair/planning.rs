@@ -205,10 +205,11 @@ impl Search {
     fn try_target(&mut self, uid: &str, name: &Str, context: &Context<'_>) -> Option<()> {
         let pod = context.cache.pod(uid)?;
         let target = context.cache.snapshot.nodes().find(name)?;
-        let member = if context.cache.snapshot.pod(uid).is_none() {
-            pod.clone()
-        } else {
+        let is_placed = context.cache.snapshot.pod(uid).is_some();
+        let member = if is_placed {
             context.is_better(pod, target).then(|| context.specs.successor(pod))??.into()
+        } else {
+            pod.clone()
         };
 
         let search = RoomSearch::new(context, &member)?;
@@ -218,8 +219,11 @@ impl Search {
             return is_news
                 .then(|| self.offer(Move { restrictions: vec![Restriction::Budget], ..plan }));
         };
+        if is_placed && !search.would_take(target, &displaced) {
+            return None;
+        }
         // A scheduler may prefer another node, or keep this one for a pod that cannot start.
-        let needs_steering = context.cache.snapshot.pod(uid).is_some() && search.fits_now(target);
+        let needs_steering = is_placed && search.fits_now(target);
         if needs_steering || !displaced.is_empty() {
             self.offer(Move { displaced, ..plan });
         } else {

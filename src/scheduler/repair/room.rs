@@ -10,7 +10,7 @@ use crate::framework::Framework;
 use crate::framework::choice::favourites;
 use crate::planted::{Bug, planted};
 use crate::plugins::demands::demands;
-use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo};
+use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
 
 /// The most pods that leave for one member.
 const DISPLACED_MAX: usize = 16;
@@ -138,6 +138,15 @@ impl<'a> RoomSearch<'a> {
         )
     }
 
+    /// Whether the filters that compare nodes let the member take the target without these pods.
+    /// This looks at all nodes.
+    pub(super) fn would_take(&self, target: NodeIndex, displaced: &[Arc<PodInfo>]) -> bool {
+        let view = self.view_without(displaced, target);
+        let nominated_node = view.nodes().name(target).clone();
+        let steered = PodInfo { nominated_node, ..PodInfo::clone(self.member) };
+        self.framework.filter(&steered, &view).is_ok_and(|found| found.feasible.contains(&target))
+    }
+
     /// Whether all these pods of the target fit on other nodes.
     pub(super) fn fit_elsewhere(&self, pods: &[Arc<PodInfo>], target: NodeIndex) -> bool {
         let mut elsewhere = Overlay::default();
@@ -166,11 +175,15 @@ impl<'a> RoomSearch<'a> {
         pods
     }
 
-    fn fits_without(&self, pods: &[Arc<PodInfo>], target: NodeIndex) -> bool {
+    pub(super) fn fits_without(&self, pods: &[Arc<PodInfo>], target: NodeIndex) -> bool {
+        self.framework.fits(self.member, &self.view_without(pods, target), target)
+    }
+
+    /// The cluster without the member, these pods, and those that are leaving the target anyway.
+    fn view_without(&self, pods: &[Arc<PodInfo>], target: NodeIndex) -> View<'a> {
         let view = self.context.view();
         let leaving = view.pods_on(target).filter(|pod| self.context.is_leaving(pod));
-        let gone = leaving.chain(pods).chain([self.member]);
-        self.framework.fits(self.member, &view.with(Overlay::without(gone)), target)
+        view.with(Overlay::without(leaving.chain(pods).chain([self.member])))
     }
 
     /// Whether budgets and the limits of the namespaces allow one more eviction.

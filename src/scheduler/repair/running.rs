@@ -216,27 +216,16 @@ impl Conditions<'_> {
     fn target_will_fit(&self, object: &Move, member: &Arc<PodInfo>, next: &Next) -> bool {
         let context = self.context;
         let spec = &object.spec;
-        let view = context.view();
-        let (Some(target), Some(framework), Some(pending)) =
-            (self.target(object), context.framework_of(member), &self.arriving(object))
-        else {
+        let (Some(target), Some(pending)) = (self.target(object), self.arriving(object)) else {
             return false;
         };
+        let Some(search) = RoomSearch::new(context, &pending) else { return false };
+        let displaced = spec.displaced.iter().filter_map(|pod| context.cache.pod(&pod.uid));
+        let displaced: Vec<_> = displaced.cloned().collect();
 
-        let is_displaced = |pod: &PodInfo| spec.displaced.iter().any(|other| other.uid == pod.uid);
-        let leaving =
-            view.pods_on(target).filter(|pod| context.is_leaving(pod) || is_displaced(pod));
-        let after = view.with(Overlay::without(leaving.chain([member])));
-
-        // Filters that compare nodes could send the member elsewhere. They look at all nodes, so
-        // they run only before the eviction.
-        let is_chosen = || {
-            let steered = PodInfo { nominated_node: spec.to.clone(), ..PodInfo::clone(pending) };
-            framework.filter(&steered, &after).is_ok_and(|found| found.feasible.contains(&target))
-        };
         (spec.from.is_empty() || context.is_better(member, target))
-            && framework.fits(pending, &after, target)
-            && (!matches!(next, Next::Evict) || is_chosen())
+            && search.fits_without(&displaced, target)
+            && (!matches!(next, Next::Evict) || search.would_take(target, &displaced))
     }
 
     /// Whether the member's place cannot be held, and a pending pod of another scheduler waits for
