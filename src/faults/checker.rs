@@ -493,7 +493,12 @@ impl Checker {
             let about = [post.key.name.clone(), post.node.clone()];
             return self.report("S11", text, &about.each_ref().map(|name| &**name));
         }
-        let offered = ResourceSum::of_node(node).max(ResourceSum::of_node(seen));
+        // While the binding was in flight, the node may have grown, taken more pods, and shrunk.
+        let later = self.posts.iter().skip(at).filter(|one| one.landed && one.node == post.node);
+        let sizes = later.filter_map(|one| one.seen.as_ref()).chain([seen, node]);
+        let offered = sizes
+            .map(|node| ResourceSum::of_node(node))
+            .fold(ResourceSum::default(), ResourceSum::max);
         let ours = |uid: &Str| matches!(self.bound_by.get(uid), Some(Writer::Quorate(_)));
         let on_node = history.pods.values().filter(|other| {
             let uid = &other.metadata.uid;

@@ -165,8 +165,11 @@ impl<'a> Scene<'a> {
             };
             let bears = |from: &api::Pod, to: &api::Pod| {
                 !anti_terms(from).any(|term| {
+                    let own = std::slice::from_ref(&from.metadata.namespace);
+                    let namespaces =
+                        if term.namespaces.is_empty() { own } else { &term.namespaces };
                     together(&term.topology_key)
-                        && from.metadata.namespace == to.metadata.namespace
+                        && namespaces.contains(&to.metadata.namespace)
                         && matches(term.label_selector.as_ref(), &to.metadata.labels)
                 })
             };
