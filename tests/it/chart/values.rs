@@ -214,3 +214,15 @@ fn the_audit_may_list_exactly_what_it_reads() {
     let read = Kind::ALL.iter().filter(|kind| kind.need() != Need::Filed);
     assert_eq!(allowed, read.map(|kind| (kind.group(), kind.plural())).collect());
 }
+
+#[test]
+#[ignore = "needs the control plane"]
+fn the_webhooks_can_be_reached_on_eks_and_are_left_alone_by_aks() {
+    let webhooks = ["webhook.enabled=true", "evictionGuard.enabled=true"];
+    let objects = objects(&[IMAGE, webhooks[0], webhooks[1], "extensions.hostNetwork=true"]);
+    assert_eq!(pod_spec(&objects)["hostNetwork"], true);
+
+    let webhooks = objects.iter().filter(|object| object["webhooks"].is_array());
+    let marks = webhooks.map(|one| &one["metadata"]["annotations"]["admissions.enforcer/disabled"]);
+    assert_eq!(marks.collect::<Vec<_>>(), ["true", "true"]);
+}
