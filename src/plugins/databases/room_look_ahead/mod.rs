@@ -46,7 +46,11 @@ impl SetPlugin for RoomLookAhead {
         view: &'a View<'a>,
     ) -> Prepared<ReadyFilter<'a>> {
         // Others cannot have the room that was made or is held for this pod.
-        if view.snapshot().nominated_for(&pod.nominated_node).any(|other| other.key == pod.key) {
+        let snapshot = view.snapshot();
+        let is_held = snapshot.nominated_for(&pod.nominated_node).any(|other| other.key == pod.key);
+        // Repair asks about a member that still has its node, and will hold the target.
+        let will_be_held = !pod.nominated_node.is_empty() && snapshot.node_of(&pod.uid).is_some();
+        if is_held || will_be_held {
             return Prepared::Skip;
         }
 
