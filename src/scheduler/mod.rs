@@ -166,7 +166,10 @@ impl Scheduler {
             Event::Object(change) => self.on_change(change, at),
             Event::Audit { kind, audit } => self.on_audit(kind, audit, at),
             Event::Reply(reply) => self.on_reply(reply, at),
-            Event::Synced => self.synced = true,
+            Event::Synced => {
+                self.synced = true;
+                self.patience.last_nodes.note_listed(at);
+            }
             Event::Lease(term) => self.binder.calls.set_term(term),
         }
     }

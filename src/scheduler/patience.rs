@@ -33,7 +33,7 @@ use crate::snapshot::{NodeIndex, NodeSet, PodInfo};
 const UNPROVEN_WAIT_MAX: Duration = Duration::from_secs(5 * 60);
 /// The same if a placeholder asks for a node: `--max-node-provision-time` of Cluster Autoscaler.
 /// A member that has its data never waits for longer.
-const NODE_WAIT_MAX: Duration = Duration::from_secs(15 * 60);
+pub(super) const NODE_WAIT_MAX: Duration = Duration::from_secs(15 * 60);
 /// The default patience while repair or a placeholder works on a safe place.
 const PATIENCE_WITH_HELP: Duration = Duration::from_secs(24 * 60 * 60);
 /// How long a member that would not wait otherwise lets pods take to leave for it.
@@ -248,7 +248,7 @@ impl Scheduler {
         }
 
         let proof_due = since.plus(if asks { NODE_WAIT_MAX } else { UNPROVEN_WAIT_MAX });
-        // An outage holds up the drains of all databases, so a drain is no reason to pin a member.
+        // In an outage, budgets hold up drains anyway, so a drain is no reason to pin a member.
         let is_outage = asks && !nodes.is_empty() && nodes.is_subset(view.nodes().not_ready());
         let lacks_proof = proof_due <= now
             && (!is_proven_spare(pod, &view, &domains)
@@ -282,10 +282,13 @@ impl Scheduler {
         Some(wait)
     }
 
-    /// Whether the longer waits of `--placeholder-priority-class` are on for a member.
-    pub(super) fn may_wait_longer(&self, pod: &PodInfo) -> bool {
+    /// Whether the longer waits of `--placeholder-priority-class` are on.
+    pub(super) fn has_longer_waits(&self) -> bool {
         self.hold_settings().is_some_and(|holds| holds.placeholders.is_some())
-            && self.asks_nodes_for(pod)
+    }
+
+    pub(super) fn may_wait_longer(&self, pod: &PodInfo) -> bool {
+        self.has_longer_waits() && self.asks_nodes_for(pod)
     }
 
     /// Whether such a wait can protect its database.
@@ -314,7 +317,10 @@ impl Scheduler {
         let pod = &queued.pod;
         let view = self.cache.snapshot.view();
         let is_new = new_claims(pod, &view).next().is_some();
-        if !asks || !(is_new || self.had_safer_place(queued, safer)) {
+        // A member with data waits only to keep the safety that it had. Otherwise, each rolling
+        // update of a badly placed database would stall.
+        let was_safer = || self.patience.last_nodes.may_be_among(queued, &safer.protecting, &view);
+        if !asks || !(is_new || was_safer()) {
             return None;
         }
 
@@ -334,15 +340,6 @@ impl Scheduler {
             }
         };
         Some(safer.protecting.iter().filter(is_awaited).collect())
-    }
-
-    /// A member with data waits only to keep the safety that it had. Otherwise, each rolling update
-    /// of a badly placed database would stall.
-    fn had_safer_place(&self, queued: &QueuedPod, safer: &SaferPlaces) -> bool {
-        let view = self.cache.snapshot.view();
-        let of_earlier_process = queued.first_condition.as_deref();
-        self.patience.last_nodes.was_among(&queued.pod.key, &safer.protecting, &view)
-            || of_earlier_process.is_some_and(|(_, text)| reported_patience(text).is_some())
     }
 
     /// A volume pins a member for good, so even one that a new database needs lets repair try to

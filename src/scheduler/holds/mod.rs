@@ -122,6 +122,11 @@ impl Holds {
             && self.of_namespace(namespace).count() < own_max + spare
     }
 
+    fn is_half_free(&self, namespace: &Str) -> bool {
+        self.table.len() < CROWDED_FROM / 2
+            && self.of_namespace(namespace).count() < OF_NAMESPACE_MAX / 2
+    }
+
     /// Takes over the pods of an earlier leader. The next check ends those without a purpose.
     fn adopt(&mut self, now: Instant) {
         let Some(pods) = &mut self.pods else { return };

@@ -12,6 +12,7 @@ use crate::plugins::usable::new_claims;
 use crate::plugins::{has_volume, reaching_claims_of};
 use crate::safety::is_recreated;
 use crate::scheduler::Scheduler;
+use crate::scheduler::patience::NODE_WAIT_MAX;
 use crate::snapshot::{NodeIndex, PodInfo, View};
 
 /// How long the place of a member is held after its old pod is gone. A node reboots in this time.
@@ -108,7 +109,7 @@ impl Scheduler {
     }
 
     /// Whether a volume ties the pod to its node, or to its zone while its node takes pods. A
-    /// member that would wait for a safe node needs its place too, also through a drain.
+    /// member that would wait for a safe node gets its place too, while holds are plentiful.
     fn needs_its_place(&self, pod: &PodInfo) -> bool {
         let view = self.cache.snapshot.view();
         let Some(node) = view.snapshot().node(&pod.node_name) else { return false };
@@ -117,7 +118,8 @@ impl Scheduler {
             return false;
         }
 
-        if !node.is_not_ready() && self.may_wait_longer(pod) {
+        let has_slots = self.holds.is_half_free(&pod.key.namespace);
+        if has_slots && !node.is_not_ready() && self.may_wait_longer(pod) {
             return true;
         }
 
@@ -139,10 +141,11 @@ impl Scheduler {
             return None;
         }
 
+        let limit = if self.has_longer_waits() { NODE_WAIT_MAX } else { RESTART_MAX };
         // The model of an adopted hold has no owner.
         let may_be_of_set = pod.is_of("StatefulSet") || pod.template.owner.is_none();
         match snapshot.groups().is_wanted_by_set(&pod.key).filter(|_| may_be_of_set) {
-            Some(is_wanted) => is_wanted.then_some(RESTART_MAX),
+            Some(is_wanted) => is_wanted.then_some(limit),
             None => (!pod.is_of("StatefulSet")).then_some(UNCONFIRMED_RESTART_MAX),
         }
     }

@@ -2,32 +2,48 @@
 
 use std::collections::VecDeque;
 
-use crate::model::{PodKey, Str};
+use crate::model::{Instant, PodKey, Str};
+use crate::queue::QueuedPod;
 use crate::snapshot::{NodeSet, PodInfo, View};
 
 const PODS_MAX: usize = 4_096;
 
-/// The latest pods with claims that have left their nodes, the oldest first.
 #[derive(Debug, Default)]
-pub(in crate::scheduler) struct LastNodes(VecDeque<(PodKey, Str)>);
+pub(in crate::scheduler) struct LastNodes {
+    /// The latest pods with claims that have left their nodes, the oldest first.
+    gone: VecDeque<(PodKey, Str)>,
+    /// Pods that were gone before the first list are unknown.
+    listed_at: Option<Instant>,
+}
 
 impl LastNodes {
+    pub(in crate::scheduler) fn note_listed(&mut self, now: Instant) {
+        self.listed_at.get_or_insert(now);
+    }
+
     pub(in crate::scheduler) fn note_gone(&mut self, pod: &PodInfo) {
         if pod.node_name.is_empty() || !pod.has_claims() {
             return;
         }
-        if self.0.len() == PODS_MAX {
-            self.0.pop_front();
+        if self.gone.len() == PODS_MAX {
+            self.gone.pop_front();
         }
-        self.0.push_back((pod.key.clone(), pod.node_name.clone()));
+        self.gone.push_back((pod.key.clone(), pod.node_name.clone()));
     }
 
-    /// Whether the last pod of this name ran on one of `nodes`, or on a node that was removed.
-    pub(super) fn was_among(&self, pod: &PodKey, nodes: &NodeSet, view: &View<'_>) -> bool {
+    /// Whether the last pod of this name may have run on one of `nodes`. That includes a node that
+    /// was removed, and any node if the pod was replaced before the first list.
+    pub(super) fn may_be_among(
+        &self,
+        queued: &QueuedPod,
+        nodes: &NodeSet,
+        view: &View<'_>,
+    ) -> bool {
+        let Some((_, name)) = self.gone.iter().rfind(|(key, _)| *key == queued.pod.key) else {
+            return self.listed_at.is_some_and(|listed| queued.first_seen <= listed);
+        };
         let table = view.nodes();
-        self.0.iter().rfind(|(key, _)| key == pod).is_some_and(|(_, name)| {
-            let node = table.find(name).filter(|node| table.present().contains(*node));
-            node.is_none_or(|node| nodes.contains(node))
-        })
+        let node = table.find(name).filter(|node| table.present().contains(*node));
+        node.is_none_or(|node| nodes.contains(node))
     }
 }

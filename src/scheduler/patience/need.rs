@@ -22,7 +22,7 @@ pub(crate) enum NeededTo {
 }
 
 /// None if all groups of a pending pod can do without it. Members that are still starting count as
-/// working, unless their uids are among `failed`. So do those for which room is being made.
+/// working, unless their uids are among `failed`. So do new ones for which room is being made.
 pub(crate) fn need_for(
     pod: &PodInfo,
     view: &View<'_>,
@@ -30,11 +30,14 @@ pub(crate) fn need_for(
     failed: &BTreeSet<Str>,
 ) -> Option<NeededTo> {
     let view = &view.with_nominated(pod);
+    // Its place is held or nominated, but it has had a node before and does not run now.
+    let is_returning = |pod: &PodInfo| {
+        view.snapshot().node_of(&pod.uid).is_none()
+            && pod.has_claims()
+            && new_claims(pod, view).next().is_none()
+    };
     let is_lost = |member: &&Member| match Health::of(view, &member.pod, member.node) {
-        // Its place is held, but it cannot start there yet.
-        _ if member.pod.node_name.is_empty() && view.nodes().info(member.node).is_cordoned() => {
-            true
-        }
+        _ if is_returning(&member.pod) => true,
         Health::Down(DownReason::NotReady) if !member.pod.unready => false,
         Health::Down(DownReason::NotReady) => {
             failed.contains(&member.pod.uid)

@@ -6,7 +6,7 @@ use super::site::{HOLDS, MINUTE, Site, host, member, ready, web};
 use super::waiting::{fill_zone_c, minutes_waited, third, two_members};
 use crate::api;
 use crate::api::moves::{ANCHOR_LABEL, PLACEHOLDER_LABEL};
-use crate::model::PodKey;
+use crate::model::{CORDONED, PodKey};
 use crate::placement::HOST;
 use crate::plugins::absence::OUT_OF_SERVICE;
 use crate::scheduler::{Event, Op, PlaceholderSettings};
@@ -184,18 +184,51 @@ fn a_drained_member_waits_for_a_node_that_is_down_unless_it_is_out_of_service() 
 }
 
 #[test]
-fn the_place_of_a_drained_member_is_held_but_does_not_count_as_a_working_member() {
+fn a_member_that_left_before_the_process_started_may_have_been_safe() {
+    let mut site = full(false);
+    site.add_volume(2, &[]);
+    site.set(third());
+    site.change_leader();
+    assert_eq!(minutes_waited(&mut site), 15);
+}
+
+#[test]
+fn the_place_of_a_drained_member_is_held_for_its_whole_wait() {
     let mut site = evicted_from("c2");
     site.set(third());
-    site.pass(MINUTE);
+    site.pass(14 * MINUTE);
     assert_eq!(labelled(&site, api::hold::HOLD)[0].status.nominated_node_name, "c2");
+}
 
-    site.add_node(host("b1", "8").unschedulable());
-    let deletion = site.api.delete(&PodKey::new("default", "db-1")).unwrap();
-    site.see(deletion);
-    site.set(member(1).uid("new").claim("data-1"));
-    site.pass(MINUTE / 6);
-    assert_ne!([site.node_of("db-1"), site.node_of("db-2")], ["", ""]);
+#[test]
+fn drained_members_leave_half_of_the_holds_to_those_with_local_disks() {
+    let mut site = evicted_from("c2");
+    site.scale(80);
+    for ordinal in 3..80 {
+        site.add_volume(ordinal, &[]);
+        site.set(member(ordinal).claim(&format!("data-{ordinal}")).on("c2"));
+        let deletion = site.api.delete(&PodKey::new("default", format!("db-{ordinal}"))).unwrap();
+        site.see(deletion);
+    }
+    site.pass(MINUTE);
+    assert_eq!(labelled(&site, api::hold::HOLD).len(), 32);
+}
+
+#[test]
+fn a_held_place_does_not_count_as_a_working_member() {
+    for taint in [CORDONED, "ToBeDeletedByClusterAutoscaler"] {
+        let mut site = evicted_from("c2");
+        site.add_node(host("c2", "2").taint(taint, "", "NoSchedule"));
+        site.set(third());
+        site.pass(MINUTE);
+
+        site.add_node(host("b1", "8").taint(taint, "", "NoSchedule"));
+        let deletion = site.api.delete(&PodKey::new("default", "db-1")).unwrap();
+        site.see(deletion);
+        site.set(member(1).uid("new").claim("data-1"));
+        site.pass(MINUTE / 6);
+        assert_ne!([site.node_of("db-1"), site.node_of("db-2")], ["", ""], "{taint}");
+    }
 }
 
 #[test]

@@ -98,21 +98,23 @@ def repair_on_full_nodes() -> None:
 
 @drill
 def drain_in_full_zone() -> None:
-    """A drained member asks for a node in its zone, as predicted, and an anchor keeps the node."""
+    """A member that is drained with the leader asks for a node, and an anchor keeps that node."""
     nodes.start(*THREE)
     quorate.install(quorate.PAUSE_IMAGE)
     orders = Etcd("orders", storage="region", cpu="700m").start()
-    member = next(pod for pod in orders.members() if pod.node == "c1")
-    nodes.start("c2")
-    Application("web", replicas=1, cpu="1500m", only_on=("c2",)).start()
-    predicted = quorate.ask("what-if", "drain", "c1")["withoutSafeRoom"]
+    zone = wait_until("Quorate has a leader", quorate.leader).node[0]
+    drained, full, added = (f"{zone}{number}" for number in (1, 2, 3))
+    member = next(pod for pod in orders.members() if pod.node == drained)
+    nodes.start(full)
+    Application("web", replicas=1, cpu="1500m", only_on=(full,)).start()
+    predicted = quorate.ask("what-if", "drain", drained)["withoutSafeRoom"]
     expect(predicted == [f"{kube.NAMESPACE}/{member.name}"], "Quorate predicts the wait")
     client = Client(orders)
 
-    kube.kubectl("drain", "c1", "--timeout=2m")
+    kube.kubectl("drain", drained, "--timeout=2m")
     wait_until("a placeholder asks for a node", partial(quorate.own_pods, "placeholder"))
     expect("Quorate waits for it" in str(quorate.ask("why")), "`why` has the reason")
-    nodes.start("c3")
+    nodes.start(added)
 
     expect(sorted(orders.wait().zones()) == ["a", "b", "c"], "orders is still in three zones")
     wait_until("an anchor runs", lambda: any(pod.is_ready for pod in quorate.own_pods("anchor")))
