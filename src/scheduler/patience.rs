@@ -390,11 +390,12 @@ impl Scheduler {
                 names.truncate(NAMED_MAX);
                 format!("{what} {}{more}", names.join(" or "))
             });
+        let wanted = wanted.reduce(|all, next| format!("{all}, or for {next}"));
         format!(
             "{WAITING_UP_TO}{} s for {}: on node {node}, {} a failure domain that has another \
              member of its database",
             wait.patience.as_secs(),
-            wanted.collect::<Vec<_>>().join(", or for "),
+            wanted.as_deref().unwrap_or("a safer node"),
             lasting_effect(wait.is_pinned),
         )
     }

@@ -233,3 +233,13 @@ fn why_advises_room_in_the_safe_zone_if_all_nodes_are_full() {
         .with("Node", "a2", |node| node["status"]["allocatable"]["cpu"] = json!("100m"));
     case.check("why db-2", "add a node like c2 in zone c");
 }
+
+#[test]
+fn why_warns_of_room_that_is_less_safe_than_a_cordoned_node() {
+    let cordon = |node: &mut Value| node["spec"]["unschedulable"] = json!(true);
+    let case = beside_full_zone("")
+        .with("Pod", "db-2", |pod| pod["status"] = json!({"phase": "Pending"}))
+        .with("Node", "a2", |node| node["status"]["allocatable"]["cpu"] = json!("100m"))
+        .with("Node", "c2", cordon);
+    case.check("why db-2", "the database is less safe there than on a cordoned node");
+}

@@ -150,7 +150,7 @@ fn make_room(pod: &PodInfo, view: &View<'_>, wanted: &NodeSet, occupied: &NodeSe
         .flat_map(|node| view.pods_on(node))
         .filter(|other| is_stateless(other))
         .collect();
-    others.sort_by_key(|other| &other.key);
+    others.sort_by_key(|other| (other.template.priority, &other.key));
 
     let mut text = format!("add a node{place} that {} can run on", pod.key.name);
     if occupied.is_empty() {

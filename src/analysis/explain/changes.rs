@@ -135,7 +135,8 @@ fn safest_room(
     }
     let usable: NodeSet = usable_nodes(pod, view).intersection(nodes).collect();
     let safest = question.framework.safest(pod, view, &usable);
-    if safest.is_empty() || safest.len() == usable.len() {
+    let warning = safer_if_uncordoned(question, pod, safest.iter().next()?);
+    if safest.len() == usable.len() && warning.is_none() {
         return None;
     }
 
@@ -144,8 +145,24 @@ fn safest_room(
         None => "no node that it can use has room for it".to_owned(),
     };
     let mut found = proposals(question, pod, verdict, &safest, replay);
-    found.iter_mut().for_each(|proposal| proposal.advice.cause.clone_from(&cause));
+    for proposal in &mut found {
+        proposal.advice.cause.clone_from(&cause);
+        proposal.warning = proposal.warning.take().or_else(|| warning.clone());
+    }
     Some(found)
+}
+
+/// A warning if a cordoned node would be safer for a member than this one.
+fn safer_if_uncordoned(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    node: NodeIndex,
+) -> Option<String> {
+    let table = question.view.nodes();
+    let cordoned = table.present().iter().filter(|node| table.info(*node).is_cordoned()).collect();
+    let (_, safer) = question.framework.safer_places(pod, question.view, node, &cordoned)?;
+    safer.protecting.intersection(&cordoned).next()?;
+    Some("the database is less safe there than on a cordoned node, so the pod may wait".into())
 }
 
 /// Asks a plugin about the nodes that only it rejects.

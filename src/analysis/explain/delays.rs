@@ -159,9 +159,13 @@ fn patience(question: &ExplainQuestion<'_>, pod: &PodInfo, best: &Str) -> Option
             format!("{} s (with the chart or repair, by default a day)", safer.patience.as_secs())
         }
     };
+    let cordoned = absent.iter().find(|node| table.info(*node).is_cordoned());
+    let uncordon =
+        cordoned.map(|node| format!("uncordon {} after its maintenance, ", table.name(node)));
     let text = format!(
-        "wait, or add a node there. When its patience of {patience} is over, Quorate places the \
-         pod anyway"
+        "wait, {}or add a node there. When its patience of {patience} is over, Quorate places the \
+         pod anyway",
+        uncordon.unwrap_or_default()
     );
     let steps = vec![Step::wait(text).with([describe("pod", &pod.key)])];
     Some(SuggestedChange::new(&plugin, cause, steps, 0))
