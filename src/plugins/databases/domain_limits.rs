@@ -98,6 +98,18 @@ pub fn refused_by_required_levels(pod: &PodInfo, view: &View<'_>, memo: &Topolog
     refused
 }
 
+/// Those of the nodes that keep the most limits of the pod's groups.
+pub(super) fn safest_among(
+    nodes: &NodeSet,
+    pod: &PodInfo,
+    view: &View<'_>,
+    memo: &TopologyMemo,
+) -> NodeSet {
+    [UnitKind::Racks, UnitKind::Voters].into_iter().fold(nodes.clone(), |nodes, kind| {
+        left(&DomainLimits::of(pod, view, memo, kind).kept(&nodes), &nodes)
+    })
+}
+
 /// What helps a pod whose groups have too many members in the domains that are left.
 pub fn advice(blocked: &BlockedPod<'_>, memo: &TopologyMemo, kind: UnitKind) -> Vec<Proposal> {
     let mut limits = DomainLimits::of(blocked.pod, blocked.view, memo, kind);

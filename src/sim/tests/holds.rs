@@ -385,6 +385,22 @@ fn displaced_pods_that_are_created_again_do_not_take_the_target() {
 }
 
 #[test]
+fn a_member_returns_to_its_held_place_although_a_pending_pod_fits_nowhere_else() {
+    let mut site = two_members(None, true);
+    site.add_node(host("c1", "2"));
+    site.add_volume(2, &["a", "c"]);
+    site.set(ready(third().on("c1"), true));
+    site.set(web("waiting", "").scheduler_name("quorate").node_selector(&[(ZONE, "c")]));
+    site.pass(SECOND);
+
+    let deletion = site.api.delete(&PodKey::new("default", "db-2")).unwrap();
+    site.see(deletion);
+    site.set(third().uid("successor"));
+    site.pass(SECOND);
+    assert_eq!(site.node_of("db-2"), "c1");
+}
+
+#[test]
 fn a_member_stays_until_a_slow_pod_has_left_its_target() {
     let mut site = usual();
     site.add_node(host("c1", "2"));

@@ -274,3 +274,15 @@ fn repair_displaces_pods_with_an_empty_dir_if_their_namespace_calls_it_scratch_s
         assert_eq!(site.evicted().len(), evicted, "{source} {label}");
     }
 }
+
+#[test]
+fn a_member_leaves_room_to_an_application_only_if_it_stays_safe() {
+    for (spare_cpus, expected) in [("0", "c1"), ("2", "c2")] {
+        let mut site = two_members(None, false);
+        site.add_node(host("c1", "8"));
+        site.add_node(host("c2", spare_cpus));
+        let large = web("large", "").requests(&[("cpu", "7")]).node_selector(&[(ZONE, "c")]);
+        site.set(large.scheduler_name("another"));
+        assert_eq!((minutes_waited(&mut site), &*site.node_of("db-2")), (0, expected));
+    }
+}

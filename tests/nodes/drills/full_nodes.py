@@ -64,6 +64,25 @@ def restarts() -> None:
 
 
 @drill
+def restart_beside_unsafe_room() -> None:
+    """A member returns to its safe place, although a pending application fits nowhere else."""
+    nodes.start(*THREE)
+    quorate.install(quorate.PAUSE_IMAGE)
+    orders = Etcd("orders", storage="region", cpu="700m").start()
+    web = Application("web", replicas=4, cpu="600m", only_on=("c1",)).start()
+    expect(len(web.waiting()) >= 2, "applications wait for room")
+    member = next(pod for pod in orders.members() if pod.node == "c1")
+    client, history = Client(orders), History()
+
+    expect(kube.evict(member), f"{member.name} is evicted")
+    wait_until("it runs again", partial(kube.successor, member), seconds=60)
+
+    expect(sorted(orders.wait().zones()) == ["a", "b", "c"], "orders is still in three zones")
+    expect_nothing_rejected_or_held(history)
+    client.expect_no_harm()
+
+
+@drill
 def repair_on_full_nodes() -> None:
     """Repair holds both ends of a move, and displaces only the pods that are in the way."""
     nodes.start(*THREE)

@@ -69,6 +69,17 @@ impl<'a> Guests<'a> {
         Self { own: Guest { pod, demands, nodes: Vec::new() }, others }
     }
 
+    /// Leaves out the stateless pods of other schedulers, unless they could preempt the pod.
+    pub fn leave_out_applications(&mut self, view: &View<'_>) {
+        let own = &self.own.pod.template;
+        self.others.retain(|Guest { pod, .. }| {
+            pod.template.scheduler_name == own.scheduler_name
+                || pod.template.priority > own.priority
+                || has_volume(pod, view)
+                || !view.memberships(pod).is_empty()
+        });
+    }
+
     pub fn is_empty(&self) -> bool {
         self.others.is_empty()
     }

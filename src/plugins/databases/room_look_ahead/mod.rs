@@ -5,13 +5,14 @@ mod guests;
 mod tests;
 
 use self::guests::Guests;
-use super::domain_limits::refused_by_required_levels;
+use super::domain_limits::{refused_by_required_levels, safest_among};
 use super::topology_memo;
 use crate::config::{Base, Point};
 use crate::framework::{
     ClusterEvent, Filter, Hint, Instance, Prepared, ReadyFilter, Refusals, Registration, SetPlugin,
     Status,
 };
+use crate::model::Str;
 use crate::placement::TopologyMemo;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
@@ -46,10 +47,10 @@ impl SetPlugin for RoomLookAhead {
         view: &'a View<'a>,
     ) -> Prepared<ReadyFilter<'a>> {
         // Others cannot have the room that was made or is held for this pod.
-        let snapshot = view.snapshot();
-        let is_held = snapshot.nominated_for(&pod.nominated_node).any(|other| other.key == pod.key);
+        let is_held = is_held_for(pod, &pod.nominated_node, view);
         // Repair asks about a member that still has its node, and will hold the target.
-        let will_be_held = !pod.nominated_node.is_empty() && snapshot.node_of(&pod.uid).is_some();
+        let will_be_held =
+            !pod.nominated_node.is_empty() && view.snapshot().node_of(&pod.uid).is_some();
         if is_held || will_be_held {
             return Prepared::Skip;
         }
@@ -71,15 +72,35 @@ impl Filter for LeaveRoom<'_> {
         if nodes.len() < 2 {
             return;
         }
-        let guests = Guests::of(self.pod, nodes, self.view);
+        let mut guests = Guests::of(self.pod, nodes, self.view);
         if guests.is_empty() {
             return;
         }
         // A filter that comes later may refuse some nodes for good. What is left must be others.
         let mut open = nodes.clone();
         open.difference_with(&refused_by_required_levels(self.pod, self.view, self.memo));
+
+        let mut refused = self.needed_by(&guests, &open);
+        let safest = || safest_among(&open, self.pod, self.view, self.memo);
+        if !refused.is_empty() && safest().is_subset(&refused) {
+            guests.leave_out_applications(self.view);
+            refused = self.needed_by(&guests, &open);
+        }
+        refusals.refuse_set(&refused, Status::unschedulable(REASON));
+    }
+
+    fn compares_nodes(&self) -> bool {
+        true
+    }
+}
+
+impl LeaveRoom<'_> {
+    /// Those of the `open` nodes on which the pod would leave fewer guests a node.
+    fn needed_by(&self, guests: &Guests<'_>, open: &NodeSet) -> NodeSet {
+        let is_held = |node| is_held_for(self.pod, self.view.nodes().name(node), self.view);
         let plan = guests.plan(None);
-        let contested = guests.contested(&plan).filter(|node| open.contains(*node));
+        let contested =
+            guests.contested(&plan).filter(|node| open.contains(*node) && !is_held(*node));
         let contested: Vec<(NodeIndex, usize)> =
             contested.map(|node| (node, guests.plan(Some(node)).placed)).collect();
         // On any other node the pod takes nobody's room.
@@ -88,11 +109,10 @@ impl Filter for LeaveRoom<'_> {
             false => contested.iter().map(|(_, placed)| *placed).max().unwrap_or_default(),
         };
         let worse = contested.into_iter().filter(|(_, placed)| *placed < most);
-        let refused = worse.map(|(node, _)| node).collect();
-        refusals.refuse_set(&refused, Status::unschedulable(REASON));
+        worse.map(|(node, _)| node).collect()
     }
+}
 
-    fn compares_nodes(&self) -> bool {
-        true
-    }
+fn is_held_for(pod: &PodInfo, node: &Str, view: &View<'_>) -> bool {
+    view.snapshot().nominated_for(node).any(|other| other.key == pod.key)
 }
