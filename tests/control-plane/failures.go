@@ -94,7 +94,7 @@ func logFailure(err error, object klog.KMetadata) {
 
 // heartbeat renews the lease of the node, and reports the node as ready.
 func (k *kubelets) heartbeat(ctx context.Context, node *v1.Node) error {
-	if err := k.renewLease(ctx, node.Name); err != nil {
+	if err := k.renewLease(ctx, node); err != nil {
 		return err
 	}
 

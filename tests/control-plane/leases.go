@@ -27,7 +27,7 @@ func (k *kubelets) renewLeases(ctx context.Context) {
 			if time.Since(renewed[node.Name]) < leaseRenewal || !k.hasKubelet(node.Name) {
 				continue
 			}
-			if err := k.renewLease(ctx, node.Name); err != nil {
+			if err := k.renewLease(ctx, node); err != nil {
 				logFailure(err, node)
 				continue
 			}
@@ -36,13 +36,16 @@ func (k *kubelets) renewLeases(ctx context.Context) {
 	}, 250*time.Millisecond)
 }
 
-func (k *kubelets) renewLease(ctx context.Context, node string) error {
+func (k *kubelets) renewLease(ctx context.Context, node *v1.Node) error {
 	leases := k.client.CoordinationV1().Leases(v1.NamespaceNodeLease)
-	lease, err := leases.Get(ctx, node, metav1.GetOptions{})
+	lease, err := leases.Get(ctx, node.Name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
-		lease = &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: node}}
+		lease = &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: node.Name}}
 	} else if err != nil {
 		return err
+	}
+	lease.OwnerReferences = []metav1.OwnerReference{
+		{APIVersion: "v1", Kind: "Node", Name: node.Name, UID: node.UID},
 	}
 	// An update creates a lease that does not exist.
 	lease.Spec.RenewTime = new(metav1.NowMicro())
