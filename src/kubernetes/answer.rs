@@ -14,8 +14,8 @@ use tokio::time::Instant as Point;
 
 use super::permit::Permit;
 use super::requests::cut;
-use crate::api;
 use crate::api::decode::from_json;
+use crate::api::{self, Object};
 use crate::model::Str;
 use crate::process::failure_of;
 use crate::scheduler::Outcome;
@@ -131,7 +131,8 @@ impl HttpAnswer {
         if !(200..300).contains(code) {
             return None;
         }
-        let pod: Box<api::Pod> = from_json(std::str::from_utf8(body).ok()?).ok()?;
+        let mut pod: Box<api::Pod> = from_json(std::str::from_utf8(body).ok()?).ok()?;
+        pod.limit_memory(body.len());
         // A Status object decodes as a pod without a name.
         (!pod.metadata.name.is_empty()).then_some(pod)
     }
@@ -300,6 +301,17 @@ mod tests {
         assert!(status(200, pod).pod().is_some());
         assert!(status(409, pod).pod().is_none());
         assert!(status(200, r#"{"kind":"Status","metadata":{}}"#).pod().is_none());
+    }
+
+    #[test]
+    fn a_pod_in_an_answer_has_the_same_size_limit_as_in_a_watch() {
+        let tolerations = vec![serde_json::json!({"key": "k"}); 10_000];
+        let body = serde_json::json!({
+            "kind": "Pod", "metadata": {"name": "a"}, "spec": {"tolerations": tolerations},
+        });
+
+        let pod = status(200, &body.to_string()).pod().unwrap();
+        assert!(pod.excess.is_some() && pod.spec.tolerations.is_empty());
     }
 
     #[test]
