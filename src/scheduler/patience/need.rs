@@ -9,7 +9,7 @@ use crate::snapshot::{Member, NodeIndex, NodeSet, PodInfo, View};
 
 /// A member that is not ready counts as starting if it is at most this much older than the pod.
 const STARTUP_SECONDS: u32 = 5 * 60;
-/// How long the members of a new database take to be created, one after the other.
+/// In a new database, the longest time from the start of a member to the creation of the next.
 const FOUNDING_SECONDS: u32 = 20 * 60;
 
 /// What a database needs a pending member for.
@@ -55,10 +55,8 @@ pub(crate) fn need_for(
     needs.max()
 }
 
-/// Whether no member without a node has a volume, and those on nodes are hardly older than the pod.
+/// Whether no member without a node has a volume, and all were created one after the other.
 pub(super) fn is_of_new_database(pod: &PodInfo, view: &View<'_>) -> bool {
-    let is_young =
-        |member: &Member| pod.created.saturating_sub(member.pod.created) <= FOUNDING_SECONDS;
     let lacks_volume = |other: &PodInfo| new_claims(other, view).next().is_some();
     let is_bound = |name: Str| {
         let claim = view.snapshot().volumes.claim(&PodKey::new(pod.key.namespace.clone(), name));
@@ -71,10 +69,26 @@ pub(super) fn is_of_new_database(pod: &PodInfo, view: &View<'_>) -> bool {
             let replicas = view.snapshot().groups().replicas_of(&membership.key);
             let mut absent =
                 replicas.filter(|replica| group.pods().all(|pod| *pod.key.name != *replica.name));
-            group.voters().all(is_young)
+            follows_without_pause(pod, group.voters())
                 && group.waiting.values().all(|other| lacks_volume(other))
                 && !absent.any(|replica| replica.claims().any(is_bound))
         })
+}
+
+/// Whether each member up to `pod` was created soon after the earlier ones had started. The time in
+/// which a member was pending is no pause: a StatefulSet waits for it before it creates the next.
+fn follows_without_pause<'a>(pod: &PodInfo, members: impl Iterator<Item = &'a Member>) -> bool {
+    let mut earlier: Vec<&PodInfo> =
+        members.map(|member| &*member.pod).filter(|other| other.created < pod.created).collect();
+    earlier.sort_by_key(|other| other.created);
+    let next = earlier.iter().skip(1).chain([&pod]);
+
+    let mut last_start = 0;
+    earlier.iter().zip(next).all(|(one, next)| {
+        let has_started = one.started != u32::MAX;
+        last_start = last_start.max(if has_started { one.started } else { one.created });
+        next.created.saturating_sub(last_start) <= FOUNDING_SECONDS
+    })
 }
 
 /// Whether one of `nodes` shares a domain with fewer members than `instead` does, at a level that

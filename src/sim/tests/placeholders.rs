@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::site::{HOLDS, MINUTE, Site, host, member, ready, web};
+use super::site::{HOLDS, MINUTE, START_SECONDS, Site, host, member, ready, web};
 use super::waiting::{fill_zone_c, minutes_waited, third, two_members};
 use crate::api;
 use crate::api::moves::{ANCHOR_LABEL, PLACEHOLDER_LABEL};
@@ -126,6 +126,25 @@ fn only_a_database_that_has_never_served_waits_for_a_member_that_it_needs() {
         site.set(member(1).uid("pending").claim(claim).scheduler_name("none"));
         site.set(web("large", "b1").requests(&[("cpu", "8")]));
         assert_eq!(minutes_waited(&mut site), minutes, "{claim}");
+    }
+}
+
+#[test]
+fn a_database_stays_new_while_its_first_member_is_pending() {
+    let ago = |minutes: i64| jiff::Timestamp::from_second(START_SECONDS - 60 * minutes).ok();
+    for (minutes_running, waits) in [(1, true), (60, false)] {
+        let mut site = full(true);
+        site.set(ready(member(0).claim("data-0").on("a1"), true).with(|pod| {
+            pod.metadata.creation_timestamp = ago(120);
+            pod.status.start_time = ago(minutes_running);
+        }));
+        site.see(Event::upsert(storage::claim("unused").class("disks").build()));
+        site.set(member(1).uid("pending").claim("unused").scheduler_name("none"));
+        site.set(web("large", "b1").requests(&[("cpu", "8")]));
+
+        site.set(third().with(|pod| pod.metadata.creation_timestamp = ago(0)));
+        site.pass(30 * MINUTE);
+        assert_eq!(site.node_of("db-2").is_empty(), waits, "{minutes_running}");
     }
 }
 
