@@ -36,6 +36,8 @@ const UNPROVEN_WAIT_MAX: Duration = Duration::from_secs(5 * 60);
 pub(super) const NODE_WAIT_MAX: Duration = Duration::from_secs(15 * 60);
 /// The default patience while repair or a placeholder works on a safe place.
 const PATIENCE_WITH_HELP: Duration = Duration::from_secs(24 * 60 * 60);
+/// The same with the longer waits. In a full cluster, room or a new machine can take days.
+const LONGER_PATIENCE: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 /// How long a member that would not wait otherwise lets pods take to leave for it.
 const BRIEF_WAIT_MAX: Duration = Duration::from_secs(2 * 60);
 /// How long such a member lets repair search for room.
@@ -358,7 +360,8 @@ impl Scheduler {
         let mut definitions = memberships.iter().map(|membership| &membership.definition);
         let is_fixed = definitions.any(|one| one.patience_is_set || one.rule_is_guess);
         let is_helped = self.repairs_for(pod) || self.asks_nodes_for(pod);
-        let patience = if is_helped && !is_fixed { PATIENCE_WITH_HELP } else { stated };
+        let default = if self.has_longer_waits() { LONGER_PATIENCE } else { PATIENCE_WITH_HELP };
+        let patience = if is_helped && !is_fixed { default } else { stated };
 
         let is_new = new_claims(pod, &view).next().is_some();
         if is_new { patience } else { patience.min(NODE_WAIT_MAX) }

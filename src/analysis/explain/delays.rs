@@ -156,7 +156,7 @@ fn patience(question: &ExplainQuestion<'_>, pod: &PodInfo, best: &Str) -> Option
     let patience = match reported {
         Some(patience) => format!("{} s", patience.as_secs()),
         None => {
-            format!("{} s (with the chart or repair, by default a day)", safer.patience.as_secs())
+            format!("{} s (with the chart, by default a week)", safer.patience.as_secs())
         }
     };
     let cordoned = absent.iter().find(|node| table.info(*node).is_cordoned());

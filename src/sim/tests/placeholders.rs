@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::site::{HOLDS, MINUTE, START_SECONDS, Site, host, member, ready, web};
-use super::waiting::{fill_zone_c, minutes_waited, third, two_members};
+use super::waiting::{WEEK, fill_zone_c, minutes_waited, third, two_members};
 use crate::api;
 use crate::api::moves::{ANCHOR_LABEL, PLACEHOLDER_LABEL};
 use crate::model::{CORDONED, PodKey};
@@ -42,9 +42,9 @@ fn on_new_node(zones: &[&str]) -> Site {
 }
 
 #[test]
-fn a_member_that_nobody_would_move_waits_for_a_day_unless_a_policy_says_otherwise() {
+fn a_member_that_nobody_would_move_waits_for_a_week_unless_a_policy_says_otherwise() {
     for (policy, minutes) in
-        [(json!({}), 24 * 60), (json!({"patience": "10m"}), 10), (json!({"repair": "Disabled"}), 0)]
+        [(json!({}), WEEK), (json!({"patience": "10m"}), 10), (json!({"repair": "Disabled"}), 0)]
     {
         let mut site = full(false);
         site.add_policy(policy);
@@ -55,7 +55,7 @@ fn a_member_that_nobody_would_move_waits_for_a_day_unless_a_policy_says_otherwis
 #[test]
 fn a_drain_of_another_member_ends_the_wait_for_a_full_zone_but_not_for_one_that_is_down() {
     let down = host("c1", "2").taint("node.kubernetes.io/unreachable", "", "NoExecute");
-    for (node, minutes) in [(host("c1", "2"), 15), (down, 24 * 60)] {
+    for (node, minutes) in [(host("c1", "2"), 15), (down, WEEK)] {
         let mut site = full(true);
         site.add_node(node);
         site.add_node(host("b1", "8").unschedulable());
@@ -120,7 +120,7 @@ fn a_member_soon_asks_again_if_another_pod_takes_the_new_node() {
 
 #[test]
 fn only_a_database_that_has_never_served_waits_for_a_member_that_it_needs() {
-    for (claim, minutes) in [("unused", 24 * 60), ("data-1", 0)] {
+    for (claim, minutes) in [("unused", WEEK), ("data-1", 0)] {
         let mut site = full(true);
         site.see(Event::upsert(storage::claim("unused").class("disks").build()));
         site.set(member(1).uid("pending").claim(claim).scheduler_name("none"));

@@ -9,6 +9,9 @@ use crate::scheduler::{Event, RepairSettings};
 use crate::testing::PodBuilder;
 use crate::testing::storage::{claim, class};
 
+/// In minutes.
+pub const WEEK: u32 = 7 * 24 * 60;
+
 /// Members run on `a1` and `b1`, with zonal disks or with disks that all zones reach.
 pub fn two_members(repair: Option<RepairSettings>, is_zonal: bool) -> Site {
     let mut site = Site::new(repair);
@@ -40,7 +43,7 @@ fn immovable(pod: PodBuilder) -> PodBuilder {
     pod.node_selector(&[(ZONE, "c")])
 }
 
-/// Creates the third member. Returns the whole minutes until it has a node, at most 1,500.
+/// Creates the third member. Returns the whole minutes until it has a node, at most a week.
 pub fn minutes_waited(site: &mut Site) -> u32 {
     site.set(third());
     // Victims take a few seconds to end.
@@ -51,7 +54,7 @@ pub fn minutes_waited(site: &mut Site) -> u32 {
             false
         }
     };
-    (0..1_500).find(has_node).unwrap()
+    (0..=WEEK).find(has_node).unwrap()
 }
 
 pub fn expect_zone_c(site: &mut Site) {
