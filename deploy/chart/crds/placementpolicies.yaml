@@ -427,7 +427,7 @@ spec:
                   type: string
                   maxLength: 32
                   pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
-                  description: How long a pod waits for a node that is not ready or was just cordoned, if its new volume would otherwise keep it in a failure domain with another member. The default is 5m, and 0s turns this off.
+                  description: How long a new member waits for a safe failure domain, if it would otherwise stay in an unsafe one. With the defaults of the chart this is 168h, and 0s turns this off.
               x-kubernetes-validations:
                 - rule: "(has(self.replicationFactor) || has(self.needed)) == (has(self.rule) && self.rule in ['copies', 'replicationFactor'])"
                   message: replicationFactor and needed are required for the rule copies, and only allowed there
