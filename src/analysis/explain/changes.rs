@@ -80,7 +80,11 @@ pub(super) fn unblock(
         if proposals.is_empty() && !is_named {
             let reasons = verdict.reasons_on(&nodes).into_keys().collect::<Vec<Str>>().join("; ");
             let plugin = &verdict.plugin;
-            let text = format!("change the pod or the nodes so that {plugin} accepts them");
+            let text = if pod.excess.is_some() {
+                "shorten this part of the pod".to_owned()
+            } else {
+                format!("change the pod or the nodes so that {plugin} accepts them")
+            };
             proposals.push(Advice::new(Effort::Unknown, text, nodes.len()).because(reasons).into());
         }
         if verdict.subject == Subject::Volumes && is_taken {

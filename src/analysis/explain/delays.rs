@@ -163,8 +163,8 @@ fn patience(question: &ExplainQuestion<'_>, pod: &PodInfo, best: &Str) -> Option
     let uncordon =
         cordoned.map(|node| format!("uncordon {} after its maintenance, ", table.name(node)));
     let text = format!(
-        "wait, {}or add a node there. When its patience of {patience} is over, Quorate places the \
-         pod anyway",
+        "wait, {}or add a safe node. When its patience of {patience} is over, Quorate places the \
+         pod anyway. A PlacementPolicy can lower spec.patience",
         uncordon.unwrap_or_default()
     );
     let steps = vec![Step::wait(text).with([describe("pod", &pod.key)])];
