@@ -59,6 +59,7 @@ pub mod steps;
 pub mod telemetry;
 #[doc(hidden)]
 pub mod testing;
+mod waiting;
 #[doc(hidden)]
 pub mod watch;
 

@@ -31,6 +31,12 @@ const REJECTIONS: [&str; 8] = [
 ];
 
 impl Event {
+    /// Whether Cluster Autoscaler or Karpenter adds a node for a pending pod.
+    #[cfg(feature = "kubernetes")]
+    pub(crate) fn promises_node(&self) -> bool {
+        matches!(&*self.reason, "TriggeredScaleUp" | "Nominated")
+    }
+
     /// Whether a kubelet has refused to run a pod.
     pub(crate) fn is_rejection(&self) -> bool {
         &*self.involved_object.kind == "Pod"

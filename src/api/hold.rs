@@ -21,7 +21,6 @@ pub(crate) const ANNOTATIONS: [&str; 4] = [HELD_FOR, HELD_NODE, HELD_BECAUSE, HE
 pub(crate) const HELD_UNTIL: &str = "quorate.dev/held-until";
 
 /// The namespace of holds if no flag names another one.
-#[cfg(feature = "kubernetes")]
 pub(crate) const DEFAULT_HOLD_NAMESPACE: &str = "quorate-holds";
 
 /// No hold lasts longer, even if a pod never ends.

@@ -25,6 +25,7 @@ pub(crate) mod settings;
 mod size;
 pub mod storage;
 pub mod volume;
+pub(crate) mod wait;
 pub mod workload;
 
 pub(crate) use amounts::amounts;

@@ -1,10 +1,13 @@
 //! Nodes.
 
+use std::collections::BTreeMap;
+
+use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::amounts::ResourceList;
 use super::amounts::amounts;
-use super::meta::{ObjectMeta, is_false};
+use super::meta::{ObjectMeta, is_false, optional_time, str_is_empty};
 use crate::model::{Str, Taint, null_as_default};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -19,12 +22,13 @@ pub struct Node {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase", default)]
+#[serde(from = "StoredSpec", into = "StoredSpec")]
 pub struct NodeSpec {
-    #[serde(deserialize_with = "null_as_default", skip_serializing_if = "is_false")]
     pub unschedulable: bool,
-    #[serde(deserialize_with = "null_as_default", skip_serializing_if = "Vec::is_empty")]
     pub taints: Vec<Taint>,
+    /// The `timeAdded` of taints, by key. It is no part of a `Taint`, so that equal taints of
+    /// different nodes stay equal.
+    pub taint_times: BTreeMap<Str, Timestamp>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -42,7 +46,7 @@ pub struct NodeStatus {
     pub conditions: Vec<NodeCondition>,
 }
 
-/// A condition without its times, so that a heartbeat is no change.
+/// A condition without the time of its heartbeat, so that a heartbeat is no change.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct NodeCondition {
@@ -50,6 +54,9 @@ pub struct NodeCondition {
     pub type_: Str,
     #[serde(deserialize_with = "null_as_default")]
     pub status: Str,
+    #[serde(rename = "lastTransitionTime")]
+    #[serde(deserialize_with = "optional_time", skip_serializing_if = "Option::is_none")]
+    pub last_transition_time: Option<Timestamp>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -59,4 +66,51 @@ pub struct ContainerImage {
     pub names: Vec<Str>,
     #[serde(deserialize_with = "null_as_default")]
     pub size_bytes: i64,
+}
+
+/// A [`NodeSpec`] as the API has it.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct StoredSpec {
+    #[serde(deserialize_with = "null_as_default", skip_serializing_if = "is_false")]
+    unschedulable: bool,
+    #[serde(deserialize_with = "null_as_default", skip_serializing_if = "Vec::is_empty")]
+    taints: Vec<StoredTaint>,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+struct StoredTaint {
+    #[serde(deserialize_with = "null_as_default")]
+    key: Str,
+    #[serde(deserialize_with = "null_as_default", skip_serializing_if = "str_is_empty")]
+    value: Str,
+    #[serde(deserialize_with = "null_as_default")]
+    effect: Str,
+    #[serde(deserialize_with = "optional_time", skip_serializing_if = "Option::is_none")]
+    time_added: Option<Timestamp>,
+}
+
+impl From<StoredSpec> for NodeSpec {
+    fn from(stored: StoredSpec) -> Self {
+        let mut spec = Self { unschedulable: stored.unschedulable, ..Self::default() };
+        for StoredTaint { key, value, effect, time_added } in stored.taints {
+            if let Some(time) = time_added {
+                let first = spec.taint_times.entry(key.clone()).or_insert(time);
+                *first = time.min(*first);
+            }
+            spec.taints.push(Taint { key, value, effect });
+        }
+        spec
+    }
+}
+
+impl From<NodeSpec> for StoredSpec {
+    fn from(NodeSpec { unschedulable, taints, taint_times }: NodeSpec) -> Self {
+        let taints = taints.into_iter().map(|Taint { key, value, effect }| {
+            let time_added = taint_times.get(&key).copied();
+            StoredTaint { key, value, effect, time_added }
+        });
+        Self { unschedulable, taints: taints.collect() }
+    }
 }

@@ -356,6 +356,7 @@ impl Pod {
         let mut pod = self.clone();
         pod.spec.node_name = Str::default();
         pod.status = PodStatus::default();
+        pod.metadata.annotations.remove(super::wait::WAIT);
         pod
     }
 

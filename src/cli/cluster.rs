@@ -9,7 +9,8 @@ use std::fmt::Arguments;
 use std::io::{self, Write};
 use std::path::PathBuf;
 
-use anyhow::bail;
+use anyhow::{Context, bail};
+use jiff::Timestamp;
 use serde_json::json;
 
 #[cfg(feature = "kubernetes")]
@@ -19,6 +20,7 @@ use super::demo;
 use super::progress;
 use super::terminal::{invocation, program};
 use crate::api::{Objects, from_value};
+use crate::framework::Framework;
 use crate::groups::{Catalogue, Preset, PresetError};
 #[cfg(feature = "kubernetes")]
 use crate::kubernetes::Connection;
@@ -26,7 +28,9 @@ use crate::model::{Str, all_of};
 use crate::offline::infrastructure::{absent_levels, read_topology};
 use crate::offline::input::{Dump, read_dumps};
 use crate::placement::{HOST, Topology};
+use crate::plugins::registry;
 use crate::report::Invocation;
+use crate::sim::placer::PlacerSettings;
 use crate::snapshot::{Snapshot, View};
 use crate::steps::printable;
 
@@ -150,6 +154,17 @@ impl ScopeArgs {
             warn(format_args!("--infrastructure: levels[{index}]: no node has the label {key}"));
         }
         Ok(topology)
+    }
+
+    /// The default profile of Quorate, with the declared failure domains.
+    pub(super) fn default_profile(&self, view: &View<'_>) -> anyhow::Result<Framework> {
+        let registry = registry();
+        let mut settings = PlacerSettings::read(None, &registry)?;
+        if let Some(file) = &self.infrastructure {
+            settings.declare(file, view)?;
+        }
+        let profiles = settings.as_written()?.profiles;
+        Ok(Framework::new(profiles.first().context("there is no profile")?, &registry)?)
     }
 
     /// Rejects a namespace that does not exist, and a dump from which nothing can be said.
@@ -290,7 +305,9 @@ impl ClusterArgs {
 
     #[cfg(feature = "kubernetes")]
     fn list(&self, namespace: Option<&str>, with_events: bool) -> anyhow::Result<Cluster> {
-        self.live.list(namespace, with_events)
+        let mut cluster = self.live.list(namespace, with_events)?;
+        cluster.objects.read_at = Some(Timestamp::now());
+        Ok(cluster)
     }
 
     #[cfg(not(feature = "kubernetes"))]
@@ -299,12 +316,13 @@ impl ClusterArgs {
     }
 }
 
-/// Prints what was skipped or misspelled in a dump.
-pub(super) fn warned(dump: Dump) -> Objects {
+/// The objects of a dump that has just been read. Prints what was skipped or misspelled.
+pub(super) fn warned(mut dump: Dump) -> Objects {
     dump.warnings
         .iter()
         .chain(&dump.objects.mistakes)
         .for_each(|text| warn(format_args!("{text}")));
+    dump.objects.read_at = Some(Timestamp::now());
     dump.objects
 }
 

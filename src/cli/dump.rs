@@ -22,16 +22,20 @@ pub struct DumpArgs {
 pub fn run(args: &DumpArgs) -> anyhow::Result<ExitCode> {
     let cluster = args.cluster.read(args.namespace.as_deref(), true)?;
     progress::end();
-    match write(&cluster, &mut BufWriter::new(io::stdout().lock())) {
+    let time = match args.cluster.is_dump() {
+        true => cluster.objects.dump.as_ref().and_then(|dump| dump.time),
+        false => cluster.objects.read_at,
+    };
+    let info = DumpInfo { forbidden: cluster.forbidden.clone(), time };
+    match write(&cluster, &info, &mut BufWriter::new(io::stdout().lock())) {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => Err(error.into()),
         _ => Ok(ExitCode::SUCCESS),
     }
 }
 
 /// A List with one object on each line. The types of Quorate have only the fields that it reads.
-fn write(cluster: &Cluster, output: &mut dyn Write) -> io::Result<()> {
-    let info = to_value(&DumpInfo { forbidden: cluster.forbidden.clone() })?;
-    let info = text_of("quorate.dev/v1alpha1", DumpInfo::KIND, info);
+fn write(cluster: &Cluster, info: &DumpInfo, output: &mut dyn Write) -> io::Result<()> {
+    let info = text_of("quorate.dev/v1alpha1", DumpInfo::KIND, to_value(info)?);
     write!(output, "{{\"apiVersion\":\"v1\",\"kind\":\"List\",\"items\":[\n{info}")?;
 
     for (kind, object) in cluster.objects.values() {

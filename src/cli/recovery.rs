@@ -19,6 +19,7 @@ pub(super) fn examine_loss(
 
     ask_about(scope, cluster, BTreeMap::new(), |question| {
         let question = AuditQuestion { lost, ..*question };
-        Ok((audit(&question)?.if_lost, recovery(&question, after)?))
+        let quorate = scope.default_profile(question.view)?;
+        Ok((audit(&question)?.if_lost, recovery(&question, &quorate, after)?))
     })
 }

@@ -1,10 +1,8 @@
 //! The flags of repair.
 
 use crate::model::{Str, is_dns_subdomain};
-use crate::scheduler::{PlaceholderSettings, RepairSettings};
+use crate::scheduler::{PLACEHOLDER_IMAGE, PlaceholderSettings, RepairSettings};
 
-/// Does nothing, and runs without privileges.
-pub(super) const PLACEHOLDER_IMAGE: &str = "registry.k8s.io/pause:3.10";
 /// The maximum length of the name of a namespace.
 const NAMESPACE_LENGTH_MAX: usize = 63;
 

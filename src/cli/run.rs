@@ -20,7 +20,7 @@ use crate::framework::Registry;
 use crate::kubernetes::{self, DaemonError, Options, RecordingOptions};
 use crate::model::Str;
 use crate::scheduler::recording::RecordingHeader;
-use crate::scheduler::{HoldSettings, PlaceholderSettings, topology};
+use crate::scheduler::{HoldSettings, PLACEHOLDER_IMAGE, PlaceholderSettings, Setup, topology};
 use crate::telemetry::{self, LogFormat};
 
 /// The port of the endpoints if no flag names one.
@@ -68,13 +68,13 @@ pub struct RunArgs {
     #[arg(long, value_name = "NAMESPACE", value_parser = hold_namespace,
         default_value = DEFAULT_HOLD_NAMESPACE)]
     hold_namespace: Str,
-    /// Let members wait for a new node in a safe domain, also without repair. Pending pods of this
-    /// PriorityClass in the namespace of holds ask autoscalers for it. It should never preempt.
+    /// Ask autoscalers for the nodes that members wait for, also without repair, with pending pods
+    /// of this PriorityClass in the namespace of holds. It should never preempt.
     #[arg(long, value_name = "NAME", value_parser = super::repair::name)]
     placeholder_priority_class: Option<Str>,
     /// The image of these pods.
     #[arg(long, value_name = "IMAGE", value_parser = super::repair::image,
-        default_value = super::repair::PLACEHOLDER_IMAGE, requires = "placeholder_priority_class")]
+        default_value = PLACEHOLDER_IMAGE, requires = "placeholder_priority_class")]
     placeholder_image: Str,
     #[command(flatten)]
     repair: RepairFlags,
@@ -97,20 +97,20 @@ pub fn run(args: RunArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     if let Some(names) = &args.shadow {
         take_names(&mut configuration, names);
     }
-    let mut scheduler = header.scheduler(&configuration, registry)?;
+    let placeholders = args.placeholder_priority_class.map(|priority_class| PlaceholderSettings {
+        namespace: args.hold_namespace.clone(),
+        image: args.placeholder_image,
+        priority_class,
+    });
+    let holds = (!args.hold_namespace.is_empty() && args.shadow.is_none())
+        .then_some(HoldSettings { namespace: args.hold_namespace, placeholders });
+    let repair = args.repair.settings();
+    let scheduler = Setup { seed: args.seed, start: jiff::Timestamp::now(), holds, repair }
+        .scheduler(&configuration, registry)?
+        .with_reasons(topology(&configuration)?);
     announce(&configuration);
-    if !args.hold_namespace.is_empty() && args.shadow.is_none() {
-        let placeholders =
-            args.placeholder_priority_class.map(|priority_class| PlaceholderSettings {
-                namespace: args.hold_namespace.clone(),
-                image: args.placeholder_image,
-                priority_class,
-            });
-        scheduler.turn_on_holds(HoldSettings { namespace: args.hold_namespace, placeholders });
-    }
-    if let Some(settings) = args.repair.settings() {
+    if let Some(settings) = scheduler.repair_settings() {
         tracing::info!(dryRun = settings.dry_run, "Repair is on.");
-        scheduler = scheduler.with_repair(settings);
     }
 
     let https = args.https.read();

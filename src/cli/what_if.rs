@@ -12,7 +12,7 @@ use super::recovery::examine_loss;
 use super::selection::{node_name, selector};
 use super::terminal::screen;
 use super::{FOUND, Format, print, print_json, print_yaml};
-use crate::analysis::audit::{DrainReport, IfLost, LostMember, drain_with_waits};
+use crate::analysis::audit::{DrainReport, DrainWaits, IfLost, LostMember, drain_with_waits};
 use crate::api::Node;
 use crate::model::{Selector, Str};
 use crate::report::{drain_text, if_lost_text, recovery_text, waits_text};
@@ -91,7 +91,8 @@ struct Drained<'a> {
     schema: &'static str,
     #[serde(flatten)]
     report: &'a DrainReport,
-    without_safe_room: Vec<String>,
+    #[serde(flatten)]
+    waits: DrainWaits,
 }
 
 pub fn run(args: &WhatIfArgs) -> anyhow::Result<ExitCode> {
@@ -123,17 +124,17 @@ fn drain_nodes(args: &DrainArgs) -> anyhow::Result<ExitCode> {
     let may_lack_budgets = is_foreign_dump && objects.pod_disruption_budgets.is_empty();
     let nodes = args.nodes(&objects.nodes)?;
 
-    let (report, without_safe_room) =
-        ask_about(&args.scope, cluster, BTreeMap::new(), |question| {
-            Ok(drain_with_waits(question, &nodes)?)
-        })?;
-    let drained = Drained { schema: DRAIN_SCHEMA, report: &report, without_safe_room };
+    let (report, waits) = ask_about(&args.scope, cluster, BTreeMap::new(), |question| {
+        let quorate = args.scope.default_profile(question.view)?;
+        Ok(drain_with_waits(question, Some(&quorate), &nodes)?)
+    })?;
+    let drained = Drained { schema: DRAIN_SCHEMA, report: &report, waits };
     match args.output {
         Format::Json => print_json(&drained)?,
         Format::Yaml => print_yaml(&drained)?,
         Format::Text => {
             print(&drain_text(&report, &screen()))?;
-            print(&waits_text(&drained.without_safe_room, &screen()))?;
+            print(&waits_text(&drained.waits, &screen()))?;
             if may_lack_budgets {
                 print("\nThe dump has no PodDisruptionBudgets, which can block a drain.\n")?;
             }

@@ -109,8 +109,9 @@ impl World<'_> {
         }
     }
 
-    pub(super) fn create(&mut self, pod: api::Pod) {
+    pub(super) fn create(&mut self, mut pod: api::Pod) {
         if self.pod(&pod.key()).is_none() {
+            pod.metadata.creation_timestamp = self.timestamp();
             self.claims_come(&pod.key());
             self.write(Writer::Other, StoredObject::Pod(Arc::new(pod)), None);
         }

@@ -48,13 +48,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use self::delays::BindingDelays;
-pub use self::easy_repairs::{may_wait, unfinished_repair};
+pub use self::easy_repairs::unfinished_repair;
 use self::holds::PreemptionRecord;
-use self::repair::{RepairRecord, is_placeholder};
+use self::repair::RepairRecord;
 use super::history::{History, StoredObject, StoredWrite, Writer};
 use super::lease::RENEW_DEADLINE;
 use super::mirror::Mirror;
-use super::pods::{OURS, is_hold};
+use super::pods::{OURS, is_hold, is_placeholder};
 use super::scene::{PodOnNode, ResourceSum, Scene, holds};
 use crate::api;
 use crate::lease;

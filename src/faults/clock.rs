@@ -2,7 +2,12 @@
 
 use std::time::Duration;
 
-use crate::model::Instant;
+use jiff::Timestamp;
+
+use crate::model::{Instant, later};
+
+/// The date at which each run starts.
+const START: Timestamp = Timestamp::constant(1_800_000_000, 0);
 
 /// Maps the time of the world to the time of a process, and back.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,6 +42,11 @@ impl SkewedClock {
     pub fn set(&mut self, world: Instant, permille: u64, jump: Duration) {
         *self = Self::new(world, self.read(world).plus(jump), permille);
     }
+}
+
+/// The date of an instant of the world.
+pub(super) fn date_of(world: Instant) -> Timestamp {
+    later(START, world.since(Instant(0)))
 }
 
 fn scaled(time: Duration, by: u64, of: u64) -> Duration {

@@ -6,8 +6,7 @@ use std::sync::Arc;
 use super::act::{Act, ControllerAct};
 use super::events::WorldEvent;
 use super::history::{StoredObject, StoredWrite, Writer};
-use super::pods::{FOREIGN, ZONE};
-use super::repair::PLACEHOLDER_NAMESPACE;
+use super::pods::{FOREIGN, ZONE, is_placeholder};
 use super::scene::{PodOnNode, holds, is_node_ready, is_ready};
 use super::workloads::{Database, StatelessApp, Workloads, new_node};
 use super::world::World;
@@ -131,10 +130,7 @@ impl World<'_> {
         if is_created && workloads.app_of(pod).is_some() || new.is_none() {
             self.react(ControllerAct::SchedulePending);
         }
-        if is_created
-            && workloads.has_autoscaler
-            && *pod.metadata.namespace == *PLACEHOLDER_NAMESPACE
-        {
+        if is_created && workloads.has_autoscaler && is_placeholder(&pod.key()) {
             self.control_later(NEW_NODE_MS.0, NEW_NODE_MS.1, ControllerAct::AddNode(pod.key()));
         }
     }
@@ -146,7 +142,11 @@ impl World<'_> {
 
         for ordinal in 0..database.size {
             self.storage.resume_at(self.history.revision());
-            let claim = database.claim(ordinal).and_then(|claim| self.storage.create_claim(claim));
+            let created = self.timestamp().filter(|_| database.nodes.is_empty());
+            let claim = database.claim(ordinal).and_then(|mut claim| {
+                claim.metadata.creation_timestamp = created;
+                self.storage.create_claim(claim)
+            });
             self.carry(Writer::Other, claim);
 
             let mut member = self.new_member(database, ordinal);
@@ -262,7 +262,10 @@ impl World<'_> {
         }
 
         let mut node = api::Node::clone(&healthy);
-        node.status.conditions.iter_mut().for_each(|ready| ready.status = "Unknown".into());
+        for ready in &mut node.status.conditions {
+            ready.status = "Unknown".into();
+            ready.last_transition_time = self.timestamp();
+        }
         node.spec.taints.push(Taint {
             key: "node.kubernetes.io/unreachable".into(),
             value: Str::default(),

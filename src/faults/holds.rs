@@ -9,8 +9,8 @@ use crate::framework::ProfileError;
 
 /// So many clusters in a thousand refuse all holds until the faults end.
 const REFUSING_PERMILLE: u64 = 200;
-/// How long a hold may stay after the last change of a member: its place is kept for ten minutes.
-const ENDED_WITHIN: Duration = Duration::from_secs(11 * 60);
+/// How long a hold may stay after the last change of a member: its place is kept for 15 minutes.
+const ENDED_WITHIN: Duration = Duration::from_secs(16 * 60);
 const NEXT_LOOK: Duration = Duration::from_secs(20);
 /// What the condition of a pod says if Quorate has stopped preempting for it.
 pub(super) const STOPPED: &str = "preemption: stopped";

@@ -41,6 +41,7 @@ mod streams;
 mod strikes;
 mod tenant;
 mod timed;
+mod waits;
 mod workloads;
 mod world;
 

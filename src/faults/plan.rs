@@ -22,6 +22,8 @@ pub const FAULTS_LAST: Duration = Duration::from_secs(240);
 const ARRIVALS_LAST: Duration = Duration::from_secs(150);
 /// So many pods in a thousand lose their claims, and so many disks go.
 const DROPPED_PERMILLE: u64 = 120;
+/// Without repair, one of so many seeds has the cluster with databases.
+const DATABASES_EVERY: u64 = 3;
 
 /// A run.
 #[derive(Clone, Debug)]
@@ -52,8 +54,9 @@ pub struct RunPlan {
     pub claims: BTreeMap<String, Vec<api::PersistentVolumeClaim>>,
     /// What the API server asks about the bindings of a tenant's pods.
     pub webhook: Option<Webhook>,
-    /// Databases and stateless pods. Quorate runs with repair if there are any.
+    /// Databases and stateless pods.
     pub workloads: Option<Arc<Workloads>>,
+    pub has_repair: bool,
     pub has_holds: bool,
     pub acts: Vec<(Instant, Act)>,
 }
@@ -75,8 +78,10 @@ impl RunPlan {
     pub fn new(seed: u64, scope: &Scope) -> Self {
         let mut dice = Dice::new(seed, "plan");
         let faults = choose(seed, scope.faults);
-        let nodes = if scope.repair { workloads::nodes(&mut dice) } else { pods::nodes(&mut dice) };
-        let members = match scope.repair {
+        let has_databases = scope.repair || seed % DATABASES_EVERY == DATABASES_EVERY - 1;
+        let nodes =
+            if has_databases { workloads::nodes(&mut dice) } else { pods::nodes(&mut dice) };
+        let members = match has_databases {
             true => workloads::urgent_pods(&mut dice, &nodes),
             false => pods::pods(&mut dice, &nodes),
         };
@@ -98,11 +103,12 @@ impl RunPlan {
             claims: BTreeMap::new(),
             webhook: None,
             workloads: None,
+            has_repair: scope.repair,
             has_holds: !scope.without_holds,
             acts: Vec::new(),
         };
         plan.add_pods(members, scope);
-        if scope.repair {
+        if has_databases {
             plan.add_workloads();
         }
         plan.drop_storage();
@@ -113,6 +119,11 @@ impl RunPlan {
         }
         plan.acts.sort_by_key(|(at, _)| *at);
         plan
+    }
+
+    /// The workloads, if repair is on.
+    pub fn repaired(&self) -> Option<&Workloads> {
+        self.workloads.as_deref().filter(|_| self.has_repair)
     }
 
     /// Adds a tenant who makes trouble.

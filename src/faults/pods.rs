@@ -10,7 +10,8 @@ use crate::testing::{NodeBuilder, PodBuilder, node, pod};
 pub const OURS: &str = SCHEDULER_NAME;
 pub const FOREIGN: &str = "default-scheduler";
 
-pub const HOLD_NAMESPACE: &str = "holds";
+pub const HOLD_NAMESPACE: &str = "quorate-holds";
+pub const PLACEHOLDER_NAMESPACE: &str = "placeholders";
 
 pub const HOST: &str = "kubernetes.io/hostname";
 pub const ZONE: &str = "topology.kubernetes.io/zone";
@@ -35,7 +36,12 @@ struct Size {
 }
 
 pub fn is_hold(key: &PodKey) -> bool {
-    key.namespace == HOLD_NAMESPACE
+    key.namespace == HOLD_NAMESPACE && key.name.starts_with("hold-")
+}
+
+/// Also an anchor.
+pub fn is_placeholder(key: &PodKey) -> bool {
+    [HOLD_NAMESPACE, PLACEHOLDER_NAMESPACE].contains(&&*key.namespace) && !is_hold(key)
 }
 
 /// Small clusters are more frequent: there pods get in each other's way.

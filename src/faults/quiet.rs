@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::checker::{Checker, may_wait};
+use super::checker::Checker;
 use super::claims::Stores;
 use super::history::History;
 use super::host::ProcessHost;
@@ -232,9 +232,8 @@ fn check_liveness(
     (scene, history): (&Scene<'_>, &History),
 ) {
     let workloads = checker.repair.workloads.clone().unwrap_or_default();
-    let is_usable = |pod: &api::Pod, node: &api::Node| {
-        history.stores().hopeless(pod, node).is_none() && !may_wait(&workloads, history, pod, node)
-    };
+    let is_usable =
+        |pod: &api::Pod, node: &api::Node| history.stores().hopeless(pod, node).is_none();
     let free = waiting.iter().filter(|pod| {
         let may_be_bound = pod.spec.scheduling_gates.is_empty() && !is_full(pod);
         may_be_bound && pod.metadata.deletion_timestamp.is_none()

@@ -10,6 +10,7 @@ use super::events::{CallFate, CallInFlight, WorldEvent};
 use super::fault::Fault;
 use super::history::{StoredObject, Writer};
 use super::plan::FAULTS_LAST;
+use super::pods::PLACEHOLDER_NAMESPACE;
 use super::scene::ResourceSum;
 use super::workloads::{Workloads, urgent_pod};
 use super::world::{ProcessEnd, World};
@@ -19,8 +20,6 @@ use crate::model::{Instant, PodKey, Str};
 use crate::scheduler::{Op, Outcome, PlaceholderSettings, RepairOp, RepairSettings};
 use crate::sim::moves::rule_on_move;
 use crate::sim::rules::new_pod;
-
-pub const PLACEHOLDER_NAMESPACE: &str = "placeholders";
 
 /// A run has few evictions, so faults strike so many in a thousand of them.
 const EVICTION_FAULT_PERMILLE: u64 = 250;
@@ -51,7 +50,7 @@ impl World<'_> {
     /// A call arrives that writes a Move, reads a Lease, or creates a placeholder or a hold.
     pub(super) fn arrive_at_repair(&mut self, call: &CallInFlight, op: &RepairOp) {
         let outcome = match self.apply_repair(Writer::Quorate(call.who.seat), op) {
-            Ok(version) => Outcome::Applied(Some(version)),
+            Ok(version) => Outcome::Applied(Some(version).filter(|version| !version.is_empty())),
             Err(code) => Outcome::Refused { code, retry_after: None },
         };
         match call.fate {
@@ -73,7 +72,7 @@ impl World<'_> {
     pub(super) fn end_during_move(&mut self, op: &Op) -> Option<ProcessEnd> {
         let permille = match op {
             Op::Repair(RepairOp::Evict { .. }) => EVICTION_FAULT_PERMILLE,
-            Op::Repair(RepairOp::ReadLease { .. }) => return None,
+            Op::Repair(RepairOp::ReadLease { .. } | RepairOp::FindScaleUp { .. }) => return None,
             Op::Repair(_) => LAST_CALL_PERMILLE,
             _ => return None,
         };
@@ -119,7 +118,7 @@ impl World<'_> {
             let changes = self.checker.repair.changes;
             self.run_until(self.now.plus(IDLE_FOR))?;
 
-            let unfinished = unfinished_repair(&workloads, &self.history);
+            let unfinished = unfinished_repair(&workloads, &self.history, self.plan.has_repair);
             let is_idle = changes == self.checker.repair.changes && self.now >= self.may_wait_until;
             if is_idle && unfinished.is_none() {
                 break;
@@ -148,6 +147,10 @@ impl World<'_> {
         self.uids += 1;
         let object = match op {
             RepairOp::ReadLease { node } => return self.read_lease(node),
+            RepairOp::FindScaleUp { .. } => {
+                let scales = self.plan.workloads.as_ref().is_some_and(|all| all.has_autoscaler);
+                return Ok(if scales { "TriggeredScaleUp" } else { "" }.into());
+            }
             RepairOp::CreateHold { .. } if self.refuses_holds() => return Err(403),
             RepairOp::CreatePlaceholder { pod, .. } | RepairOp::CreateHold { pod, .. } => {
                 let mut pod = self.pod(pod).map_or(new_pod(op).ok_or(404_u16)?, |_| Err(409))?;

@@ -145,7 +145,7 @@ impl World<'_> {
     }
 
     fn delay_kind(&mut self) {
-        let kinds = if self.plan.workloads.is_some() { CHANGING_IN_REPAIR } else { CHANGING };
+        let kinds = if self.plan.has_repair { CHANGING_IN_REPAIR } else { CHANGING };
         let dice = self.fault_dice(Fault::ReorderedKinds);
         let kind = dice.pick(&kinds).copied().unwrap_or(Kind::Pod);
         let late = dice.millis(LATE_MS.0, LATE_MS.1);

@@ -35,7 +35,7 @@ pub const INSTANCE: &str = "app.kubernetes.io/instance";
 pub struct Workloads {
     pub databases: Vec<Database>,
     pub stateless: Vec<StatelessApp>,
-    /// Whether Quorate may create placeholder pods.
+    /// Whether placeholder pods have the namespace of repair, or else that of holds.
     pub has_placeholders: bool,
     /// Whether an autoscaler adds nodes for placeholder pods.
     pub has_autoscaler: bool,
@@ -379,7 +379,8 @@ pub fn nodes(dice: &mut Dice) -> Vec<api::Node> {
 }
 
 pub fn new_node(name: &str, zone: &str) -> api::Node {
-    let ready = api::NodeCondition { type_: "Ready".into(), status: "True".into() };
+    let ready =
+        api::NodeCondition { type_: "Ready".into(), status: "True".into(), ..Default::default() };
     node(name)
         .labels(&[(ZONE, zone)])
         .allocatable(&[("cpu", &format!("{NODE_MILLI_CPU}m")), ("memory", "16Gi")])

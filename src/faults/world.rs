@@ -7,6 +7,7 @@ use rustc_hash::FxHashMap;
 use xxhash_rust::xxh3::Xxh3;
 
 use super::checker::{Checker, PostId, Wanted};
+use super::clock::date_of;
 use super::clock::{RIGHT, SkewedClock};
 use super::dice::Dice;
 use super::events::Admission;
@@ -17,7 +18,6 @@ use super::history::{History, StoredObject, Writer};
 use super::host::{ProcessHost, Turn};
 use super::lease::{LeaseObject, candidacy};
 use super::plan::RunPlan;
-use super::pods::HOLD_NAMESPACE;
 use super::replica::ServerReplica;
 use super::scene::is_ready;
 use crate::api;
@@ -26,7 +26,7 @@ use crate::config::EffectiveConfiguration;
 use crate::framework::{ProfileError, Registry};
 use crate::lease::Election;
 use crate::model::{Instant, PodKey, Str};
-use crate::scheduler::{EffectId, HoldSettings, Outcome, Reply, Scheduler};
+use crate::scheduler::{self, EffectId, Outcome, Reply};
 use crate::sim::agenda::Agenda;
 use crate::sim::volumes::Storage;
 
@@ -256,6 +256,7 @@ impl<'a> World<'a> {
             let lag = self.dice.network.micros(100, self.plan.lag_ms * 1000);
             self.push(self.now.plus(lag), WorldEvent::Apply(replica, write.revision));
         }
+        self.excuse_wait(write);
         self.kubelet_sees(write);
         self.controllers_see(write);
         self.workloads_see(write);
@@ -295,18 +296,14 @@ impl<'a> World<'a> {
     /// Starts a process on an empty seat.
     pub(super) fn start(&mut self, seat: usize) -> Result<(), ProfileError> {
         let seed = self.plan.seed;
-        let mut scheduler = Scheduler::new(self.setup.configuration, self.setup.registry, seed)?;
-        if let Some(workloads) = &self.plan.workloads {
-            scheduler = scheduler.with_repair(workloads.repair_settings());
-        }
-        if self.plan.has_holds {
-            scheduler.turn_on_holds(HoldSettings {
-                namespace: HOLD_NAMESPACE.into(),
-                placeholders: None,
-            });
-        }
         let now = self.now;
         let clock = self.new_clock();
+        // A process reads the date once, and then relies on its own clock.
+        let start = date_of(now).checked_sub(clock.read(now).since(Instant(0))).unwrap_or_default();
+        let mut setup = scheduler::Setup::of_chart(seed, start);
+        setup.holds.take_if(|_| !self.plan.has_holds);
+        setup.repair = self.plan.repaired().map(|workloads| workloads.repair_settings());
+        let scheduler = setup.scheduler(self.setup.configuration, self.setup.registry)?;
         let Some(place) = self.seats.get_mut(seat).filter(|place| place.host.is_none()) else {
             return Ok(());
         };
@@ -317,7 +314,7 @@ impl<'a> World<'a> {
             (self.plan.seats > 1).then(|| Election::new(candidacy(seat, place.incarnation)));
         let own = clock.read(now);
         let host = place.host.insert(ProcessHost::new(who, clock, own, scheduler, election, seed));
-        host.has_moves = self.plan.workloads.is_some();
+        host.has_moves = self.plan.has_repair;
         self.checker.started(seat);
         self.tell(|| format!("process {seat} starts"));
         self.turn_by(seat, now);

@@ -154,12 +154,28 @@ pub struct SaferPlaces {
     /// Those of `nodes` to which the pod could not move later.
     pub out_of_reach: NodeSet,
     /// Whether the places only spread the members more evenly, or are safer once the database is
-    /// scaled down. As many failures stop it either way, so the pod waits only briefly.
+    /// scaled down. As many failures stop it either way, so the pod only preempts there.
     pub is_precaution: bool,
-    /// Those of `nodes` with which fewer failures stop the database, now or once it is scaled down.
+    /// Those of `nodes` with which fewer failures stop the database.
     pub(crate) protecting: NodeSet,
     /// How long the pod waits at most.
     pub patience: Duration,
+    /// Whether a policy or a plugin has chosen `patience`.
+    pub(crate) is_patience_stated: bool,
+    /// With the pod on the node that takes it now, one failure stops its database.
+    pub(crate) is_unsafe: bool,
+}
+
+impl SaferPlaces {
+    pub(crate) fn stated_patience(&self) -> Option<Duration> {
+        self.is_patience_stated.then_some(self.patience)
+    }
+
+    /// The nodes with which fewer failures stop the database. If a new volume would keep the pod
+    /// from some of them for good, only those count.
+    pub(crate) fn worth_waiting_for(&self) -> &NodeSet {
+        if self.is_pinned && !self.is_precaution { &self.out_of_reach } else { &self.protecting }
+    }
 }
 
 impl From<BetterNodes> for SaferPlaces {
@@ -172,6 +188,8 @@ impl From<BetterNodes> for SaferPlaces {
             is_pinned: true,
             is_precaution: false,
             patience,
+            is_patience_stated: true,
+            is_unsafe: false,
         }
     }
 }

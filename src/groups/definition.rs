@@ -61,7 +61,7 @@ pub struct Definition {
     /// How long a member waits for a better node that is away, before its new volume keeps it
     /// beside another member for good.
     pub patience: Duration,
-    /// Whether a policy has set `patience`. Repair and placeholders prolong only the default.
+    /// Whether a policy has set `patience`. Room that is on its way prolongs only the default.
     pub patience_is_set: bool,
     pub repair: RepairPolicy,
     pub preemption: Preemption,
@@ -82,7 +82,7 @@ pub enum CopyUnit {
 }
 
 /// The patience of a member if no policy states one.
-pub(super) const PATIENCE_DEFAULT: Duration = Duration::from_secs(5 * 60);
+pub(crate) const PATIENCE_DEFAULT: Duration = Duration::from_secs(3 * 60);
 
 impl Definition {
     /// A label that all pods of the group have. Without values, any value will do.

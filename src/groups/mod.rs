@@ -31,6 +31,7 @@ pub use candidate::MemberCandidate;
 pub use catalogue::{Catalogue, ordinal};
 pub use claims::{ClaimSet, Claimed, ClaimedMember};
 pub use copies::Copies;
+pub(crate) use definition::PATIENCE_DEFAULT;
 pub use definition::{
     CopiesFrom, CopyUnit, Definition, InitialPrimary, ResourceKind, Role, SizeField, Source,
     Synchronous,

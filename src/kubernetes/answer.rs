@@ -37,6 +37,11 @@ struct Typed {
     _kind: Str,
 }
 
+#[derive(Deserialize)]
+struct EventList {
+    items: Vec<api::Event>,
+}
+
 /// The result of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum HttpAnswer {
@@ -121,6 +126,13 @@ impl HttpAnswer {
             }
             Self::Status { code, retry_after, .. } => failure_of(*code, *retry_after),
         }
+    }
+
+    /// The answer to a list of events, with the reason of one that promises a node.
+    pub(super) fn scale_up(&self) -> Outcome {
+        let Self::Status { code: 200, body, .. } = self else { return self.outcome() };
+        let events = decode::<EventList>(body).map(|list| list.items).unwrap_or_default();
+        Outcome::Applied(events.into_iter().find(api::Event::promises_node).map(|it| it.reason))
     }
 
     /// The pod in a successful answer. Other objects can be decoded as pods too.

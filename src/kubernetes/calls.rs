@@ -50,6 +50,7 @@ impl CallSender {
         // A claim can have the same name as its pod, so its answer must not be decoded as a pod.
         let about_pod =
             !matches!(effect.op, Op::Write { .. } | Op::Repair(RepairOp::ReadLease { .. }));
+        let lists_events = matches!(effect.op, Op::Repair(RepairOp::FindScaleUp { .. }));
         let permit = Permit::new(self.clock, &self.tenure, effect.epoch, effect.not_after);
         let deadline = Point::now() + effect.answer_within;
         let call = async move {
@@ -66,7 +67,8 @@ impl CallSender {
             };
             metrics::call(what, answer.label());
             let pod = about_pod.then(|| answer.pod()).flatten();
-            let reply = Reply { id, outcome: answer.outcome(), pod, message: answer.message() };
+            let outcome = if lists_events { answer.scale_up() } else { answer.outcome() };
+            let reply = Reply { id, outcome, pod, message: answer.message() };
             // There is no receiver if the daemon is ending.
             _ = replies.send(reply);
         };

@@ -164,7 +164,7 @@ async fn schedule(
     extension: Option<ExtensionSettings>,
 ) -> Result<String, DaemonError> {
     let clock = Clock::start();
-    scheduler.set_start_time(jiff::Timestamp::now());
+    scheduler.start_time = jiff::Timestamp::now();
     let health = Arc::new(Health::default());
     let (tasks, mut died) = Tasks::new();
     let delay = if extension.is_some() { SHUTDOWN_DELAY } else { Duration::ZERO };
@@ -359,7 +359,7 @@ fn create_recording(
         header: recording.header,
         repair: scheduler.repair_settings().cloned(),
         holds: scheduler.hold_settings().cloned(),
-        started: scheduler.start_time(),
+        started: Some(scheduler.start_time),
         presets: scheduler.presets.own_files(),
     };
     Recorder::create(&recording.path, &first)

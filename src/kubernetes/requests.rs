@@ -12,6 +12,7 @@ use serde_json::json;
 
 pub(super) use self::repair::{node_lease, repair};
 use crate::api::policy::PolicyCondition;
+use crate::api::wait::WAIT;
 use crate::framework::Write;
 use crate::model::PodKey;
 use crate::process::PolicyPatch;
@@ -132,10 +133,13 @@ pub(super) fn condition(pod: &PodKey, uid: &str, condition: &Condition, now: Tim
     if condition.transition {
         written["lastTransitionTime"] = serde_json::to_value(Time(now))?;
     }
-    let patch = json!({
+    let mut patch = json!({
         "metadata": {"uid": uid},
         "status": {"conditions": [written]},
     });
+    if let Some(wait) = &condition.wait {
+        patch["metadata"]["annotations"] = json!({WAIT: wait});
+    }
     let path = pod_path(pod) + "/status";
     write(Method::PATCH, &path, STRATEGIC_MERGE_PATCH, &patch)
 }
@@ -392,6 +396,7 @@ mod tests {
                 message: "0/1 nodes are available".into(),
                 observed_generation: 3,
                 transition,
+                wait: None,
             };
             let mut expected = json!({
                 "type": "PodScheduled", "status": "False", "reason": "Unschedulable",

@@ -243,6 +243,7 @@ mod tests {
             message: "0/1 nodes".into(),
             observed_generation: 1,
             transition: true,
+            wait: None,
         };
         let pod = PodKey::new("default", "b");
         let uid = "b".into();

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 /// Nanoseconds since a start that the caller chooses.
@@ -21,6 +22,11 @@ impl Instant {
     pub fn since(self, earlier: Self) -> Duration {
         Duration::from_nanos(self.0.saturating_sub(earlier.0))
     }
+}
+
+/// A date plus `after`, at most the largest date.
+pub(crate) fn later(time: Timestamp, after: Duration) -> Timestamp {
+    time.checked_add(after).unwrap_or(Timestamp::MAX)
 }
 
 fn nanoseconds(duration: Duration) -> u64 {

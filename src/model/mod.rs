@@ -23,6 +23,7 @@ pub use duration::GoDuration;
 pub(crate) use encoding::{decode_file, decode_text, first_nul};
 pub use ids::{PodKey, Uid};
 pub use instant::Instant;
+pub(crate) use instant::later;
 pub use labels::Labels;
 pub use listed::{all_of, any_of, counted};
 pub use names::{is_dns_subdomain, is_label_key};

@@ -3,6 +3,7 @@
 pub(crate) mod absence;
 mod databases;
 pub(crate) mod demands;
+pub(crate) mod drivers;
 pub mod eligibility;
 mod new_nodes;
 #[cfg(test)]
@@ -10,7 +11,9 @@ mod tests;
 mod upstream;
 pub(crate) mod usable;
 
-pub(crate) use self::databases::{has_volume, reaching_claims_of, refused_by_required_levels};
+pub(crate) use self::databases::{
+    has_volume, reaching_claims_of, refused_above_hosts, refused_by_required_levels,
+};
 #[cfg(test)]
 use self::tests::{fixture, preempted};
 pub(crate) use self::upstream::{REASON_NO_SPACE, gives_up_selected_node};

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::databases::reaching_claims_of;
 use super::demands::demands;
+use super::drivers::Drivers;
 use super::eligibility::{RequiredNodeAffinity, has_untolerated_taint, nodes_without_affinity};
 use super::new_nodes::NewNode;
 use super::upstream::excluded_by_anti_affinity;
@@ -13,7 +14,8 @@ use crate::placement::ZONE;
 use crate::snapshot::volumes::{ClaimInfo, ClassInfo};
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
-/// The nodes that the pod could use if they were ready, uncordoned and empty.
+/// The nodes that the pod could use if they were ready, uncordoned and empty. A new node may yet
+/// get its CSI driver, and the labels of that driver.
 pub(crate) fn usable_nodes(pod: &PodInfo, view: &View<'_>) -> NodeSet {
     let table = view.nodes();
     let mut nodes = table.present().clone();
@@ -30,11 +32,17 @@ pub(crate) fn usable_nodes(pod: &PodInfo, view: &View<'_>) -> NodeSet {
 
     let demands = demands(pod.template.requests.iter(), view);
     let classes = classes_of_new_volumes(pod, view);
-    let selected = new_claims(pod, view).find_map(|claim| claim.selected_node.as_ref());
+    let selected = new_claims(pod, view)
+        .find_map(|claim| view.volumes().claim(&claim.key)?.selected_node.as_ref());
+    let without_driver = Drivers::of(pod, view).missing_on();
     let suits = |node: &NodeIndex| {
         let info = table.info(*node);
+        let has_storage = |is_new: bool| {
+            (is_new || !without_driver.contains(*node))
+                && classes.iter().all(|class| class.serves_assuming(&info.labels, is_new))
+        };
         demands.iter().all(|demand| demand.offer(*node) >= demand.request)
-            && classes.iter().all(|class| class.serves(&info.labels))
+            && (has_storage(false) || has_storage(view.snapshot().is_new_node(&info.name)))
             && selected.is_none_or(|name| *name == info.name)
     };
     reaching_claims_of(pod, nodes.iter().filter(suits).collect(), view)
@@ -44,16 +52,18 @@ pub(crate) fn usable_nodes(pod: &PodInfo, view: &View<'_>) -> NodeSet {
 pub(crate) fn expected_zones(pod: &PodInfo, view: &View<'_>, model: NodeIndex) -> Vec<Str> {
     let present = view.topology(&ZONE.into());
     let classes = classes_of_new_volumes(pod, view);
-    let of_classes: BTreeSet<&Str> = classes
+    let named: BTreeSet<&Str> = classes
         .iter()
         .flat_map(|class| &class.topologies)
         .flat_map(|term| &term.match_label_expressions)
         .filter(|rule| is_zone_label(&rule.key))
         .flat_map(|rule| &rule.values)
+        // These zones have had a node while the pod was waiting.
+        .chain(pod.template.wait.iter().flat_map(|wait| &wait.zones))
         .collect();
     let pools = view.snapshot().node_pools.of_cluster(&present);
     let of_pools: BTreeSet<&Str> = pools.iter().flat_map(|(_, pool)| &pool.zones).collect();
-    if (of_classes.is_empty() && of_pools.is_empty()) || present.domain(model).is_none() {
+    if (named.is_empty() && of_pools.is_empty()) || present.domain(model).is_none() {
         return Vec::new();
     }
 
@@ -85,8 +95,19 @@ pub(crate) fn expected_zones(pod: &PodInfo, view: &View<'_>, model: NodeIndex) -
             || nodes.any(|node| node.takes(pod, view))
     };
 
-    let zones = of_classes.union(&of_pools).copied().cloned();
+    let zones = named.union(&of_pools).copied().cloned();
     zones.filter(|zone| !has_node(zone) && would_suit(zone) && may_get_node(zone)).collect()
+}
+
+/// Whether a pool adds a node for the pod in this zone. Karpenter does so for any pending pod. A
+/// MachineDeployment may have a fixed size, so it counts only while its zone has no node.
+pub(crate) fn pool_adds_node(pod: &PodInfo, view: &View<'_>, model: NodeIndex, zone: &Str) -> bool {
+    let zones = view.topology(&ZONE.into());
+    let model = &view.nodes().info(model).labels;
+    view.snapshot().node_pools.of_cluster(&zones).into_iter().any(|(pool_name, pool)| {
+        (pool.is_of_karpenter || zones.find(zone).is_none())
+            && NewNode { pool_name, pool, zone, model }.takes(pod, view)
+    })
 }
 
 /// The claims of a pod that have no volume yet.

@@ -195,6 +195,7 @@ mod tests {
                 message: id.to_string().into(),
                 observed_generation: 1,
                 transition: true,
+                wait: None,
             },
         }
     }

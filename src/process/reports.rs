@@ -147,6 +147,7 @@ mod tests {
                 message: "0/1 nodes are available".into(),
                 observed_generation: 1,
                 transition: true,
+                wait: None,
             },
         });
         assert!(matches!(reports.next(true), Some(ReportJob::Condition(_))));

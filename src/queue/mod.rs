@@ -104,7 +104,6 @@ impl Queue {
         self.turns += 1;
         let uid = pod.uid.clone();
         let queued = QueuedPod {
-            first_condition: pod.unscheduled.clone(),
             pod,
             first_seen: now,
             attempts: 0,
@@ -244,7 +243,7 @@ impl Queue {
 
     /// Whether a pod waits for a better node.
     pub fn is_patient(&self) -> bool {
-        !self.patient.is_empty()
+        self.patient.iter().any(|(_, uid)| self.pods.contains_key(uid))
     }
 
     /// Puts back a pod whose attempt or binding failed. It is tried again after a back-off.

@@ -16,8 +16,6 @@ pub struct QueuedPod {
     pub pod: Arc<PodInfo>,
     /// When the pod was first seen.
     pub first_seen: Instant,
-    /// The reason and the message of its condition PodScheduled=False at that time.
-    pub(crate) first_condition: Option<Arc<(Str, Str)>>,
     /// The number of attempts.
     pub attempts: u32,
     /// How many of the last attempts in a row rejected the pod, and how many failed.

@@ -1,9 +1,10 @@
 //! The text of `quorate what-if drain`.
 
 use super::screen::{Screen, Tone};
-use crate::analysis::audit::{DrainReport, DrainStep, DrainedNode};
+use crate::analysis::audit::{DrainReport, DrainStep, DrainWaits, DrainedNode};
 use crate::model::{all_of, counted};
 use crate::steps::printable;
+use crate::waiting::in_words;
 
 /// The number of pods that a line names.
 const NAMES_SHOWN_MAX: usize = 5;
@@ -49,17 +50,21 @@ pub fn drain_text(report: &DrainReport, screen: &Screen) -> String {
 }
 
 /// What happens to the members for which no safe node has room.
-pub(crate) fn waits_text(members: &[String], screen: &Screen) -> String {
-    if members.is_empty() {
+pub(crate) fn waits_text(members: &DrainWaits, screen: &Screen) -> String {
+    if members.without_safe_room.is_empty() {
         return String::new();
     }
-    let text = format!(
-        "No safe node has room for {}. Quorate preempts pods there if it can. Otherwise, such a \
-         member may wait up to 15 minutes, and then shares a failure domain with another one. A \
-         drain of the other members may have to wait as long. To avoid this, first add a node \
-         beside the drained one.",
-        all_of(members, NAMES_SHOWN_MAX)
-    );
+    let names = all_of(&members.without_safe_room, NAMES_SHOWN_MAX);
+    let mut text = format!("No safe node has room for {names}. ");
+    if let Some(seconds) = members.waits.iter().map(|wait| wait.seconds).max() {
+        text += &format!(
+            "Quorate lets {} wait up to {} for one, which can hold up the drain of other members. ",
+            all_of(members.waits.iter().map(|wait| &wait.pod), NAMES_SHOWN_MAX),
+            in_words(seconds),
+        );
+    }
+    text += "Without a safe node, a member shares a failure domain with another one. To avoid \
+             this, first add a node in a safe domain.";
     format!("\n{}", screen.wrap("", &text))
 }
 

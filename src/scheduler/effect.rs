@@ -114,6 +114,12 @@ pub enum RepairOp {
     ReadLease {
         node: Str,
     },
+    /// GET the events of a placeholder. The answer has the reason of an event in which an
+    /// autoscaler promises a node, if there is one.
+    FindScaleUp {
+        pod: PodKey,
+        uid: Str,
+    },
 }
 
 impl RepairOp {
@@ -145,6 +151,9 @@ pub struct Condition {
     pub observed_generation: i64,
     /// The pod has no such condition yet, so that this is the time of its last transition.
     pub transition: bool,
+    /// The annotation `quorate.dev/wait`, which the same call writes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wait: Option<Str>,
 }
 
 /// An event about a pod, as events.k8s.io/v1 has it.

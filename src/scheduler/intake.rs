@@ -25,9 +25,6 @@ impl Scheduler {
             change => {
                 self.note_storage_change(&change);
                 let applied = self.cache.snapshot.apply(change);
-                if let Applied::Node { old, new } = &applied {
-                    self.note_absence(old.as_deref(), new.as_ref(), now);
-                }
                 self.wake_after(&applied, now);
                 if let Applied::Node { old: Some(old), new } = &applied {
                     self.wake_after_move(old, new.as_ref(), now);
@@ -152,7 +149,6 @@ impl Scheduler {
             // Most updates are of the status.
             PodChange::Updated { old, new } if !new.concerns_others(&old) => {}
             PodChange::Updated { old, new } => {
-                self.patience.note_health(&old, &new);
                 if new.terminating {
                     if !old.terminating {
                         self.note_departure(&new);
@@ -165,7 +161,6 @@ impl Scheduler {
             }
             PodChange::Gone { pod, held } => {
                 self.note_departure(&pod);
-                self.patience.last_nodes.note_gone(&pod);
                 self.waste.forget(&pod.uid);
                 let ended = self.evictions.forget(&pod.uid);
                 self.end_rounds(ended, now);
@@ -249,6 +244,7 @@ impl Scheduler {
         let waited = self.queue.remove(&pod.uid);
         self.refusals.remove(&pod.uid);
         self.patience.forget(&pod.uid);
+        self.review_waits_beside(pod);
         if let Some(queued) = waited.filter(|_| ours.is_some()) {
             metrics::pod_scheduled(queued.attempts, now.since(queued.first_seen));
         }

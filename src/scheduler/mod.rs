@@ -19,11 +19,13 @@ mod nominations;
 mod patience;
 mod placeholders;
 mod preemption;
+mod provisioning;
 mod reasons;
 pub mod recording;
 mod rejections;
 mod repair;
 mod report;
+mod setup;
 mod storage;
 #[cfg(test)]
 mod tests;
@@ -53,7 +55,6 @@ use self::holds::Holds;
 pub(crate) use self::holds::manifest as hold_manifest;
 use self::nominations::Nominations;
 use self::patience::Patience;
-pub(crate) use self::patience::{lasting_effect, need_for, reported_patience};
 pub use self::placeholders::PlaceholderSettings;
 use self::placeholders::Placeholders;
 use self::reasons::Reasoning;
@@ -64,6 +65,9 @@ use self::rejections::Rejections;
 use self::repair::Repair;
 pub use self::repair::RepairSettings;
 pub use self::report::{Refusal, SCHEDULED};
+#[cfg(feature = "kubernetes")]
+pub(crate) use self::setup::PLACEHOLDER_IMAGE;
+pub(crate) use self::setup::Setup;
 use self::waste::Waste;
 pub(crate) use self::waste::reported_stop;
 use crate::cache::Cache;
@@ -92,6 +96,8 @@ pub struct Scheduler {
     /// Why each waiting pod fitted nowhere the last time.
     refusals: FxHashMap<Str, Vec<Refusal>>,
     seed: u64,
+    /// The date of `Instant(0)`.
+    pub(crate) start_time: jiff::Timestamp,
     synced: bool,
     /// When room that drivers had promised can be used again.
     promises_end: Option<Instant>,
@@ -142,6 +148,7 @@ impl Scheduler {
             frameworks,
             refusals: FxHashMap::default(),
             seed,
+            start_time: jiff::Timestamp::UNIX_EPOCH,
             synced: false,
             promises_end: None,
             rejections: Rejections::default(),
@@ -166,10 +173,7 @@ impl Scheduler {
             Event::Object(change) => self.on_change(change, at),
             Event::Audit { kind, audit } => self.on_audit(kind, audit, at),
             Event::Reply(reply) => self.on_reply(reply, at),
-            Event::Synced => {
-                self.synced = true;
-                self.patience.last_nodes.note_listed(at);
-            }
+            Event::Synced => self.synced = true,
             Event::Lease(term) => self.binder.calls.set_term(term),
         }
     }
@@ -182,6 +186,7 @@ impl Scheduler {
         credit: Credit,
         out: &mut Vec<Effect>,
     ) -> Option<Instant> {
+        self.cache.snapshot.time = self.time_of(now);
         self.find_groups(now);
         self.end_nominations(now);
         self.expire_promises(now);
@@ -218,7 +223,7 @@ impl Scheduler {
         let placeholders = may_repair.then(|| self.send_placeholders(now)).flatten();
         let holds = may_write.then(|| self.send_holds(now)).flatten();
         self.report_lengths(&load);
-        self.patience.report(now);
+        self.patience.report(self.cache.snapshot.time);
         self.binder.calls.hand_out(out);
         // The next renewal of the lease is what moves a standby on.
         let wakes = may_write.then(|| [self.next_wake(now, &load), repair, placeholders, holds]);
@@ -291,7 +296,7 @@ impl Scheduler {
         match cycle::schedule(&framework, steered.as_ref().unwrap_or(queued), &view, self.seed, why)
         {
             Verdict::Node(decision) => {
-                if self.waits_for_better(queued, &framework, &decision, now) {
+                if self.waits_for_better(pod, &framework, &decision, now) {
                     attempt.end("unschedulable", &pod.template.scheduler_name);
                     self.note_pending_for_repair(queued, now);
                     return 1;

@@ -1,89 +1,34 @@
-//! What a member does if no safe node has room for it: it preempts pods in a safe domain, or waits
-//! for one, or takes the best node that is left. `docs/policies.md` has the rules.
+//! Carries out what [`crate::waiting`] decides for a member that fits only on unsafe nodes: the
+//! preemption, the timers, the reports and the request for a node.
 
-mod absences;
-mod last_nodes;
-mod need;
-mod provisioning;
-mod requests;
-mod start;
-
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use jiff::Timestamp;
 
-use self::absences::Absences;
-use self::last_nodes::LastNodes;
-pub(crate) use self::need::need_for;
-use self::need::{NeededTo, can_protect, holds_up_drain, is_of_new_database, is_proven_spare};
-use self::start::WaitStart;
 use super::Scheduler;
 use super::cycle::Decision;
-use crate::framework::{Framework, SaferPlaces};
+use super::placeholders::NodeRequest;
+use crate::api::wait::WaitRecord;
+use crate::framework::Framework;
 use crate::metrics;
-use crate::model::{Instant, Str};
-use crate::plugins::absence::OUT_OF_SERVICE;
-use crate::plugins::usable::new_claims;
-use crate::queue::QueuedPod;
-use crate::safety::{Restriction, restrictions};
-use crate::snapshot::{NodeIndex, NodeSet, PodInfo};
+use crate::model::{Instant, Str, later};
+use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
+use crate::steps::Command;
+use crate::waiting::{Answer, LONG_WAIT, Obstacle, Question, Wait, how_to_end, required_room};
 
-/// A longer wait needs proof that the database serves without the member.
-const UNPROVEN_WAIT_MAX: Duration = Duration::from_secs(5 * 60);
-/// The same if a placeholder asks for a node: `--max-node-provision-time` of Cluster Autoscaler.
-/// A member that has its data never waits for longer.
-pub(super) const NODE_WAIT_MAX: Duration = Duration::from_secs(15 * 60);
-/// The default patience while repair or a placeholder works on a safe place.
-const PATIENCE_WITH_HELP: Duration = Duration::from_secs(24 * 60 * 60);
-/// The same with the longer waits. In a full cluster, room or a new machine can take days.
-const LONGER_PATIENCE: Duration = Duration::from_secs(7 * 24 * 60 * 60);
-/// How long a member that would not wait otherwise lets pods take to leave for it.
-const BRIEF_WAIT_MAX: Duration = Duration::from_secs(2 * 60);
-/// How long such a member lets repair search for room.
-const SEARCH_WAIT_MAX: Duration = Duration::from_secs(10);
-/// So many nodes an event names.
-const NAMED_MAX: usize = 3;
-/// How the condition of a waiting member starts. The seconds of its patience follow.
-const WAITING_UP_TO: &str = "waiting up to ";
-const WAITING_BRIEFLY: &str =
-    "waiting briefly for room in a failure domain that is safer for the database.";
+/// A member asks for a node after this time, because preemption and repair search for room first.
+const ASKS_AFTER: Duration = Duration::from_secs(10);
+/// From this age on, a wait counts in the metric behind the alert QuorateMembersWaiting.
+const REPORTED_AFTER: Duration = Duration::from_secs(5 * 60);
 
-/// The members that were held back from a node, and what they wait for.
+/// The latest answers for pending members, by uid. Each attempt replaces them.
 #[derive(Debug, Default)]
 pub(super) struct Patience {
-    /// The date of `Instant(0)`, if it is known.
-    start_time: Option<Timestamp>,
-    absences: Absences,
-    pub last_nodes: LastNodes,
-    /// When each pending member first had only an unsafe node, by uid.
-    held_since: BTreeMap<Str, WaitStart>,
     waits: BTreeMap<Str, Wait>,
-    /// The pods on nodes that were ready and are not any more, by uid.
-    failed: BTreeSet<Str>,
-    /// The zones that stayed empty for a whole wait, and how long that was.
-    empty_zones: BTreeMap<Str, Duration>,
-}
-
-/// What one member waits for.
-#[derive(Clone, Debug)]
-pub(super) struct Wait {
-    /// Safe nodes that work, but have no room.
-    pub full: NodeSet,
-    /// Safe zones that have no node yet.
-    pub zones: Vec<Str>,
-    /// Safe nodes that are down, starting or cordoned.
-    away: Vec<Str>,
-    /// The node that the member would take otherwise.
-    pub instead: NodeIndex,
-    /// The member waits only for room that repair can make at once.
-    pub is_brief: bool,
-    /// A new volume would keep the member where it is placed.
-    is_pinned: bool,
-    since: WaitStart,
-    patience: Duration,
-    /// When the pod is tried again at the latest.
-    until: Instant,
+    /// Each request comes with the time from which it gets a placeholder.
+    requests: BTreeMap<Str, (Instant, NodeRequest)>,
 }
 
 impl Patience {
@@ -91,315 +36,218 @@ impl Patience {
         self.waits.get(uid)
     }
 
+    pub(super) fn asks_for_node(&self, uid: &str) -> bool {
+        self.requests.contains_key(uid)
+    }
+
+    /// Whether the promise of a node could still prolong the wait of a member.
+    pub(super) fn lacks_promise(&self, uid: &str) -> bool {
+        let record = self.waits.get(uid).map(|wait| &wait.record);
+        record.is_some_and(|wait| !wait.promised && wait.until < later(wait.since, LONG_WAIT))
+    }
+
+    /// The next attempt stores the promise in the pod.
+    pub(super) fn note_promise(&mut self, uid: &Str) {
+        self.waits.entry(uid.clone()).and_modify(|wait| wait.record.promised = true);
+    }
+
     /// A pod has a node, fits nowhere, or is gone.
     pub(super) fn forget(&mut self, uid: &str) {
-        self.held_since.remove(uid);
         self.waits.remove(uid);
-        self.failed.remove(uid);
+        self.requests.remove(uid);
     }
 
-    /// Tells a member that has failed from one that is still starting.
-    pub(super) fn note_health(&mut self, old: &PodInfo, new: &PodInfo) {
-        if new.ready {
-            self.failed.remove(&new.uid);
-        } else if old.ready {
-            self.failed.insert(new.uid.clone());
-        }
+    /// When another member starts to ask for a node.
+    pub(super) fn next_request(&self, now: Instant) -> Option<Instant> {
+        self.requests.values().map(|(from, _)| *from).filter(|from| now < *from).min()
     }
 
-    pub(super) fn report(&self, now: Instant) {
-        let long = self
-            .waits
-            .values()
-            .filter(|wait| !wait.is_brief && wait.since.plus(UNPROVEN_WAIT_MAX) <= now);
-        metrics::members_waiting_long(long.count());
+    pub(super) fn report(&self, time: Timestamp) {
+        let is_long = |wait: &&Wait| later(wait.record.since, REPORTED_AFTER) <= time;
+        metrics::members_waiting_long(self.waits.values().filter(is_long).count());
     }
-}
-
-/// The patience that the scheduler has named in the condition of a waiting member.
-pub(crate) fn reported_patience(message: &str) -> Option<Duration> {
-    let (seconds, _) = message.strip_prefix(WAITING_UP_TO)?.split_once(" s ")?;
-    seconds.parse().ok().map(Duration::from_secs)
-}
-
-/// Why a member does not take an unsafe domain, as the start of a clause.
-pub(crate) fn lasting_effect(is_pinned: bool) -> &'static str {
-    if is_pinned { "the new volume would tie the pod to" } else { "the pod would stay in" }
 }
 
 impl Scheduler {
     /// Whether the pod is held back from its node. It then has been put back into the queue.
     pub(super) fn waits_for_better(
         &mut self,
-        queued: &QueuedPod,
+        pod: &Arc<PodInfo>,
         framework: &Framework,
         decision: &Decision,
         now: Instant,
     ) -> bool {
-        let pod = &queued.pod;
         let view = self.cache.snapshot.view();
-        let away = self.patience.absences.nodes(&view);
-        let Some(node) = view.nodes().find(&decision.node) else { return false };
-        let Some((plugin, safer)) = framework.safer_places(pod, &view, node, &away) else {
+        let node = view.nodes().find(&decision.node);
+        let Some(answer) = node.and_then(|node| self.ask(pod, framework, &view, node)) else {
             return false;
         };
 
-        self.give_up_empty_zones(&pod.uid, now);
-        let start = self.start_of_brief_wait(queued, now);
-        let since = *self.patience.held_since.entry(pod.uid.clone()).or_insert(start);
-        let mut wait = self.wait_for(queued, framework, (node, &safer), now);
-        // Others would take the room that was made for the member, and it would preempt again.
-        wait.take_if(|wait| wait.is_brief && self.waste.has_victims(&pod.uid));
-        if let Some(wait) = &mut wait
-            && let Some(best) =
-                framework.safest(pod, &self.cache.snapshot.view(), &wait.full).iter().next()
-            && self.would_wait_at(pod, framework, best, now).is_some()
-        {
-            wait.full = NodeSet::default();
-        }
-        let lasting = wait.as_ref().filter(|wait| !wait.is_brief);
-        let until = lasting.map_or(since.plus(BRIEF_WAIT_MAX), |wait| wait.until);
-        let message = match lasting {
-            Some(wait) => self.describe(wait, &decision.node),
-            None => WAITING_BRIEFLY.to_owned(),
-        };
-
-        let is_preempting = now < until
-            && self.preempt_among(pod, framework, &safer.nodes, (&plugin, &message), now);
-        if !is_preempting && wait.is_none() {
-            let absences = &mut self.patience.absences;
-            if safer.is_pinned && !safer.is_precaution {
-                absences.note_placed(&pod.uid, &safer.out_of_reach, &self.cache.snapshot.view());
+        if self.preempts_for_safety(pod, framework, &answer, now) {
+            self.patience.requests.remove(&pod.uid);
+            self.review_placeholders(now);
+        } else if let Some(wait) = answer.wait {
+            self.wait(pod, framework, (answer.plugin, wait), now);
+        } else {
+            if answer.is_unsafe {
+                self.report_unsafe(pod, &decision.node, now);
             }
             return false;
         }
-
         self.note_decision(pod, &"".into());
-        self.note_refusal(pod, &plugin, &message);
-        if is_preempting {
-            self.queue.retry_at(&pod.uid, until);
-        } else {
-            self.give_up_nomination(pod, now);
-            self.binder.calls.report_failure(pod, "Unschedulable", &message, now);
-            let until = wait.as_ref().map_or(until, |wait| wait.until);
-            self.queue.wait_until(&pod.uid, plugin, until, now);
-        }
-        self.patience.waits.extend(wait.map(|wait| (pod.uid.clone(), wait)));
-        self.review_placeholders(now);
         true
     }
 
-    /// The plugin for which a member would go on waiting even if this node had room. To evict pods
-    /// there would only let others take their place, again and again.
-    pub(super) fn would_wait_at(
+    /// The wait that a member would go on with even if this node had room, and its plugin. To evict
+    /// pods there would only let others take their place, again and again.
+    pub(super) fn wait_despite(
         &self,
         pod: &PodInfo,
         framework: &Framework,
         node: NodeIndex,
-        now: Instant,
-    ) -> Option<Str> {
-        let view = self.cache.snapshot.view();
-        let away = self.patience.absences.nodes(&view);
-        let (plugin, safer) = framework.safer_places(pod, &view, node, &away)?;
-
-        let wait = self.wait_for(self.queue.get(&pod.uid)?, framework, (node, &safer), now)?;
-        (!wait.is_brief).then_some(plugin)
+    ) -> Option<(Str, Wait)> {
+        let answer = self.ask(pod, framework, &self.cache.snapshot.view(), node)?;
+        Some((answer.plugin, answer.wait?))
     }
 
-    /// None if the member does not wait: it can move later, its database needs it, or nothing safe
-    /// is in sight.
-    fn wait_for(
-        &self,
-        queued: &QueuedPod,
+    /// Reports a wait, puts the member back into the queue, and asks for a node.
+    pub(super) fn wait(
+        &mut self,
+        pod: &Arc<PodInfo>,
         framework: &Framework,
-        (instead, safer): (NodeIndex, &SaferPlaces),
+        (plugin, mut wait): (Str, Wait),
         now: Instant,
-    ) -> Option<Wait> {
-        let pod = &queued.pod;
-        let since = self.start_of_wait(queued);
-        let patience = self.patience_of(pod, safer.patience);
-        let asks = self.waits_for_nodes(pod, instead, safer);
-        let awaited = self.awaited_nodes(queued, safer, asks);
-        if (awaited.is_none() && !safer.is_pinned) || since.plus(patience) <= now {
-            return None;
-        }
-
+    ) {
         let view = self.cache.snapshot.view();
-        let domains = self.domains.domains(&view);
-        let need = need_for(pod, &view, &domains, &self.patience.failed);
-        let is_needed = need.is_some() && !(asks && is_of_new_database(pod, &view));
-        if need == Some(NeededTo::Serve) || (is_needed && !safer.is_pinned) {
-            return None;
-        }
-
-        let nodes = awaited.as_ref().unwrap_or(&safer.out_of_reach);
-        let mut wait = Wait {
-            full: framework.full_nodes(pod, &view, nodes),
-            zones: Vec::new(),
-            away: Vec::new(),
-            instead,
-            is_brief: is_needed || awaited.is_none(),
-            is_pinned: safer.is_pinned,
-            since,
-            patience,
-            until: now,
+        let message = format!(
+            "waiting until {} for {}, which is safer for its database. To end the wait, {}.",
+            wait.record.until,
+            wait.room.describe(&view),
+            how_to_end(pod, &view),
+        );
+        let mut nodes = framework.safest(pod, &view, &wait.room.all_nodes());
+        let would_wait_at = |nodes: &NodeSet| {
+            nodes.iter().next().and_then(|node| self.wait_despite(pod, framework, node)).is_some()
         };
-        if wait.is_brief {
-            wait.until = self.end_of_brief_wait(queued).filter(|_| !wait.full.is_empty())?;
-            return (now < wait.until).then_some(wait);
+        // Neither repair nor an autoscaler is to make room that the member would not take.
+        if would_wait_at(&framework.safest(pod, &view, &wait.room.with(Obstacle::Full))) {
+            wait.room.nodes.remove(&Obstacle::Full);
+            nodes = framework.safest(pod, &view, &wait.room.all_nodes());
         }
 
-        let proof_due = since.plus(if asks { NODE_WAIT_MAX } else { UNPROVEN_WAIT_MAX });
-        // In an outage, budgets hold up drains anyway, so a drain is no reason to pin a member.
-        let is_outage = asks && !nodes.is_empty() && nodes.is_subset(view.nodes().not_ready());
-        let lacks_proof = proof_due <= now
-            && (!is_proven_spare(pod, &view, &domains)
-                || (!is_outage && holds_up_drain(pod, &view, &domains)));
-        // A new database has nothing to lose yet, so it goes on waiting for nodes that exist.
-        if lacks_proof && need.is_none() {
-            return None;
-        }
-
-        // A node that has been away for longer than the patience is not expected back.
-        let absent = nodes.iter().filter_map(|node| {
-            let name = view.nodes().name(node);
-            let until =
-                self.patience.absences.since(name)?.plus(patience).min(since.plus(patience));
-            (now < until).then(|| (name.clone(), until))
-        });
-        let (away, returns_by): (Vec<Str>, Vec<Instant>) = absent.unzip();
-        let empty_zones = &self.patience.empty_zones;
-        let is_expected = |zone: &&Str| empty_zones.get(*zone).is_none_or(|time| *time < patience);
-        if !lacks_proof {
-            wait.zones = safer.zones.iter().filter(is_expected).cloned().collect();
-        }
-        wait.away = away;
-
-        let end = if wait.full.is_empty() && wait.zones.is_empty() {
-            returns_by.into_iter().max()?
-        } else {
-            since.plus(patience)
-        };
-        wait.until = if now < proof_due { end.min(proof_due) } else { end };
-        Some(wait)
+        self.note_refusal(pod, &plugin, &message);
+        self.give_up_nomination(pod, now);
+        self.binder.calls.report_wait(pod, &message, Some(&wait.record), now);
+        self.queue.wait_until(&pod.uid, plugin, self.instant_of(wait.next_look), now);
+        self.ask_for_node(pod, (&nodes, &wait.room.zones), now);
+        self.patience.waits.insert(pod.uid.clone(), wait);
     }
 
-    /// Whether the longer waits of `--placeholder-priority-class` are on.
-    pub(super) fn has_longer_waits(&self) -> bool {
-        self.hold_settings().is_some_and(|holds| holds.placeholders.is_some())
+    /// Asks for a node if a `Required` level keeps a member pending.
+    pub(super) fn ask_for_required_node(&mut self, pod: &Arc<PodInfo>, now: Instant) {
+        let room = required_room(pod, &self.cache.snapshot.view(), &self.domains);
+        if let Some((nodes, zones)) = room {
+            self.ask_for_node(pod, (&nodes, &zones), now);
+        }
     }
 
-    pub(super) fn may_wait_longer(&self, pod: &PodInfo) -> bool {
-        self.has_longer_waits() && self.asks_nodes_for(pod)
+    /// The nodes that pending members ask for now.
+    pub(super) fn requests_of_waits(&self, now: Instant) -> impl Iterator<Item = NodeRequest> {
+        let due = self.patience.requests.values().filter(move |(from, _)| *from <= now);
+        due.map(|(_, request)| request.clone()).filter(|request| {
+            self.cache.pod(&request.member.uid).is_some_and(|pod| {
+                self.cache.nominated_node(pod).is_empty() && !self.is_getting_room(pod)
+            })
+        })
     }
 
-    /// Whether such a wait can protect its database.
-    fn waits_for_nodes(&self, pod: &PodInfo, instead: NodeIndex, safer: &SaferPlaces) -> bool {
-        let view = self.cache.snapshot.view();
-        self.may_wait_longer(pod)
-            && (!safer.zones.is_empty()
-                || can_protect(
-                    pod,
-                    (&safer.protecting, instead),
-                    &view,
-                    &self.domains.domains(&view),
-                ))
-    }
-
-    /// The nodes that are worth the patience of a member, because it would never get there later.
-    fn awaited_nodes(
-        &self,
-        queued: &QueuedPod,
-        safer: &SaferPlaces,
-        asks: bool,
-    ) -> Option<NodeSet> {
-        if safer.is_pinned && !safer.is_precaution {
-            return Some(safer.out_of_reach.clone());
-        }
-        let pod = &queued.pod;
-        let view = self.cache.snapshot.view();
-        let is_new = new_claims(pod, &view).next().is_some();
-        // A member with data waits only to keep the safety that it had. Otherwise, each rolling
-        // update of a badly placed database would stall.
-        let was_safer = || self.patience.last_nodes.may_be_among(queued, &safer.protecting, &view);
-        if !asks || !(is_new || was_safer()) {
-            return None;
-        }
-
-        let restrictions = restrictions(&view, &self.domains.domains(&view), pod, false);
-        let is_moved_later = !safer.is_pinned && self.repairs_for(pod) && restrictions.is_empty();
-        if is_moved_later || restrictions.contains(&Restriction::Guess) {
-            return None;
-        }
-
-        // A member with data waits out a drain or a reboot, unless the node is declared dead.
-        let is_awaited = |node: &NodeIndex| {
-            let node = view.nodes().info(*node);
-            if is_new {
-                !node.is_cordoned()
-            } else {
-                node.taints.iter().all(|taint| taint.key != OUT_OF_SERVICE)
+    /// A member has a node, which changes the safe places of the others.
+    pub(super) fn review_waits_beside(&mut self, pod: &PodInfo) {
+        let groups = self.cache.snapshot.groups();
+        let own = groups.of_known(&pod.uid).iter().filter_map(|member| groups.get(&member.key));
+        for uid in own.flat_map(|group| group.waiting.keys()) {
+            if self.patience.waits.contains_key(uid) || self.patience.asks_for_node(uid) {
+                self.queue.retry(uid);
             }
-        };
-        Some(safer.protecting.iter().filter(is_awaited).collect())
-    }
-
-    /// A volume pins a member for good, so even one that a new database needs lets repair try to
-    /// make room first.
-    fn end_of_brief_wait(&self, queued: &QueuedPod) -> Option<Instant> {
-        let since = self.patience.held_since.get(&queued.pod.uid)?;
-        let is_helped = self.steered(queued).is_some();
-        let time = if is_helped { BRIEF_WAIT_MAX } else { SEARCH_WAIT_MAX };
-        self.makes_room_for(&queued.pod).then(|| since.plus(time))
-    }
-
-    fn patience_of(&self, pod: &PodInfo, stated: Duration) -> Duration {
-        let view = self.cache.snapshot.view();
-        let memberships = view.memberships(pod);
-        // A guessed rule gives no proof for a longer wait.
-        let mut definitions = memberships.iter().map(|membership| &membership.definition);
-        let is_fixed = definitions.any(|one| one.patience_is_set || one.rule_is_guess);
-        let is_helped = self.repairs_for(pod) || self.asks_nodes_for(pod);
-        let default = if self.has_longer_waits() { LONGER_PATIENCE } else { PATIENCE_WITH_HELP };
-        let patience = if is_helped && !is_fixed { default } else { stated };
-
-        let is_new = new_claims(pod, &view).next().is_some();
-        if is_new { patience } else { patience.min(NODE_WAIT_MAX) }
-    }
-
-    /// Ends the wait of a pod. If it has lasted to its end, nobody waits as long for its zones.
-    fn give_up_empty_zones(&mut self, uid: &str, now: Instant) {
-        let wait = self.patience.waits.remove(uid);
-        let Some(wait) = wait.filter(|wait| wait.since.plus(wait.patience) <= now) else { return };
-
-        for zone in wait.zones {
-            let waited = self.patience.empty_zones.entry(zone).or_default();
-            *waited = wait.patience.max(*waited);
         }
     }
 
-    /// The text stays the same during a wait, so that the pod's condition is written once.
-    fn describe(&self, wait: &Wait, node: &Str) -> String {
-        let table = self.cache.snapshot.nodes();
-        let full: Vec<Str> = wait.full.iter().map(|node| table.name(node).clone()).collect();
-        let lists =
-            [("node", &wait.away), ("room on node", &full), ("a node in zone", &wait.zones)];
+    /// The rule's answer for a pod whose best node is `node`.
+    pub(super) fn ask(
+        &self,
+        pod: &PodInfo,
+        framework: &Framework,
+        view: &View<'_>,
+        node: NodeIndex,
+    ) -> Option<Answer> {
+        let question = Question {
+            framework,
+            view,
+            domains: &self.domains.domains(view),
+            pod,
+            old_node: self.holds.old_node_of(&pod.key),
+            is_promised: self.patience.wait_of(&pod.uid).is_some_and(|wait| wait.record.promised),
+            first_seen: self.time_of(self.queue.get(&pod.uid)?.first_seen),
+        };
+        question.decide(node)
+    }
 
-        let wanted =
-            lists.into_iter().filter(|(_, names)| !names.is_empty()).map(|(what, names)| {
-                let mut names = names.clone();
-                names.sort();
-                let more = if names.len() > NAMED_MAX { " or others" } else { "" };
-                names.truncate(NAMED_MAX);
-                format!("{what} {}{more}", names.join(" or "))
-            });
-        let wanted = wanted.reduce(|all, next| format!("{all}, or for {next}"));
-        format!(
-            "{WAITING_UP_TO}{} s for {}: on node {node}, {} a failure domain that has another \
-             member of its database",
-            wait.patience.as_secs(),
-            wanted.as_deref().unwrap_or("a safer node"),
-            lasting_effect(wait.is_pinned),
-        )
+    pub(super) fn report_unsafe(&mut self, pod: &PodInfo, node: &Str, now: Instant) {
+        let plan = Command::quorate("plan").namespace(&pod.key.namespace);
+        let text = format!(
+            "no safer node takes the pod. With the pod on node {node}, the failure of one domain \
+             stops its database. When there is room, see how to move it: {plan}"
+        );
+        self.binder.calls.record(pod, "Warning", "PlacedUnsafely", "Scheduling", &text, now);
+    }
+
+    pub(crate) fn time_of(&self, instant: Instant) -> Timestamp {
+        later(self.start_time, instant.since(Instant::default()))
+    }
+
+    fn instant_of(&self, time: Timestamp) -> Instant {
+        Instant::default().plus(time.duration_since(self.start_time).try_into().unwrap_or_default())
+    }
+
+    /// Whether pods are leaving a safer node for the member.
+    fn preempts_for_safety(
+        &mut self,
+        pod: &Arc<PodInfo>,
+        framework: &Framework,
+        answer: &Answer,
+        now: Instant,
+    ) -> bool {
+        let Answer { plugin, preempts_on, preempts_until: until, .. } = answer;
+        let message = format!(
+            "waiting until {until} for preempted pods to leave a node that is safer for its \
+             database."
+        );
+        let record =
+            answer.wait.as_ref().map(|wait| WaitRecord { until: *until, ..wait.record.clone() });
+        let report = (plugin, &*message, record.as_ref());
+        if !self.preempt_among(pod, framework, preempts_on, report, now) {
+            return false;
+        }
+
+        self.note_refusal(pod, plugin, &message);
+        let next_look = answer.wait.as_ref().map_or(*until, |wait| wait.next_look);
+        self.queue.retry_at(&pod.uid, self.instant_of(next_look));
+        match &answer.wait {
+            Some(wait) => _ = self.patience.waits.insert(pod.uid.clone(), wait.clone()),
+            None => _ = self.patience.waits.remove(&pod.uid),
+        }
+        true
+    }
+
+    fn ask_for_node(&mut self, pod: &Arc<PodInfo>, places: (&NodeSet, &[Str]), now: Instant) {
+        let view = self.cache.snapshot.view();
+        let request = NodeRequest::new(pod, places, &view, &self.domains.domains(&view));
+        let request = request.filter(|_| self.asks_nodes_for(pod));
+        let from = self.queue.get(&pod.uid).map(|queued| queued.first_seen.plus(ASKS_AFTER));
+        match from.zip(request) {
+            Some(request) => _ = self.patience.requests.insert(pod.uid.clone(), request),
+            None => _ = self.patience.requests.remove(&pod.uid),
+        }
+        self.review_placeholders(now);
     }
 }

@@ -8,15 +8,15 @@ use super::Scheduler;
 use super::evictions::{EndedRound, Round, RoundResult};
 use super::holds::HoldState;
 use super::report::Refusal;
+use crate::api::wait::WaitRecord;
 use crate::framework::{Candidate, Diagnosis, Framework, KnownEvictions, PostFiltered};
 use crate::metrics;
 use crate::model::{Instant, Str};
 use crate::planted::{Bug, planted};
 use crate::snapshot::{NodeSet, PodInfo};
+use crate::waiting::Wait;
 
 const RUNNING: &str = "preemption: waiting for the preemption for this pod to be finished";
-const UNSAFE: &str = "preemption: it would only make room on a node that the pod does not take \
-    while it waits for a safer one.";
 const REPAIRING: &str = "preemption: not needed, because repair is making room for this pod";
 const TOO_LARGE: &str = "preemption: not helpful, because the API server has refused to bind this \
     pod as too large. Recreate it with less data.";
@@ -37,6 +37,8 @@ struct Help {
     retry_at: Option<Instant>,
     /// The node that is to have room, and who has to leave it.
     found: Option<Candidate>,
+    /// Evictions would only make room on a node that the pod does not take during this wait.
+    wait: Option<(Str, Wait)>,
 }
 
 impl Scheduler {
@@ -49,9 +51,13 @@ impl Scheduler {
         now: Instant,
     ) {
         self.note_decision(pod, &"".into());
-        self.patience.forget(&pod.uid);
         self.refusals.insert(pod.uid.clone(), Refusal::rows(diagnosis));
         let help = self.look_for_room(pod, framework, diagnosis, now);
+        if let Some(wait) = help.wait {
+            return self.wait(pod, framework, wait, now);
+        }
+        self.patience.forget(&pod.uid);
+        self.ask_for_required_node(pod, now);
         let own = diagnosis.message();
         let message = match help.message.as_str() {
             "" => own.clone(),
@@ -79,7 +85,7 @@ impl Scheduler {
         pod: &Arc<PodInfo>,
         framework: &Framework,
         nodes: &NodeSet,
-        (plugin, reason): (&Str, &str),
+        (plugin, reason, wait): (&Str, &str, Option<&WaitRecord>),
         now: Instant,
     ) -> bool {
         let view = self.cache.snapshot.view();
@@ -95,7 +101,7 @@ impl Scheduler {
         }
 
         let message = format!("{reason} {}", help.message);
-        self.binder.calls.report_failure(pod, "Unschedulable", &message, now);
+        self.binder.calls.report_wait(pod, &message, wait, now);
         let mut rejectors = diagnosis.unschedulable_plugins();
         rejectors.insert(plugin.clone());
         match help.found {
@@ -208,10 +214,9 @@ impl Scheduler {
                 metrics::preemption_attempt();
                 if let PostFiltered::Found { candidates, .. } = &result
                     && let Some(best) = candidates.first()
-                    && let Some(plugin) = self.would_wait_at(pod, framework, best.node, now)
+                    && let Some(wait) = self.wait_despite(pod, framework, best.node)
                 {
-                    let message = UNSAFE.to_owned();
-                    return Help { message, rejectors: [plugin].into(), ..Help::default() };
+                    return Help { wait: Some(wait), ..Help::default() };
                 }
                 let message = result.message().to_owned();
                 match result {

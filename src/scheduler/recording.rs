@@ -231,7 +231,7 @@ pub fn replay<R: BufRead>(
         scheduler.turn_on_holds(settings);
     }
     if let Some(time) = reader.started {
-        scheduler.set_start_time(time);
+        scheduler.start_time = time;
     }
     let mut replay = Replay::default();
     let mut effects = Vec::new();

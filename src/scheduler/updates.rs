@@ -15,6 +15,7 @@ impl Scheduler {
             if let Some(pod) = reply.pod.clone() {
                 self.on_answered_pod(&pod.metadata.uid.clone(), pod, now);
             }
+            self.note_promise(&reply);
             if !self.on_hold_reply(&reply, now) {
                 self.on_repair_reply(&reply, now);
             }

@@ -85,11 +85,6 @@ impl Waste {
         self.pods.entry(uid.clone()).or_default().is_too_large = true;
     }
 
-    /// Whether evictions for a pod have begun since it last needed new victims.
-    pub(super) fn has_victims(&self, uid: &str) -> bool {
-        self.pods.get(uid).is_some_and(|attempts| !attempts.victims.is_empty())
-    }
-
     pub(super) fn is_too_large(&self, uid: &str) -> bool {
         self.pods.get(uid).is_some_and(|attempts| attempts.is_too_large)
     }

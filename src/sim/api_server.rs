@@ -185,6 +185,7 @@ mod tests {
             message: message.into(),
             observed_generation: 1,
             transition: true,
+            wait: None,
         };
         Op::PatchCondition { pod: key(), uid: "default/a".into(), condition }
     }

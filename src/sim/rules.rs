@@ -4,6 +4,7 @@
 //! precondition fails, or if the pod is being deleted, has a node, or is gated.
 
 use crate::api;
+use crate::api::wait::WAIT;
 use crate::model::{Instant, PodKey, Str};
 use crate::scheduler::{ANNOTATION, Condition, EVICTION_FENCE, Op, Reasons, RepairOp};
 use crate::snapshot::{DISRUPTION_TARGET, PREEMPTION_BY_SCHEDULER};
@@ -179,6 +180,7 @@ fn mark_victim(pod: &mut api::Pod, message: &Str) {
 }
 
 fn set_condition(pod: &mut api::Pod, condition: &Condition) {
+    pod.metadata.annotations.extend(condition.wait.clone().map(|wait| (WAIT.into(), wait)));
     pod.status.conditions.retain(|other| &*other.type_ != "PodScheduled");
     pod.status.conditions.push(api::PodCondition {
         type_: "PodScheduled".into(),

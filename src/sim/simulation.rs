@@ -17,6 +17,8 @@ use super::scaling::{Scaled, Scaling};
 use super::volumes::Storage;
 use super::world::{MessageDelays, SimulatedCluster};
 use crate::api::decode::Objects;
+use crate::api::hold::HOLD;
+use crate::api::moves::PLACEHOLDER_LABEL;
 use crate::api::{self, Object};
 use crate::config::{Base, EffectiveConfiguration};
 use crate::framework::{Framework, ProfileError, Registry};
@@ -28,7 +30,7 @@ use crate::offline::input::{read_isolated, read_snapshot};
 use crate::offline::openb::{self};
 use crate::placement::map::Map;
 use crate::placement::{FailureDomains, State, Topology};
-use crate::scheduler::{Event, Scheduler, topology};
+use crate::scheduler::{Event, Scheduler, Setup, topology};
 use crate::snapshot::{PodInfo, Snapshot};
 
 /// A simulation: a cluster, its new pods, and the profile that schedules them.
@@ -204,7 +206,7 @@ impl Simulation {
         placer: Placer,
         registry: &Registry,
     ) -> Result<BTreeMap<PodKey, Str>, SimulationError> {
-        let scheduler = Scheduler::new(&self.settings.with(placer)?, registry, self.seed)?;
+        let scheduler = self.scheduler(&self.settings.with(placer)?, registry, self.seed)?;
         let mut world = SimulatedCluster::new(scheduler, MessageDelays::default(), self.seed);
         let run = Run { name: String::new(), nodes_percent: 100 };
         let (mut objects, pending, _) = self.cluster(&run)?;
@@ -215,6 +217,18 @@ impl Simulation {
         pending.into_iter().for_each(|pod| world.list_pod(pod));
         world.run(|_| {});
         Ok(world.api.pods().map(|pod| (pod.key(), pod.spec.node_name.clone())).collect())
+    }
+
+    /// Quorate runs with the defaults of its chart. Its rivals have no pods of their own.
+    fn scheduler(
+        &self,
+        configuration: &EffectiveConfiguration,
+        registry: &Registry,
+        seed: u64,
+    ) -> Result<Scheduler, ProfileError> {
+        let mut setup = Setup::of_chart(seed, self.objects.time());
+        setup.holds.take_if(|_| configuration.profiles.iter().all(|it| it.base == Base::Parity));
+        setup.scheduler(configuration, registry)
     }
 
     /// The profile that schedules the pods.
@@ -315,7 +329,7 @@ impl Simulation {
         registry: &Registry,
         mut progress: impl FnMut(RunProgress),
     ) -> Result<RunReport, SimulationError> {
-        let scheduler = Scheduler::new(configuration, registry, seed)?;
+        let scheduler = self.scheduler(configuration, registry, seed)?;
         let mut world = SimulatedCluster::new(scheduler, MessageDelays::default(), seed);
         let (mut objects, pending, mut scaled) = self.cluster(run)?;
         let waiting: Vec<_> = pending.iter().map(Object::key).collect();
@@ -382,15 +396,29 @@ impl Simulation {
         pods.retain(|pod| !pod.is_terminal());
         pods.extend(missing);
         pods.iter_mut().for_each(|pod| admit(pod, &objects.priority_classes));
+        let holds: Vec<_> = pods.extract_if(.., |pod| is_request_for_room(pod)).collect();
         // All pending pods are scheduled, whatever their schedulerName. Others are pending again if
         // they are evicted.
         pods.iter_mut().for_each(|pod| pod.spec.scheduler_name = profile.clone());
         let (mut pending, placed): (Vec<_>, Vec<_>) =
             pods.into_iter().partition(|pod| pod.spec.node_name.is_empty());
         objects.pods = placed;
+        objects.pods.extend(holds);
+        let start = self.objects.time();
+        for claim in objects.persistent_volume_claims.iter_mut() {
+            // A claim without a time would count as old once it is bound.
+            if claim.spec.volume_name.is_empty() {
+                claim.metadata.creation_timestamp.get_or_insert(start);
+            }
+        }
         scaled.iter_mut().for_each(|set| set.hold_back(&mut objects, &mut pending));
         Ok((objects, pending, scaled))
     }
+}
+
+/// Whether a pod is a hold or a placeholder. The simulated Quorate takes it over.
+fn is_request_for_room(pod: &api::Pod) -> bool {
+    [HOLD, PLACEHOLDER_LABEL].iter().any(|label| pod.metadata.labels.contains_key(label))
 }
 
 fn read_trace(trace: &Trace, folder: &Path, objects: &mut Objects) -> Result<(), SimulationError> {

@@ -1,8 +1,10 @@
 //! Small clusters, simulated from start to end: who waits, for how long, and who does not.
 
+mod histories;
 mod holds;
 mod making_room;
 mod neighbours;
+mod one_answer;
 mod placeholders;
 mod proofs;
 mod repair;
@@ -11,16 +13,12 @@ mod wait_reasons;
 mod waiting;
 
 use std::path::Path;
-use std::time::Duration;
 
 use super::placer::Placer;
 use super::report::SimulationReport;
 use super::simulation::Simulation;
 use crate::api::{Format, Objects, PlacementPolicy, decode};
-use crate::config::{SCHEDULER_NAME, SchedulerConfiguration, resolve};
-use crate::model::{CORDONED, Instant};
 use crate::plugins::registry;
-use crate::scheduler::{Credit, Event, Op, Scheduler};
 use crate::testing::storage::{claim, class, volume};
 use crate::testing::{PodBuilder, node, pod, selector};
 
@@ -90,9 +88,9 @@ fn seconds(objects: Objects) -> f64 {
 }
 
 #[test]
-fn a_new_member_waits_five_minutes_for_a_better_node_that_is_not_ready() {
+fn a_new_member_waits_three_minutes_for_a_better_node_that_is_not_ready() {
     let waited = seconds(third_member(NOT_READY));
-    assert!((300.0..330.0).contains(&waited), "{waited}");
+    assert!((180.0..210.0).contains(&waited), "{waited}");
 }
 
 #[test]
@@ -104,42 +102,8 @@ fn a_new_member_waits_for_a_better_node_that_is_starting() {
         "readiness.k8s.io/network",
     ] {
         let waited = seconds(third_member(taint));
-        assert!((300.0..330.0).contains(&waited), "{taint}: {waited}");
+        assert!((180.0..210.0).contains(&waited), "{taint}: {waited}");
     }
-}
-
-#[test]
-fn when_the_better_node_is_back_an_event_says_how_to_move_the_pod() {
-    let mut objects = third_member(NOT_READY);
-    objects.pods[2].spec.scheduler_name = SCHEDULER_NAME.into();
-    let registry = registry();
-    let configuration = resolve(&SchedulerConfiguration::default(), &registry.catalog()).unwrap();
-    let mut scheduler = Scheduler::new(&configuration, &registry, 0).unwrap();
-    let start = Instant::default();
-    objects.changes().for_each(|change| scheduler.observe(start, Event::Object(change)));
-    scheduler.observe(start, Event::Synced);
-    let events = |now: Instant, scheduler: &mut Scheduler| -> Vec<String> {
-        let mut effects = Vec::new();
-        scheduler.advance(now, Credit { binds: 1 }, &mut effects);
-        let notes = effects.into_iter().filter_map(|effect| match effect.op {
-            Op::Record { note } => Some(format!("{}: {}", note.reason, note.text)),
-            _ => None,
-        });
-        notes.collect()
-    };
-    let waits = events(start, &mut scheduler).join("\n");
-    assert!(waits.contains("waiting up to 300 s for node c"), "{waits}");
-    let later = start.plus(Duration::from_secs(301));
-    events(later, &mut scheduler);
-    let mut node = objects.nodes.remove(2);
-    node.spec.taints.clear();
-    scheduler.observe(later, Event::upsert(node));
-    let moves = events(later, &mut scheduler).join("\n");
-    assert!(moves.contains("BetterNode: node c is available again"), "{moves}");
-    assert!(
-        moves.contains("quorate plan --namespace default") && !moves.contains("delete"),
-        "{moves}"
-    );
 }
 
 #[test]
@@ -148,11 +112,7 @@ fn nobody_waits_for_a_better_node_without_a_reason() {
         let waited = seconds(objects);
         assert!(waited < 60.0, "{case}: {waited}");
     };
-    check("the node has been cordoned for an unknown time", third_member(CORDONED));
     check("the node is for other pods", third_member("dedicated"));
-    let mut no_disk = third_member(NOT_READY);
-    no_disk.pods[2].spec.volumes.clear();
-    check("the pod can be moved at any time", no_disk);
     let mut no_quorum = third_member(NOT_READY);
     no_quorum.nodes[1].spec.taints = no_quorum.nodes[2].spec.taints.clone();
     check("the database does not run without the pod", no_quorum);

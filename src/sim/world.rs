@@ -260,6 +260,7 @@ impl SimulatedCluster {
     fn create_again(&mut self, mut pod: api::Pod) {
         if pod.metadata.controller().is_some() {
             pod.metadata.uid = "".into();
+            pod.metadata.creation_timestamp = Some(self.scheduler.time_of(self.now));
             pod.metadata.deletion_timestamp = None;
             pod.spec.node_name = "".into();
             pod.status = api::PodStatus::default();

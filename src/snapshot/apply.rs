@@ -4,11 +4,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use super::node_times::NodeTimes;
 use super::volumes::{
     AttachmentInfo, CapacityInfo, ClaimInfo, ClassInfo, DriverInfo, NodeDrivers, VolumeInfo,
 };
 use super::{NodeInfo, PodInfo, Snapshot};
-use crate::api::hold::HeldRoom;
+use crate::api::hold::{HeldRoom, Purpose};
 use crate::api::{self, Change, Object, ObjectChange, Objects};
 use crate::groups::Catalogue;
 use crate::model::{PodKey, Str};
@@ -55,7 +56,7 @@ pub struct Replaced<T> {
 impl Snapshot {
     /// A cluster from the objects of a dump, with its replica groups where there is a catalogue.
     pub fn from_objects(objects: &Objects, presets: Option<Catalogue>) -> Self {
-        let mut snapshot = Self::default();
+        let mut snapshot = Self { time: objects.time(), ..Self::default() };
         // No watch shows them, so that they are known from files alone.
         objects.deployments.iter().for_each(|one| snapshot.set_controller(&one.metadata));
         objects.changes().for_each(|change| _ = snapshot.apply(change));
@@ -114,9 +115,13 @@ impl Snapshot {
             return self.place(pod, &node);
         }
         self.set_waiting(&pod);
+        let held = held.filter(|_| pod.is_hold());
+        if let Some(held) = held.as_ref().filter(|held| held.purpose == Purpose::Restart) {
+            self.old_nodes.insert(held.member.clone(), held.node.clone());
+        }
         if !pod.nominated_node.is_empty() {
             let node = pod.nominated_node.clone();
-            let member = held.filter(|_| pod.is_hold()).map(|held| pod.held_member(held.member));
+            let member = held.map(|held| pod.held_member(held.member));
             self.nominate(member.map_or(pod, Arc::new), &node);
         }
     }
@@ -138,6 +143,7 @@ impl Snapshot {
                 if let Some(old) = self.node(&new.name).filter(|_| planted(Bug::IgnoreRelabel)) {
                     new.labels = old.labels.clone();
                 }
+                self.node_times.insert(new.name.clone(), NodeTimes::of(&node));
                 // Most updates are heartbeats.
                 if self.node(&new.name) == Some(&new) {
                     return Applied::Nothing;
@@ -222,6 +228,9 @@ impl Snapshot {
     /// Deletions free nothing by themselves but attachments: a pod that waits for a claim or a
     /// volume waits for one that comes or changes.
     fn apply_storage(&mut self, change: ObjectChange) -> Applied {
+        if matches!(change, ObjectChange::CsiNode(_)) {
+            self.topology.get_mut().without_driver.clear();
+        }
         let volumes = &mut self.volumes;
         match change {
             ObjectChange::PersistentVolumeClaim(Change::Upsert(claim)) => {

@@ -6,6 +6,7 @@ mod apply;
 mod budgets;
 mod columns;
 mod declarations;
+mod drivers;
 pub mod groups;
 mod in_tree;
 mod joining;
@@ -15,6 +16,7 @@ mod node_info;
 mod node_pools;
 mod node_set;
 mod node_table;
+mod node_times;
 mod nominations;
 mod overlay;
 mod owners;
@@ -54,6 +56,7 @@ pub(crate) use mobility::{Mobility, replicates};
 pub use node_info::NodeInfo;
 pub use node_set::{NodeIndex, NodeSet};
 pub use node_table::{NodeTable, TaintGroup};
+pub(crate) use node_times::NODE_START_MAX;
 pub use overlay::Overlay;
 pub use owners::{MapSelector, Owners};
 pub use per_node::PerNode;
@@ -81,7 +84,12 @@ use crate::model::{Labels, PodKey, Str};
 /// before; the answers sit behind a `RefCell`, because asking does not change the cluster.
 #[derive(Debug, Default)]
 pub struct Snapshot {
+    /// The present, for comparisons with the times that objects state.
+    pub(crate) time: jiff::Timestamp,
     nodes: NodeTable,
+    node_times: FxHashMap<Str, node_times::NodeTimes>,
+    /// The nodes that the holds of a dump keep for restarting members, by member.
+    old_nodes: BTreeMap<PodKey, Str>,
     pods: Pods,
     terms: TermIndex,
     priorities: priorities::Priorities,
@@ -128,6 +136,8 @@ struct TopologyCache {
     /// The label keys of all nodes. Pods may name any others, which all have this one column.
     keys: Option<FxHashSet<Str>>,
     nowhere: Arc<TopologyColumn>,
+    /// By driver, until a CSINode changes.
+    without_driver: FxHashMap<Str, NodeSet>,
 }
 
 impl Snapshot {
@@ -156,6 +166,7 @@ impl Snapshot {
 
     /// Removes a node. Its pods keep counting until they are gone themselves.
     pub fn remove_node(&mut self, name: &str) -> Option<Arc<NodeInfo>> {
+        self.node_times.remove(name);
         let old = self.nodes.unset(self.nodes.find(name)?);
         self.forget_topology();
         old
@@ -381,7 +392,7 @@ impl Snapshot {
 
     fn topology(&self, key: &Str) -> Arc<TopologyColumn> {
         let mut topology = self.topology.borrow_mut();
-        let TopologyCache { columns, keys, nowhere } = &mut *topology;
+        let TopologyCache { columns, keys, nowhere, .. } = &mut *topology;
         if let Some(column) = columns.get(key) {
             return column.clone();
         }

@@ -31,6 +31,11 @@ impl Snapshot {
         self.nominated.get(node).is_some_and(|pods| pods.contains_key(uid))
     }
 
+    /// The node of a member's previous pod, if a hold in the dump keeps it.
+    pub(crate) fn node_held_for(&self, pod: &PodInfo) -> Option<&Str> {
+        self.old_nodes.get(&pod.key)
+    }
+
     /// The pods for which the node is set aside.
     pub fn nominated_for(&self, node: &str) -> impl Iterator<Item = &Arc<PodInfo>> {
         self.nominated.get(node).into_iter().flat_map(BTreeMap::values)

@@ -8,6 +8,7 @@ use super::start_failure::StartFailure;
 use super::terms::PodTerms;
 use crate::api;
 use crate::api::requests::{self, Usage};
+use crate::api::wait::WaitRecord;
 use crate::groups::Software;
 use crate::model::{Labels, PodKey, Resources, Str};
 
@@ -69,6 +70,8 @@ pub struct Template {
     pub program: Str,
     pub(crate) software: Option<Arc<Software>>,
     pub(crate) mobility: Mobility,
+    /// The few pods that have waited for a safer domain do not share their templates.
+    pub(crate) wait: Option<Arc<WaitRecord>>,
     /// Whether the pod ends when its work is done.
     pub runs_once: bool,
     /// What the pod asks for.
@@ -147,12 +150,27 @@ impl PodInfo {
             || self.template != before.template
     }
 
+    pub(crate) fn creation_time(&self) -> Option<jiff::Timestamp> {
+        jiff::Timestamp::from_second(self.created.into()).ok().filter(|_| self.created > 0)
+    }
+
+    /// When its kubelet has accepted it.
+    pub(crate) fn start_time(&self) -> Option<jiff::Timestamp> {
+        jiff::Timestamp::from_second(self.started.into()).ok().filter(|_| self.started < u32::MAX)
+    }
+
     /// The names of the claims that the pod names itself.
     pub fn named_claims(&self) -> impl Iterator<Item = &Str> {
         self.volumes.iter().filter_map(|volume| match volume {
             PodVolume::Claim(name) => Some(name),
             PodVolume::Ephemeral(_) | PodVolume::Disk(_) => None,
         })
+    }
+
+    /// For the pod that replaces this one: the claim of an ephemeral volume goes with its pod.
+    pub(crate) fn drop_ephemeral_volumes(&mut self) {
+        let kept = self.volumes.iter().filter(|volume| !matches!(volume, PodVolume::Ephemeral(_)));
+        self.volumes = kept.cloned().collect();
     }
 
     /// The PodGroup that it belongs to.
@@ -193,6 +211,7 @@ impl Template {
             program: pod.spec.program(is_data),
             software: Software::of(&pod.spec, is_data),
             mobility: Mobility::of(pod),
+            wait: WaitRecord::of(pod).map(Arc::new),
             runs_once: matches!(&*pod.spec.restart_policy, "Never" | "OnFailure"),
             requests: requests::requests(pod),
             scored_requests: pending.then(|| requests::scored_requests(pod)),

@@ -169,6 +169,16 @@ impl<'a> View<'a> {
         (PodInfo { volumes: kept.cloned().collect(), ..pod }, self)
     }
 
+    /// This view as if no node had been selected for the pod's claims that have no volume.
+    pub(crate) fn without_selected_nodes(mut self, pod: &PodInfo) -> Self {
+        let claims = self.snapshot.volumes.claims_of(pod).flatten();
+        self.new_claims = claims
+            .filter(|claim| claim.volume.is_empty())
+            .map(|claim| Arc::new(ClaimInfo { selected_node: None, ..claim.clone() }))
+            .collect();
+        self
+    }
+
     /// What changes if these pods leave their node. The pods that stay and have one of their host
     /// ports lose this port.
     ///

@@ -319,6 +319,7 @@ impl Sequence {
             message: message.into(),
             observed_generation: 1,
             transition: false,
+            wait: None,
         };
         let patch = json!({
             "metadata": {"uid": uid},

@@ -26,6 +26,7 @@ const CORE: &[&str] = &[
     "framework",
     "safety",
     "plugins",
+    "waiting",
     "moves",
     "cache",
     "queue",

@@ -16,10 +16,11 @@ use super::losses::LossError;
 use super::operators::{Progress, Release};
 use super::report::Drain;
 use super::rescheduling::Rescheduling;
+use super::waits::{DrainWaits, MemberWait, forecast, is_member_of};
 use super::{AuditQuestion, words};
 use crate::api::Pod;
+use crate::framework::Framework;
 use crate::model::Str;
-use crate::moves::OURS;
 use crate::placement::{ClusterStanding, FailureDomains, Health, Serves, State};
 use crate::safety::{GUARD_LABEL, Ruling, is_guarded, rule_on_eviction};
 use crate::snapshot::{Allowance, Member, NodeIndex, NodeInfo, NodeSet, Overlay, PodInfo};
@@ -98,8 +99,9 @@ struct Course<'q, 'a> {
     clients: GroupsByPod<'q, 'a>,
     domains: &'q FailureDomains,
     has_guard: bool,
-    /// The members that have a safe node now, and find no other one with room.
-    without_safe_room: Vec<String>,
+    /// The profile that places the members of Quorate.
+    quorate: Option<&'q Framework>,
+    waits: DrainWaits,
     report: DrainReport,
 }
 
@@ -112,14 +114,15 @@ impl DrainedNode {
 
 /// Plays a drain through. The names have to be those of nodes.
 pub fn drain(question: &AuditQuestion<'_>, nodes: &[Str]) -> Result<DrainReport, LossError> {
-    drain_with_waits(question, nodes).map(|(report, _)| report)
+    drain_with_waits(question, None, nodes).map(|(report, _)| report)
 }
 
-/// Also returns the members that Quorate may hold back, because no safe node has room for them.
+/// Also returns the members of the profile `quorate` for which no safe node has room.
 pub(crate) fn drain_with_waits(
     question: &AuditQuestion<'_>,
+    quorate: Option<&Framework>,
     nodes: &[Str],
-) -> Result<(DrainReport, Vec<String>), LossError> {
+) -> Result<(DrainReport, DrainWaits), LossError> {
     let view = question.view;
     let found = nodes.iter().map(|name| {
         let exists = |node: &NodeIndex| view.nodes().present().contains(*node);
@@ -150,7 +153,8 @@ pub(crate) fn drain_with_waits(
         clients: clients_by_pod(&standing.groups),
         domains: &domains,
         has_guard: question.pods.iter().any(runs_guard),
-        without_safe_room: Vec::new(),
+        quorate,
+        waits: DrainWaits::default(),
         report: DrainReport::default(),
     };
     let mut seen = BTreeSet::new();
@@ -174,7 +178,7 @@ pub(crate) fn drain_with_waits(
     {
         report.may_block.extend(course.copies.warning(seen.len()));
     }
-    Ok((report, course.without_safe_room))
+    Ok((report, course.waits))
 }
 
 impl Course<'_, '_> {
@@ -286,12 +290,10 @@ impl Course<'_, '_> {
         let mut pending = Vec::new();
         let info = self.question.view.nodes().info(node);
         for pod in leaving.iter().filter(|pod| is_created_again(pod, info)) {
-            let loses_safety = self.loses_safe_place(node, pod);
-            if !self.rescheduling.starts_elsewhere(&self.drained, pod, &mut self.moved) {
+            if !self.starts_elsewhere(pod) {
                 pending.push(pod.key.to_string());
                 continue;
             }
-            self.without_safe_room.extend(loses_safety.then(|| pod.key.to_string()));
             self.gone.remove(&pod.uid);
             self.restarted.insert(pod.uid.clone());
             for place in self.budgets.of_pod(&pod.uid) {
@@ -308,20 +310,39 @@ impl Course<'_, '_> {
         }
     }
 
-    /// Whether a member of Quorate with a claim is safe on its node, and fits on no other safe one.
-    fn loses_safe_place(&mut self, node: NodeIndex, pod: &PodInfo) -> bool {
-        if *pod.template.scheduler_name != *OURS || !pod.has_claims() {
+    /// Whether an evicted pod gets another node, at once or after a wait.
+    fn starts_elsewhere(&mut self, pod: &PodInfo) -> bool {
+        if !self.rescheduling.starts_elsewhere(&self.drained, pod, &mut self.moved) {
             return false;
         }
-        let mut closed = NodeSet::default();
-        for group in self.groups.get(&pod.uid).into_iter().flatten() {
-            if let Some(member) = group.pods.members.get(&pod.uid) {
-                closed.union_with(&group.full_for(self.domains, member));
-            }
+        let view = self.question.view;
+        let quorate = self.quorate.filter(|quorate| is_member_of(quorate, pod, view));
+        let Some((quorate, created)) = quorate.zip(self.rescheduling.created_again(pod)) else {
+            return true;
+        };
+
+        let mut successor = view.volumes().shown().with_known_claims(PodInfo::of_object(&created));
+        successor.drop_ephemeral_volumes();
+        self.moved.lift(pod);
+        let gone = Overlay { removed: self.gone.clone(), ..Overlay::default() };
+        let view = view.with(self.moved.clone()).with(gone).cordoning(&self.drained);
+        // Only a member with a claim gets a hold, which shows its old node.
+        let old_node = pod.has_claims().then_some(&pod.node_name);
+        let Some((place, seconds)) =
+            forecast(quorate, (&view, self.domains), successor.clone(), old_node)
+        else {
+            return false;
+        };
+
+        place.victims.iter().for_each(|victim| self.moved.lift(victim));
+        self.moved.added.push((Arc::new(successor), place.node));
+        if place.is_unsafe || seconds.is_some() {
+            self.waits.without_safe_room.push(pod.key.to_string());
         }
-        let is_safe = !closed.is_empty() && !closed.contains(node);
-        closed.union_with(&self.drained);
-        is_safe && !self.rescheduling.starts_elsewhere(&closed, pod, &mut self.moved.clone())
+        self.waits
+            .waits
+            .extend(seconds.map(|seconds| MemberWait { pod: pod.key.to_string(), seconds }));
+        true
     }
 
     /// If the budget of a member is used up, the drain has waited for an earlier one.

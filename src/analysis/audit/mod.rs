@@ -41,6 +41,7 @@ mod spot;
 #[cfg(test)]
 mod tests;
 mod unknown;
+mod waits;
 mod words;
 
 use std::collections::BTreeSet;
@@ -65,6 +66,7 @@ pub use report::{
     LevelReport, LostGroup, PairReport, PrimariesReport, Remedy, Severity, Spread, Summary,
 };
 pub use unknown::Unknown;
+pub(crate) use waits::DrainWaits;
 pub use words::level as level_word;
 
 use self::budgets::BudgetIndex;

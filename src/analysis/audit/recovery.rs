@@ -10,15 +10,17 @@ use serde::Serialize;
 
 use super::AuditQuestion;
 use super::losses::{LossError, lost_hosts};
+use super::waits::{forecast, is_member_of};
 use crate::analysis::unserved::unserved;
 use crate::api::{self, Object, is_default_scheduler};
 use crate::framework::choice::favourites_among;
-use crate::framework::{Diagnosis, KnownEvictions, PostFiltered, unsupported_field};
+use crate::framework::{Diagnosis, Framework, KnownEvictions, PostFiltered, unsupported_field};
 use crate::model::{PodKey, Str, all_of};
 use crate::placement::{ClusterStanding, FailureDomains, TopologyMemo};
 use crate::plugins::eligibility::nodes_without_affinity;
 use crate::plugins::{reaching_claims_of, refused_by_required_levels};
-use crate::snapshot::{NodeIndex, NodeSet, PodInfo, PodVolume, Snapshot};
+use crate::snapshot::{NodeIndex, NodeSet, PodInfo, Snapshot};
+use crate::waiting::in_words;
 
 /// How many causes or kinds a reason names.
 const CAUSES_MAX: usize = 3;
@@ -45,6 +47,9 @@ pub(crate) struct NextStep {
     pub node: Option<Str>,
     /// The pods that have to leave that node.
     pub preempts: Vec<String>,
+    /// How long Quorate lets the pod wait for a safer node first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub wait_seconds: Option<u64>,
 }
 
 /// The worst comes first.
@@ -63,6 +68,8 @@ pub(crate) enum Recovery {
 /// The cluster after the loss.
 struct Aftermath<'a> {
     question: &'a AuditQuestion<'a>,
+    /// The profile that places the members of Quorate.
+    quorate: &'a Framework,
     snapshot: Snapshot,
     lost: NodeSet,
     /// The nodes that are not lost, whether they work or not.
@@ -76,6 +83,7 @@ struct Aftermath<'a> {
 /// The pods are moved in it, because an overlay with the pods of a whole zone would be too slow.
 pub(crate) fn recovery(
     question: &AuditQuestion<'_>,
+    quorate: &Framework,
     snapshot: Snapshot,
 ) -> Result<Vec<LostMember>, LossError> {
     let view = question.view;
@@ -95,7 +103,7 @@ pub(crate) fn recovery(
     // Kubernetes replaces stateless pods after five minutes, and members only later.
     let mut pods: Vec<&Arc<PodInfo>> = hosts.iter().flat_map(|node| view.pods_on(node)).collect();
     pods.sort_by_key(|pod| (Reverse(pod.template.priority), !pod.is_of("ReplicaSet"), &pod.key));
-    let mut aftermath = Aftermath::new(question, snapshot, &hosts, &pods);
+    let mut aftermath = Aftermath::new(question, quorate, snapshot, &hosts, &pods);
 
     let declared: FxHashMap<PodKey, &api::Pod> =
         question.pods.iter().map(|pod| (pod.key(), pod)).collect();
@@ -125,13 +133,20 @@ pub(crate) fn recovery(
 
 impl NextStep {
     fn new(outcome: Recovery, reason: impl Into<String>) -> Self {
-        Self { outcome, reason: Some(reason.into()), node: None, preempts: Vec::new() }
+        Self {
+            outcome,
+            reason: Some(reason.into()),
+            node: None,
+            preempts: Vec::new(),
+            wait_seconds: None,
+        }
     }
 }
 
 impl<'a> Aftermath<'a> {
     fn new(
         question: &'a AuditQuestion<'a>,
+        quorate: &'a Framework,
         mut snapshot: Snapshot,
         hosts: &NodeSet,
         pods: &[&Arc<PodInfo>],
@@ -144,7 +159,7 @@ impl<'a> Aftermath<'a> {
 
         let topology = TopologyMemo::new(question.topology.clone());
         let absent = unserved(question.view, question.pods).into_keys().collect();
-        Self { question, snapshot, lost, others, topology, absent }
+        Self { question, quorate, snapshot, lost, others, topology, absent }
     }
 
     /// The pod that replaces a lost one, or the reason why none looks for another node.
@@ -166,9 +181,7 @@ impl<'a> Aftermath<'a> {
             .created_again();
         created.metadata.deletion_timestamp = None;
         let mut successor = PodInfo::of_object(&created);
-        // The claim of an ephemeral volume goes with its pod.
-        let kept = successor.volumes.iter().filter(|one| !matches!(one, PodVolume::Ephemeral(_)));
-        successor.volumes = kept.cloned().collect();
+        successor.drop_ephemeral_volumes();
 
         let hidden = all_of(forbidden.iter().filter(|kind| decides_room(kind)), CAUSES_MAX);
         unless(!hidden.is_empty(), Recovery::Unknown, &format!("you may not list {hidden}"))?;
@@ -228,16 +241,26 @@ impl<'a> Aftermath<'a> {
         }
     }
 
-    /// Puts a pod on the node that kube-scheduler would choose.
+    /// Puts a pod on the node that its scheduler would choose.
     fn place(&mut self, pod: PodInfo, fits_alone: bool) -> NextStep {
         let framework = self.question.framework;
         let view = self.snapshot.view().cordoning(&self.lost);
-        let (node, victims) = match self.nodes_for(&pod) {
-            Ok(nodes) => {
+        let domains = self.topology.domains(&view);
+        let by_quorate = is_member_of(self.quorate, &pod, &view)
+            .then(|| forecast(self.quorate, (&view, &domains), pod.clone(), None))
+            .flatten()
+            .filter(|(place, _)| {
+                self.others.contains(place.node) && !view.nodes().not_ready().contains(place.node)
+            });
+        let is_certain = by_quorate.is_some() || is_of_kube_scheduler(&pod);
+        let wait_seconds = by_quorate.as_ref().and_then(|(_, seconds)| *seconds);
+        let (node, victims) = match (by_quorate, self.nodes_for(&pod)) {
+            (Some((place, _)), _) => (Some(place.node), place.victims),
+            (None, Ok(nodes)) => {
                 let best = favourites_among(framework, &pod, &view, &nodes).unwrap_or_default();
                 (best.into_iter().chain(nodes).next(), Vec::new())
             }
-            Err(diagnosis) => {
+            (None, Err(diagnosis)) => {
                 let evictions = KnownEvictions::default();
                 let found = framework.post_filter(&pod, &view, &diagnosis, &evictions, 0);
                 let Ok(Some(PostFiltered::Found { candidates, .. })) = found else {
@@ -258,13 +281,14 @@ impl<'a> Aftermath<'a> {
         };
         // Quorate protects the quorums of other databases, which the filters here do not.
         let is_member = |victim: &Arc<PodInfo>| !view.memberships(victim).is_empty();
-        if !is_of_kube_scheduler(&pod) && victims.iter().any(is_member) {
+        if !is_certain && victims.iter().any(is_member) {
             return NextStep::new(Recovery::Unknown, "only if it may preempt another database");
         }
 
         let next = NextStep {
             outcome: Recovery::Returns,
-            reason: price(&pod, &victims),
+            reason: price(&pod, &victims, wait_seconds),
+            wait_seconds,
             node: Some(node.clone()),
             preempts: victims.iter().map(|victim| victim.key.to_string()).collect(),
         };
@@ -291,9 +315,12 @@ impl<'a> Aftermath<'a> {
 }
 
 /// What the return of a pod costs.
-fn price(pod: &PodInfo, victims: &[Arc<PodInfo>]) -> Option<String> {
+fn price(pod: &PodInfo, victims: &[Arc<PodInfo>], wait_seconds: Option<u64>) -> Option<String> {
     let is_local = |volume: &api::Volume| volume.host_path.is_some() || volume.empty_dir.is_some();
+    let wait =
+        format!("after waiting up to {} for a safer one", in_words(wait_seconds.unwrap_or(0)));
     let costs = [
+        (wait_seconds.is_some(), &*wait),
         (!pod.has_claims() && pod.spec.volumes.iter().any(is_local), "without local data"),
         (!victims.is_empty(), "by preempting other pods"),
     ];

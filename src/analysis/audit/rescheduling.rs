@@ -128,7 +128,7 @@ impl<'a> Rescheduling<'a> {
 
     /// The pod that its controller creates after the eviction; none if it is not known how the pod
     /// was declared.
-    fn created_again(&mut self, pod: &PodInfo) -> Option<api::Pod> {
+    pub(super) fn created_again(&mut self, pod: &PodInfo) -> Option<api::Pod> {
         if self.declared.is_empty() {
             let pods = self.question.pods.iter();
             self.declared = pods.map(|pod| (api::Object::key(pod), pod)).collect();

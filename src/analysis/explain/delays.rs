@@ -1,17 +1,14 @@
 //! Why a pod waits although no filter explains it.
 
-use std::collections::BTreeSet;
-
-use super::{Best, ExplainQuestion, SuggestedChange, volumes};
+use super::{ExplainQuestion, SuggestedChange, preemption, volumes};
 use crate::framework::describe;
-use crate::model::{CORDONED, Str};
+use crate::model::Str;
 use crate::placement::{FailureDomains, Topology};
 use crate::plugins::REASON_NO_SPACE;
-use crate::plugins::absence::{Absence, Outage};
-use crate::scheduler::{lasting_effect, need_for, reported_patience};
+use crate::snapshot::PodInfo;
 use crate::snapshot::volumes::ClaimInfo;
-use crate::snapshot::{NodeInfo, NodeSet, PodInfo};
 use crate::steps::{Command, Step};
+use crate::waiting::{Forecast, Obstacle, Question, how_to_end, in_words};
 
 /// The reason of the events in which a scheduler explains a refusal.
 const FAILED_SCHEDULING: &str = "FailedScheduling";
@@ -19,7 +16,6 @@ const FAILED_SCHEDULING: &str = "FailedScheduling";
 pub(super) fn delay(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
-    best: &[Best],
     nodes: usize,
 ) -> Option<SuggestedChange> {
     if question.view.nodes().present().is_empty() {
@@ -34,7 +30,7 @@ pub(super) fn delay(
             .or_else(|| provisioning(question, claim))
             .or_else(|| no_free_storage(question, pod, claim))
     });
-    let change = change.or_else(|| patience(question, pod, &best.first()?.node))?;
+    let change = change.or_else(|| wait(question, pod))?;
     Some(SuggestedChange { nodes, ..change })
 }
 
@@ -107,72 +103,34 @@ pub(super) fn last_refusal<'a>(
     })
 }
 
-/// Quorate holds the pod back from its `best` node, because a safer place is in sight.
-fn patience(question: &ExplainQuestion<'_>, pod: &PodInfo, best: &Str) -> Option<SuggestedChange> {
+/// Quorate holds the pod back from a node, because another place would be safer.
+pub(super) fn wait(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<SuggestedChange> {
     let view = question.view;
-    let table = view.nodes();
-    // Quorate waits only for recent cordons. The condition of the pod shows that it does.
-    let away = table.present().iter().filter(|node| {
-        let node = table.info(*node);
-        Absence::of(node).is_some()
-            || lingering_taint(node).is_some()
-            || (node.is_cordoned() && pod.unscheduled.is_some())
-    });
-    let away: NodeSet = away.collect();
-
-    let (plugin, safer) = question.framework.safer_places(pod, view, table.find(best)?, &away)?;
     let domains = FailureDomains::of(view, &Topology::default());
-    let is_tied = safer.is_pinned && !safer.is_precaution;
-    let waits = is_tied
-        && !safer.patience.is_zero()
-        && need_for(pod, view, &domains, &BTreeSet::new()).is_none();
-    // Only the scheduler knows whether it has placeholders or repair, with which more members wait.
-    let reported = last_refusal(question, pod).and_then(|text| reported_patience(text));
-    if !waits && reported.is_none() {
-        return None;
-    }
-
-    let nodes = if is_tied { &safer.out_of_reach } else { &safer.protecting };
-    let absent: NodeSet = nodes.intersection(&away).collect();
-    let full = question.framework.full_nodes(pod, view, nodes);
-    let wanted = if let Some(outage) = Outage::of(view, &absent) {
-        outage.cause()
-    } else if let Some(node) = absent.iter().next() {
-        match lingering_taint(table.info(node)) {
-            Some(key) => format!("node {} has the taint {key}", table.name(node)),
-            None => format!("node {} is cordoned", table.name(node)),
-        }
-    } else if let Some(node) = question.framework.safest(pod, view, &full).iter().next() {
-        format!("node {} has no room", table.name(node))
-    } else {
-        format!("zone {} has no node yet", safer.zones.first()?)
+    let waiting = Question::new(question.framework, view, &domains, pod);
+    let Forecast { node, victims, wait, .. } = waiting.forecast()?;
+    let Some((plugin, wait)) = wait else {
+        let fits = question.framework.filter(pod, view).is_ok_and(|it| !it.feasible.is_empty());
+        return (fits && !victims.is_empty())
+            .then(|| preemption::of_victims(view, pod, node, &victims));
     };
 
     let cause = format!(
-        "{wanted}, and Quorate waits for it: on node {best}, {} a failure domain that has another \
-         member",
-        lasting_effect(safer.is_pinned)
+        "Quorate waits until {} ({} left) for {}, which is safer for its database than node {}",
+        wait.record.until,
+        in_words(waiting.seconds_left(&wait)),
+        wait.room.describe(view),
+        view.nodes().name(node),
     );
-    let patience = match reported {
-        Some(patience) => format!("{} s", patience.as_secs()),
-        None => {
-            format!("{} s (with the chart, by default a week)", safer.patience.as_secs())
-        }
-    };
-    let cordoned = absent.iter().find(|node| table.info(*node).is_cordoned());
-    let uncordon =
-        cordoned.map(|node| format!("uncordon {} after its maintenance, ", table.name(node)));
+    let cordoned = wait.room.with(Obstacle::Cordoned).iter().next();
+    let uncordon = cordoned
+        .map(|node| format!("uncordon {} after its maintenance, ", view.nodes().name(node)));
     let text = format!(
-        "wait, {}or add a safe node. When its patience of {patience} is over, Quorate places the \
-         pod anyway. A PlacementPolicy can lower spec.patience",
-        uncordon.unwrap_or_default()
+        "wait, {}or add a safe node. After the wait, the pod takes the safest node that has room. \
+         To end the wait now, {}",
+        uncordon.unwrap_or_default(),
+        how_to_end(pod, view),
     );
     let steps = vec![Step::wait(text).with([describe("pod", &pod.key)])];
-    Some(SuggestedChange::new(&plugin, cause, steps, 0))
-}
-
-/// The key of a taint that a person or the kubelet has yet to remove, other than a cordon.
-fn lingering_taint(node: &NodeInfo) -> Option<&Str> {
-    let passing = node.taints.iter().filter(|taint| taint.repels() && taint.is_passing());
-    passing.map(|taint| &taint.key).find(|key| *key != CORDONED)
+    Some(SuggestedChange::new(&plugin, cause, steps, 1))
 }

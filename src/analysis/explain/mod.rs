@@ -149,7 +149,7 @@ pub fn explain(question: &ExplainQuestion<'_>) -> Result<Explanation, CycleError
         None => suggestions(question, &info, &verdicts, &feasible, &diagnosis),
     };
     if unblock.is_empty() && question.node.is_none() {
-        unblock.extend(delays::delay(question, &info, &best, feasible.len()));
+        unblock.extend(delays::delay(question, &info, feasible.len()));
     }
     let mut moves = question.objects.moves.iter();
     let moving = moves.find(|one| one.pod() == info.key && one.status.phase.is_active());

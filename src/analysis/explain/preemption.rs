@@ -1,11 +1,13 @@
 //! Pods with a lower priority that the scheduler evicts for a pending one.
 
-use super::delays::last_refusal;
+use std::sync::Arc;
+
+use super::delays::{last_refusal, wait};
 use super::{ExplainQuestion, SuggestedChange};
 use crate::framework::{Diagnosis, KnownEvictions, PREEMPTION, PostFiltered, describe};
 use crate::model::all_of;
 use crate::scheduler::reported_stop;
-use crate::snapshot::PodInfo;
+use crate::snapshot::{NodeIndex, PodInfo, View};
 use crate::steps::{Command, Step};
 
 /// So many pods are named.
@@ -36,9 +38,20 @@ pub(super) fn evictions(
     }
 
     let best = candidates.first()?;
-    let node = question.view.nodes().name(best.node);
-    let names = all_of(best.victims.iter().map(|victim| &victim.key.name), PODS_NAMED_MAX);
-    let (pods, have, leave, them) = match best.victims.len() {
+    let change = of_victims(question.view, pod, best.node, &best.victims);
+    Some(SuggestedChange { nodes: candidates.len(), ..wait(question, pod).unwrap_or(change) })
+}
+
+/// The pod gets a node once these pods have left it.
+pub(super) fn of_victims(
+    view: &View<'_>,
+    pod: &PodInfo,
+    node: NodeIndex,
+    victims: &[Arc<PodInfo>],
+) -> SuggestedChange {
+    let node = view.nodes().name(node);
+    let names = all_of(victims.iter().map(|victim| &victim.key.name), PODS_NAMED_MAX);
+    let (pods, have, leave, them) = match victims.len() {
         1 => ("pod", "has", "leaves", "this pod"),
         _ => ("pods", "have", "leave", "these pods"),
     };
@@ -49,5 +62,5 @@ pub(super) fn evictions(
     let text =
         format!("wait until its scheduler has evicted {them}; if it does not, look at the events");
     let steps = vec![Step::wait(text).with([describe("pod", &pod.key)])];
-    Some(SuggestedChange::new(PREEMPTION, cause, steps, candidates.len()))
+    SuggestedChange::new(PREEMPTION, cause, steps, 1)
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
+use jiff::Timestamp;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -24,6 +25,9 @@ use crate::model::{PodKey, Str};
 
 /// The default namespace.
 const DEFAULT_NAMESPACE: &str = "default";
+
+/// The time of a cluster that states none: the start of 2026.
+const UNDATED: Timestamp = Timestamp::constant(1_767_225_600, 0);
 
 /// A kind that has a list in [`Objects`].
 trait ListedKind: Object + DeserializeOwned + Serialize {
@@ -77,6 +81,14 @@ impl Objects {
         conflicts
     }
 
+    /// The time at which these objects show their cluster: that of the dump, or when they were
+    /// read, or else that of the newest pod.
+    pub(crate) fn time(&self) -> Timestamp {
+        let newest = || self.pods.iter().filter_map(|pod| pod.metadata.creation_timestamp).max();
+        let stated = self.dump.as_ref().and_then(|dump| dump.time);
+        stated.or(self.read_at).or_else(newest).unwrap_or(UNDATED)
+    }
+
     /// Whether there are no objects.
     pub fn is_empty(&self) -> bool {
         self.places.is_empty() && self.other.is_empty()
@@ -105,7 +117,9 @@ impl Objects {
         self.mistakes.append(&mut other.mistakes);
         self.is_page |= other.is_page;
         if let Some(mut info) = other.dump {
-            self.dump.get_or_insert_default().forbidden.append(&mut info.forbidden);
+            let own = self.dump.get_or_insert_default();
+            own.forbidden.append(&mut info.forbidden);
+            own.time = own.time.max(info.time);
         }
         self.custom_resources.append(&mut other.custom_resources);
         self.whole_resources.append(&mut other.whole_resources);
@@ -303,6 +317,8 @@ macro_rules! define {
             pub(crate) is_page: bool,
             /// Present if `quorate dump` has written the objects.
             pub(crate) dump: Option<DumpInfo>,
+            /// When a command has read the objects.
+            pub(crate) read_at: Option<Timestamp>,
         }
 
         impl Objects {

@@ -18,6 +18,9 @@ const COMMON_FIELDS: [&str; 4] = ["apiVersion", "kind", "metadata", "status"];
 pub(crate) struct DumpInfo {
     /// The kinds that the user was not allowed to list.
     pub(crate) forbidden: Vec<Str>,
+    /// When the cluster was read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) time: Option<jiff::Timestamp>,
 }
 
 impl DumpInfo {

@@ -567,7 +567,11 @@ fn any_node() -> impl Strategy<Value = Node> {
     let image = (proptest::collection::vec(any_text(), 0..3), any::<i64>());
     let image = image.prop_map(|(names, size_bytes)| ContainerImage { names, size_bytes });
     let spec = (any::<bool>(), proptest::collection::vec(taint, 0..3));
-    let spec = spec.prop_map(|(unschedulable, taints)| NodeSpec { unschedulable, taints });
+    let spec = spec.prop_map(|(unschedulable, taints)| NodeSpec {
+        unschedulable,
+        taints,
+        ..NodeSpec::default()
+    });
     let status = (any_amounts(), any_amounts(), proptest::collection::vec(image, 0..3));
     let status = status.prop_map(|(capacity, allocatable, images)| NodeStatus {
         capacity,

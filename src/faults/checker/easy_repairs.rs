@@ -6,16 +6,20 @@
 use std::collections::BTreeMap;
 
 use super::Broken;
-use super::repair::{is_placeholder, must_stay};
+use super::repair::must_stay;
 use crate::api;
 use crate::faults::history::History;
-use crate::faults::pods::ZONE;
+use crate::faults::pods::{ZONE, is_placeholder};
 use crate::faults::scene::{Scene, is_node_ready, is_up};
 use crate::faults::workloads::{Database, Disk, Workloads};
 use crate::model::{PodKey, Str};
 
 /// What repair still has to do in this cluster, as the promise that would be broken without it.
-pub fn unfinished_repair(workloads: &Workloads, history: &History) -> Option<Broken> {
+pub fn unfinished_repair(
+    workloads: &Workloads,
+    history: &History,
+    has_repair: bool,
+) -> Option<Broken> {
     let broken = |invariant, text, name: &Str| {
         Some(Broken { invariant, text, about: vec![name.to_string()] })
     };
@@ -39,35 +43,13 @@ pub fn unfinished_repair(workloads: &Workloads, history: &History) -> Option<Bro
         return broken("L7", format!("the placeholder {key} keeps its node"), &key.name);
     }
 
-    if !history.nodes.values().all(|node| is_node_ready(node)) {
+    if !has_repair || !history.nodes.values().all(|node| is_node_ready(node)) {
         return None;
     }
     let search = Search { workloads, history, scene: history.scene() };
     let (member, how) = workloads.databases.iter().find_map(|set| search.easy_repair(set))?;
     let name = &member.metadata.name;
     broken("L8", format!("{name} is not repaired, although it could go to {how}"), name)
-}
-
-/// Whether a member may wait for a better node than this one: its new volume would keep it in a
-/// zone that has another member.
-pub fn may_wait(
-    workloads: &Workloads,
-    history: &History,
-    pod: &api::Pod,
-    node: &api::Node,
-) -> bool {
-    let Some(database) = workloads.database_of(pod) else { return false };
-    let zone = node.metadata.labels.get(ZONE);
-    let stores = history.stores();
-
-    // A member without a node counts where its volume is.
-    let is_in_zone = |member: &api::Pod| match node_of(history, member) {
-        Some(other) => other.metadata.labels.get(ZONE) == zone,
-        None => stores.unready(member, node).is_none(),
-    };
-    database.disk == Disk::Zonal
-        && stores.unready(pod, node).is_some()
-        && history.siblings(pod).any(is_in_zone)
 }
 
 struct Search<'a> {

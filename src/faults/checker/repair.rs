@@ -13,7 +13,6 @@ use crate::faults::history::{History, StoredObject, StoredWrite, Writer};
 use crate::faults::mirror::Mirror;
 use crate::faults::outcome::RepairCounts;
 use crate::faults::pods::{ZONE, is_hold};
-use crate::faults::repair::PLACEHOLDER_NAMESPACE;
 use crate::faults::scene::{Scene, is_node_ready, is_ready, is_up};
 use crate::faults::workloads::{DO_NOT_EVICT, Database, Workloads};
 use crate::model::{PodKey, Str};
@@ -315,10 +314,6 @@ impl RepairRecord {
         });
         self.changes += u64::from(!is_same && new.metadata.controller().is_some());
     }
-}
-
-pub(super) fn is_placeholder(key: &PodKey) -> bool {
-    *key.namespace == *PLACEHOLDER_NAMESPACE
 }
 
 /// Why a pod must not be displaced for a member with this priority.

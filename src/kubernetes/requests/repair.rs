@@ -21,6 +21,14 @@ pub(in crate::kubernetes) fn repair(op: &RepairOp, now: Timestamp) -> (&'static 
             ("fence_eviction", fence_eviction(pod, uid, token, now))
         }
         RepairOp::ReadLease { node } => ("read_node_lease", node_lease(node)),
+        RepairOp::FindScaleUp { pod, uid } => {
+            let path = format!(
+                "/api/v1/namespaces/{}/events?limit=100&fieldSelector=involvedObject.uid%3D{}",
+                url_segment(&pod.namespace),
+                url_segment(uid)
+            );
+            ("read_placeholder_events", read(&path))
+        }
         RepairOp::CreateMove { object } => {
             let body = json!({
                 "apiVersion": "quorate.dev/v1alpha1", "kind": "Move",

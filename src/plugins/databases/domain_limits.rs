@@ -20,18 +20,23 @@ use crate::placement::{
     FailureDomains, HOST, LevelDomains, Quota, TopologyMemo, Unit, UnitKind, Units, levels_of,
 };
 use crate::plugins::demands::demands;
+use crate::plugins::drivers::Drivers;
 use crate::plugins::eligibility::eligible_nodes;
 use crate::snapshot::{Domain, Group, NodeIndex, NodeInfo, NodeSet, PodInfo, View};
 use crate::steps::Command;
 
 /// So many domains a refusal names.
 const NAMED_MAX: usize = 5;
+const NO_DRIVER: &str = "node(s) without the CSI driver of the pod's volumes";
 
 /// The domains that may not take the pod, level by level, the widest first.
+#[derive(Default)]
 pub struct DomainLimits {
     levels: Vec<FullDomains>,
     /// Avoided only among the nodes that `levels` leave.
     after_shrinking: Vec<CrowdedAfterShrinking>,
+    /// The pod would not start on these nodes, however safe they are.
+    without_driver: NodeSet,
 }
 
 /// The domains of one level that have as many members of a group as they may have.
@@ -83,7 +88,10 @@ pub fn limit_domains<'a>(
     kind: UnitKind,
 ) -> Prepared<ReadyFilter<'a>> {
     let limits = DomainLimits::of(pod, view, memo, kind);
-    if limits.levels.is_empty() && limits.after_shrinking.is_empty() {
+    if limits.levels.is_empty()
+        && limits.after_shrinking.is_empty()
+        && limits.without_driver.is_empty()
+    {
         return Prepared::Skip;
     }
     Prepared::filter(limits)
@@ -91,11 +99,22 @@ pub fn limit_domains<'a>(
 
 /// The nodes that levels which a policy requires refuse to the pod.
 pub fn refused_by_required_levels(pod: &PodInfo, view: &View<'_>, memo: &TopologyMemo) -> NodeSet {
+    required_levels(pod, view, memo).flat_map(|level| level.nodes.to_vec()).collect()
+}
+
+/// Those of them beside which a new node would be refused too.
+pub fn refused_above_hosts(pod: &PodInfo, view: &View<'_>, memo: &TopologyMemo) -> NodeSet {
+    let wider = required_levels(pod, view, memo).filter(|level| level.level != HOST);
+    wider.flat_map(|level| level.nodes.to_vec()).collect()
+}
+
+fn required_levels(
+    pod: &PodInfo,
+    view: &View<'_>,
+    memo: &TopologyMemo,
+) -> impl Iterator<Item = FullDomains> {
     let kinds = [UnitKind::Voters, UnitKind::Racks].into_iter();
-    let levels = kinds.flat_map(|kind| DomainLimits::of(pod, view, memo, kind).levels);
-    let mut refused = NodeSet::default();
-    levels.filter(|level| level.required).for_each(|level| refused.union_with(&level.nodes));
-    refused
+    kinds.flat_map(|kind| DomainLimits::of(pod, view, memo, kind).levels).filter(|it| it.required)
 }
 
 /// Those of the nodes that keep the most limits of the pod's groups.
@@ -179,7 +198,7 @@ impl DomainLimits {
         let memberships = view.memberships(pod);
         let mut counted = voting(&memberships, view, kind).peekable();
         if counted.peek().is_none() {
-            return Self { levels: Vec::new(), after_shrinking: Vec::new() };
+            return Self::default();
         }
         let domains = memo.domains(view);
         let mut usable = eligible_nodes(pod, view);
@@ -204,7 +223,7 @@ impl DomainLimits {
 
         let_return_to_volume(&mut levels, pod, view);
         levels.sort_by_key(|level| level.position);
-        Self { levels, after_shrinking }
+        Self { levels, after_shrinking, without_driver: Drivers::of(pod, view).missing_on() }
     }
 
     /// Leaves out the levels with domains that are narrower than those of `key`.
@@ -247,7 +266,13 @@ impl DomainLimits {
 impl Filter for DomainLimits {
     fn filter(&self, nodes: &NodeSet, refusals: &mut Refusals) {
         let mut asked = nodes.clone();
-        for level in self.kept(nodes) {
+        let lacking: NodeSet = self.without_driver.intersection(nodes).collect();
+        if !lacking.is_empty() && !nodes.is_subset(&lacking) {
+            refusals.refuse_set(&lacking, Status::unresolvable(NO_DRIVER));
+            asked.difference_with(&lacking);
+        }
+
+        for level in self.kept(&asked) {
             let mut refused = level.nodes.clone();
             refused.intersect_with(&asked);
             if !refused.is_empty() {
@@ -575,11 +600,9 @@ pub fn may_help(event: &ClusterEvent<'_>) -> Hint {
                     || is_available(old) != is_available(new),
             )
         }
-        // A volume shows whether those of its class pin their pods.
-        ClusterEvent::Storage(StorageEvent::Volume(_) | StorageEvent::Class(_)) => Hint::Queue,
-        ClusterEvent::Storage(_) | ClusterEvent::PodPlaced(_) | ClusterEvent::NodeMoved { .. } => {
-            Hint::Skip
-        }
+        ClusterEvent::Storage(StorageEvent::Claim(_))
+        | ClusterEvent::PodPlaced(_)
+        | ClusterEvent::NodeMoved { .. } => Hint::Skip,
         _ => Hint::Queue,
     }
 }

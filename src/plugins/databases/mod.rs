@@ -13,7 +13,7 @@ mod safer_places;
 mod shrinking;
 mod topology_memo;
 
-pub(crate) use self::domain_limits::refused_by_required_levels;
+pub(crate) use self::domain_limits::{refused_above_hosts, refused_by_required_levels};
 pub(crate) use self::reach::{has_volume, reaching_claims_of};
 use crate::framework::Registration;
 

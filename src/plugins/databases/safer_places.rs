@@ -33,7 +33,7 @@ pub(super) fn safer_places(
         })
         .filter(|group| group.is_crowded_at(node, &memo.domains(view)))
         .collect();
-    let patience = crowded.first()?.membership.definition.patience;
+    let definition = &crowded.first()?.membership.definition;
 
     let domains = memo.domains(view);
     let usable = usable_nodes(pod, view);
@@ -76,11 +76,10 @@ pub(super) fn safer_places(
             out_of_reach = gaining;
         }
     }
-    let (_, mut protecting) = gains(&crowded, (&HOST.into(), &domains), node, &nodes);
+    let (_, protecting) = gains(&crowded, (&HOST.into(), &domains), node, &nodes);
     if is_precaution && nodes.is_empty() {
         nodes = usable.iter().filter(|other| limits.prefer_for_shrinking(*other, node)).collect();
         out_of_reach = nodes.clone();
-        protecting = nodes.clone();
     }
 
     let is_pinned = pinned_by.is_some();
@@ -91,7 +90,9 @@ pub(super) fn safer_places(
         out_of_reach,
         is_precaution,
         protecting,
-        patience,
+        patience: definition.patience,
+        is_patience_stated: definition.patience_is_set,
+        is_unsafe: crowded.iter().any(|group| group.exceeds(group.units.tolerance, node, &domains)),
     })
 }
 
@@ -113,14 +114,18 @@ impl Others<'_> {
     /// Whether the node shares a domain with another member. No placement protects a group that
     /// cannot lose a member, and a single zone may be joined by an expected one.
     fn is_crowded_at(&self, node: NodeIndex, domains: &FailureDomains) -> bool {
+        self.units.tolerance > 0 && self.exceeds(1, node, domains)
+    }
+
+    /// Whether a domain of the node would have more than `limit` members with the pod.
+    fn exceeds(&self, limit: u32, node: NodeIndex, domains: &FailureDomains) -> bool {
         let levels = levels_of(&self.membership.definition, domains).into_iter();
         let mut levels = levels.filter(|(level, _)| level.column.len() > 1 || level.key == ZONE);
         let mut declared = domains.declared.iter().filter(|domain| domain.hosts.contains(node));
 
-        let is_shared = levels.any(|(level, _)| self.overfills(level, node, 1))
+        levels.any(|(level, _)| self.overfills(level, node, limit))
             || declared
-                .any(|domain| self.units.overfill(self.units.on(&domain.hosts).into_iter(), 1));
-        self.units.tolerance > 0 && is_shared
+                .any(|domain| self.units.overfill(self.units.on(&domain.hosts).into_iter(), limit))
     }
 
     fn overfills(&self, level: &LevelDomains, node: NodeIndex, limit: u32) -> bool {
@@ -182,6 +187,8 @@ impl Others<'_> {
 fn pinning_level(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains) -> Option<Str> {
     let depth = |key: &Str| domains.levels.iter().position(|level| level.key == *key);
     new_claims(pod, view)
+        // An ephemeral volume ends with its pod.
+        .filter(|claim| pod.named_claims().any(|name| *name == claim.key.name))
         .filter_map(|claim| reach_of(claim, view))
         .map(|key| match depth(&key) {
             Some(_) => key,

@@ -2,9 +2,11 @@
 
 use super::binding::{Again, BindingStep, OpenBinding};
 use super::calls::OpenCalls;
+use crate::api::wait::WaitRecord;
 use crate::metrics;
 use crate::model::{Instant, Str};
 use crate::scheduler::effect::{CALL_DEADLINE, Condition, EffectId, Note, Op, Outcome};
+use crate::scheduler::reasons::OTHER_ANNOTATIONS_MAX;
 use crate::scheduler::report::{SCHEDULED, cut};
 use crate::snapshot::PodInfo;
 
@@ -36,6 +38,30 @@ impl OpenCalls {
 
     /// Reports that a pod was not placed. The condition is written only if it changes.
     pub fn report_failure(&mut self, pod: &PodInfo, reason: &str, message: &str, now: Instant) {
+        self.report_unscheduled(pod, (reason, message), None, now);
+    }
+
+    /// Reports that a member waits for a safer domain, and stores the wait in its pod.
+    pub(crate) fn report_wait(
+        &mut self,
+        pod: &PodInfo,
+        message: &str,
+        wait: Option<&WaitRecord>,
+        now: Instant,
+    ) {
+        self.report_unscheduled(pod, ("Unschedulable", message), wait, now);
+    }
+
+    fn report_unscheduled(
+        &mut self,
+        pod: &PodInfo,
+        (reason, message): (&str, &str),
+        wait: Option<&WaitRecord>,
+        now: Instant,
+    ) {
+        // The API server would refuse the condition together with one annotation too many.
+        let wait = wait.filter(|_| pod.annotation_bytes <= OTHER_ANNOTATIONS_MAX);
+        let is_new_wait = wait.is_some() && wait != pod.template.wait.as_deref();
         let message = cut(message);
         self.record(pod, "Warning", "FailedScheduling", "Scheduling", message, now);
         let condition = Condition {
@@ -43,9 +69,10 @@ impl OpenCalls {
             message: message.into(),
             observed_generation: pod.generation,
             transition: pod.unscheduled.is_none(),
+            wait: wait.map(WaitRecord::text),
         };
         let written = pod.unscheduled.as_deref();
-        if written != Some(&(condition.reason.clone(), condition.message.clone())) {
+        if is_new_wait || written != Some(&(condition.reason.clone(), condition.message.clone())) {
             let key = pod.key.clone();
             let uid = pod.uid.clone();
             self.send(pod, Op::PatchCondition { pod: key, uid, condition }, CALL_DEADLINE, now);

@@ -83,6 +83,13 @@ impl Holds {
         self.get(member, node).is_some()
     }
 
+    /// The node of a member's previous pod, while it is held.
+    pub(super) fn old_node_of(&self, member: &PodKey) -> Option<&Str> {
+        let holds = self.table.range((member.clone(), Str::default())..).map(|(_, it)| &it.room);
+        let mut own = holds.take_while(|room| room.member == *member);
+        own.find(|room| room.purpose == Purpose::Restart).map(|room| &room.node)
+    }
+
     pub(super) fn state(&self, member: &PodKey, node: &Str) -> HoldState {
         match (&self.pods, self.get(member, node)) {
             (None, _) => HoldState::Failed("holds are turned off".into()),
@@ -158,7 +165,7 @@ impl Holds {
 
 impl Scheduler {
     /// Gives holds their pods. Call it before the first event.
-    pub(crate) fn turn_on_holds(&mut self, settings: HoldSettings) {
+    pub(super) fn turn_on_holds(&mut self, settings: HoldSettings) {
         if self.placeholders.is_none() {
             self.placeholders = settings.placeholders.clone().map(Placeholders::new);
         }

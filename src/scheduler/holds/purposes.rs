@@ -12,11 +12,11 @@ use crate::plugins::usable::new_claims;
 use crate::plugins::{has_volume, reaching_claims_of};
 use crate::safety::is_recreated;
 use crate::scheduler::Scheduler;
-use crate::scheduler::patience::NODE_WAIT_MAX;
 use crate::snapshot::{NodeIndex, PodInfo, View};
+use crate::waiting::LONG_WAIT;
 
-/// How long the place of a member is held after its old pod is gone. A node reboots in this time.
-const RESTART_MAX: Duration = Duration::from_secs(10 * 60);
+/// How long the place of a member is held after its old pod is gone. It waits as long for its node.
+const RESTART_MAX: Duration = LONG_WAIT;
 /// The same if Quorate cannot see whether the controller still wants the pod.
 const UNCONFIRMED_RESTART_MAX: Duration = Duration::from_secs(60);
 /// A node is nearly full if less than one part in so many is left.
@@ -119,7 +119,8 @@ impl Scheduler {
         }
 
         let has_slots = self.holds.is_half_free(&pod.key.namespace);
-        if has_slots && !node.is_not_ready() && self.may_wait_longer(pod) {
+        let is_voter = || view.memberships(pod).iter().any(|membership| membership.voter);
+        if has_slots && !node.is_not_ready() && is_voter() {
             return true;
         }
 
@@ -141,11 +142,10 @@ impl Scheduler {
             return None;
         }
 
-        let limit = if self.has_longer_waits() { NODE_WAIT_MAX } else { RESTART_MAX };
         // The model of an adopted hold has no owner.
         let may_be_of_set = pod.is_of("StatefulSet") || pod.template.owner.is_none();
         match snapshot.groups().is_wanted_by_set(&pod.key).filter(|_| may_be_of_set) {
-            Some(is_wanted) => is_wanted.then_some(limit),
+            Some(is_wanted) => is_wanted.then_some(RESTART_MAX),
             None => (!pod.is_of("StatefulSet")).then_some(UNCONFIRMED_RESTART_MAX),
         }
     }

@@ -2,6 +2,7 @@
 //! member itself, which fits on an unsafe node or is running already.
 
 mod anchors;
+mod promises;
 mod request;
 
 use std::collections::BTreeMap;
@@ -11,10 +12,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use self::anchors::Anchors;
+use self::promises::Promises;
 pub(super) use self::request::NodeRequest;
 use super::binder::OpenCalls;
 use super::idle_pod::idle_spec;
-use super::{Op, RepairOp, Scheduler};
+use super::{Op, RepairOp, Reply, Scheduler};
 use crate::api::moves::{ANCHOR_LABEL, PLACEHOLDER_LABEL};
 use crate::api::{self, Change, ObjectChange};
 use crate::model::{Instant, PodKey, Str};
@@ -56,6 +58,7 @@ pub(super) struct Placeholders {
     /// When each may be created again, by name.
     paused_until: BTreeMap<Str, Instant>,
     anchors: Anchors,
+    promises: Promises,
     due: Option<Instant>,
 }
 
@@ -86,6 +89,7 @@ impl Placeholders {
             shown: BTreeMap::new(),
             paused_until: BTreeMap::new(),
             anchors: Anchors::default(),
+            promises: Promises::default(),
             due: None,
         }
     }
@@ -143,6 +147,9 @@ impl Placeholders {
                 let pause =
                     if self.anchors.is_new(&pod.node) { HANDOVER_PAUSE } else { CREATION_PAUSE };
                 self.paused_until.insert(name.clone(), now.plus(pause));
+            } else if !self.wanted.contains_key(name) {
+                // The next wait of this member would be over before the longer pause.
+                self.paused_until.insert(name.clone(), now.plus(HANDOVER_PAUSE));
             }
         }
 
@@ -197,6 +204,15 @@ impl Scheduler {
         }
     }
 
+    /// Takes in an answer, which may show that an autoscaler has promised a node.
+    pub(super) fn note_promise(&mut self, reply: &Reply) {
+        if let Some(uid) = self.placeholders.as_ref().and_then(|it| it.promises.promised_by(reply))
+        {
+            self.patience.note_promise(uid);
+            self.queue.retry(uid);
+        }
+    }
+
     /// Sends the calls that are missing. Returns when to call again.
     pub(super) fn send_placeholders(&mut self, now: Instant) -> Option<Instant> {
         let due = self.placeholders.as_ref()?.due?;
@@ -207,7 +223,7 @@ impl Scheduler {
         let view = self.cache.snapshot.view();
         let domains = self.domains.domains(&view);
         let mut wanted: BTreeMap<Str, NodeRequest> = BTreeMap::new();
-        let mut requests = self.requests_of_waits(&domains, now).chain(self.requests_of_repair());
+        let mut requests = self.requests_of_waits(now).chain(self.requests_of_repair());
         while wanted.len() < PLACEHOLDERS_MAX
             && let Some(request) = requests.next()
         {
@@ -222,7 +238,12 @@ impl Scheduler {
         let placeholders = self.placeholders.as_mut()?;
         let calls = &mut self.binder.calls;
         placeholders.wanted = wanted;
+        let unpromised = placeholders.wanted.iter().filter_map(|(name, request)| {
+            let uid = &request.member.uid;
+            Some((uid, placeholders.shown.get(name)?)).filter(|_| self.patience.lacks_promise(uid))
+        });
         let due = [
+            placeholders.promises.look(unpromised, calls, now),
             placeholders.anchors.reconcile((&view, &domains), &placeholders.settings, calls, now),
             placeholders.reconcile(calls, now),
             self.patience.next_request(now),

@@ -4,6 +4,7 @@
 use serde_json::{Map, Value};
 
 use crate::api::volume::CsiVolume;
+use crate::api::wait::WAIT;
 use crate::api::{ACCEPT, DEFAULT_CLASS, hold, is_pause_annotation};
 use crate::scheduler::reasons::OTHER_ANNOTATIONS_MAX;
 use crate::snapshot::{Mobility, volumes};
@@ -49,7 +50,7 @@ fn retain_read(annotations: &mut Map<String, Value>) {
 }
 
 fn is_read(key: &str) -> bool {
-    key == ACCEPT
+    [ACCEPT, WAIT].contains(&key)
         || Mobility::reads_annotation(key)
         || is_pause_annotation(key)
         || hold::ANNOTATIONS.contains(&key)

@@ -86,20 +86,9 @@ impl Scheduler {
         self.repair.as_ref().map(|repair| &repair.settings)
     }
 
-    /// Whether repair acts for this member, and does not only propose.
-    pub(super) fn repairs_for(&self, pod: &PodInfo) -> bool {
-        self.repair.as_ref().is_some_and(|repair| !repair.settings.dry_run)
-            && is_enabled(pod, &self.cache.snapshot.view())
-    }
-
     /// Whether a placeholder asks for a node while this member waits.
     pub(super) fn asks_nodes_for(&self, pod: &PodInfo) -> bool {
         self.placeholders.is_some() && is_enabled(pod, &self.cache.snapshot.view())
-    }
-
-    /// Whether repair may displace pods for this member.
-    pub(super) fn makes_room_for(&self, pod: &PodInfo) -> bool {
-        self.repairs_for(pod) && consent::may_displace(pod, &self.cache.snapshot.view())
     }
 
     /// Takes in a change before the cache does.
@@ -189,7 +178,9 @@ impl Scheduler {
         let all = self.repair.iter().flat_map(|repair| &repair.rounds.requests);
         let open = all.filter(|(need, _)| match need {
             Need::Room(uid) => {
-                self.refusals.contains_key(uid) && self.patience.wait_of(uid).is_none()
+                self.refusals.contains_key(uid)
+                    && self.patience.wait_of(uid).is_none()
+                    && !self.patience.asks_for_node(uid)
             }
             Need::Spread(_) => true,
         });

@@ -1,6 +1,6 @@
 //! Decides what helps one database. The search goes on in small steps between scheduling cycles.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use super::Context;
@@ -14,9 +14,9 @@ use crate::moves::{Move, better_places, crowded_members};
 use crate::placement::GroupStanding;
 use crate::plugins::usable::{expected_zones, new_claims, usable_nodes};
 use crate::safety::{Departure, Restriction, database_of};
-use crate::scheduler::need_for;
 use crate::scheduler::placeholders::NodeRequest;
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
+use crate::waiting::{Obstacle, is_needed};
 
 /// The most members of one group that are tried.
 const MEMBERS_MAX: usize = 8;
@@ -83,7 +83,7 @@ impl Search {
         self.may_change = true;
         if let Some(wait) = context.patience.wait_of(&pod.uid) {
             // Another member may have taken a safe domain since the wait began.
-            let mut nodes = wait.full.clone();
+            let mut nodes = wait.room.with(Obstacle::Full);
             nodes.insert(wait.instead);
             let safest = framework.safest(pod, &view, &nodes);
             let full = if safest.contains(wait.instead) { NodeSet::default() } else { safest };
@@ -101,7 +101,7 @@ impl Search {
             self.request = context.request(pod, &safest, expected_zones(pod, &view, unsafe_node));
         }
         let is_new = new_claims(pod, &view).next().is_some();
-        if !is_new || need_for(pod, &view, &context.domains, &BTreeSet::new()).is_some() {
+        if !is_new || is_needed(pod, &view, &context.domains) {
             self.add_targets(pod, &framework.full_nodes(pod, &view, &usable), context);
         }
         Some(())

@@ -2,25 +2,17 @@
 
 use serde_json::json;
 
-use super::site::{HOLDS, MINUTE, START_SECONDS, Site, host, member, ready, web};
-use super::waiting::{WEEK, fill_zone_c, minutes_waited, third, two_members};
-use crate::api;
+use super::site::{MINUTE, Site, host, member, ready, web};
+use super::waiting::{fill_zone_c, minutes_waited, third, two_members};
 use crate::api::moves::{ANCHOR_LABEL, PLACEHOLDER_LABEL};
+use crate::api::{self, Kind, ObjectChange};
 use crate::model::{CORDONED, PodKey};
-use crate::placement::HOST;
-use crate::plugins::absence::OUT_OF_SERVICE;
-use crate::scheduler::{Event, Op, PlaceholderSettings};
-use crate::testing::storage;
+use crate::placement::{HOST, ZONE};
+use crate::scheduler::{Event, Op};
 
 /// The third member has no room in zone c.
 fn full(is_zonal: bool) -> Site {
-    let mut site = two_members(None, is_zonal);
-    site.placeholders = Some(PlaceholderSettings {
-        namespace: HOLDS.into(),
-        image: "pause".into(),
-        priority_class: "".into(),
-    });
-    site.change_leader();
+    let mut site = two_members(None, is_zonal).with_placeholders();
     fill_zone_c(&mut site, |pod| pod);
     site
 }
@@ -42,23 +34,58 @@ fn on_new_node(zones: &[&str]) -> Site {
 }
 
 #[test]
-fn a_member_that_nobody_would_move_waits_for_a_week_unless_a_policy_says_otherwise() {
-    for (policy, minutes) in
-        [(json!({}), WEEK), (json!({"patience": "10m"}), 10), (json!({"repair": "Disabled"}), 0)]
-    {
-        let mut site = full(false);
-        site.add_policy(policy);
-        assert_eq!(minutes_waited(&mut site), minutes);
+fn the_promise_of_an_autoscaler_prolongs_a_wait_also_for_the_next_leader() {
+    let mut site = full(true);
+    site.promises_nodes = true;
+    site.set(third());
+    site.pass(MINUTE);
+    site.promises_nodes = false;
+    site.change_leader();
+
+    site.pass(13 * MINUTE);
+    assert_eq!(site.node_of("db-2"), "");
+    site.pass(MINUTE * 3 / 2);
+    assert_eq!(site.node_of("db-2"), "a2");
+}
+
+#[test]
+fn a_member_asks_for_a_node_beside_a_cordoned_one_and_after_that_is_deleted() {
+    let mut site = two_members(None, true).with_placeholders();
+    site.close("c1", CORDONED, 0);
+    site.set(third());
+    site.pass(MINUTE);
+    assert_eq!(labelled(&site, PLACEHOLDER_LABEL).len(), 1);
+
+    let deletion = ObjectChange::deletion(Some(Kind::Node), PodKey::new("", "c1"), "".into());
+    site.see(Event::Object(deletion));
+    site.change_leader();
+    site.pass(10 * MINUTE);
+    assert_eq!((&*site.node_of("db-2"), labelled(&site, PLACEHOLDER_LABEL).len()), ("", 1));
+}
+
+#[test]
+fn a_member_with_a_required_level_stays_pending_and_asks_for_a_node() {
+    for (level, zones) in [(ZONE, r#"["c"]"#), (HOST, r#"["a","b","c"]"#)] {
+        let mut site = full(true);
+        site.add_node(host("a2", "0"));
+        site.add_policy(json!({"levels": [{"key": level, "mode": "Required"}]}));
+        site.set(third());
+        site.pass(60 * MINUTE);
+
+        assert_eq!(site.node_of("db-2"), "");
+        let affinity = json!(labelled(&site, PLACEHOLDER_LABEL)[0].spec.affinity).to_string();
+        assert!(affinity.contains(zones), "{affinity}");
     }
 }
 
 #[test]
-fn a_drain_of_another_member_ends_the_wait_for_a_full_zone_but_not_for_one_that_is_down() {
-    let down = host("c1", "2").taint("node.kubernetes.io/unreachable", "", "NoExecute");
-    for (node, minutes) in [(host("c1", "2"), 15), (down, WEEK)] {
-        let mut site = full(true);
-        site.add_node(node);
-        site.add_node(host("b1", "8").unschedulable());
+fn a_member_with_data_and_without_a_hold_waits_only_if_a_safer_node_is_closed() {
+    for (is_cordoned, minutes) in [(false, 0), (true, 15)] {
+        let mut site = full(false);
+        site.add_volume(2, &[]);
+        if is_cordoned {
+            site.close("c2", CORDONED, 0);
+        }
         assert_eq!(minutes_waited(&mut site), minutes);
     }
 }
@@ -118,51 +145,15 @@ fn a_member_soon_asks_again_if_another_pod_takes_the_new_node() {
     assert_eq!(labelled(&site, PLACEHOLDER_LABEL)[0].spec.node_name, "");
 }
 
-#[test]
-fn only_a_database_that_has_never_served_waits_for_a_member_that_it_needs() {
-    for (claim, minutes) in [("unused", WEEK), ("data-1", 0)] {
-        let mut site = full(true);
-        site.see(Event::upsert(storage::claim("unused").class("disks").build()));
-        site.set(member(1).uid("pending").claim(claim).scheduler_name("none"));
-        site.set(web("large", "b1").requests(&[("cpu", "8")]));
-        assert_eq!(minutes_waited(&mut site), minutes, "{claim}");
-    }
-}
-
-#[test]
-fn a_database_stays_new_while_its_first_member_is_pending() {
-    let ago = |minutes: i64| jiff::Timestamp::from_second(START_SECONDS - 60 * minutes).ok();
-    for (minutes_running, waits) in [(1, true), (60, false)] {
-        let mut site = full(true);
-        site.set(ready(member(0).claim("data-0").on("a1"), true).with(|pod| {
-            pod.metadata.creation_timestamp = ago(120);
-            pod.status.start_time = ago(minutes_running);
-        }));
-        site.see(Event::upsert(storage::claim("unused").class("disks").build()));
-        site.set(member(1).uid("pending").claim("unused").scheduler_name("none"));
-        site.set(web("large", "b1").requests(&[("cpu", "8")]));
-
-        site.set(third().with(|pod| pod.metadata.creation_timestamp = ago(0)));
-        site.pass(30 * MINUTE);
-        assert_eq!(site.node_of("db-2").is_empty(), waits, "{minutes_running}");
-    }
-}
-
 /// The third member has a volume that all zones reach, and its pod has left this node.
 fn evicted_from(node: &str) -> Site {
     let mut site = full(false);
     site.add_volume(2, &[]);
-    site.add_node(host(node, "2").unschedulable());
+    site.close(node, CORDONED, 0);
     site.set(third().uid("old").on(node));
     let deletion = site.api.delete(&PodKey::new("default", "db-2")).unwrap();
     site.see(deletion);
     site
-}
-
-#[test]
-fn a_member_with_data_waits_for_minutes_and_only_if_it_was_safe() {
-    assert_eq!(minutes_waited(&mut evicted_from("c2")), 15);
-    assert_eq!(minutes_waited(&mut evicted_from("a3")), 0);
 }
 
 #[test]
@@ -189,26 +180,6 @@ fn a_drained_member_stops_waiting_when_another_one_fails() {
     site.set(ready(member(1).claim("data-1").on("b1"), false));
     site.pass(MINUTE / 6);
     assert_ne!(site.node_of("db-2"), "");
-}
-
-#[test]
-fn a_drained_member_waits_for_a_node_that_is_down_unless_it_is_out_of_service() {
-    for (taint, minutes) in [("node.kubernetes.io/unreachable", 15), (OUT_OF_SERVICE, 0)] {
-        let mut site = evicted_from("c2");
-        for name in ["c1", "c2"] {
-            site.add_node(host(name, "2").taint(taint, "", "NoExecute"));
-        }
-        assert_eq!(minutes_waited(&mut site), minutes, "{taint}");
-    }
-}
-
-#[test]
-fn a_member_that_left_before_the_process_started_may_have_been_safe() {
-    let mut site = full(false);
-    site.add_volume(2, &[]);
-    site.set(third());
-    site.change_leader();
-    assert_eq!(minutes_waited(&mut site), 15);
 }
 
 #[test]
@@ -248,16 +219,6 @@ fn a_held_place_does_not_count_as_a_working_member() {
         site.pass(MINUTE / 6);
         assert_ne!([site.node_of("db-1"), site.node_of("db-2")], ["", ""], "{taint}");
     }
-}
-
-#[test]
-fn a_volume_that_all_nodes_reach_pins_nobody() {
-    let mut site = two_members(None, false);
-    fill_zone_c(&mut site, |pod| pod);
-    let disk = storage::volume("other").class("disks").of("other", "other");
-    let disk = disk.reached_from(HOST, &["a1", "a2", "b1", "c1"]).build();
-    site.see(Event::upsert(disk));
-    assert_eq!(minutes_waited(&mut site), 0);
 }
 
 #[test]

@@ -4,17 +4,18 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use super::neighbours::Neighbours;
-use crate::api::{self, Change, Kind, Move, MovePhase, Object, ObjectChange};
+use crate::api::{self, Change, Kind, Move, MovePhase, Object, ObjectChange, Objects};
 use crate::config::resolve;
-use crate::model::{Instant, PodKey, Str};
+use crate::model::{CORDONED, Instant, PodKey, Str, later};
 use crate::placement::{HOST, ZONE};
 use crate::plugins::registry;
 use crate::scheduler::{
     Credit, Effect, Event, HoldSettings, Op, Outcome, PlaceholderSettings, RepairOp,
-    RepairSettings, Reply, Scheduler,
+    RepairSettings, Reply, Scheduler, Setup,
 };
 use crate::sim::api_server::ApiServer;
 use crate::sim::rules::lease_version;
@@ -22,7 +23,7 @@ use crate::testing::storage::{claim, class, volume};
 use crate::testing::{NodeBuilder, PodBuilder, node, pod};
 
 pub const MINUTE: Duration = Duration::from_secs(60);
-pub const HOLDS: &str = "holds";
+pub const HOLDS: &str = "quorate-holds";
 /// The date at which a site starts.
 pub const START_SECONDS: i64 = 1_800_000_000;
 
@@ -42,8 +43,10 @@ pub struct Site {
     repair: Option<RepairSettings>,
     /// Placeholders without repair, for the next leader.
     pub placeholders: Option<PlaceholderSettings>,
-    /// All that the watches have shown, for a new leader.
-    seen: Vec<Event>,
+    /// Whether an autoscaler promises a node for each placeholder.
+    pub promises_nodes: bool,
+    /// The objects that exist now.
+    stored: BTreeMap<(Option<Kind>, PodKey), ObjectChange>,
     pub now: Instant,
 }
 
@@ -96,7 +99,8 @@ impl Site {
             scheduler: scheduler(repair.clone(), None),
             placeholders: None,
             repair,
-            seen: Vec::new(),
+            promises_nodes: false,
+            stored: BTreeMap::new(),
             now: Instant::default(),
         };
         site.see(Event::Synced);
@@ -125,7 +129,13 @@ impl Site {
             _ => {}
         }
         self.neighbours.observe(&event);
-        self.seen.push(event.clone());
+        if let Event::Object(change) = &event {
+            let key = (change.kind(), change.key());
+            match change.meta() {
+                Some(_) => self.stored.insert(key, change.clone()),
+                None => self.stored.remove(&key),
+            };
+        }
         self.scheduler.observe(self.now, event);
     }
 
@@ -161,10 +171,53 @@ impl Site {
         self.see(Event::upsert(claim(&name).class("disks").bound_to(&name).build()));
     }
 
-    /// Another replica takes over, and knows only what the watches show.
+    /// Another replica takes over, and knows only the objects that exist now.
     pub fn change_leader(&mut self) {
         self.scheduler = scheduler(self.repair.clone(), self.placeholders.clone());
-        self.seen.iter().for_each(|event| self.scheduler.observe(self.now, event.clone()));
+        let listed = self.stored.values().cloned().map(Event::Object);
+        listed.chain([Event::Synced]).for_each(|event| self.scheduler.observe(self.now, event));
+    }
+
+    /// With the placeholders that the chart has by default.
+    pub fn with_placeholders(mut self) -> Self {
+        self.placeholders = Setup::of_chart(0, start()).holds.unwrap().placeholders;
+        self.change_leader();
+        self
+    }
+
+    pub fn ago(&self, minutes: u32) -> Option<Timestamp> {
+        Some(later(start(), self.now.since(Instant::default())) - minutes * MINUTE)
+    }
+
+    /// A node of 8 CPUs has had this taint for so many minutes.
+    pub fn close(&mut self, name: &str, taint: &str, minutes: u32) {
+        let mut node = host(name, "8").taint(taint, "", "NoSchedule").build();
+        node.spec.unschedulable = taint == CORDONED;
+        node.spec.taint_times.extend(self.ago(minutes).map(|time| (taint.into(), time)));
+        self.see(Event::upsert(node));
+    }
+
+    /// What a command reads now.
+    pub fn dump(&self) -> Objects {
+        let mut objects = Objects::default();
+        objects.read_at = self.ago(0);
+        macro_rules! collect {
+            ($($kind:ident: $list:ident),+) => {
+                for change in self.stored.values().cloned() {
+                    match change {
+                        $(ObjectChange::$kind(Change::Upsert(it)) => objects.$list.push(*it),)+
+                        other => panic!("the dump would lack {other:?}"),
+                    }
+                }
+            };
+        }
+        collect!(
+            Node: nodes, Pod: pods, StatefulSet: stateful_sets, StorageClass: storage_classes,
+            PersistentVolumeClaim: persistent_volume_claims, PersistentVolume: persistent_volumes,
+            CsiNode: csi_nodes, CsiDriver: csi_drivers, CsiStorageCapacity: csi_storage_capacities,
+            PlacementPolicy: placement_policies, CustomResource: custom_resources
+        );
+        objects
     }
 
     /// Lets time pass. No volume is ever provisioned.
@@ -202,6 +255,10 @@ impl Site {
             let renewed = if self.dead.contains(&&**node) { Instant::default() } else { self.now };
             let outcome = Outcome::Applied(Some(lease_version(renewed)));
             return self.answer(Reply::new(effect.id, outcome));
+        }
+        if matches!(effect.op, Op::Repair(RepairOp::FindScaleUp { .. })) {
+            let reason = self.promises_nodes.then(|| "TriggeredScaleUp".into());
+            return self.answer(Reply::new(effect.id, Outcome::Applied(reason)));
         }
         let (result, deleted) = self.api.call_gracefully(&effect.op);
         deleted.into_iter().for_each(|pod| self.neighbours.stop(&pod, self.now));
@@ -245,11 +302,10 @@ fn scheduler(
 ) -> Scheduler {
     let registry = registry();
     let configuration = resolve(&Default::default(), &registry.catalog()).unwrap();
-    let mut scheduler = Scheduler::new(&configuration, &registry, 7).unwrap();
-    scheduler.turn_on_holds(HoldSettings { namespace: HOLDS.into(), placeholders });
-    scheduler.set_start_time(jiff::Timestamp::from_second(START_SECONDS).unwrap());
-    match repair {
-        Some(settings) => scheduler.with_repair(settings),
-        None => scheduler,
-    }
+    let holds = Some(HoldSettings { namespace: HOLDS.into(), placeholders });
+    Setup { seed: 7, start: start(), holds, repair }.scheduler(&configuration, &registry).unwrap()
+}
+
+fn start() -> Timestamp {
+    Timestamp::from_second(START_SECONDS).unwrap()
 }

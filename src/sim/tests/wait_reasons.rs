@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::site::{MINUTE, START_SECONDS, Site, host, member, ready, web};
 use super::waiting::{expect_zone_c, fill_zone_c, minutes_waited, third, two_members};
-use crate::api::{self, CustomResource};
+use crate::api::CustomResource;
 use crate::placement::ZONE;
 use crate::scheduler::{Event, Outcome, RepairSettings, Reply};
 use crate::testing::storage::claim;
@@ -205,33 +205,24 @@ fn a_member_waits_only_for_a_machine_deployment_that_it_could_use() {
 }
 
 #[test]
-fn a_new_process_goes_on_with_the_wait_of_an_earlier_one() {
-    let check = |age_minutes: i64, reason: Option<&str>, expected: usize| {
+fn a_wait_counts_from_the_creation_of_the_pod() {
+    let check = |age_minutes: i64, expected: usize| {
         let mut site = two_members(None, true);
         fill_zone_c(&mut site, |pod| pod);
-        let condition = reason.map(|reason| api::PodCondition {
-            type_: "PodScheduled".into(),
-            status: "False".into(),
-            reason: reason.into(),
-            message: "".into(),
-        });
         site.set(third().with(|pod| {
             let created = jiff::Timestamp::from_second(START_SECONDS - 60 * age_minutes);
             pod.metadata.creation_timestamp = created.ok();
-            pod.status.conditions.extend(condition);
         }));
 
         site.pass(MINUTE / 60);
         let minutes =
             std::iter::from_fn(|| site.node_of("db-2").is_empty().then(|| site.pass(MINUTE)));
-        assert_eq!(minutes.take(10).count(), expected, "{age_minutes} {reason:?}");
+        assert_eq!(minutes.take(10).count(), expected, "{age_minutes}");
     };
-    check(3, Some("Unschedulable"), 2);
-    check(60, Some("Unschedulable"), 0);
-    check(60, None, 5);
-    check(60, Some("SchedulingGated"), 5);
+    check(1, 2);
+    check(60, 0);
     // The clock of the API server is ahead.
-    check(-60, Some("Unschedulable"), 5);
+    check(-60, 3);
 }
 
 #[test]
@@ -261,7 +252,7 @@ fn a_member_gives_up_a_zone_in_which_no_volume_is_created() {
         assert!(seconds.is_some_and(|seconds| expected.contains(&seconds)), "{seconds:?}");
         assert_eq!(site.evicted(), [""; 0]);
     };
-    check(2, |_| {}, 290..310);
+    check(2, |_| {}, 170..190);
     check(2, |site| site.add_policy(json!({"patience": "10s"})), 10..20);
     check(50, |site| site.add_policy(json!({"patience": "10s"})), 10..20);
     // The database has stopped without the member.

@@ -5,12 +5,9 @@ use serde_json::json;
 use super::site::{MINUTE, Site, host, member, ready, web};
 use crate::api::Kind;
 use crate::placement::ZONE;
-use crate::scheduler::{Event, RepairSettings};
+use crate::scheduler::{Event, Op, RepairSettings};
 use crate::testing::PodBuilder;
 use crate::testing::storage::{claim, class};
-
-/// In minutes.
-pub const WEEK: u32 = 7 * 24 * 60;
 
 /// Members run on `a1` and `b1`, with zonal disks or with disks that all zones reach.
 pub fn two_members(repair: Option<RepairSettings>, is_zonal: bool) -> Site {
@@ -43,7 +40,7 @@ fn immovable(pod: PodBuilder) -> PodBuilder {
     pod.node_selector(&[(ZONE, "c")])
 }
 
-/// Creates the third member. Returns the whole minutes until it has a node, at most a week.
+/// Creates the third member. Returns the whole minutes until it has a node, at most an hour.
 pub fn minutes_waited(site: &mut Site) -> u32 {
     site.set(third());
     // Victims take a few seconds to end.
@@ -54,7 +51,7 @@ pub fn minutes_waited(site: &mut Site) -> u32 {
             false
         }
     };
-    (0..=WEEK).find(has_node).unwrap()
+    (0..=60).find(has_node).unwrap()
 }
 
 pub fn expect_zone_c(site: &mut Site) {
@@ -81,18 +78,8 @@ fn a_member_that_may_not_preempt_waits_instead() {
     let mut site = two_members(None, true);
     fill_zone_c(&mut site, |pod| pod.priority(-1));
     site.set(third().with(|pod| pod.spec.preemption_policy = Some("Never".into())));
-    site.pass(4 * MINUTE);
+    site.pass(2 * MINUTE);
     assert_eq!((&*site.node_of("db-2"), site.evicted()), ("", vec![]));
-}
-
-#[test]
-fn only_a_member_that_its_volume_would_pin_waits_for_a_full_zone() {
-    for (is_zonal, minutes) in [(true, 5), (false, 0)] {
-        let mut site = two_members(None, is_zonal);
-        fill_zone_c(&mut site, |pod| pod);
-        assert_eq!(minutes_waited(&mut site), minutes);
-        assert_eq!((&*site.node_of("db-2"), site.evicted()), ("a2", vec![]));
-    }
 }
 
 #[test]
@@ -118,9 +105,9 @@ fn a_member_waits_only_for_an_empty_zone_that_is_expected() {
     };
 
     check(&[], 0);
-    check(&[machines("this", "a"), machines("this", "c")], 5);
+    check(&[machines("this", "a"), machines("this", "c")], 15);
     check(&[machines("this", "a"), machines("other", "c")], 0);
-    check(&[pool("In")], 5);
+    check(&[pool("In")], 15);
     check(&[pool("NotIn")], 0);
 }
 
@@ -137,34 +124,11 @@ fn a_member_takes_the_first_node_of_the_zone_that_its_class_names() {
 }
 
 #[test]
-fn nobody_waits_again_for_a_zone_that_has_stayed_empty() {
-    let mut site = two_members(None, true);
-    expect_zone_c(&mut site);
-    assert_eq!(minutes_waited(&mut site), 5);
-
-    site.set(third().uid("second"));
-    site.pass(MINUTE / 60);
-    assert_eq!(site.node_of("db-2"), "a2");
-}
-
-#[test]
-fn with_repair_a_member_waits_for_a_day_unless_a_policy_says_otherwise() {
-    let check = |policy: Option<serde_json::Value>, minutes: u32| {
-        let mut site = two_members(Some(RepairSettings::default()), true);
-        fill_zone_c(&mut site, immovable);
-        policy.into_iter().for_each(|policy| site.add_policy(policy));
-        assert_eq!(minutes_waited(&mut site), minutes);
-    };
-    check(None, 24 * 60);
-    check(Some(json!({"patience": "10m"})), 10);
-    check(Some(json!({"repair": "Disabled"})), 5);
-}
-
-#[test]
 fn a_wait_ends_when_another_member_is_in_danger() {
     let check = |after_minutes: u32, trouble: fn(&mut Site)| {
         let mut site = two_members(Some(RepairSettings::default()), true);
         fill_zone_c(&mut site, immovable);
+        site.add_policy(json!({"patience": "2h"}));
         site.set(third());
         site.pass(after_minutes * MINUTE);
         assert_eq!(site.node_of("db-2"), "");
@@ -175,19 +139,7 @@ fn a_wait_ends_when_another_member_is_in_danger() {
     };
     check(1, |site| site.set(running(1, "b1", false)));
     check(60, |site| site.set(running(1, "b1", false)));
-    check(60, |site| site.add_node(host("b1", "8").unschedulable()));
-}
-
-#[test]
-fn members_that_are_starting_count_only_for_five_minutes() {
-    let mut site = Site::new(Some(RepairSettings::default()));
-    for (ordinal, node) in [(0, "a1"), (1, "b1")] {
-        site.add_volume(ordinal, &[&node[..1]]);
-        site.set(running(ordinal, node, false));
-    }
-    site.see(Event::upsert(claim("data-2").class("disks").build()));
-    fill_zone_c(&mut site, immovable);
-    assert_eq!(minutes_waited(&mut site), 5);
+    check(60, |site| site.delete("db-1"));
 }
 
 #[test]
@@ -209,7 +161,7 @@ fn a_required_level_lets_a_member_return_to_its_volume_but_get_no_new_one() {
 }
 
 #[test]
-fn the_first_three_of_five_members_get_a_zone_each_if_room_can_be_made_at_once() {
+fn the_first_three_of_five_members_get_a_zone_each_if_they_can_preempt() {
     let check = |repair: bool, change: fn(PodBuilder) -> PodBuilder, zone: &str| {
         let mut site = two_members(repair.then(RepairSettings::default), true);
         site.scale(5);
@@ -219,27 +171,8 @@ fn the_first_three_of_five_members_get_a_zone_each_if_room_can_be_made_at_once()
         assert_eq!(&site.node_of("db-2")[..1], zone);
     };
     check(false, |pod| pod.priority(-1), "c");
-    check(true, |pod| pod, "c");
     check(true, immovable, "a");
     check(false, |pod| pod, "a");
-}
-
-#[test]
-fn a_member_that_a_new_database_needs_waits_only_for_room_that_repair_makes_at_once() {
-    let check = |change: fn(PodBuilder) -> PodBuilder, node: &str| {
-        let mut site = Site::new(Some(RepairSettings::default()));
-        site.add_node(host("b1", "0"));
-        fill_zone_c(&mut site, change);
-        site.add_volume(0, &["a"]);
-        site.set(running(0, "a1", false));
-        site.see(Event::upsert(claim("data-1").class("disks").build()));
-
-        site.set(member(1).claim("data-1"));
-        site.pass(MINUTE / 4);
-        assert_eq!(site.node_of("db-1"), node);
-    };
-    check(|pod| pod, "c1");
-    check(immovable, "a2");
 }
 
 #[test]
@@ -253,7 +186,7 @@ fn nobody_is_preempted_on_a_node_that_the_member_would_not_take() {
         }
 
         site.set(third());
-        site.pass(4 * MINUTE);
+        site.pass(2 * MINUTE);
         assert_eq!(site.evicted(), [""; 0]);
 
         site.pass(2 * MINUTE);
@@ -287,5 +220,54 @@ fn a_member_leaves_room_to_an_application_only_if_it_stays_safe() {
         let large = web("large", "").requests(&[("cpu", "7")]).node_selector(&[(ZONE, "c")]);
         site.set(large.scheduler_name("another"));
         assert_eq!((minutes_waited(&mut site), &*site.node_of("db-2")), (0, expected));
+    }
+}
+
+#[test]
+fn no_setting_of_repair_or_placeholders_changes_a_wait() {
+    for (has_repair, has_placeholders, policy) in [
+        (false, false, "Enabled"),
+        (false, true, "Enabled"),
+        (true, false, "Enabled"),
+        (true, true, "Disabled"),
+    ] {
+        for is_zonal in [true, false] {
+            let site = two_members(has_repair.then(RepairSettings::default), is_zonal);
+            let mut site = if has_placeholders { site.with_placeholders() } else { site };
+            site.add_policy(json!({"repair": policy}));
+            fill_zone_c(&mut site, immovable);
+            assert_eq!((minutes_waited(&mut site), &*site.node_of("db-2")), (3, "a2"));
+        }
+    }
+}
+
+#[test]
+fn a_member_that_is_starting_counts_as_working_for_three_minutes() {
+    let mut site = two_members(None, true);
+    let started = site.ago(1);
+    site.set(running(1, "b1", false).with(|pod| pod.status.start_time = started));
+    site.add_policy(json!({"patience": "1h"}));
+    fill_zone_c(&mut site, immovable);
+    assert_eq!(minutes_waited(&mut site), 2);
+}
+
+#[test]
+fn events_say_what_a_member_waits_for_and_that_it_ends_up_unsafe() {
+    let mut site = two_members(None, true);
+    fill_zone_c(&mut site, immovable);
+    minutes_waited(&mut site);
+
+    let events = site.calls.iter().filter_map(|op| match op {
+        Op::Record { note } => Some(format!("{} {}: {}\n", note.type_, note.reason, note.text)),
+        _ => None,
+    });
+    let events: String = events.collect();
+    for wanted in [
+        "waiting until 2027-01-15T08:03:00Z for room on node c1",
+        "To end the wait, set spec.patience to 0s",
+        "Warning PlacedUnsafely",
+        "quorate plan --namespace default",
+    ] {
+        assert!(events.contains(wanted), "{wanted}: {events}");
     }
 }

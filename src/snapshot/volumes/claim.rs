@@ -20,6 +20,7 @@ pub struct ClaimInfo {
     pub key: PodKey,
     pub uid: Str,
     pub resource_version: Str,
+    pub created: Option<jiff::Timestamp>,
     pub labels: Labels,
     /// Empty where the claim asks for no class.
     pub class: Str,
@@ -50,6 +51,7 @@ impl ClaimInfo {
             key: api::Object::key(claim),
             uid: meta.uid.clone(),
             resource_version: meta.resource_version.clone(),
+            created: meta.creation_timestamp,
             labels: meta.labels.clone(),
             class: class_of(meta, &spec.storage_class_name.clone().unwrap_or_default()),
             volume: spec.volume_name.clone(),

@@ -79,9 +79,15 @@ impl ClassInfo {
 
     /// Whether a volume can be made for a node with these labels.
     pub fn serves(&self, labels: &Labels) -> bool {
+        self.serves_assuming(labels, false)
+    }
+
+    /// The same, with this answer for each label that the node lacks.
+    pub(crate) fn serves_assuming(&self, labels: &Labels, if_missing: bool) -> bool {
         let holds = |term: &TopologySelectorTerm| {
-            let mut conditions = term.match_label_expressions.iter();
-            conditions.all(|one| labels.get(&one.key).is_some_and(|v| one.values.contains(v)))
+            term.match_label_expressions.iter().all(|rule| {
+                labels.get(&rule.key).map_or(if_missing, |value| rule.values.contains(value))
+            })
         };
         let said = |term: &&TopologySelectorTerm| !term.match_label_expressions.is_empty();
         self.topologies.is_empty() || self.topologies.iter().filter(said).any(holds)

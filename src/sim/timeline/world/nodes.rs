@@ -130,7 +130,11 @@ impl World<'_> {
             drain.close(&mut node);
         }
         if host.is_missed {
-            let unknown = NodeCondition { type_: "Ready".into(), status: "Unknown".into() };
+            let unknown = NodeCondition {
+                type_: "Ready".into(),
+                status: "Unknown".into(),
+                ..Default::default()
+            };
             node.status.conditions = vec![unknown];
             node.spec.taints.extend([NO_SCHEDULE, NO_EXECUTE].map(|how| taint(UNREACHABLE, how)));
         }

@@ -6,6 +6,7 @@ use std::time::Duration;
 use xxhash_rust::xxh3::Xxh3;
 
 use super::autoscaler;
+use super::kubelet::timestamp;
 use super::{PodId, World};
 use crate::api::hold::HOLD;
 use crate::api::{Change, DEFAULT_SCHEDULER, ObjectChange};
@@ -13,8 +14,7 @@ use crate::framework::{Framework, ProfileError, Registry};
 use crate::model::{Instant, Str};
 use crate::queue::UNSCHEDULABLE_MAX;
 use crate::scheduler::{
-    Credit, Event, HoldSettings, Op, Outcome, PlaceholderSettings, RepairOp, RepairSettings, Reply,
-    Scheduler,
+    Credit, Event, Op, Outcome, RepairOp, RepairSettings, Reply, Scheduler, Setup,
 };
 use crate::sim::error::SimulationError;
 use crate::sim::placer::{Placer, PlacerSettings};
@@ -63,12 +63,9 @@ impl Schedulers {
                 profile.scheduler_name = "quorate".into();
             }
             for_members = profile.scheduler_name.clone();
-            let mut scheduler = Scheduler::new(&quorate, registry, seed)?;
-            scheduler.turn_on_holds(hold_settings());
-            schedulers.push(match strategy {
-                Strategy::Repair => scheduler.with_repair(RepairSettings::default()),
-                _ => scheduler,
-            });
+            let repair = (strategy == Strategy::Repair).then(RepairSettings::default);
+            let setup = Setup { repair, ..Setup::of_chart(seed, timestamp(Instant::default())) };
+            schedulers.push(setup.scheduler(&quorate, registry)?);
         }
 
         let start = |scheduler| Running { scheduler, wake: None, has_news: true };
@@ -117,16 +114,6 @@ fn for_kube_scheduler(mut event: Event) -> Event {
         }
     }
     event
-}
-
-/// The defaults of the chart.
-fn hold_settings() -> HoldSettings {
-    let placeholders = PlaceholderSettings {
-        namespace: "quorate-holds".into(),
-        image: "registry.k8s.io/pause".into(),
-        priority_class: "quorate-placeholder".into(),
-    };
-    HoldSettings { namespace: placeholders.namespace.clone(), placeholders: Some(placeholders) }
 }
 
 impl Running {

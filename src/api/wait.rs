@@ -1,0 +1,46 @@
+//! The wait of a member for a safer failure domain, as an annotation of its pod.
+
+use std::collections::BTreeSet;
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::Pod;
+use super::meta::is_false;
+use crate::model::Str;
+
+/// The key of the annotation. Its value is JSON, which only gains fields.
+pub(crate) const WAIT: &str = "quorate.dev/wait";
+/// A longer value is not from Quorate.
+const BYTES_MAX: usize = 4096;
+
+/// The times of a wait, and the facts behind it that no other object keeps for as long.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct WaitRecord {
+    /// The pod that waits. A restore from a backup copies annotations to another pod.
+    pub uid: Str,
+    pub since: Timestamp,
+    pub until: Timestamp,
+    /// The node of the member's previous pod, if it is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub from: Option<Str>,
+    /// The zones of the safer nodes. They stay known if their last node is deleted.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub zones: BTreeSet<Str>,
+    /// An autoscaler has reported that it adds a node for the placeholder.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub promised: bool,
+}
+
+impl WaitRecord {
+    /// None if the pod has never waited, or its annotation is invalid.
+    pub(crate) fn of(pod: &Pod) -> Option<Self> {
+        let text = pod.metadata.annotations.get(WAIT).filter(|text| text.len() <= BYTES_MAX)?;
+        serde_json::from_str(text).ok().filter(|record: &Self| record.uid == pod.metadata.uid)
+    }
+
+    /// The value of the annotation.
+    pub(crate) fn text(&self) -> Str {
+        serde_json::to_string(self).unwrap_or_default().into()
+    }
+}

@@ -1,0 +1,51 @@
+//! How a scheduler is set up, in `quorate run` and in all simulators.
+
+use jiff::Timestamp;
+
+use super::{HoldSettings, PlaceholderSettings, RepairSettings, Scheduler};
+use crate::api::hold::DEFAULT_HOLD_NAMESPACE;
+use crate::config::EffectiveConfiguration;
+use crate::framework::{ProfileError, Registry};
+
+/// Does nothing, and runs without privileges.
+pub(crate) const PLACEHOLDER_IMAGE: &str = "registry.k8s.io/pause:3.10";
+
+/// What a scheduler needs besides its configuration file. Nothing here changes how long a member
+/// waits.
+#[derive(Clone, Debug)]
+pub(crate) struct Setup {
+    pub seed: u64,
+    /// The date of `Instant(0)`. Waits count from the times that objects state.
+    pub start: Timestamp,
+    pub holds: Option<HoldSettings>,
+    pub repair: Option<RepairSettings>,
+}
+
+impl Setup {
+    /// The defaults of the chart: holds and placeholders, and no repair.
+    pub(crate) fn of_chart(seed: u64, start: Timestamp) -> Self {
+        let placeholders = Some(PlaceholderSettings {
+            namespace: DEFAULT_HOLD_NAMESPACE.into(),
+            image: PLACEHOLDER_IMAGE.into(),
+            priority_class: "quorate-placeholder".into(),
+        });
+        let holds = HoldSettings { namespace: DEFAULT_HOLD_NAMESPACE.into(), placeholders };
+        Self { seed, start, holds: Some(holds), repair: None }
+    }
+
+    pub(crate) fn scheduler(
+        self,
+        configuration: &EffectiveConfiguration,
+        registry: &Registry,
+    ) -> Result<Scheduler, ProfileError> {
+        let mut scheduler = Scheduler::new(configuration, registry, self.seed)?;
+        scheduler.start_time = self.start;
+        if let Some(settings) = self.holds {
+            scheduler.turn_on_holds(settings);
+        }
+        Ok(match self.repair {
+            Some(settings) => scheduler.with_repair(settings),
+            None => scheduler,
+        })
+    }
+}

@@ -1,0 +1,31 @@
+//! The nodes on which a CSI driver has not registered.
+
+use super::{NodeSet, Snapshot};
+use crate::model::Str;
+
+/// The most drivers for which the answer is kept.
+const DRIVERS_MAX: usize = 64;
+
+impl Snapshot {
+    /// Empty if no node has the driver: the provisioner may need none, and a dump may lack CSINodes.
+    pub(crate) fn nodes_without_driver(&self, driver: &Str) -> NodeSet {
+        let mut cache = self.topology.borrow_mut();
+        if let Some(nodes) = cache.without_driver.get(driver) {
+            return nodes.clone();
+        }
+
+        let present = self.nodes.present();
+        let lacking = present.iter().filter(|node| {
+            let registered = self.volumes.node(self.nodes.name(*node));
+            registered.is_none_or(|registered| !registered.drivers.contains_key(driver))
+        });
+        let mut lacking: NodeSet = lacking.collect();
+        if present.is_subset(&lacking) {
+            lacking = NodeSet::default();
+        }
+        if cache.without_driver.len() < DRIVERS_MAX {
+            cache.without_driver.insert(driver.clone(), lacking.clone());
+        }
+        lacking
+    }
+}

@@ -1,0 +1,48 @@
+//! When a node joined, and since when it takes no pods, as its object states.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use jiff::Timestamp;
+
+use super::Snapshot;
+use crate::api;
+use crate::model::{Str, later};
+
+/// How long a new node may take to become usable: `--max-node-provision-time` of Cluster
+/// Autoscaler.
+pub(crate) const NODE_START_MAX: Duration = Duration::from_secs(15 * 60);
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct NodeTimes {
+    pub created: Option<Timestamp>,
+    /// When the condition Ready became False or Unknown.
+    pub unready: Option<Timestamp>,
+    /// When taints were added, by key.
+    pub taints: BTreeMap<Str, Timestamp>,
+}
+
+static UNKNOWN: NodeTimes = NodeTimes { created: None, unready: None, taints: BTreeMap::new() };
+
+impl NodeTimes {
+    pub(super) fn of(node: &api::Node) -> Self {
+        let mut conditions = node.status.conditions.iter();
+        let unready = conditions.find(|state| state.type_ == "Ready" && state.status != "True");
+        Self {
+            created: node.metadata.creation_timestamp,
+            unready: unready.and_then(|condition| condition.last_transition_time),
+            taints: node.spec.taint_times.clone(),
+        }
+    }
+}
+
+impl Snapshot {
+    pub(crate) fn times_of(&self, node: &str) -> &NodeTimes {
+        self.node_times.get(node).unwrap_or(&UNKNOWN)
+    }
+
+    /// Whether a node is so new that its agents may still be starting.
+    pub(crate) fn is_new_node(&self, node: &str) -> bool {
+        self.times_of(node).created.is_some_and(|time| self.time < later(time, NODE_START_MAX))
+    }
+}

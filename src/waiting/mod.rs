@@ -1,0 +1,135 @@
+//! Whether a member waits for a safer failure domain, and until when. `docs/policies.md` has the
+//! rule.
+//!
+//! The answer depends only on the objects of a snapshot and on its time. So the daemon, its
+//! successor, the commands and the simulators agree. The other files collect the facts from which
+//! [`rule`] decides.
+
+mod forecast;
+mod need;
+mod room;
+mod rule;
+mod start;
+mod words;
+
+use jiff::Timestamp;
+
+pub(crate) use self::forecast::Forecast;
+pub(crate) use self::need::is_needed;
+pub(crate) use self::room::{Obstacle, Room, required_room};
+use self::rule::Facts;
+pub(crate) use self::rule::LONG_WAIT;
+use self::start::Start;
+pub(crate) use self::words::{how_to_end, in_words};
+use crate::api::wait::WaitRecord;
+use crate::framework::Framework;
+use crate::model::Str;
+use crate::placement::FailureDomains;
+use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
+
+/// A pending pod in its cluster.
+#[derive(Clone, Copy)]
+pub(crate) struct Question<'a> {
+    pub framework: &'a Framework,
+    pub view: &'a View<'a>,
+    pub domains: &'a FailureDomains,
+    pub pod: &'a PodInfo,
+    /// The node of the member's previous pod, as its hold shows.
+    pub old_node: Option<&'a Str>,
+    /// An autoscaler has promised a node, which the pod's annotation may not show yet.
+    pub is_promised: bool,
+    /// Counts as the creation of a pod that states none, or a later one.
+    pub first_seen: Timestamp,
+}
+
+/// What a member does instead of taking a node at once.
+#[derive(Clone, Debug)]
+pub(crate) struct Answer {
+    /// The plugin that knows safer places.
+    pub plugin: Str,
+    /// The nodes on which the member first tries to preempt. Empty if it is too late for that.
+    pub preempts_on: NodeSet,
+    /// When the member stops waiting for its victims.
+    pub preempts_until: Timestamp,
+    /// What it does if preemption does not help. None if it takes the node.
+    pub wait: Option<Wait>,
+    /// With the member on the node, the failure of one domain stops its database.
+    pub is_unsafe: bool,
+}
+
+/// What a member waits for, and until when.
+#[derive(Clone, Debug)]
+pub(crate) struct Wait {
+    pub record: WaitRecord,
+    pub room: Room,
+    /// The node that the member takes afterwards.
+    pub instead: NodeIndex,
+    /// When the answer can change although no object does.
+    pub next_look: Timestamp,
+}
+
+impl<'a> Question<'a> {
+    /// The question of a command, which knows only the objects.
+    pub(crate) fn new(
+        framework: &'a Framework,
+        view: &'a View<'a>,
+        domains: &'a FailureDomains,
+        pod: &'a PodInfo,
+    ) -> Self {
+        let old_node = view.snapshot().node_held_for(pod);
+        let first_seen = view.snapshot().time;
+        Self { framework, view, domains, pod, old_node, is_promised: false, first_seen }
+    }
+
+    /// `node` is the best one that takes the pod now. None if no place would be safer.
+    pub(crate) fn decide(&self, node: NodeIndex) -> Option<Answer> {
+        let Self { framework, view, pod, .. } = *self;
+        let (plugin, safer) = framework.safer_places(pod, view, node, &room::closed_nodes(view))?;
+
+        let now = view.snapshot().time;
+        let recorded = pod.template.wait.as_deref();
+        let from = recorded.map_or(self.old_node, |record| record.from.as_ref());
+        let start = Start::of(self, from.is_some());
+        let room = Room::of(self, node, &safer, &start);
+        let facts = Facts {
+            created: start.created,
+            since: start.since,
+            patience: safer.stated_patience(),
+            needed_from: need::needed_from(pod, view, self.domains),
+            only_restarts: self.only_restarts(from, &room),
+            has_safer_domain: !room.is_empty(),
+            room_expected_until: room.expected_until,
+        };
+
+        let preempts_until = facts.end_of_preemption();
+        let wait = facts.end_of_wait().filter(|until| now < *until).map(|until| Wait {
+            record: WaitRecord {
+                uid: pod.uid.clone(),
+                since: start.since,
+                until,
+                from: from.cloned(),
+                zones: room.zones_to_record(pod, view),
+                promised: start.is_promised,
+            },
+            room,
+            instead: node,
+            next_look: need::next_end_of_startup(pod, view).map_or(until, |end| end.min(until)),
+        });
+        let preempts_on = if now < preempts_until { safer.nodes } else { NodeSet::default() };
+        Some(Answer { plugin, preempts_on, preempts_until, wait, is_unsafe: safer.is_unsafe })
+    }
+
+    /// Whether the member can have its old node. If that node is unknown, a member that may have
+    /// run before counts as restarting, unless a safer node is closed or on its way. Otherwise, each
+    /// rolling update of a badly placed database would stall.
+    fn only_restarts(&self, old_node: Option<&Str>, room: &Room) -> bool {
+        let Self { framework, view, pod, .. } = *self;
+        let Some(name) = old_node else {
+            return pod.template.wait.is_none()
+                && need::may_have_run(pod, view)
+                && room.expected_until.is_none()
+                && room.nodes.keys().all(|obstacle| *obstacle == Obstacle::Full);
+        };
+        view.nodes().find(name).is_some_and(|node| framework.fits(pod, view, node))
+    }
+}

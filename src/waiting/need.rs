@@ -1,0 +1,117 @@
+//! Whether a database has data, and whether it can do without a pending member.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use jiff::Timestamp;
+
+use super::rule::{LONG_WAIT, SHORT_WAIT};
+use crate::model::{PodKey, Str, later};
+use crate::placement::{DownReason, FailureDomains, GroupStanding, Health, State};
+use crate::snapshot::volumes::ClaimInfo;
+use crate::snapshot::{Member, PodInfo, View};
+
+/// A controller creates a pod within this time after its claims. An older claim has outlived a pod.
+const CREATED_TOGETHER: Duration = Duration::from_secs(5);
+
+/// From when a database that has data needs the pod. None if it serves without the pod, or has no
+/// volume yet.
+pub(super) fn needed_from(
+    pod: &PodInfo,
+    view: &View<'_>,
+    domains: &FailureDomains,
+) -> Option<Timestamp> {
+    is_needed(pod, view, domains).then(|| database_has_data_from(pod, view)).flatten()
+}
+
+/// Whether a database does not serve without this pending pod. Members that are starting count as
+/// working, and so do new ones for which room is being made.
+pub(crate) fn is_needed(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains) -> bool {
+    let view = &view.with_nominated(pod);
+    let snapshot = view.snapshot();
+    let is_lost = |member: &&Member| {
+        let is_only_expected = snapshot.node_of(&member.pod.uid).is_none();
+        match Health::of(view, &member.pod, member.node) {
+            _ if is_only_expected => may_have_run(&member.pod, view),
+            Health::Down(DownReason::NotReady) => match end_of_startup(&member.pod) {
+                Some(end) => end <= snapshot.time || member.pod.start_failure.is_some(),
+                None => member.pod.unready,
+            },
+            health => health.is_down(),
+        }
+    };
+
+    view.memberships(pod)
+        .iter()
+        .filter(|membership| membership.voter)
+        .filter_map(|member| GroupStanding::in_state(view, domains, &member.key, State::Placement))
+        .any(|group| {
+            let lost = group.pods.voters().filter(is_lost).map(|member| member.pod.uid.clone());
+            group.stops_without(&lost.collect::<BTreeSet<Str>>())
+        })
+}
+
+/// When the next member that is not ready stops counting as starting.
+pub(super) fn next_end_of_startup(pod: &PodInfo, view: &View<'_>) -> Option<Timestamp> {
+    let memberships = view.memberships(pod);
+    let ends = memberships.iter().filter_map(|membership| {
+        let group = view.group(&membership.key);
+        let unready = group.voters().filter(|member| member.pod.unready || member.pod.starting);
+        let ends = unready.filter_map(|member| end_of_startup(&member.pod));
+        ends.filter(|end| view.snapshot().time < *end).min()
+    });
+    ends.min()
+}
+
+/// Whether an earlier pod of this member may have run. Only a new claim shows that none has.
+pub(super) fn may_have_run(pod: &PodInfo, view: &View<'_>) -> bool {
+    has_data_from(pod, view).is_some_and(|time| time <= view.snapshot().time)
+}
+
+fn end_of_startup(pod: &PodInfo) -> Option<Timestamp> {
+    pod.start_time().or(pod.creation_time()).map(|time| later(time, SHORT_WAIT))
+}
+
+/// From when any member of the pod's database has data, also a member without a pod.
+fn database_has_data_from(pod: &PodInfo, view: &View<'_>) -> Option<Timestamp> {
+    let is_bound = |name: Str| claim(pod, &name, view).is_some_and(|it| !it.volume.is_empty());
+    let memberships = view.memberships(pod);
+    let of_groups = memberships.iter().filter_map(|membership| {
+        let group = view.group(&membership.key);
+        let mut absent = view.snapshot().groups().replicas_of(&membership.key).filter(|replica| {
+            *pod.key.name != *replica.name
+                && group.pods().all(|other| *other.key.name != *replica.name)
+        });
+        let has_lost_node = |member: &Member| view.nodes().not_ready().contains(member.node);
+        if absent.any(|replica| replica.claims().any(is_bound)) || group.voters().any(has_lost_node)
+        {
+            return Some(Timestamp::MIN);
+        }
+        let with_claims = group.pods().filter(|other| other.has_claims());
+        with_claims.filter_map(|other| has_data_from(other, view)).min()
+    });
+    of_groups.chain(has_data_from(pod, view)).min()
+}
+
+/// From when a pod has a bound claim that has outlived another pod, or is older than the long wait.
+/// In doubt, a pod has data: without claims, or if they state no time.
+fn has_data_from(pod: &PodInfo, view: &View<'_>) -> Option<Timestamp> {
+    if !pod.has_claims() {
+        return Some(Timestamp::MIN);
+    }
+    let is_new = |created: &Timestamp| {
+        pod.creation_time().is_none_or(|time| time <= later(*created, CREATED_TOGETHER))
+    };
+    pod.named_claims()
+        .filter_map(|name| claim(pod, name, view))
+        .filter(|claim| !claim.volume.is_empty())
+        .map(|claim| claim.created.filter(is_new))
+        .map(|created| created.map_or(Timestamp::MIN, |time| later(time, LONG_WAIT)))
+        .min()
+}
+
+/// A claim in the namespace of the pod.
+fn claim<'a>(pod: &PodInfo, name: &Str, view: &View<'a>) -> Option<&'a ClaimInfo> {
+    let key = PodKey::new(pod.key.namespace.clone(), name.clone());
+    view.snapshot().volumes.claim(&key).map(AsRef::as_ref)
+}

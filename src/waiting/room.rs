@@ -1,0 +1,201 @@
+//! The room that a member waits for, and whether it is on its way.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use jiff::Timestamp;
+
+use super::Question;
+use super::rule::LONG_WAIT;
+use super::start::Start;
+use crate::api::moves::PLACEHOLDER_LABEL;
+use crate::framework::SaferPlaces;
+use crate::model::{CORDONED, Str, Taint, later};
+use crate::placement::{TopologyMemo, ZONE};
+use crate::plugins::drivers::Drivers;
+use crate::plugins::usable::{expected_zones, new_claims, pool_adds_node, usable_nodes};
+use crate::plugins::{refused_above_hosts, refused_by_required_levels};
+use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, PodVolume, View};
+
+/// The most zones in the annotation of a pod.
+const RECORDED_ZONES_MAX: usize = 16;
+
+/// Why a safer node does not take the member now.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Obstacle {
+    /// It has a startup taint, or lacks its CSI driver, the driver's label or its capacity.
+    Starting,
+    Cordoned,
+    Down,
+    /// It has another taint that passes, for example because an autoscaler replaces it.
+    Tainted,
+    /// It lacks only free storage for a new volume.
+    Storage,
+    Full,
+}
+
+/// The places in which fewer failures would stop the database.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Room {
+    /// No set is empty.
+    pub nodes: BTreeMap<Obstacle, NodeSet>,
+    /// Zones that have no node for the member.
+    pub zones: Vec<Str>,
+    /// Until when some room counts as on its way. None if none is.
+    pub(super) expected_until: Option<Timestamp>,
+}
+
+impl Room {
+    /// `model` is a node that takes the pod.
+    pub(super) fn of(
+        question: &Question<'_>,
+        model: NodeIndex,
+        safer: &SaferPlaces,
+        start: &Start,
+    ) -> Self {
+        let Question { pod, view, .. } = *question;
+        let awaited = safer.worth_waiting_for();
+        let mut room = Self { zones: safer.zones.clone(), ..Self::default() };
+        let mut growing = zones_of(awaited, view);
+        growing.extend(safer.zones.iter().cloned());
+        growing.retain(|zone| pool_adds_node(pod, view, model, zone));
+
+        let drivers = Drivers::of(pod, view);
+        let given_up_after = safer.stated_patience().unwrap_or_default().max(LONG_WAIT);
+        let mut open = NodeSet::default();
+        for node in awaited.iter() {
+            match closure(node, view, &drivers) {
+                None => open.insert(node),
+                // Nobody expects this node back, but a pool may replace it.
+                Some((Obstacle::Down, Some(time))) if later(time, given_up_after) < start.since => {
+                    let zone = view.nodes().info(node).labels.get(ZONE);
+                    room.zones.extend(zone.filter(|zone| growing.contains(*zone)).cloned());
+                }
+                Some((obstacle, time)) => {
+                    room.nodes.entry(obstacle).or_default().insert(node);
+                    let end = time.map(|time| later(time, LONG_WAIT));
+                    room.expected_until = room.expected_until.max(end);
+                }
+            }
+        }
+        room.zones.sort();
+        room.zones.dedup();
+        room.add_open_nodes(question, &open);
+
+        // An autoscaler adds no node to a zone in which the placeholder fits.
+        let has_pool = !growing.is_subset(&zones_of(&room.with(Obstacle::Storage), view));
+        let mut recorded = pod.template.wait.iter().flat_map(|record| &record.zones);
+        let has_lost_last_node = recorded.any(|zone| safer.zones.contains(zone));
+        if start.is_promised || has_pool || has_lost_last_node || room.is_being_freed(question) {
+            room.expected_until = Some(Timestamp::MAX);
+        }
+        room
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.nodes.is_empty() && self.zones.is_empty()
+    }
+
+    pub(crate) fn with(&self, obstacle: Obstacle) -> NodeSet {
+        self.nodes.get(&obstacle).cloned().unwrap_or_default()
+    }
+
+    pub(crate) fn all_nodes(&self) -> NodeSet {
+        self.nodes.values().flat_map(NodeSet::iter).collect()
+    }
+
+    /// The zones that have had a safer node during the wait, and are still awaited.
+    pub(super) fn zones_to_record(&self, pod: &PodInfo, view: &View<'_>) -> BTreeSet<Str> {
+        let recorded = pod.template.wait.iter().flat_map(|record| &record.zones);
+        let emptied = recorded.filter(|zone| self.zones.contains(zone)).cloned();
+        emptied.chain(zones_of(&self.all_nodes(), view)).take(RECORDED_ZONES_MAX).collect()
+    }
+
+    /// Adds nodes that take pods, if the member lacks only room or storage there.
+    fn add_open_nodes(&mut self, question: &Question<'_>, nodes: &NodeSet) {
+        let Question { framework, pod, view, .. } = *question;
+        let is_new = |name: &Str| new_claims(pod, view).any(|claim| claim.key.name == *name);
+        let is_kept = |volume: &&PodVolume| volume.claim().is_none_or(|(name, _)| !is_new(name));
+        let volumes = pod.volumes.iter().filter(is_kept).cloned().collect();
+        let diskless = PodInfo { volumes, ..pod.clone() };
+
+        let mut full = framework.full_nodes(&diskless, view, nodes);
+        let fitting = framework.filter_among(&diskless, view, &full).unwrap_or_default().feasible;
+        let fitting: NodeSet = fitting.into_iter().collect();
+        full.difference_with(&fitting);
+        let found = [(Obstacle::Storage, fitting), (Obstacle::Full, full)];
+        self.nodes.extend(found.into_iter().filter(|(_, nodes)| !nodes.is_empty()));
+    }
+
+    /// Whether the member fits on a full node once the pods have left that are ending there.
+    fn is_being_freed(&self, question: &Question<'_>) -> bool {
+        let Question { framework, pod, view, .. } = *question;
+        let full = self.with(Obstacle::Full);
+        let pods = full.iter().flat_map(|node| view.pods_on(node));
+        let leaving =
+            pods.filter(|pod| pod.terminating || pod.labels.contains_key(PLACEHOLDER_LABEL));
+        let freed = view.with(Overlay::without(leaving));
+        framework.filter_among(pod, &freed, &full).is_ok_and(|found| !found.feasible.is_empty())
+    }
+}
+
+/// Where a new node would help a member that a `Required` level keeps pending: beside these nodes,
+/// or in these zones. None if no such level refuses a node that the member could use.
+pub(crate) fn required_room(
+    pod: &PodInfo,
+    view: &View<'_>,
+    topology: &TopologyMemo,
+) -> Option<(NodeSet, Vec<Str>)> {
+    let refused = refused_by_required_levels(pod, view, topology);
+    if refused.is_empty() {
+        return None;
+    }
+    let mut nodes = usable_nodes(pod, view);
+    let model = nodes.intersection(&refused).next()?;
+    nodes.difference_with(&refused_above_hosts(pod, view, topology));
+    Some((nodes, expected_zones(pod, view, model)))
+}
+
+/// The nodes that take no pods for a while.
+pub(super) fn closed_nodes(view: &View<'_>) -> NodeSet {
+    let table = view.nodes();
+    let tainted = table.taint_groups().iter().filter(|group| group.taints.iter().any(closes));
+    let mut closed = view.cordons().clone();
+    closed.union_with(table.not_ready());
+    closed.union_with(table.unschedulable());
+    tainted.for_each(|group| closed.union_with(&group.nodes));
+    closed
+}
+
+/// Why a node takes no pods, and since when if its object says so.
+fn closure(
+    node: NodeIndex,
+    view: &View<'_>,
+    drivers: &Drivers<'_>,
+) -> Option<(Obstacle, Option<Timestamp>)> {
+    let snapshot = view.snapshot();
+    let info = view.nodes().info(node);
+    let times = snapshot.times_of(&info.name);
+    let taints = || info.taints.iter().filter(|taint| closes(taint));
+    let tainted = taints().filter_map(|taint| times.taints.get(&taint.key)).min().copied();
+    let is_new = snapshot.is_new_node(&info.name);
+
+    if info.is_not_ready() {
+        Some((Obstacle::Down, times.unready.or(tainted).or(times.created.filter(|_| is_new))))
+    } else if info.is_cordoned() {
+        Some((Obstacle::Cordoned, times.taints.get(CORDONED).copied()))
+    } else if view.cordons().contains(node) {
+        Some((Obstacle::Cordoned, Some(snapshot.time)))
+    } else if taints().any(Taint::is_starting) || (is_new && !drivers.are_ready_on(info)) {
+        Some((Obstacle::Starting, times.created))
+    } else {
+        taints().next().map(|_| (Obstacle::Tainted, tainted.or(times.created.filter(|_| is_new))))
+    }
+}
+
+fn closes(taint: &Taint) -> bool {
+    taint.repels() && taint.is_passing()
+}
+
+fn zones_of(nodes: &NodeSet, view: &View<'_>) -> BTreeSet<Str> {
+    nodes.iter().filter_map(|node| view.nodes().info(node).labels.get(ZONE).cloned()).collect()
+}

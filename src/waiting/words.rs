@@ -1,0 +1,55 @@
+//! A wait in words, for the condition of a pod and for `quorate why`.
+
+use super::{Obstacle, Room};
+use crate::groups::Source;
+use crate::model::{Str, any_of, counted};
+use crate::snapshot::{PodInfo, View};
+
+/// The most nodes or zones in one list.
+const NAMED_MAX: usize = 3;
+
+impl Room {
+    /// Completes "the pod waits for".
+    pub(crate) fn describe(&self, view: &View<'_>) -> String {
+        let nodes = self.nodes.iter().map(|(obstacle, nodes)| {
+            let mut names: Vec<&Str> = nodes.iter().map(|node| view.nodes().name(node)).collect();
+            names.sort();
+            let names = any_of(names, NAMED_MAX);
+            match obstacle {
+                Obstacle::Starting => format!("node {names} to start"),
+                Obstacle::Cordoned => format!("node {names} to be uncordoned"),
+                Obstacle::Down => format!("node {names} to be ready"),
+                Obstacle::Tainted => {
+                    let taints = nodes.iter().flat_map(|node| &*view.nodes().info(node).taints);
+                    let keys = taints.filter(|taint| taint.is_passing()).map(|taint| &taint.key);
+                    let key = keys.min().cloned().unwrap_or_default();
+                    format!("node {names} to lose the taint {key}")
+                }
+                Obstacle::Storage => format!("free storage on node {names}"),
+                Obstacle::Full => format!("room on node {names}"),
+            }
+        });
+        let zones = (!self.zones.is_empty())
+            .then(|| format!("a node in zone {}", any_of(&self.zones, NAMED_MAX)));
+        nodes.chain(zones).collect::<Vec<_>>().join(", or for ")
+    }
+}
+
+/// What a user does to end the wait of a member at once.
+pub(crate) fn how_to_end(pod: &PodInfo, view: &View<'_>) -> String {
+    let memberships = view.memberships(pod);
+    let policy = match memberships.first().map(|membership| &membership.definition.source) {
+        Some(Source::Policy(name)) => format!("PlacementPolicy {name}"),
+        Some(Source::ClusterPolicy(name)) => format!("ClusterPlacementPolicy {name}"),
+        _ => "a PlacementPolicy for the database".to_owned(),
+    };
+    format!("set spec.patience to 0s in {policy}")
+}
+
+/// The length of a wait, rounded up to the largest unit of which it has two.
+pub(crate) fn in_words(seconds: u64) -> String {
+    let units = [(86_400, "day"), (3_600, "hour"), (60, "minute")];
+    let (size, unit) =
+        units.into_iter().find(|(size, _)| seconds >= 2 * size).unwrap_or((1, "second"));
+    counted(usize::try_from(seconds.div_ceil(size)).unwrap_or(usize::MAX), unit)
+}
