@@ -50,6 +50,9 @@ impl Scheduler {
         diagnosis: &Diagnosis,
         now: Instant,
     ) {
+        if self.yield_hold_to(pod, framework, now) {
+            return self.queue.put_back(&pod.uid);
+        }
         self.note_decision(pod, &"".into());
         self.refusals.insert(pod.uid.clone(), Refusal::rows(diagnosis));
         let help = self.look_for_room(pod, framework, diagnosis, now);

@@ -9,6 +9,7 @@ mod hold;
 mod manifest;
 mod pods;
 mod purposes;
+mod yielding;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

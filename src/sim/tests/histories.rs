@@ -63,7 +63,10 @@ fn no_member_is_pending_for_longer_than_the_rule_allows() {
     let parity = PlacerSettings::read(None, &registry).unwrap().with(Placer::Parity).unwrap();
     let filters = Framework::new(&parity.profiles[0], &registry).unwrap();
 
-    let waits: Vec<Duration> = (0..count).map(|seed| History::new(seed).play(&filters)).collect();
+    let results = (0..count).map(|seed| History::new(seed).play(&filters));
+    let waits: Vec<Duration> =
+        results.filter_map(|it| it.map_err(|text| println!("{text}")).ok()).collect();
+    assert_eq!(waits.len() as u64, count, "some histories have failed");
     let [short, long] =
         [2, 10].map(|least| waits.iter().filter(|it| **it > least * MINUTE).count());
     println!("{count} histories: {short} with a wait over 2 minutes, {long} over 10");
@@ -94,16 +97,16 @@ impl History {
         }
     }
 
-    fn play(mut self, filters: &Framework) -> Duration {
+    fn play(mut self, filters: &Framework) -> Result<Duration, String> {
         for _ in 0..16 {
             self.happen();
             for _ in 0..[1, 3, 12, 30, 100][self.dice.random_range(0..5)] {
                 self.run_controllers();
                 self.site.pass(TICK);
-                self.judge(filters);
+                self.judge(filters)?;
             }
         }
-        self.longest_wait
+        Ok(self.longest_wait)
     }
 
     fn happen(&mut self) {
@@ -278,7 +281,7 @@ impl History {
         self.site.see(Event::upsert(object.clone()));
     }
 
-    fn judge(&mut self, filters: &Framework) {
+    fn judge(&mut self, filters: &Framework) -> Result<(), String> {
         let now = self.site.now;
         for ordinal in 0..self.replicas {
             let pending = self.pod(ordinal).filter(|pod| pod.spec.node_name.is_empty());
@@ -293,9 +296,11 @@ impl History {
                 self.overdue.remove(&ordinal);
             } else if now.since(*self.overdue.entry(ordinal).or_insert(now)) > SLACK {
                 let status = &self.pod(ordinal).unwrap().status.conditions;
-                panic!("db-{ordinal} is pending for {waited:?}: {status:?}\n{:#?}", self.log);
+                let log = self.log.join("; ");
+                return Err(format!("db-{ordinal} is pending for {waited:?}: {status:?}\n{log}"));
             }
         }
+        Ok(())
     }
 
     /// How long a member may be pending now.

@@ -247,7 +247,7 @@ fn the_place_of_a_member_is_held_only_while_it_may_return() {
         site.pass(after);
         assert_eq!(holds(&site), [""; 0], "{case}");
     };
-    check("time", |_| {}, 10 * MINUTE);
+    check("time", |_| {}, 15 * MINUTE);
     check("scaled down", |site| site.scale(2), SECOND);
     check("new claim", |site| site.see(Event::upsert(claim("data-2").build())), SECOND);
     check(
@@ -258,7 +258,7 @@ fn the_place_of_a_member_is_held_only_while_it_may_return() {
 }
 
 #[test]
-fn no_place_is_held_for_a_member_that_can_go_anywhere_or_must_leave_its_node() {
+fn a_place_is_held_also_for_a_member_that_can_go_anywhere_or_is_drained() {
     let check = |zones: &[&str], is_cordoned: bool, expected: usize| {
         let mut site = Site::new(None);
         site.add_volume(0, zones);
@@ -271,8 +271,26 @@ fn no_place_is_held_for_a_member_that_can_go_anywhere_or_must_leave_its_node() {
         assert_eq!(holds(&site).len(), expected, "{zones:?}, cordoned: {is_cordoned}");
     };
     check(&["a"], false, 1);
-    check(&[], false, 0);
-    check(&["a"], true, 0);
+    check(&[], false, 1);
+    check(&["a"], true, 1);
+}
+
+#[test]
+fn a_hold_yields_to_a_member_for_which_the_stateful_set_waits() {
+    for (held, pending, node) in [(2, 0, "c1"), (0, 2, "")] {
+        let mut site = Site::new(None);
+        site.add_node(host("c1", "2"));
+        site.add_volume(held, &[]);
+        site.add_volume(pending, &["c"]);
+        site.set(ready(with_disk(held).on("c1"), true));
+        site.delete(&format!("db-{held}"));
+        site.set(with_disk(pending));
+
+        site.pass(5 * SECOND);
+        assert_eq!(site.node_of(&format!("db-{pending}")), "");
+        site.pass(20 * SECOND);
+        assert_eq!(site.node_of(&format!("db-{pending}")), node);
+    }
 }
 
 #[test]
