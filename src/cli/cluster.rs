@@ -19,12 +19,13 @@ use self::manifests::ManifestArgs;
 use super::demo;
 use super::progress;
 use super::terminal::{invocation, program};
-use crate::api::{Objects, from_value};
+use crate::api::wait::WaitRecord;
+use crate::api::{Objects, Pod, from_value, is_default_scheduler};
 use crate::framework::Framework;
 use crate::groups::{Catalogue, Preset, PresetError};
 #[cfg(feature = "kubernetes")]
 use crate::kubernetes::Connection;
-use crate::model::{Str, all_of};
+use crate::model::{Str, all_of, later};
 use crate::offline::infrastructure::{absent_levels, read_topology};
 use crate::offline::input::{Dump, read_dumps};
 use crate::placement::{HOST, Topology};
@@ -33,6 +34,7 @@ use crate::report::Invocation;
 use crate::sim::placer::PlacerSettings;
 use crate::snapshot::{Snapshot, View};
 use crate::steps::printable;
+use crate::waiting::LONG_WAIT;
 
 /// What a dump of kubectl should have.
 const DUMPED: &str = "nodes,pods,namespaces,statefulsets,replicasets,pdb,pv,pvc,storageclasses,\
@@ -322,8 +324,23 @@ pub(super) fn warned(mut dump: Dump) -> Objects {
         .iter()
         .chain(&dump.objects.mistakes)
         .for_each(|text| warn(format_args!("{text}")));
-    dump.objects.read_at = Some(Timestamp::now());
+    dump.objects.read_at = Some(time_of_file(&dump.objects.pods, Timestamp::now()));
     dump.objects
+}
+
+/// A dump that states no time counts as fresh, unless it has a refused pod whose wait would have
+/// ended by now. It then is as old as its newest pod.
+fn time_of_file(pods: &[Pod], now: Timestamp) -> Timestamp {
+    let mut ends = pods
+        .iter()
+        .filter(|pod| !is_default_scheduler(&pod.spec.scheduler_name))
+        .filter(|pod| pod.condition("PodScheduled").is_some_and(|it| it.status == "False"))
+        .filter_map(|pod| match WaitRecord::of(pod) {
+            Some(wait) => Some(wait.until),
+            None => Some(later(pod.metadata.creation_timestamp?, LONG_WAIT)),
+        });
+    let newest = pods.iter().filter_map(|pod| pod.metadata.creation_timestamp).max();
+    newest.filter(|_| ends.any(|end| end < now)).unwrap_or(now)
 }
 
 pub(super) fn lacks_nodes(forbidden: &[Str]) -> bool {

@@ -207,6 +207,7 @@ fn beside_full_zone(third: &str) -> DrainCase {
 fn a_drain_names_the_member_that_would_lose_its_safe_place() {
     let case = beside_full_zone("c1");
     case.check("what-if drain c1", "No safe node has room for default/db-2.");
+    case.check("what-if drain c1", "lets default/db-2 wait up to 15 minutes");
     case.check("what-if drain a1 --output json", r#""withoutSafeRoom": []"#);
 }
 
@@ -215,10 +216,15 @@ fn why_knows_the_wait_of_a_drained_member() {
     let case = beside_full_zone("").with("Pod", "db-2", |pod| {
         pod["status"] = json!({"phase": "Pending", "conditions": [{
             "type": "PodScheduled", "status": "False", "reason": "Unschedulable",
-            "message": "waiting up to 900 s for room on node c2",
         }]});
+        let since = "2026-03-01T12:00:00Z";
+        let until = "2026-03-01T12:03:00Z";
+        let wait = json!({"uid": pod["metadata"]["uid"], "since": since, "until": until});
+        pod["metadata"]["annotations"] = json!({"quorate.dev/wait": wait.to_string()});
+        pod["metadata"]["creationTimestamp"] = json!(since);
     });
-    case.check("why", "node c2 has no room, and Quorate waits for it");
+    case.check("why", "Quorate waits until 2026-03-01T12:03:00Z (3 minutes left)");
+    case.check("why", "room on node c2");
 }
 
 #[test]

@@ -110,9 +110,12 @@ fn members_that_have_a_node_but_are_down_are_listed() {
 
 #[test]
 fn patience_is_a_cause() {
-    // The time is the one in the condition of the pod, and not the default.
-    let wanted =
-        ["zone c is down, and Quorate waits for it", "of 266 s is", "wait until zone c is back"];
+    // The wait ends 15 minutes after the nodes were lost.
+    let wanted = [
+        "Quorate waits until 2026-12-25T09:09:33Z",
+        "for node c1 or c2 to be ready",
+        "wait until zone c is back",
+    ];
     check(&case("day-two/patience"), &[], &wanted, &["has not placed", "Preferred"]);
 }
 
@@ -126,7 +129,7 @@ fn a_taint_that_outlasts_an_outage_is_a_cause() {
             object["status"]["conditions"] = json!([{"type": "Ready", "status": "True"}]);
         }
     });
-    let wanted = ["has the taint node.kubernetes.io/out-of-service, and Quorate waits for it"];
+    let wanted = ["to lose the taint node.kubernetes.io/out-of-service"];
     check(&file, &[], &wanted, &["has not placed"]);
 }
 

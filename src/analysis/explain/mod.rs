@@ -150,6 +150,9 @@ pub fn explain(question: &ExplainQuestion<'_>) -> Result<Explanation, CycleError
     };
     if unblock.is_empty() && question.node.is_none() {
         unblock.extend(delays::delay(question, &info, feasible.len()));
+    } else if question.node.is_none() && unblock.iter().all(|it| it.plugin == scheduler::FIELD) {
+        // This is what happens once the scheduler runs.
+        unblock.extend(delays::wait(question, &info));
     }
     let mut moves = question.objects.moves.iter();
     let moving = moves.find(|one| one.pod() == info.key && one.status.phase.is_active());

@@ -15,7 +15,7 @@ use crate::snapshot::PodInfo;
 use crate::steps::{Action, Command, Step};
 
 /// Stands for the plugin in reports.
-const FIELD: &str = "schedulerName";
+pub(super) const FIELD: &str = "schedulerName";
 /// How much of a misspelled name has to be right.
 const SIMILARITY_MIN: f64 = 0.7;
 

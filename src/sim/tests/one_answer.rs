@@ -159,7 +159,7 @@ fn only_first_member(site: &mut Site, claim_age: u32, pod_age: u32) {
 /// `db-1` has waited for two minutes, and has run for so many since.
 fn second_has_waited(site: &mut Site, minutes: u32) {
     let [since, started, until] = [minutes + 2, minutes, minutes - 1].map(|age| site.ago(age));
-    site.set(ready(member(1).claim("data-1").on("b1"), true).with(|pod| {
+    site.set(ready(member(1).uid("second").claim("data-1").on("b1"), true).with(|pod| {
         let wait = json!({"uid": pod.metadata.uid, "since": since, "until": until});
         pod.metadata.annotations.insert("quorate.dev/wait".into(), wait.to_string().into());
         pod.metadata.creation_timestamp = since;
@@ -205,9 +205,12 @@ fn daemon(mut site: Site, each_minute: fn(&mut Site)) -> u32 {
 }
 
 fn simulate(objects: Objects) -> u32 {
+    // A run goes on until its driver has published the new capacity, which takes a minute.
+    let publishing = u32::from(!objects.csi_storage_capacities.is_empty());
     let registry = registry();
     let simulation = Simulation::of_objects(String::new(), objects, None, 0, &registry).unwrap();
     (simulation.run(&registry, |_, _| {}).unwrap().runs[0].virtual_seconds / 60.0) as u32
+        - publishing
 }
 
 fn why(objects: &Objects) -> u32 {

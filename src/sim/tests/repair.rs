@@ -372,7 +372,7 @@ fn a_placeholder_asks_for_a_node_in_the_safe_zone_until_there_is_one() {
     };
 
     site.set(third());
-    site.pass(20 * MINUTE);
+    site.pass(2 * MINUTE);
     let [spec] = &asking(&site)[..] else { panic!("{:?}", asking(&site)) };
     assert!(spec.contains(r#""operator":"In","values":["c"]"#), "{spec}");
     assert!(spec.contains(r#""cpu":"2"#) && spec.contains(r#""image":"pause""#), "{spec}");

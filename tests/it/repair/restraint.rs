@@ -204,7 +204,7 @@ fn a_wait_ends_although_quorate_restarts_more_often() {
 
     roll_out(&rig, &database("etcd", 2, "etcd:3.6", "zonal"));
     rig.cluster.apply(&database("etcd", 3, "etcd:3.6", "zonal").to_string());
-    wait_for_refusal(&rig, "etcd-2", "waiting up to 15 s");
+    wait_for_refusal(&rig, "etcd-2", "waiting until");
 
     let mut started = Instant::now();
     wait_for("a node for the member", TIMEOUT, || {
