@@ -68,7 +68,7 @@ pub fn candidacy(election: &EffectiveElection) -> Candidacy {
 }
 
 pub fn duration(text: &str) -> Result<GoDuration, String> {
-    GoDuration::parse(text).ok_or_else(|| "expected a duration such as 15s or 1m30s".to_owned())
+    GoDuration::parse(text).ok_or_else(|| "expected a duration such as 15s, 1m30s or 7d".to_owned())
 }
 
 #[cfg(test)]
@@ -120,6 +120,6 @@ mod tests {
     fn an_invalid_duration_is_rejected() {
         let parsed = Flags::try_parse_from(["quorate", "--leader-elect-retry-period", "2"]);
         let error = parsed.unwrap_err().to_string();
-        assert!(error.contains("expected a duration such as 15s or 1m30s"), "{error}");
+        assert!(error.contains("expected a duration such as 15s, 1m30s or 7d"), "{error}");
     }
 }

@@ -255,7 +255,7 @@ fn initial_primary(spec: &PlacementPolicySpec) -> Result<Option<InitialPrimary>,
 fn patience(spec: &PlacementPolicySpec) -> Result<Option<Duration>, PolicyError> {
     let Some(text) = &spec.patience else { return Ok(None) };
     let patience = GoDuration::parse(text).and_then(GoDuration::get);
-    let expected = "a duration such as 5m, or 0s";
+    let expected = "a duration such as 5m or 7d, or 0s";
     patience.map(Some).ok_or_else(|| invalid("patience", format!("{text:?}"), expected))
 }
 

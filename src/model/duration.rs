@@ -1,4 +1,4 @@
-//! Durations in the format of Go: `15s`, `1h30m`, `1.5s`, `-2ms`.
+//! Durations in the format of Go, and with days: `15s`, `1h30m`, `1.5s`, `-2ms`, `7d`.
 
 use std::fmt;
 use std::time::Duration;
@@ -11,7 +11,7 @@ pub struct GoDuration {
     nanos: i64,
 }
 
-const EXPECTED: &str = "a duration such as 15s or 1m30s";
+const EXPECTED: &str = "a duration such as 15s, 1m30s or 7d";
 
 impl GoDuration {
     /// A duration in seconds.
@@ -34,7 +34,7 @@ impl GoDuration {
         u64::try_from(self.nanos).ok().map(Duration::from_nanos)
     }
 
-    /// Reads what Go's `time.ParseDuration` accepts; `None` for anything else.
+    /// Reads what Go's `time.ParseDuration` accepts, and `d` for 24 hours.
     pub fn parse(text: &str) -> Option<GoDuration> {
         let (negative, mut rest) = match text.strip_prefix('-') {
             Some(rest) => (true, rest),
@@ -118,7 +118,7 @@ fn split_digits(text: &str) -> (&str, &str) {
 
 /// The nanoseconds of the unit at the start of `text`, and the rest of the text.
 fn split_unit(text: &str) -> Option<(i64, &str)> {
-    const UNITS: [(&str, i64); 8] = [
+    const UNITS: [(&str, i64); 9] = [
         ("ns", 1),
         ("us", 1_000),
         ("µs", 1_000),
@@ -127,6 +127,7 @@ fn split_unit(text: &str) -> Option<(i64, &str)> {
         ("s", 1_000_000_000),
         ("m", 60_000_000_000),
         ("h", 3_600_000_000_000),
+        ("d", 86_400_000_000_000),
     ];
     UNITS.iter().find_map(|(name, nanos)| Some((*nanos, text.strip_prefix(name)?)))
 }
@@ -153,8 +154,17 @@ mod tests {
     }
 
     #[test]
+    fn a_day_has_24_hours() {
+        check("7d", Some(168 * 3_600_000_000_000));
+        check("1d12h", Some(36 * 3_600_000_000_000));
+        check("0.5d", Some(12 * 3_600_000_000_000));
+        check("7days", None);
+        check("999999d", None);
+    }
+
+    #[test]
     fn what_go_rejects_is_rejected() {
-        for text in ["", "-", "15", "s", ".s", "1d", "1 s", "--1s", "9223372037s", "1.s.", "1e3s"] {
+        for text in ["", "-", "15", "s", ".s", "1w", "1 s", "--1s", "9223372037s", "1.s.", "1e3s"] {
             check(text, None);
         }
         check("1.s", Some(1_000_000_000));

@@ -426,8 +426,10 @@ spec:
                 patience:
                   type: string
                   maxLength: 32
-                  pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
-                  description: How long a new member waits for a safe failure domain, if it would otherwise stay in an unsafe one. With the defaults of the chart this is 168h, and 0s turns this off.
+                  x-kubernetes-validations:
+                    - rule: self.matches('^([0-9]+([.][0-9]+)?(ms|s|m|h|d))+$')
+                      message: expected a duration such as 5m or 7d, or 0s
+                  description: How long a new member waits for a safe failure domain, if it would otherwise stay in an unsafe one. By default 3 minutes, or up to 15 while room is on its way. A duration such as 30m or 7d replaces both times, and 0s turns the wait off.
               x-kubernetes-validations:
                 - rule: "(has(self.replicationFactor) || has(self.needed)) == (has(self.rule) && self.rule in ['copies', 'replicationFactor'])"
                   message: replicationFactor and needed are required for the rule copies, and only allowed there

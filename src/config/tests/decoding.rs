@@ -108,11 +108,11 @@ fn the_error_of_a_wrong_type_has_the_path() {
     );
     check(
         "leaderElection: {retryPeriod: 2}",
-        "leaderElection.retryPeriod: 2 is not a duration such as 15s or 1m30s",
+        "leaderElection.retryPeriod: 2 is not a duration such as 15s, 1m30s or 7d",
     );
     check(
-        "leaderElection: {retryPeriod: 2d}",
-        "leaderElection.retryPeriod: \"2d\" is not a duration such as 15s or 1m30s",
+        "leaderElection: {retryPeriod: 2w}",
+        "leaderElection.retryPeriod: \"2w\" is not a duration such as 15s, 1m30s or 7d",
     );
 }
 

@@ -286,7 +286,7 @@ impl de::Visitor<'_> for PositiveDuration {
     type Value = Duration;
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str("a duration greater than zero, such as 90s or 2h")
+        formatter.write_str("a duration greater than zero, such as 90s, 2h or 1d")
     }
 
     fn visit_str<E: de::Error>(self, text: &str) -> Result<Duration, E> {
