@@ -18,6 +18,17 @@ image:
 # One replica schedules. The others take over if it fails.
 replicas: 2
 
+# The next two values are defaults for all databases (docs/reference/policies.md). The chart stores them in
+# the ClusterPlacementPolicy RELEASE-defaults, and the policy of a database can override them.
+
+# How long a member waits for a safe failure domain, such as 30m or 7d. 0s turns the wait off. By default
+# 3 minutes, or up to 15 while room is on its way.
+patience: ""
+
+# The node label of a level that is Required, such as topology.kubernetes.io/zone. A member then stays
+# pending rather than take an unsafe domain, also if the cluster has too few domains for its database.
+requiredLevel: ""
+
 # Try Quorate without risk: it only reports how often it would choose the same nodes as other
 # schedulers (docs/reference/run.md). It places no pod, and gets no permission to write.
 shadow:

@@ -78,7 +78,13 @@ impl PolicyProblem {
             return Some(Self::Unused);
         }
         let spec = policies.spec(policy)?;
-        if !has_groups {
+        if let Some(defaults) = policies.defaults().filter(|_| !spec.has_selector()) {
+            // Defaults are ready before the first database: `helm install --wait` waits for that.
+            let name = &defaults.metadata.name;
+            if *name != policy.name {
+                return Some(Self::Overridden(Source::ClusterPolicy(name.clone())));
+            }
+        } else if !has_groups {
             return Some(other_policy(view, policy, spec).map_or(Self::NoPods, Self::Overridden));
         }
         let unknown = spec.levels.iter().filter(|level| domains.level(&level.key).is_none());
@@ -163,7 +169,9 @@ pub fn policy_of(group: &GroupStanding<'_>) -> Option<PodKey> {
 pub fn figures(view: &View<'_>, domains: &FailureDomains) -> BTreeMap<PodKey, Figures> {
     let mut figures: BTreeMap<PodKey, Figures> = BTreeMap::new();
     for group in ClusterStanding::of(view, domains).groups {
-        if let Some(policy) = policy_of(&group) {
+        let defaults = group.definition.defaults.as_ref();
+        let defaults = defaults.map(|defaults| PodKey::new("", defaults.name.clone()));
+        for policy in policy_of(&group).into_iter().chain(defaults) {
             figures.entry(policy).or_default().add(&group);
         }
     }

@@ -33,8 +33,8 @@ pub struct ClusterPlacementPolicy {
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct PlacementPolicySpec {
-    /// The pods of the databases.
-    #[serde(deserialize_with = "null_as_default")]
+    /// The pods of the databases. A ClusterPlacementPolicy without it has the defaults for all.
+    #[serde(deserialize_with = "null_as_default", skip_serializing_if = "is_default")]
     pub selector: LabelSelector,
     /// Their namespaces, for a ClusterPlacementPolicy. By default all.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -283,6 +283,12 @@ pub struct PolicyCondition {
     pub observed_generation: i64,
     #[serde(deserialize_with = "optional_time", skip_serializing_if = "Option::is_none")]
     pub last_transition_time: Option<jiff::Timestamp>,
+}
+
+impl PlacementPolicySpec {
+    pub(crate) fn has_selector(&self) -> bool {
+        !is_default(&self.selector)
+    }
 }
 
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {

@@ -204,6 +204,17 @@ mod tests {
     }
 
     #[test]
+    fn the_defaults_can_have_only_patience_and_levels() {
+        let spec = &schemas()[1].1["spec"];
+        let rule = spec["x-kubernetes-validations"][0]["rule"].as_str().unwrap();
+        let fields = spec["properties"].as_object().unwrap().keys();
+        let mut allowed: Vec<_> =
+            fields.filter(|field| !rule.contains(&format!("has(self.{field})"))).collect();
+        allowed.sort();
+        assert_eq!(allowed, ["levels", "patience"]);
+    }
+
+    #[test]
     fn the_schemas_have_the_limits_and_names_of_the_program() {
         for (crd, schema) in schemas() {
             assert_eq!(crd["spec"]["group"], PlacementPolicy::GROUP);

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use rustc_hash::FxHashMap;
 
 use super::candidate::MemberCandidate;
-use super::definition::{Definition, InitialPrimary, ResourceKind, Source};
+use super::definition::{Defaults, Definition, InitialPrimary, ResourceKind, Source};
 use super::guess::{self, Guess};
 use super::membership::{GroupKey, Membership, Primary};
 use super::need::Need;
@@ -142,6 +142,8 @@ impl Catalogue {
         own.sort_by_key(|policy| (policy.metadata.creation_timestamp, &policy.metadata.name));
         let mut all: Vec<&ClusterPlacementPolicy> = cluster_policies.into_iter().collect();
         all.sort_by_key(|policy| (policy.metadata.creation_timestamp, &policy.metadata.name));
+        let (for_all, all): (Vec<_>, Vec<_>) =
+            all.into_iter().partition(|policy| !policy.spec.has_selector());
         let own = own.into_iter().map(|policy| {
             let source = Source::Policy(policy.metadata.name.clone());
             (source, policy.metadata.namespace.clone(), policy.check())
@@ -158,8 +160,23 @@ impl Catalogue {
                 Err(error) => refused.push((source, namespace, error)),
             }
         }
+        let mut defaults = None;
+        for policy in for_all {
+            let source = Source::ClusterPolicy(policy.metadata.name.clone());
+            match Defaults::new(policy) {
+                Ok(valid) => defaults = defaults.or(Some(Arc::new(valid))),
+                Err(error) => refused.push((source, Str::default(), error)),
+            }
+        }
+
         let overlaid = RefCell::default();
-        (Self { policies: used, overlaid, stated: RefCell::default(), ..self.clone() }, refused)
+        let mut new = Self { policies: used, overlaid, stated: RefCell::default(), ..self.clone() };
+        if defaults != self.unknown.defaults {
+            for definition in new.definitions.iter_mut().chain([&mut new.unknown]) {
+                Arc::make_mut(definition).set_defaults(defaults.clone());
+            }
+        }
+        (new, refused)
     }
 
     /// The groups of a pod. Mostly there is one or none.
@@ -366,7 +383,7 @@ impl Catalogue {
             let policy = &self.policies[policy];
             Arc::new(match definition {
                 Some(place) => policy.over(&self.definitions[place]),
-                None => policy.definition(),
+                None => policy.definition(&self.unknown),
             })
         });
         made.clone()

@@ -1,6 +1,7 @@
 //! What makes a group: which pods belong to it, how it counts, and how it is to be placed.
 
 use std::fmt;
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -69,6 +70,17 @@ pub struct Definition {
     pub copies_apart_by: CopyUnit,
     pub(crate) copies_from: Option<CopiesFrom>,
     pub(crate) terms: Terms,
+    pub(crate) defaults: Option<Arc<Defaults>>,
+}
+
+/// Settings that apply unless the policy of a database has its own.
+#[derive(Debug, PartialEq)]
+pub(crate) struct Defaults {
+    /// The name of the ClusterPlacementPolicy.
+    pub name: Str,
+    /// Unlike the levels of other policies, these leave the unnamed levels in effect.
+    pub levels: Vec<LevelRule>,
+    pub patience: Option<Duration>,
 }
 
 /// Two copies of the same data never share one of these.
@@ -134,6 +146,7 @@ impl Definition {
             copies_apart_by: CopyUnit::Member,
             copies_from: None,
             terms: Terms::default(),
+            defaults: None,
             patience: PATIENCE_DEFAULT,
             patience_is_set: false,
             repair: RepairPolicy::default(),

@@ -1,5 +1,6 @@
 //! Policies checked, and laid over what presets say.
 
+mod defaults;
 mod requirements;
 
 use std::time::Duration;
@@ -138,12 +139,12 @@ impl Policy {
     }
 
     /// The definition of pods that no preset knows.
-    pub fn definition(&self) -> Definition {
+    pub fn definition(&self, unknown: &Definition) -> Definition {
         self.over(&Definition {
             source: self.source.clone(),
             part: "".into(),
             selector: self.selector.clone(),
-            ..Definition::unknown()
+            ..unknown.clone()
         })
     }
 
@@ -185,7 +186,7 @@ impl Policy {
             primaries: spec.primaries.unwrap_or(base.primaries),
             scatter_width: spec.scatter_width.or(base.scatter_width),
             patience: self.patience.unwrap_or(base.patience),
-            patience_is_set: self.patience.is_some(),
+            patience_is_set: self.patience.is_some() || base.patience_is_set,
             repair: spec.repair.unwrap_or(base.repair),
             preemption: spec.preemption.unwrap_or(base.preemption),
             terms: Terms {

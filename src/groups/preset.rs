@@ -304,6 +304,7 @@ impl Preset {
             },
             patience: PATIENCE_DEFAULT,
             patience_is_set: false,
+            defaults: None,
             repair: api::RepairPolicy::default(),
             preemption: Preemption::default(),
         };

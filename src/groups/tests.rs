@@ -204,3 +204,28 @@ fn so_many_voters_may_be_gone() {
     assert_eq!([6, 9, 12, 32].map(|size| Rule::ErasureCoding.tolerance(size)), [2, 3, 4, 4]);
     check(Rule::Untolerant, [0; 6]);
 }
+
+#[test]
+fn the_default_patience_applies_unless_a_policy_has_its_own() {
+    let of_preset = [("app", "db"), ("cnpg.io/cluster", "pg"), ("cnpg.io/podRole", "instance")];
+    let mut catalogue = Presets::default().catalogue();
+    for (default, own, expected) in [
+        (Some("1d"), None, Some(86_400)),
+        (Some("1d"), Some("0s"), Some(0)),
+        (Some("0s"), None, Some(0)),
+        (None, None, None),
+    ] {
+        let mut policies = [default, own].map(|patience| {
+            let mut policy = ClusterPlacementPolicy::default();
+            policy.spec.patience = patience.map(Str::from);
+            policy
+        });
+        policies[1].spec.selector = crate::testing::selector(&of_preset[..1]);
+        catalogue = catalogue.with_policies([], &policies).0;
+        for labels in [&of_preset[..], &of_preset[..1]] {
+            let pod = crate::testing::pod("db-0").labels(labels).build();
+            let found = &memberships(&catalogue, &pod)[0].definition;
+            assert_eq!(found.patience_is_set.then_some(found.patience.as_secs()), expected);
+        }
+    }
+}

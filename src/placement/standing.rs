@@ -307,12 +307,24 @@ pub fn levels_of<'a>(
 ) -> Vec<(&'a LevelDomains, Mode)> {
     let rules = &definition.levels;
     let named = rules.iter().map(|rule| Some((domains.level(&rule.key)?, rule.mode)));
-    if let Some(named) = named.collect::<Option<Vec<_>>>().filter(|named| !named.is_empty()) {
-        return named;
-    }
-    let mode = |key: &Str| rules.iter().find(|rule| rule.key == *key).map(|rule| rule.mode);
+    let mode = |key: &Str| definition.level_rule(key).map(|rule| rule.mode);
     let all = domains.levels.iter();
-    all.map(|level| (level, mode(&level.key).unwrap_or(Mode::Preferred))).collect()
+    let Some(mut named) = named.collect::<Option<Vec<_>>>().filter(|named| !named.is_empty())
+    else {
+        return all.map(|level| (level, mode(&level.key).unwrap_or(Mode::Preferred))).collect();
+    };
+
+    // A level that only the defaults name follows the next wider one.
+    let mut next = 0;
+    for level in all {
+        if let Some(position) = named.iter().position(|(other, _)| other.key == level.key) {
+            next = position + 1;
+        } else if let Some(mode) = mode(&level.key) {
+            named.insert(next, (level, mode));
+            next += 1;
+        }
+    }
+    named
 }
 
 /// The nodes that members of a group could run on, as far as taints tell: those without taints

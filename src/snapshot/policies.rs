@@ -52,6 +52,13 @@ impl Policies {
         self.cluster.values()
     }
 
+    /// The policy whose defaults apply to all databases.
+    pub(crate) fn defaults(&self) -> Option<&ClusterPlacementPolicy> {
+        self.cluster()
+            .filter(|policy| !policy.spec.has_selector() && self.refusal(&policy.key()).is_none())
+            .min_by_key(|policy| policy.metadata.creation_timestamp)
+    }
+
     /// The policies of a namespace, or those of the cluster, by name.
     pub fn known(&self, of_cluster: bool) -> Vec<PodKey> {
         match of_cluster {

@@ -115,3 +115,22 @@ fn the_chart_with_repair_upgrades_and_keeps_its_moves() {
     assert!(shell(&plane, "helm get manifest quorate -n quorate-system").contains("--repair"));
     check_upgraded(&plane, "e0ed4b8");
 }
+
+#[test]
+#[ignore = "needs the control plane"]
+fn defaults_for_all_databases_ask_for_the_new_definitions() {
+    let plane = install(
+        "e0ed4b8",
+        "helm install quorate deploy/chart --namespace quorate-system --create-namespace \
+         --set image.repository=registry.example/quorate",
+    );
+    let reuse = "helm upgrade quorate deploy/chart --namespace quorate-system --reuse-values";
+    shell(&plane, reuse);
+    let with_patience = format!("{reuse} --set patience=7d");
+    let refused = try_shell(&plane, &with_patience);
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("chart/crds/"), "{refused:?}");
+
+    follow(&plane, "an optional .spec.selector");
+    shell(&plane, &with_patience);
+    assert_eq!(shell(&plane, "kubectl get cpp -o 'jsonpath={.items[*].spec.patience}'"), "7d");
+}

@@ -39,6 +39,7 @@ mod corpora;
 mod custom_plugin;
 #[cfg(feature = "kubernetes")]
 mod declared;
+mod defaults;
 mod demo;
 mod departures;
 #[cfg(feature = "kubernetes")]

@@ -59,6 +59,7 @@ fn invalid_policies_are_rejected_with_a_clear_message() {
             "expected at least one label that only the members have",
         );
         check(path, json!({"selector": null}), "spec.selector");
+        check(path, json!({"patience": "1w"}), "expected a duration such as 5m or 7d");
         let factor = json!({"rule": "copies", "replicationFactor": 3, "needed": 4});
         check(path, factor, "needed must be at most replicationFactor");
         let alone = json!({"rule": "replicationFactor", "replicationFactor": 3});
@@ -79,6 +80,9 @@ fn invalid_policies_are_rejected_with_a_clear_message() {
         let selector = json!({"selector": {"matchExpressions": [requirement]}});
         check(path, selector, "In and NotIn need values");
     }
+    check(OWN, json!({"selector": null, "patience": "7d"}), "spec.selector");
+    let defaults = json!({"selector": null, "patience": "7d", "repair": "Disabled"});
+    check(CLUSTER, defaults, "can have only patience and levels");
     let namespaces = json!({"namespaceSelector": {"matchLabels": {"tier": "data"}}});
     check(OWN, namespaces.clone(), "namespaceSelector is allowed only in a ClusterPlacementPolicy");
     let mut spec = namespaces;
@@ -101,7 +105,7 @@ fn valid_policies_are_accepted_and_shown_in_columns() {
         "voters": {"matchLabels": {"votes": "yes"}},
         "rule": "replicationFactor", "replicationFactor": 3, "needed": 2, "desiredSize": 5,
         "levels": [{"key": ZONE, "mode": "Required"}, {"key": "kubernetes.io/hostname"}],
-        "maxMembers": 2, "primaries": "Ignore", "scatterWidth": 8,
+        "maxMembers": 2, "primaries": "Ignore", "scatterWidth": 8, "patience": "1d12h",
     });
     for path in [OWN, CLUSTER] {
         let made = post(&cluster, path, "full", spec.clone()).unwrap();

@@ -58,7 +58,7 @@ spec:
               type: object
             spec:
               type: object
-              required: [selector]
+              description: Without a selector, patience and levels are the defaults for all databases.
               properties:
                 selector:
                   type: object
@@ -431,6 +431,17 @@ spec:
                       message: expected a duration such as 5m or 7d, or 0s
                   description: How long a new member waits for a safe failure domain, if it would otherwise stay in an unsafe one. By default 3 minutes, or up to 15 while room is on its way. A duration such as 30m or 7d replaces both times, and 0s turns the wait off.
               x-kubernetes-validations:
+                - rule: >-
+                    has(self.selector) || !(
+                    has(self.namespaceSelector) || has(self.keys) || has(self.role) ||
+                    has(self.initialPrimary) || has(self.initialPrimaryLabel) || has(self.voters) ||
+                    has(self.rule) || has(self.replicationFactor) || has(self.needed) ||
+                    has(self.desiredSize) || has(self.requirements) || has(self.dependsOn) ||
+                    has(self.copiesApartBy) || has(self.maxMembers) || has(self.preemption) ||
+                    has(self.primaries) || has(self.repair) || has(self.scatterWidth))
+                  message: without spec.selector, a policy sets the defaults for all databases, and can have only patience and levels
+                - rule: has(self.selector) || has(self.patience) || (has(self.levels) && self.levels.size() > 0)
+                  message: expected spec.selector, or patience or levels as defaults for all databases
                 - rule: "(has(self.replicationFactor) || has(self.needed)) == (has(self.rule) && self.rule in ['copies', 'replicationFactor'])"
                   message: replicationFactor and needed are required for the rule copies, and only allowed there
                 - rule: "has(self.replicationFactor) == has(self.needed)"

@@ -7,6 +7,15 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- $patience := .Values.patience }}
+{{- if not (or (kindIs "invalid" $patience) (regexMatch "^([0-9]+([.][0-9]+)?(ms|s|m|h|d))*$" (toString $patience))) }}
+{{- fail (printf "patience: %s: expected a duration such as 5m or 7d, or 0s" (toJson $patience)) }}
+{{- end }}
+{{- with .Values.requiredLevel }}
+{{- if not (regexMatch "^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$" .) }}
+{{- fail (printf "requiredLevel: %q: expected the key of a node label, such as topology.kubernetes.io/zone" .) }}
+{{- end }}
+{{- end }}
 {{- $holds := include "quorate.holdNamespace" . }}
 {{- $taken := list "default" .Release.Namespace (include "quorate.leaseNamespace" .) (printf "%s-placeholders" .Release.Name) }}
 {{- if or (has $holds $taken) (hasPrefix "kube-" ((.Values.holds).namespace | default "")) }}
@@ -27,6 +36,8 @@ the name of a value, its default, whether it has an effect, and what it needs fo
 {{- $extension := "webhook.enabled, evictionGuard.enabled or apiService.enabled" }}
 {{- $auditResources := dict "requests" (dict "cpu" "100m" "memory" "256Mi") "limits" (dict "memory" "1Gi") }}
 {{- range list
+  (list "patience" "" (not ($v.shadow).enabled) "shadow.enabled=false")
+  (list "requiredLevel" "" (not ($v.shadow).enabled) "shadow.enabled=false")
   (list "shadow.schedulers" (list "default-scheduler") ($v.shadow).enabled "shadow.enabled")
   (list "holds.namespace" "" (include "quorate.holdNamespace" .) "holds.enabled, outside of shadow mode")
   (list "repair.dryRun" false $repairs "repair.enabled")

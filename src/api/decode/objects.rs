@@ -258,6 +258,14 @@ fn add<T: ListedKind>(
         let name = name_in::<T>(text);
         let fields = own_kinds::unknown_fields(text, &object).into_iter();
         objects.mistakes.extend(fields.map(|path| format!("{name}: unknown field {path}")));
+        // The API server rejects this policy, so it must not pass for the defaults.
+        if !T::NAMESPACED && own_kinds::has_empty_selector(text) {
+            objects.mistakes.push(format!(
+                "ignored {name}: spec.selector: expected a label that only the members have, or \
+                 no selector for the defaults of all databases"
+            ));
+            return Ok(length);
+        }
     }
     let uid = &object.meta().uid;
     if T::KIND == Pod::KIND && !uid.is_empty() {

@@ -2,11 +2,11 @@
 //! reads what `quorate dump` says about a dump.
 
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Value, json};
 use strsim::damerau_levenshtein;
 
 use crate::api::Kind;
-use crate::model::{Str, plain};
+use crate::model::{LabelSelector, Str, plain};
 
 pub(super) const GROUP: &str = "quorate.dev";
 /// The fields of an object that are not compared.
@@ -62,9 +62,21 @@ pub(super) fn unknown_fields(text: &str, decoded: &impl Serialize) -> Vec<String
         fields.retain(|name, _| !COMMON_FIELDS.contains(&name.as_str()));
     }
 
+    // An empty selector is not serialized, but it is a known field.
+    let mut kept = super::to_value(decoded).unwrap_or_default();
+    if let Some(Value::Object(spec)) = kept.get_mut("spec") {
+        spec.entry("selector").or_insert_with(|| json!({}));
+    }
     let mut paths = Vec::new();
-    compare(&written, &super::to_value(decoded).unwrap_or_default(), "", &mut paths);
+    compare(&written, &kept, "", &mut paths);
     paths
+}
+
+/// Whether a policy has a selector that names no label. Once decoded, it seems to have none.
+pub(super) fn has_empty_selector(text: &str) -> bool {
+    let written: Value = serde_json::from_str(text).unwrap_or_default();
+    let selector = LabelSelector::deserialize(&written["spec"]["selector"]);
+    selector.is_ok_and(|selector| selector == LabelSelector::default())
 }
 
 fn compare(written: &Value, kept: &Value, path: &str, paths: &mut Vec<String>) {

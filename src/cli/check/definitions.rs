@@ -47,7 +47,8 @@ fn outdated(own: &str, installed: &[Value]) -> Option<String> {
         .then(|| format!("{name} is outdated: it lacks {}", all_of(&missing, NAMES_SHOWN_MAX)))
 }
 
-/// Collects the fields and the allowed values that only the schema `own` has.
+/// Collects the fields and the allowed values that only the schema `own` has, and the fields that
+/// it no longer requires.
 fn find_missing(own: &Value, installed: &Value, path: &str, missing: &mut Vec<String>) {
     for (name, field) in own["properties"].as_object().into_iter().flatten() {
         let path = format!("{path}.{name}");
@@ -55,6 +56,10 @@ fn find_missing(own: &Value, installed: &Value, path: &str, missing: &mut Vec<St
             Some(installed) => find_missing(field, installed, &path, missing),
             None => missing.push(path),
         }
+    }
+    let required = |schema: &Value| schema["required"].as_array().cloned().unwrap_or_default();
+    for name in required(installed).iter().filter(|name| !required(own).contains(name)) {
+        missing.extend(name.as_str().map(|name| format!("an optional {path}.{name}")));
     }
     if let Some(items) = own.get("items") {
         find_missing(items, &installed["items"], &format!("{path}[]"), missing);

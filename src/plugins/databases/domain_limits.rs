@@ -140,6 +140,13 @@ pub fn advice(blocked: &BlockedPod<'_>, memo: &TopologyMemo, kind: UnitKind) -> 
     let level = widest.level.clone();
     let position = widest.position;
     let policy = widest.group.requiring_policy(&level);
+    let warning = match widest.group.membership.definition.defaults_for(&level) {
+        Some(_) => {
+            "this weakens the rule for all databases. If the chart has created the policy, also \
+             clear its value requiredLevel"
+        }
+        None => "this weakens the rule for all databases of the policy",
+    };
     let cause = match (blocked.volumes_at, &policy) {
         (Some(place), Some((policy, _))) => {
             format!("its volume is {place}, but under {policy} {}", widest.cause())
@@ -158,7 +165,7 @@ pub fn advice(blocked: &BlockedPod<'_>, memo: &TopologyMemo, kind: UnitKind) -> 
         same.for_each(|level| level.required = false);
         let nodes = left(&limits.kept(blocked.nodes), blocked.nodes).len();
         let mut relaxed = Advice::new(Effort::Rule, text, nodes).because(cause).done_by(command);
-        relaxed.warning = Some("this weakens the rule for all databases of the policy".to_owned());
+        relaxed.warning = Some(warning.to_owned());
         advice.push(relaxed);
     }
     advice
@@ -430,15 +437,19 @@ impl GroupOfPod {
     fn requiring_policy(&self, level: &str) -> Option<(String, Command)> {
         let Membership { definition, key, .. } = &self.membership;
         let is_required = |rule: &LevelRule| &*rule.key == level && rule.mode == Mode::Required;
-        if !definition.levels.iter().any(is_required) {
+        if !definition.level_rule(level).is_some_and(is_required) {
             return None;
         }
-        let levels = definition.levels.iter().map(|rule| match is_required(rule) {
+        let (source, levels) = match definition.defaults_for(level) {
+            Some(defaults) => (&Source::ClusterPolicy(defaults.name.clone()), &defaults.levels),
+            None => (&definition.source, &definition.levels),
+        };
+        let levels = levels.iter().map(|rule| match is_required(rule) {
             true => LevelRule { mode: Mode::Preferred, ..rule.clone() },
             false => rule.clone(),
         });
         let patch = json!({"spec": {"levels": levels.collect::<Vec<_>>()}});
-        let (kind, object) = match &definition.source {
+        let (kind, object) = match source {
             Source::Policy(name) => {
                 let object = Command::kubectl("patch")
                     .namespace(&key.namespace)

@@ -2,6 +2,7 @@
 //! `tests/control-plane`.
 
 mod alerts;
+mod defaults;
 mod holds;
 mod https;
 mod install;

@@ -90,6 +90,10 @@ fn wrong_values_are_rejected_with_a_helpful_message() {
     );
     let resources = "customResources={\"presets\": [\"nobody\"]}";
     check(&[IMAGE, resources], "nobody is not a preset that reads custom resources");
+    for patience in ["patience=0", "patience=\"1w\"", "patience=\"-5m\""] {
+        check(&[IMAGE, patience], "expected a duration such as 5m or 7d, or 0s");
+    }
+    check(&[IMAGE, "requiredLevel=\"zone=a\""], "expected the key of a node label");
     check(&[IMAGE, "image.digest=\"latest\""], "at '/image/digest'");
     check(&[IMAGE, "affinity.node={}"], "invalid propertyName 'node'");
     check(&[IMAGE, "holds.namespace=\"a.b\""], "at '/holds/namespace'");
