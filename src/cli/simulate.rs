@@ -75,8 +75,8 @@ pub struct SimulateArgs {
     #[arg(value_parser = clap::value_parser!(u32).range(1..=100))]
     fill: Option<u32>,
     /// The strategies to compare: database, parity, random, exact. With a timeline: parity,
-    /// soft-spread, hard-spread, descheduler, database, repair. Replaces the list of the
-    /// experiment.
+    /// soft-spread, hard-spread, descheduler, database, repair, required, required-repair. Replaces
+    /// the list of the experiment.
     #[arg(long, value_name = "LIST", value_delimiter = ',', conflicts_with = "faults")]
     compare: Option<Vec<String>>,
     /// A file of kind Infrastructure, which declares power feeds, switches and other failure

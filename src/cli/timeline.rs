@@ -41,8 +41,11 @@ pub(super) fn run(
         PageFormat::Html => print(&timeline::page(&report)?)?,
     }
 
-    // The strategies of Quorate come last.
-    let is_pending = report.compare.last().is_some_and(|row| row.pending > 0);
+    // The strategies of Quorate come last. `Required` keeps members pending on purpose, so it
+    // decides only in a selection of strategies.
+    let mut rows = report.compare.iter();
+    let last = rows.rfind(|row| strategies != Strategy::ALL || !row.profile.is_strict());
+    let is_pending = last.is_some_and(|row| row.pending > 0);
     Ok(if fails_on_pending && is_pending { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
 }
 

@@ -19,11 +19,24 @@ const WIDTH: f64 = 720.0;
 const HEIGHT: f64 = 80.0;
 const DAY_SECONDS: f64 = 86_400.0;
 
-const HEADER: [&str; 7] =
-    ["strategy", "stopped", "exposed", "raw", "pending", "evictions", "node-hours"];
+const HEADER: [&str; 10] = [
+    "strategy",
+    "stopped",
+    "exposed",
+    "raw",
+    "pending",
+    "evictions",
+    "node-hours",
+    "one copy",
+    "mean startup",
+    "longest startup",
+];
+/// The columns of the two tables in a terminal, where one would be too wide.
+const TABLES: [&[usize]; 2] = [&[0, 1, 2, 3, 4, 5], &[0, 6, 7, 8, 9]];
 const LEGEND: &str = "Times are hours, summed over databases or pending members. Node-hours are \
     those of nodes that the autoscaler has added. A database is exposed while one more failure \
-    would stop it. The raw exposure also includes restarts and scripted outages.";
+    would stop it. The raw exposure also includes restarts and scripted outages. A startup lasts \
+    from the order of a database until it first serves. Required is Quorate with a Required level.";
 
 /// The exposure with one strategy.
 #[derive(Serialize)]
@@ -43,14 +56,18 @@ struct Mark {
 }
 
 pub(crate) fn text(report: &TimelineReport, screen: &Screen) -> String {
-    let mut table = table(&HEADER, 1..HEADER.len(), screen.columns);
-    table.add_rows(report.compare.iter().map(cells));
-
     let headline = screen.wrap("", &headline(report));
     let mut text = screen.paint(Tone::Headline, headline.trim_end()) + "\n";
     text += &screen.wrap("", &source(report));
-    text += &format!("\n{}\n\n", table.trim_fmt());
-    text + &screen.wrap("", LEGEND)
+    for columns in TABLES {
+        let header: Vec<&str> = columns.iter().map(|column| HEADER[*column]).collect();
+        let mut table = table(&header, 1..header.len(), screen.columns);
+        for row in report.compare.iter().map(cells) {
+            table.add_row(columns.iter().map(|column| &row[*column]));
+        }
+        text += &format!("\n{}\n", table.trim_fmt());
+    }
+    text + "\n" + &screen.wrap("", LEGEND)
 }
 
 /// A page without a script, which loads nothing from the network.
@@ -86,18 +103,24 @@ pub(crate) fn page(report: &TimelineReport) -> Result<String, PageError> {
     Ok(Environment::new().render_named_str(TEMPLATE_NAME, TEMPLATE, values)?)
 }
 
-/// Compares the least exposed strategy of Quorate with the least exposed rival.
+/// Compares the least exposed strategy of Quorate with the least exposed rival: among those that
+/// place every member, and among those that keep it pending.
 fn headline(report: &TimelineReport) -> String {
     if report.compare.iter().all(|row| row.times.database_seconds == 0) {
         return "The cluster has no databases in this timeline.".to_owned();
     }
-    let best = |is_quorate: bool| {
+    let best = |is_quorate: bool, is_strict: bool| {
         let rows = report.compare.iter().filter(|row| row.profile.is_quorate() == is_quorate);
+        let rows = rows.filter(|row| row.profile.is_strict() == is_strict);
         let row = rows.min_by_key(|row| row.times.exposed_seconds)?;
         Some(format!("{} hours with {}", hours(row.times.exposed_seconds), row.profile.title()))
     };
-    let figures: Vec<String> = [best(true), best(false)].into_iter().flatten().collect();
-    format!("Databases are exposed for {}.", figures.join(", and for "))
+    let modes = [false, true].into_iter().filter_map(|is_strict| {
+        let figures = [best(true, is_strict), best(false, is_strict)].into_iter().flatten();
+        figures.reduce(|ours, rival| format!("{ours}, and for {rival}"))
+    });
+    let modes: Vec<String> = modes.collect();
+    format!("Databases are exposed for {}.", modes.join(". They are exposed for "))
 }
 
 fn source(report: &TimelineReport) -> String {
@@ -124,7 +147,14 @@ fn cells(row: &StrategyReport) -> [String; HEADER.len()] {
         hours(row.times.pending_seconds),
         row.counts.evictions.to_string(),
         hours(row.counts.extra_nodes.as_secs()),
+        hours(row.times.one_copy_seconds),
+        minutes(row.times.startup_seconds / row.times.new_databases.max(1)),
+        minutes(row.times.longest_startup_seconds),
     ]
+}
+
+fn minutes(seconds: u64) -> String {
+    format!("{:.1} min", seconds as f64 / 60.0)
 }
 
 fn hours(seconds: u64) -> String {

@@ -129,6 +129,7 @@ fn a_database_that_never_starts_is_stopped_exposed_and_pending() {
     let row = day.play("parity");
     assert_eq!(times(&row), [COUNTED; 3]);
     assert_eq!(number(&row, "pendingSeconds"), 3 * DAY);
+    assert_eq!(["startupSeconds", "oneCopySeconds"].map(|field| number(&row, field)), [DAY, 0]);
     let failing = quorate(&["simulate", &day.folder, "--compare=parity", "--fail-on=pending"]);
     assert_eq!(failing.status.code(), Some(1));
 }
@@ -235,7 +236,16 @@ fn all_strategies_get_the_same_events_and_a_seed_repeats_them() {
     let names: Vec<&Value> = rows.iter().map(|row| &row["profile"]).collect();
     assert_eq!(
         names,
-        ["parity", "soft-spread", "hard-spread", "descheduler", "database", "repair"]
+        [
+            "parity",
+            "soft-spread",
+            "hard-spread",
+            "descheduler",
+            "database",
+            "repair",
+            "required",
+            "required-repair"
+        ]
     );
     for row in rows {
         assert!(number(row, "databaseSeconds") > DAY);
@@ -259,6 +269,7 @@ fn a_timeline_is_played_on_the_databases_of_a_dump() {
     let existing = &report["compare"][0]["plans"]["existing"];
     let seconds = number(existing, "databaseSeconds");
     assert!(seconds > 0 && seconds.is_multiple_of(2 * DAY), "{existing}");
+    assert_eq!(number(existing, "newDatabases"), 0);
     assert!(number(existing, "exposedSeconds") > 0, "{existing}");
     assert_eq!(report["fillPercent"], 0);
 }
@@ -270,7 +281,9 @@ fn the_text_and_the_page_show_the_figures_and_keep_names_as_text() {
     let arguments = [&*day.folder, "--compare", "parity,database"];
 
     let text = simulate(&arguments);
-    let row = ["kube-scheduler", "0.0", "24.0", "24.0", "0.0", "0", "0.0"];
+    let row = ["kube-scheduler", "0.0", "24.0", "24.0", "0.0", "0"];
+    assert!(text.lines().any(|line| line.split_whitespace().eq(row)), "{text}");
+    let row = ["kube-scheduler", "0.0", "0.0", "1.0", "min", "1.0", "min"];
     assert!(text.lines().any(|line| line.split_whitespace().eq(row)), "{text}");
 
     let page = simulate(&[&arguments[..], &["-o", "html"]].concat());

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 
 use super::script::Script;
-use crate::api::{self, TopologySpreadConstraint};
+use crate::api::{self, ClusterPlacementPolicy, LevelRule, Mode, TopologySpreadConstraint};
 use crate::groups::Membership;
 use crate::model::{LabelSelector, Str};
 use crate::placement::HOST;
@@ -31,16 +31,20 @@ pub(crate) enum Strategy {
     Descheduler,
     Database,
     Repair,
+    Required,
+    RequiredRepair,
 }
 
 impl Strategy {
-    pub const ALL: [Self; 6] = [
+    pub const ALL: [Self; 8] = [
         Self::Parity,
         Self::SoftSpread,
         Self::HardSpread,
         Self::Descheduler,
         Self::Database,
         Self::Repair,
+        Self::Required,
+        Self::RequiredRepair,
     ];
 
     pub fn named(name: &str) -> Option<Self> {
@@ -55,6 +59,8 @@ impl Strategy {
             Self::Descheduler => "descheduler",
             Self::Database => "database",
             Self::Repair => "repair",
+            Self::Required => "required",
+            Self::RequiredRepair => "required-repair",
         }
     }
 
@@ -67,11 +73,44 @@ impl Strategy {
             Self::Descheduler => "descheduler",
             Self::Database => "Quorate",
             Self::Repair => "Quorate + repair",
+            Self::Required => "Required",
+            Self::RequiredRepair => "Required + repair",
         }
     }
 
     pub fn is_quorate(self) -> bool {
-        matches!(self, Self::Database | Self::Repair)
+        matches!(self, Self::Database | Self::Repair | Self::Required | Self::RequiredRepair)
+    }
+
+    /// Whether a member stays pending rather than take an unsafe node.
+    pub fn is_strict(self) -> bool {
+        matches!(self, Self::HardSpread | Self::Required | Self::RequiredRepair)
+    }
+
+    pub(super) fn repairs(self) -> bool {
+        matches!(self, Self::Repair | Self::RequiredRepair)
+    }
+
+    /// The defaults of the cluster with the chart's `requiredLevel`: the widest level at which a
+    /// majority can survive. None if the strategy requires no level.
+    pub(super) fn required_defaults(
+        self,
+        existing: Option<&ClusterPlacementPolicy>,
+        script: &Script,
+    ) -> Option<ClusterPlacementPolicy> {
+        if !(self.is_quorate() && self.is_strict()) {
+            return None;
+        }
+        let key = script.levels.iter().find(|level| script.domains(level).len() >= DOMAINS_MIN);
+        let key = key.cloned().unwrap_or_else(|| HOST.into());
+
+        let mut policy = existing.cloned().unwrap_or_default();
+        if existing.is_none() {
+            policy.metadata.name = "quorate-defaults".into();
+        }
+        policy.spec.levels.retain(|level| level.key != key);
+        policy.spec.levels.push(LevelRule { key, mode: Mode::Required });
+        Some(policy)
     }
 
     /// Spreads a member over all levels. A soft constraint never replaces one that the pod

@@ -1,6 +1,6 @@
 //! What the family of months needs from a timeline, and cases that Quorate must not lose.
 
-use super::{COUNTED, Day, ZONE, blocker, mysql, number, times};
+use super::{CATALOG, COUNTED, Day, ZONE, blocker, mysql, number, times};
 
 const MONTHS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/simulations/months");
 const RACK: &str = "topology.kubernetes.io/rack";
@@ -77,7 +77,7 @@ fn a_member_gets_one_node_in_the_safe_zone_and_keeps_it() {
         let day = Day::new("kept-node", &[2, 1, 1], &events);
         day.write("existing.yaml", &blocker(0));
 
-        for strategy in ["database", "repair"] {
+        for strategy in ["database", "repair", "required", "required-repair"] {
             let row = day.play(strategy);
             let figures = ["nodesAdded", "drainEvictions"].map(|field| number(&row, field));
             assert_eq!(figures, [1, 0], "{disk} {strategy}");
@@ -87,11 +87,41 @@ fn a_member_gets_one_node_in_the_safe_zone_and_keeps_it() {
 }
 
 #[test]
-fn a_database_that_is_ordered_during_an_outage_waits_for_the_zone() {
+fn a_database_that_is_ordered_during_an_outage_waits_for_the_zone_only_under_required() {
     for disk in ["zonal", "network"] {
         let outage = format!("outages: [{{level: {ZONE}, domain: c, at: 0s, duration: 3h}}]");
         let day =
             Day::new("outage-order", &[2, 2, 2], &(ordered(&plan("etcd"), 15, 3, disk) + &outage));
-        assert_eq!(number(&day.play("database"), "quorumsLostByOneDomain"), 0, "{disk}");
+        assert_eq!(number(&day.play("required"), "quorumsLostByOneDomain"), 0, "{disk}");
+        assert!(number(&day.play("database"), "quorumsLostByOneDomain") > 0, "{disk}");
     }
+}
+
+#[test]
+fn a_startup_lasts_until_a_majority_is_ready() {
+    let day = Day::new("startup", &[1, 1, 1], &ordered("mysql.yaml", 2, 3, "zonal"));
+    let fields = ["newDatabases", "startupSeconds", "longestStartupSeconds", "oneCopySeconds"];
+    let row = day.edit("mysql.yaml", "Parallel", "OrderedReady").play("parity");
+    // Each of two members takes just over 2 s for its volume, and a minute to start.
+    assert_eq!(fields.map(|field| number(&row, field)), [2, 249, 124, 0]);
+}
+
+#[test]
+fn a_replica_is_no_copy_until_it_has_the_data_but_stays_one_while_it_is_down() {
+    let pair = ordered(&format!("{CATALOG}/plans/postgresql.yaml"), 1, 2, "zonal");
+    for (event, expected) in [("  lostDisks: 1", 992), ("upgrades: 1", 0)] {
+        let row = Day::new("one-copy", &[1, 1], &(pair.clone() + event)).play("parity");
+        assert_eq!(number(&row, "oneCopySeconds"), expected, "{event}");
+    }
+}
+
+#[test]
+fn required_keeps_a_member_pending_but_requires_no_level_with_two_domains() {
+    let day = Day::new("required", &[2, 1, 1], &mysql("zonal", 1));
+    day.write("existing.yaml", &blocker(0));
+    let waits = |strategy| number(&day.play(strategy), "pendingSeconds") > COUNTED;
+    assert_eq!(["database", "required", "hard-spread"].map(waits), [false, true, true]);
+
+    let row = Day::new("required-hosts", &[2, 1], &mysql("zonal", 1)).play("required");
+    assert_eq!(number(&row, "pending"), 0);
 }

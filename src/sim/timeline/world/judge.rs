@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use super::workloads::claim_names;
 use crate::api::{Change, ObjectChange};
 use crate::groups::GroupKey;
 use crate::model::{Instant, PodKey, Str};
@@ -30,6 +31,8 @@ pub(super) struct Judge<'a> {
     snapshots: [Snapshot; 2],
     /// By the position of the replica; none if it is not wanted.
     members: Vec<Option<Nodes>>,
+    /// Whether each replica has its data, even if it is down.
+    copies: Vec<bool>,
     touched: BTreeSet<PodKey>,
     /// By namespace and name.
     databases: BTreeMap<PodKey, Database>,
@@ -51,12 +54,19 @@ pub(super) struct Totals {
     pub exposed: Duration,
     pub raw_exposed: Duration,
     pub avoidable: Duration,
+    pub one_copy: Duration,
+    pub new_databases: u64,
+    /// From the order of a new database until it first serves.
+    pub startup: Duration,
+    pub longest_startup: Duration,
     /// Summed over members.
     pub pending: Duration,
 }
 
 struct Database {
     plan: Str,
+    /// When it was ordered; none if it ran from the start, or once its startup is counted.
+    ordered: Option<Instant>,
     /// When its users start to write.
     delivered: Instant,
     /// The time up to which it has been counted, or from which it will be.
@@ -69,6 +79,7 @@ struct Database {
 #[derive(Default)]
 struct Verdict {
     is_stopped: bool,
+    has_one_copy: bool,
     is_raw_exposed: bool,
     is_exposed: bool,
     /// It is exposed at a level that has enough domains to protect it.
@@ -88,6 +99,7 @@ impl<'a> Judge<'a> {
             topology,
             snapshots,
             members: vec![None; script.replicas.len()],
+            copies: vec![false; script.replicas.len()],
             touched: BTreeSet::new(),
             databases: BTreeMap::new(),
             period: duration / PERIODS,
@@ -121,9 +133,11 @@ impl<'a> Judge<'a> {
         }
     }
 
-    pub fn count_from(&mut self, key: &GroupKey, plan: &Str, from: Instant) {
+    /// A database that counts from `now` is already running.
+    pub fn count_from(&mut self, key: &GroupKey, plan: &Str, from: Instant, now: Instant) {
         let new = Database {
             plan: plan.clone(),
+            ordered: Some(now),
             delivered: from,
             counted_until: from,
             verdict: None,
@@ -131,11 +145,13 @@ impl<'a> Judge<'a> {
         };
         let database = self.databases.entry(name_of(key)).or_insert(new);
         database.counted_until = database.counted_until.min(from);
+        database.ordered = database.ordered.filter(|_| from > now);
     }
 
     pub fn stop_counting(&mut self, key: &GroupKey, now: Instant) {
         self.update(now);
         self.count(&name_of(key), now);
+        self.count_startup(&name_of(key), now);
         self.databases.remove(&name_of(key));
     }
 
@@ -149,9 +165,13 @@ impl<'a> Judge<'a> {
         self.by_plan.entry(plan.clone()).or_default().pending += waited;
     }
 
-    pub fn set_member(&mut self, index: usize, nodes: Option<Nodes>) {
+    pub fn set_member(&mut self, index: usize, nodes: Option<Nodes>, has_copy: bool) {
         let old = std::mem::replace(&mut self.members[index], nodes.clone());
         let replica = &self.script.replicas[index];
+        if std::mem::replace(&mut self.copies[index], has_copy) != has_copy || old != nodes {
+            self.touched
+                .extend(replica.memberships.iter().map(|membership| name_of(&membership.key)));
+        }
         for (view, snapshot) in self.snapshots.iter_mut().enumerate() {
             let node = nodes.as_ref().map(|nodes| &nodes[view]);
             if node == old.as_ref().map(|nodes| &nodes[view]) {
@@ -167,8 +187,6 @@ impl<'a> Judge<'a> {
                 }
                 None => Change::Delete { key: pod.metadata.key(), uid: pod.metadata.uid },
             }));
-            self.touched
-                .extend(replica.memberships.iter().map(|membership| name_of(&membership.key)));
         }
     }
 
@@ -179,15 +197,20 @@ impl<'a> Judge<'a> {
             self.count(key, now);
 
             let [actual, excused] = self.snapshots.each_ref().map(|one| self.judge(one, key));
+            let has_one_copy = self.has_one_copy(key);
             let Some(database) = self.databases.get_mut(key) else { continue };
             database.verdict = actual.zip(excused).map(|(actual, excused)| Verdict {
                 is_stopped: actual.is_stopped,
                 is_raw_exposed: actual.is_exposed,
+                has_one_copy,
                 ..excused
             });
             if let Some(verdict) = &database.verdict {
                 database.has_served |= !verdict.is_stopped;
                 self.judged_plans.insert(database.plan.clone());
+            }
+            if database.has_served {
+                self.count_startup(key, now);
             }
         }
     }
@@ -195,7 +218,34 @@ impl<'a> Judge<'a> {
     pub fn finish(&mut self, now: Instant) {
         for key in self.script.groups.keys() {
             self.count(&name_of(key), now);
+            self.count_startup(&name_of(key), now);
         }
+    }
+
+    /// Whether a requirement should have several members with a claim, and at most one has data.
+    fn has_one_copy(&self, key: &PodKey) -> bool {
+        let first = GroupKey { cluster: key.name.clone(), ..GroupKey::first_of(&key.namespace) };
+        let stores = |index: &&usize| {
+            self.members[**index].is_some()
+                && claim_names(&self.script.replicas[**index].pod).next().is_some()
+        };
+        let groups = self.script.groups.range(first..);
+        groups.take_while(|(group, _)| name_of(group) == *key).any(|(_, members)| {
+            let wanted = || members.iter().filter(stores);
+            wanted().count() > 1 && wanted().filter(|index| self.copies[**index]).count() <= 1
+        })
+    }
+
+    /// Ends the startup of a new database: it serves, it is deleted, or the timeline ends.
+    fn count_startup(&mut self, key: &PodKey, now: Instant) {
+        let database = self.databases.get_mut(key).filter(|database| database.verdict.is_some());
+        let Some(database) = database else { return };
+        let Some(ordered) = database.ordered.take() else { return };
+
+        let totals = self.by_plan.entry(database.plan.clone()).or_default();
+        totals.new_databases += 1;
+        totals.startup += now.since(ordered);
+        totals.longest_startup = totals.longest_startup.max(now.since(ordered));
     }
 
     fn judge(&self, snapshot: &Snapshot, key: &PodKey) -> Option<Verdict> {
@@ -219,6 +269,7 @@ impl<'a> Judge<'a> {
         let totals = self.by_plan.entry(database.plan.clone()).or_default();
         totals.counted += time;
         totals.stopped += time * u32::from(verdict.is_stopped);
+        totals.one_copy += time * u32::from(verdict.has_one_copy && database.has_served);
         totals.raw_exposed += time * u32::from(verdict.is_raw_exposed);
         totals.avoidable += time * u32::from(verdict.is_avoidable);
         for level in &verdict.levels {

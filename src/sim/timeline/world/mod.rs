@@ -265,6 +265,12 @@ impl<'a> World<'a> {
             }
         }
         self.list_storage(cluster);
+
+        // The judge does not get this policy, because it has one rule for all strategies.
+        let existing = self.cluster.policies().defaults();
+        if let Some(policy) = self.strategy.required_defaults(existing, self.script) {
+            self.schedulers.observe(self.now, Event::upsert(policy));
+        }
     }
 
     fn fire_timers(&mut self) {

@@ -69,6 +69,10 @@ pub(crate) struct DatabaseTimes {
     pub raw_exposed_seconds: u64,
     pub avoidable_exposed_seconds: u64,
     pub pending_seconds: u64,
+    pub one_copy_seconds: u64,
+    pub new_databases: u64,
+    pub startup_seconds: u64,
+    pub longest_startup_seconds: u64,
 }
 
 /// What has happened in a cluster, and what it has cost.
@@ -131,6 +135,10 @@ impl DatabaseTimes {
             raw_exposed_seconds: seconds(&totals.raw_exposed),
             avoidable_exposed_seconds: seconds(&totals.avoidable),
             pending_seconds: seconds(&totals.pending),
+            one_copy_seconds: seconds(&totals.one_copy),
+            new_databases: totals.new_databases,
+            startup_seconds: seconds(&totals.startup),
+            longest_startup_seconds: seconds(&totals.longest_startup),
         }
     }
 
@@ -141,6 +149,11 @@ impl DatabaseTimes {
         self.raw_exposed_seconds += other.raw_exposed_seconds;
         self.avoidable_exposed_seconds += other.avoidable_exposed_seconds;
         self.pending_seconds += other.pending_seconds;
+        self.one_copy_seconds += other.one_copy_seconds;
+        self.new_databases += other.new_databases;
+        self.startup_seconds += other.startup_seconds;
+        self.longest_startup_seconds =
+            self.longest_startup_seconds.max(other.longest_startup_seconds);
     }
 }
 

@@ -63,7 +63,7 @@ impl Schedulers {
                 profile.scheduler_name = "quorate".into();
             }
             for_members = profile.scheduler_name.clone();
-            let repair = (strategy == Strategy::Repair).then(RepairSettings::default);
+            let repair = strategy.repairs().then(RepairSettings::default);
             let setup = Setup { repair, ..Setup::of_chart(seed, timestamp(Instant::default())) };
             schedulers.push(setup.scheduler(&quorate, registry)?);
         }

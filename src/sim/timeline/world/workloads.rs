@@ -50,7 +50,8 @@ impl<'a> World<'a> {
         for replica in all {
             let from = if replica.pod.spec.node_name.is_empty() { delivered } else { self.now };
             for membership in &replica.memberships {
-                self.judge.count_from(&membership.key, &script.workloads[workload].plan, from);
+                let plan = &script.workloads[workload].plan;
+                self.judge.count_from(&membership.key, plan, from, self.now);
             }
         }
         self.scale_workload(workload, replicas);
@@ -249,7 +250,7 @@ impl<'a> World<'a> {
                 .as_ref()
                 .and_then(|home| node.or_else(|| self.is_cut_off(&replica.pod).then_some(home)));
             let nodes = slot.is_wanted.then(|| [serves.cloned(), excused.cloned()]);
-            self.judge.set_member(index, nodes);
+            self.judge.set_member(index, nodes, slot.data_at.is_some());
             self.elections.extend(replica.memberships.iter().map(|membership| &membership.key));
         }
         self.set_pending(index, is_pending);
