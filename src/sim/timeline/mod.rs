@@ -77,6 +77,7 @@ impl<'a> Scenario<'a> {
         equip(&mut cluster, &timeline, file)?;
         cluster.pods.retain(|pod| !pod.is_terminal() && pod.metadata.deletion_timestamp.is_none());
         let mut missing = missing_pods(&mut cluster)?;
+        world::backdate(&mut cluster);
         let mut pods = std::mem::take(&mut cluster.pods);
         pods.append(&mut missing);
         pods.iter_mut().for_each(|pod| admit(pod, &cluster.priority_classes));

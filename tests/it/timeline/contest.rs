@@ -125,3 +125,20 @@ fn required_keeps_a_member_pending_but_requires_no_level_with_two_domains() {
     let row = Day::new("required-hosts", &[2, 1], &mysql("zonal", 1)).play("required");
     assert_eq!(number(&row, "pending"), 0);
 }
+
+#[test]
+fn the_default_waits_15_minutes_only_while_room_is_on_its_way() {
+    let minutes = |day: &Day| number(&day.play("database"), "pendingSeconds") / 60;
+    let full = |more: &str| {
+        let day = Day::new("wait", &[2, 1, 1], &(mysql("zonal", 1) + more));
+        minutes(day.write("existing.yaml", &blocker(0)))
+    };
+    assert_eq!(full(""), 3);
+    assert_eq!(full("autoscaler: {extraNodes: 1}\ntimes: {nodeStart: 1d}"), 15);
+
+    // The third member is created after two minutes, and the node is missed after one.
+    let events = mysql("zonal", 1) + &format!("outages: [{}]", super::outage("c", "1s"));
+    let day = Day::new("wait", &[2, 2, 1], &events);
+    day.write("existing.yaml", &blocker(0).replace("'4'", "'2'"));
+    assert_eq!(minutes(day.edit("mysql.yaml", "Parallel", "OrderedReady")), 13);
+}

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::drains::Purpose;
+use super::kubelet::timestamp;
 use super::nodes::Host;
 use super::{Timer, World};
 use crate::api::{self, Change, ObjectMeta};
@@ -47,6 +48,8 @@ struct Pool {
 struct AddedNode {
     pool: usize,
     node: api::Node,
+    /// The uids of the pods that have triggered the order.
+    pods: Vec<Str>,
     /// None while it starts.
     ready_since: Option<Instant>,
 }
@@ -59,6 +62,7 @@ impl Autoscaler {
             let mut node = node.clone();
             node.spec.unschedulable = false;
             node.spec.taints.retain(|taint| !taint.is_passing());
+            node.spec.taint_times.clear();
             node.status.conditions.clear();
 
             let labels = settings.pool_labels.iter();
@@ -73,6 +77,11 @@ impl Autoscaler {
             consolidates: settings.consolidates,
             ..Self::default()
         }
+    }
+
+    /// Whether the pod with this uid has the event `TriggeredScaleUp`.
+    pub fn has_ordered_for(&self, uid: &Str) -> bool {
+        self.added.values().any(|added| added.pods.contains(uid))
     }
 
     /// How long a node that is not needed stays.
@@ -156,14 +165,17 @@ impl World<'_> {
 
         starting.iter().for_each(|node| _ = self.cluster.set_node(node.clone()));
         let left = self.try_placing(&pods, "");
-        let chosen = candidates.into_iter().find(|(_, node)| self.helps_any(node, &left));
+        let chosen = candidates.into_iter().find_map(|(pool, node)| {
+            let pods = self.fitting(&node, &left);
+            (!pods.is_empty()).then_some(AddedNode { pool, node, pods, ready_since: None })
+        });
         pods.iter().for_each(|pod| _ = self.cluster.remove_pod(&pod.uid));
         starting.iter().for_each(|node| _ = self.cluster.remove_node(&node.name));
 
-        if let Some((pool, node)) = chosen {
-            let name = node.metadata.name.clone();
-            self.autoscaler.pools[pool].serial += 1;
-            self.autoscaler.added.insert(name.clone(), AddedNode { pool, node, ready_since: None });
+        if let Some(added) = chosen {
+            let name = added.node.metadata.name.clone();
+            self.autoscaler.pools[added.pool].serial += 1;
+            self.autoscaler.added.insert(name.clone(), added);
             self.after(self.times.node_start, Timer::NodeStarted(name));
             self.alert_autoscaler();
         }
@@ -185,17 +197,21 @@ impl World<'_> {
         left
     }
 
-    fn helps_any(&mut self, node: &api::Node, pods: &[Arc<PodInfo>]) -> bool {
+    /// The uids of the pods that would fit on a new node.
+    fn fitting(&mut self, node: &api::Node, pods: &[Arc<PodInfo>]) -> Vec<Str> {
         if pods.is_empty() {
-            return false;
+            return Vec::new();
         }
         self.cluster.set_node(NodeInfo::new(node));
         let view = self.cluster.view();
-        let helps = view.nodes().find(&node.metadata.name).is_some_and(|node| {
-            pods.iter().any(|pod| self.schedulers.filters.fits(pod, &view, node))
-        });
+        let index = view.nodes().find(&node.metadata.name);
+        let uids = pods
+            .iter()
+            .filter(|pod| index.is_some_and(|node| self.schedulers.filters.fits(pod, &view, node)))
+            .map(|pod| pod.uid.clone())
+            .collect();
         self.cluster.remove_node(&node.metadata.name);
-        helps
+        uids
     }
 
     /// A pool gets no node while its whole zone is down.
@@ -221,6 +237,7 @@ impl World<'_> {
         self.api.storage.install_drivers(&csi_node);
         self.publish(Event::upsert(csi_node));
 
+        added.node.metadata.creation_timestamp = Some(timestamp(self.now));
         self.hosts.insert(name.clone(), Host::new(added.node.clone()));
         self.publish_node(name);
         added.ready_since = Some(self.now);

@@ -43,7 +43,8 @@ impl World<'_> {
     /// A member that fits into a domain with at least two members less than its own.
     fn misplaced(&self, pods: &[&api::Pod], level: &str) -> Option<PodId> {
         let domain_of = |pod: &api::Pod| {
-            let host = self.hosts.get(&pod.spec.node_name).filter(|host| !host.is_missed)?;
+            let host =
+                self.hosts.get(&pod.spec.node_name).filter(|host| host.missed_at.is_none())?;
             host.node.metadata.labels.get(level)
         };
         let mut counts: BTreeMap<&Str, usize> = BTreeMap::new();

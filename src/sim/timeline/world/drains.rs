@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::kubelet::is_terminating;
+use super::kubelet::{is_terminating, timestamp};
 use super::nodes::taint;
 use super::{Timer, World};
 use crate::api;
@@ -14,7 +14,7 @@ const RETRY: Duration = Duration::from_secs(5);
 const BUSY: Duration = Duration::from_secs(60);
 
 pub(super) struct Drain {
-    deadline: Instant,
+    since: Instant,
     purpose: Purpose,
 }
 
@@ -32,7 +32,11 @@ impl Drain {
             Purpose::Reboot { .. } => CORDONED,
             Purpose::Removal => "ToBeDeletedByClusterAutoscaler",
         };
-        node.spec.unschedulable |= key == CORDONED;
+        // The node controller sets `timeAdded`, but Cluster Autoscaler does not.
+        if key == CORDONED {
+            node.spec.unschedulable = true;
+            node.spec.taint_times.entry(key.into()).or_insert(timestamp(self.since));
+        }
         node.spec.taints.push(taint(key, NO_SCHEDULE));
     }
 }
@@ -49,8 +53,7 @@ impl World<'_> {
     }
 
     pub(super) fn start_drain(&mut self, node: &Str, purpose: Purpose) {
-        let deadline = self.now.plus(self.times.drain_timeout);
-        self.drains.insert(node.clone(), Drain { deadline, purpose });
+        self.drains.insert(node.clone(), Drain { since: self.now, purpose });
         self.publish_node(node);
 
         // Operators move their primaries off a cordoned node.
@@ -74,7 +77,7 @@ impl World<'_> {
         } else if pods.is_empty() {
             self.power_off(std::slice::from_ref(node));
             self.after(self.times.reboot, Timer::Rebooted(node.clone()));
-        } else if self.now >= drain.deadline {
+        } else if self.now >= drain.since.plus(self.times.drain_timeout) {
             self.counts.drains_given_up += u64::from(!is_removal);
             self.end_drain(node);
         } else {

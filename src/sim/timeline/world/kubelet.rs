@@ -21,7 +21,7 @@ impl World<'_> {
     pub(super) fn on_bound(&mut self, id: &PodId, event: Event) {
         let Some(pod) = self.pod(id) else { return };
         let host = self.hosts.get(&pod.spec.node_name);
-        let is_missed = host.is_some_and(|host| host.is_missed);
+        let is_missed = host.is_some_and(|host| host.missed_at.is_some());
         let running = self.pods_on(&pod.spec.node_name);
         let running = running.iter().filter_map(|other| self.pod(other));
 
@@ -136,6 +136,23 @@ impl World<'_> {
 
 pub(super) fn is_terminating(pod: &api::Pod) -> bool {
     pod.metadata.deletion_timestamp.is_some()
+}
+
+/// Makes the nodes and bound claims of a cluster a day old, whenever it was dumped.
+pub(in crate::sim::timeline) fn backdate(cluster: &mut api::Objects) {
+    let earlier = Timestamp::constant(START_SECONDS - 24 * 60 * 60, 0);
+    for node in &mut cluster.nodes {
+        node.metadata.creation_timestamp = Some(earlier);
+        node.spec.taint_times.values_mut().for_each(|time| *time = earlier);
+        for condition in &mut node.status.conditions {
+            condition.last_transition_time = Some(earlier);
+        }
+    }
+    let start = timestamp(Instant::default());
+    for claim in &mut cluster.persistent_volume_claims {
+        let is_bound = !claim.spec.volume_name.is_empty();
+        claim.metadata.creation_timestamp = Some(if is_bound { earlier } else { start });
+    }
 }
 
 pub(super) fn timestamp(at: Instant) -> Timestamp {

@@ -25,6 +25,7 @@ use self::autoscaler::Autoscaler;
 use self::budgets::Budgets;
 use self::drains::Drain;
 use self::judge::Judge;
+pub(super) use self::kubelet::backdate;
 use self::nodes::Host;
 use self::report::Counts;
 pub(super) use self::report::SCHEMA;

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::kubelet::is_terminating;
+use super::kubelet::{is_terminating, timestamp};
 use super::{PodId, Timer, World};
 use crate::api::{self, NodeCondition, Objects};
-use crate::model::{NO_EXECUTE, NO_SCHEDULE, Str, Taint};
+use crate::model::{Instant, NO_EXECUTE, NO_SCHEDULE, Str, Taint};
 use crate::scheduler::Event;
 use crate::sim::controllers::set_ready;
 use crate::snapshot::NodeInfo;
@@ -25,8 +25,8 @@ pub(super) struct Host {
     outages: u32,
     /// It is not ready at the start, and stays so.
     is_broken: bool,
-    /// The node controller has noticed that it is off.
-    pub is_missed: bool,
+    /// When the node controller noticed that it is off.
+    pub missed_at: Option<Instant>,
     pub boots: u32,
 }
 
@@ -38,7 +38,7 @@ impl Host {
 
     pub fn new(node: api::Node) -> Self {
         let is_broken = NodeInfo::new(&node).is_not_ready();
-        Self { node, outages: 0, is_broken, is_missed: false, boots: 0 }
+        Self { node, outages: 0, is_broken, missed_at: None, boots: 0 }
     }
 
     pub fn is_up(&self) -> bool {
@@ -74,7 +74,7 @@ impl World<'_> {
             }
 
             host.boots += 1;
-            host.is_missed = false;
+            host.missed_at = None;
             self.publish_node(node);
             for pod in self.pods_on(node) {
                 if self.pod(&pod).is_some_and(is_terminating) {
@@ -89,9 +89,10 @@ impl World<'_> {
     }
 
     pub(super) fn on_node_missed(&mut self, node: &Str, boots: u32) {
-        let host = self.hosts.get_mut(node).filter(|host| host.boots == boots && !host.is_missed);
+        let host =
+            self.hosts.get_mut(node).filter(|host| host.boots == boots && host.missed_at.is_none());
         let Some(host) = host else { return };
-        host.is_missed = true;
+        host.missed_at = Some(self.now);
         self.publish_node(node);
 
         for pod in self.pods_on(node) {
@@ -129,14 +130,15 @@ impl World<'_> {
         if let Some(drain) = self.drains.get(name) {
             drain.close(&mut node);
         }
-        if host.is_missed {
+        if let Some(time) = host.missed_at.map(timestamp) {
             let unknown = NodeCondition {
                 type_: "Ready".into(),
                 status: "Unknown".into(),
-                ..Default::default()
+                last_transition_time: Some(time),
             };
             node.status.conditions = vec![unknown];
             node.spec.taints.extend([NO_SCHEDULE, NO_EXECUTE].map(|how| taint(UNREACHABLE, how)));
+            node.spec.taint_times.insert(UNREACHABLE.into(), time);
         }
         self.publish(Event::upsert(node));
     }

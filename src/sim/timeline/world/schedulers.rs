@@ -150,6 +150,11 @@ impl World<'_> {
             reply.outcome = Outcome::Applied(is_on.then(|| lease_version(self.now)));
             return;
         }
+        if let Op::Repair(RepairOp::FindScaleUp { uid, .. }) = op {
+            let is_found = self.autoscaler.has_ordered_for(uid);
+            reply.outcome = Outcome::Applied(is_found.then(|| lease_version(self.now)));
+            return;
+        }
         // The model of the API server deletes a pod at once. Here, its kubelet stops it first.
         if let Op::DeletePod { pod, .. } | Op::Repair(RepairOp::Evict { pod, .. }) = op
             && let Some(pod) = self.api.pod(pod)

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::kubelet::timestamp;
 use super::workloads::claim_names;
 use super::{Timer, World};
 use crate::api::{self, ObjectChange, Objects};
@@ -54,7 +55,8 @@ impl World<'_> {
     }
 
     /// Creates a claim, unless it exists.
-    pub(super) fn create_claim(&mut self, claim: api::PersistentVolumeClaim) {
+    pub(super) fn create_claim(&mut self, mut claim: api::PersistentVolumeClaim) {
+        claim.metadata.creation_timestamp = Some(timestamp(self.now));
         if let Some(event) = self.api.storage.create_claim(claim) {
             self.publish(event);
         }
