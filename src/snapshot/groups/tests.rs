@@ -2,7 +2,7 @@
 
 mod recorded;
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
@@ -288,22 +288,26 @@ fn primaries_and_shared_hosts_are_those_of_a_recount_whoever_comes_and_goes() {
 
 #[test]
 fn thousands_of_members_of_one_group_are_taken_in_quickly() {
-    const MEMBERS: usize = 5_000;
-    let mut snapshot = servers();
-    let pods = (0..MEMBERS).map(|number| server(&format!("db-{number}"), None));
-    let pods: Vec<Arc<PodInfo>> = pods.collect();
-    let start = Instant::now();
-    for (number, pod) in pods.iter().enumerate() {
-        snapshot.set_waiting(pod);
-        snapshot.place(pod.clone(), &format!("n{}", number % 1_000).into());
-        snapshot.unset_waiting(pod);
-    }
-    pods.iter().for_each(|pod| _ = snapshot.remove_pod(&pod.uid));
-    let taken = start.elapsed();
-    assert_eq!(snapshot.groups().iter().count(), 0);
-    println!("{MEMBERS} members of one group came and went in {taken:?}");
-    // Looking at all members with each would take minutes.
-    assert!(taken < Duration::from_secs(5), "{taken:?}");
+    let time = |groups: usize| {
+        let mut snapshot = servers();
+        let pods = (0..5_000).map(|number| server(&format!("db-{number}"), None));
+        let pods: Vec<Arc<PodInfo>> = pods.collect();
+        let start = Instant::now();
+        for members in pods.chunks(pods.len() / groups) {
+            for (number, pod) in members.iter().enumerate() {
+                snapshot.set_waiting(pod);
+                snapshot.place(pod.clone(), &format!("n{}", number % 1_000).into());
+                snapshot.unset_waiting(pod);
+            }
+            members.iter().for_each(|pod| _ = snapshot.remove_pod(&pod.uid));
+        }
+        assert_eq!(snapshot.groups().iter().count(), 0);
+        start.elapsed()
+    };
+    let ratio = time(1).div_duration_f64(time(1_000));
+    println!("one large group takes {ratio:.1} times as long as many small ones");
+    // Looking at all members with each would make it hundreds.
+    assert!(ratio < 20.0, "{ratio}");
 }
 
 #[test]

@@ -22,9 +22,8 @@ use super::{check_reason, text_of_panic};
 const NODES: usize = 1000;
 const PODS_PER_NODE: usize = 2;
 /// What one pod may cost: reading it, deciding on it as often as it is tried, and forgetting it.
-const CPU_PER_POD_MAX: Duration = Duration::from_millis(50);
-/// How much slower a build for tests may be, on a machine that has other things to do.
-const DEBUG_FACTOR: u32 = if cfg!(debug_assertions) { 8 } else { 1 };
+/// The unit is the CPU time for reading the whole usual cluster, in the same build.
+const COST_MAX: f64 = 5.0;
 
 /// A line of a watch.
 #[derive(Deserialize)]
@@ -103,27 +102,45 @@ pub fn check_with(
     }));
     let (world, taken) = run.map_err(|p| format!("panicked: {}", text_of_panic(&*p)))?;
     check_world(case, input, &world)?;
-    let limit = CPU_PER_POD_MAX * DEBUG_FACTOR;
-    match taken > limit {
-        true => Err(format!("took {taken:?} of CPU, more than {limit:?}")),
+    let cost = taken.div_duration_f64(unit_of_cost());
+    println!("{cost:.2} units ({taken:.0?}): {}", case.name);
+    match cost > COST_MAX {
+        true => Err(format!("took {cost:.1} times as long as reading the cluster")),
         false => Ok(()),
     }
+}
+
+fn unit_of_cost() -> Duration {
+    const ROUNDS: u32 = 5;
+    static UNIT: OnceLock<Duration> = OnceLock::new();
+    *UNIT.get_or_init(|| {
+        let (configuration, registry) = defaults();
+        let start = cpu();
+        for _ in 0..ROUNDS {
+            let mut scheduler = Scheduler::new(configuration, registry, 0).unwrap();
+            let (nodes, pods) = usual_cluster();
+            nodes.into_iter().for_each(|node| scheduler.observe(Instant(0), Event::upsert(node)));
+            pods.into_iter().for_each(|pod| scheduler.observe(Instant(0), Event::upsert(pod)));
+        }
+        (cpu() - start) / ROUNDS
+    })
+}
+
+fn usual_cluster() -> (Vec<api::Node>, Vec<api::Pod>) {
+    let mut objects = cluster(None, NODES);
+    for number in 0..NODES * PODS_PER_NODE {
+        let mut filler = pod(&format!("f{number}"), &format!("a{}", number / 3), "50m");
+        filler["spec"]["nodeName"] = format!("n{}", number % NODES).into();
+        objects.push(filler);
+    }
+    read_cluster(objects)
 }
 
 /// The usual cluster with its pods, without what is measured.
 fn list_cluster(world: &mut SimulatedCluster, case: &Case) {
     static USUAL: OnceLock<(Vec<api::Node>, Vec<api::Pod>)> = OnceLock::new();
-    let usual = || {
-        let mut objects = cluster(None, NODES);
-        for number in 0..NODES * PODS_PER_NODE {
-            let mut filler = pod(&format!("f{number}"), &format!("a{}", number / 3), "50m");
-            filler["spec"]["nodeName"] = format!("n{}", number % NODES).into();
-            objects.push(filler);
-        }
-        read_cluster(objects)
-    };
     let (nodes, pods) = match &case.cluster {
-        None => USUAL.get_or_init(usual).clone(),
+        None => USUAL.get_or_init(usual_cluster).clone(),
         other => read_cluster(cluster(other.as_deref(), NODES)),
     };
     nodes.into_iter().for_each(|node| world.list(Event::upsert(node)));

@@ -36,8 +36,9 @@ const CHANGES_PER_UNREPEATED: usize = 200;
 const SEED_VARIABLE: &str = "QUORATE_COMPARISON_SEED";
 /// The number of changes of a cluster.
 const STEPS: usize = 40;
-/// How soon Quorate has to try a pod after a change.
-const REACTION_MAX: Duration = Duration::from_millis(100);
+/// How many times longer than kube-scheduler Quorate may take to try a pod after a change. Both
+/// times include the request, which takes some milliseconds.
+const REACTION_RATIO_MAX: u32 = 20;
 /// How long to wait before each change if a seed is repeated. No pod backs off for longer.
 const PAUSE: Duration = Duration::from_millis(2100);
 /// How long to repeat a seed.
@@ -196,9 +197,9 @@ impl Pair {
         for side in [&mut self.kube_scheduler, &mut self.quorate] {
             side.begin_step();
         }
-        let mut answered = [Timestamp::UNIX_EPOCH; 2];
+        let mut sent = [Timestamp::UNIX_EPOCH; 2];
         for request in &step.requests {
-            answered = self.send(request);
+            sent = self.send(request);
         }
         let end = format!("end-{number}");
         let last = last_pod(&end);
@@ -207,7 +208,7 @@ impl Pair {
             wait_for("an attempt", TRIED_MAX, || side.has_tried(&end).then_some(()));
         }
         let found = self.settle();
-        self.note_reactions(answered, &end);
+        self.note_reactions(sent, &end);
         self.send(&Request::delete(PODS, &last));
         found
     }
@@ -243,13 +244,12 @@ impl Pair {
         if is_for_volumes(&found) { Vec::new() } else { found }
     }
 
-    fn note_reactions(&mut self, answered: [Timestamp; 2], end: &str) {
+    fn note_reactions(&mut self, sent: [Timestamp; 2], end: &str) {
         let sides = [&self.kube_scheduler, &self.quorate];
-        for ((side, answered), reactions) in
-            sides.into_iter().zip(answered).zip(&mut self.report.reactions)
+        for ((side, sent), reactions) in sides.into_iter().zip(sent).zip(&mut self.report.reactions)
         {
             if let Some(first) = side.attempts.iter().find(|attempt| attempt.pod != end) {
-                let after = first.at.duration_since(answered);
+                let after = first.at.duration_since(sent);
                 reactions.push(Duration::try_from(after).unwrap_or_default());
             }
         }
@@ -318,7 +318,8 @@ fn quorate_decides_as_kube_scheduler_does() {
     println!("{report}");
     println!("median time from a change until the first attempt: {reactions:?}");
     assert!(!report.has_failed(), "{report}");
-    assert!(reactions[1].is_some_and(|median| median < REACTION_MAX), "{reactions:?}");
+    let [kube_scheduler, quorate] = reactions.map(Option::unwrap);
+    assert!(quorate <= kube_scheduler * REACTION_RATIO_MAX, "{reactions:?}");
 }
 
 #[test]

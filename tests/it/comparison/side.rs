@@ -88,7 +88,7 @@ impl Side {
         side
     }
 
-    /// Sends a request, and returns when it was answered.
+    /// Sends a request, and returns when it was sent.
     pub fn send(&self, request: &Request) -> Timestamp {
         let content = match request.method {
             Method::PATCH => "application/strategic-merge-patch+json",
@@ -101,6 +101,7 @@ impl Side {
         };
         let built = http::Request::builder().method(request.method.clone()).uri(&request.path);
         let built = built.header("Content-Type", content).body(body).unwrap();
+        let sent = Timestamp::now();
         let answer = self.cluster.send(built);
         let is_expected = match &answer {
             Ok(_) => true,
@@ -111,7 +112,7 @@ impl Side {
             Err(_) => false,
         };
         assert!(is_expected, "{request:?}: {answer:?}");
-        Timestamp::now()
+        sent
     }
 
     /// Forgets the attempts and the counters of earlier steps.

@@ -92,6 +92,31 @@ impl Browser {
         self.value(expression).as_str().unwrap_or_else(|| panic!("{expression}")).to_owned()
     }
 
+    /// Loads the page again, and counts its work from then on.
+    pub fn reload_and_count(&mut self) {
+        self.call("Performance.enable", json!({}));
+        self.call("Profiler.enable", json!({}));
+        self.call("Profiler.startPreciseCoverage", json!({"callCount": true, "detailed": true}));
+        self.call("Page.reload", json!({}));
+        while self.next()["method"] != "Page.loadEventFired" {}
+    }
+
+    /// How many functions and blocks of JavaScript have run since the last call.
+    pub fn take_steps(&mut self) -> u64 {
+        let coverage = self.call("Profiler.takePreciseCoverage", json!({}));
+        let scripts = coverage["result"].as_array().unwrap().iter();
+        let functions = scripts.flat_map(|script| script["functions"].as_array().unwrap());
+        let blocks = functions.flat_map(|function| function["ranges"].as_array().unwrap());
+        blocks.map(|block| block["count"].as_u64().unwrap()).sum()
+    }
+
+    /// How often the page has been laid out.
+    pub fn layouts(&mut self) -> u64 {
+        let answer = self.call("Performance.getMetrics", json!({}));
+        let mut metrics = answer["metrics"].as_array().unwrap().iter();
+        metrics.find(|one| one["name"] == "LayoutCount").unwrap()["value"].as_u64().unwrap()
+    }
+
     /// Presses a key, such as `Tab`.
     pub fn press(&mut self, key: &str) {
         let (code, text) = match key {

@@ -14,18 +14,14 @@ const MEMBERS: usize = 3;
 const ZONES: usize = 3;
 const RACKS: usize = 40;
 
-const FIRST_PAINT_MAX_MS: f64 = 2_000.0;
-const CLICK_MAX_MS: f64 = 100.0;
+/// Work is counted, because times depend on what else the machine does. Each limit is about five
+/// times what the page needs.
+const LOAD_STEPS_MAX: u64 = 700_000;
+const CLICK_STEPS_MAX: u64 = 70_000;
+const ELEMENTS_MAX: u64 = 5_000;
+const LAYOUTS_MAX: u64 = 100;
 
-/// The time until a click is answered and laid out, for the racks that are shown first. Other tests
-/// run at the same time, so the fastest of them counts.
-const CLICKS: &str = "Math.min(...[...document.querySelectorAll('.card .switch')].slice(0, 20).map(
-  (one) => {
-    const start = performance.now();
-    one.click();
-    document.body.getBoundingClientRect();
-    return performance.now() - start;
-  }))";
+const CLICKS: u64 = 20;
 
 #[test]
 #[ignore = "needs Chromium"]
@@ -33,13 +29,19 @@ fn a_large_cluster_is_drawn_and_answers_at_once() {
     let mut browser = Browser::start("large");
     let file = write("large", &HtmlPage::new("Large", "", &large(), &[]));
     browser.open(&file, "", 1600);
-    let paint = "performance.getEntriesByName('first-contentful-paint')[0].startTime";
-    let drawn = browser.value("performance.getEntriesByType('navigation')[0].domComplete");
-    let times = [browser.value(paint), drawn, browser.value(CLICKS)];
-    let [paint, drawn, click] = times.map(|time| time.as_f64().unwrap());
-    eprintln!("first paint after {paint:.0} ms, drawn after {drawn:.0} ms, a click {click:.0} ms");
-    assert!(drawn.max(paint) < FIRST_PAINT_MAX_MS, "drawn after {drawn} ms");
-    assert!(click < CLICK_MAX_MS, "a click is answered after {click} ms");
+    browser.reload_and_count();
+    let load = browser.take_steps();
+    for rack in 0..CLICKS {
+        browser.value(&format!("document.querySelectorAll('.card .switch')[{rack}].click()"));
+    }
+    let elements = browser.value("document.querySelectorAll('*').length").as_u64().unwrap();
+    let work = [
+        ("steps to load", load, LOAD_STEPS_MAX),
+        ("steps for a click", browser.take_steps() / CLICKS, CLICK_STEPS_MAX),
+        ("elements", elements, ELEMENTS_MAX),
+        ("layouts", browser.layouts(), LAYOUTS_MAX),
+    ];
+    assert!(work.iter().all(|(_, count, max)| (1..=*max).contains(count)), "{work:?}");
     assert!(browser.text("document.getElementById('answer').textContent").contains("would stop"));
     assert_eq!(browser.errors, [""; 0]);
 }
