@@ -288,6 +288,16 @@ mod switch {
 
 pub use switch::{plant, planted};
 
+/// A scripted test passes, and fails with the bug.
+#[cfg(test)]
+pub(crate) fn check_found(bug: Bug, test: fn()) {
+    test();
+    plant(Some(bug));
+    let result = std::panic::catch_unwind(test);
+    plant(None);
+    assert!(result.is_err(), "the test passes with {bug:?}");
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -299,6 +309,20 @@ mod tests {
             assert_eq!(Bug::of_name(&bug.name()), Some(bug));
         }
         assert_eq!(Bug::of_name("all"), None);
+    }
+
+    #[test]
+    fn a_search_or_a_script_plants_each_bug() {
+        let tests = [
+            include_str!("../tests/it/faults/planted.rs"),
+            include_str!("scheduler/tests/planted.rs"),
+            include_str!("scheduler/tests/preemption.rs"),
+            include_str!("sim/tests/proofs.rs"),
+            include_str!("sim/tests/repair.rs"),
+        ];
+        for bug in Bug::every() {
+            assert!(tests.iter().any(|text| text.contains(&format!("(Bug::{bug:?}"))), "{bug:?}");
+        }
     }
 
     #[test]

@@ -9,7 +9,8 @@ use serde::Serialize;
 use super::{FOUND, Format, new_table, print, print_json, print_yaml, progress};
 use crate::config::{EffectiveConfiguration, SchedulerConfiguration, resolve};
 use crate::faults::{
-    Campaign, CampaignReport, FAULTS, FaultSet, RepairCounts, SCHEMA, Setup, Violation,
+    Campaign, CampaignMode, CampaignReport, FAULTS, FaultSet, RepairCounts, SCHEMA, Setup,
+    Violation,
 };
 use crate::framework::Registry;
 use crate::planted::{Bug, PLANTED};
@@ -27,6 +28,9 @@ pub struct FaultsArgs {
     /// Plant a bug, or `all` of them one after the other. Needs the cargo feature `planted`.
     #[arg(long, hide = true, requires = "faults", value_name = "BUG|all")]
     plant: Option<String>,
+    /// With --faults: report a broken promise without searching for a smaller run.
+    #[arg(long, hide = true, requires = "faults")]
+    no_shrink: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -61,7 +65,7 @@ struct FoundBug {
 
 struct Runner<'a> {
     faults: FaultSet,
-    repair: bool,
+    mode: CampaignMode,
     seeds: std::ops::Range<u64>,
     configuration: &'a EffectiveConfiguration,
     registry: &'a Registry,
@@ -79,7 +83,7 @@ pub(super) fn run(
     let configuration = resolve(&SchedulerConfiguration::default(), &registry.catalog())?;
     let runner = Runner {
         faults,
-        repair: args.repair,
+        mode: CampaignMode { repair: args.repair, shrink: !args.no_shrink },
         seeds,
         configuration: &configuration,
         registry: &registry,
@@ -119,7 +123,7 @@ impl Runner<'_> {
             seeds: self.seeds.end.saturating_sub(self.seeds.start),
             planted: Vec::new(),
         };
-        let bugs: &[Bug] = if self.repair { &Bug::IN_REPAIR } else { &Bug::ALL };
+        let bugs: &[Bug] = if self.mode.repair { &Bug::IN_REPAIR } else { &Bug::ALL };
         for &bug in bugs {
             let report = self.report(Some(bug))?.campaign;
             let violation = report.violations.into_iter().next();
@@ -148,14 +152,9 @@ impl Runner<'_> {
         let bar = progress::bar(seeds, "{bar:40} {pos}/{len} seeds, {eta} left {msg}");
         bar.set_message(bug.map(Bug::name).unwrap_or_default());
         let progress = |done| bar.set_position(done);
-        let report = if self.repair {
-            let (campaign, counts) = campaign.run_with_repair(progress)?;
-            FaultsReport { campaign, repair: Some(counts) }
-        } else {
-            FaultsReport { campaign: campaign.run(progress)?, repair: None }
-        };
+        let (campaign, counts) = campaign.run_in(self.mode, progress)?;
         bar.finish_and_clear();
-        Ok(report)
+        Ok(FaultsReport { campaign, repair: self.mode.repair.then_some(counts) })
     }
 }
 

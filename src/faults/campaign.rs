@@ -80,21 +80,31 @@ pub struct Violation {
     pub trace: Vec<String>,
 }
 
+/// How to run a campaign.
+#[derive(Clone, Copy)]
+pub(crate) struct CampaignMode {
+    /// Whether the clusters have databases, and Quorate runs with repair.
+    pub repair: bool,
+    /// Whether to search for a smaller run that breaks the same promise.
+    pub shrink: bool,
+}
+
 impl Campaign<'_> {
     /// Runs all seeds. `progress` is told how many are done.
     pub fn run(&self, progress: impl Fn(u64) + Sync) -> Result<CampaignReport, ProfileError> {
-        self.report(&self.run_seeds(false, progress)?, false)
+        Ok(self.run_in(CampaignMode { repair: false, shrink: true }, progress)?.0)
     }
 
-    /// The same for clusters with databases, in which Quorate runs with repair.
-    pub(crate) fn run_with_repair(
+    /// The same in any mode.
+    pub(crate) fn run_in(
         &self,
+        mode: CampaignMode,
         progress: impl Fn(u64) + Sync,
     ) -> Result<(CampaignReport, RepairCounts), ProfileError> {
-        let results = self.run_seeds(true, progress)?;
+        let results = self.run_seeds(mode.repair, progress)?;
         let mut counts = RepairCounts::default();
         results.values().for_each(|outcome| counts.add(&outcome.repair));
-        Ok((self.report(&results, true)?, counts))
+        Ok((self.report(&results, mode)?, counts))
     }
 
     fn run_seeds(
@@ -130,9 +140,10 @@ impl Campaign<'_> {
             }
         };
         std::thread::scope(|scope| {
-            let threads: Vec<_> = (0..self.threads.max(1)).map(|_| scope.spawn(work)).collect();
-            // A thread that panics makes the scope panic.
-            threads.into_iter().for_each(|thread| _ = thread.join());
+            // A thread that panics makes the scope panic, unless somebody has joined it.
+            for _ in 0..self.threads.max(1) {
+                scope.spawn(work);
+            }
         });
         if let Some(error) = failure.into_inner().unwrap_or_else(PoisonError::into_inner) {
             return Err(error);
@@ -159,7 +170,7 @@ impl Campaign<'_> {
     fn report(
         &self,
         results: &BTreeMap<u64, RunOutcome>,
-        repair: bool,
+        mode: CampaignMode,
     ) -> Result<CampaignReport, ProfileError> {
         let mut injected = Injected::default();
         let mut hash = Xxh3::new();
@@ -171,7 +182,7 @@ impl Campaign<'_> {
         plant(self.bug);
         let told = broken.clone().take(TOLD_MAX);
         let violations: Result<Vec<Violation>, ProfileError> = told
-            .filter_map(|(seed, outcome)| self.violation(*seed, repair, outcome).transpose())
+            .filter_map(|(seed, outcome)| self.violation(*seed, mode, outcome).transpose())
             .collect();
         plant(None);
         Ok(CampaignReport {
@@ -191,16 +202,17 @@ impl Campaign<'_> {
     fn violation(
         &self,
         seed: u64,
-        repair: bool,
+        mode: CampaignMode,
         outcome: &RunOutcome,
     ) -> Result<Option<Violation>, ProfileError> {
         let Some(broken) = &outcome.broken else {
             return Ok(None);
         };
-        let small = shrink(self.setup, seed, repair, outcome)?;
+        let small =
+            if mode.shrink { shrink(self.setup, seed, mode.repair, outcome)? } else { None };
         let faults = small.as_ref().map_or(outcome.faults, |small| small.scope.faults);
         let plant = self.bug.map(|bug| format!(" --plant {}", bug.name())).unwrap_or_default();
-        let repair = if repair { " --repair" } else { "" };
+        let repair = if mode.repair { " --repair" } else { "" };
         let command = format!(
             "quorate simulate --faults {faults}{repair} --seeds {seed}..{}{plant}",
             seed + 1

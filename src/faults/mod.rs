@@ -45,6 +45,7 @@ mod waits;
 mod workloads;
 mod world;
 
+pub(crate) use campaign::CampaignMode;
 pub use campaign::{Campaign, CampaignReport, SCHEMA, Seeds, Violation};
 pub use fault::{FAULTS, Fault, FaultSet, Injected, UnknownFault};
 pub use model::{ApiModel, Refused, WatchedChange};

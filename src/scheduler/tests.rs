@@ -5,6 +5,7 @@ mod gangs;
 mod leadership;
 mod look_ahead;
 mod nodes;
+mod planted;
 mod preemption;
 mod preparing;
 mod reasons;

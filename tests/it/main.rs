@@ -54,6 +54,7 @@ mod engines;
 mod evictions;
 #[cfg(feature = "kubernetes")]
 mod extension;
+mod faults;
 mod first_consumers;
 mod grounds;
 mod health;

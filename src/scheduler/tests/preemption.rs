@@ -1,6 +1,7 @@
 //! Pods of lower priority leave their node for others.
 
 use super::*;
+use crate::planted::{Bug, check_found};
 use crate::scheduler::evictions::REFUSED_FOR;
 
 const FULL: &str = "0/2 nodes are available: 2 Insufficient cpu.";
@@ -387,4 +388,11 @@ fn the_end_of_a_pod_frees_a_node_that_was_nominated_a_moment_ago() {
     cluster.see_deleted("a");
     cluster.wait(Duration::from_secs(2));
     assert_eq!(next(&mut cluster).1, "bind");
+}
+
+#[test]
+fn these_tests_find_the_rare_planted_bugs() {
+    check_found(Bug::EvictForNobody, nobody_leaves_for_a_pod_that_is_gone_or_has_a_node);
+    check_found(Bug::EvictTwice, a_deletion_without_an_answer_is_sent_again);
+    check_found(Bug::EvictWithoutRecheck, nobody_leaves_if_there_is_room_by_then);
 }

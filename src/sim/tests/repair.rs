@@ -7,7 +7,7 @@ use super::waiting::{fill_zone_c, third, two_members};
 use crate::api::MovePhase::{Cancelled, Failed, Proposed, Returning, Succeeded};
 use crate::api::{self, Kind, Present};
 use crate::placement::ZONE;
-use crate::planted::{Bug, plant};
+use crate::planted::{Bug, check_found, plant};
 use crate::scheduler::{Op, Outcome, PlaceholderSettings, RepairOp, RepairSettings, Reply};
 use crate::testing::PodBuilder;
 
@@ -243,6 +243,24 @@ fn an_eviction_cannot_succeed_after_its_move_is_cancelled() {
     plant(Some(Bug::LeadWithoutFence));
     assert_eq!(node_after(Site::change_leader), "", "without a fence, the member leaves");
     plant(None);
+}
+
+#[test]
+fn these_tests_find_the_rare_planted_bugs() {
+    check_found(Bug::SkipEvictionFence, an_eviction_cannot_succeed_after_its_move_is_cancelled);
+    check_found(Bug::EvictAnyVersion, an_eviction_cannot_succeed_after_its_move_is_cancelled);
+    check_found(Bug::MoveInOutage, nothing_moves_in_a_sick_cluster_or_against_a_rule);
+}
+
+#[test]
+fn no_member_moves_while_another_is_about_to_restart() {
+    check_found(Bug::MoveWhileDown, || {
+        let mut site = usual();
+        let other = ready(member(1).claim("data-1").on("b1"), true);
+        site.set(annotated(other, "strimzi.io/manual-rolling-update", "true"));
+        site.pass(10 * MINUTE);
+        assert_eq!(site.evicted(), [""; 0]);
+    });
 }
 
 #[test]

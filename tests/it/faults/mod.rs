@@ -1,0 +1,90 @@
+//! Long runs of `quorate simulate --faults`.
+
+mod planted;
+
+use std::ops::Range;
+
+use quorate::faults::FAULTS;
+use serde_json::Value;
+
+use crate::command::quorate;
+
+/// The report for these faults, which more arguments may follow.
+fn simulate(faults: &str, seeds: Range<u64>) -> Value {
+    let line = format!("simulate --faults {faults} --seeds {seeds:?} --no-shrink -o json");
+    let output = quorate(&line.split(' ').collect::<Vec<_>>());
+    serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{line}: {output:?}"))
+}
+
+/// No promise is broken. Returns the report.
+fn check_holds(faults: &str, seeds: Range<u64>) -> Value {
+    let report = simulate(faults, seeds.clone());
+    assert_eq!(report["violated"], 0, "{:#}", report["violations"]);
+    assert_eq!(report["runs"], seeds.count());
+    report
+}
+
+/// The names of the faults that have occurred.
+fn struck(report: &Value) -> Vec<&'static str> {
+    let names = FAULTS.into_iter().map(|(_, name, _)| name);
+    names.filter(|name| report["injected"][name].as_u64() > Some(0)).collect()
+}
+
+#[test]
+#[ignore = "needs an optimized build"]
+fn with_all_faults_every_promise_holds_and_every_fault_strikes() {
+    assert_eq!(struck(&check_holds("all", 0..120)), FAULTS.map(|(_, name, _)| name));
+}
+
+#[test]
+#[ignore = "needs an optimized build"]
+fn with_repair_every_promise_holds_and_moves_reach_each_step() {
+    let mut missing = vec![
+        "succeeded",
+        "cancelled",
+        "proposed",
+        "membersEvicted",
+        "membersPreempted",
+        "statelessEvicted",
+        "fences",
+        "placeholders",
+        "holds",
+        "preemptionsStopped",
+    ];
+    // Some steps are rare, so the first seeds may lack them.
+    for start in (0..400).step_by(40) {
+        let report = check_holds("all --repair", start..start + 40);
+        missing.retain(|step| report["repair"][step].as_u64().unwrap() == 0);
+        if missing.is_empty() {
+            return;
+        }
+    }
+    panic!("no run has reached {missing:?}");
+}
+
+#[test]
+#[ignore = "needs an optimized build"]
+fn each_fault_strikes_alone_and_no_other_with_it() {
+    for (_, name, _) in FAULTS {
+        assert_eq!(struck(&check_holds(name, 0..12)), [name]);
+    }
+}
+
+#[test]
+#[ignore = "needs an optimized build"]
+fn the_same_seed_gives_the_same_run() {
+    let hash = |seeds| check_holds("all", seeds)["decisionsHash"].take();
+    assert_eq!(hash(0..10), hash(0..10));
+    assert_ne!(hash(0..1), hash(1..2));
+}
+
+#[test]
+#[ignore = "needs an optimized build"]
+fn seeds_that_have_found_bugs_in_repair_keep_all_promises() {
+    // A member has room after a preemption, while a safer zone is full.
+    check_holds("all --repair", 18606..18607);
+    // A better host has room, but the filters would not send the member there.
+    check_holds("none --repair", 16214..16215);
+    // Two groups of one database each ask for another move.
+    check_holds("clock --repair", 652..653);
+}

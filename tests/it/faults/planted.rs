@@ -1,0 +1,116 @@
+//! The simulation finds each planted bug. The program needs the cargo feature `planted`.
+
+use std::collections::BTreeSet;
+
+use quorate::planted::Bug;
+
+use super::{check_holds, simulate};
+
+/// The most seeds that are tried for one bug.
+const SEEDS_MAX: u64 = 2_000;
+
+/// Each bug, the promise that it breaks, and the seed at which the search starts. A good start
+/// only saves time.
+const SEARCHED: &[(Bug, &str, u64)] = &[
+    (Bug::ForgetOnTimeout, "S2", 0),
+    (Bug::NoRecheck, "S3", 1),
+    (Bug::SkipFence, "S2", 0),
+    (Bug::FenceUnchanged, "S2", 0),
+    (Bug::NoPreconditions, "S1", 0),
+    (Bug::RefusedFenceIsFailure, "S3", 1),
+    (Bug::ServerErrorIsRefusal, "S2", 0),
+    (Bug::LoseFenceReply, "L1", 0),
+    (Bug::AssumeNothing, "S3", 0),
+    (Bug::LeakReservation, "S3", 0),
+    (Bug::LeakOnDelete, "L3", 0),
+    (Bug::IgnoreForeignPods, "L3", 0),
+    (Bug::SleepThroughEvents, "T1", 1),
+    (Bug::LoseFailedPod, "L1", 0),
+    (Bug::IgnoreGates, "S5", 0),
+    (Bug::BindDeleting, "S5", 0),
+    (Bug::IgnoreRelabel, "S3", 1),
+    (Bug::GhostNode, "S3", 20),
+    (Bug::DropDelete, "S9", 0),
+    (Bug::ListKeepsTheDead, "S9", 8),
+    (Bug::FirstPageIsAll, "S2", 7),
+    (Bug::ResumeExpired, "L4", 0),
+    (Bug::IgnoreBookmark, "L4", 0),
+    (Bug::HastyAudit, "S9", 2),
+    (Bug::ShareNothing, "T1", 1),
+    (Bug::TrustNominations, "T1", 1),
+    (Bug::SendLate, "S6", 7),
+    (Bug::IgnoreRetryAfter, "S8", 0),
+    (Bug::BindWhileStale, "S6", 22),
+    (Bug::BindAfterLeaseLoss, "S6", 7),
+    (Bug::LeadAtOnce, "S7", 7),
+    (Bug::BindBeforeClaims, "S11", 1),
+    (Bug::IgnoreVolumeTopology, "S11", 1),
+    (Bug::KeepClaimDecisions, "L1", 13),
+    (Bug::OverlookEnd, "L4", 0),
+    (Bug::ReadOldAnswers, "S6", 33),
+    (Bug::CatchUpWithNothing, "S7", 7),
+    (Bug::SyncedAtFirstList, "S2", 1),
+    (Bug::LeakSlot, "L2", 0),
+    (Bug::LoseStop, "L5", 17),
+    (Bug::ReleaseInDoubt, "S7", 47),
+    (Bug::WakeInThePast, "L6", 0),
+    (Bug::OverlookRenewal, "L1", 2),
+    (Bug::RepostAtOnce, "S8", 29),
+    (Bug::EvictWithoutRecheck, "S14", 78),
+    // These need a run with repair.
+    (Bug::EvictBeforeStored, "S17", 55),
+    (Bug::EvictOldVersion, "S19", 13),
+    (Bug::MoveAnyMember, "S18", 3),
+    (Bug::MoveInOutage, "S16", 132),
+    (Bug::DisplaceAnyPod, "S18", 1),
+    (Bug::DisplaceToNowhere, "S18", 4),
+    (Bug::NeverRepair, "L8", 2),
+    (Bug::NeverEndMove, "L7", 0),
+    (Bug::PreemptQuorum, "S15", 5),
+    (Bug::TrustStartingMember, "S15", 5),
+];
+
+/// The first seed from `start` on with which the bug breaks this promise.
+fn search(faults: &str, bug: Bug, promise: &str, start: u64) -> Option<u64> {
+    let arguments = format!("{faults} --plant {}", bug.name());
+    let mut seeds = start..start + SEEDS_MAX;
+    while !seeds.is_empty() {
+        let violation = &simulate(&arguments, seeds.clone())["violations"][0];
+        let seed = violation["seed"].as_u64()?;
+        if violation["invariant"] == promise {
+            return Some(seed);
+        }
+        seeds.start = seed + 1;
+    }
+    None
+}
+
+/// Each bug breaks its promise, and the same seed keeps all promises without the bug.
+fn check(repair: bool) {
+    let faults = if repair { "all --repair" } else { "all" };
+    let bugs = SEARCHED.iter().filter(|(bug, ..)| Bug::ALL.contains(bug) != repair);
+    let mut seeds = BTreeSet::new();
+    for &(bug, promise, start) in bugs {
+        let seed = search(faults, bug, promise, start)
+            .unwrap_or_else(|| panic!("{bug:?} does not break {promise} in {SEEDS_MAX} seeds"));
+        if seed != start {
+            println!("a better start: (Bug::{bug:?}, {promise:?}, {seed}),");
+        }
+        seeds.insert(seed);
+    }
+    for seed in seeds {
+        check_holds(faults, seed..seed + 1);
+    }
+}
+
+#[test]
+#[ignore = "needs an optimized build"]
+fn each_bug_in_scheduling_is_found() {
+    check(false);
+}
+
+#[test]
+#[ignore = "needs an optimized build"]
+fn each_bug_in_repair_is_found() {
+    check(true);
+}
