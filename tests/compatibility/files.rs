@@ -9,8 +9,8 @@ use serde_json::Value;
 
 use super::{fields, json, path, read};
 
-const RELEASE: &str = "e0ed4b8";
-const DUMP: &str = "tests/compatibility/e0ed4b8/dump.json";
+/// The releases that have a dump, a Move, presets and a timeline.
+const RELEASES: [&str; 2] = ["e0ed4b8", "1ead4f7"];
 
 /// Unpacks an archive of a release into a folder of its own.
 fn unpacked(release: &str, archive: &str, folder: &str) -> PathBuf {
@@ -35,67 +35,83 @@ fn is_within(old: &Value, new: &Value) -> bool {
 
 #[test]
 fn a_dump_a_move_and_a_policy_lose_no_field() {
-    let folder = format!("tests/compatibility/{RELEASE}");
-    let again = json(&format!(
-        "dump --snapshot {DUMP} --snapshot {folder}/move.yaml --snapshot {folder}/policy.yaml"
-    ));
+    for release in RELEASES {
+        let file = format!("tests/compatibility/{release}/dump.json");
+        let folder = format!("tests/compatibility/{release}");
+        let again = json(&format!(
+            "dump --snapshot {file} --snapshot {folder}/move.yaml --snapshot {folder}/policy.yaml"
+        ));
 
-    let dump: Value = serde_json::from_str(&read(RELEASE, "dump.json")).unwrap();
-    let others = ["move.yaml", "policy.yaml"]
-        .map(|file| serde_saphyr::from_str::<Value>(&read(RELEASE, file)).unwrap());
-    for old in dump["items"].as_array().unwrap().iter().chain(&others) {
-        assert!(again["items"].as_array().unwrap().iter().any(|new| is_within(old, new)), "{old}");
+        let dump: Value = serde_json::from_str(&read(release, "dump.json")).unwrap();
+        let others = ["move.yaml", "policy.yaml"]
+            .map(|file| serde_saphyr::from_str::<Value>(&read(release, file)).unwrap());
+        for old in dump["items"].as_array().unwrap().iter().chain(&others) {
+            assert!(
+                again["items"].as_array().unwrap().iter().any(|new| is_within(old, new)),
+                "{old}"
+            );
+        }
     }
 }
 
 #[test]
 fn a_dump_gets_the_same_verdict() {
-    let report = json(&format!("--snapshot {DUMP} -o json"));
-    let findings = report["findings"].as_array().unwrap().iter();
-    let stopped = findings.filter(|finding| finding["takesQuorum"] == true);
-    let stopped: Vec<&Value> = stopped.map(|finding| &finding["group"]).collect();
-    assert_eq!(stopped, ["billing/ledger/pxc", "shop/queue/nodes"]);
+    for release in RELEASES {
+        let file = format!("tests/compatibility/{release}/dump.json");
+        let report = json(&format!("--snapshot {file} -o json"));
+        let findings = report["findings"].as_array().unwrap().iter();
+        let stopped = findings.filter(|finding| finding["takesQuorum"] == true);
+        let stopped: Vec<&Value> = stopped.map(|finding| &finding["group"]).collect();
+        assert_eq!(stopped, ["billing/ledger/pxc", "shop/queue/nodes"]);
+    }
 }
 
 #[test]
 fn preset_files_are_read_and_find_their_databases() {
-    let folder = unpacked(RELEASE, "inputs.tar.gz", "presets").join("config/presets");
-    let mut count = 0;
-    for file in fs::read_dir(&folder).unwrap().map(|entry| entry.unwrap().path()) {
-        let name = file.file_stem().unwrap().to_str().unwrap();
-        Preset::parse(name, &fs::read_to_string(&file).unwrap()).unwrap();
-        count += 1;
-    }
-    assert!(count > 60, "{count}");
+    for (release, expected) in RELEASES.into_iter().zip([7, 8]) {
+        let file = format!("tests/compatibility/{release}/dump.json");
+        let folder = unpacked(release, "inputs.tar.gz", "presets").join("config/presets");
+        let mut count = 0;
+        for preset in fs::read_dir(&folder).unwrap().map(|entry| entry.unwrap().path()) {
+            let name = preset.file_stem().unwrap().to_str().unwrap();
+            Preset::parse(name, &fs::read_to_string(&preset).unwrap()).unwrap();
+            count += 1;
+        }
+        assert!(count > 60, "{count}");
 
-    let report = json(&format!("--snapshot {DUMP} --presets {} -o json", folder.display()));
-    let groups = report["groups"].as_array().unwrap();
-    assert!(
-        groups.len() == 7 && groups.iter().all(|group| group["preset"].is_string()),
-        "{report}"
-    );
+        let report = json(&format!("--snapshot {file} --presets {} -o json", folder.display()));
+        let groups = report["groups"].as_array().unwrap();
+        assert!(
+            groups.len() == expected && groups.iter().all(|group| group["preset"].is_string()),
+            "{report}"
+        );
+    }
 }
 
 #[test]
 fn a_timeline_plays() {
-    let folder = unpacked(RELEASE, "inputs.tar.gz", "timeline").join("simulations/service-catalog");
-    let report = json(&format!(
-        "simulate --snapshot {DUMP} --timeline {} --compare parity -o json",
-        folder.display()
-    ));
+    for release in RELEASES {
+        let file = format!("tests/compatibility/{release}/dump.json");
+        let folder =
+            unpacked(release, "inputs.tar.gz", "timeline").join("simulations/service-catalog");
+        let report = json(&format!(
+            "simulate --snapshot {file} --timeline {} --compare parity -o json",
+            folder.display()
+        ));
 
-    let row = &report["compare"][0];
-    assert!(report["days"] == 30 && row["exposedSeconds"].as_u64() > Some(0), "{report}");
-    let found = fields(&report, "");
-    let released = read(RELEASE, "timeline-fields.txt");
-    assert_eq!(released.lines().find(|field| !found.contains(*field)), None);
+        let row = &report["compare"][0];
+        assert!(report["days"] == 30 && row["exposedSeconds"].as_u64() > Some(0), "{report}");
+        let found = fields(&report, "");
+        let released = read(release, "timeline-fields.txt");
+        assert_eq!(released.lines().find(|field| !found.contains(*field)), None);
+    }
 }
 
 #[test]
 fn all_chart_values_exist() {
     let names = |values: &str| fields(&serde_saphyr::from_str(values).unwrap(), "");
     let current = names(include_str!("../../deploy/chart/values.yaml"));
-    for release in ["81d88c8", RELEASE] {
+    for release in ["81d88c8"].into_iter().chain(RELEASES) {
         let file =
             unpacked(release, "installation.tar.gz", "chart").join("deploy/chart/values.yaml");
         let released = names(&fs::read_to_string(file).unwrap());

@@ -96,8 +96,18 @@ fn the_released_chart_upgrades_with_all_its_values() {
 #[test]
 #[ignore = "needs the control plane"]
 fn the_chart_with_repair_upgrades_and_keeps_its_moves() {
+    check_chart_with_repair("e0ed4b8");
+}
+
+#[test]
+#[ignore = "needs the control plane"]
+fn the_chart_with_holds_upgrades_and_keeps_its_moves() {
+    check_chart_with_repair("1ead4f7");
+}
+
+fn check_chart_with_repair(release: &str) {
     let plane = install(
-        "e0ed4b8",
+        release,
         "helm install quorate deploy/chart --namespace quorate-system --create-namespace \
          --values deploy/chart/values.yaml --set image.repository=registry.example/quorate \
          --set repair.enabled=true",
@@ -105,7 +115,7 @@ fn the_chart_with_repair_upgrades_and_keeps_its_moves() {
     let moves = "/apis/quorate.dev/v1alpha1/namespaces/shop/moves";
     plane.cluster().wait_until_served(moves);
     plane.cluster().create_namespace("shop");
-    let stored: Value = serde_saphyr::from_str(&read("e0ed4b8", "move.yaml")).unwrap();
+    let stored: Value = serde_saphyr::from_str(&read(release, "move.yaml")).unwrap();
     plane.cluster().post(moves, &stored).unwrap();
 
     upgrade(&plane, "chart/crds/");
@@ -113,7 +123,7 @@ fn the_chart_with_repair_upgrades_and_keeps_its_moves() {
     let kept = plane.cluster().get_path(&format!("{moves}/queue-1")).unwrap();
     assert_eq!([&kept["spec"], &kept["status"]], [&stored["spec"], &stored["status"]]);
     assert!(shell(&plane, "helm get manifest quorate -n quorate-system").contains("--repair"));
-    check_upgraded(&plane, "e0ed4b8");
+    check_upgraded(&plane, release);
 }
 
 #[test]

@@ -5,11 +5,15 @@
 //! lists of 1a58461 come from its source, the later ones from the programs. The recordings are
 //! synthetic; the program of 81d88c8 replays its own without a difference, and e0ed4b8 has the same
 //! format. `inputs.tar.gz` has the presets and the timeline of a release, and `dump.json` is what
-//! its `quorate dump --demo` wrote.
+//! its `quorate dump --demo` wrote. The recording of 1ead4f7 has presets and the settings of holds
+//! and repair, and its program replays it without a difference. `hold.json`, `anchor.json` and
+//! `placeholder.json` are pods that its scheduler asked for, completed as a cluster stores them.
+//! `.ci/api` writes and checks `plugin-api.txt`.
 
 mod files;
 mod installations;
 mod plugins;
+mod stored;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +22,7 @@ use serde_json::Value;
 
 use crate::command::{quorate, tested_presets};
 
-const RELEASES: [&str; 3] = ["1a58461", "81d88c8", "e0ed4b8"];
+const RELEASES: [&str; 4] = ["1a58461", "81d88c8", "e0ed4b8", "1ead4f7"];
 
 fn path(release: &str, file: &str) -> String {
     format!("{}/tests/compatibility/{release}/{file}", env!("CARGO_MANIFEST_DIR"))
@@ -72,14 +76,14 @@ fn all_commands_and_flags_exist() {
 
 #[test]
 fn all_json_fields_exist() {
-    let lists = RELEASES.map(|release| read(release, "fields.yaml")).concat();
-    let commands: BTreeMap<String, BTreeMap<String, String>> =
-        serde_saphyr::from_str(&lists).unwrap();
+    let commands = RELEASES.map(|release| -> BTreeMap<String, BTreeMap<String, String>> {
+        serde_saphyr::from_str(&read(release, "fields.yaml")).unwrap()
+    });
     let mut missing = Vec::new();
-    for (command, objects) in &commands {
+    for (command, objects) in commands.iter().flatten() {
         let mut found = fields(&json(command), "");
         // The fields of a step that replaces a volume occur only with a tested procedure.
-        if command.contains("e0ed4b8/dump.json") {
+        if command.contains("/dump.json") {
             found.extend(fields(&json(&format!("{command} --presets {}", tested_presets())), ""));
         }
         for (object, names) in objects {
@@ -113,7 +117,7 @@ fn all_metrics_exist() {
 
 #[test]
 fn recordings_replay_to_the_same_calls() {
-    for release in ["1a58461", "81d88c8"] {
+    for release in ["1a58461", "81d88c8", "1ead4f7"] {
         let report =
             json(&format!("replay tests/compatibility/{release}/recording.jsonl --output json"));
         assert!(report["effects"] == 2 && report["divergence"].is_null(), "{release}: {report}");
