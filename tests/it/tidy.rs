@@ -67,6 +67,7 @@ const UNFINISHED: &[&str] = &["TODO", "FIXME", "XXX", "#[ignore", "todo!", "unim
 const IGNORED: &[&str] = &[
     "#[ignore = \"needs the control plane\"]",
     "#[ignore = \"needs an optimized build\"]",
+    "#[ignore = \"needs a minute\"]",
     "#[ignore = \"needs Chromium\"]",
     "#[ignore = \"needs QUORATE_TEST_DATA\"]",
     "#[ignore = \"needs script from util-linux\"]",

@@ -75,7 +75,7 @@ fn in_all_recorded_decisions() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs a minute"]
 fn in_random_clusters_with_databases() {
     let profiles = Profiles::new();
     let mut nodes = 0;

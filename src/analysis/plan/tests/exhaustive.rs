@@ -122,7 +122,7 @@ fn best(objects: &Objects, moves_max: usize) -> Vec<usize> {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs a minute"]
 fn no_other_moves_repair_more_or_are_fewer() {
     let mut worse = Vec::new();
     let mut compared = 0;

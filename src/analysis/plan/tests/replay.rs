@@ -100,7 +100,7 @@ fn replay(seed: u64) -> usize {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
+#[ignore = "needs a minute"]
 fn each_member_goes_where_the_plan_says_and_no_database_stops() {
     let moves: usize = (0..200).map(replay).sum();
     assert!(moves > 100, "{moves}");
