@@ -1,5 +1,7 @@
 //! Claims for volumes.
 
+use std::fmt;
+
 use serde::{Deserialize, Serialize};
 
 use super::amounts::ResourceRequirements;
@@ -34,6 +36,20 @@ pub struct PersistentVolumeClaimSpec {
     pub volume_mode: Option<Str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub volume_attributes_class_name: Option<Str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub data_source: Option<DataSource>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub data_source_ref: Option<DataSource>,
+}
+
+/// The object whose data a new volume starts with, such as another claim or a snapshot.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct DataSource {
+    #[serde(deserialize_with = "null_as_default")]
+    pub(crate) kind: Str,
+    #[serde(deserialize_with = "null_as_default")]
+    pub(crate) name: Str,
 }
 
 /// The template of a claim, for the pods of a StatefulSet or for an ephemeral volume.
@@ -51,4 +67,17 @@ pub struct ClaimTemplate {
 pub struct PersistentVolumeClaimStatus {
     #[serde(deserialize_with = "null_as_default", skip_serializing_if = "str_is_empty")]
     pub phase: Str,
+}
+
+impl PersistentVolumeClaimSpec {
+    /// Charts render `dataSource: {}` for a claim without a source.
+    pub(crate) fn source(&self) -> Option<&DataSource> {
+        self.data_source_ref.iter().chain(&self.data_source).find(|source| !source.name.is_empty())
+    }
+}
+
+impl fmt::Display for DataSource {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{} {}", self.kind, self.name)
+    }
 }

@@ -3,6 +3,10 @@
 use crate::model::{PodKey, Str};
 use crate::steps::{Command, Step};
 
+/// What a user does so that new volumes are no clones.
+pub(crate) const WITHOUT_SOURCE: &str =
+    "remove dataSource and dataSourceRef from the claim template, so that new volumes start empty";
+
 /// It is displayed as a clause.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Blocker {
@@ -40,6 +44,8 @@ pub(crate) enum Blocker {
         "{0} tolerates cordons or taints, so nothing keeps it from returning to its old volume"
     )]
     IgnoresCordons(Str),
+    #[error("a new volume of {pod} would be a clone of {original}, and can land beside it again")]
+    Cloned { pod: Str, original: String },
 }
 
 impl Blocker {
@@ -67,6 +73,7 @@ impl Blocker {
             }
             Self::Guess(_) => Step::manual("state the rule of the database in a PlacementPolicy"),
             Self::IgnoresCordons(_) => Step::manual("remove this toleration first"),
+            Self::Cloned { .. } => Step::manual(WITHOUT_SOURCE),
             Self::ClaimDeleted(_) => {
                 Step::manual("set its volume to Retain, and replace that member first")
             }

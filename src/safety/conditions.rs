@@ -122,6 +122,16 @@ pub(crate) fn keeps_claims(view: &View<'_>, pod: &PodInfo) -> Result<(), Blocker
     }
 }
 
+/// A new volume of the pod would follow it. If the old one is lost, any place is better than none.
+pub(super) fn gets_no_clone(view: &View<'_>, pod: &PodInfo) -> Result<(), Blocker> {
+    match view.snapshot().source_of_new_volume(pod).filter(|_| !is_lost(view, pod)) {
+        Some(source) => {
+            Err(Blocker::Cloned { pod: pod.key.name.clone(), original: source.to_string() })
+        }
+        None => Ok(()),
+    }
+}
+
 /// The data of the pod is known not to be the last good copy.
 pub(crate) fn data_is_spare(
     view: &View<'_>,

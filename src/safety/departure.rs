@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use super::blocker::Blocker;
 use super::conditions::{
-    all_members_work, data_is_spare, database_of, drivers_of, groups_of, has_drivers, is_recreated,
-    keeps_claims, serves_without,
+    all_members_work, data_is_spare, database_of, drivers_of, gets_no_clone, groups_of,
+    has_drivers, is_recreated, keeps_claims, serves_without,
 };
 use super::restrictions::{Restriction, restrictions};
 use crate::model::{PodKey, Str};
@@ -72,6 +72,9 @@ impl Departure<'_> {
             }
             if new_volumes && groups.is_empty() {
                 return Err(Blocker::Guess(pod.key.name.clone()));
+            }
+            if new_volumes {
+                gets_no_clone(view, pod)?;
             }
             let mut losing = groups.iter().filter(|_| new_volumes);
             losing.try_for_each(|group| data_is_spare(view, group, pod, away))?;

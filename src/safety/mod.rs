@@ -13,7 +13,7 @@ mod settling;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use self::blocker::Blocker;
+pub(crate) use self::blocker::{Blocker, WITHOUT_SOURCE};
 pub(crate) use self::conditions::{
     data_is_spare, database_of, groups_of, is_lost, is_recreated, keeps_claims, known_places,
     members_are_up, obeys_closing, targets_of,

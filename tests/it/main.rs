@@ -23,6 +23,7 @@ mod chaos;
 mod chart;
 mod check;
 mod check_config;
+mod clones;
 mod command;
 #[cfg(feature = "kubernetes")]
 mod comparison;

@@ -5,11 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::remedies::{OURS, Remedies};
 use super::report::{Finding, FindingKind, Severity, Spread};
 use super::words;
+use crate::api::claim::DataSource;
 use crate::api::{PodSpec, TopologySpreadConstraint};
 use crate::groups::Mode;
 use crate::model::{Selector, Str};
 use crate::placement::{FailureDomains, GroupStanding, LevelDomains, UnitKind};
 use crate::plugins::eligibility::eligible_nodes;
+use crate::safety::WITHOUT_SOURCE;
 use crate::snapshot::{Member, NodeSet, PodInfo, View};
 
 /// Members that no rule tells apart, with what their manifest says. The pods of a StatefulSet are
@@ -34,6 +36,7 @@ pub(super) fn spread(
     }
     let classes = classes(view, remedies, group);
     let is_ours = classes.iter().all(|class| *class.spec.scheduler_name == *OURS);
+    let is_enforced = is_ours && clone_source(view, group).is_none();
 
     // What holds for a zone holds for each of its hosts.
     let mut is_guaranteed = false;
@@ -41,7 +44,7 @@ pub(super) fn spread(
     for standing in group.spread_levels() {
         let Some(level) = domains.level(&standing.key) else { continue };
         is_guaranteed = is_guaranteed
-            || (is_ours && standing.mode == Mode::Required && standing.quota.feasible)
+            || (is_enforced && standing.mode == Mode::Required && standing.quota.feasible)
             || most_in_a_domain(view, level, group, &classes) <= group.units.tolerance as usize;
         let spread = match is_guaranteed {
             true => Spread::Guaranteed,
@@ -90,6 +93,33 @@ fn keys_in_rules<'a>(member: &'a Member, spec: &'a PodSpec) -> impl Iterator<Ite
     let of_terms = terms.flat_map(|term| term.selector.requirements()).map(|rule| &rule.key);
     let constraints = spec.topology_spread_constraints.iter();
     of_terms.chain(constraints.flat_map(|constraint| &constraint.match_label_keys))
+}
+
+/// What the new volumes of a group are clones of.
+fn clone_source<'a>(view: &'a View<'_>, group: &GroupStanding<'_>) -> Option<&'a DataSource> {
+    group.pods.voters().find_map(|member| view.snapshot().source_of_new_volume(&member.pod))
+}
+
+/// A finding if Quorate is to spread a group whose members follow their clones.
+pub(super) fn clones(
+    view: &View<'_>,
+    group: &GroupStanding<'_>,
+    spread: &BTreeMap<Str, Spread>,
+) -> Option<Finding> {
+    let is_ours = |member: &Member| *member.pod.template.scheduler_name == *OURS;
+    let is_open = match spread.is_empty() {
+        true => group.is_tolerant() && group.pods.voters().any(is_ours),
+        false => spread.values().any(|spread| *spread == Spread::Scheduler),
+    };
+    let source = is_open.then(|| clone_source(view, group))??;
+    Some(Finding {
+        text: format!(
+            "new volumes are clones of {source}: a driver can create them all beside it, and the \
+             members follow their volumes even if a level is Required"
+        ),
+        remedy: WITHOUT_SOURCE.to_owned().into(),
+        ..Finding::about(group, Severity::Medium, FindingKind::NotGuaranteed)
+    })
 }
 
 /// A finding if the placement is safe only by luck. An unsafe one has its own.

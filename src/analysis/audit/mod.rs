@@ -126,7 +126,11 @@ pub(crate) fn audit_for(
     let mut reports = Vec::new();
     for group in groups {
         let spread = guarantees::spread(view, &domains, findings.remedies(), group);
-        guarantees::finding(group, &spread).into_iter().for_each(|one| findings.add(one));
+        let clones = guarantees::clones(view, group, &spread);
+        clones
+            .or_else(|| guarantees::finding(group, &spread))
+            .into_iter()
+            .for_each(|one| findings.add(one));
         reports.push(GroupReport { spread, ..GroupReport::of(view, group) });
     }
     findings.add_primaries(&primaries);

@@ -12,7 +12,7 @@ use crate::model::{Labels, Str, all_of};
 use crate::placement::HOST;
 use crate::plugins::absence::{Absence, Outage};
 use crate::plugins::eligibility::RequiredNodeAffinity;
-use crate::safety::is_lost;
+use crate::safety::{WITHOUT_SOURCE, is_lost};
 use crate::snapshot::{NodeSet, PodInfo, View};
 use crate::steps::{Step, by_hand};
 
@@ -92,8 +92,7 @@ pub(super) fn misplaced(
 ) -> Option<SuggestedChange> {
     let view = question.view;
     let volume = located(view, pod).next()?;
-    let class = view.volumes().shown().class(&volume.volume.class);
-    let class = &class.filter(|class| !class.waits_for_consumer)?.name;
+    let (reason, remedy) = why_misplaced(view, pod, &volume)?;
     let refusal = verdicts.iter().find_map(|verdict| refusal_there(question, pod, verdict));
     let refusal = refusal.or_else(|| {
         let there = whereabouts(view, &volume);
@@ -101,20 +100,40 @@ pub(super) fn misplaced(
             .then(|| format!("{there}, which its node affinity excludes. No new node can help"))
     })?;
 
-    let cause = format!(
-        "{refusal}. StorageClass {class} has volumeBindingMode Immediate, so it places volumes \
-         without regard to their pods"
-    );
+    let cause = format!("{refusal}. {reason}");
     let creator = if pod.is_of("Job") { "its Job" } else { "the pod" };
     let text = format!(
-        "use a StorageClass with volumeBindingMode WaitForFirstConsumer. Then, only if the claim \
-         {} has never had data, delete it and {creator}",
+        "{remedy}. Then, only if the claim {} has never had data, delete it and {creator}",
         volume.claim
     );
     let nodes = Some(fits_without_claims(question, pod)).filter(|nodes| *nodes > 0)?;
     let member = PendingMember::of(view, question.presets, pod);
     let procedure = member.and_then(|member| member.replacement(replay).ok()).unwrap_or_default();
     Some(SuggestedChange { nodes, ..change(question, cause, vec![by_hand(text, &procedure)]) })
+}
+
+/// Why a volume was created without regard to its pod, and what prevents this the next time.
+fn why_misplaced(
+    view: &View<'_>,
+    pod: &PodInfo,
+    volume: &Located<'_>,
+) -> Option<(String, &'static str)> {
+    let volumes = view.volumes().shown();
+    let class = volumes.class(&volume.volume.class)?;
+    if !class.waits_for_consumer {
+        let reason = format!(
+            "StorageClass {} has volumeBindingMode Immediate, so it places volumes without regard \
+             to their pods",
+            class.name
+        );
+        return Some((reason, "use a StorageClass with volumeBindingMode WaitForFirstConsumer"));
+    }
+
+    let claim = volumes.claims_of(pod).flatten().find(|claim| claim.key.name == *volume.claim)?;
+    let source = claim.source.as_ref()?;
+    let selected = view.nodes().find(claim.selected_node.as_ref()?)?;
+    let reason = format!("The volume is a clone of {source}, and did not follow the selected node");
+    (!volume.nodes.contains(selected)).then_some((reason, WITHOUT_SOURCE))
 }
 
 /// Whether the pod would refuse even the nodes that it accepts if they were beside its volume.

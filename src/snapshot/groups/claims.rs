@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Groups, Set};
+use crate::api::claim::DataSource;
 use crate::groups::{ClaimSet, GroupKey, Membership};
 use crate::model::{Labels, PodKey, Str};
-use crate::snapshot::PodInfo;
 use crate::snapshot::volumes::ClaimInfo;
+use crate::snapshot::{PodInfo, Snapshot};
 
 /// The names of the claims that presets know by their labels, group by group.
 #[derive(Debug, Default)]
@@ -93,5 +94,28 @@ impl Groups {
         let same = self.by_key.range(first.clone()..);
         let same = same.take_while(|(other, _)| uncontrolled(other) == first);
         same.max_by_key(|(_, group)| group.members.len()).map(|(key, _)| key)
+    }
+}
+
+impl Snapshot {
+    /// What a new volume of the pod would be a clone of. A driver can create a clone beside its
+    /// source, whichever node the scheduler selects. That does not matter if all nodes reach it.
+    pub(crate) fn source_of_new_volume(&self, pod: &PodInfo) -> Option<&DataSource> {
+        self.volumes.claims_of(pod).flatten().find_map(|claim| {
+            let volume = self.volumes.volume(&claim.volume);
+            let source = match self.groups().replica_of_claim(&claim.key) {
+                Some((_, set, pod)) => set.source_of(&claim.key.name, &pod)?,
+                // An operator may use the same source again. Nobody can edit the old claim, so one
+                // restore of a cloud disk, which works in all zones, must not block moves forever.
+                None => claim.source.as_ref().filter(|source| {
+                    *source.kind != *"VolumeSnapshot"
+                        || volume.is_none_or(|volume| volume.is_local())
+                })?,
+            };
+            // The volumes of manifests are simulated, and prove nothing.
+            let is_shared =
+                self.rendered.is_empty() && volume.is_some_and(|volume| volume.affinity.is_none());
+            (!is_shared).then_some(source)
+        })
     }
 }

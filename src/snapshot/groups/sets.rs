@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use crate::api;
+use crate::api::claim::DataSource;
 use crate::groups::{ClaimedMember, Definition, GroupKey, Software, Tie};
 use crate::model::{Labels, Str};
 
@@ -22,6 +23,8 @@ pub(super) struct Set {
     /// The ordinal of its first pod.
     first: u32,
     claims: Vec<ClaimName>,
+    /// The claim templates that have a data source, by name.
+    sources: Vec<(Str, DataSource)>,
     /// The groups to which it adds its replicas.
     pub wanted: Vec<Wanted>,
 }
@@ -65,6 +68,10 @@ impl Set {
         let is_made = |name: &Str| {
             set.spec.volume_claim_templates.iter().any(|claim| claim.metadata.name == *name)
         };
+        let sources =
+            set.spec.volume_claim_templates.iter().filter_map(|claim| {
+                Some((claim.metadata.name.clone(), claim.spec.source()?.clone()))
+            });
         let first = set.spec.ordinals.as_ref().map_or(0, |ordinals| ordinals.start);
         let main = template.spec.main_container(is_made);
         Some(Self {
@@ -82,6 +89,7 @@ impl Set {
             }),
             first: u32::try_from(first).unwrap_or(0),
             claims: made.chain(named).collect(),
+            sources: sources.collect(),
             wanted: Vec::new(),
         })
     }
@@ -92,6 +100,7 @@ impl Set {
         asked(self) == asked(other)
             && self.labels == other.labels
             && self.claims == other.claims
+            && self.sources == other.sources
             && self.program == other.program
             && self.software == other.software
             && self.ties == other.ties
@@ -108,6 +117,12 @@ impl Set {
         self.claims
             .iter()
             .any(|claim| matches!(claim, ClaimName::Template(own) if **own == *template))
+    }
+
+    /// The data source in the template of a claim of one of its pods.
+    pub(super) fn source_of(&self, claim: &str, pod: &str) -> Option<&DataSource> {
+        let template = claim.strip_suffix(pod)?.strip_suffix('-')?;
+        self.sources.iter().find(|(name, _)| **name == *template).map(|(_, source)| source)
     }
 
     /// Whether it asks for the pod with this ordinal.

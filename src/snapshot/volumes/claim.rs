@@ -37,6 +37,8 @@ pub struct ClaimInfo {
     pub access_modes: Vec<Str>,
     pub mode: Str,
     pub attributes_class: Str,
+    /// What its volume is a clone of.
+    pub(crate) source: Option<api::claim::DataSource>,
     /// Which volumes it takes, if it says so.
     pub selector: Option<Result<Selector, SelectorError>>,
     /// The uid of the object that manages the claim; empty if none.
@@ -63,6 +65,7 @@ impl ClaimInfo {
             access_modes: spec.access_modes.clone(),
             mode: mode_or_default(spec.volume_mode.as_ref()),
             attributes_class: spec.volume_attributes_class_name.clone().unwrap_or_default(),
+            source: spec.source().cloned(),
             selector: spec.selector.as_ref().map(|selector| selector.compile()),
             controller: meta.controller().map_or_else(Str::default, |owner| owner.uid.clone()),
         }
