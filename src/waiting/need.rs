@@ -31,8 +31,9 @@ pub(crate) fn is_needed(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains
     let snapshot = view.snapshot();
     let is_lost = |member: &&Member| {
         let is_only_expected = snapshot.node_of(&member.pod.uid).is_none();
+        let is_hold = || snapshot.groups().of_known(&member.pod.uid).is_empty();
         match Health::of(view, &member.pod, member.node) {
-            _ if is_only_expected => may_have_run(&member.pod, view),
+            _ if is_only_expected => is_hold() || may_have_run(&member.pod, view),
             Health::Down(DownReason::NotReady) => match end_of_startup(&member.pod) {
                 Some(end) => end <= snapshot.time || member.pod.start_failure.is_some(),
                 None => member.pod.unready,
