@@ -23,12 +23,13 @@ impl World<'_> {
         !self.healed && Dice::new(self.plan.seed, "holds").permille(REFUSING_PERMILLE)
     }
 
-    /// Runs until no hold is left. L9 is broken if one stays.
+    /// Runs until no hold and no wait is left. L9 is broken if a hold stays.
     pub(super) fn let_holds_end(&mut self) -> Result<(), ProfileError> {
         let mut changes = self.checker.repair.changes;
         let mut deadline = self.now.plus(ENDED_WITHIN);
 
         while self.checker.broken.is_none() {
+            self.excuse_waits();
             let hold = self.history.pods.keys().find(|key| is_hold(key)).cloned();
             if hold.is_none() && self.now >= self.may_wait_until {
                 break;

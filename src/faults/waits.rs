@@ -6,14 +6,15 @@ use jiff::Timestamp;
 use serde_json::Value;
 
 use super::clock::date_of;
-use super::history::{StoredObject, StoredWrite};
 use super::world::World;
+use crate::api;
 use crate::model::later;
 
 /// No wait ends later after the creation of its pod.
 const WAIT_MAX: Duration = Duration::from_secs(15 * 60);
-/// A slow clock has lost two minutes when the faults end. The binding gets another minute.
-const BOUND_WITHIN: Duration = Duration::from_secs(3 * 60);
+/// A slow clock has lost this much when the faults end.
+const CLOCK_LAG_MAX: Duration = Duration::from_secs(2 * 60);
+const BOUND_WITHIN: Duration = Duration::from_secs(60);
 
 impl World<'_> {
     /// The date that the API server puts into an object now.
@@ -21,16 +22,20 @@ impl World<'_> {
         Timestamp::from_second(date_of(self.now).as_second()).ok()
     }
 
-    /// A member may stay pending until the time that it has announced, within the limit.
-    pub(super) fn excuse_wait(&mut self, write: &StoredWrite) -> Option<()> {
-        let pod = write.new.as_ref().and_then(StoredObject::pod)?;
-        let text = pod.metadata.annotations.get("quorate.dev/wait")?;
-        let wait: Value = serde_json::from_str(text).ok()?;
-        let announced: Timestamp = wait["until"].as_str()?.parse().ok()?;
-
-        let end = announced.min(later(pod.metadata.creation_timestamp?, WAIT_MAX));
-        let left = later(end, BOUND_WITHIN).duration_since(date_of(self.now));
-        self.let_pods_wait(left.try_into().ok()?);
-        Some(())
+    /// Puts off the check of L1 while a member waits.
+    pub(super) fn excuse_waits(&mut self) {
+        let pending = self.history.pods.values().filter(|pod| pod.spec.node_name.is_empty());
+        let last_end = pending.filter_map(|pod| end_of_wait(pod)).max();
+        if last_end.is_some_and(|end| date_of(self.now) < later(end, CLOCK_LAG_MAX)) {
+            self.let_pods_wait(BOUND_WITHIN);
+        }
     }
+}
+
+/// The time that the pod's annotation announces, within the limit.
+fn end_of_wait(pod: &api::Pod) -> Option<Timestamp> {
+    let text = pod.metadata.annotations.get("quorate.dev/wait")?;
+    let wait: Value = serde_json::from_str(text).ok()?;
+    let announced: Timestamp = wait["until"].as_str()?.parse().ok()?;
+    Some(announced.min(later(pod.metadata.creation_timestamp?, WAIT_MAX)))
 }

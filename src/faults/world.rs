@@ -256,7 +256,6 @@ impl<'a> World<'a> {
             let lag = self.dice.network.micros(100, self.plan.lag_ms * 1000);
             self.push(self.now.plus(lag), WorldEvent::Apply(replica, write.revision));
         }
-        self.excuse_wait(write);
         self.kubelet_sees(write);
         self.controllers_see(write);
         self.workloads_see(write);
