@@ -6,15 +6,14 @@ use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use serde_json::json;
-
 use super::reach::{has_volume, reaching_claims_of};
+use super::relaxing::requiring_policy;
 use super::shrinking::{CrowdedAfterShrinking, crowded_after_shrinking};
 use crate::framework::{
     Advice, BlockedPod, ClusterEvent, Effort, Filter, Hint, Prepared, Proposal, ReadyFilter,
     Refusals, Status, StorageEvent,
 };
-use crate::groups::{Definition, LevelRule, Membership, Mode, Rule, Source};
+use crate::groups::{Definition, Membership, Mode, Rule};
 use crate::model::Str;
 use crate::placement::{
     FailureDomains, HOST, LevelDomains, Quota, TopologyMemo, Unit, UnitKind, Units, levels_of,
@@ -23,7 +22,6 @@ use crate::plugins::demands::demands;
 use crate::plugins::drivers::Drivers;
 use crate::plugins::eligibility::eligible_nodes;
 use crate::snapshot::{Domain, Group, NodeIndex, NodeInfo, NodeSet, PodInfo, View};
-use crate::steps::Command;
 
 /// So many domains a refusal names.
 const NAMED_MAX: usize = 5;
@@ -139,7 +137,7 @@ pub fn advice(blocked: &BlockedPod<'_>, memo: &TopologyMemo, kind: UnitKind) -> 
     };
     let level = widest.level.clone();
     let position = widest.position;
-    let policy = widest.group.requiring_policy(&level);
+    let policy = requiring_policy(&widest.group.membership, &level);
     let warning = match widest.group.membership.definition.defaults_for(&level) {
         Some(_) => {
             "this weakens the rule for all databases. If the chart has created the policy, also \
@@ -431,38 +429,6 @@ impl GroupOfPod {
             (_, Mode::Preferred) => quota.members_max,
         };
         self.membership.definition.max_members.map_or(limit, |max| limit.min(max))
-    }
-
-    /// The policy that requires a level for the group, and the command that makes it preferred.
-    fn requiring_policy(&self, level: &str) -> Option<(String, Command)> {
-        let Membership { definition, key, .. } = &self.membership;
-        let is_required = |rule: &LevelRule| &*rule.key == level && rule.mode == Mode::Required;
-        if !definition.level_rule(level).is_some_and(is_required) {
-            return None;
-        }
-        let (source, levels) = match definition.defaults_for(level) {
-            Some(defaults) => (&Source::ClusterPolicy(defaults.name.clone()), &defaults.levels),
-            None => (&definition.source, &definition.levels),
-        };
-        let levels = levels.iter().map(|rule| match is_required(rule) {
-            true => LevelRule { mode: Mode::Preferred, ..rule.clone() },
-            false => rule.clone(),
-        });
-        let patch = json!({"spec": {"levels": levels.collect::<Vec<_>>()}});
-        let (kind, object) = match source {
-            Source::Policy(name) => {
-                let object = Command::kubectl("patch")
-                    .namespace(&key.namespace)
-                    .object("placementpolicy", name);
-                (format!("PlacementPolicy {name}"), object)
-            }
-            Source::ClusterPolicy(name) => {
-                let object = Command::kubectl("patch").object("clusterplacementpolicy", name);
-                (format!("ClusterPlacementPolicy {name}"), object)
-            }
-            Source::Preset(_) | Source::Owner => return None,
-        };
-        Some((kind, object.flag("--type", "merge").flag("--patch", patch)))
     }
 }
 

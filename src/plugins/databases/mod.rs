@@ -8,6 +8,7 @@ mod primary_balance;
 mod quorum_preemption;
 mod quorum_spread;
 mod reach;
+mod relaxing;
 mod room_look_ahead;
 mod safer_places;
 mod shrinking;
