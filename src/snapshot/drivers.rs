@@ -7,7 +7,7 @@ use crate::model::Str;
 const DRIVERS_MAX: usize = 64;
 
 impl Snapshot {
-    /// Empty if no node has the driver: the provisioner may need none, and a dump may lack CSINodes.
+    /// Empty if no node has the driver: a provisioner may need none, or a dump lack CSINodes.
     pub(crate) fn nodes_without_driver(&self, driver: &Str) -> NodeSet {
         let mut cache = self.topology.borrow_mut();
         if let Some(nodes) = cache.without_driver.get(driver) {

@@ -120,8 +120,8 @@ impl<'a> Question<'a> {
     }
 
     /// Whether the member can have its old node. If that node is unknown, a member that may have
-    /// run before counts as restarting, unless a safer node is closed or on its way. Otherwise, each
-    /// rolling update of a badly placed database would stall.
+    /// run before counts as restarting, unless a safer node is closed or on its way. Otherwise,
+    /// each rolling update of a badly placed database would stall.
     fn only_restarts(&self, old_node: Option<&Str>, room: &Room) -> bool {
         let Self { framework, view, pod, .. } = *self;
         let Some(name) = old_node else {

@@ -1,14 +1,13 @@
 //! Why a pod waits although no filter explains it.
 
-use super::{ExplainQuestion, SuggestedChange, preemption, volumes};
+use super::waits::wait;
+use super::{ExplainQuestion, SuggestedChange, volumes};
 use crate::framework::describe;
 use crate::model::Str;
-use crate::placement::{FailureDomains, Topology};
 use crate::plugins::REASON_NO_SPACE;
 use crate::snapshot::PodInfo;
 use crate::snapshot::volumes::ClaimInfo;
 use crate::steps::{Command, Step};
-use crate::waiting::{Forecast, Obstacle, Question, how_to_end, in_words};
 
 /// The reason of the events in which a scheduler explains a refusal.
 const FAILED_SCHEDULING: &str = "FailedScheduling";
@@ -101,36 +100,4 @@ pub(super) fn last_refusal<'a>(
         });
         events.max_by_key(|event| &event.metadata.name).map(|event| &event.message)
     })
-}
-
-/// Quorate holds the pod back from a node, because another place would be safer.
-pub(super) fn wait(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<SuggestedChange> {
-    let view = question.view;
-    let domains = FailureDomains::of(view, &Topology::default());
-    let waiting = Question::new(question.framework, view, &domains, pod);
-    let Forecast { node, victims, wait, .. } = waiting.forecast()?;
-    let Some((plugin, wait)) = wait else {
-        let fits = question.framework.filter(pod, view).is_ok_and(|it| !it.feasible.is_empty());
-        return (fits && !victims.is_empty())
-            .then(|| preemption::of_victims(view, pod, node, &victims));
-    };
-
-    let cause = format!(
-        "Quorate waits until {} ({} left) for {}, which is safer for its database than node {}",
-        wait.record.until,
-        in_words(waiting.seconds_left(&wait)),
-        wait.room.describe(view),
-        view.nodes().name(node),
-    );
-    let cordoned = wait.room.with(Obstacle::Cordoned).iter().next();
-    let uncordon = cordoned
-        .map(|node| format!("uncordon {} after its maintenance, ", view.nodes().name(node)));
-    let text = format!(
-        "wait, {}or add a safe node. After the wait, the pod takes the safest node that has room. \
-         To end the wait now, {}",
-        uncordon.unwrap_or_default(),
-        how_to_end(pod, view),
-    );
-    let steps = vec![Step::wait(text).with([describe("pod", &pod.key)])];
-    Some(SuggestedChange::new(&plugin, cause, steps, 1))
 }

@@ -17,6 +17,7 @@ mod tests;
 mod uncreated;
 mod verdicts;
 mod volumes;
+mod waits;
 mod zones;
 
 use std::collections::BTreeMap;
@@ -152,7 +153,7 @@ pub fn explain(question: &ExplainQuestion<'_>) -> Result<Explanation, CycleError
         unblock.extend(delays::delay(question, &info, feasible.len()));
     } else if question.node.is_none() && unblock.iter().all(|it| it.plugin == scheduler::FIELD) {
         // This is what happens once the scheduler runs.
-        unblock.extend(delays::wait(question, &info));
+        unblock.extend(waits::wait(question, &info));
     }
     let mut moves = question.objects.moves.iter();
     let moving = moves.find(|one| one.pod() == info.key && one.status.phase.is_active());

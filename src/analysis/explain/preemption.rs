@@ -1,17 +1,12 @@
 //! Pods with a lower priority that the scheduler evicts for a pending one.
 
-use std::sync::Arc;
-
-use super::delays::{last_refusal, wait};
+use super::delays::last_refusal;
+use super::waits::{of_victims, wait};
 use super::{ExplainQuestion, SuggestedChange};
 use crate::framework::{Diagnosis, KnownEvictions, PREEMPTION, PostFiltered, describe};
-use crate::model::all_of;
 use crate::scheduler::reported_stop;
-use crate::snapshot::{NodeIndex, PodInfo, View};
+use crate::snapshot::PodInfo;
 use crate::steps::{Command, Step};
-
-/// So many pods are named.
-const PODS_NAMED_MAX: usize = 3;
 
 /// The evictions with which the scheduler makes room for the pod; none if it cannot.
 pub(super) fn evictions(
@@ -40,27 +35,4 @@ pub(super) fn evictions(
     let best = candidates.first()?;
     let change = of_victims(question.view, pod, best.node, &best.victims);
     Some(SuggestedChange { nodes: candidates.len(), ..wait(question, pod).unwrap_or(change) })
-}
-
-/// The pod gets a node once these pods have left it.
-pub(super) fn of_victims(
-    view: &View<'_>,
-    pod: &PodInfo,
-    node: NodeIndex,
-    victims: &[Arc<PodInfo>],
-) -> SuggestedChange {
-    let node = view.nodes().name(node);
-    let names = all_of(victims.iter().map(|victim| &victim.key.name), PODS_NAMED_MAX);
-    let (pods, have, leave, them) = match victims.len() {
-        1 => ("pod", "has", "leaves", "this pod"),
-        _ => ("pods", "have", "leave", "these pods"),
-    };
-    let cause = format!(
-        "it needs the room of {pods} {names}, which {have} a lower priority and {leave} node \
-         {node} soon"
-    );
-    let text =
-        format!("wait until its scheduler has evicted {them}; if it does not, look at the events");
-    let steps = vec![Step::wait(text).with([describe("pod", &pod.key)])];
-    SuggestedChange::new(PREEMPTION, cause, steps, 1)
 }

@@ -1,0 +1,68 @@
+//! Why a pod waits for a safer place, or for the pods that leave one.
+
+use std::sync::Arc;
+
+use super::{ExplainQuestion, SuggestedChange};
+use crate::framework::{PREEMPTION, describe};
+use crate::model::all_of;
+use crate::placement::{FailureDomains, Topology};
+use crate::snapshot::{NodeIndex, PodInfo, View};
+use crate::steps::Step;
+use crate::waiting::{Forecast, Obstacle, Question, how_to_end, in_words};
+
+/// So many pods are named.
+const PODS_NAMED_MAX: usize = 3;
+
+/// Quorate holds the pod back from a node, because another place would be safer.
+pub(super) fn wait(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<SuggestedChange> {
+    let view = question.view;
+    let domains = FailureDomains::of(view, &Topology::default());
+    let waiting = Question::new(question.framework, view, &domains, pod);
+    let Forecast { node, victims, wait, .. } = waiting.forecast()?;
+    let Some((plugin, wait)) = wait else {
+        let fits = question.framework.filter(pod, view).is_ok_and(|it| !it.feasible.is_empty());
+        return (fits && !victims.is_empty()).then(|| of_victims(view, pod, node, &victims));
+    };
+
+    let cause = format!(
+        "Quorate waits until {} ({} left) for {}, which is safer for its database than node {}",
+        wait.record.until,
+        in_words(waiting.seconds_left(&wait)),
+        wait.room.describe(view),
+        view.nodes().name(node),
+    );
+    let cordoned = wait.room.with(Obstacle::Cordoned).iter().next();
+    let uncordon = cordoned
+        .map(|node| format!("uncordon {} after its maintenance, ", view.nodes().name(node)));
+    let text = format!(
+        "wait, {}or add a safe node. After the wait, the pod takes the safest node that has room. \
+         To end the wait now, {}",
+        uncordon.unwrap_or_default(),
+        how_to_end(pod, view),
+    );
+    let steps = vec![Step::wait(text).with([describe("pod", &pod.key)])];
+    Some(SuggestedChange::new(&plugin, cause, steps, 1))
+}
+
+/// The pod gets a node once these pods have left it.
+pub(super) fn of_victims(
+    view: &View<'_>,
+    pod: &PodInfo,
+    node: NodeIndex,
+    victims: &[Arc<PodInfo>],
+) -> SuggestedChange {
+    let node = view.nodes().name(node);
+    let names = all_of(victims.iter().map(|victim| &victim.key.name), PODS_NAMED_MAX);
+    let (pods, have, leave, them) = match victims.len() {
+        1 => ("pod", "has", "leaves", "this pod"),
+        _ => ("pods", "have", "leave", "these pods"),
+    };
+    let cause = format!(
+        "it needs the room of {pods} {names}, which {have} a lower priority and {leave} node \
+         {node} soon"
+    );
+    let text =
+        format!("wait until its scheduler has evicted {them}; if it does not, look at the events");
+    let steps = vec![Step::wait(text).with([describe("pod", &pod.key)])];
+    SuggestedChange::new(PREEMPTION, cause, steps, 1)
+}
