@@ -1,6 +1,8 @@
 """Installs Quorate with its chart, and asks it questions."""
 
 import json
+from dataclasses import dataclass
+from datetime import datetime
 from pathlib import Path
 
 import kube
@@ -13,6 +15,17 @@ CHART = kube.REPOSITORY / "deploy/chart"
 GUARD = "evictionGuard.enabled=true"
 PAUSE_IMAGE = "repair.placeholders.image=test.invalid/pause:1"
 REPAIR = f"repair.enabled=true,{PAUSE_IMAGE}"
+
+
+@dataclass(frozen=True)
+class Wait:
+    pod: str
+    since: datetime
+    until: datetime
+
+    @property
+    def seconds(self) -> int:
+        return round((self.until - self.since).total_seconds())
 
 
 def install(*values: str, chart: Path = CHART) -> None:
@@ -72,3 +85,26 @@ def holds() -> list[Pod]:
 def own_pods(kind: str) -> list[Pod]:
     """The placeholders or the anchors of an installation without repair."""
     return kube.pods(f"quorate.dev/{kind}", namespace="quorate-holds")
+
+
+def waits(pods: list[Pod]) -> list[Wait]:
+    """The waits that Quorate has stored on those of the pods that are pending."""
+    found = []
+    for pod in pods:
+        if not pod.node and (stored := pod.annotations.get("quorate.dev/wait")):
+            times = (datetime.fromisoformat(json.loads(stored)[key]) for key in ("since", "until"))
+            found.append(Wait(pod.name, *times))
+    return found
+
+
+def placed_unsafely() -> set[str]:
+    """The pods that have a warning about their place."""
+    selector = "fieldSelector=reason=PlacedUnsafely,type=Warning"
+    events = kube.get(f"/api/v1/namespaces/{kube.NAMESPACE}/events?{selector}")["items"]
+    return {event["involvedObject"]["name"] for event in events}
+
+
+def metrics(replica: Pod) -> list[str]:
+    path = f"/api/v1/namespaces/{NAMESPACE}/pods/{replica.name}:10261/proxy/metrics"
+    with kube.send("GET", path) as response:
+        return response.read().decode().splitlines()

@@ -126,13 +126,18 @@ def drain_in_full_zone() -> None:
     member = next(pod for pod in orders.members() if pod.node == drained)
     nodes.start(full)
     Application("web", replicas=1, cpu="1500m", only_on=(full,)).start()
-    predicted = quorate.ask("what-if", "drain", drained)["withoutSafeRoom"]
-    expect(predicted == [f"{kube.NAMESPACE}/{member.name}"], "Quorate predicts the wait")
+    predicted = quorate.ask("what-if", "drain", drained)
+    name = f"{kube.NAMESPACE}/{member.name}"
+    expect(predicted["withoutSafeRoom"] == [name], "Quorate predicts the wait")
+    expect(predicted["waits"] == [{"pod": name, "seconds": 15 * 60}], "it is to last 15 minutes")
     client = Client(orders)
 
     kube.kubectl("drain", drained, "--timeout=2m")
     wait_until("a placeholder asks for a node", partial(quorate.own_pods, "placeholder"))
-    expect("Quorate waits for it" in str(quorate.ask("why")), "`why` has the reason")
+    [wait] = wait_until("the member waits", lambda: quorate.waits(orders.members()))
+    # The 15 minutes count from the cordon, which is older than the pod.
+    expect(14 * 60 <= wait.seconds <= 15 * 60, f"it waits for {wait.seconds} s, as predicted")
+    expect("Quorate waits until" in str(quorate.ask("why")), "`why` has the reason")
     nodes.start(added)
 
     expect(sorted(orders.wait().zones()) == ["a", "b", "c"], "orders is still in three zones")
