@@ -37,6 +37,8 @@ mod contract;
 mod control_plane;
 mod corpora;
 #[cfg(feature = "kubernetes")]
+mod csi;
+#[cfg(feature = "kubernetes")]
 mod custom_plugin;
 #[cfg(feature = "kubernetes")]
 mod declared;
