@@ -11,6 +11,9 @@
 {{- if not (or (kindIs "invalid" $patience) (regexMatch "^([0-9]+([.][0-9]+)?(ms|s|m|h|d))*$" (toString $patience))) }}
 {{- fail (printf "patience: %s: expected a duration such as 5m or 7d, or 0s" (toJson $patience)) }}
 {{- end }}
+{{- if regexMatch "(^|[a-z])([0-9]{5,}([.][0-9]+)?d|[0-9]{7,}([.][0-9]+)?h|[0-9]{9,})" (toString $patience) }}
+{{- fail (printf "patience: %q: the number is too large; expected at most 9999d" $patience) }}
+{{- end }}
 {{- with .Values.requiredLevel }}
 {{- if not (regexMatch "^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$" .) }}
 {{- fail (printf "requiredLevel: %q: expected the key of a node label, such as topology.kubernetes.io/zone" .) }}

@@ -93,6 +93,7 @@ fn wrong_values_are_rejected_with_a_helpful_message() {
     for patience in ["patience=0", "patience=\"1w\"", "patience=\"-5m\""] {
         check(&[IMAGE, patience], "expected a duration such as 5m or 7d, or 0s");
     }
+    check(&[IMAGE, "patience=\"999999d\""], "the number is too large");
     check(&[IMAGE, "requiredLevel=\"zone=a\""], "expected the key of a node label");
     check(&[IMAGE, "image.digest=\"latest\""], "at '/image/digest'");
     check(&[IMAGE, "affinity.node={}"], "invalid propertyName 'node'");
