@@ -180,8 +180,8 @@ impl Rig {
         self.run("csi", &[], "The driver runs.");
         let flags = [
             &format!("--kubeconfig={}", self.plane.kubeconfig(CONTROLLERS).display()),
-            // An absolute path can be too long for a socket.
-            "--csi-address=unix:csi.sock",
+            // The address must be absolute, and the real path can be too long for a socket.
+            "--csi-address=/proc/self/cwd/csi.sock",
             "--retry-interval-max=2s",
             "--enable-capacity",
             "--capacity-ownerref-level=-1",
