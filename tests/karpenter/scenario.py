@@ -114,6 +114,8 @@ def install(cluster: Cluster, quorate: str) -> None:
     run("kubectl", "create", "-f", cluster.tools / "crds", "-f", HERE / "../../deploy/crds")
     run("kubectl", "wait", "--for=condition=Established", "crds", "--all", "--timeout=2m")
     run("kubectl", "create", "-f", HERE / "cluster.yaml")
+    if cluster.mode == "repair":
+        run("kubectl", "create", "-f", HERE / "no-wait.yaml")
     cluster.start(
         "karpenter",
         cluster.tools / "karpenter",
