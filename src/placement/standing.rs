@@ -225,11 +225,13 @@ impl GroupStanding<'_> {
     }
 
     /// The levels that were given up, because the rule asks for the impossible there or because
-    /// other nodes had no room. A level that a policy requires is never given up.
+    /// other nodes had no room. A `Required` level counts only if members break it, for example
+    /// because they have followed their volumes.
     pub fn degraded(&self) -> impl Iterator<Item = &LevelStanding> {
-        self.spread_levels()
-            .filter(|level| level.mode != Mode::Required)
-            .filter(|level| !level.quota.feasible || level.members_max > level.quota.members_max)
+        self.spread_levels().filter(|level| {
+            let is_given_up = level.mode != Mode::Required && !level.quota.feasible;
+            is_given_up || level.members_max > level.quota.members_max
+        })
     }
 }
 

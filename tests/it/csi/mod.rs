@@ -154,5 +154,5 @@ fn members_follow_their_clones_with_a_warning_and_no_plan_moves_them() {
         Some(rig.ask("plan")).filter(|plan| plan.contains("would be a clone"))
     });
     assert!(!plan.contains("newVolume"), "{plan}");
-    rig.expect_warning("PlacedUnsafely");
+    rig.expect_warning("QuorumDegraded");
 }
