@@ -120,15 +120,12 @@ impl<'a> Question<'a> {
     }
 
     /// Whether the member can have its old node. If that node is unknown, a member that may have
-    /// run before counts as restarting, unless a safer node is closed or on its way. Otherwise,
-    /// each rolling update of a badly placed database would stall.
+    /// run before counts as restarting, unless room for it is in sight. Otherwise, each rolling
+    /// update of a badly placed database would stall.
     fn only_restarts(&self, old_node: Option<&Str>, room: &Room) -> bool {
         let Self { framework, view, pod, .. } = *self;
         let Some(name) = old_node else {
-            return pod.template.wait.is_none()
-                && need::may_have_run(pod, view)
-                && room.expected_until.is_none()
-                && room.nodes.keys().all(|obstacle| *obstacle == Obstacle::Full);
+            return need::may_have_run(pod, view) && !room.is_in_sight(pod, view);
         };
         view.nodes().find(name).is_some_and(|node| framework.fits(pod, view, node))
     }

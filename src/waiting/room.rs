@@ -11,6 +11,7 @@ use crate::api::moves::PLACEHOLDER_LABEL;
 use crate::framework::SaferPlaces;
 use crate::model::{CORDONED, Str, Taint, later};
 use crate::placement::{TopologyMemo, ZONE};
+use crate::plugins::demands::demands;
 use crate::plugins::drivers::Drivers;
 use crate::plugins::usable::{expected_zones, new_claims, pool_adds_node, usable_nodes};
 use crate::plugins::{refused_above_hosts, refused_by_required_levels};
@@ -19,7 +20,7 @@ use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, PodVolume, View};
 /// The most zones in the annotation of a pod.
 const RECORDED_ZONES_MAX: usize = 16;
 
-/// Why a safer node does not take the member now.
+/// Why a safer node does not take the member now. Those before `Storage` close it to all pods.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Obstacle {
     /// It has a startup taint, or lacks its CSI driver, the driver's label or its capacity.
@@ -93,6 +94,15 @@ impl Room {
 
     pub(super) fn is_empty(&self) -> bool {
         self.nodes.is_empty() && self.zones.is_empty()
+    }
+
+    /// Whether room is promised or being freed, or a closed node has some. A node from which the
+    /// member was drained has.
+    pub(super) fn is_in_sight(&self, pod: &PodInfo, view: &View<'_>) -> bool {
+        let demands = demands(pod.template.requests.iter(), view);
+        let has_room = |node| demands.iter().all(|demand| demand.left(node) >= demand.request);
+        let mut closed = self.nodes.range(..Obstacle::Storage).flat_map(|(_, nodes)| nodes.iter());
+        self.expected_until == Some(Timestamp::MAX) || closed.any(has_room)
     }
 
     pub(crate) fn with(&self, obstacle: Obstacle) -> NodeSet {

@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::site::{MINUTE, Site, host, member, ready, web};
-use super::waiting::{fill_zone_c, minutes_waited, third, two_members};
+use super::waiting::{fill_zone_c, third, two_members};
 use crate::api::moves::{ANCHOR_LABEL, PLACEHOLDER_LABEL};
 use crate::api::{self, Kind, ObjectChange};
 use crate::model::{CORDONED, PodKey};
@@ -79,14 +79,18 @@ fn a_member_with_a_required_level_stays_pending_and_asks_for_a_node() {
 }
 
 #[test]
-fn a_member_with_data_and_without_a_hold_waits_only_if_a_safer_node_is_closed() {
-    for (is_cordoned, minutes) in [(false, 0), (true, 15)] {
+fn a_member_with_data_and_without_a_hold_waits_only_while_a_closed_node_has_room() {
+    for (cpus, node) in [("2", "a2"), ("4", "")] {
         let mut site = full(false);
         site.add_volume(2, &[]);
-        if is_cordoned {
-            site.close("c2", CORDONED, 0);
-        }
-        assert_eq!(minutes_waited(&mut site), minutes);
+        site.add_node(host("c1", cpus).unschedulable());
+        site.set(third());
+        site.pass(MINUTE);
+        assert_eq!(site.node_of("db-2"), node);
+
+        site.add_node(host("c1", "2"));
+        site.pass(MINUTE / 4);
+        assert_eq!(site.node_of("db-2"), "a2");
     }
 }
 
