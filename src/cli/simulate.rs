@@ -25,6 +25,7 @@ use crate::sim::simulation::Simulation;
 use crate::sim::sweep::{Shard, Strategies};
 use crate::sim::timeline::{FILE_NAME, Options, Scenario, Strategy};
 use crate::steps::printable;
+use crate::waiting::in_words;
 
 /// How many pending pods, and how many pending claims, the text shows for each run.
 const PENDING_SHOWN_MAX: usize = 10;
@@ -341,16 +342,24 @@ fn spread_text(report: &SimulationReport) -> String {
     text
 }
 
-/// Whether all pods have a node.
+/// Whether all pods have a node, and who waits for it.
 fn headline(report: &SimulationReport) -> String {
-    match (report.placed, report.pending) {
+    let outcome = match (report.placed, report.pending) {
         (0, 0) => "No pod is pending, so there is nothing to place.".to_owned(),
         (1, 0) => "The pending pod gets a node.".to_owned(),
         (placed, 0) => format!("All {placed} pending pods get a node."),
         (0, 1) => "The pending pod fits on no node.".to_owned(),
         (placed, 1) => format!("1 of {} pods stays Pending.", placed + 1),
         (placed, pending) => format!("{pending} of {} pods stay Pending.", placed + pending),
-    }
+    };
+    let pods = report.runs.iter().take(1).flat_map(|run| &run.pods);
+    let waits = pods.filter_map(|pod| Some((pod.wait_seconds?, &pod.namespace, &pod.name)));
+    let Some((seconds, namespace, name)) = waits.clone().max() else { return outcome };
+    let who = match waits.count() {
+        1 => plain(&format!("{namespace}/{name} first waits")),
+        count => format!("{count} members first wait"),
+    };
+    format!("{outcome}\n{who} up to {} for a safer node.", in_words(seconds))
 }
 
 fn runs_table(runs: &[RunReport]) -> Table {

@@ -16,6 +16,7 @@ use super::placer::Placer;
 use super::scaling::ScalingStep;
 use super::world::SimulatedCluster;
 use crate::api;
+use crate::api::wait::WaitRecord;
 use crate::model::{CPU, Instant, MEMORY, PodKey, Str};
 use crate::placement::map::Map;
 use crate::placement::{HOST, RACK, ZONE};
@@ -117,6 +118,10 @@ pub struct PodReport {
     pub node: Str,
     /// Why no node fits.
     pub refusals: Vec<Refusal>,
+    /// When its wait for a safer node ends at the latest, in seconds from the start of that wait
+    /// or of the run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub wait_seconds: Option<u64>,
 }
 
 /// The requested part of a resource. CPU is in milli-CPU, memory in bytes.
@@ -229,7 +234,11 @@ fn pod_report(world: &SimulatedCluster, pod: &api::Pod) -> Option<PodReport> {
     };
     let namespace = pod.metadata.namespace.clone();
     let name = pod.metadata.name.clone();
-    Some(PodReport { namespace, name, node, refusals })
+    let wait_seconds = WaitRecord::of(pod).and_then(|wait| {
+        let start = wait.since.max(world.scheduler.start_time);
+        u64::try_from(wait.until.as_second() - start.as_second()).ok()
+    });
+    Some(PodReport { namespace, name, node, refusals, wait_seconds })
 }
 
 fn utilisation(snapshot: &Snapshot) -> BTreeMap<Str, Utilisation> {

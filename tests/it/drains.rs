@@ -219,12 +219,25 @@ fn why_knows_the_wait_of_a_drained_member() {
         }]});
         let since = "2026-03-01T12:00:00Z";
         let until = "2026-03-01T12:03:00Z";
-        let wait = json!({"uid": pod["metadata"]["uid"], "since": since, "until": until});
+        let wait =
+            json!({"uid": pod["metadata"]["uid"], "since": since, "until": until, "from": "c1"});
         pod["metadata"]["annotations"] = json!({"quorate.dev/wait": wait.to_string()});
         pod["metadata"]["creationTimestamp"] = json!(since);
     });
     case.check("why", "Quorate waits until 2026-03-01T12:03:00Z (3 minutes left)");
     case.check("why", "room on node c2");
+    case.check("simulate", "default/db-2 first waits up to 3 minutes for a safer node");
+}
+
+#[test]
+fn why_names_a_required_level_that_keeps_a_member_from_free_room() {
+    let mut case = beside_full_zone("");
+    case.0.push(json!({
+        "apiVersion": "quorate.dev/v1alpha1", "kind": "ClusterPlacementPolicy",
+        "metadata": {"name": "defaults"},
+        "spec": {"levels": [{"key": "topology.kubernetes.io/zone", "mode": "Required"}]},
+    }));
+    case.check("why", "a Required level keeps it off the nodes that have room");
 }
 
 #[test]

@@ -9,6 +9,8 @@ use super::{ExplainQuestion, SuggestedChange, obstacles, room, volumes};
 use crate::analysis::replay::Replay;
 use crate::framework::{Advice, BlockedPod, Effort, Proposal, Subject, describe_node};
 use crate::model::Str;
+use crate::placement::{Topology, TopologyMemo};
+use crate::plugins::refused_by_required_levels;
 use crate::plugins::usable::usable_nodes;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo};
 use crate::steps::{Action, Step};
@@ -140,11 +142,17 @@ fn safest_room(
     let usable: NodeSet = usable_nodes(pod, view).intersection(nodes).collect();
     let safest = question.framework.safest(pod, view, &usable);
     let warning = safer_if_uncordoned(question, pod, safest.iter().next()?);
-    if safest.len() == usable.len() && warning.is_none() {
+    let mut barred = refused_by_required_levels(pod, view, &TopologyMemo::new(Topology::default()));
+    barred.intersect_with(&usable_nodes(pod, view));
+    barred.difference_with(&verdict.nodes);
+    if safest.len() == usable.len() && warning.is_none() && barred.is_empty() {
         return None;
     }
 
     let cause = match located(view, pod).next() {
+        _ if !barred.is_empty() => {
+            "a Required level keeps it off the nodes that have room".to_owned()
+        }
         Some(volume) => format!("its volume is {}, where no node has room", volume.place(view)),
         None => "no node that it can use has room for it".to_owned(),
     };

@@ -36,7 +36,7 @@ pub(super) fn wait(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<Sugg
         .map(|node| format!("uncordon {} after its maintenance, ", view.nodes().name(node)));
     let text = format!(
         "wait, {}or add a safe node. After the wait, the pod takes the safest node that has room. \
-         To end the wait now, {}",
+         To end the wait now, {}. The events of the pod show the wait too",
         uncordon.unwrap_or_default(),
         how_to_end(pod, view),
     );
