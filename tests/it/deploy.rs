@@ -212,7 +212,9 @@ fn the_container_has_as_few_privileges_as_possible() {
 
 #[test]
 fn the_roles_allow_exactly_the_watched_kinds() {
-    let allowed = Manifests::read().allowed();
+    let mut allowed = Manifests::read().allowed();
+    // The events of placeholders are listed without a watch.
+    assert!(allowed.remove(&(String::new(), "events".to_owned(), "list".to_owned())));
     let watched: BTreeSet<(&str, &str)> =
         Kind::WATCHED.iter().map(|kind| (kind.group(), kind.plural())).collect();
     for expected in ["list", "watch"] {
@@ -303,7 +305,11 @@ fn the_role_has_no_unused_permissions() {
     manifests.apply(&cluster);
     cluster.create_namespace(DATABASES);
     cluster.create(&node("n1").build());
-    let _daemon = plane.start_quorate(&["run", "--http-port=0"]);
+    for name in ["n2", "n3"] {
+        cluster.create(&node(name).spec("unschedulable", json!(true)).build());
+    }
+    let placeholders = "--placeholder-priority-class=quorate-placeholder";
+    let _daemon = plane.start_quorate(&["run", "--http-port=0", placeholders]);
 
     // A binding, an event and a condition. A repeated event is patched.
     let create = |name: &str, cpu: &str| {
@@ -344,6 +350,7 @@ fn the_role_has_no_unused_permissions() {
     // Its node is not kept for it any more.
     cluster.delete::<Pod>(DATABASES, "urgent");
 
+    promise_a_node(&cluster);
     create_claiming_pods(&cluster);
     for resource in ["persistentvolumes", "persistentvolumeclaims"] {
         wait_for("a write about claims", SOON, || asked("patch", resource).then_some(()));
@@ -373,6 +380,33 @@ fn the_role_has_no_unused_permissions() {
         listed.map(|(group, resource, _)| (group.clone(), resource.clone(), "list".to_owned()));
     let needed: BTreeSet<_> = listed.chain(used.iter().cloned()).collect();
     assert_eq!(needed, manifests.allowed());
+}
+
+/// A member waits for `n3`, and learns from an event that an autoscaler adds a node.
+fn promise_a_node(cluster: &Cluster) {
+    for (name, node) in [("etcd-0", "n1"), ("etcd-1", "n2"), ("etcd-2", "")] {
+        let mut member = pod(DATABASES, name).scheduler("quorate").spec("nodeName", json!(node));
+        for key in ["name", "component", "instance"] {
+            member = member.label(&format!("app.kubernetes.io/{key}"), "etcd");
+        }
+        cluster.create(&member.build());
+    }
+
+    let placeholder = wait_for("a placeholder", SOON, || {
+        let mut pods = cluster.list::<Pod>("quorate-holds").into_iter().map(|pod| pod.metadata);
+        pods.find(|pod| pod.name.as_ref().is_some_and(|name| name.starts_with("placeholder-")))
+    });
+    let event = json!({
+        "metadata": {"generateName": "scale-up-"}, "reason": "TriggeredScaleUp",
+        "involvedObject": {"kind": "Pod", "namespace": "quorate-holds", "uid": placeholder.uid},
+    });
+    cluster.post("/api/v1/namespaces/quorate-holds/events", &event).unwrap();
+
+    wait_for("the promise in the annotation", SOON, || {
+        let annotations = cluster.get::<Pod>(DATABASES, "etcd-2")?.metadata.annotations?;
+        let wait: Value = serde_json::from_str(annotations.get("quorate.dev/wait")?).ok()?;
+        (wait["promised"] == true).then_some(())
+    });
 }
 
 /// A pod whose claim gets an existing volume, and one that needs a new volume.

@@ -57,7 +57,8 @@ mod tests {
         };
         let moves = &["create moves", "patch moves", "delete moves"][..];
         let evictions = &["create pods/eviction", "get leases"][..];
-        let placeholders = &["create pods in namespace spare"][..];
+        let placeholders =
+            &["create pods in namespace spare", "list events in namespace spare"][..];
 
         check(&["run"], &[]);
         check(&["run", "--repair"], &[moves, evictions]);

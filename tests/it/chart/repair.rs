@@ -56,7 +56,7 @@ fn each_mode_gets_only_its_flags_and_permissions() {
             "--repair-placeholder-priority-class=quorate-placeholder",
             "--repair-placeholder-image=registry.example/pause:1",
         ],
-        &["moves", "pods/eviction", "leases", "pods"],
+        &["moves", "pods/eviction", "leases", "pods", "events"],
     );
 }
 
@@ -99,7 +99,7 @@ fn check_names_what_repair_lacks() {
     shell(&plane, "kubectl delete --namespace quorate-placeholders rolebinding/quorate-repair");
     let lacking = "the ServiceAccount may not create moves, create pods in namespace \
                    quorate-placeholders, create pods/eviction, delete moves, get leases, \
-                   patch moves";
+                   list events in namespace quorate-placeholders, patch moves";
     expect("permissions", Some(lacking));
     follow(&plane, "moves.quorate.dev is missing");
     expect("CRDs", None);
