@@ -18,7 +18,7 @@ from pathlib import Path
 from statistics import mean, median, stdev
 
 HERE = Path(__file__).parent
-STRATEGIES = ("parity", "soft-spread", "database", "repair")
+STRATEGIES: tuple[str, ...] = ("parity", "soft-spread", "database", "repair")
 STRATEGIES += ("hard-spread", "required", "required-repair")
 HOUR = 3600
 
