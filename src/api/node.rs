@@ -70,7 +70,7 @@ pub struct ContainerImage {
 
 /// A [`NodeSpec`] as the API has it.
 #[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
+#[serde(default, expecting = "struct NodeSpec")]
 struct StoredSpec {
     #[serde(deserialize_with = "null_as_default", skip_serializing_if = "is_false")]
     unschedulable: bool,
@@ -79,7 +79,7 @@ struct StoredSpec {
 }
 
 #[derive(Default, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase", default)]
+#[serde(rename_all = "camelCase", default, expecting = "struct Taint")]
 struct StoredTaint {
     #[serde(deserialize_with = "null_as_default")]
     key: Str,

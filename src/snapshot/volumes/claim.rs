@@ -38,7 +38,7 @@ pub struct ClaimInfo {
     pub mode: Str,
     pub attributes_class: Str,
     /// What its volume is a clone of.
-    pub(crate) source: Option<api::claim::DataSource>,
+    pub source: Option<api::claim::DataSource>,
     /// Which volumes it takes, if it says so.
     pub selector: Option<Result<Selector, SelectorError>>,
     /// The uid of the object that manages the claim; empty if none.
