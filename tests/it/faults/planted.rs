@@ -31,7 +31,7 @@ const SEARCHED: &[(Bug, &str, u64)] = &[
     (Bug::IgnoreRelabel, "S3", 1),
     (Bug::GhostNode, "S3", 20),
     (Bug::DropDelete, "S9", 0),
-    (Bug::ListKeepsTheDead, "S9", 8),
+    (Bug::ListKeepsTheDead, "S9", 31),
     (Bug::FirstPageIsAll, "S2", 7),
     (Bug::ResumeExpired, "L4", 0),
     (Bug::IgnoreBookmark, "L4", 0),
@@ -51,14 +51,14 @@ const SEARCHED: &[(Bug, &str, u64)] = &[
     (Bug::CatchUpWithNothing, "S7", 7),
     (Bug::SyncedAtFirstList, "S2", 1),
     (Bug::LeakSlot, "L2", 0),
-    (Bug::LoseStop, "L5", 17),
+    (Bug::LoseStop, "L5", 40),
     (Bug::ReleaseInDoubt, "S7", 76),
     (Bug::WakeInThePast, "L6", 0),
-    (Bug::OverlookRenewal, "L1", 2),
-    (Bug::RepostAtOnce, "S8", 29),
+    (Bug::OverlookRenewal, "L1", 4),
+    (Bug::RepostAtOnce, "S8", 48),
     (Bug::EvictWithoutRecheck, "S14", 78),
     // These need a run with repair.
-    (Bug::EvictBeforeStored, "S17", 55),
+    (Bug::EvictBeforeStored, "S17", 92),
     (Bug::EvictOldVersion, "S19", 13),
     (Bug::MoveAnyMember, "S18", 3),
     (Bug::MoveInOutage, "S16", 132),
@@ -67,7 +67,7 @@ const SEARCHED: &[(Bug, &str, u64)] = &[
     (Bug::NeverRepair, "L8", 2),
     (Bug::NeverEndMove, "L7", 0),
     (Bug::PreemptQuorum, "S15", 5),
-    (Bug::TrustStartingMember, "S15", 5),
+    (Bug::TrustStartingMember, "S15", 10),
 ];
 
 /// The first seed from `start` on with which the bug breaks this promise.

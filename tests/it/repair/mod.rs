@@ -64,6 +64,7 @@ fn stateless_pods_of_equal_priority_make_room_in_the_third_zone() {
 fn a_placeholder_asks_for_an_expected_zone_and_members_go_there_when_it_has_nodes() {
     let mut rig = Rig::start(&[REPAIR], &[]);
     rig.add_nodes(&["a1", "a2", "b1", "b2"]);
+    turn_off_waits_on_network_disks(&rig, &["db"]);
     let _quorate = rig.start_quorate(&[]);
 
     let databases = rig.order_databases("db");
@@ -99,6 +100,7 @@ fn a_placeholder_asks_for_an_expected_zone_and_members_go_there_when_it_has_node
 fn members_return_to_a_zone_after_its_outage() {
     let mut rig = Rig::start(&[REPAIR], &["--failures"]);
     rig.add_nodes(ALL_NODES);
+    turn_off_waits_on_network_disks(&rig, &["old", "new"]);
     let _quorate = rig.start_quorate(&[]);
     let mut databases = rig.order_databases("old");
     rig.wait_for_zones(&databases, SAFE);
@@ -168,6 +170,23 @@ fn a_dry_run_proposes_moves_and_touches_no_pod() {
     assert_eq!(rig.uids(""), pods);
     assert_eq!(rig.finish().departures.len(), 0);
     assert_eq!(rig.phases("ledger"), ["Proposed"]);
+}
+
+/// These members then take unsafe nodes, from which repair has to move them.
+fn turn_off_waits_on_network_disks(rig: &Rig, prefixes: &[&str]) {
+    let path = "/apis/quorate.dev/v1alpha1/clusterplacementpolicies";
+    rig.cluster.wait_until_served(path);
+    for prefix in prefixes {
+        for order in ["orderedready", "parallel"] {
+            let name = format!("{prefix}-network-{order}");
+            let policy = json!({
+                "apiVersion": "quorate.dev/v1alpha1", "kind": "ClusterPlacementPolicy",
+                "metadata": {"name": name},
+                "spec": {"selector": {"matchLabels": {DATABASE: name}}, "patience": "0s"},
+            });
+            rig.cluster.post(path, &policy).unwrap();
+        }
+    }
 }
 
 /// The databases whose volumes all nodes reach, and the others.
