@@ -68,3 +68,4 @@ spec:
       volumes:
         - name: config
           configMap: { name: quorate }
+

@@ -1,4 +1,5 @@
 # The same objects as in the Helm chart, for `kubectl apply -k`. docs/install.md compares both.
+# `namespace:` cannot move these objects, which are in three namespaces. Set it in config/overlays/namespace.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
@@ -9,6 +10,7 @@ resources:
   - serviceaccount.yaml
   - rbac.yaml
   - holds.yaml
+  - ownpods.yaml
   - priorityclass.yaml
   - customresources.yaml
   - userroles.yaml

@@ -112,6 +112,9 @@ jobs:
       packages: write # the image for both architectures
       id-token: write # the signature of the provenance
       attestations: write
+    env:
+      # A private repository has attestations only with GitHub Enterprise Cloud. There, set its variable ATTEST to true.
+      ATTEST: ${{ !github.event.repository.private || vars.ATTEST == 'true' }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -133,6 +136,7 @@ jobs:
           digest=$(docker buildx imagetools inspect "$image" --format '{{ .Manifest.Digest }}')
           echo "DIGEST=$digest" >> "$GITHUB_ENV"
       - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
+        if: env.ATTEST == 'true'
         with:
           subject-name: ${{ env.IMAGE }}
           subject-digest: ${{ env.DIGEST }}
@@ -158,6 +162,7 @@ jobs:
         working-directory: artefacts
         run: sha256sum -- * > ../SHA256SUMS && mv ../SHA256SUMS .
       - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
+        if: env.ATTEST == 'true'
         with:
           subject-checksums: artefacts/SHA256SUMS
       - name: Create the draft

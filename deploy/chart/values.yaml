@@ -43,6 +43,24 @@ holds:
   # The chart creates this namespace, and deletes it with all that it contains. By default RELEASE-holds.
   namespace: ""
 
+# The pods that Quorate creates: holds, placeholders and anchors (docs/reference/installation.md).
+ownPods:
+  # By default repair.placeholders.image, or the pause image of Kubernetes. Only anchors run it.
+  image: ""
+  # More labels, such as {team: platform}. Keys under quorate.dev/ are reserved.
+  labels: {}
+  # The names of Secrets for a private registry, in the namespaces of these pods.
+  imagePullSecrets: []
+  # The requests and limits of anchors, and of holds and placeholders whose member requests none of that
+  # resource, such as {cpu: 10m, memory: 16Mi}. Only cpu, memory and ephemeral-storage.
+  requests: {}
+  # Let the ServiceAccount of Quorate create no other pods, with a ValidatingAdmissionPolicy. The chart
+  # leaves it out before Kubernetes 1.30.
+  admissionPolicy: true
+
+# Delete the Lease after `helm uninstall`, with a hook. Turn this off for Argo CD.
+leaseHook: true
+
 # The configuration of the scheduler, as in docs/reference/config.md but without `apiVersion` and `kind`.
 config:
   leaderElection:
@@ -71,7 +89,7 @@ extraArgs: []
 # Evict other pods first. If this is empty, the pods have the default class of the cluster.
 priorityClassName: system-cluster-critical
 # Some clusters, such as those of GKE, allow critical pods only in namespaces with a ResourceQuota
-# for them. This creates one with a limit that is never reached.
+# for them. This creates one for the replicas and one for holds, with limits that are never reached.
 resourceQuota: true
 
 # Each pod of the cluster takes up to 2.5 KB of memory. The request equals the limit, so that the
@@ -105,7 +123,7 @@ repair:
   # without repair, in the namespace of holds. With repair, they get the namespace RELEASE-placeholders.
   placeholders:
     enabled: true
-    # By default the pause image of Kubernetes.
+    # The image of holds, placeholders and anchors, unless ownPods.image is set.
     image: ""
 
 # Let Quorate read the custom resources of database operators. Some of them show how many members a

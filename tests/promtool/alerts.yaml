@@ -26,6 +26,9 @@ tests:
       - { series: quorate_members_waiting_long, values: 0x90 }
       # One hold has failed a moment ago, and preemption had stopped for a while.
       - { series: quorate_hold_failures_total, values: 9x70 10x20 }
+      - { series: 'quorate_own_pod_failures_total{kind="hold"}', values: 9x70 10x20 }
+      - { series: 'quorate_own_pod_failures_total{kind="placeholder"}', values: 0x30 4x60 }
+      - { series: 'quorate_own_pod_failures_total{kind="anchor"}', values: 0x90 }
       - { series: quorate_preemptions_stopped, values: 2x30 0x60 }
     promql_expr_test:
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 80m }
@@ -49,6 +52,9 @@ tests:
       - { series: 'quorate_moves_total{result="failed"}', values: 0x30 1x60 }
       - { series: quorate_members_waiting_long, values: 2x90 }
       - { series: quorate_hold_failures_total, values: 0x70 3x20 }
+      - { series: 'quorate_own_pod_failures_total{kind="hold"}', values: 0x70 3x20 }
+      - { series: 'quorate_own_pod_failures_total{kind="placeholder"}', values: 0x70 1x20 }
+      - { series: 'quorate_own_pod_failures_total{kind="anchor"}', values: 0+1x90 }
       - { series: quorate_preemptions_stopped, values: 1x90 }
     promql_expr_test:
       - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
@@ -62,6 +68,7 @@ tests:
           - { labels: '{alertname="QuorateMembersWaiting"}', value: 1 }
           - { labels: '{alertname="QuorateMoveFailed"}', value: 1 }
           - { labels: '{alertname="QuorateMoveStuck"}', value: 1 }
+          - { labels: '{alertname="QuorateNodeRequestsFailing"}', value: 2 }
           - { labels: '{alertname="QuorateNotScheduling"}', value: 1 }
           - { labels: '{alertname="QuorateObjectUnreadable"}', value: 1 }
           - { labels: '{alertname="QuorateOtherScheduler"}', value: 1 }

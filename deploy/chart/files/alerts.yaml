@@ -51,6 +51,13 @@ groups:
         annotations:
           summary: Quorate cannot hold room for members, so kube-scheduler can give it to other pods.
           runbook_url: docs/runbooks/QuorateHolds.md
+      # A member waits only for minutes, so one refusal can cost it its node.
+      - alert: QuorateNodeRequestsFailing
+        expr: sum by (kind) (increase(quorate_own_pod_failures_total{kind=~"placeholder|anchor"}[30m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: The cluster refuses {{ $labels.kind }}s of Quorate, so autoscalers do not add or keep the nodes that members need.
+          runbook_url: docs/runbooks/QuorateNodeRequestsFailing.md
       - alert: QuoratePreemptionStopped
         expr: max(quorate_preemptions_stopped) > 0
         for: 1m

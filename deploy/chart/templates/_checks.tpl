@@ -24,6 +24,11 @@
 {{- if or (has $holds $taken) (hasPrefix "kube-" ((.Values.holds).namespace | default "")) }}
 {{- fail (printf "holds.namespace: %s has another use. Holds need a namespace of their own, which the chart creates and deletes" $holds) }}
 {{- end }}
+{{- range $key, $_ := (.Values.ownPods).labels }}
+{{- if hasPrefix "quorate.dev/" $key }}
+{{- fail (printf "ownPods.labels: %s: keys under quorate.dev/ are reserved" $key) }}
+{{- end }}
+{{- end }}
 {{- $idle := include "quorate.valuesWithoutEffect" . }}
 {{- if and $idle .Release.IsInstall }}
 {{- fail (printf "\n%s" $idle) }}
@@ -37,12 +42,18 @@ the name of a value, its default, whether it has an effect, and what it needs fo
 {{- $repairs := ($v.repair).enabled }}
 {{- $isExtended := include "quorate.isExtended" . }}
 {{- $extension := "webhook.enabled, evictionGuard.enabled or apiService.enabled" }}
+{{- $hasOwnPods := include "quorate.hasOwnPods" . }}
+{{- $ownPods := "holds.enabled or the placeholders of repair, outside of shadow mode" }}
 {{- $auditResources := dict "requests" (dict "cpu" "100m" "memory" "256Mi") "limits" (dict "memory" "1Gi") }}
 {{- range list
   (list "patience" "" (not ($v.shadow).enabled) "shadow.enabled=false")
   (list "requiredLevel" "" (not ($v.shadow).enabled) "shadow.enabled=false")
   (list "shadow.schedulers" (list "default-scheduler") ($v.shadow).enabled "shadow.enabled")
   (list "holds.namespace" "" (include "quorate.holdNamespace" .) "holds.enabled, outside of shadow mode")
+  (list "ownPods.image" "" $hasOwnPods $ownPods)
+  (list "ownPods.labels" dict $hasOwnPods $ownPods)
+  (list "ownPods.imagePullSecrets" list $hasOwnPods $ownPods)
+  (list "ownPods.requests" dict $hasOwnPods $ownPods)
   (list "repair.dryRun" false $repairs "repair.enabled")
   (list "repair.evictionsPerHour" 60 $repairs "repair.enabled")
   (list "repair.placeholders.image" "" (or (include "quorate.hasPlaceholdersBesideHolds" .) (and $repairs (include "quorate.placeholderNamespace" .))) "repair.placeholders.enabled, with holds or repair")

@@ -89,6 +89,34 @@ capabilities: { drop: [ALL] }
 {{- end }}
 {{- end }}
 
+{{/* Not empty if Quorate creates holds, placeholders or anchors. */}}
+{{- define "quorate.hasOwnPods" -}}
+{{- if or (include "quorate.holdNamespace" .) (and (.Values.repair).enabled (include "quorate.placeholderNamespace" .)) }}true{{ end }}
+{{- end }}
+
+{{/* The flags for these pods, each after a comma. Helm can keep a key that was set to null. */}}
+{{- define "quorate.ownPodFlags" -}}
+{{- with and (include "quorate.hasOwnPods" .) .Values.ownPods }}
+{{- with .image }}, {{ printf "--own-pod-image=%s" . | toJson }}{{ end }}
+{{- range $key, $value := .labels }}
+{{- if not (kindIs "invalid" $value) }}, {{ printf "--own-pod-label=%s=%s" $key $value | toJson }}{{ end }}
+{{- end }}
+{{- range .imagePullSecrets }}, {{ printf "--own-pod-pull-secret=%s" . | toJson }}{{ end }}
+{{- range $name, $amount := .requests }}
+{{- if $amount }}, {{ printf "--own-pod-request=%s=%s" $name (toJson $amount | trimAll "\"") | toJson }}{{ end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* A CEL list as a YAML string: `values`, and what `args` gives to the flags that match `flags`. */}}
+{{- define "quorate.allowedValues" -}}
+{{- $values := .values }}
+{{- range regexFindAll (printf "--%s[= ][^ ]+" .flags) (join " " .args) -1 }}
+{{- $values = append $values (regexSplit "[= ]" . 2 | last) }}
+{{- end }}
+{{- compact $values | uniq | toJson | replace "'" "''" | squote }}
+{{- end }}
+
 {{/* The kinds that the commands list. */}}
 {{- define "quorate.readingRules" -}}
 - apiGroups: [""]

@@ -91,6 +91,7 @@ spec:
           args: [run, --config=/etc/quorate/quorate.yaml, --log-format=json, --log-level={{ .Values.logLevel }}
             {{- include "quorate.modeFlags" . }}
             {{- include "quorate.repairFlags" . }}
+            {{- include "quorate.ownPodFlags" . }}
             {{- if .Values.presets }}, --presets=/etc/quorate-presets{{ end }}
             {{- include "quorate.extensionFlags" . }}
             {{- if .Values.https.enabled }}, --secure-port=10261{{ end }}

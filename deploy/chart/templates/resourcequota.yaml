@@ -16,3 +16,22 @@ spec:
         operator: In
         values: [{{ .Values.priorityClassName }}]
 {{- end }}
+{{- with and .Values.resourceQuota (include "quorate.holdNamespace" .) }}
+---
+# A hold can have the critical class of its member. A quota delays the pods that it counts, so this one
+# counts no others.
+apiVersion: v1
+kind: ResourceQuota
+metadata:
+  name: {{ $.Release.Name }}-holds
+  namespace: {{ quote . }}
+  labels:
+    {{- include "quorate.labels" $ | nindent 4 }}
+spec:
+  hard: { pods: 1G }
+  scopeSelector:
+    matchExpressions:
+      - scopeName: PriorityClass
+        operator: In
+        values: [system-cluster-critical, system-node-critical]
+{{- end }}

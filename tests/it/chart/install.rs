@@ -57,6 +57,7 @@ fn a_release_is_installed_tested_upgraded_and_uninstalled() {
     wait_until_ready(&cluster, 2);
     run(&plane, &["test", "quorate"]);
     audit(&plane);
+    create_critical_hold(&cluster);
 
     run(&plane, &["upgrade", "quorate", CHART, "--reuse-values", "--set", "replicas=3"]);
     wait_until_ready(&cluster, 3);
@@ -136,6 +137,13 @@ fn wait_until_ready(cluster: &Cluster, replicas: i32) {
         let ready = (status.ready_replicas, status.updated_replicas);
         (ready == (Some(replicas), Some(replicas))).then_some(())
     });
+}
+
+/// The quota in the namespace of holds allows the class that the cluster reserves.
+fn create_critical_hold(cluster: &Cluster) {
+    let mut critical = hold("critical", "2100-01-01T00:00:00Z");
+    critical.spec.as_mut().unwrap().priority_class_name = Some("system-cluster-critical".into());
+    wait_for("a critical hold", SOON, || cluster.try_create(&critical).ok());
 }
 
 /// The ServiceAccount of the CronJob can list everything that an audit reads.

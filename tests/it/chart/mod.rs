@@ -8,10 +8,12 @@ mod https;
 mod install;
 mod krew;
 mod kustomize;
+mod own_pods;
 mod presets;
 pub mod prometheus;
 mod repair;
 mod shadow;
+mod tools;
 mod values;
 
 use std::path::Path;
