@@ -43,7 +43,7 @@ class History:
             if pod.labels.get("app") == app and pod.is_terminating:
                 break
             if "quorate.dev/hold" in pod.labels:
-                nodes.add(pod.json["status"].get("nominatedNodeName", ""))
+                nodes.add(pod.nominated_node)
         return nodes - {""}
 
     def _record(self) -> None:
@@ -64,9 +64,10 @@ class Journal(History):
             datetime.now().time().isoformat("milliseconds"),
             kind,
             f"{pod.namespace}/{pod.name}",
-            pod.node or f"({status.get('nominatedNodeName', '')})",
+            pod.node or f"({pod.nominated_node})",
             "Terminating" if pod.is_terminating else "Ready" if pod.is_ready else pod.phase,
             status.get("reason", ""),
+            f"priority={pod.priority}" if pod.priority else "",
             pod.annotations.get("quorate.dev/held-for", ""),
             pod.annotations.get("quorate.dev/held-because", ""),
         ]

@@ -58,6 +58,22 @@ class Pod:
         return self.node[:1]
 
     @property
+    def nominated_node(self) -> str:
+        return str(self.json["status"].get("nominatedNodeName", ""))
+
+    @property
+    def priority(self) -> int:
+        return int(self.json["spec"]["priority"])
+
+    @property
+    def millicores(self) -> int:
+        requests = (
+            each["resources"].get("requests", {}) for each in self.json["spec"]["containers"]
+        )
+        amounts = (each.get("cpu", "0") for each in requests)
+        return sum(int(cpu[:-1]) if cpu.endswith("m") else 1000 * int(cpu) for cpu in amounts)
+
+    @property
     def phase(self) -> str:
         return str(self.json["status"]["phase"])
 
@@ -97,6 +113,14 @@ def affinity_to(nodes: tuple[str, ...]) -> Json:
     term = {"matchExpressions": [{"key": HOST, "operator": "In", "values": nodes}]}
     required = {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [term]}}
     return {"nodeAffinity": required} if nodes else {}
+
+
+@functools.cache
+def priority(value: int) -> Json:
+    """Creates a PriorityClass, and returns the field that gives it to a pod."""
+    name = f"priority{value}"
+    apply(manifest("scheduling.k8s.io/v1", "PriorityClass", name, value=value))
+    return {"priorityClassName": name}
 
 
 def apply(*objects: Json) -> None:

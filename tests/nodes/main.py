@@ -4,6 +4,7 @@ import sys
 import time
 from pathlib import Path
 
+import bystanders
 import drills
 import headline
 import kube
@@ -78,6 +79,11 @@ def main() -> None:
             headline.measure(int(seed), Path(results))
         case ["report", results]:
             headline.report(Path(results))
+        case ["disturb", scheduler, seed]:
+            Journal()
+            bystanders.measure(scheduler, int(seed))
+        case ["compare", ours, theirs]:
+            bystanders.compare(Path(ours), Path(theirs))
         case ["up", *names]:
             up(names)
         case ["write", engine, name] if engine in ENGINES:

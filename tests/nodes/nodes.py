@@ -8,6 +8,7 @@ from checks import say, wait_until
 from kube import HOST, ZONE, Json, manifest
 
 SIX = ("a1", "a2", "b1", "b2", "c1", "c2")
+MILLICORES = 2000
 SWITCH = Path(__file__).parent / "cluster/switch.sh"
 
 
@@ -57,6 +58,11 @@ def kill(pod: kube.Pod) -> None:
 
 def in_zone(zone: str) -> list[str]:
     return [name for node in _all() if (name := node["metadata"]["name"]).startswith(zone)]
+
+
+def free_millicores(name: str) -> int:
+    pods = kube.get(f"/api/v1/pods?fieldSelector=spec.nodeName={name}")["items"]
+    return MILLICORES - sum(kube.Pod(each).millicores for each in pods)
 
 
 def looks_ready(name: str) -> bool:

@@ -154,8 +154,7 @@ def fill_nodes() -> History:
 
 
 def important_etcd() -> Etcd:
-    kube.apply(kube.manifest("scheduling.k8s.io/v1", "PriorityClass", "database", value=1000))
-    return Etcd("orders", storage="node", cpu="1", pod_spec={"priorityClassName": "database"})
+    return Etcd("orders", storage="node", cpu="1", pod_spec=kube.priority(1000))
 
 
 def expect_one_round(orders: Etcd, history: History) -> None:
