@@ -39,8 +39,9 @@ GRACE = {"terminationGracePeriodSeconds": 5}
 
 
 def measure(scheduler: str, seed: int) -> None:
-    # Like kube-scheduler, Quorate runs where nothing is drained, and in both runs.
+    # Like kube-scheduler, Quorate runs in both clusters, and is neither drained nor starved.
     nodes.start("a3")
+    nodes.favour("a3")
     quorate.install(quorate.PAUSE_IMAGE)
     kube.kubectl("taint", "node", "a3", "control-plane:NoSchedule")
     nodes.start(*nodes.SIX)
@@ -73,7 +74,6 @@ def measure(scheduler: str, seed: int) -> None:
         time.sleep(max(0, started + (number + 1) * ROUND_SECONDS - time.monotonic()))
 
     within(ROUND_SECONDS, lambda: has_settled(count))
-    say(f"the rounds took {time.monotonic() - started:.0f} s")
     (kube.LOGS / RESULT).write_text(json.dumps(asdict(ledger.costs())))
     (kube.LOGS / "events").write_text(kube.kubectl("get", "events", "--all-namespaces"))
 
@@ -156,7 +156,7 @@ def wait_for_end(pods: list[Pod]) -> None:
     wait_until(f"{len(pods)} pods have ended", lambda: not uids & {pod.uid for pod in kube.pods()})
 
 
-def compare(our_logs: Path, their_logs: Path) -> None:
+def compare(their_logs: Path, our_logs: Path) -> None:
     ours, theirs = (
         Costs(**json.loads((logs / RESULT).read_text())) for logs in (our_logs, their_logs)
     )
@@ -184,4 +184,5 @@ def figures(costs: Costs) -> dict[str, int | str]:
         "pods rejected by a kubelet": costs.rejected_pods,
         "bystanders pending: median, worst, sum": summary(costs.bystanders_pending),
         "members pending: median, worst, sum": summary(costs.members_pending),
+        "length of the run": f"{costs.seconds:.0f} s",
     }

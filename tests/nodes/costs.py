@@ -12,6 +12,7 @@ from kube import Pod
 
 @dataclass
 class Costs:
+    seconds: float
     preempted_bystanders: int
     preempted_when_ready: int
     preempted_members: int
@@ -30,9 +31,10 @@ class Ledger(History):
     """Must start while no pod changes."""
 
     def __init__(self) -> None:
+        self._started = time.monotonic()
         # These are all by uid.
         self._pods = {pod.uid: pod for pod in kube.pods()}
-        self._since = {uid: time.monotonic() for uid, pod in self._pods.items() if not pod.node}
+        self._since = {uid: self._started for uid, pod in self._pods.items() if not pod.node}
         self._until: dict[str, float] = {}
         self._evicted: set[str] = set()
         self._preempted: set[str] = set()
@@ -56,6 +58,7 @@ class Ledger(History):
         preempted = [is_member(self._pods[uid]) for uid in self._preempted.copy()]
         ready = {pod.uid for pod in self.changes if pod.is_ready and not is_member(pod)}
         return Costs(
+            seconds=now - self._started,
             preempted_bystanders=preempted.count(False),
             preempted_when_ready=len(self._preempted & ready),
             preempted_members=preempted.count(True),

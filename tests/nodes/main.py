@@ -82,8 +82,8 @@ def main() -> None:
         case ["disturb", scheduler, seed]:
             Journal()
             bystanders.measure(scheduler, int(seed))
-        case ["compare", ours, theirs]:
-            bystanders.compare(Path(ours), Path(theirs))
+        case ["compare", theirs, ours]:
+            bystanders.compare(Path(theirs), Path(ours))
         case ["up", *names]:
             up(names)
         case ["write", engine, name] if engine in ENGINES:

@@ -49,6 +49,11 @@ def enter(name: str, *command: str) -> str:
     return kube.run(SWITCH, "enter", name, *command)
 
 
+def favour(name: str) -> None:
+    """Gives a node more of the cluster's CPU time. By default, it gets as much as one thread."""
+    Path(f"/sys/fs/cgroup/cpu/{name}/cpu.shares").write_text("16384")
+
+
 def kill(pod: kube.Pod) -> None:
     """Ends the first container of a pod at once, as a crash does."""
     container = pod.json["status"]["containerStatuses"][0]["containerID"].split("/")[-1]
