@@ -63,7 +63,7 @@ class Ledger(History):
             preempted_when_ready=len(self._preempted & ready),
             preempted_members=preempted.count(True),
             lost_places=len(self._lost),
-            rejected_pods=len(self.rejected()),
+            rejected_pods=len({pod.uid for pod in self.changes if pod.is_rejected}),
             bystanders_pending=bystanders,
             members_pending=members,
         )

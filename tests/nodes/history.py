@@ -33,8 +33,7 @@ class History:
 
     def rejected(self) -> set[str]:
         """The pods that a kubelet has not admitted, because its node was full."""
-        reasons = ((pod.name, pod.json["status"].get("reason", "")) for pod in self.changes)
-        return {name for name, reason in reasons if reason.startswith("OutOf")}
+        return {pod.name for pod in self.changes if pod.is_rejected}
 
     def held_before_removal(self, app: str) -> set[str]:
         """The nodes that had a hold before the first pod of the application was deleted."""

@@ -82,6 +82,10 @@ class Pod:
         return "deletionTimestamp" in self.json["metadata"]
 
     @property
+    def is_rejected(self) -> bool:
+        return str(self.json["status"].get("reason", "")).startswith("OutOf")
+
+    @property
     def is_ready(self) -> bool:
         return has_condition(self.json, "Ready") and not self.is_terminating
 
