@@ -66,6 +66,7 @@ impl Database {
     /// Whether only a person may move this member.
     pub(super) fn needs_person(&self, member: &api::Pod) -> bool {
         self.is_sealed
+            || self.has_unknown_copies()
             || self.disk == Disk::EmptyDir
             || matches!(self.hazard, Some(Hazard::NoProbe | Hazard::UnlabelledPrimary))
             || member.metadata.labels.get(REVISION).is_some_and(|own| **own == *OLD_REVISION)

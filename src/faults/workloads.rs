@@ -229,6 +229,11 @@ impl Database {
         self.has_budget.then(|| budget(&self.name, &self.template, 1))
     }
 
+    /// A classic queue of RabbitMQ has only one copy.
+    pub(super) fn has_unknown_copies(&self) -> bool {
+        self.template.metadata.labels.get(NAME).is_some_and(|name| name == "rabbitmq")
+    }
+
     fn new(number: u64, dice: &mut Dice) -> Self {
         use Disk::{EmptyDir, Local, Network, Zonal};
         use Engine::{Etcd, Galera, RabbitMq, Vault, ZooKeeper};

@@ -7,7 +7,7 @@ use super::{Move, volumes};
 use crate::groups::{Preset, ReplaceAction, Replacement, VerifiedBy};
 use crate::model::Str;
 use crate::placement::{GroupStanding, Health};
-use crate::safety::{Restriction, is_lost};
+use crate::safety::{Restriction, has_unknown_copies, is_lost};
 use crate::snapshot::{Member, View};
 use crate::steps::{Action, Brief, Command, Step, WAIT_MAX, by_hand};
 
@@ -127,6 +127,9 @@ impl Procedure<'_> {
             (false, true) => "restarts and keeps its volume",
             (false, false) => "restarts and loses any data that it keeps on its node",
             (true, _) if is_moved => "is replaced after the operator has moved its data",
+            (true, _) if has_unknown_copies(self.group) => {
+                "loses its data, which may be the only copy"
+            }
             (true, true) => "gets a new volume and copies all data",
             (true, false) => "is replaced and copies all data",
         };

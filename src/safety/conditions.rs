@@ -60,9 +60,7 @@ pub(crate) fn serves_without(
 
     let database = group.key.to_string();
     let pod = pod.key.name.clone();
-    let hides_rule =
-        |gap: &&Gap| matches!(gap, Gap::CustomResource { sets_rule: true, .. } | Gap::Forbidden(_));
-    match (group.serves_without(State::Now, &lost), group.gaps.iter().find(hides_rule)) {
+    match (group.serves_without(State::Now, &lost), group.gaps.iter().find(|gap| hides_rule(gap))) {
         (Serves::No(_), _) => Err(Blocker::Stops { database, pod }),
         (_, Some(gap)) => Err(Blocker::Unknown { database, pod, reason: gap.to_string() }),
         (Serves::Unknown(gap), _) => {
@@ -71,6 +69,25 @@ pub(crate) fn serves_without(
         (Serves::Yes, _) if rests_on_guess => Err(Blocker::Guess(pod)),
         (Serves::Yes, _) => Ok(()),
     }
+}
+
+/// Whether a database with this gap may need other members than its rule says.
+fn hides_rule(gap: &Gap) -> bool {
+    match gap {
+        Gap::CustomResource { sets_rule, .. } => *sets_rule,
+        Gap::Forbidden(_) => true,
+        // A drain or a preemption still has to get on. A move is left to a person.
+        Gap::Copies(_) => false,
+        // `GroupStanding::serves_without` takes these into account.
+        Gap::Nodes(_) | Gap::Quorum | Gap::Release => false,
+        // These concern the loss of a domain or of another database, not of one member.
+        Gap::Label { .. } | Gap::Zone(_) | Gap::DataLocation | Gap::Dependency(_) => false,
+    }
+}
+
+/// Whether nothing shows that the data of each member is also on another one.
+pub(crate) fn has_unknown_copies(group: &GroupStanding<'_>) -> bool {
+    group.gaps.iter().any(|gap| matches!(gap, Gap::Copies(_)))
 }
 
 /// No member is missing or down, apart from the one in `except`.

@@ -15,8 +15,8 @@ mod tests;
 
 pub(crate) use self::blocker::{Blocker, WITHOUT_SOURCE};
 pub(crate) use self::conditions::{
-    data_is_spare, database_of, groups_of, is_lost, is_recreated, keeps_claims, known_places,
-    members_are_up, obeys_closing, targets_of,
+    data_is_spare, database_of, groups_of, has_unknown_copies, is_lost, is_recreated, keeps_claims,
+    known_places, members_are_up, obeys_closing, targets_of,
 };
 pub(crate) use self::departure::{Clearance, Departure, Verdict, is_displaceable};
 pub(crate) use self::exposure::{Crowding, Exposure, piles_up};

@@ -1,6 +1,6 @@
 //! What is missing for the proof that a member may move without a person.
 
-use super::conditions::{database_of, groups_of};
+use super::conditions::{database_of, groups_of, has_unknown_copies};
 use crate::groups::{Applies, InitialPrimary, Primary, Restart, Rule, SENTINELS};
 use crate::model::PodKey;
 use crate::placement::{FailureDomains, GroupStanding};
@@ -27,6 +27,8 @@ pub(crate) enum Restriction {
     Primary,
     #[error("the rule of the database is a guess")]
     Guess,
+    #[error("the member may have the only copy of some data")]
+    Copies,
     #[error("no readiness probe shows that the members work")]
     NoProbe,
     #[error("a member can be ready before it has caught up")]
@@ -54,6 +56,7 @@ impl Restriction {
             Self::Sealed => "sealed",
             Self::Primary => "primary",
             Self::Guess => "guess",
+            Self::Copies => "copies",
             Self::NoProbe => "noProbe",
             Self::ReadyEarly => "readyEarly",
             Self::OtherTemplate => "otherTemplate",
@@ -96,6 +99,7 @@ pub(crate) fn restrictions(
         (Restriction::Sealed, is_sealed),
         (Restriction::Primary, has_primary && !is_replica(view, domains, pod, &groups)),
         (Restriction::Guess, groups.iter().any(|group| group.definition.rule_is_guess)),
+        (Restriction::Copies, groups.iter().any(has_unknown_copies)),
         (Restriction::NoProbe, voters.any(|member| !member.pod.template.mobility.has_probe)),
         // A new volume has a proof of its own, or is left to a person anyway.
         (Restriction::ReadyEarly, risks(Restart::ReadyEarly) && !new_volumes),

@@ -6,7 +6,8 @@ use super::repair::{add_budget, bring_back, crowded, is_eviction, usual};
 use super::site::{MINUTE, Site, host, member, ready};
 use super::waiting::{fill_zone_c, third};
 use crate::api::MovePhase::{Cancelled, Evicting, Failed, Proposed, Returning, Succeeded};
-use crate::api::{Kind, MovePhase};
+use crate::api::{Kind, MovePhase, ObjectChange};
+use crate::model::PodKey;
 use crate::placement::HOST;
 use crate::planted::{Bug, plant};
 use crate::scheduler::{Event, Op, Outcome, RepairOp, RepairSettings, Reply};
@@ -275,7 +276,7 @@ fn a_deletion_without_an_answer_protects_the_other_members() {
         site.set(urgent("b1"));
         site.pass(MINUTE / 20);
         site.answer(Reply::new(site.lost[0].id, Outcome::Unknown));
-        let gone = site.api.delete(&crate::model::PodKey::new("default", "urgent-b1"));
+        let gone = site.api.delete(&PodKey::new("default", "urgent-b1"));
         site.see(gone.unwrap());
         // The mark is what else would show that the member is leaving.
         site.set(ready(member(1).claim("data-1").on("b1"), true));
@@ -284,4 +285,21 @@ fn a_deletion_without_an_answer_protects_the_other_members() {
         site
     };
     assert_eq!(members_removed(Bug::ForgetLostDeletion, scenario), [1, 2]);
+}
+
+#[test]
+fn a_member_whose_copies_are_unknown_is_left_to_a_person() {
+    let mut site = crowded(RepairSettings::default(), |pod| {
+        pod.labels(&[
+            ("app.kubernetes.io/name", "nats"),
+            ("app.kubernetes.io/component", "nats"),
+            ("app.kubernetes.io/instance", "db"),
+        ])
+    });
+    let set = PodKey::new("default", "db");
+    site.see(Event::Object(ObjectChange::deletion(Some(Kind::StatefulSet), set, "".into())));
+    site.pass(10 * MINUTE);
+    assert_eq!(site.evicted(), [""; 0]);
+    let moves = format!("{:?}", site.moves);
+    assert!(moves.contains("the only copy"), "{moves}");
 }
