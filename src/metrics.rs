@@ -19,7 +19,7 @@ pub use self::admission::admission_review;
 pub use self::exposure::{
     ClusterFigures, LevelFigures, degraded_placement, exposure, group_health,
 };
-pub(crate) use self::holds::{hold_failed, holds, preemptions_stopped};
+pub(crate) use self::holds::{holds, own_pod_failed, preemptions_stopped};
 pub(crate) use self::repair::{members_waiting_long, move_ended, moves, repair_eviction};
 
 /// The process's metrics.

@@ -19,6 +19,9 @@ pub(crate) const ANNOTATIONS: [&str; 4] = [HELD_FOR, HELD_NODE, HELD_BECAUSE, HE
 /// The time at which the hold ends at the latest.
 #[cfg(feature = "kubernetes")]
 pub(crate) const HELD_UNTIL: &str = "quorate.dev/held-until";
+/// The time of the last renewal.
+#[cfg(feature = "kubernetes")]
+pub(crate) const RENEWED: &str = "quorate.dev/renewed";
 
 /// The namespace of holds if no flag names another one.
 pub(crate) const DEFAULT_HOLD_NAMESPACE: &str = "quorate-holds";
@@ -37,6 +40,10 @@ pub(crate) enum Purpose {
     Restart,
     /// The node is the target or the old place of a move.
     Move,
+    /// The member waits for a safer node, and takes this one if none comes.
+    Wait,
+    /// The second pod of a hold. It has a lower priority, and lasts until the old pod is gone.
+    Overlap,
 }
 
 /// The room that a hold keeps.
@@ -50,7 +57,8 @@ pub(crate) struct HeldRoom {
 }
 
 impl Purpose {
-    pub(crate) const ALL: [Self; 4] = [Self::Preemption, Self::Volume, Self::Restart, Self::Move];
+    pub(crate) const ALL: [Self; 6] =
+        [Self::Preemption, Self::Volume, Self::Restart, Self::Move, Self::Wait, Self::Overlap];
 
     pub(crate) fn name(self) -> &'static str {
         match self {
@@ -58,6 +66,8 @@ impl Purpose {
             Self::Volume => "Volume",
             Self::Restart => "Restart",
             Self::Move => "Move",
+            Self::Wait => "Wait",
+            Self::Overlap => "Overlap",
         }
     }
 }

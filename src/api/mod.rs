@@ -16,6 +16,7 @@ pub mod meta;
 pub(crate) mod moves;
 pub mod node;
 pub(crate) mod node_pool;
+pub(crate) mod own_pod;
 pub mod pod;
 pub mod pod_group;
 pub mod policy;

@@ -176,6 +176,11 @@ impl Cache {
         self.names.get(key).map(|PodByName(pod)| &pod.uid)
     }
 
+    /// The current pod with this name.
+    pub(crate) fn pod_named(&self, key: &PodKey) -> Option<&Arc<PodInfo>> {
+        self.pod(self.uid_of(key)?)
+    }
+
     pub fn pod(&self, uid: &str) -> Option<&Arc<PodInfo>> {
         self.pods.get(uid).map(|entry| &entry.info)
     }

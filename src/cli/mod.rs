@@ -23,6 +23,8 @@ mod format;
 mod https;
 #[cfg(feature = "kubernetes")]
 mod leader;
+#[cfg(feature = "kubernetes")]
+mod own_pods;
 mod plan;
 mod planning;
 mod preset_files;

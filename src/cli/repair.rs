@@ -1,7 +1,7 @@
 //! The flags of repair.
 
 use crate::model::{Str, is_dns_subdomain};
-use crate::scheduler::{PLACEHOLDER_IMAGE, PlaceholderSettings, RepairSettings};
+use crate::scheduler::{PAUSE_IMAGE, PlaceholderSettings, RepairSettings};
 
 /// The maximum length of the name of a namespace.
 const NAMESPACE_LENGTH_MAX: usize = 63;
@@ -23,7 +23,7 @@ pub(super) struct RepairFlags {
         conflicts_with = "shadow")]
     repair_placeholder_namespace: Option<Str>,
     /// The image of these pods.
-    #[arg(long, value_name = "IMAGE", value_parser = image, default_value = PLACEHOLDER_IMAGE,
+    #[arg(long, value_name = "IMAGE", value_parser = image, default_value = PAUSE_IMAGE,
         requires = "repair_placeholder_namespace", conflicts_with = "shadow")]
     repair_placeholder_image: Str,
     /// The PriorityClass of these pods. It should never preempt.

@@ -11,6 +11,7 @@ use super::FOUND;
 use super::extension::ExtensionFlags;
 use super::https::HttpsFlags;
 use super::leader::{LeaderFlags, candidacy, duration};
+use super::own_pods::OwnPodFlags;
 use super::repair::{RepairFlags, namespace};
 use crate::api::hold::DEFAULT_HOLD_NAMESPACE;
 use crate::config::{
@@ -20,7 +21,7 @@ use crate::framework::Registry;
 use crate::kubernetes::{self, DaemonError, Options, RecordingOptions};
 use crate::model::Str;
 use crate::scheduler::recording::RecordingHeader;
-use crate::scheduler::{HoldSettings, PLACEHOLDER_IMAGE, PlaceholderSettings, Setup, topology};
+use crate::scheduler::{HoldSettings, PAUSE_IMAGE, PlaceholderSettings, Setup, topology};
 use crate::telemetry::{self, LogFormat};
 
 /// The port of the endpoints if no flag names one.
@@ -74,8 +75,10 @@ pub struct RunArgs {
     placeholder_priority_class: Option<Str>,
     /// The image of these pods.
     #[arg(long, value_name = "IMAGE", value_parser = super::repair::image,
-        default_value = PLACEHOLDER_IMAGE, requires = "placeholder_priority_class")]
+        default_value = PAUSE_IMAGE, requires = "placeholder_priority_class")]
     placeholder_image: Str,
+    #[command(flatten)]
+    own_pods: OwnPodFlags,
     #[command(flatten)]
     repair: RepairFlags,
     #[command(flatten)]
@@ -102,12 +105,15 @@ pub fn run(args: RunArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
         image: args.placeholder_image,
         priority_class,
     });
+    let repair = args.repair.settings();
+    let of_repair = repair.as_ref().and_then(|repair| repair.placeholders.as_ref());
+    let own_pods = args.own_pods.template(of_repair.or(placeholders.as_ref()));
     let holds = (!args.hold_namespace.is_empty() && args.shadow.is_none())
         .then_some(HoldSettings { namespace: args.hold_namespace, placeholders });
-    let repair = args.repair.settings();
-    let scheduler = Setup { seed: args.seed, start: jiff::Timestamp::now(), holds, repair }
-        .scheduler(&configuration, registry)?
-        .with_reasons(topology(&configuration)?);
+    let scheduler =
+        Setup { seed: args.seed, start: jiff::Timestamp::now(), holds, repair, own_pods }
+            .scheduler(&configuration, registry)?
+            .with_reasons(topology(&configuration)?);
     announce(&configuration);
     if let Some(settings) = scheduler.repair_settings() {
         tracing::info!(dryRun = settings.dry_run, "Repair is on.");

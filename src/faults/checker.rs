@@ -24,6 +24,8 @@
 //! | S20 | preemption for one pod does not repeat without end |
 //! | S21 | holds never run, and are limited in number |
 //! | S22 | the eviction guard lets no member go that a database needs |
+//! | S23 | a hold keeps only room that its member can use, and counts twice only for a rival |
+//! | S24 | no placeholder can run, and an anchor keeps only a node that its member asked for |
 //! | T1 | a tenant whose pods make trouble delays nobody else |
 //! | L1 | once faults end, every pod that fits somewhere is bound, if need be after evictions |
 //! | L2 | no pod is lost: what waits in the API waits in the queue |
@@ -39,6 +41,7 @@ mod delays;
 mod easy_repairs;
 mod evictions;
 mod holds;
+mod own_pods;
 mod repair;
 mod selection;
 mod succession;
@@ -50,6 +53,7 @@ use std::time::Duration;
 use self::delays::BindingDelays;
 pub use self::easy_repairs::unfinished_repair;
 use self::holds::PreemptionRecord;
+use self::own_pods::OwnPodRecord;
 use self::repair::RepairRecord;
 use super::history::{History, StoredObject, StoredWrite, Writer};
 use super::lease::RENEW_DEADLINE;
@@ -87,6 +91,7 @@ pub struct Checker {
     pub delays: BindingDelays,
     pub repair: RepairRecord,
     preemption: PreemptionRecord,
+    own_pods: OwnPodRecord,
     posts: Vec<Post>,
     /// The last binding of each pod that a process decided, since it was started.
     latest: BTreeMap<(usize, Str), PostId>,
@@ -162,6 +167,7 @@ impl Checker {
         let left = self.posts.iter_mut().filter(|post| post.process == process);
         left.for_each(|post| post.copies = 0);
         self.preemption.restarts(process);
+        self.own_pods.restarts(process);
         self.patience.remove(&process);
         self.candidates.remove(&process);
     }
@@ -179,11 +185,13 @@ impl Checker {
                 }
                 return self.check_scope(sent.process, pod, uid, false);
             }
+            Op::DeletePod { pod, .. } | Op::PatchCondition { pod, .. } if is_placeholder(pod) => {
+                return;
+            }
             Op::Fence { pod, uid, .. } | Op::PatchCondition { pod, uid, .. } => {
                 return self.check_scope(sent.process, pod, uid, false);
             }
             Op::Write { write } => return self.check_selection(sent, write, history),
-            Op::DeletePod { pod, .. } if is_placeholder(pod) => return,
             Op::MarkVictim { pod, uid, .. } | Op::DeletePod { pod, uid } => {
                 if matches!(sent.effect.op, Op::DeletePod { .. }) {
                     self.check_preemption(sent.process, pod);
@@ -293,6 +301,7 @@ impl Checker {
     pub fn wrote(&mut self, write: &StoredWrite, post: Option<PostId>, history: &History) {
         self.note_repair(write);
         self.check_hold(write, history);
+        self.check_node_request(write, history);
         if let Some((text, about)) = history.stores().broken_by(write) {
             self.report("S10", text, &[&about]);
         }

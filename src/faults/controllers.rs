@@ -295,7 +295,7 @@ impl World<'_> {
         }
     }
 
-    /// The autoscaler adds a node in a zone that the placeholder asks for, and the pod lands there.
+    /// The autoscaler adds a node in a zone that the placeholder asks for.
     fn add_node(&mut self, placeholder: &PodKey) {
         let added = self.history.nodes.keys().filter(|key| key.name.starts_with("added")).count();
         let zone = self.pod(placeholder).filter(|pod| pod.spec.node_name.is_empty());
@@ -305,7 +305,6 @@ impl World<'_> {
 
         let name = format!("added-{added}");
         self.write(Writer::Other, StoredObject::Node(Arc::new(new_node(&name, &zone))), None);
-        self.bind_by_other(placeholder, &name);
     }
 
     fn pods_on(&self, node: &Str) -> Vec<Arc<api::Pod>> {
@@ -325,7 +324,7 @@ fn running(mut pod: api::Pod, node: &Str, is_ready: bool) -> api::Pod {
 }
 
 /// The first zone that the required node affinity of a pod names.
-fn required_zone(pod: &api::Pod) -> Option<Str> {
+pub(super) fn required_zone(pod: &api::Pod) -> Option<Str> {
     let required = pod.spec.affinity.as_ref()?.node_affinity.as_ref()?.required.as_ref()?;
     let mut expressions =
         required.node_selector_terms.iter().flat_map(|term| &term.match_expressions);

@@ -72,7 +72,11 @@ impl World<'_> {
     pub(super) fn end_during_move(&mut self, op: &Op) -> Option<ProcessEnd> {
         let permille = match op {
             Op::Repair(RepairOp::Evict { .. }) => EVICTION_FAULT_PERMILLE,
-            Op::Repair(RepairOp::ReadLease { .. } | RepairOp::FindScaleUp { .. }) => return None,
+            Op::Repair(
+                RepairOp::ReadLease { .. }
+                | RepairOp::FindScaleUp { .. }
+                | RepairOp::RenewHold { .. },
+            ) => return None,
             Op::Repair(_) => LAST_CALL_PERMILLE,
             _ => return None,
         };

@@ -27,6 +27,17 @@ pub trait VictimPlugin: Send + Sync {
         leaving: &BTreeSet<Str>,
     ) -> BTreeMap<Str, Protection>;
 
+    /// Replaces [`Self::protected`] if `member` of a database preempts because it fits on no node.
+    fn protected_from(
+        &self,
+        _member: &PodInfo,
+        view: &View<'_>,
+        pods: &[Arc<PodInfo>],
+        leaving: &BTreeSet<Str>,
+    ) -> BTreeMap<Str, Protection> {
+        self.protected(view, pods, leaving)
+    }
+
     /// What the eviction of these pods costs, the worst first. Of two nodes, the one with the
     /// smaller costs is chosen.
     fn costs(&self, view: &View<'_>, pods: &[Arc<PodInfo>]) -> Vec<usize>;
@@ -100,6 +111,8 @@ pub struct FailedAttempt<'a> {
     pub evictions: &'a KnownEvictions,
     pub seed: u64,
     pub(super) filters: &'a dyn Filters,
+    /// The pod is a member of a database, and fits on no node at all.
+    pub(super) is_stranded: bool,
     pub(super) victims: &'a [(Str, Arc<dyn VictimPlugin>)],
 }
 
@@ -153,8 +166,11 @@ impl FailedAttempt<'_> {
         let mut all: BTreeMap<_, _> = refused.collect();
         let leaving = &self.evictions.leaving;
         for (name, plugin) in self.victims {
-            let protected =
-                contained(name, || plugin.protected(self.view, pods, leaving))?.into_iter();
+            let protected = contained(name, || match self.is_stranded {
+                true => plugin.protected_from(self.pod, self.view, pods, leaving),
+                false => plugin.protected(self.view, pods, leaving),
+            })?
+            .into_iter();
             all.extend(protected.map(|(uid, protection)| (uid, (name.clone(), protection))));
         }
         Ok(all)

@@ -35,7 +35,16 @@ impl Framework {
         let positions = self.prepare_filters(pod, view)?.positions();
         let filters = &Relevant { framework: self, positions };
         let victims = &self.victims;
-        let attempt = FailedAttempt { pod, view, diagnosis, evictions, seed, filters, victims };
+        let attempt = FailedAttempt {
+            is_stranded: self.is_stranded(pod, view),
+            pod,
+            view,
+            diagnosis,
+            evictions,
+            seed,
+            filters,
+            victims,
+        };
         contained(name, || plugin.post_filter(&attempt))?.map(Some)
     }
 
@@ -50,6 +59,7 @@ impl Framework {
     /// protects them all.
     pub(crate) fn protects(
         &self,
+        pod: &PodInfo,
         view: &View<'_>,
         victims: &[Arc<PodInfo>],
         leaving: &BTreeSet<Str>,
@@ -57,10 +67,20 @@ impl Framework {
         let mut others = leaving.clone();
         others.retain(|uid| victims.iter().all(|victim| victim.uid != *uid));
 
+        let is_stranded = self.is_stranded(pod, view);
         self.victims.iter().any(|(name, plugin)| {
-            let protected = contained(name, || plugin.protected(view, victims, &others));
+            let protected = contained(name, || match is_stranded {
+                true => plugin.protected_from(pod, view, victims, &others),
+                false => plugin.protected(view, victims, &others),
+            });
             !protected.is_ok_and(|protected| protected.is_empty())
         })
+    }
+
+    /// Whether a member of a database fits on no node, not even on an unsafe one.
+    fn is_stranded(&self, pod: &PodInfo, view: &View<'_>) -> bool {
+        !view.memberships(pod).is_empty()
+            && self.filter(pod, view).is_ok_and(|filtered| filtered.feasible.is_empty())
     }
 
     /// Whether the pod would fit on this node if all pods of lower priority left it.

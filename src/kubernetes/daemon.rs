@@ -359,6 +359,7 @@ fn create_recording(
         header: recording.header,
         repair: scheduler.repair_settings().cloned(),
         holds: scheduler.hold_settings().cloned(),
+        own_pods: scheduler.own_pod_template().clone(),
         started: Some(scheduler.start_time),
         presets: scheduler.presets.own_files(),
     };

@@ -5,6 +5,7 @@ mod flags;
 mod holds;
 mod objects;
 mod repair;
+mod samples;
 
 use std::collections::BTreeSet;
 
@@ -16,7 +17,7 @@ use serde_json::{Value, json};
 
 pub(crate) use self::extensions::{ExtensionPart, Probe, Registration};
 use self::flags::Flags;
-pub(crate) use self::holds::{ExistingHold, HoldCreation, HoldSetup, InstalledHolds};
+pub(crate) use self::holds::{ExistingHold, InstalledHolds, OwnPodSetup, PodCreation};
 pub(crate) use self::objects::{InstalledObjects, SchedulerDeployment};
 use self::repair::InstalledRepair;
 use super::connection::Connection;

@@ -44,7 +44,7 @@ pub(crate) use dry_run::try_change_on;
 pub use dry_run::{Tried, try_change};
 pub(crate) use extension::{ExtensionSettings, GuardSettings, WebhookSettings};
 pub(crate) use installation::{
-    ExistingHold, ExtensionPart, HoldCreation, HoldSetup, Probe, Registration,
+    ExistingHold, ExtensionPart, OwnPodSetup, PodCreation, Probe, Registration,
 };
 pub use installation::{Installation, Leader, SchedulerPod, read_installation};
 pub(crate) use installation::{InstalledObjects, SchedulerDeployment, inspect_installation};

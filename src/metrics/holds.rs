@@ -1,9 +1,10 @@
-//! The metrics of holds, and of preemption that has stopped.
+//! The metrics of Quorate's own pods, and of preemption that has stopped.
 
 use prometheus::{GaugeVec, IntCounterVec};
 
 use super::{Family, METRICS, Registered};
 use crate::api::hold::Purpose;
+use crate::api::own_pod::OwnPodKind;
 
 const HOLDS: Family = Family {
     name: "quorate_holds",
@@ -15,6 +16,11 @@ const FAILURES: Family = Family {
     labels: &[],
     help: "Holds that were refused, or that exceeded a limit.",
 };
+const OWN_POD_FAILURES: Family = Family {
+    name: "quorate_own_pod_failures_total",
+    labels: &["kind"],
+    help: "Holds, placeholders and anchors that Quorate could not set, renew or remove.",
+};
 const STOPPED: Family = Family {
     name: "quorate_preemptions_stopped",
     labels: &[],
@@ -24,6 +30,7 @@ const STOPPED: Family = Family {
 pub(super) struct HoldMetrics {
     holds: GaugeVec,
     failures: IntCounterVec,
+    own_pod_failures: IntCounterVec,
     stopped: GaugeVec,
 }
 
@@ -32,11 +39,15 @@ impl HoldMetrics {
         let metrics = Self {
             holds: all.gauges(HOLDS),
             failures: all.counters(FAILURES),
+            own_pod_failures: all.counters(OWN_POD_FAILURES),
             stopped: all.gauges(STOPPED),
         };
 
         // An alert sees the first increase only of a counter that has started at 0.
         metrics.failures.with_label_values::<&str>(&[]);
+        for kind in OwnPodKind::ALL {
+            metrics.own_pod_failures.with_label_values(&[kind.name()]);
+        }
         for purpose in Purpose::ALL {
             metrics.holds.with_label_values(&[purpose.name()]);
         }
@@ -48,8 +59,11 @@ pub(crate) fn holds(purpose: Purpose, holds: usize) {
     METRICS.holds.holds.with_label_values(&[purpose.name()]).set(holds as f64);
 }
 
-pub(crate) fn hold_failed() {
-    METRICS.holds.failures.with_label_values::<&str>(&[]).inc();
+pub(crate) fn own_pod_failed(kind: OwnPodKind) {
+    METRICS.holds.own_pod_failures.with_label_values(&[kind.name()]).inc();
+    if kind == OwnPodKind::Hold {
+        METRICS.holds.failures.with_label_values::<&str>(&[]).inc();
+    }
 }
 
 pub(crate) fn preemptions_stopped(pods: usize) {

@@ -26,6 +26,8 @@ pub use instant::Instant;
 pub(crate) use instant::later;
 pub use labels::Labels;
 pub use listed::{all_of, any_of, counted};
+#[cfg(feature = "kubernetes")]
+pub(crate) use names::is_label_value;
 pub use names::{is_dns_subdomain, is_label_key};
 pub use node_selector::{
     NODE_NAME_FIELD, NodeSelector, NodeSelectorError, NodeSelectorRequirement, NodeSelectorTerm,

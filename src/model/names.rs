@@ -13,7 +13,7 @@ pub fn is_label_key(key: &str) -> bool {
     }
 }
 
-pub(super) fn is_label_value(value: &str) -> bool {
+pub(crate) fn is_label_value(value: &str) -> bool {
     value.is_empty() || is_label_name(value)
 }
 

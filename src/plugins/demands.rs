@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use crate::snapshot::{NodeIndex, View};
+use crate::snapshot::{NodeIndex, PodInfo, View};
 
 /// One thing that a pod takes.
 #[derive(Debug)]
@@ -38,6 +38,11 @@ pub fn demands<'a>(
 }
 
 impl Demand<'_> {
+    /// How much of the same thing another pod takes.
+    pub(crate) fn of(&self, pod: &PodInfo) -> i64 {
+        self.resource.map_or(1, |name| pod.template.usage.requested.get(name))
+    }
+
     #[inline]
     pub fn offer(&self, node: NodeIndex) -> i64 {
         self.allocatable.get(node.index()).copied().unwrap_or(0)

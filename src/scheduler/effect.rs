@@ -120,6 +120,11 @@ pub enum RepairOp {
         pod: PodKey,
         uid: Str,
     },
+    /// PATCH pods/NAME/status: write the time into an annotation of a hold.
+    RenewHold {
+        pod: PodKey,
+        uid: Str,
+    },
 }
 
 impl RepairOp {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::Scheduler;
 use super::event::{Change, Kind, ObjectChange};
+use crate::api::own_pod::OwnPodKind;
 use crate::api::{self, Object};
 use crate::cache::PodChange;
 use crate::framework::{self, ClusterEvent, Framework, Hint, Status, StorageEvent};
@@ -18,6 +19,7 @@ impl Scheduler {
     /// Takes in a change of one object.
     pub(super) fn on_change(&mut self, change: ObjectChange, now: Instant) {
         self.audits.note(&change);
+        self.holds.note_change();
         self.note_for_placeholders(&change, now);
         self.note_for_repair(&change, now);
         match change {
@@ -113,7 +115,9 @@ impl Scheduler {
                 self.on_pod_change(change, now);
             }
         }
-        self.note_for_holds(&change);
+        if self.keeper.observe(&change).is_some_and(|kind| kind != OwnPodKind::Hold) {
+            self.review_placeholders(now);
+        }
     }
 
     fn on_pod_change(&mut self, change: PodChange, now: Instant) {
@@ -252,6 +256,9 @@ impl Scheduler {
             metrics::bind_conflict();
             tracing::warn!(pod = %pod.key, node = %pod.node_name, ?assumed,
                 "Another scheduler bound the pod to another node.");
+            // If it was a victim, it no longer takes the room that its preemptor needs.
+            let ended = self.evictions.note_moved(&pod.uid);
+            self.end_rounds(ended, now);
             // What was set aside for it there is free.
             self.wake_after_removal(pod, now);
             self.free_claims(ours.as_ref(), now);

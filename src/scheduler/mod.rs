@@ -13,9 +13,9 @@ pub mod event;
 mod evictions;
 mod gangs;
 mod holds;
-mod idle_pod;
 mod intake;
 mod nominations;
+mod own_pods;
 mod patience;
 mod placeholders;
 mod preemption;
@@ -51,9 +51,9 @@ use self::evictions::Evictions;
 use self::gangs::Gangs;
 pub(crate) use self::holds::HoldSettings;
 use self::holds::Holds;
-#[cfg(feature = "kubernetes")]
-pub(crate) use self::holds::manifest as hold_manifest;
 use self::nominations::Nominations;
+use self::own_pods::Keeper;
+pub(crate) use self::own_pods::{OwnPodTemplate, PAUSE_IMAGE};
 use self::patience::Patience;
 pub use self::placeholders::PlaceholderSettings;
 use self::placeholders::Placeholders;
@@ -65,8 +65,6 @@ use self::rejections::Rejections;
 use self::repair::Repair;
 pub use self::repair::RepairSettings;
 pub use self::report::{Refusal, SCHEDULED};
-#[cfg(feature = "kubernetes")]
-pub(crate) use self::setup::PLACEHOLDER_IMAGE;
 pub(crate) use self::setup::Setup;
 use self::waste::Waste;
 pub(crate) use self::waste::reported_stop;
@@ -106,6 +104,7 @@ pub struct Scheduler {
     evictions: Evictions,
     waste: Waste,
     holds: Holds,
+    keeper: Keeper,
     gangs: Gangs,
     patience: Patience,
     domains: TopologyMemo,
@@ -145,6 +144,7 @@ impl Scheduler {
             presets: registry.presets().clone(),
             queue: Queue::new(first.queue_sort().clone(), backoff),
             binder: Binder::new(frameworks.keys().cloned().collect()),
+            keeper: Keeper::new(frameworks.keys()),
             frameworks,
             refusals: FxHashMap::default(),
             seed,
@@ -220,14 +220,19 @@ impl Scheduler {
         // Without credit, the API server is busy or the cache may be out of date.
         let may_repair = may_write && self.synced && credit.binds > 0;
         let repair = may_repair.then(|| self.advance_repair(now)).flatten();
-        let placeholders = may_repair.then(|| self.send_placeholders(now)).flatten();
-        let holds = may_write.then(|| self.send_holds(now)).flatten();
+        let placeholders = may_repair.then(|| self.order_placeholders(now)).flatten();
+        let own_pods = (may_write && self.synced).then(|| self.keep_own_pods(now)).flatten();
         self.report_lengths(&load);
         self.patience.report(self.cache.snapshot.time);
         self.binder.calls.hand_out(out);
         // The next renewal of the lease is what moves a standby on.
-        let wakes = may_write.then(|| [self.next_wake(now, &load), repair, placeholders, holds]);
+        let wakes = may_write.then(|| [self.next_wake(now, &load), repair, placeholders, own_pods]);
         wakes.into_iter().flatten().flatten().min()
+    }
+
+    #[cfg(feature = "kubernetes")]
+    pub(crate) fn own_pod_template(&self) -> &OwnPodTemplate {
+        &self.keeper.template
     }
 
     /// A hash of all decisions so far, in order.
@@ -348,6 +353,13 @@ impl Scheduler {
         load.add(pod);
         let update = self.binder.start(binding, &self.cache, now);
         self.apply(update, now);
+    }
+
+    /// Sends the calls for holds, placeholders and anchors. Returns when to call again.
+    fn keep_own_pods(&mut self, now: Instant) -> Option<Instant> {
+        let holds = self.order_holds(now);
+        let calls = self.keeper.reconcile(&self.cache, &mut self.binder.calls, now);
+        holds.into_iter().chain(calls).min()
     }
 
     fn next_wake(&self, now: Instant, load: &Load) -> Option<Instant> {

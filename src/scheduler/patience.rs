@@ -140,6 +140,7 @@ impl Scheduler {
         self.binder.calls.report_wait(pod, &message, Some(&wait.record), now);
         self.queue.wait_until(&pod.uid, plugin, self.instant_of(wait.next_look), now);
         self.ask_for_node(pod, (&nodes, &wait.room.zones), now);
+        self.hold_for_wait(pod, framework, &wait, now);
         self.patience.waits.insert(pod.uid.clone(), wait);
     }
 

@@ -50,9 +50,6 @@ impl Scheduler {
         diagnosis: &Diagnosis,
         now: Instant,
     ) {
-        if self.yield_hold_to(pod, framework, now) {
-            return self.queue.put_back(&pod.uid);
-        }
         self.note_decision(pod, &"".into());
         self.refusals.insert(pod.uid.clone(), Refusal::rows(diagnosis));
         let help = self.look_for_room(pod, framework, diagnosis, now);
@@ -329,8 +326,9 @@ impl Scheduler {
             let framework = self.frameworks.get(&pod.template.scheduler_name)?;
             let node = view.nodes().find(node)?;
             let has_room = framework.fits(pod, &view, node);
-            let is_protected = framework.protects(&view, &self.evictions.victims_of(uid), &leaving)
-                && !planted(Bug::PreemptWithoutRecheck);
+            let is_protected =
+                framework.protects(pod, &view, &self.evictions.victims_of(uid), &leaving)
+                    && !planted(Bug::PreemptWithoutRecheck);
             Some(!has_room && !is_protected && framework.fits_after_evictions(pod, &view, node))
         };
         let rounds = self.evictions.rounds();

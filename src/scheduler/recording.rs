@@ -16,7 +16,9 @@ use xxhash_rust::xxh3::Xxh3;
 #[cfg(feature = "kubernetes")]
 pub(crate) use self::annotations::redacted;
 pub(crate) use self::annotations::remove_unread;
-use super::{Credit, Effect, Event, HoldSettings, RepairSettings, Scheduler, topology};
+use super::{
+    Credit, Effect, Event, HoldSettings, OwnPodTemplate, RepairSettings, Scheduler, topology,
+};
 use crate::api::decode::from_json;
 use crate::config::{self, ConfigError, EffectiveConfiguration, SchedulerConfiguration};
 use crate::framework::{ProfileError, Registry};
@@ -49,6 +51,8 @@ pub(crate) struct FirstLine {
     pub repair: Option<RepairSettings>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub holds: Option<HoldSettings>,
+    #[serde(default, rename = "ownPods")]
+    pub own_pods: OwnPodTemplate,
     /// The date of `Instant(0)`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub started: Option<jiff::Timestamp>,
@@ -84,6 +88,7 @@ pub struct Reader<R> {
     presets: Vec<String>,
     repair: Option<RepairSettings>,
     holds: Option<HoldSettings>,
+    own_pods: OwnPodTemplate,
 }
 
 /// What came of running a recording again.
@@ -165,13 +170,15 @@ impl<R: BufRead> Reader<R> {
             is_v1: false,
             repair: None,
             holds: None,
+            own_pods: OwnPodTemplate::default(),
             started: None,
             presets: Vec::new(),
         };
-        let FirstLine { header, repair, holds, started, presets } =
+        let FirstLine { header, repair, holds, own_pods, started, presets } =
             reader.next_line()?.ok_or(RecordingError::Empty)?;
         reader.repair = repair;
         reader.holds = holds;
+        reader.own_pods = own_pods;
         reader.started = started;
         reader.presets = presets;
         reader.is_v1 = header.schema == v1::SCHEMA;
@@ -230,6 +237,7 @@ pub fn replay<R: BufRead>(
     if let Some(settings) = reader.holds.take() {
         scheduler.turn_on_holds(settings);
     }
+    scheduler.keeper.template = reader.own_pods.clone();
     if let Some(time) = reader.started {
         scheduler.start_time = time;
     }

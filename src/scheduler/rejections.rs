@@ -93,5 +93,7 @@ impl Scheduler {
 /// The kubelet's reasons for a pod that a scheduler should not have sent.
 fn is_rejection(pod: &api::Pod) -> bool {
     let reason = &*pod.status.reason;
-    &*pod.status.phase == "Failed" && (reason.starts_with("OutOf") || reason == "NodeAffinity")
+    &*pod.status.phase == "Failed"
+        && (reason.starts_with("OutOf")
+            || ["NodeAffinity", "VolumeAttachmentLimitExceeded"].contains(&reason))
 }

@@ -2,13 +2,12 @@
 
 use jiff::Timestamp;
 
-use super::{HoldSettings, PlaceholderSettings, RepairSettings, Scheduler};
+use super::{
+    HoldSettings, OwnPodTemplate, PAUSE_IMAGE, PlaceholderSettings, RepairSettings, Scheduler,
+};
 use crate::api::hold::DEFAULT_HOLD_NAMESPACE;
 use crate::config::EffectiveConfiguration;
 use crate::framework::{ProfileError, Registry};
-
-/// Does nothing, and runs without privileges.
-pub(crate) const PLACEHOLDER_IMAGE: &str = "registry.k8s.io/pause:3.10";
 
 /// What a scheduler needs besides its configuration file. Nothing here changes how long a member
 /// waits.
@@ -19,6 +18,7 @@ pub(crate) struct Setup {
     pub start: Timestamp,
     pub holds: Option<HoldSettings>,
     pub repair: Option<RepairSettings>,
+    pub own_pods: OwnPodTemplate,
 }
 
 impl Setup {
@@ -26,11 +26,11 @@ impl Setup {
     pub(crate) fn of_chart(seed: u64, start: Timestamp) -> Self {
         let placeholders = Some(PlaceholderSettings {
             namespace: DEFAULT_HOLD_NAMESPACE.into(),
-            image: PLACEHOLDER_IMAGE.into(),
+            image: PAUSE_IMAGE.into(),
             priority_class: "quorate-placeholder".into(),
         });
         let holds = HoldSettings { namespace: DEFAULT_HOLD_NAMESPACE.into(), placeholders };
-        Self { seed, start, holds: Some(holds), repair: None }
+        Self { seed, start, holds: Some(holds), repair: None, own_pods: OwnPodTemplate::default() }
     }
 
     pub(crate) fn scheduler(
@@ -40,6 +40,7 @@ impl Setup {
     ) -> Result<Scheduler, ProfileError> {
         let mut scheduler = Scheduler::new(configuration, registry, self.seed)?;
         scheduler.start_time = self.start;
+        scheduler.keeper.template = self.own_pods;
         if let Some(settings) = self.holds {
             scheduler.turn_on_holds(settings);
         }

@@ -16,7 +16,7 @@ impl Scheduler {
                 self.on_answered_pod(&pod.metadata.uid.clone(), pod, now);
             }
             self.note_promise(&reply);
-            if !self.on_hold_reply(&reply, now) {
+            if !self.keeper.on_reply(&reply, now) {
                 self.on_repair_reply(&reply, now);
             }
             return;

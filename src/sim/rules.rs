@@ -33,7 +33,11 @@ pub fn key_of(op: &Op) -> Option<&PodKey> {
         | Op::DeletePod { pod, .. }
         | Op::PatchCondition { pod, .. } => Some(pod),
         Op::Record { note } => Some(&note.pod),
-        Op::Repair(RepairOp::Evict { pod, .. } | RepairOp::FenceEviction { pod, .. }) => Some(pod),
+        Op::Repair(
+            RepairOp::Evict { pod, .. }
+            | RepairOp::FenceEviction { pod, .. }
+            | RepairOp::RenewHold { pod, .. },
+        ) => Some(pod),
         Op::Write { .. } | Op::Repair(_) => None,
     }
 }
@@ -52,7 +56,9 @@ pub(crate) fn new_pod(op: &RepairOp) -> Option<Result<api::Pod, u16>> {
         _ => return None,
     };
     let Ok(mut pod) = api::from_value::<api::Pod>(manifest) else { return Some(Err(422)) };
-    pod.spec.scheduler_name = api::DEFAULT_SCHEDULER.into();
+    if pod.spec.scheduler_name.is_empty() {
+        pod.spec.scheduler_name = api::DEFAULT_SCHEDULER.into();
+    }
     pod.spec.priority = priority;
     Some(Ok(pod))
 }
@@ -114,6 +120,8 @@ fn repair(pod: &api::Pod, op: &RepairOp) -> Ruling {
                 ..api::PodCondition::default()
             });
         }),
+        // Nothing in a simulation reads the annotation.
+        RepairOp::RenewHold { uid, .. } => update(pod, uid, &"".into(), |_| {}),
         _ => Ruling::Refused(404),
     }
 }

@@ -1,5 +1,6 @@
 //! Small clusters, simulated from start to end: who waits, for how long, and who does not.
 
+mod bystanders;
 mod histories;
 mod holds;
 mod making_room;

@@ -53,6 +53,16 @@ impl PodInfo {
         Self { labels: Labels::default(), ..self.stand_in(member, self.uid.clone()) }
     }
 
+    /// A pending pod that takes the same room, but is no member of a database.
+    pub(crate) fn room_only(&self) -> Self {
+        let mut pod = self.held_member(self.key.clone());
+        let template = Arc::make_mut(&mut pod.template);
+        template.owner = None;
+        template.software = None;
+        template.terms = Default::default();
+        Self { volumes: Arc::default(), ..pod }
+    }
+
     /// A pending pod like this one, which takes the place of a pod that is expected on a node.
     pub(crate) fn stand_in(&self, key: PodKey, uid: Str) -> Self {
         Self {

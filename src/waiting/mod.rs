@@ -16,7 +16,7 @@ use jiff::Timestamp;
 
 pub(crate) use self::forecast::Forecast;
 pub(crate) use self::need::is_needed;
-pub(crate) use self::room::{Obstacle, Room, required_room};
+pub(crate) use self::room::{Obstacle, Room, closed_nodes, required_room};
 use self::rule::Facts;
 pub(crate) use self::rule::LONG_WAIT;
 use self::start::Start;
@@ -84,7 +84,7 @@ impl<'a> Question<'a> {
     /// `node` is the best one that takes the pod now. None if no place would be safer.
     pub(crate) fn decide(&self, node: NodeIndex) -> Option<Answer> {
         let Self { framework, view, pod, .. } = *self;
-        let (plugin, safer) = framework.safer_places(pod, view, node, &room::closed_nodes(view))?;
+        let (plugin, safer) = framework.safer_places(pod, view, node, &closed_nodes(view))?;
 
         let now = view.snapshot().time;
         let recorded = pod.template.wait.as_deref();

@@ -7,7 +7,6 @@ use jiff::Timestamp;
 use super::Question;
 use super::rule::LONG_WAIT;
 use super::start::Start;
-use crate::api::moves::PLACEHOLDER_LABEL;
 use crate::framework::SaferPlaces;
 use crate::model::{CORDONED, Str, Taint, later};
 use crate::placement::{TopologyMemo, ZONE};
@@ -141,8 +140,7 @@ impl Room {
         let Question { framework, pod, view, .. } = *question;
         let full = self.with(Obstacle::Full);
         let pods = full.iter().flat_map(|node| view.pods_on(node));
-        let leaving =
-            pods.filter(|pod| pod.terminating || pod.labels.contains_key(PLACEHOLDER_LABEL));
+        let leaving = pods.filter(|pod| pod.terminating);
         let freed = view.with(Overlay::without(leaving));
         framework.filter_among(pod, &freed, &full).is_ok_and(|found| !found.feasible.is_empty())
     }
@@ -166,7 +164,7 @@ pub(crate) fn required_room(
 }
 
 /// The nodes that take no pods for a while.
-pub(super) fn closed_nodes(view: &View<'_>) -> NodeSet {
+pub(crate) fn closed_nodes(view: &View<'_>) -> NodeSet {
     let table = view.nodes();
     let tainted = table.taint_groups().iter().filter(|group| group.taints.iter().any(closes));
     let mut closed = view.cordons().clone();

@@ -1,4 +1,4 @@
-//! The checks of holds: whether Quorate can create them, and whether some are left over.
+//! Whether Quorate can create holds, placeholders and anchors, and whether holds are left over.
 
 use std::collections::BTreeMap;
 
@@ -6,49 +6,58 @@ use jiff::Timestamp;
 
 use super::NAMES_SHOWN_MAX;
 use crate::api::hold::HOLD;
-use crate::kubernetes::{ExistingHold, HoldCreation, HoldSetup};
+use crate::api::own_pod::OwnPodKind;
+use crate::kubernetes::{ExistingHold, OwnPodSetup, PodCreation};
 use crate::model::{PodKey, Str, all_of};
 use crate::report::AdvisedCheck;
 use crate::steps::{Command, Step};
 
-const NAME: &str = "holds";
 const LEFTOVERS: &str = "leftover holds";
-const EFFECT: &str = "kube-scheduler can take the room of members";
 
-pub(super) fn check_setup(setup: &HoldSetup) -> AdvisedCheck {
-    let HoldSetup::On(namespace, creation) = setup else {
-        return AdvisedCheck::unknown(NAME, format!("turned off, so {EFFECT}"));
+/// None for placeholders and anchors that are turned off, as a cluster may have no autoscaler.
+pub(super) fn check_setup((kind, setup): &(OwnPodKind, OwnPodSetup)) -> Option<AdvisedCheck> {
+    let (name, effect) = match kind {
+        OwnPodKind::Hold => ("holds", "kube-scheduler can take the room of members"),
+        OwnPodKind::Placeholder => ("placeholders", "no autoscaler is asked for safe nodes"),
+        OwnPodKind::Anchor => ("anchors", "an autoscaler can remove the new nodes of members"),
+    };
+    let OwnPodSetup::On(namespace, creation) = setup else {
+        let text = format!("turned off, so {effect}");
+        return (*kind == OwnPodKind::Hold).then(|| AdvisedCheck::unknown(name, text));
     };
     let kubectl = |words| Command::kubectl(words).namespace(namespace);
     let problem = |cause: String, step| {
-        AdvisedCheck::problem(NAME, format!("not possible, so {EFFECT}: {cause}"), step)
+        AdvisedCheck::problem(name, format!("not possible, so {effect}: {cause}"), step)
     };
     let install = Step::manual("install the chart or the manifests of this version again");
 
-    match creation {
-        HoldCreation::Possible => {
-            AdvisedCheck::good(NAME, format!("can be created in namespace {namespace}"))
+    Some(match creation {
+        PodCreation::Possible => {
+            AdvisedCheck::good(name, format!("can be created in namespace {namespace}"))
         }
-        HoldCreation::Unknown => AdvisedCheck::unknown(
-            NAME,
+        PodCreation::Unknown => AdvisedCheck::unknown(
+            name,
             format!("you may not check whether they can be created in namespace {namespace}"),
         ),
-        HoldCreation::NoNamespace => {
+        PodCreation::NoNamespace => {
             let list = Step::inspect("list the namespaces", Command::kubectl("get namespaces"));
             problem(format!("the namespace {namespace} is missing"), list).then(install)
         }
-        HoldCreation::NoPermission => {
+        PodCreation::NoPermission => {
             let cause = format!("the ServiceAccount may not create pods in namespace {namespace}");
             let roles = Step::inspect("look at its roles", kubectl("describe roles,rolebindings"));
             problem(cause, roles).then(install)
         }
-        HoldCreation::Refused(message) => {
+        PodCreation::Refused(message) => {
             let limits = kubectl("describe resourcequotas,limitranges");
-            let exempt = format!("exempt the namespace {namespace} from what refuses the pod");
+            let exempt = format!(
+                "set the values ownPods of the chart, or exempt the namespace {namespace} from \
+                 what refuses the pod"
+            );
             problem(message.clone(), Step::inspect("look at the limits", limits))
                 .then(Step::manual(exempt))
         }
-    }
+    })
 }
 
 /// One problem for each namespace with holds that nobody ends. `expired_before` is none if Quorate

@@ -57,7 +57,7 @@ impl<'a> Installed<'a> {
         checks.insert(0, AdvisedCheck::good("API server", &*self.running.version));
         checks
             .extend(definitions::check(self.objects.definitions.as_deref(), self.objects.repairs));
-        checks.extend(self.objects.holds.setup.iter().map(holds::check_setup));
+        checks.extend(self.objects.holds.setup.iter().filter_map(holds::check_setup));
         let expired_before = self.may_run().then(|| Timestamp::now() - REACTION_MAX);
         checks.extend(holds::check_leftovers(&self.objects.holds.existing, expired_before));
         checks

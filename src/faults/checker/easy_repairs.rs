@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use super::Broken;
 use super::repair::must_stay;
 use crate::api;
+use crate::faults::controllers::required_zone;
 use crate::faults::history::History;
 use crate::faults::pods::{ZONE, is_placeholder};
 use crate::faults::scene::{Scene, is_node_ready, is_up};
@@ -43,10 +44,24 @@ pub fn unfinished_repair(
         return broken("L7", format!("the placeholder {key} keeps its node"), &key.name);
     }
 
+    let scene = history.scene();
+    let is_served = |pod: &api::Pod| {
+        let zone = required_zone(pod);
+        history.nodes.iter().any(|(key, node)| {
+            node.metadata.labels.get(ZONE) == zone.as_ref()
+                && scene.taken(&key.name).pods == 0
+                && scene.surely_takes(pod, &key.name)
+        })
+    };
+    let mut asking = history.pods.iter().filter(|(key, _)| key.name.starts_with("placeholder-"));
+    if let Some((key, _)) = asking.find(|(_, pod)| is_served(pod)) {
+        return broken("L7", format!("{key} asks for a node beside an empty one"), &key.name);
+    }
+
     if !has_repair || !history.nodes.values().all(|node| is_node_ready(node)) {
         return None;
     }
-    let search = Search { workloads, history, scene: history.scene() };
+    let search = Search { workloads, history, scene };
     let (member, how) = workloads.databases.iter().find_map(|set| search.easy_repair(set))?;
     let name = &member.metadata.name;
     broken("L8", format!("{name} is not repaired, although it could go to {how}"), name)

@@ -64,6 +64,7 @@ impl Checker {
                 self.repair.targets.insert(object.key(), object.spec.to.clone());
                 (object.pod(), self.repair.starts(mirror, object))
             }
+            RepairOp::RenewHold { pod, .. } => return self.check_renewal(process, pod),
             RepairOp::FenceEviction { .. } => return self.repair.counts.fences += 1,
             _ => return,
         };

@@ -18,6 +18,11 @@ impl<'a> Flags<'a> {
         self.0.contains(&flag)
     }
 
+    /// The word after each use of a flag.
+    pub(super) fn values(&self, flag: &str) -> impl Iterator<Item = &'a str> {
+        self.0.windows(2).filter(move |pair| pair[0] == flag).map(|pair| pair[1])
+    }
+
     /// The word after a flag.
     pub(super) fn value(&self, flag: &str) -> Option<&'a str> {
         self.0.iter().skip_while(|word| **word != flag).nth(1).copied()

@@ -1,4 +1,4 @@
-//! The holds in a cluster, and whether the installed scheduler can create more.
+//! The holds in a cluster, and whether the installed scheduler can create its own pods.
 
 use http::Method;
 use jiff::Timestamp;
@@ -6,15 +6,15 @@ use kube::{Client, Error};
 use serde_json::Value;
 
 use super::flags::Flags;
+use super::samples::sample;
 use super::{FORBIDDEN, NOT_FOUND, Permission, SchedulerPod, list_if_allowed, missing, text};
-use crate::api::hold::{DEFAULT_HOLD_NAMESPACE, HELD_UNTIL, HOLD, HeldRoom, Purpose};
-use crate::config::SCHEDULER_NAME;
+use crate::api::hold::{HELD_UNTIL, HOLD};
+use crate::api::own_pod::OwnPodKind;
 use crate::kubernetes::listing::ListError;
 use crate::kubernetes::requests::{self, JSON};
 use crate::kubernetes::reviews;
 use crate::kubernetes::untyped::{ask_json, items};
-use crate::model::{PodKey, Resources, Str, is_dns_subdomain};
-use crate::scheduler::hold_manifest;
+use crate::model::{PodKey, Str, is_dns_subdomain};
 
 const HOLDS: &str = "/api/v1/pods?labelSelector=quorate.dev%2Fhold";
 
@@ -22,8 +22,8 @@ const HOLDS: &str = "/api/v1/pods?labelSelector=quorate.dev%2Fhold";
 pub(crate) struct InstalledHolds {
     /// Empty if the user may not list pods.
     pub(crate) existing: Vec<ExistingHold>,
-    /// None if no pod of the scheduler shows its flags, or in shadow mode.
-    pub(crate) setup: Option<HoldSetup>,
+    /// Empty if no pod of the scheduler shows its flags, or in shadow mode.
+    pub(crate) setup: Vec<(OwnPodKind, OwnPodSetup)>,
 }
 
 #[derive(Debug)]
@@ -33,14 +33,14 @@ pub(crate) struct ExistingHold {
 }
 
 #[derive(Debug)]
-pub(crate) enum HoldSetup {
+pub(crate) enum OwnPodSetup {
     Off,
-    /// The namespace of holds, and whether one can be created there.
-    On(Str, HoldCreation),
+    /// The namespace of these pods, and whether one can be created there.
+    On(Str, PodCreation),
 }
 
 #[derive(Debug, PartialEq)]
-pub(crate) enum HoldCreation {
+pub(crate) enum PodCreation {
     Possible,
     NoNamespace,
     NoPermission,
@@ -58,18 +58,20 @@ impl InstalledHolds {
     ) -> Result<Self, ListError> {
         let pods = list_if_allowed(client, HOLDS).await?.unwrap_or_default();
         let existing = pods.iter().filter_map(ExistingHold::of).collect();
-        let Some(scheduler) = scheduler else { return Ok(Self { existing, setup: None }) };
+        let mut setup = Vec::new();
+        let Some(scheduler) = scheduler else { return Ok(Self { existing, setup }) };
 
-        let setup = match Flags::of(scheduler).value("--hold-namespace") {
-            Some("") => HoldSetup::Off,
-            namespace => {
-                let namespace = namespace.unwrap_or(DEFAULT_HOLD_NAMESPACE);
-                let creation = try_creation(client, &SchedulerPod::of(scheduler), namespace).await;
-                let failed = |source| ListError::of("the namespace of holds", source);
-                HoldSetup::On(namespace.into(), creation.map_err(failed)?)
-            }
-        };
-        Ok(Self { existing, setup: Some(setup) })
+        for kind in OwnPodKind::ALL {
+            let Some((namespace, pod)) = sample(kind, &Flags::of(scheduler)) else {
+                setup.push((kind, OwnPodSetup::Off));
+                continue;
+            };
+            let creation =
+                try_creation(client, &SchedulerPod::of(scheduler), &namespace, &pod).await;
+            let failed = |source| ListError::of("the namespace of holds", source);
+            setup.push((kind, OwnPodSetup::On(namespace, creation.map_err(failed)?)));
+        }
+        Ok(Self { existing, setup })
     }
 }
 
@@ -84,21 +86,22 @@ impl ExistingHold {
     }
 }
 
-/// Asks for the permission of the scheduler, and creates a hold in a dry run.
+/// Asks for the permission of the scheduler, and creates the pod in a dry run.
 async fn try_creation(
     client: &Client,
     scheduler: &SchedulerPod,
     namespace: &str,
-) -> Result<HoldCreation, Error> {
+    pod: &Value,
+) -> Result<PodCreation, Error> {
     if !is_dns_subdomain(namespace) {
-        return Ok(HoldCreation::NoNamespace);
+        return Ok(PodCreation::NoNamespace);
     }
     let path = format!("/api/v1/namespaces/{namespace}");
     match ask_json(client, requests::read(&path)).await {
         Ok(found) if found["metadata"]["deletionTimestamp"].is_null() => {}
-        Ok(_) => return Ok(HoldCreation::NoNamespace),
+        Ok(_) => return Ok(PodCreation::NoNamespace),
         Err(Error::Api(status)) if status.code == NOT_FOUND => {
-            return Ok(HoldCreation::NoNamespace);
+            return Ok(PodCreation::NoNamespace);
         }
         Err(Error::Api(status)) if status.code == FORBIDDEN => {}
         Err(error) => return Err(error),
@@ -113,29 +116,17 @@ async fn try_creation(
     let attributes = creation.attributes();
     let lacking = missing(client, scheduler, vec![creation]).await?;
     if lacking.as_ref().is_some_and(|lacking| !lacking.is_empty()) {
-        return Ok(HoldCreation::NoPermission);
+        return Ok(PodCreation::NoPermission);
     }
     if !reviews::we_may(client, attributes).await? {
-        return Ok(HoldCreation::Unknown);
+        return Ok(PodCreation::Unknown);
     }
 
     let path = format!("{path}/pods?dryRun=All");
-    match ask_json(client, requests::write(Method::POST, &path, JSON, &sample(namespace))).await {
-        Ok(_) if lacking.is_none() => Ok(HoldCreation::Unknown),
-        Ok(_) => Ok(HoldCreation::Possible),
-        Err(Error::Api(status)) => Ok(HoldCreation::Refused(status.message)),
+    match ask_json(client, requests::write(Method::POST, &path, JSON, pod)).await {
+        Ok(_) if lacking.is_none() => Ok(PodCreation::Unknown),
+        Ok(_) => Ok(PodCreation::Possible),
+        Err(Error::Api(status)) => Ok(PodCreation::Refused(status.message)),
         Err(error) => Err(error),
     }
-}
-
-/// A hold for a member of 1 CPU and 1 GiB.
-fn sample(namespace: &str) -> Value {
-    let room = HeldRoom {
-        member: PodKey::new("default", "member"),
-        node: "node".into(),
-        purpose: Purpose::Restart,
-        predecessor: Str::default(),
-    };
-    let requests = Resources { milli_cpu: 1000, memory: 1 << 30, ..Resources::default() };
-    hold_manifest(&PodKey::new(namespace, "hold-check"), SCHEDULER_NAME, &room, &requests, "")
 }

@@ -6,7 +6,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use serde_json::{Value, json};
 
 use super::{JSON, MERGE_PATCH, STRATEGIC_MERGE_PATCH, Written, pod_path, read, segments, write};
-use crate::api::hold::{HELD_UNTIL, LIFETIME_MAX};
+use crate::api::hold::{HELD_UNTIL, LIFETIME_MAX, RENEWED};
 use crate::model::PodKey;
 use crate::scheduler::{EVICTION_FENCE, RepairOp};
 use crate::steps::url_segment;
@@ -52,6 +52,11 @@ pub(in crate::kubernetes) fn repair(op: &RepairOp, now: Timestamp) -> (&'static 
         }
         RepairOp::CreatePlaceholder { pod, manifest } => {
             ("create_placeholder", create_pod(pod, manifest))
+        }
+        RepairOp::RenewHold { pod, uid } => {
+            let patch = json!({"metadata": {"uid": uid, "annotations": {RENEWED: Time(now)}}});
+            let path = pod_path(pod) + "/status";
+            ("renew_hold", write(Method::PATCH, &path, STRATEGIC_MERGE_PATCH, &patch))
         }
         RepairOp::CreateHold { pod, manifest, .. } => {
             // The core has no calendar.

@@ -2,13 +2,20 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use super::HoldState;
+use super::overlap::{Barrier, Overlap};
+use super::successors::waits_for_its_turn;
 use crate::api::hold::{HeldRoom, Purpose};
 use crate::cache::Cache;
+use crate::framework::Framework;
 use crate::model::{Instant, PodKey, Str};
 use crate::plugins::demands::demands;
 use crate::snapshot::{PodInfo, Snapshot};
+
+/// The search for rivals reads all pending pods, so it is not repeated any sooner.
+const LOOK_PAUSE: Duration = Duration::from_millis(50);
 
 /// Room on one node for one member.
 #[derive(Debug)]
@@ -21,43 +28,22 @@ pub(super) struct Hold {
     pub since: Instant,
     /// When the predecessor was first found to be gone.
     pub vacant_since: Option<Instant>,
+    /// Since when the controller could have created a successor, and has not.
+    pub unclaimed_since: Option<Instant>,
     /// What the snapshot counts on the node in place of the member.
     stand_in: Option<Arc<PodInfo>>,
-    pub progress: Progress,
-}
-
-/// How far the pod of a hold has come.
-#[derive(Debug)]
-pub(super) struct Progress {
     pub pod_name: Str,
     pub state: HoldState,
-    /// The last call, and when it may be sent again.
-    pub last: Option<(Step, Instant)>,
-    pub calls: u32,
-    /// When the first of the calls was sent that have not set the hold yet.
-    pub unset_since: Option<Instant>,
-    pub is_failure_reported: bool,
+    look: Option<Look>,
 }
 
-/// A call about the pod of a hold.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Step {
-    Create,
-    Nominate,
-    Remove,
-}
-
-impl Progress {
-    pub(super) fn new(pod_name: Str) -> Self {
-        Self {
-            pod_name,
-            state: HoldState::Pending,
-            last: None,
-            calls: 0,
-            unset_since: None,
-            is_failure_reported: false,
-        }
-    }
+/// The last search for rivals.
+#[derive(Debug)]
+struct Look {
+    barrier: Barrier,
+    at: Instant,
+    /// How many changes the cluster had had by then.
+    changes: u64,
 }
 
 impl Hold {
@@ -69,7 +55,10 @@ impl Hold {
             since: now,
             vacant_since: None,
             stand_in: None,
-            progress: Progress::new(pod_name),
+            unclaimed_since: None,
+            pod_name,
+            state: HoldState::Pending,
+            look: None,
         }
     }
 
@@ -78,13 +67,53 @@ impl Hold {
         cache.pod(cache.uid_of(&self.heir_name).filter(|uid| **uid != self.room.predecessor)?)
     }
 
-    /// Notes that the predecessor is gone, and finds a successor that has another name.
+    /// Notes that the predecessor is gone, and whether it has a successor.
     pub(super) fn follow(&mut self, cache: &Cache, now: Instant) {
-        let predecessor = cache.pod(&self.room.predecessor);
-        if predecessor.is_none() {
+        self.find_renamed_heir(cache);
+        if cache.pod(&self.room.predecessor).is_none() {
             self.vacant_since.get_or_insert(now);
+            let is_due = self.heir(cache).is_none() && !waits_for_its_turn(&self.heir_name, cache);
+            self.unclaimed_since = is_due.then(|| self.unclaimed_since.unwrap_or(now));
+        }
+    }
+
+    /// Whether the room is free, and Quorate keeps it from its other pods.
+    pub(super) fn is_counted(&self) -> bool {
+        self.stand_in.is_some()
+    }
+
+    /// From which pods of kube-scheduler the room is kept, after so many `changes` of the cluster.
+    pub(super) fn barrier(
+        &mut self,
+        (cache, framework): (&Cache, &Framework),
+        changes: u64,
+        now: Instant,
+    ) -> Barrier {
+        if self.is_counted() || self.has_heir_on_node(cache) {
+            self.look = None;
+            return Barrier::Full;
+        }
+        let is_due = self.next_look(changes).is_some_and(|due| due <= now);
+        if let Some(look) = self.look.as_ref().filter(|_| !is_due) {
+            return look.barrier.clone();
         }
 
+        let view = &cache.snapshot.view();
+        let barrier = view.nodes().find(&self.room.node).map_or(Barrier::Unneeded, |node| {
+            Overlap { view, node, room: &self.room, member: &self.model }.barrier(framework)
+        });
+        self.look = Some(Look { barrier: barrier.clone(), at: now, changes });
+        barrier
+    }
+
+    /// When to search for rivals again. None if nothing has changed.
+    pub(super) fn next_look(&self, changes: u64) -> Option<Instant> {
+        let look = self.look.as_ref().filter(|look| look.changes != changes)?;
+        Some(look.at.plus(LOOK_PAUSE))
+    }
+
+    fn find_renamed_heir(&mut self, cache: &Cache) {
+        let predecessor = cache.pod(&self.room.predecessor);
         let is_replaced =
             !self.room.predecessor.is_empty() && predecessor.is_none_or(|pod| pod.terminating);
         if !is_replaced || self.model.is_of("StatefulSet") || self.heir(cache).is_some() {
@@ -105,13 +134,19 @@ impl Hold {
 
     /// Whether the old or the new pod of the member counts on the node already.
     fn is_covered(&self, cache: &Cache) -> bool {
+        self.is_on_node(&self.room.predecessor, &cache.snapshot) || self.has_heir_on_node(cache)
+    }
+
+    /// Whether the new pod is being bound to the node, or preempts there.
+    fn has_heir_on_node(&self, cache: &Cache) -> bool {
         let snapshot = &cache.snapshot;
-        let node = snapshot.nodes().find(&self.room.node);
-        let is_there = |uid: &Str| node.is_some() && snapshot.node_of(uid) == node;
-        is_there(&self.room.predecessor)
-            || self.heir(cache).is_some_and(|pod| {
-                is_there(&pod.uid) || snapshot.is_nominated(&pod.uid, &self.room.node)
-            })
+        self.heir(cache).is_some_and(|pod| {
+            self.is_on_node(&pod.uid, snapshot) || snapshot.is_nominated(&pod.uid, &self.room.node)
+        })
+    }
+
+    fn is_on_node(&self, uid: &str, snapshot: &Snapshot) -> bool {
+        snapshot.node_of(uid).is_some_and(|node| *snapshot.nodes().name(node) == self.room.node)
     }
 
     /// Whether the node has room for the member beside these others.
@@ -119,9 +154,7 @@ impl Hold {
         let view = snapshot.view();
         let Some(node) = view.nodes().find(&self.room.node) else { return false };
         demands(self.model.template.usage.requested.iter(), &view).iter().all(|demand| {
-            let taken = others.iter().map(|pod| {
-                demand.resource.map_or(1, |name| pod.template.usage.requested.get(name))
-            });
+            let taken = others.iter().map(|pod| demand.of(pod));
             taken.fold(demand.request, i64::saturating_add) <= demand.left(node)
         })
     }
@@ -131,7 +164,7 @@ impl Hold {
             self.uncount(snapshot);
         }
         if is_counted && self.stand_in.is_none() {
-            let uid = format!("hold {}", self.progress.pod_name).into();
+            let uid = format!("hold {}", self.pod_name).into();
             let stand_in = Arc::new(self.model.stand_in(self.heir_name.clone(), uid));
             snapshot.nominate(stand_in.clone(), &self.room.node);
             self.stand_in = Some(stand_in);
@@ -146,8 +179,8 @@ impl Hold {
 
 /// Lets the snapshot count each hold whose member does not count on its node.
 ///
-/// If others have taken some of the room of restarting members, only those count that still fit,
-/// and the pending ones first. Otherwise, two members would keep the last place from each other.
+/// If others have taken some of the room of members that restart or wait, only those count that
+/// still fit, and the pending ones first. Otherwise, two would keep the last place from each other.
 pub(super) fn count<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &mut Cache) {
     let mut holds: Vec<&mut Hold> = holds.collect();
     holds.sort_by_cached_key(|hold| hold.heir(cache).is_none());
@@ -155,7 +188,7 @@ pub(super) fn count<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &mut C
     let mut restarting: BTreeMap<Str, Vec<Arc<PodInfo>>> = BTreeMap::new();
     for hold in holds {
         let mut is_counted = !hold.is_covered(cache);
-        if is_counted && hold.room.purpose == Purpose::Restart {
+        if is_counted && matches!(hold.room.purpose, Purpose::Restart | Purpose::Wait) {
             let others = restarting.entry(hold.room.node.clone()).or_default();
             is_counted = hold.fits_beside(others, &cache.snapshot);
             others.extend(is_counted.then(|| hold.model.clone()));

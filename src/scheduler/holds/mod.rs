@@ -6,10 +6,10 @@
 //! has to release one.
 
 mod hold;
-mod manifest;
-mod pods;
+mod orders;
+mod overlap;
 mod purposes;
-mod yielding;
+mod successors;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,15 +17,13 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 
-use self::hold::{Hold, Progress, covers};
-pub(crate) use self::manifest::manifest;
-use self::pods::HoldPods;
-use super::binder::OpenCalls;
+use self::hold::{Hold, covers};
+use super::Scheduler;
+pub(super) use super::own_pods::OrderState as HoldState;
+use super::own_pods::report_failure;
 use super::placeholders::{PlaceholderSettings, Placeholders};
-use super::{Change, Reply, Scheduler};
-use crate::api;
 use crate::api::hold::{HeldRoom, Purpose};
-use crate::metrics;
+use crate::api::own_pod::OwnPodKind;
 use crate::model::{Instant, PodKey, Str};
 use crate::snapshot::PodInfo;
 
@@ -50,52 +48,45 @@ pub(crate) struct HoldSettings {
     pub placeholders: Option<PlaceholderSettings>,
 }
 
-/// Whether kube-scheduler respects a hold.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum HoldState {
-    /// Not yet. Nothing may be evicted for the member.
-    Pending,
-    Set {
-        since: Instant,
-    },
-    /// It does not, for this reason, and nothing waits for that to change.
-    Failed(Str),
-}
-
 /// All holds.
 #[derive(Debug, Default)]
 pub(super) struct Holds {
     table: Table,
     /// None if holds get no pods. Moves then keep their room only from Quorate's own pods.
-    pods: Option<HoldPods>,
+    settings: Option<HoldSettings>,
     /// The pods that have left their nodes since the last turn.
     departures: BTreeMap<PodKey, Arc<PodInfo>>,
     /// When the next hold ends, if nothing happens before.
     next_end: Option<Instant>,
-    /// Whether the metric shows any hold.
-    is_any_reported: bool,
+    /// Counts the changes of all objects.
+    changes: u64,
+    /// Whether the keeper and the metric know of any hold.
+    has_orders: bool,
 }
 
 /// The holds by member and node.
 type Table = BTreeMap<(PodKey, Str), Hold>;
 
 impl Holds {
+    pub(super) fn note_change(&mut self) {
+        self.changes += 1;
+    }
+
     pub(super) fn has(&self, member: &PodKey, node: &Str) -> bool {
         self.get(member, node).is_some()
     }
 
     /// The node of a member's previous pod, while it is held.
     pub(super) fn old_node_of(&self, member: &PodKey) -> Option<&Str> {
-        let holds = self.table.range((member.clone(), Str::default())..).map(|(_, it)| &it.room);
-        let mut own = holds.take_while(|room| room.member == *member);
-        own.find(|room| room.purpose == Purpose::Restart).map(|room| &room.node)
+        self.node_of(member, Purpose::Restart)
     }
 
+    /// While a hold is pending, nothing may be evicted for its member.
     pub(super) fn state(&self, member: &PodKey, node: &Str) -> HoldState {
-        match (&self.pods, self.get(member, node)) {
+        match (&self.settings, self.get(member, node)) {
             (None, _) => HoldState::Failed("holds are turned off".into()),
             (_, None) => HoldState::Failed(AT_LIMIT.into()),
-            (_, Some(hold)) => hold.progress.state.clone(),
+            (_, Some(hold)) => hold.state.clone(),
         }
     }
 
@@ -111,6 +102,12 @@ impl Holds {
         self.table.get(&(member.clone(), node.clone()))
     }
 
+    fn node_of(&self, member: &PodKey, purpose: Purpose) -> Option<&Str> {
+        let holds = self.table.range((member.clone(), Str::default())..).map(|(_, it)| &it.room);
+        let mut own = holds.take_while(|room| room.member == *member);
+        own.find(|room| room.purpose == purpose).map(|room| &room.node)
+    }
+
     fn of_namespace<'a>(&'a self, namespace: &'a Str) -> impl Iterator<Item = &'a Hold> + Clone {
         let first = (PodKey::new(namespace.clone(), ""), Str::default());
         let holds = self.table.range(first..).map(|(_, hold)| hold);
@@ -121,7 +118,7 @@ impl Holds {
         let spare = match purpose {
             Purpose::Move => return true,
             Purpose::Preemption => SPARE_FOR_PREEMPTION,
-            Purpose::Volume | Purpose::Restart => 0,
+            Purpose::Volume | Purpose::Restart | Purpose::Wait | Purpose::Overlap => 0,
         };
         let is_crowded = self.table.len() >= CROWDED_FROM;
         let own_max = if is_crowded { OF_NAMESPACE_IF_CROWDED_MAX } else { OF_NAMESPACE_MAX };
@@ -134,34 +131,6 @@ impl Holds {
         self.table.len() < CROWDED_FROM / 2
             && self.of_namespace(namespace).count() < OF_NAMESPACE_MAX / 2
     }
-
-    /// Takes over the pods of an earlier leader. The next check ends those without a purpose.
-    fn adopt(&mut self, now: Instant) {
-        let Some(pods) = &mut self.pods else { return };
-        for (room, pod) in pods.take_new() {
-            let name = pod.key.name.clone();
-            match self.table.get_mut(&key_of(&room)) {
-                // A standby wants the same holds for restarts, but has created no pods.
-                Some(hold) if !pods.has_pod_of(hold) && covers(&pod, &hold.model) => {
-                    hold.progress = Progress::new(name);
-                }
-                Some(_) => {}
-                None => {
-                    let model = Arc::new(pod.held_member(room.member.clone()));
-                    self.table.insert(key_of(&room), Hold::new(room, model, name, now));
-                }
-            }
-        }
-    }
-
-    fn report(&mut self) {
-        let is_set = |hold: &&Hold| matches!(hold.progress.state, HoldState::Set { .. });
-        for purpose in Purpose::ALL {
-            let holds = self.table.values().filter(|hold| hold.room.purpose == purpose);
-            metrics::holds(purpose, holds.filter(is_set).count());
-        }
-        self.is_any_reported = !self.table.is_empty();
-    }
 }
 
 impl Scheduler {
@@ -170,12 +139,15 @@ impl Scheduler {
         if self.placeholders.is_none() {
             self.placeholders = settings.placeholders.clone().map(Placeholders::new);
         }
-        self.holds.pods = Some(HoldPods::new(settings, self.frameworks.keys()));
+        settings.placeholders.iter().for_each(|it| self.keeper.add_namespace(&it.namespace));
+        self.keeper.add_namespace(&settings.namespace);
+        self.holds.settings = Some(settings);
     }
 
     /// None if holds get no pods.
+    #[cfg(feature = "kubernetes")]
     pub(crate) fn hold_settings(&self) -> Option<&HoldSettings> {
-        self.holds.pods.as_ref().map(|pods| &pods.settings)
+        self.holds.settings.as_ref()
     }
 
     /// Holds room for a pod like `model`, if the limits allow it. An earlier hold for the same
@@ -183,12 +155,18 @@ impl Scheduler {
     pub(super) fn keep_room(&mut self, room: HeldRoom, model: &Arc<PodInfo>, now: Instant) {
         let key = key_of(&room);
         let old = self.holds.table.get(&key);
-        let is_off = self.holds.pods.is_none() && room.purpose != Purpose::Move;
+        let is_off = self.holds.settings.is_none() && room.purpose != Purpose::Move;
         if is_off || old.is_some_and(|old| old.room == room && covers(&old.model, model)) {
             return;
         }
         if old.is_none() && !self.holds.has_slot(&room.member.namespace, room.purpose) {
-            return report_failure(&room, Some(model), AT_LIMIT, &mut self.binder.calls, now);
+            return report_failure(
+                OwnPodKind::Hold,
+                Some(model),
+                AT_LIMIT,
+                &mut self.binder.calls,
+                now,
+            );
         }
 
         let identity = format!("{} {} {}", model.uid, room.node, now.0);
@@ -198,7 +176,7 @@ impl Scheduler {
             old.uncount(&mut self.cache.snapshot);
             if covers(&old.model, model) {
                 hold.since = old.since;
-                hold.progress = old.progress;
+                hold.pod_name = old.pod_name;
             }
         }
         self.holds.table.insert(key, hold);
@@ -209,19 +187,6 @@ impl Scheduler {
         self.holds.get(member, node)?.heir(&self.cache)
     }
 
-    /// Takes in a change of a pod after the cache has.
-    pub(super) fn note_for_holds(&mut self, change: &Change<api::Pod>) {
-        if let Some(pods) = &mut self.holds.pods {
-            pods.observe(change, &self.cache);
-        }
-    }
-
-    /// Takes in an answer. Returns whether it was for a hold.
-    pub(super) fn on_hold_reply(&mut self, reply: &Reply, now: Instant) -> bool {
-        let Holds { table, pods, .. } = &mut self.holds;
-        pods.as_mut().is_some_and(|pods| pods.on_reply(reply, table, now))
-    }
-
     /// Begins and ends holds. This comes before any pod is scheduled.
     pub(super) fn update_holds(&mut self, now: Instant) {
         if !self.synced {
@@ -230,33 +195,29 @@ impl Scheduler {
         self.hold_for_restarts(now);
         let may_write = self.binder.calls.may_write(now);
         if may_write {
-            self.holds.adopt(now);
+            self.holds.adopt(&mut self.keeper, &self.cache, now);
         }
 
-        for hold in self.holds.table.values_mut() {
-            hold.follow(&self.cache, now);
-            self.holds.pods.iter().for_each(|pods| pods.refresh(hold, now));
-            if matches!(hold.progress.state, HoldState::Set { .. }) {
-                self.waste.resume(&hold.model).iter().for_each(|uid| self.queue.retry(uid));
-            }
-        }
+        self.holds.table.values_mut().for_each(|hold| hold.follow(&self.cache, now));
+        self.count_holds();
         let ends = self.holds.table.values().map(|hold| self.end_of(hold).filter(|end| *end > now));
         let ends: Vec<Option<Instant>> = ends.collect();
         self.holds.next_end = ends.iter().flatten().min().copied();
 
-        let mut ends = ends.into_iter();
-        let ended = self.holds.table.extract_if(.., |_, _| ends.next().flatten().is_none());
-        let ended: Vec<Hold> = ended.map(|(_, hold)| hold).collect();
-        for mut hold in ended {
-            if let Some(pod) = hold.uncount(&mut self.cache.snapshot) {
-                self.wake_after_removal(&pod, now);
-            }
+        let ended = self.holds.table.keys().zip(ends).filter(|(_, end)| end.is_none());
+        for key in ended.map(|(key, _)| key.clone()).collect::<Vec<_>>() {
+            self.end_hold(&key, now);
         }
 
         if may_write {
             self.hold_for_moves(now);
         }
-        self.count_holds();
+        self.order_holds(now);
+        for hold in self.holds.table.values() {
+            if matches!(hold.state, HoldState::Set { .. }) {
+                self.waste.resume(&hold.model).iter().for_each(|uid| self.queue.retry(uid));
+            }
+        }
     }
 
     /// Brings the stand-ins up to date. Call it after a pod has got or lost a node.
@@ -264,36 +225,19 @@ impl Scheduler {
         hold::count(self.holds.table.values_mut(), &mut self.cache);
     }
 
-    /// Creates and deletes the pods of holds. Returns when to call again.
-    pub(super) fn send_holds(&mut self, now: Instant) -> Option<Instant> {
-        let Holds { table, pods, next_end, is_any_reported, .. } = &mut self.holds;
-        let is_idle = table.is_empty() && pods.as_ref().is_none_or(HoldPods::is_empty);
-        if !self.synced || (is_idle && !*is_any_reported) {
-            return None;
-        }
-
-        let calls = &mut self.binder.calls;
-        let due = pods.as_mut().and_then(|pods| pods.reconcile(table, &self.cache, calls, now));
-        let due = due.into_iter().chain(*next_end).min();
-        self.holds.report();
-        due
+    /// Tells the keeper which pods the holds need. Returns when to call again.
+    pub(super) fn order_holds(&mut self, now: Instant) -> Option<Instant> {
+        self.count_holds();
+        let framework = self.frameworks.values().next()?;
+        let due = self.holds.order_pods(&mut self.keeper, (&self.cache, framework), now);
+        due.into_iter().chain(self.holds.next_end).min()
     }
-}
 
-/// Says that room is not held, also in an event of the member if it has a `pod`.
-fn report_failure(
-    room: &HeldRoom,
-    pod: Option<&Arc<PodInfo>>,
-    cause: &str,
-    calls: &mut OpenCalls,
-    now: Instant,
-) {
-    let HeldRoom { member, node, .. } = room;
-    metrics::hold_failed();
-    tracing::warn!(pod = %member, %node, %cause, "Room is not held.");
-    if let Some(pod) = pod {
-        let text = format!("other schedulers may take the room on node {node}: {cause}");
-        calls.record(pod, "Warning", "HoldFailed", "Scheduling", &text, now);
+    fn end_hold(&mut self, key: &(PodKey, Str), now: Instant) {
+        let hold = self.holds.table.remove(key);
+        if let Some(pod) = hold.and_then(|mut hold| hold.uncount(&mut self.cache.snapshot)) {
+            self.wake_after_removal(&pod, now);
+        }
     }
 }
 

@@ -3,22 +3,26 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::hold::Hold;
+use super::hold::{Hold, covers};
+use super::successors::replaced_within;
 use crate::api::hold::{HeldRoom, LIFETIME_MAX, Purpose};
 use crate::cache::PodState;
-use crate::model::{Instant, PodKey, Str};
+use crate::framework::Framework;
+use crate::model::{Instant, PodKey, Str, later};
 use crate::plugins::demands::demands;
 use crate::plugins::usable::new_claims;
 use crate::plugins::{has_volume, reaching_claims_of};
 use crate::safety::is_recreated;
 use crate::scheduler::Scheduler;
 use crate::snapshot::{NodeIndex, PodInfo, View};
-use crate::waiting::LONG_WAIT;
+use crate::waiting::{LONG_WAIT, Wait, closed_nodes};
 
 /// How long the place of a member is held after its old pod is gone. It waits as long for its node.
 const RESTART_MAX: Duration = LONG_WAIT;
 /// The same if Quorate cannot see whether the controller still wants the pod.
 const UNCONFIRMED_RESTART_MAX: Duration = Duration::from_secs(60);
+/// A successor has this long to take its place. For example, its ephemeral claims come after it.
+const TAKEN_WITHIN: Duration = Duration::from_secs(10);
 /// A node is nearly full if less than one part in so many is left.
 const NEARLY_FULL_PARTS: i64 = 4;
 
@@ -35,7 +39,7 @@ impl Scheduler {
 
     /// If a node is nearly full, holds the room of the pods that wait for their volumes there.
     pub(in crate::scheduler) fn hold_for_volumes(&mut self, name: &Str, now: Instant) {
-        if self.holds.pods.is_none() {
+        if self.holds.settings.is_none() {
             return;
         }
         let view = self.cache.snapshot.view();
@@ -52,9 +56,42 @@ impl Scheduler {
         }
     }
 
+    /// Holds the unsafe room that a member takes if its wait is in vain. Whoever sets a longer
+    /// wait does not want that room, and repair needs it for the pods that it displaces.
+    pub(in crate::scheduler) fn hold_for_wait(
+        &mut self,
+        pod: &PodInfo,
+        framework: &Framework,
+        wait: &Wait,
+        now: Instant,
+    ) {
+        let view = self.cache.snapshot.view();
+        let is_wanted = wait.record.until <= later(wait.record.since, LONG_WAIT)
+            && self.repair_settings().is_none_or(|settings| settings.dry_run);
+        let is_usable = |name: &Str| {
+            is_wanted && view.nodes().find(name).is_some_and(|it| framework.fits(pod, &view, it))
+        };
+        let held = self.holds.node_of(&pod.key, Purpose::Wait).cloned();
+        if held.as_ref().is_some_and(is_usable) {
+            return;
+        }
+
+        let node = view.nodes().name(wait.instead).clone();
+        if is_usable(&node)
+            && self.holds.is_half_free(&pod.key.namespace)
+            && !self.holds.has(&pod.key, &node)
+        {
+            self.keep_room(pending(pod, &node, Purpose::Wait), &Arc::new(pod.room_only()), now);
+            self.count_holds();
+        }
+        if let Some(node) = held {
+            self.end_hold(&(pod.key.clone(), node), now);
+        }
+    }
+
     /// A pod on a node is being deleted, or is gone.
     pub(in crate::scheduler) fn note_departure(&mut self, pod: &Arc<PodInfo>) {
-        let may_return = self.holds.pods.is_some()
+        let may_return = self.holds.settings.is_some()
             && !pod.node_name.is_empty()
             && pod.has_claims()
             && is_recreated(pod)
@@ -102,10 +139,58 @@ impl Scheduler {
             }
             Purpose::Restart => {
                 let limit = self.restart_limit(&hold.model)?;
-                Some(hold.vacant_since.map_or(latest, |since| since.plus(limit).min(latest)))
+                let unused = match heir {
+                    Some(heir) => self.end_if_unusable(hold, heir, index),
+                    None if self.may_exceed_quota(hold) => return None,
+                    None => {
+                        hold.unclaimed_since.map(|since| since.plus(replaced_within(&hold.model)))
+                    }
+                };
+                let ends = [Some(latest), hold.vacant_since.map(|since| since.plus(limit)), unused];
+                ends.into_iter().flatten().min()
+            }
+            Purpose::Wait => {
+                let heir = heir?;
+                // A new leader has not tried the pod yet.
+                let waits = self.patience.wait_of(&heir.uid).is_some()
+                    || !self.refusals.contains_key(&heir.uid);
+                let is_needed = match snapshot.node_of(&heir.uid) {
+                    Some(chosen) => chosen == index,
+                    None => waits && self.cache.nominated_node(heir).is_empty(),
+                };
+                is_needed.then_some(latest)
             }
             Purpose::Move => self.is_place_of_move(member, node).then_some(latest),
+            Purpose::Overlap => None,
         }
+    }
+
+    /// When a hold ends whose room is free, but no longer what the successor needs: it has another
+    /// size, a gate, or a rule that excludes the node. It still waits for a closed node.
+    fn end_if_unusable(&self, hold: &Hold, heir: &PodInfo, node: NodeIndex) -> Option<Instant> {
+        let view = self.cache.snapshot.view();
+        let queued = self.queue.get(&heir.uid)?;
+        let framework = self.frameworks.get(&heir.template.scheduler_name)?;
+        let is_unusable = !closed_nodes(&view).contains(node)
+            && match view.snapshot().node_of(&heir.uid) {
+                Some(chosen) => chosen != node || !covers(heir, &hold.model),
+                None if queued.is_gated() => true,
+                None => hold.is_counted() && !framework.fits(heir, &view, node),
+            };
+        Some(queued.first_seen.max(hold.vacant_since?).plus(TAKEN_WITHIN)).filter(|_| is_unusable)
+    }
+
+    /// Pods that have run at the same time fit into the quota of their namespace. A hold without a
+    /// successor therefore yields to another such hold whose pod was created after its own ended.
+    fn may_exceed_quota(&self, hold: &Hold) -> bool {
+        let Some(vacated) = hold.vacant_since else { return false };
+        self.holds.of_namespace(&hold.room.member.namespace).any(|other| {
+            // The model of an adopted hold has no owner, and not the time of the member.
+            other.model.template.owner.is_some()
+                && other.vacant_since > Some(vacated)
+                && i64::from(other.model.created) >= self.time_of(vacated).as_second()
+                && other.heir(&self.cache).is_none()
+        })
     }
 
     /// Whether a volume ties the pod to its node, or to its zone while its node takes pods. A

@@ -2,35 +2,32 @@
 //! member itself, which fits on an unsafe node or is running already.
 
 mod anchors;
+mod deliveries;
 mod promises;
 mod request;
+mod slots;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 
 use self::anchors::Anchors;
+use self::deliveries::Deliveries;
 use self::promises::Promises;
 pub(super) use self::request::NodeRequest;
-use super::binder::OpenCalls;
-use super::idle_pod::idle_spec;
-use super::{Op, RepairOp, Reply, Scheduler};
-use crate::api::moves::{ANCHOR_LABEL, PLACEHOLDER_LABEL};
+use self::slots::Slots;
+use super::own_pods::{Keeper, Order};
+use super::{RepairOp, Reply, Scheduler};
+use crate::api::own_pod::OwnPodKind;
 use crate::api::{self, Change, ObjectChange};
+use crate::cache::Cache;
+use crate::framework::Framework;
 use crate::model::{Instant, PodKey, Str};
+use crate::placement::FailureDomains;
+use crate::snapshot::{NodeIndex, PodInfo, View};
 
-const PLACEHOLDERS_MAX: usize = 20;
-/// The most for the databases of one namespace.
-const OF_NAMESPACE_MAX: usize = 5;
-/// A placeholder is not created again any sooner, so that one that does not help causes no churn.
-const CREATION_PAUSE: Duration = Duration::from_secs(5 * 60);
-/// The same after it was bound to a new node. All placeholders can pass through the room there, and
-/// only one member takes it.
-const HANDOVER_PAUSE: Duration = Duration::from_secs(30);
-/// A deletion that has had no effect is not repeated any sooner.
-const DELETION_PAUSE: Duration = Duration::from_secs(5);
 /// How soon the pods follow a change that concerns them. After a second, Karpenter adds another
 /// node for a placeholder whose member has taken the first one.
 const SOON: Duration = Duration::from_millis(200);
@@ -51,33 +48,37 @@ pub struct PlaceholderSettings {
 #[derive(Debug)]
 pub(super) struct Placeholders {
     settings: PlaceholderSettings,
-    /// Those that should exist, by name.
-    wanted: BTreeMap<Str, NodeRequest>,
-    /// Those that the watch shows, by name.
-    shown: BTreeMap<Str, ShownPod>,
-    /// When each may be created again, by name.
-    paused_until: BTreeMap<Str, Instant>,
+    has_requests: bool,
+    slots: Slots,
+    deliveries: Deliveries,
     anchors: Anchors,
     promises: Promises,
     due: Option<Instant>,
 }
 
-#[derive(Debug)]
-struct ShownPod {
-    key: PodKey,
-    uid: Str,
-    /// Empty while it is pending.
-    node: Str,
-    next_deletion: Instant,
+/// What placeholders and anchors are decided from.
+struct Cluster<'a> {
+    cache: &'a Cache,
+    view: &'a View<'a>,
+    domains: &'a FailureDomains,
+    frameworks: &'a BTreeMap<Str, Arc<Framework>>,
 }
 
-impl ShownPod {
-    fn delete(&mut self, calls: &mut OpenCalls, now: Instant) {
-        if self.next_deletion <= now {
-            self.next_deletion = now.plus(DELETION_PAUSE);
-            let op = Op::DeletePod { pod: self.key.clone(), uid: self.uid.clone() };
-            calls.send_unshared(op, now);
-        }
+impl Cluster<'_> {
+    /// None for a pod of another scheduler.
+    fn framework_of(&self, pod: &PodInfo) -> Option<&Framework> {
+        self.frameworks.get(&pod.template.scheduler_name).map(AsRef::as_ref)
+    }
+
+    fn node(&self, name: &Str) -> Option<NodeIndex> {
+        self.view.nodes().find(name).filter(|node| self.view.nodes().present().contains(*node))
+    }
+
+    /// Whether a node has room for the placeholder of a member. No autoscaler would add another.
+    fn has_node_for(&self, placeholder: &api::Pod, member: &PodInfo) -> bool {
+        let pod = PodInfo { key: member.key.clone(), ..PodInfo::new(placeholder) };
+        let filtered = self.framework_of(member).and_then(|it| it.filter(&pod, self.view).ok());
+        filtered.is_some_and(|filtered| !filtered.feasible.is_empty())
     }
 }
 
@@ -85,9 +86,9 @@ impl Placeholders {
     pub(super) fn new(settings: PlaceholderSettings) -> Self {
         Self {
             settings,
-            wanted: BTreeMap::new(),
-            shown: BTreeMap::new(),
-            paused_until: BTreeMap::new(),
+            has_requests: false,
+            slots: Slots::default(),
+            deliveries: Deliveries::default(),
             anchors: Anchors::default(),
             promises: Promises::default(),
             due: None,
@@ -98,73 +99,34 @@ impl Placeholders {
         self.due = Some(self.due.map_or(at, |due| due.min(at)));
     }
 
-    /// Returns whether the pod is or was a placeholder or an anchor. The namespace of `holds` can
-    /// have some from before repair was turned on.
-    fn observe_own(&mut self, change: &Change<api::Pod>, holds: Option<&Str>) -> bool {
-        let key = change.key();
-        if key.namespace != self.settings.namespace && Some(&key.namespace) != holds {
-            return false;
-        }
-        let old = self.shown.remove(&key.name).or(self.anchors.shown.remove(&key.name));
-        let pod = match change {
-            Change::Upsert(pod) if pod.metadata.deletion_timestamp.is_none() => pod,
-            _ => return old.is_some(),
-        };
+    /// Orders the placeholders. Returns their names, each with the uid of its member.
+    fn order(
+        &mut self,
+        requests: &[NodeRequest],
+        cluster: &Cluster<'_>,
+        keeper: &mut Keeper,
+        now: Instant,
+    ) -> BTreeMap<PodKey, Str> {
+        let kind = OwnPodKind::Placeholder;
+        self.has_requests = !requests.is_empty();
+        let open = requests.iter().filter(|it| self.deliveries.get(&it.member.key).is_none());
 
-        let shown = ShownPod {
-            key: key.clone(),
-            uid: pod.metadata.uid.clone(),
-            node: pod.spec.node_name.clone(),
-            next_deletion: Instant::default(),
-        };
-        if pod.metadata.labels.contains_key(PLACEHOLDER_LABEL) {
-            self.anchors.note_placeholder_on(&shown.node);
-            let is_just_bound = !shown.node.is_empty() && old.is_none_or(|old| old.node.is_empty());
-            if is_just_bound && !self.anchors.is_new(&shown.node) {
-                tracing::warn!(pod = %key, node = %shown.node, "A placeholder needed no new node.");
+        let mut ordered = BTreeMap::new();
+        for request in self.slots.choose(open, now) {
+            let manifest = request.manifest(&keeper.template, &self.settings);
+            let pod = api::from_value::<api::Pod>(&manifest);
+            if pod.is_ok_and(|pod| cluster.has_node_for(&pod, &request.member)) {
+                continue;
             }
-            self.shown.insert(key.name, shown);
-        } else if pod.metadata.labels.contains_key(ANCHOR_LABEL) {
-            self.anchors.shown.insert(key.name, shown);
-        } else {
-            return false;
+            let key = request.key(&self.settings);
+            ordered.insert(key.clone(), request.member.uid.clone());
+            let member = Some(request.member.key.clone());
+            let order = Order { kind, key: key.clone(), member, nominated_node: Str::default() };
+            keeper.order(order, |_| RepairOp::CreatePlaceholder { pod: key, manifest }, now);
         }
-        true
-    }
-
-    /// Creates and deletes placeholders. Returns when to repeat a call that has had no effect.
-    fn reconcile(&mut self, calls: &mut OpenCalls, now: Instant) -> Option<Instant> {
-        let key = |name: &Str| PodKey::new(self.settings.namespace.clone(), name.clone());
-        self.paused_until.retain(|_, end| now < *end);
-
-        let mut due = Vec::new();
-        for (name, pod) in &mut self.shown {
-            if !pod.node.is_empty() || !self.wanted.contains_key(name) {
-                pod.delete(calls, now);
-                due.push(now.plus(LATER));
-            }
-            if !pod.node.is_empty() {
-                let pause =
-                    if self.anchors.is_new(&pod.node) { HANDOVER_PAUSE } else { CREATION_PAUSE };
-                self.paused_until.insert(name.clone(), now.plus(pause));
-            } else if !self.wanted.contains_key(name) {
-                // The next wait of this member would be over before the longer pause.
-                self.paused_until.insert(name.clone(), now.plus(HANDOVER_PAUSE));
-            }
-        }
-
-        for (name, request) in
-            self.wanted.iter().filter(|(name, _)| !self.shown.contains_key(*name))
-        {
-            let end = self.paused_until.entry(name.clone()).or_insert_with(|| {
-                let manifest = request.manifest(&self.settings);
-                let op = RepairOp::CreatePlaceholder { pod: key(name), manifest };
-                calls.send_unshared(Op::Repair(op), now);
-                now.plus(CREATION_PAUSE)
-            });
-            due.push(*end);
-        }
-        due.into_iter().min()
+        keeper.adopt(kind);
+        keeper.retain(kind, |key| ordered.contains_key(key));
+        ordered
     }
 }
 
@@ -178,28 +140,25 @@ impl Scheduler {
 
     /// Takes in a change before the cache does.
     pub(super) fn note_for_placeholders(&mut self, change: &ObjectChange, now: Instant) {
-        let holds = self.hold_settings().map(|holds| holds.namespace.clone());
         let Some(placeholders) = &mut self.placeholders else { return };
-        let is_urgent = match change {
-            ObjectChange::Pod(change) => {
-                let node = if let Change::Upsert(pod) = change { &*pod.spec.node_name } else { "" };
-                placeholders.observe_own(change, holds.as_ref())
-                    || placeholders.anchors.watches(node)
-            }
+        let Placeholders { deliveries, anchors, .. } = placeholders;
+        let node: &str = match change {
+            ObjectChange::Pod(Change::Upsert(pod)) => &pod.spec.node_name,
             ObjectChange::Node(Change::Upsert(node)) => {
                 let api::ObjectMeta { name, uid, .. } = &node.metadata;
-                let is_new = self.synced && self.cache.snapshot.node(name).is_none();
-                if is_new && !placeholders.shown.is_empty() {
-                    placeholders.anchors.note_new_node(name, uid, now);
+                if self.synced && self.cache.snapshot.node(name).is_none() {
+                    deliveries.note_new_node((name, uid), &self.keeper, &self.cache, now);
                 }
-                placeholders.anchors.watches(name)
+                name
             }
-            _ => false,
+            ObjectChange::Node(Change::Delete { key, .. }) => &key.name,
+            _ => "",
         };
 
-        if is_urgent || !placeholders.wanted.is_empty() {
+        let is_watched = deliveries.new_nodes.contains_key(node) || anchors.keeps(node);
+        if is_watched || placeholders.has_requests {
             placeholders.wake_at(now.plus(SOON));
-        } else if !placeholders.anchors.shown.is_empty() {
+        } else if !anchors.is_empty() {
             placeholders.wake_at(now.plus(LATER));
         }
     }
@@ -213,52 +172,35 @@ impl Scheduler {
         }
     }
 
-    /// Sends the calls that are missing. Returns when to call again.
-    pub(super) fn send_placeholders(&mut self, now: Instant) -> Option<Instant> {
+    /// Tells the keeper which placeholders and anchors to keep. Returns when to call again.
+    pub(super) fn order_placeholders(&mut self, now: Instant) -> Option<Instant> {
         let due = self.placeholders.as_ref()?.due?;
         if now < due {
             return Some(due);
         }
 
-        let view = self.cache.snapshot.view();
-        let domains = self.domains.domains(&view);
-        let mut wanted: BTreeMap<Str, NodeRequest> = BTreeMap::new();
-        let mut requests = self.requests_of_waits(now).chain(self.requests_of_repair());
-        while wanted.len() < PLACEHOLDERS_MAX
-            && let Some(request) = requests.next()
-        {
-            let namespace = &request.member.key.namespace;
-            let beside = wanted.values().filter(|other| other.member.key.namespace == *namespace);
-            if beside.count() < OF_NAMESPACE_MAX {
-                wanted.insert(request.name(), request);
-            }
-        }
-        drop(requests);
+        let view = &self.cache.snapshot.view();
+        let domains = &self.domains.domains(view);
+        let cluster = &Cluster { cache: &self.cache, view, domains, frameworks: &self.frameworks };
+        let requests: Vec<_> =
+            self.requests_of_waits(now).chain(self.requests_of_repair()).collect();
 
         let placeholders = self.placeholders.as_mut()?;
         let calls = &mut self.binder.calls;
-        placeholders.wanted = wanted;
-        let unpromised = placeholders.wanted.iter().filter_map(|(name, request)| {
-            let uid = &request.member.uid;
-            Some((uid, placeholders.shown.get(name)?)).filter(|_| self.patience.lacks_promise(uid))
-        });
-        let due = [
-            placeholders.promises.look(unpromised, calls, now),
-            placeholders.anchors.reconcile((&view, &domains), &placeholders.settings, calls, now),
-            placeholders.reconcile(calls, now),
+        let judged = placeholders.deliveries.review(&requests, cluster, calls, now);
+        let ordered = placeholders.order(&requests, cluster, &mut self.keeper, now);
+
+        let Placeholders { settings, slots, deliveries, anchors, promises, due, .. } = placeholders;
+        let unpromised = ordered.iter().filter(|(_, uid)| self.patience.lacks_promise(uid));
+        let unpromised = unpromised.filter_map(|(key, uid)| Some((uid, self.keeper.get(key)?)));
+        let times = [
+            judged,
+            slots.next_change,
+            promises.look(unpromised, calls, now),
+            anchors.review((cluster, deliveries), settings, &mut self.keeper, now),
             self.patience.next_request(now),
         ];
-        placeholders.due = due.into_iter().flatten().min();
-        placeholders.due
+        *due = times.into_iter().flatten().min();
+        *due
     }
-}
-
-/// A pod with this label that does nothing, and has no privileges.
-fn pause_pod(name: &str, label: &str, settings: &PlaceholderSettings) -> Value {
-    json!({
-        "apiVersion": "v1",
-        "kind": "Pod",
-        "metadata": {"namespace": settings.namespace, "name": name, "labels": {label: "true"}},
-        "spec": idle_spec("pause", &settings.image, &settings.priority_class),
-    })
 }

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::ShownPod;
 use crate::model::{Instant, Str};
 use crate::scheduler::binder::OpenCalls;
+use crate::scheduler::own_pods::ShownPod;
 use crate::scheduler::{EffectId, Op, Outcome, RepairOp, Reply};
 
 /// Cluster Autoscaler looks at pending pods every ten seconds.

@@ -6,18 +6,10 @@ use std::sync::Arc;
 use serde_json::{Value, json};
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::pause_pod;
-use crate::api::moves::PLACEHOLDER_LABEL;
-use crate::model::{NodeSelectorRequirement, NodeSelectorTerm, Str};
+use crate::model::{NodeSelectorRequirement, NodeSelectorTerm, PodKey, Str};
 use crate::placement::{FailureDomains, HOST, ZONE};
-use crate::scheduler::PlaceholderSettings;
-use crate::scheduler::idle_pod::resources;
+use crate::scheduler::{OwnPodTemplate, PlaceholderSettings};
 use crate::snapshot::{NodeSet, PodInfo, View};
-
-/// Names the member for people.
-const MEMBER: &str = "quorate.dev/member";
-/// A placeholder that has started ends after this time, even if Quorate is gone.
-const RUNS_SECONDS_MAX: u32 = 10 * 60;
 
 #[derive(Clone, Debug)]
 pub(in crate::scheduler) struct NodeRequest {
@@ -76,21 +68,26 @@ impl NodeRequest {
         Some(Self { member: member.clone(), domains: rules, siblings })
     }
 
-    /// A request for other domains gets another pod.
-    pub(super) fn name(&self) -> Str {
-        let identity = format!("{} {}", self.member.key, json!(self.domains));
-        format!("placeholder-{:016x}", xxh3_64(identity.as_bytes())).into()
+    /// A request for another kind of node gets another pod.
+    pub(super) fn key(&self, settings: &PlaceholderSettings) -> PodKey {
+        let Self { member, domains, .. } = self;
+        let spec = &member.spec;
+        let wish = json!([domains, member.template.requests, spec.node_selector, spec.tolerations]);
+        let hash = xxh3_64(format!("{} {wish}", member.key).as_bytes());
+        PodKey::new(settings.namespace.clone(), format!("placeholder-{hash:016x}"))
     }
 
     /// Only the requests and the choice of nodes come from the tenant's pod.
-    pub(super) fn manifest(&self, settings: &PlaceholderSettings) -> Value {
+    pub(super) fn manifest(
+        &self,
+        template: &OwnPodTemplate,
+        settings: &PlaceholderSettings,
+    ) -> Value {
         let member = &self.member;
-        let mut pod = pause_pod(&self.name(), PLACEHOLDER_LABEL, settings);
-        pod["metadata"]["annotations"] = json!({MEMBER: member.key.to_string()});
+        let key = self.key(settings);
+        let mut pod = template.placeholder(&key, settings, &member.key, &member.template.requests);
 
         let spec = &mut pod["spec"];
-        spec["activeDeadlineSeconds"] = json!(RUNS_SECONDS_MAX);
-        spec["containers"][0]["resources"] = resources(&member.template.requests);
         spec["nodeSelector"] = json!(member.spec.node_selector);
         spec["tolerations"] = json!(member.spec.tolerations);
 

@@ -3,6 +3,7 @@
 
 use serde_json::{Map, Value};
 
+use crate::api::own_pod::MEMBER;
 use crate::api::volume::CsiVolume;
 use crate::api::wait::WAIT;
 use crate::api::{ACCEPT, DEFAULT_CLASS, hold, is_pause_annotation};
@@ -50,7 +51,7 @@ fn retain_read(annotations: &mut Map<String, Value>) {
 }
 
 fn is_read(key: &str) -> bool {
-    [ACCEPT, WAIT].contains(&key)
+    [ACCEPT, MEMBER, WAIT].contains(&key)
         || Mobility::reads_annotation(key)
         || is_pause_annotation(key)
         || hold::ANNOTATIONS.contains(&key)

@@ -9,7 +9,7 @@ const SWITCHED_OFF: (&str, &str) = ("quorate.dev/repair", "disabled");
 
 /// Whether a pod is a voter, and nobody turns repair off for it. The pods of a PodGroup are
 /// placed together, so repair leaves them alone.
-pub(super) fn is_enabled(pod: &PodInfo, view: &View<'_>) -> bool {
+pub(in crate::scheduler) fn is_enabled(pod: &PodInfo, view: &View<'_>) -> bool {
     let memberships = view.memberships(pod);
     memberships.iter().any(|membership| membership.voter)
         && memberships.iter().all(|member| member.definition.repair == RepairPolicy::Enabled)

@@ -23,7 +23,7 @@ mod settings;
 mod specs;
 
 use self::agenda::Need;
-use self::consent::is_enabled;
+pub(super) use self::consent::is_enabled;
 use self::context::Context;
 use self::deletions::Deletions;
 use self::limits::History;
@@ -34,7 +34,6 @@ use self::specs::Specs;
 use super::binder::OpenCalls;
 use super::placeholders::{NodeRequest, Placeholders};
 use super::{Change, ObjectChange, Reply, Scheduler};
-use crate::api::moves::PLACEHOLDER_LABEL;
 use crate::groups::GroupKey;
 use crate::model::{Instant, Str};
 use crate::queue::QueuedPod;
@@ -66,6 +65,7 @@ impl Scheduler {
     #[must_use]
     pub fn with_repair(mut self, settings: RepairSettings) -> Self {
         if let Some(own) = settings.placeholders.clone().filter(|_| !settings.dry_run) {
+            self.keeper.add_namespace(&own.namespace);
             self.placeholders = Some(Placeholders::new(own));
         }
         self.repair = Some(Repair {
@@ -81,7 +81,6 @@ impl Scheduler {
     }
 
     /// The settings of repair, if it is on.
-    #[cfg(feature = "kubernetes")]
     pub(crate) fn repair_settings(&self) -> Option<&RepairSettings> {
         self.repair.as_ref().map(|repair| &repair.settings)
     }
@@ -127,13 +126,6 @@ impl Scheduler {
                     repair.specs.set(pod, is_ours);
                 }
                 repair.deletions.observe(change, now);
-                if old
-                    .and_then(|uid| snapshot.pod(uid))
-                    .is_some_and(|pod| pod.labels.contains_key(PLACEHOLDER_LABEL))
-                {
-                    // The room of a placeholder is becoming free.
-                    agenda.hurry(now);
-                }
             }
             ObjectChange::Node(change) => {
                 let is_heartbeat = match (snapshot.node(&change.key().name), change) {

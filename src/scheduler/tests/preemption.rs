@@ -235,6 +235,28 @@ fn a_victim_that_is_not_bound_after_all_is_not_deleted() {
 }
 
 #[test]
+fn a_victim_that_another_scheduler_binds_elsewhere_is_not_deleted() {
+    let mut cluster = Cluster::new();
+    cluster.see_node(node("n1").allocatable(&[("cpu", "2"), ("pods", "10")]).build());
+    cluster.see(&bound("c", "n2", 5));
+    cluster.see(&bound("d", "n1", 5));
+    cluster.see(&ours("b"));
+    assert_eq!(next(&mut cluster).1, "bind");
+    let large = pod("a").uid("a").requests(&[("cpu", "2")]).priority(100).scheduler_name(PROFILE);
+    cluster.see(&at_version(large.build(), 5));
+    let (nomination, _) = next(&mut cluster);
+    cluster.answer(nomination, Outcome::Applied(None));
+    let marks = cluster.advance();
+    assert_eq!(marks.len(), 2, "{marks:?}");
+
+    cluster.see(&bound("b", "n2", 8));
+    marks.iter().for_each(|mark| cluster.answer(mark.id, Outcome::Applied(None)));
+    let effects = cluster.advance();
+    let is_of_d = |op: &Op| matches!(op, Op::DeletePod { uid, .. } if uid == "d");
+    assert!(matches!(&effects[..], [only] if is_of_d(&only.op)), "{effects:?}");
+}
+
+#[test]
 fn a_change_of_what_made_evictions_useless_wakes_the_pod() {
     let zoned = |name: &str, zone: &str| {
         node(name).labels(&[("zone", zone)]).allocatable(&[("cpu", "1"), ("pods", "10")]).build()

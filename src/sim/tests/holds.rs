@@ -13,7 +13,7 @@ use crate::scheduler::{Event, Op, Outcome, RepairOp, Reply};
 use crate::testing::storage::{claim, volume};
 use crate::testing::{PodBuilder, pod};
 
-const SECOND: Duration = Duration::from_secs(1);
+pub const SECOND: Duration = Duration::from_secs(1);
 const NODES: [&str; 3] = ["a1", "b1", "c1"];
 
 /// Three nodes of 4 CPUs. Applications fill what the `members` leave, and 50 more are pending.
@@ -38,7 +38,7 @@ fn preempting(refuses: fn(&Op) -> bool) -> Site {
     site
 }
 
-fn with_disk(ordinal: u32) -> PodBuilder {
+pub fn with_disk(ordinal: u32) -> PodBuilder {
     member(ordinal).claim(&format!("data-{ordinal}"))
 }
 
@@ -56,7 +56,7 @@ fn local_disks() -> Site {
 }
 
 /// Each hold as `member node purpose`, with the node that is nominated for it.
-fn holds(site: &Site) -> Vec<String> {
+pub fn holds(site: &Site) -> Vec<String> {
     let pods = site.api.pods().filter(|pod| pod.metadata.namespace == HOLDS);
     let mut holds: Vec<String> = pods
         .map(|pod| {
@@ -68,7 +68,7 @@ fn holds(site: &Site) -> Vec<String> {
     holds
 }
 
-fn events<'a>(site: &'a Site, reason: &str) -> Vec<&'a str> {
+pub fn events<'a>(site: &'a Site, reason: &str) -> Vec<&'a str> {
     let texts = site.calls.iter().filter_map(|op| match op {
         Op::Record { note } if note.reason == reason => Some(&*note.text),
         _ => None,
@@ -149,7 +149,7 @@ fn a_member_keeps_its_node_through_a_restart() {
         let mut site = local_disks();
         site.refuses = if case == "no holds" { is_creation } else { |_| false };
         site.delete("db-1");
-        site.pass(MINUTE);
+        site.pass(20 * SECOND);
         between(&mut site);
         site.pass(SECOND);
 
@@ -247,7 +247,7 @@ fn the_place_of_a_member_is_held_only_while_it_may_return() {
         site.pass(after);
         assert_eq!(holds(&site), [""; 0], "{case}");
     };
-    check("time", |_| {}, 15 * MINUTE);
+    check("time", |_| {}, 30 * SECOND);
     check("scaled down", |site| site.scale(2), SECOND);
     check("new claim", |site| site.see(Event::upsert(claim("data-2").build())), SECOND);
     check(
@@ -277,20 +277,18 @@ fn a_place_is_held_also_for_a_member_that_can_go_anywhere_or_is_drained() {
 
 #[test]
 fn a_hold_yields_to_a_member_for_which_the_stateful_set_waits() {
-    for (held, pending, node) in [(2, 0, "c1"), (0, 2, "")] {
-        let mut site = Site::new(None);
-        site.add_node(host("c1", "2"));
-        site.add_volume(held, &[]);
-        site.add_volume(pending, &["c"]);
-        site.set(ready(with_disk(held).on("c1"), true));
-        site.delete(&format!("db-{held}"));
-        site.set(with_disk(pending));
+    let mut site = Site::new(None);
+    site.add_node(host("c1", "2"));
+    site.add_volume(2, &[]);
+    site.add_volume(0, &["c"]);
+    site.set(ready(with_disk(2).on("c1"), true));
+    site.delete("db-2");
+    site.set(with_disk(0));
 
-        site.pass(5 * SECOND);
-        assert_eq!(site.node_of(&format!("db-{pending}")), "");
-        site.pass(20 * SECOND);
-        assert_eq!(site.node_of(&format!("db-{pending}")), node);
-    }
+    site.pass(5 * SECOND);
+    assert_eq!(site.node_of("db-0"), "");
+    site.pass(30 * SECOND);
+    assert_eq!(site.node_of("db-0"), "c1");
 }
 
 #[test]

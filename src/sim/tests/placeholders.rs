@@ -1,14 +1,19 @@
 //! Members that ask for a node without repair, and the anchors that keep it.
 
+use std::collections::BTreeSet;
+
 use serde_json::json;
 
+use super::holds::{SECOND, events};
 use super::site::{MINUTE, Site, host, member, ready, web};
 use super::waiting::{fill_zone_c, third, two_members};
 use crate::api::moves::{ANCHOR_LABEL, PLACEHOLDER_LABEL};
+use crate::api::own_pod::MEMBER;
 use crate::api::{self, Kind, ObjectChange};
 use crate::model::{CORDONED, PodKey};
 use crate::placement::{HOST, ZONE};
-use crate::scheduler::{Event, Op};
+use crate::scheduler::{Event, Op, RepairOp};
+use crate::testing::storage::volume;
 
 /// The third member has no room in zone c.
 fn full(is_zonal: bool) -> Site {
@@ -191,7 +196,9 @@ fn the_place_of_a_drained_member_is_held_for_its_whole_wait() {
     let mut site = evicted_from("c2");
     site.set(third());
     site.pass(14 * MINUTE);
-    assert_eq!(labelled(&site, api::hold::HOLD)[0].status.nominated_node_name, "c2");
+    assert!(
+        labelled(&site, api::hold::HOLD).iter().any(|it| it.status.nominated_node_name == "c2")
+    );
 }
 
 #[test]
@@ -204,7 +211,7 @@ fn drained_members_leave_half_of_the_holds_to_those_with_local_disks() {
         let deletion = site.api.delete(&PodKey::new("default", format!("db-{ordinal}"))).unwrap();
         site.see(deletion);
     }
-    site.pass(MINUTE);
+    site.pass(SECOND);
     assert_eq!(labelled(&site, api::hold::HOLD).len(), 32);
 }
 
@@ -245,4 +252,115 @@ fn an_anchor_beside_the_holds_ends_also_after_placeholders_have_got_another_name
     site.add_node(host("c2", "8").unschedulable());
     site.pass(MINUTE);
     assert!(labelled(&site, ANCHOR_LABEL).is_empty());
+}
+
+/// The third member stays pending, and has a placeholder.
+fn asking() -> Site {
+    let mut site = full(false);
+    site.add_policy(json!({"levels": [{"key": ZONE, "mode": "Required"}]}));
+    site.set(third());
+    site.pass(MINUTE);
+    site
+}
+
+#[test]
+fn a_placeholder_is_unschedulable_and_has_no_scheduler_that_could_bind_it() {
+    let site = asking();
+    let placeholder = labelled(&site, PLACEHOLDER_LABEL)[0];
+    assert_eq!(placeholder.condition("PodScheduled").unwrap().reason, "Unschedulable");
+    assert_eq!(placeholder.spec.scheduler_name, "quorate-placeholder");
+}
+
+#[test]
+fn a_member_asks_for_no_second_node_if_the_first_one_has_not_helped() {
+    let mut site = asking();
+    // The volume reaches only the nodes that exist.
+    site.add_volume(2, &[]);
+    let disk = volume("data-2").class("disks").of("data-2", "data-2");
+    site.see(Event::upsert(disk.reached_from(HOST, &["a2", "c1"]).build()));
+    site.add_node(host("c2", "8"));
+    site.pass(SECOND);
+    assert_eq!([PLACEHOLDER_LABEL, ANCHOR_LABEL].map(|it| labelled(&site, it).len()), [0, 1]);
+
+    site.pass(2 * MINUTE);
+    assert_eq!(
+        (labelled(&site, ANCHOR_LABEL).len(), events(&site, "NodeDidNotHelp").len()),
+        (0, 1)
+    );
+    let deletion = ObjectChange::deletion(Some(Kind::Node), PodKey::new("", "c2"), "".into());
+    site.see(Event::Object(deletion));
+    site.pass(60 * MINUTE);
+    assert!(labelled(&site, PLACEHOLDER_LABEL).is_empty());
+}
+
+#[test]
+fn a_node_that_joins_for_another_database_gets_no_anchor() {
+    let mut site = asking();
+    for (ordinal, node) in (0..).zip(["a9", "b9", "c9"]) {
+        site.add_node(host(node, "8").taint("pool", "other", "NoSchedule"));
+        site.set(member(ordinal).namespace("other").uid(node).on(node));
+    }
+    site.pass(MINUTE);
+    assert_eq!([PLACEHOLDER_LABEL, ANCHOR_LABEL].map(|it| labelled(&site, it).len()), [1, 0]);
+}
+
+#[test]
+fn an_anchor_is_replaced_if_it_fails_and_ends_if_its_database_opts_out() {
+    let mut site = on_new_node(&[]);
+    site.pass(60 * MINUTE);
+    let mut anchor = labelled(&site, ANCHOR_LABEL)[0].clone();
+    assert_eq!(anchor.metadata.annotations[MEMBER], "default/db-2");
+    anchor.status.phase = "Failed".into();
+    let failure = site.api.update(anchor);
+    site.see(failure);
+    site.pass(SECOND);
+    assert!(!labelled(&site, ANCHOR_LABEL)[0].is_terminal());
+
+    site.add_policy(json!({"repair": "Disabled"}));
+    site.pass(2 * MINUTE);
+    assert!(labelled(&site, ANCHOR_LABEL).is_empty());
+}
+
+#[test]
+fn a_refused_placeholder_or_anchor_is_reported_once_and_tried_again() {
+    let mut site = full(false);
+    let mut check = |reason: &str, label: &str, change: fn(&mut Site)| {
+        site.refuses = |op| matches!(op, Op::Repair(RepairOp::CreatePlaceholder { .. }));
+        change(&mut site);
+        site.pass(MINUTE);
+        assert!(matches!(events(&site, reason)[..], [text] if text.ends_with("exceeded quota")));
+
+        site.refuses = |_| false;
+        site.pass(MINUTE);
+        assert_eq!(labelled(&site, label).len(), 1);
+    };
+    check("PlaceholderFailed", PLACEHOLDER_LABEL, |site| site.set(third()));
+    check("AnchorFailed", ANCHOR_LABEL, |site| {
+        site.add_volume(2, &[]);
+        site.add_node(host("c2", "8"));
+    });
+}
+
+#[test]
+fn namespaces_take_turns_if_more_of_them_ask_than_there_are_placeholders() {
+    let mut site = full(false);
+    ["a1", "b1"].into_iter().for_each(|name| site.add_node(host(name, "99")));
+    let spec = json!({"levels": [{"key": ZONE, "mode": "Required"}]});
+    let policy = json!({"metadata": {"name": "all"}, "spec": spec});
+    site.see_json(Some(Kind::ClusterPlacementPolicy), policy);
+    for namespace in (0..25).map(|number| format!("tenant-{number}")) {
+        for (ordinal, node) in (0..).zip(["a1", "b1", ""]) {
+            let pod = member(ordinal).namespace(&namespace).uid(&format!("{namespace}/{ordinal}"));
+            site.set(pod.on(node));
+        }
+    }
+
+    let mut served = BTreeSet::new();
+    for _ in 0..3 {
+        site.pass(MINUTE);
+        let placeholders = labelled(&site, PLACEHOLDER_LABEL);
+        assert_eq!(placeholders.len(), 20);
+        served.extend(placeholders.iter().map(|pod| pod.metadata.annotations[MEMBER].clone()));
+    }
+    assert_eq!(served.len(), 25);
 }

@@ -303,7 +303,9 @@ fn scheduler(
     let registry = registry();
     let configuration = resolve(&Default::default(), &registry.catalog()).unwrap();
     let holds = Some(HoldSettings { namespace: HOLDS.into(), placeholders });
-    Setup { seed: 7, start: start(), holds, repair }.scheduler(&configuration, &registry).unwrap()
+    Setup { holds, repair, ..Setup::of_chart(7, start()) }
+        .scheduler(&configuration, &registry)
+        .unwrap()
 }
 
 fn start() -> Timestamp {

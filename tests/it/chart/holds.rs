@@ -80,6 +80,13 @@ fn check_says_why_holds_are_not_possible() {
     };
     expect(None);
 
+    shell(&plane, "kubectl delete priorityclass quorate-placeholder");
+    wait_for("refused placeholders and anchors", SOON, || {
+        let problems = problems(&plane);
+        let is_named = |name| problems.iter().any(|check| check["name"] == name);
+        ["placeholders", "anchors"].into_iter().all(is_named).then_some(())
+    });
+
     // There is no controller that counts pods for quotas.
     shell(&plane, &format!("kubectl create --namespace {HOLDS} quota holds --hard pods=0"));
     let full = json!({"status": {"hard": {"pods": "0"}, "used": {"pods": "0"}}});

@@ -96,7 +96,8 @@ fn the_account_can_create_only_holds_placeholders_and_anchors() {
     let values = "image.repository=quorate,repair.enabled=true,\
         ownPods.image=mirror.example/pause:1";
     shell(&plane, &format!("helm install {release} --set {values}"));
-    let (admin, account) = (plane.cluster(), plane.cluster_as(QUORATE));
+    let admin = plane.cluster();
+    let account = plane.cluster_as(QUORATE);
     let file: Value = serde_saphyr::from_str(include_str!("own_pods.yaml")).unwrap();
     let anchor = pod_of(&file, &json!({"kind": "anchor"}));
     let other = pod_of(&file, &json!({"kind": "anchor", "container": {"image": "other"}}));

@@ -72,7 +72,7 @@ fn a_placeholder_asks_for_an_expected_zone_and_members_go_there_when_it_has_node
     rig.wait_for_zones(&pinned, WAITING);
     rig.wait_for_zones(&movable, CROWDED);
 
-    let placeholder = wait_for("a placeholder that kube-scheduler has refused", TIMEOUT, || {
+    let placeholder = wait_for("a placeholder that autoscalers look at", TIMEOUT, || {
         let mut pods = rig.cluster.list::<Pod>(PLACEHOLDERS).into_iter().map(|pod| json!(pod));
         pods.find(|pod| pod["status"]["conditions"][0]["reason"] == "Unschedulable")
     });

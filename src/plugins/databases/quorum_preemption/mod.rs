@@ -6,19 +6,21 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::reach::{has_local_volume, has_volume};
 use super::topology_memo;
 use crate::config::{Base, Point};
 use crate::framework::{ClusterEvent, Hint, Instance, Protection, Registration, VictimPlugin};
-use crate::groups::{GroupKey, Membership, Preemption};
+use crate::groups::{GroupKey, Membership, Preemption, Source};
 use crate::model::Str;
 use crate::placement::{GroupStanding, TopologyMemo};
 use crate::planted::{Bug, planted};
-use crate::safety::{Departure, Verdict};
+use crate::safety::{Departure, Verdict, groups_of};
 use crate::snapshot::{PodInfo, View};
 
 pub const NAME: &str = "QuorumPreemption";
 
 const REASON: &str = "node(s) where preemption would stop a database";
+const IF_NO_DATABASE: &str = " If it is no database, set `preemption: Allow` in a policy.";
 
 pub const REGISTRATION: Registration = Registration {
     name: NAME,
@@ -62,7 +64,9 @@ impl VictimPlugin for QuorumPreemption {
             });
             if let Some(membership) = stopped.filter(|_| !planted(Bug::PreemptQuorum)) {
                 let GroupKey { namespace, cluster, .. } = &membership.key;
-                let consequence = format!("Database {namespace}/{cluster} would stop.").into();
+                let advice = if is_guessed(view, pod) { IF_NO_DATABASE } else { "" };
+                let consequence =
+                    format!("Database {namespace}/{cluster} would stop.{advice}").into();
                 let protection = Protection { reason: REASON.into(), consequence };
                 protected.insert(pod.uid.clone(), protection);
             } else {
@@ -72,7 +76,25 @@ impl VictimPlugin for QuorumPreemption {
         protected
     }
 
-    /// The number of primaries, then the number of members that share their group with another one.
+    /// A guessed database yields to one that has stopped.
+    fn protected_from(
+        &self,
+        member: &PodInfo,
+        view: &View<'_>,
+        pods: &[Arc<PodInfo>],
+        leaving: &BTreeSet<Str>,
+    ) -> BTreeMap<Str, Protection> {
+        let mut pods = pods.to_vec();
+        if pods.iter().any(|pod| is_guessed(view, pod)) {
+            let groups = groups_of(view, &self.memo.domains(view), member);
+            let has_stopped = groups.iter().any(|group| group.stops_without(&BTreeSet::new()));
+            pods.retain(|pod| !(has_stopped && is_guessed(view, pod)));
+        }
+        self.protected(view, &pods, leaving)
+    }
+
+    /// The number of primaries, of members that share their group with another one, of members
+    /// that a volume ties to their node, and of those that it ties to some nodes.
     fn costs(&self, view: &View<'_>, pods: &[Arc<PodInfo>]) -> Vec<usize> {
         let mut primaries = 0;
         let mut members = 0;
@@ -84,18 +106,31 @@ impl VictimPlugin for QuorumPreemption {
             let leads = |one: &Membership| view.group(&one.key).foresees(pod, one);
             primaries += usize::from(votes(view, pod).any(leads));
         }
-        vec![primaries, members - groups.len()]
+        let staying = || pods.iter().filter(|pod| !pod.terminating && votes(view, pod).count() > 0);
+        let local = staying().filter(|pod| has_local_volume(pod, view)).count();
+        let tied = staying().filter(|pod| has_volume(pod, view)).count();
+        vec![primaries, members - groups.len(), local, tied]
     }
 
-    /// A database can lose a member once another one is back.
+    /// A database can lose a member once another one is back. A guessed one yields once the
+    /// database of the pending pod has stopped.
     fn hint(&self, event: &ClusterEvent<'_>) -> Hint {
         Hint::queue_if(match event {
             ClusterEvent::PodPlaced(_) | ClusterEvent::PolicyChanged => true,
-            ClusterEvent::PodUpdated { old, new } => (old.unready || old.starting) && new.ready,
-            ClusterEvent::NodeUpdated { old, new } => old.is_not_ready() && !new.is_not_ready(),
+            ClusterEvent::PodUpdated { old, new } => old.ready != new.ready,
+            ClusterEvent::NodeUpdated { old, new } => old.is_not_ready() != new.is_not_ready(),
             _ => false,
         })
     }
+}
+
+/// Whether only its controller suggests that a pod is a database: no preset, policy or image does.
+fn is_guessed(view: &View<'_>, pod: &PodInfo) -> bool {
+    let is_guess =
+        |it: &Membership| it.definition.source == Source::Owner && it.definition.rule_is_guess;
+    votes(view, pod).next().is_some()
+        && votes(view, pod).all(is_guess)
+        && pod.template.software.as_ref().is_none_or(|software| software.engine().is_none())
 }
 
 /// The groups in which a pod on a node votes.

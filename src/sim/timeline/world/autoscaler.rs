@@ -9,7 +9,8 @@ use super::drains::Purpose;
 use super::kubelet::timestamp;
 use super::nodes::Host;
 use super::{Timer, World};
-use crate::api::{self, Change, ObjectMeta};
+use crate::api::hold::HOLD;
+use crate::api::{self, Change, ObjectChange, ObjectMeta};
 use crate::model::{Instant, PodKey, Str};
 use crate::placement::HOST;
 use crate::scheduler::Event;
@@ -164,7 +165,7 @@ impl World<'_> {
         let starting: Vec<NodeInfo> = starting.map(|added| NodeInfo::new(&added.node)).collect();
 
         starting.iter().for_each(|node| _ = self.cluster.set_node(node.clone()));
-        let left = self.try_placing(&pods, "");
+        let left = self.counting_holds(|world| world.try_placing(&pods, ""));
         let chosen = candidates.into_iter().find_map(|(pool, node)| {
             let pods = self.fitting(&node, &left);
             (!pods.is_empty()).then_some(AddedNode { pool, node, pods, ready_since: None })
@@ -179,6 +180,30 @@ impl World<'_> {
             self.after(self.times.node_start, Timer::NodeStarted(name));
             self.alert_autoscaler();
         }
+    }
+
+    /// Runs `look` on the cluster as the autoscaler sees it. Cluster Autoscaler counts a nominated
+    /// hold like a running pod, whatever its priority. Karpenter counts only pods with a node.
+    fn counting_holds<T>(&mut self, look: impl FnOnce(&mut Self) -> T) -> T {
+        let holds: Vec<api::Pod> = self.nominated_holds().cloned().collect();
+        for hold in &holds {
+            self.cluster.withdraw_nomination(&hold.metadata.uid);
+            if !self.autoscaler.consolidates {
+                self.cluster.place(Arc::new(PodInfo::new(hold)), &hold.status.nominated_node_name);
+            }
+        }
+        let result = look(self);
+        for hold in holds {
+            self.cluster.remove_pod(&hold.metadata.uid);
+            self.cluster.apply(ObjectChange::Pod(Change::upsert(hold)));
+        }
+        result
+    }
+
+    fn nominated_holds(&self) -> impl Iterator<Item = &api::Pod> {
+        self.api.pods().filter(|pod| {
+            !pod.status.nominated_node_name.is_empty() && pod.metadata.labels.contains_key(HOLD)
+        })
     }
 
     /// Puts pods on any nodes but one in `cluster`, and returns those that fit nowhere. The caller
@@ -275,13 +300,14 @@ impl World<'_> {
     }
 
     /// Whether the pods of a node can go elsewhere. Cluster Autoscaler also demands that less than
-    /// half of the node is requested.
+    /// half of the node is requested, and cannot move a hold.
     fn is_unneeded(&mut self, name: &Str) -> bool {
         let view = self.cluster.view();
         let Some(node) = view.nodes().find(name).map(|node| view.node(node)) else { return false };
         let requested = node.requested();
         let is_busy = requested.milli_cpu >= node.allocatable().milli_cpu / 2
-            || requested.memory >= node.allocatable().memory / 2;
+            || requested.memory >= node.allocatable().memory / 2
+            || self.nominated_holds().any(|hold| hold.status.nominated_node_name == *name);
         if (is_busy && !self.autoscaler.consolidates)
             || node.info().is_not_ready()
             || self.drains.contains_key(name)
@@ -299,7 +325,7 @@ impl World<'_> {
         let pods = ids.iter().filter_map(|pod| self.pod(pod));
         let pods: Vec<_> = pods.map(|pod| Arc::new(PodInfo::new(&pod.created_again()))).collect();
         let placed: Vec<_> = ids.iter().filter_map(|id| self.cluster.remove_pod(&id.uid)).collect();
-        let left = self.try_placing(&pods, name);
+        let left = self.counting_holds(|world| world.try_placing(&pods, name));
         placed.into_iter().for_each(|pod| self.cluster.place(pod, name));
         left.is_empty()
     }

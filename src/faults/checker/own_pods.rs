@@ -1,0 +1,121 @@
+//! S23 and S24: holds, placeholders and anchors cost others no more than their members need.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::Checker;
+use crate::api;
+use crate::api::hold::{HeldRoom, Purpose};
+use crate::api::own_pod::MEMBER;
+use crate::faults::history::{History, StoredObject, StoredWrite};
+use crate::faults::mirror::Mirror;
+use crate::faults::pods::{FOREIGN, OURS, is_placeholder};
+use crate::faults::scene::{ResourceSum, holds, is_ready};
+use crate::model::{PodKey, Str};
+
+/// How often in a row a hold may be renewed that has lost its use a moment before.
+const RENEWALS_MAX: u32 = 1;
+/// The same if its member has no pod: for one minute.
+const RENEWALS_WITHOUT_MEMBER_MAX: u32 = 13;
+
+#[derive(Debug, Default)]
+pub struct OwnPodRecord {
+    /// How often in a row a process has renewed a hold with this flaw.
+    renewals: BTreeMap<(usize, PodKey), (&'static str, u32)>,
+    /// For each member, the nodes that all processes knew when it got its first placeholder.
+    old_nodes: BTreeMap<Str, BTreeSet<Str>>,
+    /// A node that returns under one of these names is a new one.
+    deleted_nodes: BTreeSet<Str>,
+}
+
+impl OwnPodRecord {
+    /// A new process starts the time limits again.
+    pub(super) fn restarts(&mut self, process: usize) {
+        self.renewals.retain(|(other, _), _| *other != process);
+    }
+}
+
+impl Checker {
+    /// A process renews a hold, as it does every few seconds while the hold keeps room.
+    pub(super) fn check_renewal(&mut self, process: usize, key: &PodKey) {
+        let id = (process, key.clone());
+        let earlier = self.own_pods.renewals.remove(&id);
+        let found = self.mirrors.get(&process).and_then(|it| flaw_of(it.pods.get(key)?, it));
+        let Some((flaw, most)) = found else { return };
+
+        let count = 1 + earlier.filter(|(other, _)| *other == flaw).map_or(0, |(_, count)| count);
+        self.own_pods.renewals.insert(id, (flaw, count));
+        if count > most {
+            self.report("S23", format!("the hold {key} {flaw}"), &[&key.name]);
+        }
+    }
+
+    /// Judges a new placeholder or anchor.
+    pub(super) fn check_node_request(&mut self, write: &StoredWrite, history: &History) {
+        if write.kind == api::Kind::Node && write.new.is_none() {
+            self.own_pods.deleted_nodes.insert(write.key.name.clone());
+        }
+        let (None, Some(StoredObject::Pod(pod))) = (&write.old, &write.new) else { return };
+        if !is_placeholder(&write.key) {
+            return;
+        }
+        let member = pod.metadata.annotations.get(MEMBER).cloned().unwrap_or_default();
+        let OwnPodRecord { old_nodes, deleted_nodes, .. } = &mut self.own_pods;
+
+        let flaw = if pod.spec.node_name.is_empty() {
+            let is_known =
+                |key: &&PodKey| self.mirrors.values().all(|it| it.nodes.contains_key(key));
+            let nodes =
+                || history.nodes.keys().filter(is_known).map(|key| key.name.clone()).collect();
+            old_nodes.entry(member).or_insert_with(nodes);
+            let may_run = [OURS, FOREIGN].contains(&&*pod.spec.scheduler_name);
+            may_run.then_some("may be bound, and take the room of its member")
+        } else {
+            let node = &pod.spec.node_name;
+            let is_unasked = old_nodes
+                .get(&member)
+                .is_none_or(|it| it.contains(node) && !deleted_nodes.contains(node));
+            is_unasked.then_some("keeps a node that its member has not asked for")
+        };
+        if let Some(flaw) = flaw {
+            self.report("S24", format!("{} {flaw}", write.key), &[&write.key.name]);
+        }
+    }
+}
+
+/// What is wrong with the hold of a restarting member, and how often it may still be renewed.
+fn flaw_of(hold: &api::Pod, mirror: &Mirror) -> Option<(&'static str, u32)> {
+    let room = HeldRoom::of(hold).filter(|room| !room.predecessor.is_empty())?;
+    let offered = ResourceSum::of_node(mirror.nodes.get(&PodKey::new("", room.node.clone()))?);
+    let pods = || mirror.pods.values().map(|pod| &**pod).filter(|pod| holds(pod));
+    let on_node = || pods().filter(|pod| pod.spec.node_name == room.node);
+    let is_leaving = |pod: &api::Pod| {
+        pod.metadata.deletion_timestamp.is_some() || pod.metadata.uid == room.predecessor
+    };
+
+    if on_node().any(|pod| pod.metadata.uid == room.predecessor) {
+        let has_rival = pods().any(|pod| {
+            let spec = &pod.spec;
+            spec.node_name.is_empty()
+                && spec.scheduling_gates.is_empty()
+                && spec.scheduler_name == FOREIGN
+                && pod.priority() == hold.priority()
+        });
+        let flaw = "counts beside the old pod, although no pod of its priority is pending";
+        return (!has_rival).then_some((flaw, RENEWALS_MAX));
+    }
+    if room.purpose != Purpose::Restart {
+        return None;
+    }
+
+    let Some(member) = mirror.pods.get(&room.member) else {
+        let (set, _) = room.member.name.rsplit_once('-')?;
+        let is_awaited = |pod: &api::Pod| {
+            pod.metadata.name.starts_with(set) && (!is_ready(pod) || is_leaving(pod))
+        };
+        return (!pods().any(is_awaited)).then_some(("has no member", RENEWALS_WITHOUT_MEMBER_MAX));
+    };
+    // The member may preempt pods of lower priority, and repair may displace those of its own.
+    let staying = on_node().filter(|pod| !is_leaving(pod) && pod.priority() > member.priority());
+    let taken = staying.map(ResourceSum::of_pod).fold(ResourceSum::of_pod(hold), ResourceSum::plus);
+    (!taken.fits(offered)).then_some(("keeps room in which its member does not fit", RENEWALS_MAX))
+}

@@ -1,0 +1,69 @@
+//! A hold, a placeholder and an anchor, as an installed scheduler would create them.
+
+use serde_json::Value;
+
+use super::flags::Flags;
+use crate::api::hold::{DEFAULT_HOLD_NAMESPACE, HeldRoom, Purpose};
+use crate::api::own_pod::OwnPodKind;
+use crate::config::SCHEDULER_NAME;
+use crate::model::{PodKey, Quantity, Resources, Str};
+use crate::scheduler::{OwnPodTemplate, PAUSE_IMAGE, PlaceholderSettings};
+
+/// The namespace and the manifest of a pod for a member of 1 CPU and 1 GiB. None if the scheduler
+/// creates no pods of this kind.
+pub(super) fn sample(kind: OwnPodKind, flags: &Flags<'_>) -> Option<(Str, Value)> {
+    let settings = placeholder_settings(flags);
+    let template = template(flags, settings.as_ref());
+    let namespace: Str = match kind {
+        OwnPodKind::Hold => hold_namespace(flags)?.into(),
+        OwnPodKind::Placeholder | OwnPodKind::Anchor => settings.as_ref()?.namespace.clone(),
+    };
+    let key = PodKey::new(namespace, format!("{}-check", kind.name()));
+    let member = PodKey::new("default", "member");
+    let requests = Resources { milli_cpu: 1000, memory: 1 << 30, ..Resources::default() };
+
+    let manifest = match kind {
+        OwnPodKind::Hold => {
+            let purpose = Purpose::Restart;
+            let room = HeldRoom { member, node: "node".into(), purpose, predecessor: "".into() };
+            template.hold(&key, SCHEDULER_NAME, &room, (&requests, ""))
+        }
+        OwnPodKind::Placeholder => template.placeholder(&key, &settings?, &member, &requests),
+        OwnPodKind::Anchor => template.anchor(&key, &settings?, Some(&member), ("node", "uid")),
+    };
+    Some((key.namespace, manifest))
+}
+
+fn hold_namespace<'a>(flags: &Flags<'a>) -> Option<&'a str> {
+    flags.value("--hold-namespace").or(Some(DEFAULT_HOLD_NAMESPACE)).filter(|it| !it.is_empty())
+}
+
+fn placeholder_settings(flags: &Flags<'_>) -> Option<PlaceholderSettings> {
+    let (namespace, prefix) = match flags.value("--repair-placeholder-namespace") {
+        Some(namespace) => (namespace, "--repair-placeholder"),
+        None if flags.has("--placeholder-priority-class") => {
+            (hold_namespace(flags)?, "--placeholder")
+        }
+        None => return None,
+    };
+    Some(PlaceholderSettings {
+        namespace: namespace.into(),
+        image: flags.value(&format!("{prefix}-image")).unwrap_or(PAUSE_IMAGE).into(),
+        priority_class: flags.value(&format!("{prefix}-priority-class")).unwrap_or("").into(),
+    })
+}
+
+fn template(flags: &Flags<'_>, placeholders: Option<&PlaceholderSettings>) -> OwnPodTemplate {
+    let pairs = |flag| flags.values(flag).filter_map(|pair| pair.split_once('='));
+    let requests: Vec<(Str, Quantity)> = pairs("--own-pod-request")
+        .filter_map(|(name, amount)| Some((name.into(), Quantity::parse(amount).ok()?)))
+        .collect();
+    let image = flags.value("--own-pod-image").map(Str::from);
+
+    OwnPodTemplate {
+        image: image.or(placeholders.map(|settings| settings.image.clone())),
+        labels: pairs("--own-pod-label").map(|(key, value)| (key.into(), value.into())).collect(),
+        pull_secrets: flags.values("--own-pod-pull-secret").map(Str::from).collect(),
+        requests: Resources::from_amounts(requests.iter().map(|(name, amount)| (name, amount))),
+    }
+}

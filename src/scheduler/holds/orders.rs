@@ -1,0 +1,131 @@
+//! Tells the keeper which pods the holds need, and takes over those of an earlier leader.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::hold::{Hold, covers};
+use super::overlap::Barrier;
+use super::{HoldState, Holds, key_of};
+use crate::api::hold::{HeldRoom, Purpose};
+use crate::api::own_pod::OwnPodKind;
+use crate::cache::Cache;
+use crate::framework::Framework;
+use crate::metrics;
+use crate::model::{Instant, PodKey, Str};
+use crate::scheduler::RepairOp;
+use crate::scheduler::own_pods::{Keeper, Order, OwnPodTemplate};
+use crate::snapshot::PodInfo;
+
+/// The most pods, including the second ones of holds that overlap with a leaving pod.
+const PODS_MAX: usize = 256;
+const HARMFUL: &str = "a hold could make kube-scheduler preempt other pods";
+
+impl Holds {
+    /// Takes over the pods of an earlier leader. The next check ends those without a purpose.
+    pub(super) fn adopt(&mut self, keeper: &mut Keeper, cache: &Cache, now: Instant) {
+        let Some(settings) = &self.settings else { return };
+        for shown in keeper.adopt(OwnPodKind::Hold) {
+            let room = shown.room.filter(|room| room.purpose != Purpose::Overlap);
+            let (Some(room), Some(pod)) = (room, cache.pod(&shown.uid)) else { continue };
+            let lacks_pod = |hold: &Hold| {
+                keeper.get(&PodKey::new(settings.namespace.clone(), &*hold.pod_name)).is_none()
+            };
+            match self.table.get_mut(&key_of(&room)) {
+                // A standby wants the same holds for restarts, but has created no pods.
+                Some(hold) if lacks_pod(hold) && covers(pod, &hold.model) => {
+                    hold.pod_name = shown.key.name;
+                }
+                Some(_) => {}
+                None => {
+                    let model = Arc::new(pod.held_member(room.member.clone()));
+                    self.table.insert(key_of(&room), Hold::new(room, model, shown.key.name, now));
+                }
+            }
+        }
+    }
+
+    /// Orders the pods of all holds, and notes their states. Returns when to call again.
+    pub(super) fn order_pods(
+        &mut self,
+        keeper: &mut Keeper,
+        (cache, framework): (&Cache, &Framework),
+        now: Instant,
+    ) -> Option<Instant> {
+        let namespace = &self.settings.as_ref()?.namespace;
+        if self.table.is_empty() && !self.has_orders {
+            return None;
+        }
+        self.has_orders = !self.table.is_empty();
+
+        let mut orders = Orders { keeper, namespace, keys: BTreeSet::new(), set: Vec::new(), now };
+        let mut spare = PODS_MAX.saturating_sub(self.table.len());
+        for hold in self.table.values_mut() {
+            let barrier = hold.barrier((cache, framework), self.changes, now);
+            let Hold { room, model, pod_name, .. } = &*hold;
+            let is_nominated = matches!(barrier, Barrier::Full);
+            let state = orders.add(pod_name, room, (model, model), is_nominated);
+
+            hold.state = match barrier {
+                Barrier::Full | Barrier::Unneeded => state,
+                Barrier::Harmful => HoldState::Failed(HARMFUL.into()),
+                Barrier::Against(_) if spare == 0 => HoldState::Failed(super::AT_LIMIT.into()),
+                // The priority of a pod cannot change, so this takes a second one.
+                Barrier::Against(rival) => {
+                    spare -= 1;
+                    let name = format!("{pod_name}-{:x}", rival.template.priority);
+                    let room = HeldRoom { purpose: Purpose::Overlap, ..room.clone() };
+                    orders.add(&name, &room, (model, &rival), true)
+                }
+            };
+        }
+
+        orders.keeper.retain(OwnPodKind::Hold, |key| orders.keys.contains(key));
+        for purpose in Purpose::ALL {
+            metrics::holds(purpose, orders.set.iter().filter(|set| **set == purpose).count());
+        }
+        self.table.values().filter_map(|hold| hold.next_look(self.changes)).min()
+    }
+}
+
+/// The orders of one turn.
+struct Orders<'a> {
+    keeper: &'a mut Keeper,
+    namespace: &'a Str,
+    keys: BTreeSet<PodKey>,
+    /// The purpose of each pod that keeps room.
+    set: Vec<Purpose>,
+    now: Instant,
+}
+
+impl Orders<'_> {
+    /// Orders a pod with the requests of `sized_like` and the priority of `ranked_like`.
+    fn add(
+        &mut self,
+        name: &str,
+        room: &HeldRoom,
+        (sized_like, ranked_like): (&PodInfo, &PodInfo),
+        is_nominated: bool,
+    ) -> HoldState {
+        let key = PodKey::new(self.namespace.clone(), name);
+        let label = self.keeper.hold_label();
+        let shape = (&sized_like.template.usage.requested, &*ranked_like.template.priority_class);
+        let creation = |template: &OwnPodTemplate| RepairOp::CreateHold {
+            pod: key.clone(),
+            manifest: template.hold(&key, &label, room, shape),
+            priority: ranked_like.template.priority,
+        };
+        let order = Order {
+            kind: OwnPodKind::Hold,
+            key: key.clone(),
+            member: Some(room.member.clone()),
+            nominated_node: if is_nominated { room.node.clone() } else { Str::default() },
+        };
+
+        let state = self.keeper.order(order, creation, self.now);
+        if is_nominated && matches!(state, HoldState::Set { .. }) {
+            self.set.push(room.purpose);
+        }
+        self.keys.insert(key);
+        state
+    }
+}

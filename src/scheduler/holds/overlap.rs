@@ -1,0 +1,120 @@
+//! How room is held that a leaving pod still takes.
+//!
+//! kube-scheduler counts the pod and the hold, so it could preempt although everything fits. The
+//! hold therefore stays out of its sight, unless a pending pod would take the room.
+
+use std::cmp::Reverse;
+use std::sync::Arc;
+
+use crate::api::DEFAULT_SCHEDULER;
+use crate::api::hold::{HeldRoom, Purpose};
+use crate::framework::Framework;
+use crate::model::{CPU, MEMORY};
+use crate::plugins::demands::{Demand, demands};
+use crate::snapshot::{NodeIndex, Overlay, PodInfo, View};
+
+/// The filters run for so many pending pods. The next one counts as a rival without them.
+const FILTERED_MAX: usize = 64;
+
+/// From which pods of kube-scheduler a hold keeps its room.
+#[derive(Clone, Debug)]
+pub(super) enum Barrier {
+    /// From all up to the priority of the member.
+    Full,
+    /// From all up to the priority of this pending pod, which is lower.
+    Against(Arc<PodInfo>),
+    /// From none: nobody waits for the room, or the member will not fit.
+    Unneeded,
+    /// From none, although a pod waits for the room. A hold could get a bystander preempted.
+    Harmful,
+}
+
+/// The node of a hold whose member does not fit there yet.
+pub(super) struct Overlap<'a> {
+    pub view: &'a View<'a>,
+    pub node: NodeIndex,
+    pub room: &'a HeldRoom,
+    pub member: &'a PodInfo,
+}
+
+impl Overlap<'_> {
+    pub(super) fn barrier(&self, framework: &Framework) -> Barrier {
+        if !self.has_room_for(self.member, |pod| self.is_leaving(pod)) {
+            return Barrier::Unneeded;
+        }
+        let own = self.member.template.priority;
+        let mut rival = self.highest_rival(framework, own);
+        let without_hold = if rival.is_some() { Barrier::Harmful } else { Barrier::Unneeded };
+        while let Some(pod) = rival {
+            let priority = pod.template.priority;
+            if !self.invites_preemption(priority) {
+                return if priority == own { Barrier::Full } else { Barrier::Against(pod.clone()) };
+            }
+            // Rivals of lower priority may still be kept out. That is not enough to begin a move.
+            let lower = priority.checked_sub(1).filter(|_| self.room.purpose != Purpose::Move);
+            rival = lower.and_then(|lower| self.highest_rival(framework, lower));
+        }
+        without_hold
+    }
+
+    /// A rival is a pending pod that lacks room on the node now, and could get it afterwards.
+    fn highest_rival(&self, framework: &Framework, at_most: i32) -> Option<&Arc<PodInfo>> {
+        let pending = self.view.waiting(self.member).filter(|pod| {
+            pod.template.scheduler_name == DEFAULT_SCHEDULER
+                && pod.spec.scheduling_gates.is_empty()
+                && pod.template.priority <= at_most
+                && pod.nominated_node != self.room.node
+        });
+        let mut pending: Vec<_> = pending.collect();
+        pending.sort_by_key(|pod| (Reverse(pod.template.priority), &pod.uid));
+
+        let mut filtered = 0;
+        pending.into_iter().find(|rival| {
+            let gives_way = |pod: &PodInfo| {
+                self.is_leaving(pod) || pod.template.priority < rival.template.priority
+            };
+            if self.has_room_for(rival, |_| false) || !self.has_room_for(rival, gives_way) {
+                return false;
+            }
+            filtered += 1;
+            let gone = Overlay::without(self.view.pods_on(self.node).filter(|pod| gives_way(pod)));
+            filtered > FILTERED_MAX || framework.fits(rival, &self.view.with(gone), self.node)
+        })
+    }
+
+    /// Whether a pod of this priority could preempt on the node beside the hold. It cannot if there
+    /// are no victims, or if the hold would take all the room that they leave.
+    fn invites_preemption(&self, priority: i32) -> bool {
+        let is_lower = |pod: &PodInfo| pod.template.priority < priority;
+        let is_victim = |pod: &Arc<PodInfo>| {
+            is_lower(pod) && !pod.terminating && !pod.template.usage.requested.is_zero()
+        };
+        let is_used_up = |demand: &Demand<'_>| {
+            matches!(demand.resource, Some(CPU | MEMORY))
+                && self.left(demand, priority, is_lower) <= demand.request
+        };
+        self.view.pods_on(self.node).any(is_victim)
+            && !demands(self.member.template.usage.requested.iter(), self.view)
+                .iter()
+                .any(is_used_up)
+    }
+
+    fn is_leaving(&self, pod: &PodInfo) -> bool {
+        pod.terminating || pod.uid == self.room.predecessor
+    }
+
+    fn has_room_for(&self, pod: &PodInfo, is_gone: impl Fn(&PodInfo) -> bool) -> bool {
+        demands(pod.template.usage.requested.iter(), self.view)
+            .iter()
+            .all(|demand| demand.request <= self.left(demand, pod.template.priority, &is_gone))
+    }
+
+    /// What a pod of this priority finds on the node, beside other holds and nominations.
+    fn left(&self, demand: &Demand<'_>, priority: i32, is_gone: impl Fn(&PodInfo) -> bool) -> i64 {
+        let nominated = self.view.snapshot().nominated_for(&self.room.node);
+        let kept = nominated.filter(|pod| pod.template.priority >= priority);
+        let freed = self.view.pods_on(self.node).filter(|pod| is_gone(pod));
+        let changes = freed.map(|pod| demand.of(pod)).chain(kept.map(|pod| -demand.of(pod)));
+        changes.fold(demand.left(self.node), i64::saturating_add)
+    }
+}

@@ -1,0 +1,144 @@
+//! The manifests of holds, placeholders and anchors. The admission policy of the chart allows
+//! nothing else.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
+
+use crate::api::DEFAULT_SCHEDULER;
+use crate::api::hold::{HELD_AFTER, HELD_BECAUSE, HELD_FOR, HELD_NODE, HOLD, HeldRoom};
+use crate::api::moves::{ANCHOR_LABEL, PLACEHOLDER_LABEL};
+use crate::api::own_pod::MEMBER;
+use crate::model::{CPU, MEMORY, PodKey, Resources, Str};
+use crate::scheduler::PlaceholderSettings;
+
+/// Does nothing, and runs without privileges.
+pub(crate) const PAUSE_IMAGE: &str = "registry.k8s.io/pause:3.10";
+/// A label that no node has.
+const NO_NODE: &str = "quorate.dev/no-node";
+/// The name of a scheduler that does not exist.
+const NO_SCHEDULER: &str = "quorate-placeholder";
+
+/// What an administrator sets for all three kinds of pods, to satisfy the policies of a cluster.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(crate) struct OwnPodTemplate {
+    pub image: Option<Str>,
+    pub labels: BTreeMap<Str, Str>,
+    pub pull_secrets: Vec<Str>,
+    /// For each resource that the pod would not request otherwise.
+    pub requests: Resources,
+}
+
+impl OwnPodTemplate {
+    /// kube-scheduler keeps room for its own nominated pods, even for gated ones. If somebody
+    /// removes the gate, the node selector still matches no node.
+    pub(crate) fn hold(
+        &self,
+        key: &PodKey,
+        scheduler: &str,
+        room: &HeldRoom,
+        (requests, priority_class): (&Resources, &str),
+    ) -> Value {
+        let mut pod = self.idle_pod(key, PAUSE_IMAGE, priority_class, requests);
+        pod["metadata"]["labels"][HOLD] = json!(scheduler);
+        pod["metadata"]["annotations"] = json!({
+            HELD_FOR: room.member.to_string(),
+            HELD_NODE: room.node,
+            HELD_BECAUSE: room.purpose.name(),
+            HELD_AFTER: room.predecessor,
+        });
+        pod["spec"]["containers"][0]["name"] = json!("hold");
+        pod["spec"]["schedulerName"] = json!(DEFAULT_SCHEDULER);
+        pod["spec"]["schedulingGates"] = json!([{"name": HOLD}]);
+        pod["spec"]["nodeSelector"] = json!({NO_NODE: "true"});
+        pod
+    }
+
+    /// No scheduler binds it. If it arrived on the new node together with its member, the kubelet
+    /// could reject the member.
+    pub(crate) fn placeholder(
+        &self,
+        key: &PodKey,
+        settings: &PlaceholderSettings,
+        member: &PodKey,
+        requests: &Resources,
+    ) -> Value {
+        let mut pod = self.idle_pod(key, &settings.image, &settings.priority_class, requests);
+        pod["metadata"]["labels"][PLACEHOLDER_LABEL] = json!("true");
+        pod["metadata"]["annotations"] = json!({MEMBER: member.to_string()});
+        pod["spec"]["schedulerName"] = json!(NO_SCHEDULER);
+        pod
+    }
+
+    pub(crate) fn anchor(
+        &self,
+        key: &PodKey,
+        settings: &PlaceholderSettings,
+        member: Option<&PodKey>,
+        (node, node_uid): (&str, &str),
+    ) -> Value {
+        let PlaceholderSettings { image, priority_class, .. } = settings;
+        let mut pod = self.idle_pod(key, image, priority_class, &Resources::default());
+        pod["metadata"]["labels"][ANCHOR_LABEL] = json!("true");
+        pod["metadata"]["annotations"] = json!({
+            MEMBER: member.map(PodKey::to_string).unwrap_or_default(),
+            "cluster-autoscaler.kubernetes.io/safe-to-evict": "false",
+            "karpenter.sh/do-not-disrupt": "true",
+        });
+        // With this owner, neither `kubectl drain` nor the deletion of the node waits for the pod.
+        pod["metadata"]["ownerReferences"] = json!([
+            {"apiVersion": "v1", "kind": "Node", "name": node, "uid": node_uid, "controller": true}
+        ]);
+        pod["spec"]["nodeName"] = json!(node);
+        pod["spec"]["tolerations"] = json!([{"operator": "Exists"}]);
+        pod
+    }
+
+    /// A pod with one container that has no token and no privileges.
+    fn idle_pod(&self, key: &PodKey, image: &str, class: &str, requests: &Resources) -> Value {
+        let secrets: Vec<_> = self.pull_secrets.iter().map(|name| json!({"name": name})).collect();
+        json!({
+            "apiVersion": "v1",
+            "kind": "Pod",
+            "metadata": {"namespace": key.namespace, "name": key.name, "labels": self.labels},
+            "spec": {
+                "priorityClassName": class,
+                "imagePullSecrets": secrets,
+                "automountServiceAccountToken": false,
+                "enableServiceLinks": false,
+                "terminationGracePeriodSeconds": 0,
+                "securityContext": {
+                    "runAsNonRoot": true,
+                    "seccompProfile": {"type": "RuntimeDefault"},
+                },
+                "containers": [{
+                    "name": "pause",
+                    "image": self.image.as_deref().unwrap_or(image),
+                    "resources": self.resources(requests),
+                    "securityContext": {
+                        "allowPrivilegeEscalation": false,
+                        "readOnlyRootFilesystem": true,
+                        "capabilities": {"drop": ["ALL"]},
+                    },
+                }],
+            },
+        })
+    }
+
+    fn resources(&self, requests: &Resources) -> Value {
+        let all = self.requests.iter().chain(requests.iter());
+        let amounts = all.filter(|(_, amount)| *amount > 0).map(|(name, amount)| {
+            let unit = if name == CPU { "m" } else { "" };
+            (name.to_owned(), Value::from(format!("{amount}{unit}")))
+        });
+        let mut amounts: Map<String, Value> = amounts.collect();
+        if !requests.is_zero() {
+            // The API server refuses huge pages without a request for CPU or memory.
+            amounts.entry(MEMORY).or_insert("0".into());
+        }
+        // Extended resources and huge pages need a limit that equals the request.
+        json!({"requests": amounts, "limits": amounts})
+    }
+}

@@ -1,0 +1,248 @@
+//! The keeper of Quorate's own pods: holds, placeholders and anchors. Others decide which should
+//! exist. The keeper creates, renews, replaces and removes them, and reports what is refused.
+//!
+//! ```text
+//!  ordered ─▶ created ─▶ shown by the watch ─▶ nominated or marked ─▶ cancelled ─▶ deleted
+//! ```
+//!
+//! Each call follows from what the watch shows, and can be repeated without harm.
+
+mod manifest;
+mod shown;
+mod wanted;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+pub(crate) use self::manifest::{OwnPodTemplate, PAUSE_IMAGE};
+pub(super) use self::shown::ShownPod;
+pub(super) use self::wanted::{Order, OrderState};
+use self::wanted::{SHOWN_WITHIN, Step, WantedPod, is_refusal, pause_after};
+use super::binder::OpenCalls;
+use super::{EffectId, Op, Outcome, RepairOp, Reply};
+use crate::api::hold::HOLD;
+use crate::api::moves::{ANCHOR_LABEL, PLACEHOLDER_LABEL};
+use crate::api::own_pod::OwnPodKind;
+use crate::api::{self, Change};
+use crate::cache::Cache;
+use crate::metrics;
+use crate::model::{Instant, PodKey, Str, is_older};
+use crate::snapshot::PodInfo;
+
+/// The most calls without an answer. A webhook that hangs must leave connections for bindings.
+const OPEN_CALLS_MAX: usize = 32;
+/// Renewals leave the other calls to new holds, which must be set before a pod has ended.
+const OPEN_RENEWALS_MAX: usize = 8;
+/// The longest value of a label.
+const LABEL_LENGTH_MAX: usize = 63;
+
+#[derive(Debug, Default)]
+pub(super) struct Keeper {
+    pub template: OwnPodTemplate,
+    /// Pods elsewhere are not ours, whatever their labels.
+    namespaces: BTreeSet<Str>,
+    /// The values of the label that mark a hold as ours.
+    hold_labels: Vec<Str>,
+    wanted: BTreeMap<PodKey, WantedPod>,
+    shown: BTreeMap<PodKey, ShownPod>,
+    /// The calls without an answer.
+    open: BTreeMap<EffectId, (PodKey, Step)>,
+}
+
+impl Keeper {
+    pub(super) fn new<'a>(profiles: impl Iterator<Item = &'a Str>) -> Self {
+        let label = |name: &Str| {
+            let start: String = name.chars().take(LABEL_LENGTH_MAX).collect();
+            start.trim_end_matches(['-', '.', '_']).into()
+        };
+        Self { hold_labels: profiles.map(label).collect(), ..Self::default() }
+    }
+
+    pub(super) fn add_namespace(&mut self, namespace: &Str) {
+        self.namespaces.insert(namespace.clone());
+    }
+
+    /// The value of the label of new holds.
+    pub(super) fn hold_label(&self) -> Str {
+        self.hold_labels.first().cloned().unwrap_or_default()
+    }
+
+    /// Takes in a change of any pod. Returns its kind if the pod is or was ours.
+    pub(super) fn observe(&mut self, change: &Change<api::Pod>) -> Option<OwnPodKind> {
+        let key = Some(change.key()).filter(|key| self.namespaces.contains(&key.namespace))?;
+        let known = self.shown.get(&key);
+        match change {
+            Change::Upsert(pod) => {
+                let known = known.filter(|known| known.uid == pod.metadata.uid);
+                // An answer may have been newer than the watch.
+                if known.is_some_and(|it| is_older(&pod.metadata.resource_version, &it.version)) {
+                    return None;
+                }
+                if let Some(kind) = self.kind_of(pod) {
+                    self.shown.insert(key, ShownPod::new(kind, pod, known));
+                    return Some(kind);
+                }
+            }
+            Change::Delete { uid, .. } if !uid.is_empty() && known?.uid != *uid => return None,
+            Change::Delete { .. } => {}
+        }
+        self.shown.remove(&key).map(|pod| pod.kind)
+    }
+
+    pub(super) fn get(&self, key: &PodKey) -> Option<&ShownPod> {
+        self.shown.get(key)
+    }
+
+    pub(super) fn all(&self, kind: OwnPodKind) -> impl Iterator<Item = &ShownPod> {
+        self.shown.values().filter(move |pod| pod.kind == kind)
+    }
+
+    /// The pods that an earlier leader has left. From now on, they stay only if they are ordered.
+    pub(super) fn adopt(&mut self, kind: OwnPodKind) -> Vec<ShownPod> {
+        let new = self.shown.values_mut().filter(|pod| pod.kind == kind && !pod.is_adopted);
+        let new = new.filter_map(|pod| {
+            pod.is_adopted = true;
+            (!pod.is_terminating).then(|| pod.clone())
+        });
+        new.collect()
+    }
+
+    /// Orders a pod, or changes its order. The first order decides its manifest.
+    pub(super) fn order(
+        &mut self,
+        order: Order,
+        creation: impl FnOnce(&OwnPodTemplate) -> RepairOp,
+        now: Instant,
+    ) -> OrderState {
+        let wanted = self.wanted.entry(order.key.clone());
+        let wanted =
+            wanted.or_insert_with(|| WantedPod::new(order.clone(), creation(&self.template)));
+        wanted.change(order);
+        wanted.refresh(self.shown.get(&wanted.order.key), now);
+        wanted.state.clone()
+    }
+
+    /// Cancels the orders of a kind that are no longer wanted.
+    pub(super) fn retain(&mut self, kind: OwnPodKind, is_wanted: impl Fn(&PodKey) -> bool) {
+        self.wanted.retain(|key, pod| pod.order.kind != kind || is_wanted(key));
+    }
+
+    /// Sends the calls that are missing. Returns when to call again.
+    pub(super) fn reconcile(
+        &mut self,
+        cache: &Cache,
+        calls: &mut OpenCalls,
+        now: Instant,
+    ) -> Option<Instant> {
+        let mut times = Vec::new();
+        for (key, pod) in &mut self.wanted {
+            let shown = self.shown.get(key);
+            pod.refresh(shown, now);
+            if let Some((step, due)) = pod.next_step(shown) {
+                let limit = if step == Step::Renew { OPEN_RENEWALS_MAX } else { OPEN_CALLS_MAX };
+                if due <= now && self.open.len() < limit {
+                    let call = calls.send_unshared(pod.take(step, shown, now), now);
+                    self.open.insert(call, (key.clone(), step));
+                }
+            }
+            times.extend(pod.next_step(shown).map(|(_, due)| due));
+
+            if let OrderState::Failed(cause) = &pod.state
+                && !std::mem::replace(&mut pod.is_failure_reported, true)
+            {
+                let member = pod.order.member.as_ref().and_then(|key| cache.pod_named(key));
+                report_failure(pod.order.kind, member, cause, calls, now);
+            }
+        }
+        times.extend(self.remove_unwanted(calls, now));
+
+        // A call that is overdue waits for the answer to another one.
+        times.into_iter().filter(|due| *due > now).min()
+    }
+
+    /// Takes in an answer. Returns whether the call was the keeper's.
+    pub(super) fn on_reply(&mut self, reply: &Reply, now: Instant) -> bool {
+        let Some((key, step)) = self.open.remove(&reply.id) else { return false };
+        if let Some(pod) = self.wanted.get_mut(&key) {
+            pod.on_reply(step, reply, now);
+        }
+        let Some(pod) = self.shown.get_mut(&key) else { return true };
+
+        if matches!(step, Step::Renew | Step::Remove) && is_refusal(step, reply) {
+            metrics::own_pod_failed(pod.kind);
+            tracing::warn!(pod = %key, ?step, cause = reply.cause(), "A call was refused.");
+        }
+        if let (Step::Remove, Some(pause)) = (step, pause_after(step, reply)) {
+            pod.removal_due = now.plus(pause);
+        }
+        // The cache has no pods that have ended, so a new list does not show their deletion.
+        if pod.is_spent && matches!(reply.outcome, Outcome::Refused { code: 404, .. }) {
+            self.shown.remove(&key);
+        }
+        true
+    }
+
+    fn kind_of(&self, pod: &api::Pod) -> Option<OwnPodKind> {
+        let labels = &pod.metadata.labels;
+        OwnPodKind::ALL.into_iter().find(|kind| match kind {
+            OwnPodKind::Hold => labels.get(HOLD).is_some_and(|by| self.hold_labels.contains(by)),
+            OwnPodKind::Placeholder => labels.contains_key(PLACEHOLDER_LABEL),
+            OwnPodKind::Anchor => labels.contains_key(ANCHOR_LABEL),
+        })
+    }
+
+    /// Returns when each of these pods is due again.
+    fn remove_unwanted(&mut self, calls: &mut OpenCalls, now: Instant) -> Vec<Instant> {
+        let mut times = Vec::new();
+        for (key, shown) in &mut self.shown {
+            let keeps_room = !shown.nominated_node.is_empty();
+            // A hold stays until the one that takes over its room is set.
+            let takes_over = |WantedPod { order, state, .. }: &WantedPod| {
+                (&order.member, &order.nominated_node) == (&shown.member, &shown.nominated_node)
+                    && !matches!(state, OrderState::Set { .. })
+            };
+            if !shown.is_adopted
+                || self.wanted.contains_key(key)
+                || (keeps_room && self.wanted.values().any(takes_over))
+            {
+                continue;
+            }
+
+            let pod = key.clone();
+            let uid = shown.uid.clone();
+            let op = match (shown.is_terminating, keeps_room) {
+                (false, _) => Op::DeletePod { pod, uid },
+                // A finalizer keeps the pod, but must not keep the room.
+                (true, true) => Op::Nominate { pod, uid, node: Str::default() },
+                (true, false) => continue,
+            };
+            if shown.removal_due <= now && self.open.len() < OPEN_CALLS_MAX {
+                shown.removal_due = now.plus(SHOWN_WITHIN);
+                self.open.insert(calls.send_unshared(op, now), (key.clone(), Step::Remove));
+            }
+            times.push(shown.removal_due);
+        }
+        times
+    }
+}
+
+/// Says that a member lacks one of these pods: in a metric, in the log, and in an event.
+pub(super) fn report_failure(
+    kind: OwnPodKind,
+    member: Option<&Arc<PodInfo>>,
+    cause: &str,
+    calls: &mut OpenCalls,
+    now: Instant,
+) {
+    let (reason, effect) = match kind {
+        OwnPodKind::Hold => ("HoldFailed", "other schedulers may take the room of the pod"),
+        OwnPodKind::Placeholder => ("PlaceholderFailed", "no autoscaler is asked for a node"),
+        OwnPodKind::Anchor => ("AnchorFailed", "an autoscaler may remove the new node"),
+    };
+    metrics::own_pod_failed(kind);
+    let pod = member.map(|pod| pod.key.to_string());
+    tracing::warn!(pod, kind = kind.name(), cause, "A pod of Quorate could not be set.");
+    if let Some(pod) = member {
+        calls.record(pod, "Warning", reason, "Scheduling", &format!("{effect}: {cause}"), now);
+    }
+}

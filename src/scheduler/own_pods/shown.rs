@@ -1,0 +1,58 @@
+//! One of Quorate's own pods, as the watch shows it.
+
+use crate::api::Pod;
+use crate::api::hold::HeldRoom;
+use crate::api::own_pod::{MEMBER, OwnPodKind};
+use crate::model::{Instant, PodKey, Str};
+
+#[derive(Clone, Debug)]
+pub(in crate::scheduler) struct ShownPod {
+    pub kind: OwnPodKind,
+    pub key: PodKey,
+    pub uid: Str,
+    /// None if the annotations do not name one.
+    pub member: Option<PodKey>,
+    /// What a hold keeps.
+    pub room: Option<HeldRoom>,
+    /// The node of an anchor, and its uid.
+    pub node: Str,
+    pub node_uid: Str,
+    pub(super) version: Str,
+    pub(super) nominated_node: Str,
+    pub(super) is_unschedulable: bool,
+    pub(super) is_terminating: bool,
+    /// The pod has ended, or is a placeholder that has a node. Autoscalers ignore both.
+    pub(super) is_spent: bool,
+    /// Whether this process has looked at the pod as the leader.
+    pub(super) is_adopted: bool,
+    /// When the next call to remove it may be sent.
+    pub(super) removal_due: Instant,
+}
+
+impl ShownPod {
+    /// `earlier` is the previous version of the same pod.
+    pub(super) fn new(kind: OwnPodKind, pod: &Pod, earlier: Option<&Self>) -> Self {
+        let meta = &pod.metadata;
+        let room = HeldRoom::of(pod);
+        let member = meta.annotations.get(MEMBER).and_then(|name| name.split_once('/'));
+        let member = member.map(|(namespace, name)| PodKey::new(namespace, name));
+        let node = pod.spec.node_name.clone();
+
+        Self {
+            kind,
+            key: meta.key(),
+            uid: meta.uid.clone(),
+            member: room.as_ref().map(|room| room.member.clone()).or(member),
+            room,
+            node_uid: meta.controller().map(|owner| owner.uid.clone()).unwrap_or_default(),
+            version: meta.resource_version.clone(),
+            nominated_node: pod.status.nominated_node_name.clone(),
+            is_unschedulable: pod.condition("PodScheduled").is_some_and(|it| it.status == "False"),
+            is_terminating: meta.deletion_timestamp.is_some(),
+            is_spent: pod.is_terminal() || (kind == OwnPodKind::Placeholder && !node.is_empty()),
+            node,
+            is_adopted: earlier.is_some_and(|pod| pod.is_adopted),
+            removal_due: earlier.map(|pod| pod.removal_due).unwrap_or_default(),
+        }
+    }
+}

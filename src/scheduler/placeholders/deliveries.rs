@@ -1,0 +1,175 @@
+//! The nodes that have joined for placeholders, and whether they have helped their members.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::{Cluster, NodeRequest};
+use crate::api::own_pod::OwnPodKind;
+use crate::cache::Cache;
+use crate::model::{Instant, PodKey, Str};
+use crate::plugins::drivers::Drivers;
+use crate::scheduler::binder::OpenCalls;
+use crate::scheduler::own_pods::Keeper;
+use crate::snapshot::PodInfo;
+
+/// The most new nodes that are watched, and for how long.
+const NODES_MAX: usize = 100;
+const NEW_FOR: Duration = Duration::from_secs(30 * 60);
+/// A node has not helped if its member still asks for one this long after it has started.
+const HELPS_WITHIN: Duration = Duration::from_secs(60);
+/// How long a member then asks for no other node.
+const STOPPED_FOR: Duration = Duration::from_secs(24 * 60 * 60);
+
+#[derive(Debug, Default)]
+pub(super) struct Deliveries {
+    /// The nodes that have joined while there were placeholders, by name.
+    pub new_nodes: BTreeMap<Str, NewNode>,
+    by_member: BTreeMap<PodKey, Delivery>,
+}
+
+#[derive(Debug)]
+pub(super) struct NewNode {
+    pub uid: Str,
+    joined: Instant,
+    /// The members that were asking for a node then.
+    pub requesters: BTreeMap<PodKey, Requester>,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Requester {
+    pod: Arc<PodInfo>,
+    /// Its placeholder under the name of the member, so that the member's holds do not count.
+    placeholder: Arc<PodInfo>,
+}
+
+/// A new node has room for the placeholder of a member.
+#[derive(Debug)]
+pub(super) struct Delivery {
+    requester: Requester,
+    pub node: Str,
+    pub since: Instant,
+    pub is_useless: bool,
+}
+
+impl Deliveries {
+    pub(super) fn get(&self, member: &PodKey) -> Option<&Delivery> {
+        self.by_member.get(member)
+    }
+
+    pub(super) fn note_new_node(
+        &mut self,
+        (name, uid): (&Str, &Str),
+        keeper: &Keeper,
+        cache: &Cache,
+        now: Instant,
+    ) {
+        let asking = keeper.all(OwnPodKind::Placeholder).filter_map(|shown| {
+            let pod = cache.pod_named(shown.member.as_ref()?)?.clone();
+            let placeholder = cache.pod(&shown.uid)?.stand_in(pod.key.clone(), Str::default());
+            Some(Requester { pod, placeholder: Arc::new(placeholder) })
+        });
+        // Several members can expect the first node, and only one of them gets it.
+        let expecting = self.by_member.values().filter(|delivery| !delivery.is_useless);
+        let requesters = asking.chain(expecting.map(|delivery| delivery.requester.clone()));
+        let requesters: BTreeMap<_, _> = requesters.map(|it| (it.pod.key.clone(), it)).collect();
+
+        self.new_nodes.retain(|_, node| now.since(node.joined) < NEW_FOR);
+        if !requesters.is_empty() && self.new_nodes.len() < NODES_MAX {
+            let node = NewNode { uid: uid.clone(), joined: now, requesters };
+            self.new_nodes.insert(name.clone(), node);
+        }
+    }
+
+    /// Finds the nodes that members have got, and reports those that do not help. Returns when to
+    /// call again.
+    pub(super) fn review(
+        &mut self,
+        requests: &[NodeRequest],
+        cluster: &Cluster<'_>,
+        calls: &mut OpenCalls,
+        now: Instant,
+    ) -> Option<Instant> {
+        self.new_nodes.retain(|_, node| now.since(node.joined) < NEW_FOR);
+        self.by_member.retain(|_, delivery| delivery.is_current(cluster, now));
+        for (name, node) in &self.new_nodes {
+            for (key, requester) in &node.requesters {
+                if !self.by_member.contains_key(key)
+                    && requester.is_unmoved(cluster)
+                    && requester.is_served_by(name, cluster)
+                {
+                    let requester = requester.clone();
+                    let node = name.clone();
+                    let delivery = Delivery { requester, node, since: now, is_useless: false };
+                    self.by_member.insert(key.clone(), delivery);
+                }
+            }
+        }
+
+        let times = requests.iter().filter_map(|NodeRequest { member, .. }| {
+            let delivery = self.by_member.get_mut(&member.key)?;
+            Some(delivery.judge(member, cluster, calls, now))
+        });
+        times.min()
+    }
+}
+
+impl Requester {
+    /// Whether the same pod is still pending, or still on the node that it should leave.
+    fn is_unmoved(&self, cluster: &Cluster<'_>) -> bool {
+        cluster.cache.pod(&self.pod.uid).is_some_and(|pod| pod.node_name == self.pod.node_name)
+    }
+
+    fn is_served_by(&self, node: &Str, cluster: &Cluster<'_>) -> bool {
+        let Cluster { view, .. } = cluster;
+        let found = cluster.framework_of(&self.pod).zip(cluster.node(node));
+        found.is_some_and(|(framework, node)| framework.fits(&self.placeholder, view, node))
+    }
+}
+
+impl Delivery {
+    fn is_current(&self, cluster: &Cluster<'_>, now: Instant) -> bool {
+        let is_expected = || self.requester.is_unmoved(cluster) && !self.is_taken(cluster);
+        now.since(self.since) < STOPPED_FOR
+            && cluster.cache.pod(&self.requester.pod.uid).is_some()
+            && (self.is_useless || is_expected())
+    }
+
+    /// Whether other pods have taken the room. The agents of a node would do so on each new node.
+    fn is_taken(&self, cluster: &Cluster<'_>) -> bool {
+        let Some(node) = cluster.node(&self.node) else { return false };
+        let nominated = cluster.view.snapshot().nominated_for(&self.node);
+        let mut pods = cluster.view.pods_on(node).chain(nominated);
+        pods.any(|pod| !pod.is_of("DaemonSet") && !pod.is_of("Node"))
+            && !self.requester.is_served_by(&self.node, cluster)
+    }
+
+    /// The member still asks for a node. Returns when to judge again.
+    fn judge(
+        &mut self,
+        member: &PodInfo,
+        cluster: &Cluster<'_>,
+        calls: &mut OpenCalls,
+        now: Instant,
+    ) -> Instant {
+        let snapshot = cluster.view.snapshot();
+        let node = snapshot.node(&self.node).filter(|_| snapshot.is_new_node(&self.node));
+        if node.is_some_and(|node| !Drivers::of(member, cluster.view).are_ready_on(node)) {
+            self.since = now;
+        }
+        if now.since(self.since) < HELPS_WITHIN {
+            return self.since.plus(HELPS_WITHIN);
+        }
+
+        if !std::mem::replace(&mut self.is_useless, true) {
+            let Self { node, requester: Requester { pod, .. }, .. } = &*self;
+            tracing::warn!(pod = %pod.key, %node, "A new node has not helped.");
+            let text = format!(
+                "the pod cannot use node {node}, which has joined for it. The node may lack a \
+                 volume for the pod. Quorate asks for no other node for this pod for a day."
+            );
+            calls.record(pod, "Warning", "NodeDidNotHelp", "Scheduling", &text, now);
+        }
+        self.since.plus(STOPPED_FOR)
+    }
+}

@@ -1,0 +1,67 @@
+//! Shares the limited number of placeholders among the members that ask for nodes.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::NodeRequest;
+use crate::model::{Instant, PodKey, Str};
+
+const PLACEHOLDERS_MAX: usize = 20;
+/// The most for the databases of one namespace.
+const OF_NAMESPACE_MAX: usize = 5;
+/// After so much time with a placeholder, a member comes after those that have had less. An
+/// autoscaler that has seen the placeholder does not cancel its node.
+const TURN: Duration = Duration::from_secs(2 * 60);
+
+#[derive(Debug, Default)]
+pub(super) struct Slots {
+    shares: BTreeMap<PodKey, Share>,
+    /// When the next turn ends. None if nobody waits for a slot.
+    pub next_change: Option<Instant>,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Share {
+    /// When its last turn ended. None before its first one has.
+    last_turn: Option<Instant>,
+    /// When its current turn ends. None without a slot.
+    turn_ends: Option<Instant>,
+}
+
+impl Slots {
+    /// The requests that get a placeholder now. Each namespace gets one before any gets two.
+    pub(super) fn choose<'a>(
+        &mut self,
+        requests: impl Iterator<Item = &'a NodeRequest>,
+        now: Instant,
+    ) -> Vec<&'a NodeRequest> {
+        let earlier = std::mem::take(&mut self.shares);
+        let with_share = |request: &'a NodeRequest| {
+            let mut share = earlier.get(&request.member.key).copied().unwrap_or_default();
+            if share.turn_ends.take_if(|end| *end <= now).is_some() {
+                share.last_turn = Some(now);
+            }
+            (0, share, request)
+        };
+        let mut queue: Vec<(usize, Share, &NodeRequest)> = requests.map(with_share).collect();
+        queue.sort_by_key(|(_, share, _)| (share.turn_ends.is_none(), share.last_turn));
+
+        let mut counts: BTreeMap<&Str, usize> = BTreeMap::new();
+        for (rank, _, request) in &mut queue {
+            let count = counts.entry(&request.member.key.namespace).or_default();
+            *rank = std::mem::replace(count, *count + 1);
+        }
+        queue.sort_by_key(|(rank, ..)| *rank);
+
+        let mut chosen = Vec::new();
+        for (rank, mut share, request) in queue {
+            let has_slot = rank < OF_NAMESPACE_MAX && chosen.len() < PLACEHOLDERS_MAX;
+            share.turn_ends = has_slot.then(|| share.turn_ends.unwrap_or(now.plus(TURN)));
+            chosen.extend(has_slot.then_some(request));
+            self.shares.insert(request.member.key.clone(), share);
+        }
+        let ends = self.shares.values().filter_map(|share| share.turn_ends);
+        self.next_change = ends.min().filter(|_| chosen.len() < self.shares.len());
+        chosen
+    }
+}
