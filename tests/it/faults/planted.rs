@@ -58,16 +58,16 @@ const SEARCHED: &[(Bug, &str, u64)] = &[
     (Bug::RepostAtOnce, "S8", 48),
     (Bug::EvictWithoutRecheck, "S14", 78),
     // These need a run with repair.
-    (Bug::EvictBeforeStored, "S17", 92),
+    (Bug::EvictBeforeStored, "S17", 188),
     (Bug::EvictOldVersion, "S19", 13),
     (Bug::MoveAnyMember, "S18", 3),
     (Bug::MoveInOutage, "S16", 132),
     (Bug::DisplaceAnyPod, "S18", 1),
-    (Bug::DisplaceToNowhere, "S18", 4),
-    (Bug::NeverRepair, "L8", 2),
+    (Bug::DisplaceToNowhere, "S18", 9),
+    (Bug::NeverRepair, "L8", 13),
     (Bug::NeverEndMove, "L7", 0),
     (Bug::PreemptQuorum, "S15", 5),
-    (Bug::TrustStartingMember, "S15", 10),
+    (Bug::TrustStartingMember, "S15", 51),
 ];
 
 /// The first seed from `start` on with which the bug breaks this promise.
