@@ -99,8 +99,8 @@ pub(crate) fn inspect_installation(
         let pods = list_if_allowed(client, OUR_PODS).await?;
         let may_list_pods = pods.is_some();
         let pods = pods.unwrap_or_default();
-        let repair = pods.iter().find_map(InstalledRepair::of);
-        let scheduling = pods.iter().find(|pod| !Flags::of(pod).has("--shadow"));
+        let repair = current(&pods).find_map(InstalledRepair::of);
+        let scheduling = current(&pods).find(|pod| !Flags::of(pod).has("--shadow"));
         let mut objects = InstalledObjects::read(client).await?;
         objects.holds = InstalledHolds::read(client, scheduling).await?;
         objects.only_shadows = scheduling.is_none() && !pods.is_empty();
@@ -130,6 +130,13 @@ pub(crate) fn inspect_installation(
         };
         Ok((Installation { version, pods, leader, missing_permissions }, objects))
     })
+}
+
+/// The pods whose flags count. After an upgrade, those that are ending have the old ones.
+fn current(pods: &[Value]) -> impl Iterator<Item = &Value> {
+    let stays = |pod: &Value| pod["metadata"]["deletionTimestamp"].is_null();
+    let all_end = !pods.iter().any(stays);
+    pods.iter().filter(move |pod| all_end || stays(pod))
 }
 
 /// None if the user may not list the kind; empty if the API server does not have it.
@@ -256,6 +263,13 @@ fn text(value: &Value) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_replica_that_is_ending_counts_only_without_another_one() {
+        let pods = [json!({"metadata": {"deletionTimestamp": "2026-01-01T00:00:00Z"}}), json!({})];
+        assert!(current(&pods).eq(&pods[1..]));
+        assert!(current(&pods[..1]).eq(&pods[..1]));
+    }
 
     #[test]
     fn a_replica_on_a_dead_node_names_the_node() {
