@@ -42,6 +42,11 @@ pub trait VictimPlugin: Send + Sync {
     /// smaller costs is chosen.
     fn costs(&self, view: &View<'_>, pods: &[Arc<PodInfo>]) -> Vec<usize>;
 
+    /// Like [`Self::costs`], but compared only after budgets and the highest priority.
+    fn minor_costs(&self, _view: &View<'_>, _pods: &[Arc<PodInfo>]) -> Vec<usize> {
+        Vec::new()
+    }
+
     /// Whether an event may help a pod that did not get room because of this plugin.
     fn hint(&self, event: &ClusterEvent<'_>) -> Hint;
 }
@@ -166,11 +171,9 @@ impl FailedAttempt<'_> {
         let mut all: BTreeMap<_, _> = refused.collect();
         let leaving = &self.evictions.leaving;
         for (name, plugin) in self.victims {
-            let protected = contained(name, || match self.is_stranded {
-                true => plugin.protected_from(self.pod, self.view, pods, leaving),
-                false => plugin.protected(self.view, pods, leaving),
-            })?
-            .into_iter();
+            let stranded = self.is_stranded.then_some(self.pod);
+            let ask = || protected_by(&**plugin, stranded, self.view, pods, leaving);
+            let protected = contained(name, ask)?.into_iter();
             all.extend(protected.map(|(uid, protection)| (uid, (name.clone(), protection))));
         }
         Ok(all)
@@ -178,10 +181,37 @@ impl FailedAttempt<'_> {
 
     /// What the eviction of these pods costs, beside what kube-scheduler looks at.
     pub fn costs(&self, pods: &[Arc<PodInfo>]) -> Result<Vec<usize>, CycleError> {
+        self.all_costs(|plugin| plugin.costs(self.view, pods))
+    }
+
+    /// The costs that decide between victims of the same priority.
+    pub(crate) fn minor_costs(&self, pods: &[Arc<PodInfo>]) -> Result<Vec<usize>, CycleError> {
+        self.all_costs(|plugin| plugin.minor_costs(self.view, pods))
+    }
+
+    fn all_costs(
+        &self,
+        ask: impl Fn(&dyn VictimPlugin) -> Vec<usize>,
+    ) -> Result<Vec<usize>, CycleError> {
         let mut all = Vec::new();
         for (name, plugin) in self.victims {
-            all.extend(contained(name, || plugin.costs(self.view, pods))?);
+            all.extend(contained(name, || ask(&**plugin))?);
         }
         Ok(all)
+    }
+}
+
+/// The pods that a plugin protects. `stranded` is the preemptor, if it is a member that fits on no
+/// node.
+pub(super) fn protected_by(
+    plugin: &dyn VictimPlugin,
+    stranded: Option<&PodInfo>,
+    view: &View<'_>,
+    pods: &[Arc<PodInfo>],
+    leaving: &BTreeSet<Str>,
+) -> BTreeMap<Str, Protection> {
+    match stranded {
+        Some(member) => plugin.protected_from(member, view, pods, leaving),
+        None => plugin.protected(view, pods, leaving),
     }
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::attempt::{CycleError, contained};
 use super::diagnosis::Diagnosis;
 use super::framework::Framework;
-use super::post_filter::{FailedAttempt, Filters, KnownEvictions, PostFiltered};
+use super::post_filter::{FailedAttempt, Filters, KnownEvictions, PostFiltered, protected_by};
 use super::status::Status;
 use crate::model::Str;
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
@@ -67,13 +67,10 @@ impl Framework {
         let mut others = leaving.clone();
         others.retain(|uid| victims.iter().all(|victim| victim.uid != *uid));
 
-        let is_stranded = self.is_stranded(pod, view);
+        let stranded = self.is_stranded(pod, view).then_some(pod);
         self.victims.iter().any(|(name, plugin)| {
-            let protected = contained(name, || match is_stranded {
-                true => plugin.protected_from(pod, view, victims, &others),
-                false => plugin.protected(view, victims, &others),
-            });
-            !protected.is_ok_and(|protected| protected.is_empty())
+            let ask = || protected_by(&**plugin, stranded, view, victims, &others);
+            !contained(name, ask).is_ok_and(|protected| protected.is_empty())
         })
     }
 

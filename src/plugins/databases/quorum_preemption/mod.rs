@@ -93,8 +93,7 @@ impl VictimPlugin for QuorumPreemption {
         self.protected(view, &pods, leaving)
     }
 
-    /// The number of primaries, of members that share their group with another one, of members
-    /// that a volume ties to their node, and of those that it ties to some nodes.
+    /// The number of primaries, and of members that share their group with another one.
     fn costs(&self, view: &View<'_>, pods: &[Arc<PodInfo>]) -> Vec<usize> {
         let mut primaries = 0;
         let mut members = 0;
@@ -106,10 +105,17 @@ impl VictimPlugin for QuorumPreemption {
             let leads = |one: &Membership| view.group(&one.key).foresees(pod, one);
             primaries += usize::from(votes(view, pod).any(leads));
         }
+        vec![primaries, members - groups.len()]
+    }
+
+    /// The number of members that a volume ties to their node, of those that it ties to some nodes,
+    /// and of the pods of DaemonSets. A victim of higher priority might preempt these in turn.
+    fn minor_costs(&self, view: &View<'_>, pods: &[Arc<PodInfo>]) -> Vec<usize> {
         let staying = || pods.iter().filter(|pod| !pod.terminating && votes(view, pod).count() > 0);
         let local = staying().filter(|pod| has_local_volume(pod, view)).count();
         let tied = staying().filter(|pod| has_volume(pod, view)).count();
-        vec![primaries, members - groups.len(), local, tied]
+        let daemons = pods.iter().filter(|pod| !pod.terminating && pod.is_of("DaemonSet")).count();
+        vec![local, tied, daemons]
     }
 
     /// A database can lose a member once another one is back. A guessed one yields once the

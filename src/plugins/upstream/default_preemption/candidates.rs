@@ -127,13 +127,14 @@ pub(super) fn sort(
     found: Vec<Candidate>,
 ) -> Result<PostFiltered, CycleError> {
     let table = attempt.view.nodes();
-    let keyed = found.into_iter().map(|one| Ok((attempt.costs(&one.victims)?, harm(&one), one)));
+    let keyed =
+        found.into_iter().map(|one| Ok((attempt.costs(&one.victims)?, harm(attempt, &one)?, one)));
     let mut keyed = keyed.collect::<Result<Vec<_>, CycleError>>()?;
     keyed.sort_by(|(costs, harm, one), (other_costs, other_harm, other)| {
         let names = table.name(one.node).cmp(table.name(other.node));
         (costs, harm).cmp(&(other_costs, other_harm)).then(names)
     });
-    let best = keyed.first().map(|(costs, harm, _)| (costs.clone(), *harm));
+    let best = keyed.first().map(|(costs, harm, _)| (costs.clone(), harm.clone()));
     let candidates = keyed.into_iter().map(|(costs, harm, candidate)| {
         let is_best = best.as_ref() == Some(&(costs, harm));
         Candidate { is_best, ..candidate }
@@ -152,10 +153,10 @@ pub(super) fn sort(
 
 /// What kube-scheduler compares, the most important first: broken budgets, the highest priority,
 /// the sum of all priorities, the number of pods, and how long those of the highest priority have
-/// run.
-type Harm = (usize, i32, i64, usize, Reverse<u32>);
+/// run. The minor costs of plugins come after the highest priority.
+type Harm = (usize, i32, Vec<usize>, i64, usize, Reverse<u32>);
 
-fn harm(candidate: &Candidate) -> Harm {
+fn harm(attempt: &FailedAttempt<'_>, candidate: &Candidate) -> Result<Harm, CycleError> {
     let victims = &candidate.victims;
     let priorities = victims.iter().map(|pod| pod.template.priority);
     let highest = priorities.clone().max().unwrap_or(i32::MIN);
@@ -163,5 +164,6 @@ fn harm(candidate: &Candidate) -> Harm {
     let sum = priorities.map(|priority| i64::from(priority) - i64::from(i32::MIN)).sum();
     let important = victims.iter().filter(|pod| pod.template.priority == highest);
     let oldest = important.map(|pod| pod.started).min().unwrap_or(u32::MAX);
-    (candidate.violations, highest, sum, victims.len(), Reverse(oldest))
+    let minor_costs = attempt.minor_costs(victims)?;
+    Ok((candidate.violations, highest, minor_costs, sum, victims.len(), Reverse(oldest)))
 }

@@ -26,6 +26,7 @@ struct Victim {
     /// What its eviction costs a database.
     costs: Vec<usize>,
     breaks_budget: bool,
+    minor_costs: Vec<usize>,
 }
 
 impl From<Status> for Unhelpful {
@@ -90,7 +91,10 @@ pub(super) fn victims_on(
 /// Puts back the pods that can stay. Those whose eviction costs the most are tried first.
 fn spare(victims: &[Victim], dry_run: &mut DryRun<'_>) -> Result<(), CycleError> {
     let mut order: Vec<&Victim> = victims.iter().collect();
-    order.sort_by_key(|victim| (Reverse(&victim.costs), !victim.breaks_budget));
+    order.sort_by_key(|victim| {
+        let Victim { pod, costs, breaks_budget, minor_costs } = victim;
+        Reverse((costs, breaks_budget, pod.template.priority, minor_costs))
+    });
     for Victim { pod, .. } in order {
         dry_run.put_back(&pod.uid);
         if dry_run.refusal()?.is_some() {
@@ -110,7 +114,8 @@ fn by_importance(
     let broken = attempt.view.snapshot().budgets().are_broken_by(&pods);
     let victims = pods.into_iter().zip(broken).map(|(pod, breaks_budget)| {
         let costs = attempt.costs(std::slice::from_ref(&pod))?;
-        Ok(Victim { pod, costs, breaks_budget })
+        let minor_costs = attempt.minor_costs(std::slice::from_ref(&pod))?;
+        Ok(Victim { pod, costs, breaks_budget, minor_costs })
     });
     victims.collect()
 }
