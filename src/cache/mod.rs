@@ -15,6 +15,7 @@
 //! A pod that is deleted or finished is removed in every state. Assumed and Unknown pods count on
 //! their node until the API server answers, however long this takes.
 
+mod namespaces;
 mod sharing;
 #[cfg(test)]
 mod tests;
@@ -25,6 +26,7 @@ use std::sync::Arc;
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use self::namespaces::NamespaceRequests;
 use self::sharing::Sharing;
 use crate::api;
 use crate::model::{PodKey, Str, is_older};
@@ -35,6 +37,7 @@ use crate::snapshot::{ClaimDecision, PodInfo, Snapshot};
 #[derive(Debug, Default)]
 pub struct Cache {
     pub snapshot: Snapshot,
+    pub(crate) requests: NamespaceRequests,
     pods: FxHashMap<Str, CachedPod>,
     names: FxHashSet<PodByName>,
     /// Pods that are deleted or finished according to an answer, but not yet according to the
@@ -112,6 +115,8 @@ impl Cache {
         let new = Arc::new(new);
         let old = std::mem::replace(&mut entry.info, new.clone());
         self.names.replace(PodByName(new.clone()));
+        self.requests.add(&new);
+        self.requests.remove(&old);
         self.snapshot.unset_waiting(&old);
         let node = if new.node_name.is_empty() { entry.state.node() } else { Some(&new.node_name) };
         if let Some(node) = node {
@@ -163,6 +168,7 @@ impl Cache {
         let Some(entry) = self.pods.remove(&uid) else {
             return PodChange::Nothing;
         };
+        self.requests.remove(&entry.info);
         let was_nominated =
             !planted(Bug::KeepNomination) && self.snapshot.withdraw_nomination(&uid);
         self.snapshot.forget_claims(&uid);
@@ -261,6 +267,7 @@ impl Cache {
 
     fn add_pod(&mut self, pod: Arc<PodInfo>) -> PodChange {
         self.names.replace(PodByName(pod.clone()));
+        self.requests.add(&pod);
         let state = if pod.node_name.is_empty() { PodState::Pending } else { PodState::Bound };
         let entry = CachedPod { info: pod.clone(), state: state.clone(), is_bound_by_us: false };
         self.pods.insert(pod.uid.clone(), entry);

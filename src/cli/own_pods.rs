@@ -53,3 +53,20 @@ fn request(text: &str) -> Result<(Str, Quantity), &'static str> {
     let amount = Quantity::parse(amount).ok().filter(|amount| amount.sign() >= 0);
     Ok((name.into(), amount.ok_or("expected an amount, such as 10m or 16Mi")?))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn labels_and_requests_that_the_cluster_would_refuse_are_errors() {
+        assert_eq!(label("example.com/team=db"), Ok(("example.com/team".into(), "db".into())));
+        for text in ["team", "team=a b", "=db", "quorate.dev/hold=other"] {
+            assert!(label(text).is_err(), "{text}");
+        }
+        assert_eq!(request("cpu=10m").unwrap().1.milli_value(), 10);
+        for text in ["cpu", "cpu=", "cpu=-1", "memory=much", "pods=1"] {
+            assert!(request(text).is_err(), "{text}");
+        }
+    }
+}

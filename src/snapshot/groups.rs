@@ -271,6 +271,11 @@ impl Groups {
         self.sets.get(set).is_none_or(|set| set.restarts_in_turn)
     }
 
+    /// Whether a StatefulSet creates a pod only when all lower ordinals are ready.
+    pub(crate) fn starts_in_order(&self, set: &PodKey) -> bool {
+        self.sets.get(set).is_none_or(|set| set.starts_in_order)
+    }
+
     /// Takes in for which members a StatefulSet asks. Returns whether that has changed.
     pub(super) fn set_stateful_set(
         &mut self,

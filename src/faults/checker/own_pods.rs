@@ -93,6 +93,9 @@ fn flaw_of(hold: &api::Pod, mirror: &Mirror) -> Option<(&'static str, u32)> {
     };
 
     if on_node().any(|pod| pod.metadata.uid == room.predecessor) {
+        if invites_preemption(hold, &room.node, offered, mirror) {
+            return Some(("counts beside the old pod, and can get a pod preempted", RENEWALS_MAX));
+        }
         let has_rival = pods().any(|pod| {
             let spec = &pod.spec;
             spec.node_name.is_empty()
@@ -118,4 +121,27 @@ fn flaw_of(hold: &api::Pod, mirror: &Mirror) -> Option<(&'static str, u32)> {
     let staying = on_node().filter(|pod| !is_leaving(pod) && pod.priority() > member.priority());
     let taken = staying.map(ResourceSum::of_pod).fold(ResourceSum::of_pod(hold), ResourceSum::plus);
     (!taken.fits(offered)).then_some(("keeps room in which its member does not fit", RENEWALS_MAX))
+}
+
+/// Whether a pod with the priority of the hold could gain room on the node by preempting. All pods
+/// count that the process may have promised this node to.
+fn invites_preemption(hold: &api::Pod, node: &Str, offered: ResourceSum, mirror: &Mirror) -> bool {
+    let pods = || mirror.pods.values().map(|pod| &**pod).filter(|pod| holds(pod));
+    let is_lower = |pod: &api::Pod| pod.priority() < hold.priority();
+    let has_victim = pods().any(|pod| {
+        pod.spec.node_name == *node
+            && is_lower(pod)
+            && pod.metadata.deletion_timestamp.is_none()
+            && ResourceSum::of_pod(pod).cpu > 0
+    });
+    let may_count = |pod: &api::Pod| {
+        let is_pending = pod.spec.node_name.is_empty();
+        pod.spec.node_name == *node
+            || (is_pending && pod.spec.scheduler_name == OURS)
+            || (is_pending && pod.status.nominated_node_name == *node)
+            || HeldRoom::of(pod).is_some_and(|room| room.node == *node)
+    };
+    let staying = pods().filter(|pod| may_count(pod) && !is_lower(pod));
+    let taken = staying.map(ResourceSum::of_pod).fold(ResourceSum::default(), ResourceSum::plus);
+    has_victim && taken.cpu < offered.cpu && taken.memory < offered.memory
 }

@@ -10,12 +10,15 @@ use super::successors::waits_for_its_turn;
 use crate::api::hold::{HeldRoom, Purpose};
 use crate::cache::Cache;
 use crate::framework::Framework;
-use crate::model::{Instant, PodKey, Str};
+use crate::model::{Instant, PodKey, Resources, Str};
 use crate::plugins::demands::demands;
 use crate::snapshot::{PodInfo, Snapshot};
 
 /// The search for rivals reads all pending pods, so it is not repeated any sooner.
 const LOOK_PAUSE: Duration = Duration::from_millis(50);
+/// A barrier outlasts its rival by this time. A rival that is bound has often preempted a pod,
+/// whose replacement is the next rival.
+const LOWERED_AFTER: Duration = Duration::from_secs(3);
 
 /// Room on one node for one member.
 #[derive(Debug)]
@@ -30,8 +33,12 @@ pub(super) struct Hold {
     pub vacant_since: Option<Instant>,
     /// Since when the controller could have created a successor, and has not.
     pub unclaimed_since: Option<Instant>,
+    /// What its namespace requested when the hold began, and its quota therefore allows.
+    proven_quota: Option<Resources>,
     /// What the snapshot counts on the node in place of the member.
     stand_in: Option<Arc<PodInfo>>,
+    /// Whether other pods have taken the room, and the hold has not got it back.
+    is_displaced: bool,
     pub pod_name: Str,
     pub state: HoldState,
     look: Option<Look>,
@@ -44,6 +51,8 @@ struct Look {
     at: Instant,
     /// How many changes the cluster had had by then.
     changes: u64,
+    /// When the barrier ends, if it has no rival any more.
+    lowered_at: Option<Instant>,
 }
 
 impl Hold {
@@ -54,7 +63,9 @@ impl Hold {
             model,
             since: now,
             vacant_since: None,
+            proven_quota: None,
             stand_in: None,
+            is_displaced: false,
             unclaimed_since: None,
             pod_name,
             state: HoldState::Pending,
@@ -64,16 +75,19 @@ impl Hold {
 
     /// The pod that gets the room, once it exists.
     pub(super) fn heir<'a>(&self, cache: &'a Cache) -> Option<&'a Arc<PodInfo>> {
-        cache.pod(cache.uid_of(&self.heir_name).filter(|uid| **uid != self.room.predecessor)?)
+        cache.pod_named(&self.heir_name).filter(|pod| pod.uid != self.room.predecessor)
     }
 
-    /// Notes that the predecessor is gone, and whether it has a successor.
-    pub(super) fn follow(&mut self, cache: &Cache, now: Instant) {
-        self.find_renamed_heir(cache);
+    /// Notes that the predecessor is gone, and whether it has a successor. `claimed` is what the
+    /// namespace requests, in pods and in holds without a pod.
+    fn follow(&mut self, cache: &Cache, claimed: &Resources, now: Instant) {
+        let quota = self.proven_quota.get_or_insert_with(|| claimed.clone());
+        let is_within_quota = claimed.iter().all(|(name, amount)| amount <= quota.get(name));
         if cache.pod(&self.room.predecessor).is_none() {
             self.vacant_since.get_or_insert(now);
-            let is_due = self.heir(cache).is_none() && !waits_for_its_turn(&self.heir_name, cache);
-            self.unclaimed_since = is_due.then(|| self.unclaimed_since.unwrap_or(now));
+            let is_claimed = self.heir(cache).is_some()
+                || (is_within_quota && waits_for_its_turn(&self.heir_name, cache));
+            self.unclaimed_since = (!is_claimed).then(|| self.unclaimed_since.unwrap_or(now));
         }
     }
 
@@ -99,17 +113,28 @@ impl Hold {
         }
 
         let view = &cache.snapshot.view();
-        let barrier = view.nodes().find(&self.room.node).map_or(Barrier::Unneeded, |node| {
-            Overlap { view, node, room: &self.room, member: &self.model }.barrier(framework)
-        });
-        self.look = Some(Look { barrier: barrier.clone(), at: now, changes });
-        barrier
+        let earlier = self.look.take();
+        let Some(node) = view.nodes().find(&self.room.node) else { return Barrier::Unneeded };
+        let overlap = Overlap { view, node, room: &self.room, member: &self.model };
+        let mut look =
+            Look { barrier: overlap.barrier(framework), at: now, changes, lowered_at: None };
+
+        if let Some(earlier) = earlier
+            && let Some(priority) = earlier.barrier.priority(&self.model)
+            && look.barrier.priority(&self.model) < Some(priority)
+            && earlier.lowered_at.is_none_or(|at| now < at)
+            && overlap.allows(priority)
+        {
+            look.barrier = earlier.barrier;
+            look.lowered_at = earlier.lowered_at.or(Some(now.plus(LOWERED_AFTER)));
+        }
+        self.look.insert(look).barrier.clone()
     }
 
-    /// When to search for rivals again. None if nothing has changed.
+    /// When to search for rivals again. None if the answer would be the same.
     pub(super) fn next_look(&self, changes: u64) -> Option<Instant> {
-        let look = self.look.as_ref().filter(|look| look.changes != changes)?;
-        Some(look.at.plus(LOOK_PAUSE))
+        let look = self.look.as_ref()?;
+        (look.changes != changes).then(|| look.at.plus(LOOK_PAUSE)).or(look.lowered_at)
     }
 
     fn find_renamed_heir(&mut self, cache: &Cache) {
@@ -177,13 +202,32 @@ impl Hold {
     }
 }
 
+/// Brings each hold up to date with the old and the new pod of its member.
+pub(super) fn follow<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &Cache, now: Instant) {
+    let mut by_namespace: BTreeMap<Str, Vec<&mut Hold>> = BTreeMap::new();
+    for hold in holds {
+        hold.find_renamed_heir(cache);
+        by_namespace.entry(hold.room.member.namespace.clone()).or_default().push(hold);
+    }
+    for (namespace, holds) in by_namespace {
+        let mut claimed = cache.requests.of(&namespace);
+        for hold in holds.iter().filter(|hold| hold.room.purpose == Purpose::Restart) {
+            if cache.pod(&hold.room.predecessor).or_else(|| hold.heir(cache)).is_none() {
+                claimed.add(&hold.model.template.usage.requested);
+            }
+        }
+        holds.into_iter().for_each(|hold| hold.follow(cache, &claimed, now));
+    }
+}
+
 /// Lets the snapshot count each hold whose member does not count on its node.
 ///
 /// If others have taken some of the room of members that restart or wait, only those count that
 /// still fit, and the pending ones first. Otherwise, two would keep the last place from each other.
+/// A member that has lost its place comes last, so that it does not take that of the next one.
 pub(super) fn count<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &mut Cache) {
     let mut holds: Vec<&mut Hold> = holds.collect();
-    holds.sort_by_cached_key(|hold| hold.heir(cache).is_none());
+    holds.sort_by_cached_key(|hold| (hold.is_displaced, hold.heir(cache).is_none()));
 
     let mut restarting: BTreeMap<Str, Vec<Arc<PodInfo>>> = BTreeMap::new();
     for hold in holds {
@@ -192,6 +236,8 @@ pub(super) fn count<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &mut C
             let others = restarting.entry(hold.room.node.clone()).or_default();
             is_counted = hold.fits_beside(others, &cache.snapshot);
             others.extend(is_counted.then(|| hold.model.clone()));
+            hold.is_displaced =
+                !is_counted && (hold.is_displaced || !hold.fits_beside(&[], &cache.snapshot));
         }
         hold.set_counted(is_counted, &mut cache.snapshot);
     }

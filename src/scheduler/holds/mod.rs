@@ -198,7 +198,7 @@ impl Scheduler {
             self.holds.adopt(&mut self.keeper, &self.cache, now);
         }
 
-        self.holds.table.values_mut().for_each(|hold| hold.follow(&self.cache, now));
+        hold::follow(self.holds.table.values_mut(), &self.cache, now);
         self.count_holds();
         let ends = self.holds.table.values().map(|hold| self.end_of(hold).filter(|end| *end > now));
         let ends: Vec<Option<Instant>> = ends.collect();

@@ -62,21 +62,25 @@ impl Holds {
         for hold in self.table.values_mut() {
             let barrier = hold.barrier((cache, framework), self.changes, now);
             let Hold { room, model, pod_name, .. } = &*hold;
-            let is_nominated = matches!(barrier, Barrier::Full);
-            let state = orders.add(pod_name, room, (model, model), is_nominated);
-
-            hold.state = match barrier {
-                Barrier::Full | Barrier::Unneeded => state,
-                Barrier::Harmful => HoldState::Failed(HARMFUL.into()),
-                Barrier::Against(_) if spare == 0 => HoldState::Failed(super::AT_LIMIT.into()),
+            let second = match &barrier {
+                Barrier::Full | Barrier::Unneeded => None,
+                Barrier::Harmful => Some(HoldState::Failed(HARMFUL.into())),
+                Barrier::Against(_) if spare == 0 => {
+                    Some(HoldState::Failed(super::AT_LIMIT.into()))
+                }
                 // The priority of a pod cannot change, so this takes a second one.
                 Barrier::Against(rival) => {
                     spare -= 1;
                     let name = format!("{pod_name}-{:x}", rival.template.priority);
                     let room = HeldRoom { purpose: Purpose::Overlap, ..room.clone() };
-                    orders.add(&name, &room, (model, &rival), true)
+                    Some(orders.add(&name, &room, (model, rival), true))
                 }
             };
+
+            let hands_over = second == Some(HoldState::Pending) && orders.keeps_room(pod_name);
+            let is_nominated = hands_over || matches!(barrier, Barrier::Full);
+            let first = orders.add(pod_name, room, (model, model), is_nominated);
+            hold.state = second.unwrap_or(first);
         }
 
         orders.keeper.retain(OwnPodKind::Hold, |key| orders.keys.contains(key));
@@ -98,6 +102,11 @@ struct Orders<'a> {
 }
 
 impl Orders<'_> {
+    fn keeps_room(&self, name: &str) -> bool {
+        let pod = self.keeper.get(&PodKey::new(self.namespace.clone(), name));
+        pod.is_some_and(|pod| !pod.nominated_node.is_empty())
+    }
+
     /// Orders a pod with the requests of `sized_like` and the priority of `ranked_like`.
     fn add(
         &mut self,

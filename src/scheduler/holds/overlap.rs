@@ -29,6 +29,17 @@ pub(super) enum Barrier {
     Harmful,
 }
 
+impl Barrier {
+    /// The highest priority that is kept from the room of this member.
+    pub(super) fn priority(&self, member: &PodInfo) -> Option<i32> {
+        match self {
+            Self::Full => Some(member.template.priority),
+            Self::Against(rival) => Some(rival.template.priority),
+            Self::Unneeded | Self::Harmful => None,
+        }
+    }
+}
+
 /// The node of a hold whose member does not fit there yet.
 pub(super) struct Overlap<'a> {
     pub view: &'a View<'a>,
@@ -39,7 +50,7 @@ pub(super) struct Overlap<'a> {
 
 impl Overlap<'_> {
     pub(super) fn barrier(&self, framework: &Framework) -> Barrier {
-        if !self.has_room_for(self.member, |pod| self.is_leaving(pod)) {
+        if !self.will_fit() {
             return Barrier::Unneeded;
         }
         let own = self.member.template.priority;
@@ -55,6 +66,15 @@ impl Overlap<'_> {
             rival = lower.and_then(|lower| self.highest_rival(framework, lower));
         }
         without_hold
+    }
+
+    /// Whether a hold of this priority helps the member and costs no bystander its pod.
+    pub(super) fn allows(&self, priority: i32) -> bool {
+        self.will_fit() && !self.invites_preemption(priority)
+    }
+
+    fn will_fit(&self) -> bool {
+        self.has_room_for(self.member, |pod| self.is_leaving(pod))
     }
 
     /// A rival is a pending pod that lacks room on the node now, and could get it afterwards.

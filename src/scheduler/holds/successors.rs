@@ -19,12 +19,15 @@ pub(super) fn replaced_within(pod: &PodInfo) -> Duration {
     if pod.is_of("StatefulSet") { OF_STATEFUL_SET_WITHIN } else { OF_OPERATOR_WITHIN }
 }
 
-/// Whether a StatefulSet that starts its pods in order would be waiting for a lower ordinal that
-/// has its node. One that is pending may need the held room itself.
+/// Whether a StatefulSet starts its pods in order, and is waiting for a lower ordinal that has its
+/// node. One that is pending may need the held room itself.
 pub(super) fn waits_for_its_turn(member: &PodKey, cache: &Cache) -> bool {
     let (Some((set, _)), Some(own)) = (member.name.rsplit_once('-'), ordinal(&member.name)) else {
         return false;
     };
+    if !cache.snapshot.groups().starts_in_order(&PodKey::new(member.namespace.clone(), set)) {
+        return false;
+    }
     let lower = (0..own).rev().take(LOWER_ORDINALS_MAX).filter_map(|ordinal| {
         cache.pod_named(&PodKey::new(member.namespace.clone(), format!("{set}-{ordinal}")))
     });

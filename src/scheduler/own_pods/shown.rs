@@ -17,8 +17,8 @@ pub(in crate::scheduler) struct ShownPod {
     /// The node of an anchor, and its uid.
     pub node: Str,
     pub node_uid: Str,
+    pub nominated_node: Str,
     pub(super) version: Str,
-    pub(super) nominated_node: Str,
     pub(super) is_unschedulable: bool,
     pub(super) is_terminating: bool,
     /// The pod has ended, or is a placeholder that has a node. Autoscalers ignore both.

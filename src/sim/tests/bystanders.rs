@@ -86,6 +86,43 @@ fn beside_the_old_pod_a_hold_has_only_the_priority_of_its_rival() {
 }
 
 #[test]
+fn room_is_held_without_a_gap_when_a_lower_rival_follows() {
+    let mut site = stopping("3");
+    site.set(rival(1000, "1"));
+    site.pass(SECOND);
+    let deletion = site.api.delete(&PodKey::new("web", "rival")).unwrap();
+    site.see(deletion);
+    site.pass(2 * SECOND);
+    assert_eq!(site.barriers(), [1000], "the next rival may come at once");
+
+    site.loses = |op| matches!(op, Op::Repair(RepairOp::CreateHold { .. }));
+    site.set(rival(0, "1").uid("next"));
+    site.pass(2 * SECOND);
+    assert_eq!(site.barriers(), [1000], "the second pod does not exist yet");
+    site.loses = |_| false;
+    site.pass(10 * SECOND);
+    assert_eq!(site.barriers(), [0]);
+}
+
+#[test]
+fn a_displaced_member_does_not_take_the_place_of_one_that_restarts() {
+    let mut site = stopping("5");
+    let neighbour = || with_disk(2).priority(1000);
+    site.add_local_disk(2, "b1");
+    site.set(neighbour().on("b1"));
+    site.remove("db-1");
+    site.set(web("urgent", "b1").priority(2000).requests(&[("cpu", "1")]));
+    site.set(important().uid("displaced"));
+    site.pass(MINUTE);
+
+    site.remove("db-2");
+    site.pass(SECOND);
+    site.set(neighbour().uid("successor"));
+    site.pass(SECOND);
+    assert_eq!(["db-1", "db-2"].map(|name| site.node_of(name)), ["", "b1"]);
+}
+
+#[test]
 fn a_member_rather_loses_its_place_than_gets_a_bystander_preempted() {
     let mut site = stopping("5");
     site.set(rival(100, "3"));
@@ -122,8 +159,30 @@ fn a_hold_ends_soon_unless_a_successor_can_use_it() {
     check("no successor", None, 0);
     check("too large", Some(important().requests(&[("cpu", "9")])), 0);
     check("other nodes", Some(important().node_selector(&[("pool", "x")])), 0);
-    check("a lower ordinal starts", Some(ready(member(0).on("a1"), false)), 1);
-    check("a higher ordinal starts", Some(ready(member(2).on("a1"), false)), 0);
+}
+
+#[test]
+fn a_hold_waits_for_an_ordered_start_unless_the_tenant_has_used_its_quota_otherwise() {
+    let check = |starting: u32, policy: &str, namespace_of_job: &str, expected: usize| {
+        let mut site = Site::new(None);
+        let set = json!({
+            "metadata": {"name": "db", "namespace": "default", "uid": "db"},
+            "spec": {"replicas": 3, "template": member(0).build(), "podManagementPolicy": policy},
+        });
+        site.see_json(Some(Kind::StatefulSet), set);
+        site.add_local_disk(1, "b1");
+        site.set(ready(member(starting).on("a1"), false));
+        site.set(important().on("b1"));
+        site.remove("db-1");
+        site.pass(SECOND);
+        site.set(web("job", "a2").namespace(namespace_of_job));
+        site.pass(35 * SECOND);
+        assert_eq!(holds(&site).len(), expected, "{starting} {policy} {namespace_of_job}");
+    };
+    check(0, "OrderedReady", "other", 1);
+    check(2, "OrderedReady", "other", 0);
+    check(0, "Parallel", "other", 0);
+    check(0, "OrderedReady", "default", 0);
 }
 
 #[test]
@@ -213,4 +272,18 @@ fn pods_that_can_run_elsewhere_are_preempted_before_a_member_with_a_local_disk()
     site.set(pod("job").scheduler_name("quorate").priority(100).requests(&[("cpu", "2")]));
     site.pass(10 * SECOND);
     assert_eq!(site.evicted(), ["web-1", "web-2"]);
+}
+
+#[test]
+fn the_pod_of_a_daemon_set_is_spared_unless_its_priority_is_lower() {
+    for (priority, expected) in [(0, "web-1"), (10, "z-agent")] {
+        let mut site = Site::new(None);
+        site.add_node(host("b1", "3"));
+        site.add_local_disk(1, "b1");
+        site.set(pod("z-agent").owner("DaemonSet", "agent").requests(&[("cpu", "1")]).on("b1"));
+        site.set(web("web-1", "b1").priority(priority));
+        site.set(important());
+        site.pass(10 * SECOND);
+        assert_eq!(site.evicted(), [expected]);
+    }
 }

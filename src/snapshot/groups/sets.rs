@@ -20,6 +20,7 @@ pub(super) struct Set {
     pub ties: Box<[Tie]>,
     /// Whether a new template restarts all its pods, one at a time.
     pub restarts_in_turn: bool,
+    pub starts_in_order: bool,
     /// The ordinal of its first pod.
     first: u32,
     claims: Vec<ClaimName>,
@@ -87,6 +88,7 @@ impl Set {
                 };
                 strategy["type"] != "OnDelete" && is("maxUnavailable", 1) && is("partition", 0)
             }),
+            starts_in_order: set.spec.pod_management_policy != "Parallel",
             first: u32::try_from(first).unwrap_or(0),
             claims: made.chain(named).collect(),
             sources: sources.collect(),
@@ -96,7 +98,8 @@ impl Set {
 
     /// Whether it asks for the same pods as another.
     pub fn asks_as(&self, other: &Self) -> bool {
-        let asked = |set: &Self| (set.replicas, set.first, set.restarts_in_turn);
+        let asked =
+            |set: &Self| (set.replicas, set.first, set.restarts_in_turn, set.starts_in_order);
         asked(self) == asked(other)
             && self.labels == other.labels
             && self.claims == other.claims
