@@ -10,7 +10,7 @@ use crate::api::DEFAULT_SCHEDULER;
 use crate::api::hold::{HELD_AFTER, HELD_BECAUSE, HELD_FOR, HELD_NODE, HOLD, HeldRoom};
 use crate::api::moves::{ANCHOR_LABEL, PLACEHOLDER_LABEL};
 use crate::api::own_pod::MEMBER;
-use crate::model::{CPU, MEMORY, PodKey, Resources, Str};
+use crate::model::{CPU, EPHEMERAL_STORAGE, MEMORY, PodKey, Resources, Str};
 use crate::scheduler::PlaceholderSettings;
 
 /// Does nothing, and runs without privileges.
@@ -135,10 +135,24 @@ impl OwnPodTemplate {
         });
         let mut amounts: Map<String, Value> = amounts.collect();
         if !requests.is_zero() {
-            // The API server refuses huge pages without a request for CPU or memory.
-            amounts.entry(MEMORY).or_insert("0".into());
+            // A LimitRange would add its defaults, and huge pages need CPU or memory.
+            for name in [CPU, MEMORY, EPHEMERAL_STORAGE] {
+                amounts.entry(name).or_insert("0".into());
+            }
         }
         // Extended resources and huge pages need a limit that equals the request.
         json!({"requests": amounts, "limits": amounts})
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_request_is_left_to_the_defaults_of_a_limit_range() {
+        let member = Resources { memory: 1024, ..Resources::default() };
+        let expected = json!({"cpu": "0", "memory": "1024", "ephemeral-storage": "0"});
+        assert_eq!(OwnPodTemplate::default().resources(&member)["requests"], expected);
     }
 }
