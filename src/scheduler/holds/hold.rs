@@ -59,13 +59,13 @@ impl Hold {
     pub(super) fn new(room: HeldRoom, model: Arc<PodInfo>, pod_name: Str, now: Instant) -> Self {
         Self {
             heir_name: room.member.clone(),
+            is_displaced: model.preempted,
             room,
             model,
             since: now,
             vacant_since: None,
             proven_quota: None,
             stand_in: None,
-            is_displaced: false,
             unclaimed_since: None,
             pod_name,
             state: HoldState::Pending,
@@ -174,12 +174,28 @@ impl Hold {
         snapshot.node_of(uid).is_some_and(|node| *snapshot.nodes().name(node) == self.room.node)
     }
 
-    /// Whether the node has room for the member beside these others.
-    fn fits_beside(&self, others: &[Arc<PodInfo>], snapshot: &Snapshot) -> bool {
-        let view = snapshot.view();
+    /// Whether the node has room for the member beside these others: now, and when the pods that
+    /// preempt there have replaced their victims.
+    fn fits_beside(&self, others: &[Arc<PodInfo>], cache: &Cache) -> bool {
+        let view = cache.snapshot.view();
         let Some(node) = view.nodes().find(&self.room.node) else { return false };
+        let own = self.model.template.priority;
+        let comes_first = |pod: &PodInfo| {
+            let priority = pod.template.priority;
+            let is_stand_in = cache.pod(&pod.uid).is_none();
+            !is_stand_in && (priority > own || (priority == own && self.is_displaced))
+        };
+        let nominated = cache.snapshot.nominated_for(&self.room.node);
+        let preemptors: Vec<_> = nominated.filter(|pod| comes_first(pod)).collect();
+
         demands(self.model.template.usage.requested.iter(), &view).iter().all(|demand| {
-            let taken = others.iter().map(|pod| demand.of(pod));
+            let mut growth =
+                preemptors.iter().map(|pod| demand.of(pod)).fold(0, i64::saturating_add);
+            if growth > 0 {
+                let victims = view.pods_on(node).filter(|pod| pod.terminating);
+                growth = victims.map(|pod| demand.of(pod)).fold(growth, i64::saturating_sub);
+            }
+            let taken = others.iter().map(|pod| demand.of(pod)).chain([growth.max(0)]);
             taken.fold(demand.request, i64::saturating_add) <= demand.left(node)
         })
     }
@@ -234,10 +250,9 @@ pub(super) fn count<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &mut C
         let mut is_counted = !hold.is_covered(cache);
         if is_counted && matches!(hold.room.purpose, Purpose::Restart | Purpose::Wait) {
             let others = restarting.entry(hold.room.node.clone()).or_default();
-            is_counted = hold.fits_beside(others, &cache.snapshot);
+            is_counted = hold.fits_beside(others, cache);
             others.extend(is_counted.then(|| hold.model.clone()));
-            hold.is_displaced =
-                !is_counted && (hold.is_displaced || !hold.fits_beside(&[], &cache.snapshot));
+            hold.is_displaced = !is_counted && (hold.is_displaced || !hold.fits_beside(&[], cache));
         }
         hold.set_counted(is_counted, &mut cache.snapshot);
     }

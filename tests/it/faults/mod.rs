@@ -88,3 +88,10 @@ fn seeds_that_have_found_bugs_in_repair_keep_all_promises() {
     // Two groups of one database each ask for another move.
     check_holds("clock --repair", 652..653);
 }
+
+#[test]
+#[ignore = "needs an optimized build"]
+fn the_hold_of_a_preempted_member_costs_no_further_victims() {
+    check_holds("all", 5618..5619);
+    check_holds("all", 8336..8337);
+}
