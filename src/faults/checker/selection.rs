@@ -10,7 +10,7 @@ impl Checker {
     pub(super) fn check_selection(&mut self, sent: Wanted<'_>, write: &Write, history: &History) {
         let Write::SelectNode { claim, node, .. } = write else { return };
         self.check_room(sent, claim, node);
-        self.check_elsewhere(claim, node, history);
+        self.check_elsewhere(sent.process, claim, node, history);
     }
 
     /// A claim is promised only to a node where its driver says that there is room, also if the
@@ -29,10 +29,12 @@ impl Checker {
     }
 
     /// While a binding to another node may land, a claim must not be promised to this one.
-    fn check_elsewhere(&mut self, claim: &PodKey, node: &Str, history: &History) {
+    /// That an earlier leader sends none after a pause is checked by S6.
+    fn check_elsewhere(&mut self, process: usize, claim: &PodKey, node: &Str, history: &History) {
         let mut elsewhere = self.posts.iter().filter(|post| {
             let pod = history.pods.get(&post.key);
             post.node != *node
+                && (post.left || post.process == process)
                 && post.may_land(history)
                 && pod.is_some_and(|pod| claims::names(pod).any(|name| name == *claim))
         });
