@@ -217,7 +217,9 @@ fn a_rejection_by_a_kubelet_costs_the_node_only_pods_of_its_controller() {
             let mut victim = at_version(victim.on("n1").build(), 6);
             cluster.see(&victim);
             victim.metadata.resource_version = "7".into();
-            (victim.status.phase, victim.status.reason) = ("Failed".into(), "OutOfcpu".into());
+            let reason =
+                if *namespace == "x" { "OutOfcpu" } else { "VolumeAttachmentLimitExceeded" };
+            (victim.status.phase, victim.status.reason) = ("Failed".into(), reason.into());
             cluster.see(&victim);
         }
         // Without the rejection n1 is the better one.
