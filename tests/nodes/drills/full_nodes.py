@@ -88,11 +88,12 @@ def repair_on_full_nodes() -> None:
     nodes.start(*THREE)
     quorate.install(quorate.REPAIR)
     quorate.allow_repair(False)
-    kube.kubectl("cordon", "c1")
+    # A member would wait for a cordoned node.
+    kube.kubectl("taint", "node", "c1", "reserved:NoSchedule")
     orders = Etcd("orders", storage="region", cpu="800m").start()
     crowded = max(THREE, key=lambda node: orders.zones().count(node[0]))
 
-    kube.kubectl("uncordon", "c1")
+    kube.kubectl("taint", "node", "c1", "reserved-")
     kube.kubectl("cordon", "a1", "b1")
     web = Application("web", replicas=6, cpu="300m").start()
     kube.kubectl("uncordon", "a1", "b1")

@@ -33,9 +33,10 @@ def install_and_uninstall() -> None:
     expect("stopsWithout" in kube.kubectl("explain", "quorums.status"), "kubectl explains it")
 
     quorate.allow_repair(False)
-    kube.kubectl("cordon", "c1")
+    # A member would wait for a cordoned node.
+    kube.kubectl("taint", "node", "c1", "reserved:NoSchedule")
     Etcd("crowded", storage="region").start()
-    kube.kubectl("uncordon", "c1")
+    kube.kubectl("taint", "node", "c1", "reserved-")
     log = run_audit_job()
     expect(" quorate " in log and "/quorate " not in log, "the audit prints commands to paste")
 
