@@ -349,3 +349,47 @@ impl World<'_> {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::super::Schedulers;
+    use super::*;
+    use crate::placement::Topology;
+    use crate::plugins::registry;
+    use crate::sim::placer::PlacerSettings;
+    use crate::sim::timeline::script::Script;
+    use crate::sim::timeline::strategy::Strategy;
+    use crate::snapshot::Snapshot;
+    use crate::testing::{node, pod};
+
+    #[test]
+    fn only_cluster_autoscaler_adds_a_node_for_a_pod_that_a_hold_keeps_pending() {
+        for (consolidates, added) in [(false, 1), (true, 0)] {
+            let mut cluster = api::Objects::default();
+            cluster.nodes.push(node("a").allocatable(&[("cpu", "4"), ("pods", "9")]).build());
+            let script = Script::new(cluster, Vec::new(), &mut Snapshot::default());
+            let timeline = json!({"apiVersion": "", "kind": "", "days": 1,
+                "autoscaler": {"extraNodes": 1, "consolidates": consolidates}});
+            let timeline = serde_json::from_value(timeline).unwrap();
+            let settings = PlacerSettings::read(None, &registry()).unwrap();
+            let schedulers = Schedulers::new(Strategy::Parity, &settings, &registry(), 0).unwrap();
+            let topology = Topology::default();
+            let mut world = World::new(&script, &timeline, &topology, Strategy::Parity, schedulers);
+
+            let [mut hold, mut web] =
+                ["hold", "web"].map(|name| pod(name).requests(&[("cpu", "3")]).build());
+            hold.metadata.labels = [(HOLD, "quorate")].into_iter().collect();
+            hold.status.nominated_node_name = "a".into();
+            let refused = json!({"conditions": [{"type": "PodScheduled", "status": "False"}]});
+            web.status = api::from_value(&refused).unwrap();
+            for pod in [hold, web] {
+                let created = world.api.create(pod).unwrap();
+                world.publish(created);
+            }
+            world.scale_up();
+            assert_eq!(world.autoscaler.added.len(), added, "consolidates: {consolidates}");
+        }
+    }
+}
