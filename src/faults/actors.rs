@@ -9,6 +9,7 @@ use super::fault::Fault;
 use super::history::{StoredObject, StoredWrite, Writer};
 use super::pods::{self, FOREIGN};
 use super::scene::ResourceSum;
+use super::strains::Strain;
 use super::world::World;
 use crate::api::Kind;
 use crate::api::{self, Object as _};
@@ -158,6 +159,7 @@ impl World<'_> {
             return;
         }
         let uid = pod.metadata.uid.to_string();
+        let strain = self.plan.strain.filter(|_| !self.healed && self.is_member(pod));
         // A finalizer may keep a pod that never ran.
         let waits = !pod.spec.node_name.is_empty() || self.dice.others.permille(300);
         if !waits {
@@ -167,6 +169,7 @@ impl World<'_> {
             pod.metadata.deletion_timestamp = Some(jiff::Timestamp::UNIX_EPOCH);
         });
         let end = self.now.plus(self.dice.others.millis(GRACE_MS.0, GRACE_MS.1));
+        let end = end.plus(strain.map(Strain::extra_grace).unwrap_or_default());
         self.push(end, WorldEvent::Act(Act::Remove(key.clone(), uid)));
     }
 

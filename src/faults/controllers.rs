@@ -8,6 +8,7 @@ use super::events::WorldEvent;
 use super::history::{StoredObject, StoredWrite, Writer};
 use super::pods::{FOREIGN, ZONE, is_placeholder};
 use super::scene::{PodOnNode, holds, is_node_ready, is_ready};
+use super::strains::Strain;
 use super::workloads::{Database, StatelessApp, Workloads, new_node};
 use super::world::World;
 use crate::api::{self, Kind, Object as _};
@@ -167,15 +168,21 @@ impl World<'_> {
     /// Replaces the missing pods of a workload, and updates its budget.
     fn reconcile(&mut self, workloads: &Workloads, name: &Str) {
         if let Some(database) = workloads.databases.iter().find(|set| set.name == *name) {
+            let is_refused = !self.healed && self.plan.strain == Some(Strain::FullQuota);
+            let mut is_incomplete = false;
             for (ordinal, key) in database.member_keys().enumerate() {
                 match self.pod(&key).map(holds) {
                     Some(true) => {}
                     Some(false) => self.remove(Kind::Pod, &key),
+                    None if is_refused => is_incomplete = true,
                     None => {
                         let member = self.new_member(database, ordinal);
                         self.create(member);
                     }
                 }
+            }
+            if is_incomplete {
+                self.react(ControllerAct::Reconcile(name.clone()));
             }
             self.update_budget(&database.template, database.size);
         }

@@ -37,6 +37,7 @@ mod run;
 mod scene;
 mod shrink;
 mod storage;
+mod strains;
 mod streams;
 mod strikes;
 mod tenant;

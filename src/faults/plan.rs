@@ -10,6 +10,7 @@ use super::dice::Dice;
 use super::disks;
 use super::fault::{Fault, FaultSet};
 use super::pods::{self, RelatedPods};
+use super::strains::Strain;
 use super::tenant::{AMONG_FAULTS, TenantBehavior, Webhook};
 use super::workloads::{self, Workloads};
 use crate::api::{self, Object as _};
@@ -56,6 +57,7 @@ pub struct RunPlan {
     pub webhook: Option<Webhook>,
     /// Databases and stateless pods.
     pub workloads: Option<Arc<Workloads>>,
+    pub strain: Option<Strain>,
     pub has_repair: bool,
     pub has_holds: bool,
     pub acts: Vec<(Instant, Act)>,
@@ -103,6 +105,7 @@ impl RunPlan {
             claims: BTreeMap::new(),
             webhook: None,
             workloads: None,
+            strain: Strain::draw(seed).filter(|_| has_databases),
             has_repair: scope.repair,
             has_holds: !scope.without_holds,
             acts: Vec::new(),
@@ -230,7 +233,10 @@ impl RunPlan {
 
     /// Adds databases and stateless pods, and the crashes, deletions and outages that hit them.
     fn add_workloads(&mut self) {
-        let workloads = Workloads::new(self.seed, &self.nodes, &self.pods);
+        let mut workloads = Workloads::new(self.seed, &self.nodes, &self.pods);
+        if let Some(strain) = self.strain {
+            self.acts.extend(strain.apply(&mut workloads, &mut self.nodes));
+        }
         let mut dice = Dice::new(self.seed, "accidents");
         let mut acts = Vec::new();
 

@@ -95,6 +95,7 @@ pub fn plan(seed: u64, scope: &Scope, faults: FaultSet) -> RunPlan {
         claims: BTreeMap::new(),
         webhook: None,
         workloads: None,
+        strain: None,
         has_repair: false,
         has_holds: !scope.without_holds,
         acts,

@@ -1,0 +1,77 @@
+//! Clusters in which holds and anchors reach their limits. Random ones hardly ever do.
+
+use std::time::Duration;
+
+use super::act::Act;
+use super::dice::Dice;
+use super::pods::{FOREIGN, ZONE};
+use super::workloads::Workloads;
+use crate::api;
+use crate::model::{CPU, Instant, Quantity};
+
+/// So many in a thousand clusters with databases have a strain.
+const STRAINED_PERMILLE: u64 = 150;
+const RESTART_AFTER: Duration = Duration::from_secs(20);
+const ROOM_AFTER: Duration = Duration::from_secs(180);
+const SLOW_STOP: Duration = Duration::from_secs(30);
+const BACKLOG: usize = 40;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Strain {
+    /// A quota refuses the successors of members until the faults end.
+    FullQuota,
+    /// Members stop slowly, beside pods of a low priority, while pods of a higher one are pending.
+    SlowStops,
+    /// The nodes of one zone have no room at first.
+    LateRoom,
+}
+
+impl Strain {
+    pub(super) fn draw(seed: u64) -> Option<Self> {
+        let mut dice = Dice::new(seed, "strain");
+        let strain = dice.pick(&[Self::FullQuota, Self::SlowStops, Self::LateRoom]).copied();
+        strain.filter(|_| dice.permille(STRAINED_PERMILLE))
+    }
+
+    /// How much longer than usual a member takes to stop.
+    pub(super) fn extra_grace(self) -> Duration {
+        if self == Self::SlowStops { SLOW_STOP } else { Duration::ZERO }
+    }
+
+    /// Changes the cluster at the start. Returns what happens later.
+    pub(super) fn apply(
+        self,
+        workloads: &mut Workloads,
+        nodes: &mut [api::Node],
+    ) -> Vec<(Instant, Act)> {
+        match self {
+            Self::FullQuota => restarts(workloads),
+            Self::SlowStops => {
+                let apps = workloads.stateless.iter_mut();
+                let mut apps = apps.filter(|app| app.template.spec.scheduler_name == FOREIGN);
+                apps.next().into_iter().for_each(|app| app.backlog = BACKLOG);
+                apps.for_each(|app| app.template.spec.priority = Some(-10));
+                restarts(workloads)
+            }
+            Self::LateRoom => {
+                nodes.iter_mut().filter(|node| is_in_third_zone(node)).map(shrink).collect()
+            }
+        }
+    }
+}
+
+fn restarts(workloads: &Workloads) -> Vec<(Instant, Act)> {
+    let members = workloads.databases.iter().filter_map(|it| it.member_keys().last());
+    members.map(|member| (Instant(0).plus(RESTART_AFTER), Act::Delete(member))).collect()
+}
+
+fn is_in_third_zone(node: &api::Node) -> bool {
+    node.metadata.labels.get(ZONE).is_some_and(|zone| zone == "zone-2")
+}
+
+/// Takes the room of a node, and returns the act that gives it back.
+fn shrink(node: &mut api::Node) -> (Instant, Act) {
+    let restore = Act::Restore(Box::new(node.clone()));
+    node.status.allocatable.insert(CPU.into(), Quantity::from_milli(100));
+    (Instant(0).plus(ROOM_AFTER), restore)
+}
