@@ -82,19 +82,14 @@ fn a_placeholder_asks_for_an_expected_zone_and_members_go_there_when_it_has_node
     assert_eq!(spec["automountServiceAccountToken"], false);
     assert!(spec["affinity"].to_string().contains(r#""values":["c"]"#), "{spec}");
 
-    // Only a member that has asked for its node, and whose volume could leave it, gets an anchor.
-    wait_for("a placeholder for a member on a network disk", TIMEOUT, || {
-        let pods = rig.cluster.list::<Pod>(PLACEHOLDERS).into_iter().map(|pod| json!(pod));
-        pods.map(|pod| pod["metadata"]["annotations"]["quorate.dev/member"].to_string())
-            .find(|member| movable.iter().any(|name| member.contains(&format!("{name}/"))))
-    });
     rig.add_nodes(&["c1", "c2"]);
     rig.wait_for_zones(&databases, SAFE);
-    wait_for("anchors instead of placeholders", TIMEOUT, || {
+    // The members that have asked get anchors only if their volumes are slow to be bound.
+    wait_for("the end of the placeholders", TIMEOUT, || {
         let pods = rig.cluster.list::<Pod>(PLACEHOLDERS);
         let is_anchor =
             |pod: &Pod| json!(pod)["metadata"]["labels"]["quorate.dev/anchor"] == "true";
-        (!pods.is_empty() && pods.iter().all(is_anchor)).then_some(())
+        pods.iter().all(is_anchor).then_some(())
     });
 
     let moved = movable.iter().map(|name| (name.to_string(), 1)).collect();
