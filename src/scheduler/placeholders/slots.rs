@@ -12,6 +12,8 @@ const OF_NAMESPACE_MAX: usize = 5;
 /// After so much time with a placeholder, a member comes after those that have had less. An
 /// autoscaler that has seen the placeholder does not cancel its node.
 const TURN: Duration = Duration::from_secs(2 * 60);
+/// The same once each member has had a turn, so that requests in vain cause few writes.
+const LATER_TURN: Duration = Duration::from_secs(60 * 60);
 
 #[derive(Debug, Default)]
 pub(super) struct Slots {
@@ -24,8 +26,8 @@ pub(super) struct Slots {
 struct Share {
     /// When its last turn ended. None before its first one has.
     last_turn: Option<Instant>,
-    /// When its current turn ends. None without a slot.
-    turn_ends: Option<Instant>,
+    /// When its current turn began. None without a slot.
+    turn_began: Option<Instant>,
 }
 
 impl Slots {
@@ -37,14 +39,16 @@ impl Slots {
     ) -> Vec<&'a NodeRequest> {
         let earlier = std::mem::take(&mut self.shares);
         let with_share = |request: &'a NodeRequest| {
-            let mut share = earlier.get(&request.member.key).copied().unwrap_or_default();
-            if share.turn_ends.take_if(|end| *end <= now).is_some() {
-                share.last_turn = Some(now);
-            }
-            (0, share, request)
+            (0, earlier.get(&request.member.key).copied().unwrap_or_default(), request)
         };
         let mut queue: Vec<(usize, Share, &NodeRequest)> = requests.map(with_share).collect();
-        queue.sort_by_key(|(_, share, _)| (share.turn_ends.is_none(), share.last_turn));
+        let turn = turn_among(queue.iter().map(|(_, share, _)| share));
+        for (_, share, _) in &mut queue {
+            if share.turn_began.take_if(|began| began.plus(turn) <= now).is_some() {
+                share.last_turn = Some(now);
+            }
+        }
+        queue.sort_by_key(|(_, share, _)| (share.turn_began.is_none(), share.last_turn));
 
         let mut counts: BTreeMap<&Str, usize> = BTreeMap::new();
         for (rank, _, request) in &mut queue {
@@ -56,12 +60,18 @@ impl Slots {
         let mut chosen = Vec::new();
         for (rank, mut share, request) in queue {
             let has_slot = rank < OF_NAMESPACE_MAX && chosen.len() < PLACEHOLDERS_MAX;
-            share.turn_ends = has_slot.then(|| share.turn_ends.unwrap_or(now.plus(TURN)));
+            share.turn_began = has_slot.then(|| share.turn_began.unwrap_or(now));
             chosen.extend(has_slot.then_some(request));
             self.shares.insert(request.member.key.clone(), share);
         }
-        let ends = self.shares.values().filter_map(|share| share.turn_ends);
+        let turn = turn_among(self.shares.values());
+        let ends = self.shares.values().filter_map(|share| Some(share.turn_began?.plus(turn)));
         self.next_change = ends.min().filter(|_| chosen.len() < self.shares.len());
         chosen
     }
+}
+
+fn turn_among<'a>(mut shares: impl Iterator<Item = &'a Share>) -> Duration {
+    let has_newcomer = shares.any(|share| share.last_turn.or(share.turn_began).is_none());
+    if has_newcomer { TURN } else { LATER_TURN }
 }

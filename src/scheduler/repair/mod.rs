@@ -38,7 +38,7 @@ use crate::groups::GroupKey;
 use crate::model::{Instant, Str};
 use crate::queue::QueuedPod;
 use crate::safety::Readiness;
-use crate::snapshot::PodInfo;
+use crate::snapshot::{NodeInfo, PodInfo};
 
 /// The state of repair.
 #[derive(Debug)]
@@ -130,7 +130,9 @@ impl Scheduler {
             ObjectChange::Node(change) => {
                 let is_heartbeat = match (snapshot.node(&change.key().name), change) {
                     (Some(old), Change::Upsert(new)) => {
-                        old.labels == new.metadata.labels && *old.taints == new.spec.taints
+                        old.labels == new.metadata.labels
+                            && *old.taints == new.spec.taints
+                            && old.allocatable == NodeInfo::new(new).allocatable
                     }
                     _ => false,
                 };

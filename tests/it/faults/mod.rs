@@ -95,3 +95,15 @@ fn the_hold_of_a_preempted_member_costs_no_further_victims() {
     check_holds("all", 5618..5619);
     check_holds("all", 8336..8337);
 }
+
+#[test]
+#[ignore = "needs an optimized build"]
+fn repair_looks_again_when_a_node_has_grown() {
+    check_holds("none --repair", 247..248);
+}
+
+#[test]
+#[ignore = "needs an optimized build"]
+fn placeholders_come_to_rest_with_more_requests_than_slots() {
+    check_holds("none --repair", 306..307);
+}
