@@ -276,12 +276,16 @@ fn pods_that_can_run_elsewhere_are_preempted_before_a_member_with_a_local_disk()
 
 #[test]
 fn the_pod_of_a_daemon_set_is_spared_unless_its_priority_is_lower() {
-    for (priority, expected) in [(0, "web-1"), (10, "z-agent")] {
+    // The two pods differ only by their owners, so that no other rule decides.
+    for (agent, other, priority, expected) in
+        [("x", "y", 0, "y"), ("y", "x", 0, "x"), ("x", "y", 10, "x")]
+    {
         let mut site = Site::new(None);
         site.add_node(host("b1", "3"));
         site.add_local_disk(1, "b1");
-        site.set(pod("z-agent").owner("DaemonSet", "agent").requests(&[("cpu", "1")]).on("b1"));
-        site.set(web("web-1", "b1").priority(priority));
+        let on_node = |name: &str| pod(name).requests(&[("cpu", "1")]).on("b1");
+        site.set(on_node(agent).owner("DaemonSet", "agent").priority(0));
+        site.set(on_node(other).owner("ReplicaSet", "web").priority(priority));
         site.set(important());
         site.pass(10 * SECOND);
         assert_eq!(site.evicted(), [expected]);
