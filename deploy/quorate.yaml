@@ -52,6 +52,17 @@ profiles:
 #          - {name: PodTopologySpread}
 #          - {name: InterPodAffinity}
 #          - {name: NodeDeclaredFeatures}
+          # The filters for databases. The first leaves room to pending pods that can go to few nodes.
+#          - {name: RoomLookAhead}
+          # Keeps the racks that a database declares in different failure domains.
+#          - {name: DeclaredRack}
+          # Rejects a host, rack or zone whose failure would stop the database.
+#          - {name: QuorumSpread}
+          # Rejects a node from which the other members could not follow.
+#          - {name: GroupLookAhead}
+      # Plugins that make room. QuorumPreemption spares the pods that a database needs.
+#      postFilter:
+#        enabled: [{name: DefaultPreemption}, {name: QuorumPreemption}]
       # Plugins that score the remaining nodes from 0 to 100. The total is the weighted sum.
 #      score:
 #        enabled:
@@ -63,6 +74,13 @@ profiles:
 #          - {name: InterPodAffinity, weight: 2}
 #          - {name: NodeResourcesBalancedAllocation, weight: 1}
 #          - {name: ImageLocality, weight: 1}
+          # The scores for databases. The first two prefer domains with few racks or members.
+#          - {name: DeclaredRack, weight: 10}
+#          - {name: QuorumSpread, weight: 10}
+          # Spreads the primaries of all databases.
+#          - {name: PrimaryBalance, weight: 5}
+          # Prefers hosts that share databases already, so that few pairs of hosts stop any.
+#          - {name: CopysetWidth, weight: 3}
       # The plugin that binds the pod. Exactly one.
 #      bind:
 #        enabled: [{name: DefaultBinder}]

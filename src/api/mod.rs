@@ -29,8 +29,8 @@ pub mod volume;
 pub(crate) mod wait;
 pub mod workload;
 
-pub(crate) use amounts::amounts;
 pub use amounts::{ResourceList, ResourceRequirements};
+pub(crate) use amounts::{amounts, optional_amount};
 pub use change::Change;
 pub use claim::PersistentVolumeClaim;
 pub(crate) use custom::is_pause_annotation;

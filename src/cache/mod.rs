@@ -184,7 +184,7 @@ impl Cache {
 
     /// The current pod with this name.
     pub(crate) fn pod_named(&self, key: &PodKey) -> Option<&Arc<PodInfo>> {
-        self.pod(self.uid_of(key)?)
+        self.names.get(key).map(|PodByName(pod)| pod)
     }
 
     pub fn pod(&self, uid: &str) -> Option<&Arc<PodInfo>> {

@@ -2,12 +2,13 @@
 
 #[cfg(feature = "kubernetes")]
 mod connection;
+mod files;
 mod manifests;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Arguments;
 use std::io::{self, Write};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
 use jiff::Timestamp;
@@ -27,10 +28,10 @@ use crate::groups::{Catalogue, Preset, PresetError};
 use crate::kubernetes::Connection;
 use crate::model::{Str, all_of, later};
 use crate::offline::infrastructure::{absent_levels, read_topology};
-use crate::offline::input::{Dump, read_dumps};
 use crate::placement::{HOST, Topology};
 use crate::plugins::registry;
-use crate::report::Invocation;
+use crate::report::{Invocation, input_notes};
+use crate::sim::input::{Input, Notes};
 use crate::sim::placer::PlacerSettings;
 use crate::snapshot::{Snapshot, View};
 use crate::steps::printable;
@@ -56,9 +57,9 @@ const BOUND: &str = "Bound";
 
 #[derive(Debug, clap::Args)]
 pub struct ClusterArgs {
-    /// The dump of a cluster: a file, a folder, a tar or zip archive, or - for standard input.
-    /// Repeat the flag to add more, such as a policy to try. By default, the command reads the
-    /// running cluster.
+    /// A dump, an experiment or manifests: a file, a folder, a tar or zip archive, or - for
+    /// standard input. Repeat the flag to add more, such as a policy to try. By default, the
+    /// command reads the running cluster.
     #[arg(long, value_name = "FILE|FOLDER")]
     snapshot: Vec<PathBuf>,
     /// Read the built-in demo cluster.
@@ -89,6 +90,7 @@ pub struct ScopeArgs {
 }
 
 /// All objects of a cluster that Quorate reads.
+#[derive(Clone)]
 pub struct Cluster {
     pub objects: Objects,
     /// Whether PodDisruptionBudgets are among them. An API server may refuse to list them.
@@ -103,6 +105,11 @@ pub struct Cluster {
     pub unjudged: Vec<String>,
     /// The `apiVersion` of each group of custom resources, as far as it is known.
     pub versions: BTreeMap<Str, Str>,
+    /// The seed with which a simulation has placed the pods; none for a real cluster.
+    pub seed: Option<u64>,
+    /// The configuration of that simulation, if it is not the shipped one.
+    pub configuration: Option<PathBuf>,
+    pub notes: Notes,
 }
 
 impl Cluster {
@@ -118,6 +125,9 @@ impl Cluster {
             versions: BTreeMap::new(),
             rendered: BTreeSet::new(),
             unjudged: Vec::new(),
+            seed: None,
+            configuration: None,
+            notes: Notes::default(),
         }
     }
 
@@ -149,6 +159,18 @@ impl ScopeArgs {
         self.read_all(true)
     }
 
+    /// Reads a cluster that may have no pods yet, and not the namespace.
+    pub(super) fn read_for_new_databases(&self) -> anyhow::Result<Cluster> {
+        if self.manifests.path().is_some() {
+            return self.read();
+        }
+        let cluster = self.cluster.read_with(None, false, self.infrastructure.as_deref())?;
+        if cluster.objects.nodes.is_empty() && !lacks_nodes(&cluster.forbidden) {
+            bail!("{} has no nodes", self.source());
+        }
+        Ok(cluster)
+    }
+
     /// The failure domains. A declared level that no node has is reported.
     pub fn topology(&self, view: &View<'_>) -> anyhow::Result<Topology> {
         let topology = read_topology(self.infrastructure.as_deref(), view)?;
@@ -176,7 +198,7 @@ impl ScopeArgs {
             cluster.infer_hosts()?;
         }
         // `quorate dump` says what it has left out.
-        if self.cluster.has_snapshot() && cluster.objects.dump.is_none() {
+        if self.cluster.has_snapshot() && cluster.objects.dump.is_none() && cluster.seed.is_none() {
             check_dump(&mut cluster, &source)?;
         }
 
@@ -193,7 +215,12 @@ impl ScopeArgs {
     }
 
     fn read_all(&self, with_events: bool) -> anyhow::Result<Cluster> {
-        let read = || self.cluster.read(self.namespace.as_deref(), with_events);
+        let declared = self.infrastructure.as_deref();
+        let read = || {
+            self.cluster
+                .read_with(self.namespace.as_deref(), with_events, declared)
+                .inspect(|it| warn_of(&it.notes))
+        };
         let Some(path) = self.manifests.path() else { return self.checked(read()?) };
         let is_named = !self.cluster.flags().is_empty();
         self.manifests.add_to(path, self.namespace.as_deref(), is_named, read)
@@ -277,15 +304,20 @@ impl ClusterArgs {
 
     /// `namespace` is the one to read if the user may not read all.
     pub fn read(&self, namespace: Option<&str>, with_events: bool) -> anyhow::Result<Cluster> {
+        self.read_with(namespace, with_events, None).inspect(|it| warn_of(&it.notes))
+    }
+
+    /// The pods of an experiment are placed in these declared failure domains.
+    fn read_with(
+        &self,
+        namespace: Option<&str>,
+        with_events: bool,
+        infrastructure: Option<&Path>,
+    ) -> anyhow::Result<Cluster> {
         let cluster = match self.snapshot.as_slice() {
             [] if self.demo => Cluster::new(demo::cluster()?, Vec::new()),
             [] => self.list(namespace, with_events)?,
-            paths => {
-                progress::phase("Reading the dump");
-                let objects = warned(read_dumps(paths, false)?);
-                let forbidden = objects.dump.clone().unwrap_or_default().forbidden;
-                Cluster::new(objects, forbidden)
-            }
+            paths => files::read(paths, infrastructure)?,
         };
 
         if !cluster.forbidden.is_empty() {
@@ -318,14 +350,14 @@ impl ClusterArgs {
     }
 }
 
-/// The objects of a dump that has just been read. Prints what was skipped or misspelled.
-pub(super) fn warned(mut dump: Dump) -> Objects {
-    dump.warnings
-        .iter()
-        .chain(&dump.objects.mistakes)
-        .for_each(|text| warn(format_args!("{text}")));
-    dump.objects.read_at = Some(time_of_file(&dump.objects.pods, Timestamp::now()));
-    dump.objects
+/// An input that has just been read. Prints what was skipped or misspelled.
+pub(super) fn warned(mut input: Input) -> Input {
+    let texts = input.warnings.iter().chain(&input.objects.mistakes);
+    texts.for_each(|text| warn(format_args!("{text}")));
+    if input.is_dump() {
+        input.objects.read_at = Some(time_of_file(&input.objects.pods, Timestamp::now()));
+    }
+    input
 }
 
 /// A dump that states no time counts as fresh, unless it has a refused pod whose wait would have
@@ -419,6 +451,11 @@ pub fn snapshot(objects: &Objects, presets: &[Preset]) -> Result<Snapshot, Prese
 
 fn flag(name: &str, value: impl ToString) -> [String; 2] {
     [name.to_owned(), value.to_string()]
+}
+
+/// For output that has no place for what was filled in and left out.
+pub(super) fn warn_of(notes: &Notes) {
+    input_notes(notes).iter().for_each(|note| warn(format_args!("{note}")));
 }
 
 pub(super) fn warn(what: Arguments<'_>) {

@@ -1,6 +1,8 @@
 //! `--demo`: the cluster of `simulations/demo`, which is part of the program.
 
 use crate::api::decode::{DecodeError, Format, Objects, decode};
+use crate::framework::Registry;
+use crate::sim::simulation::Simulation;
 
 /// The files of the cluster, sorted by name as those of a folder are.
 const CLUSTER: [&str; 7] = [
@@ -20,4 +22,14 @@ pub(super) fn cluster() -> Result<Objects, DecodeError> {
         objects.extend(decode(text, Format::Yaml)?)?;
     }
     Ok(objects)
+}
+
+/// A simulation of the same cluster, in which no node is cordoned.
+pub(super) fn simulation(
+    configuration: Option<&std::path::Path>,
+    registry: &Registry,
+) -> anyhow::Result<Simulation> {
+    let mut objects = cluster()?;
+    objects.nodes.iter_mut().for_each(|node| node.spec.unschedulable = false);
+    Ok(Simulation::of_objects("demo".to_owned(), objects, configuration, 0, registry)?)
 }

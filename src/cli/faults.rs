@@ -230,8 +230,10 @@ impl FromStr for SeedRange {
             let to: u64 = to.parse().ok()?;
             (from < to).then_some(from..to)
         });
+        let count = || text.parse::<u32>().ok().filter(|count| *count > 0);
+        let range = range.or_else(|| Some(1..u64::from(count()?) + 1));
         range.map(Self).ok_or_else(|| {
-            format!("{text:?}: expected a range of seeds, such as 1..21 for 1 to 20")
+            format!("{text:?}: expected a number of seeds, or a range such as 1..21 for 1 to 20")
         })
     }
 }
@@ -249,7 +251,8 @@ mod tests {
         check("7..8", Some(7..8));
         check("7..7", None);
         check("8..7", None);
-        check("7", None);
+        check("7", Some(1..8));
+        check("0", None);
         check("-1..3", None);
         check("..3", None);
     }

@@ -28,6 +28,22 @@ pub(super) enum PageFormat {
     Html,
 }
 
+/// The format of the output of `simulate`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+pub(super) enum SimulationFormat {
+    /// Text and tables.
+    #[default]
+    Text,
+    /// JSON with a documented schema.
+    Json,
+    /// The same fields as YAML.
+    Yaml,
+    /// A page for browsers, with maps or plots.
+    Html,
+    /// A row for each strategy and seed.
+    Csv,
+}
+
 /// The formats of earlier releases. Other crates can match on all variants, so it cannot grow.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum Output {

@@ -12,7 +12,6 @@ mod completion;
 mod conformance;
 mod crds;
 mod demo;
-mod demo_simulation;
 mod dump;
 #[cfg(feature = "kubernetes")]
 mod extension;
@@ -31,8 +30,6 @@ mod preset_files;
 mod presets;
 mod program;
 mod progress;
-mod quorums;
-mod recovery;
 #[cfg(feature = "kubernetes")]
 mod repair;
 mod replay;
@@ -56,7 +53,7 @@ use std::process::ExitCode;
 use clap::{Arg, ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use comfy_table::Table;
 
-use self::format::{Format, PageFormat};
+use self::format::{Format, PageFormat, SimulationFormat};
 pub use self::format::{Output, PageOutput};
 pub use self::program::main;
 use crate::framework::Registry;
@@ -96,7 +93,8 @@ enum Command {
     /// Shows why database pods wait for a node, and which command helps.
     #[command(alias = "explain")]
     Why(why::WhyArgs),
-    /// Shows which databases a failure or a drain would stop. Changes nothing.
+    /// Shows which databases a failure or a drain would stop, and how many more fit. Changes
+    /// nothing.
     WhatIf(what_if::WhatIfArgs),
     /// Shows the changes that protect a database, and whether the API server accepts them. Changes
     /// nothing.
@@ -112,7 +110,7 @@ enum Command {
     Check(check::CheckArgs),
     /// Writes all that these commands read from a cluster, without secrets, for --snapshot.
     Dump(dump::DumpArgs),
-    /// Simulates how pods are scheduled, in a dump of a cluster or in an experiment.
+    /// Simulates how pods are scheduled, in an experiment, a dump or manifests.
     Simulate(simulate::SimulateArgs),
     /// Runs the scheduler in a cluster.
     #[cfg(feature = "kubernetes")]
@@ -160,7 +158,7 @@ impl Cli {
             anyhow::bail!("two plugins have the name {}", plugin.name);
         }
 
-        preset_files::load(&self.presets)?;
+        preset_files::load(&self.presets, registry)?;
         let registry = &registry.with_presets(preset_files::presets());
         let result =
             match self.command.unwrap_or(Command::Audit { database: None, args: self.audit }) {
@@ -182,7 +180,7 @@ impl Cli {
                 Command::Run(args) => run::run(args, registry),
                 Command::Simulate(args) => simulate::run(&args, registry),
                 Command::Version(args) => version::run(&args),
-                Command::WhatIf(args) => what_if::run(&args),
+                Command::WhatIf(args) => what_if::run(&args, registry),
                 Command::Why(args) => why::run(&args, registry),
             };
         progress::end();
@@ -223,6 +221,14 @@ fn move_flags(command: &clap::Command, matches: &ArgMatches, args: &mut [OsStrin
         args[..=at].rotate_right(1);
         move_flags(inner, inner_matches, &mut args[1..]);
     }
+}
+
+/// A result with its first sentence, which is the same in each format.
+#[derive(serde::Serialize)]
+struct WithVerdict<'a, T> {
+    #[serde(flatten)]
+    report: &'a T,
+    verdict: String,
 }
 
 /// Writes a result as JSON. A closed pipe is not an error.

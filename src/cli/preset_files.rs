@@ -7,16 +7,17 @@ use std::sync::OnceLock;
 
 use anyhow::{Context, bail};
 
+use crate::framework::Registry;
 use crate::groups::{Preset, Presets};
 
 /// The built-in presets have a few kilobytes.
 const FILE_BYTES_MAX: u64 = 1 << 20;
 
-/// The flag is global, and so is its value for the commands.
-static LOADED: OnceLock<(Vec<PathBuf>, Presets)> = OnceLock::new();
+/// The flag is global, and so is its value for the commands. The registry has the presets.
+static LOADED: OnceLock<(Vec<PathBuf>, Registry)> = OnceLock::new();
 
 /// Reads the presets in these files and folders.
-pub(super) fn load(paths: &[PathBuf]) -> anyhow::Result<()> {
+pub(super) fn load(paths: &[PathBuf], plugins: &Registry) -> anyhow::Result<()> {
     let mut presets: Vec<(Preset, String)> = Vec::new();
     for path in paths {
         for file in files(path).with_context(|| format!("--presets: {}", path.display()))? {
@@ -33,12 +34,17 @@ pub(super) fn load(paths: &[PathBuf]) -> anyhow::Result<()> {
         }
     }
 
-    _ = LOADED.set((paths.to_vec(), Presets::new(presets)));
+    _ = LOADED.set((paths.to_vec(), plugins.with_presets(Presets::new(presets))));
     Ok(())
 }
 
 pub(super) fn presets() -> Presets {
-    LOADED.get().map(|(_, presets)| presets.clone()).unwrap_or_default()
+    LOADED.get().map(|(_, registry)| registry.presets().clone()).unwrap_or_default()
+}
+
+/// The plugins of this build, with the presets.
+pub(super) fn registry() -> Registry {
+    LOADED.get().map_or_else(crate::plugins::registry, |(_, registry)| registry.clone())
 }
 
 /// The flags that load the same presets again.

@@ -8,11 +8,12 @@ use std::process::ExitCode;
 
 use anyhow::{Context, ensure};
 
+use super::cluster::warn_of;
 use super::terminal::screen;
-use super::{Format, new_table, print, print_json, print_yaml, progress};
+use super::{SimulationFormat as Format, WithVerdict, print, print_json, print_yaml, progress};
 use crate::framework::Registry;
-use crate::model::plain;
-use crate::report::Tone;
+use crate::report::csv;
+use crate::report::sweep::{SweepView, title};
 use crate::sim::simulation::Simulation;
 use crate::sim::sweep::{SEEDS_MAX, Shard, ShardReport, Strategies, Sweep, SweepReport};
 
@@ -25,11 +26,14 @@ pub(super) fn run(
     seeds: Range<u64>,
     shard: Option<Shard>,
     registry: &Registry,
-    output: Format,
+    output: (Format, bool),
 ) -> anyhow::Result<ExitCode> {
     ensure!(seeds.end - seeds.start <= SEEDS_MAX, "--seeds: expected at most {SEEDS_MAX} seeds");
     let sweep = Sweep::new(simulation, strategies, seeds)?;
     let part = shard.unwrap_or(Shard::WHOLE);
+
+    // Shards do not have these, and their merge prints the same as one process.
+    warn_of(&simulation.notes);
 
     let bar = progress::bar(sweep.len(part) as u64, "{bar:40} {pos}/{len} runs, {elapsed}");
     let report = sweep.run(part, registry, || bar.inc(1));
@@ -43,7 +47,7 @@ pub(super) fn run(
     Ok(ExitCode::SUCCESS)
 }
 
-pub(super) fn merge(files: &[PathBuf], output: Format) -> anyhow::Result<ExitCode> {
+pub(super) fn merge(files: &[PathBuf], output: (Format, bool)) -> anyhow::Result<ExitCode> {
     let mut shards = Vec::new();
     for file in files {
         shards.extend(read_shards(file).with_context(|| format!("--merge: {}", file.display()))?);
@@ -70,29 +74,18 @@ fn read_shards(file: &Path) -> anyhow::Result<Vec<ShardReport>> {
     lines.map(parse).collect()
 }
 
-fn show(report: &SweepReport, output: Format) -> anyhow::Result<ExitCode> {
+fn show(report: &SweepReport, (output, is_verbose): (Format, bool)) -> anyhow::Result<ExitCode> {
+    let view = SweepView::new(report);
     match output {
-        Format::Json => print_json(report)?,
-        Format::Yaml => print_yaml(report)?,
-        Format::Text => print(&text(report))?,
+        Format::Json => print_json(&WithVerdict { report, verdict: view.verdict() })?,
+        Format::Yaml => print_yaml(&WithVerdict { report, verdict: view.verdict() })?,
+        Format::Text => print(&view.text(is_verbose, &screen()))?,
+        Format::Html => print(&view.page()?)?,
+        Format::Csv => {
+            let runs =
+                report.runs.iter().map(|it| (title(&it.profile), it.seed, it.figures.clone()));
+            print(&csv(&report.subject.simulation, runs)?)?;
+        }
     }
     Ok(ExitCode::SUCCESS)
-}
-
-fn text(report: &SweepReport) -> String {
-    let Range { start, end } = report.subject.seeds;
-    let name = plain(&report.subject.simulation);
-    let last = end.saturating_sub(1);
-    let headline = format!("Simulated {name} with the seeds {start} to {last}. Lower is better.");
-    let mut text = screen().paint(Tone::Headline, &headline) + "\n";
-
-    for (figure, strategies) in &report.summary {
-        let mut table = new_table(&[&plain(figure), "median", "min", "max", "sum"], 1..5);
-        for row in strategies {
-            let numbers = [row.min, row.max, row.sum].map(|number| number.to_string());
-            table.add_row([plain(&row.profile), row.median.to_string()].into_iter().chain(numbers));
-        }
-        text += &format!("\n{}\n", table.trim_fmt());
-    }
-    text
 }

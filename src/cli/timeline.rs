@@ -1,68 +1,47 @@
 //! `quorate simulate` with a timeline: plays it with several strategies, on all cores.
 
-use std::collections::BTreeSet;
-use std::process::ExitCode;
-
-use anyhow::Context;
 use rayon::prelude::*;
 
 use super::terminal::screen;
-use super::{FOUND, PageFormat, print, print_json, print_yaml, progress};
+use super::{SimulationFormat, WithVerdict, print, print_json, print_yaml, progress};
 use crate::framework::Registry;
-use crate::report::timeline;
-use crate::sim::timeline::{Scenario, Strategy, StrategyReport};
+use crate::report::{csv, timeline};
+use crate::sim::contender::Contender;
+use crate::sim::timeline::{Scenario, Strategy, StrategyReport, TimelineReport};
 
-/// The strategies of `--compare`; by default all.
-pub(super) fn strategies(names: Option<&[String]>) -> anyhow::Result<Vec<Strategy>> {
-    let Some(names) = names else { return Ok(Strategy::ALL.to_vec()) };
-    let mut strategies = Vec::new();
-    for name in names {
-        strategies.push(Strategy::named(name).with_context(|| {
-            let known = Strategy::ALL.map(Strategy::name).join(", ");
-            format!("--compare: {name}: expected {known} with a timeline")
-        })?);
-    }
-    let unique: BTreeSet<Strategy> = strategies.into_iter().collect();
-    Ok(unique.into_iter().collect())
-}
-
-pub(super) fn run(
-    scenario: &Scenario<'_>,
-    strategies: &[Strategy],
-    registry: &Registry,
-    output: PageFormat,
-    fails_on_pending: bool,
-) -> anyhow::Result<ExitCode> {
-    let report = scenario.report(play(scenario, strategies, registry)?);
+/// `plan` is the command that plans moves for the same cluster.
+pub(super) fn show(
+    report: &TimelineReport,
+    plan: Option<&str>,
+    output: SimulationFormat,
+) -> anyhow::Result<()> {
+    let whole = WithVerdict { report, verdict: timeline::headline(report) };
     match output {
-        PageFormat::Json => print_json(&report)?,
-        PageFormat::Yaml => print_yaml(&report)?,
-        PageFormat::Text => print(&timeline::text(&report, &screen()))?,
-        PageFormat::Html => print(&timeline::page(&report)?)?,
+        SimulationFormat::Json => print_json(&whole),
+        SimulationFormat::Yaml => print_yaml(&whole),
+        SimulationFormat::Text => print(&timeline::text(report, plan, &screen())),
+        SimulationFormat::Html => print(&timeline::page(report, plan)?),
+        SimulationFormat::Csv => {
+            let rows = report.compare.iter().map(|row| (&*row.name, report.seed, row.figures()));
+            print(&csv(&report.simulation, rows)?)
+        }
     }
-
-    // The strategies of Quorate come last. `Required` keeps members pending on purpose, so it
-    // decides only in a selection of strategies.
-    let mut rows = report.compare.iter();
-    let last = rows.rfind(|row| strategies != Strategy::ALL || !row.profile.is_strict());
-    let is_pending = last.is_some_and(|row| row.pending > 0);
-    Ok(if fails_on_pending && is_pending { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
 }
 
-fn play(
+pub(super) fn play(
     scenario: &Scenario<'_>,
-    strategies: &[Strategy],
+    strategies: &[Contender<Strategy>],
     registry: &Registry,
 ) -> anyhow::Result<Vec<StrategyReport>> {
     let days = u64::from(scenario.days()) * strategies.len() as u64;
     let bar = progress::bar(days, "{bar:40} {percent} %, {eta} left");
 
     // The last strategies take longest, so they start first.
-    let play = |strategy: &Strategy| scenario.play(*strategy, registry, &|| bar.inc(1));
-    let rows: Result<Vec<_>, _> = strategies.iter().rev().par_bridge().map(play).collect();
+    let play = |(position, strategy)| {
+        anyhow::Ok((position, scenario.play(strategy, registry, None, &|| bar.inc(1))?))
+    };
+    let rows = strategies.iter().enumerate().rev().par_bridge().map(play);
+    let rows: anyhow::Result<std::collections::BTreeMap<usize, _>> = rows.collect();
     bar.finish_and_clear();
-
-    let mut rows = rows?;
-    rows.sort_by_key(|row| row.profile);
-    Ok(rows)
+    Ok(rows?.into_values().collect())
 }

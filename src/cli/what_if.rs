@@ -1,4 +1,7 @@
-//! `quorate what-if`: what a failure or a drain would do to the databases. Changes nothing.
+//! `quorate what-if`: what a failure, a drain or more databases would do. Changes nothing.
+
+mod add;
+mod lose;
 
 use std::collections::BTreeMap;
 use std::process::ExitCode;
@@ -6,19 +9,19 @@ use std::process::ExitCode;
 use anyhow::ensure;
 use serde::Serialize;
 
-use super::audit::{ask_about, losses};
-use super::cluster::{ScopeArgs, require_nodes};
-use super::recovery::examine_loss;
+use super::audit::ask_about;
+use super::cluster::{Cluster, ScopeArgs, require_nodes};
 use super::selection::{node_name, selector};
 use super::terminal::screen;
 use super::{FOUND, Format, print, print_json, print_yaml};
-use crate::analysis::audit::{DrainReport, DrainWaits, IfLost, LostMember, drain_with_waits};
+use crate::analysis::audit::{DrainReport, DrainWaits, drain_with_waits};
+use crate::analysis::extenders::forget_managed_resources;
 use crate::api::Node;
+use crate::framework::Registry;
 use crate::model::{Selector, Str};
-use crate::report::{drain_text, if_lost_text, recovery_text, waits_text};
+use crate::report::{drain_text, waits_text};
+use crate::sim::simulation::Simulation;
 
-/// The names of the JSON schemas.
-const LOSE_SCHEMA: &str = "quorate.dev/what-if/v1";
 const DRAIN_SCHEMA: &str = "quorate.dev/drain/v1";
 
 #[derive(Debug, clap::Args)]
@@ -29,24 +32,13 @@ pub struct WhatIfArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum WhatIfCommand {
-    /// Shows which databases stop if these fail at the same time.
-    Lose(LoseArgs),
+    /// Shows which databases stop if these fail at the same time, and which nodes to add then.
+    Lose(lose::LoseArgs),
+    /// Shows how many more of a database fit, or which nodes to add for some more.
+    Add(add::AddArgs),
     /// Shows in which order the pods of these nodes would leave, what would block `kubectl drain`,
     /// and which databases would stop, in all namespaces.
     Drain(DrainArgs),
-}
-
-#[derive(Debug, clap::Args)]
-struct LoseArgs {
-    /// node=NAME, rack=ZONE/RACK, zone=NAME, region=NAME, any node label KEY=VALUE, or the name of
-    /// a declared domain.
-    #[arg(required = true, value_delimiter = ',', value_name = "WHAT")]
-    lost: Vec<String>,
-    #[command(flatten)]
-    scope: ScopeArgs,
-    /// The format of the output.
-    #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
-    output: Format,
 }
 
 #[derive(Debug, clap::Args)]
@@ -78,14 +70,6 @@ enum DrainGate {
 }
 
 #[derive(Serialize)]
-struct LossReport<'a> {
-    schema: &'static str,
-    #[serde(flatten)]
-    if_lost: &'a IfLost,
-    members: &'a [LostMember],
-}
-
-#[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Drained<'a> {
     schema: &'static str,
@@ -95,32 +79,38 @@ struct Drained<'a> {
     waits: DrainWaits,
 }
 
-pub fn run(args: &WhatIfArgs) -> anyhow::Result<ExitCode> {
+pub fn run(args: &WhatIfArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     match &args.event {
-        WhatIfCommand::Lose(args) => lose(args),
+        WhatIfCommand::Lose(args) => lose::run(args, registry),
+        WhatIfCommand::Add(args) => add::run(args, registry),
         WhatIfCommand::Drain(args) => drain_nodes(args),
     }
 }
 
-fn lose(args: &LoseArgs) -> anyhow::Result<ExitCode> {
-    if let (Some(if_lost), members) = &examine_loss(&args.scope, &losses(&args.lost)?)? {
-        match args.output {
-            Format::Json => print_json(&LossReport { schema: LOSE_SCHEMA, if_lost, members })?,
-            Format::Yaml => print_yaml(&LossReport { schema: LOSE_SCHEMA, if_lost, members })?,
-            Format::Text => {
-                print(&if_lost_text(if_lost, args.scope.namespace.as_deref(), &screen()))?;
-                print(&recovery_text(members, &screen()))?;
-            }
-        }
+/// A simulation that starts with this cluster.
+fn simulation_of(
+    cluster: Cluster,
+    scope: &ScopeArgs,
+    registry: &Registry,
+) -> anyhow::Result<Simulation> {
+    let Cluster { mut objects, configuration, seed, notes, .. } = cluster;
+    forget_managed_resources(&mut objects);
+    let seed = seed.unwrap_or(0);
+    let mut simulation =
+        Simulation::of_objects(String::new(), objects, configuration.as_deref(), seed, registry)?;
+    simulation.notes = notes;
+    if let Some(file) = &scope.infrastructure {
+        simulation.declare(file)?;
     }
-    Ok(ExitCode::SUCCESS)
+    Ok(simulation)
 }
 
 fn drain_nodes(args: &DrainArgs) -> anyhow::Result<ExitCode> {
     let cluster = args.scope.read()?;
     require_nodes(&cluster.forbidden)?;
     let objects = &cluster.objects;
-    let is_foreign_dump = args.scope.cluster.has_snapshot() && objects.dump.is_none();
+    let is_foreign_dump =
+        args.scope.cluster.has_snapshot() && objects.dump.is_none() && cluster.seed.is_none();
     let may_lack_budgets = is_foreign_dump && objects.pod_disruption_budgets.is_empty();
     let nodes = args.nodes(&objects.nodes)?;
 

@@ -17,11 +17,11 @@ use crate::api::{self, DEFAULT_SCHEDULER, Objects};
 use crate::config::{EffectiveConfiguration, EffectiveProfile};
 use crate::framework::{Framework, Registry};
 use crate::groups::Preset;
-use crate::model::{PodKey, Str};
+use crate::model::Str;
 use crate::offline::admission::admit;
 use crate::offline::expand::missing_pods_within_limits;
 use crate::placement::map::Map;
-use crate::placement::{FailureDomains, MapHealth, Topology};
+use crate::placement::{FailureDomains, MapHealth};
 use crate::report::{Detail, waiting_text};
 use crate::sim::placer::{Placer, PlacerSettings};
 use crate::snapshot::{Overlay, PodInfo, Snapshot};
@@ -139,24 +139,21 @@ pub fn run(args: &WhyArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// The filters and scores of Quorate for a pod that it has just placed.
-pub(super) fn decision_text(
+/// Explains a pod at the end of a simulation, in which its scheduler runs.
+pub(super) fn explain_with(
+    configuration: &EffectiveConfiguration,
     objects: &Objects,
-    pod: &PodKey,
+    pod: &api::Pod,
     registry: &Registry,
-) -> anyhow::Result<String> {
+) -> anyhow::Result<Explanation> {
     let presets = super::preset_files::presets().all()?;
     let snapshot = snapshot(objects, &presets)?;
-    let quorate = PlacerSettings::read(None, registry)?.as_written()?;
+    let quorate = configuration.clone();
     let schedulers =
         SchedulerProfiles { registry, kube_scheduler: quorate.clone(), quorate, is_given: true };
     let cluster =
         ReadCluster { objects, has_volumes: true, snapshot: &snapshot, presets: &presets };
-    let report = schedulers.explain(&cluster, find(objects, &pod.to_string(), None)?)?;
-
-    let view = snapshot.view();
-    let map = Map::of(&view, &FailureDomains::of(&view, &Topology::default()), None);
-    Ok(Detail { report: &report, map: &map, is_verbose: true }.decision(&screen()))
+    schedulers.explain(&cluster, pod)
 }
 
 impl WaitingReport {

@@ -1,9 +1,9 @@
 //! Which members are badly placed, and on which nodes they would be better off.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::placement::{FailureDomains, GroupStanding};
+use crate::placement::{FailureDomains, GroupStanding, LevelDomains};
 use crate::safety::{Crowding, Exposure, groups_of, piles_up, targets_of};
 use crate::snapshot::{Domain, Member, NodeIndex, NodeSet, Overlay, PodInfo, View};
 
@@ -19,8 +19,10 @@ pub(crate) fn crowded_members<'g>(
     let crowding = Crowding::of(group, domains);
     let mut members = group.voters();
     members.retain(|member| crowding.contains(member.node));
+    let mut on_hosts: BTreeMap<NodeIndex, usize> = BTreeMap::new();
+    members.iter().for_each(|member| *on_hosts.entry(member.node).or_default() += 1);
     members.sort_by_cached_key(|member| {
-        let on_host = group.pods.voters().filter(|other| other.node == member.node).count();
+        let on_host = on_hosts.get(&member.node).copied();
         (!member.membership.primary.is_one(), member.membership.rack.clone(), on_host)
     });
     members.reverse();
@@ -96,9 +98,13 @@ fn alike(nodes: NodeSet, domains: &FailureDomains, groups: &[GroupStanding<'_>])
             true => level.column.domains().collect(),
             false => hosts.iter().filter_map(|node| level.domain(*node)).collect(),
         };
-        let sets = distinct.into_iter().map(|domain| {
+        let merged = match distinct.len() <= DOMAINS_TRIED_MAX {
+            true => distinct.into_iter().map(|domain| vec![domain]).collect(),
+            false => equally_filled(level, groups),
+        };
+        let sets = merged.into_iter().map(|domains| {
             let mut nodes = NodeSet::default();
-            level.column.add_nodes(domain, &mut nodes);
+            domains.into_iter().for_each(|domain| level.column.add_nodes(domain, &mut nodes));
             nodes
         });
         classes = NodeSet::split(classes, &sets.collect::<Vec<_>>());
@@ -107,4 +113,21 @@ fn alike(nodes: NodeSet, domains: &FailureDomains, groups: &[GroupStanding<'_>])
         classes = NodeSet::split(classes, std::slice::from_ref(&domain.hosts));
     }
     classes
+}
+
+/// The domains with members, in lists of those that have as many of each group and rack.
+fn equally_filled(level: &LevelDomains, groups: &[GroupStanding<'_>]) -> Vec<Vec<Domain>> {
+    let mut contents: BTreeMap<Domain, Vec<_>> = BTreeMap::new();
+    for (position, group) in groups.iter().enumerate() {
+        for member in group.pods.voters() {
+            let Some(domain) = level.domain(member.node) else { continue };
+            contents.entry(domain).or_default().push((position, &member.membership.rack));
+        }
+    }
+    let mut equal: BTreeMap<_, Vec<Domain>> = BTreeMap::new();
+    for (domain, mut members) in contents {
+        members.sort();
+        equal.entry(members).or_default().push(domain);
+    }
+    equal.into_values().collect()
 }

@@ -4,12 +4,14 @@
 //! more, and so on. Hosts that make no difference to the databases count as one.
 
 use std::collections::BTreeSet;
+use std::iter::repeat;
 use std::sync::Arc;
 
 use super::better::{crowded_members, outcomes};
 use super::volumes::home_nodes;
 use super::{Move, Schedulers};
 use crate::groups::GroupKey;
+use crate::model::Str;
 use crate::placement::{FailureDomains, GroupStanding};
 use crate::safety::{Crowding, Exposure, Restriction, groups_of};
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
@@ -21,6 +23,9 @@ const DETOUR_MAX: u32 = 2;
 /// each look takes longer, so that there are fewer.
 const TRIES_MAX: usize = 20_000;
 const TRIES_MIN: usize = 20;
+
+/// With more members, the search takes the first move that helps, again and again.
+const SEARCHED_MEMBERS_MAX: u32 = 32;
 
 /// What the search has to know about members.
 pub(crate) trait Members {
@@ -64,6 +69,7 @@ struct Candidate {
     pod: Arc<PodInfo>,
     node: NodeIndex,
     is_primary: bool,
+    rack: Option<Str>,
 }
 
 /// A member, and nodes that are equally good for it.
@@ -77,6 +83,13 @@ struct Choice {
     outlook: Outlook,
     /// The member is in a crowded domain there too.
     is_crowded: bool,
+}
+
+impl Choice {
+    /// A place that is only less crowded is not worth a volume.
+    fn helps(&self, before: Outlook) -> bool {
+        self.outlook < before && !(self.new_volumes && self.is_crowded)
+    }
 }
 
 impl Outlook {
@@ -110,12 +123,19 @@ impl<'a> Search<'a> {
     pub(crate) fn moves(mut self) -> Vec<Move> {
         let mut moves = Vec::new();
         let mut useful = (0, self.outlook().exposure);
-        let mut plan = self.plan();
+        let is_large = self.standings(self.start).iter().any(|it| it.placed > SEARCHED_MEMBERS_MAX);
+        let mut plan = if is_large { Vec::new() } else { self.plan() };
+        let mut stuck = BTreeSet::new();
 
-        while let Some(step) = plan.pop() {
-            let Some((found, node)) = self.settle(&step, &mut plan) else { break };
+        loop {
+            let next = match plan.pop() {
+                Some(step) => self.settle(&step, &mut plan).map(|found| (step.member, found)),
+                None if is_large => self.first_helpful(&mut stuck),
+                None => None,
+            };
+            let Some((member, (found, node))) = next else { break };
             moves.push(found);
-            self.place(&step.member, node);
+            self.place(&member, node);
 
             let exposure = self.outlook().exposure;
             if exposure.has_fewer_stops_than(useful.1) {
@@ -124,6 +144,31 @@ impl<'a> Search<'a> {
         }
         moves.truncate(useful.0);
         moves
+    }
+
+    /// The best move of the first member that has one which helps, if possible with its volumes.
+    /// `stuck` has the members that were tried in vain, and whether with new volumes.
+    fn first_helpful(
+        &self,
+        stuck: &mut BTreeSet<(Str, bool)>,
+    ) -> Option<(Candidate, (Move, NodeIndex))> {
+        let before = Some(self.outlook()).filter(|outlook| outlook.moves_min > 0)?;
+        let members = self.crowded();
+        let mut tries = [false, true].into_iter().flat_map(|it| members.iter().zip(repeat(it)));
+        tries.find_map(|(member, new_volumes)| {
+            let is_new = stuck.insert((member.pod.uid.clone(), new_volumes));
+            if !is_new {
+                return None;
+            }
+            self.members.restrictions(&member.pod, false)?;
+            let choices = self.choices(member, new_volumes);
+            let best = choices.iter().find(|choice| choice.helps(before))?;
+            let mut equal = NodeSet::default();
+            for choice in choices.iter().filter(|choice| choice.outlook == best.outlook) {
+                equal.union_with(&choice.nodes);
+            }
+            Some((member.clone(), self.route(best, &equal, best.outlook.moves_min == 0)?))
+        })
     }
 
     /// The fewest moves after which no domain is crowded, the last one first. If there are none,
@@ -163,12 +208,11 @@ impl<'a> Search<'a> {
         None
     }
 
-    /// A place that is only less crowded is not worth a volume.
     fn downhill(&mut self) -> Vec<Choice> {
         let before = self.outlook();
         let choices = self.candidates().into_iter().flat_map(|member| self.choices(&member, true));
         let best = choices
-            .filter(|choice| choice.outlook < before && !(choice.new_volumes && choice.is_crowded))
+            .filter(|choice| choice.helps(before))
             .min_by_key(|choice| (choice.outlook, choice.new_volumes));
         let Some(best) = best else { return Vec::new() };
 
@@ -243,26 +287,35 @@ impl<'a> Search<'a> {
         let view = self.view();
         let mut found = Vec::new();
         let mut known = BTreeSet::new();
-        for group in self.standings(&view) {
-            for member in crowded_members(&group, self.domains) {
-                let pod = &member.pod;
-                let is_primary = member.membership.primary.is_one();
-                if self.moved.removed.contains(&pod.uid) || (self.is_primary_moved && !is_primary) {
-                    continue;
-                }
-                let Some(restrictions) = self.members.restrictions(pod, false) else { continue };
+        for member in self.crowded() {
+            let Candidate { pod, node, is_primary, rack } = &member;
+            let Some(restrictions) = self.members.restrictions(pod, false) else { continue };
 
-                let keys: Vec<_> = view.memberships(pod).into_iter().map(|one| one.key).collect();
-                let kind = (member.membership.rack.clone(), keys, pod.volumes.is_empty());
-                let order = (is_primary, restrictions.len());
-                if known.insert((member.node, is_primary, restrictions, kind)) {
-                    let pod = pod.clone();
-                    found.push((order, Candidate { pod, node: member.node, is_primary }));
-                }
+            let keys: Vec<_> = view.memberships(pod).into_iter().map(|one| one.key).collect();
+            let kind = (rack.clone(), keys, pod.volumes.is_empty());
+            let order = (*is_primary, restrictions.len());
+            if known.insert((*node, *is_primary, restrictions, kind)) {
+                found.push((order, member));
             }
         }
         found.sort_by_key(|(order, _)| *order);
         found.into_iter().map(|(_, candidate)| candidate).collect()
+    }
+
+    /// The crowded members that have not moved. After a primary, no replica moves.
+    fn crowded(&self) -> Vec<Candidate> {
+        let groups = self.standings(&self.view());
+        let members = groups.iter().flat_map(|group| crowded_members(group, self.domains));
+        members
+            .map(|member| Candidate {
+                pod: member.pod.clone(),
+                node: member.node,
+                is_primary: member.membership.primary.is_one(),
+                rack: member.membership.rack.clone(),
+            })
+            .filter(|it| !self.moved.removed.contains(&it.pod.uid))
+            .filter(|it| it.is_primary || !self.is_primary_moved)
+            .collect()
     }
 
     /// Where a member can go, the best first. With `new_volumes`, also where its volumes cannot.

@@ -100,6 +100,18 @@ impl MapHealth {
         Self::of(view, &ClusterStanding::of_namespace(view, domains, namespace).groups)
     }
 
+    /// Keeps what is not known, and forgets what is down.
+    pub(crate) fn only_unknown(mut self) -> Self {
+        self.down_hosts.clear();
+        for health in self.databases.values_mut() {
+            health.serves = Some(true);
+            health.down.clear();
+            health.counted_as_lost.clear();
+        }
+        self.databases.retain(|_, health| *health != WELL);
+        self
+    }
+
     pub(crate) fn database(&self, name: &str) -> &DatabaseHealth {
         self.databases.get(name).unwrap_or(&WELL)
     }

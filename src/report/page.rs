@@ -15,19 +15,27 @@ use sha2::{Digest, Sha256};
 use self::advice::Advice;
 use super::caveats::caveat_lines;
 use super::comparison::{self, MovedPod};
+use super::figures::Cells;
 use super::grid::worst_first;
 use super::plan::{PlanCall, PlanText};
 use crate::analysis::audit::{Accepted, Finding};
 use crate::placement::MapHealth;
 use crate::placement::map::Map;
 
-/// The name of the template. Its ending switches on that values are escaped.
-const TEMPLATE_NAME: &str = "page.html";
-const TEMPLATE: &str = include_str!("page/page.html");
+/// The ending `.html` switches on that values are escaped.
+const TEMPLATES: [(&str, &str); 6] = [
+    ("page.html", include_str!("page/page.html")),
+    ("figures.html", include_str!("page/figures.html")),
+    ("sweep.html", include_str!("page/sweep.html")),
+    ("timeline.html", include_str!("page/timeline.html")),
+    ("tables.html", include_str!("page/tables.html")),
+    ("table.css", include_str!("page/table.css")),
+];
 
 const STYLE: &str = concat!(
     include_str!("page/style.css"),
     include_str!("page/map.css"),
+    include_str!("page/table.css"),
     include_str!("page/print.css"),
 );
 
@@ -48,7 +56,7 @@ const SCRIPT: &str = concat!(
     include_str!("page/script/main.js"),
 );
 
-/// What a page shows: one placement, or two to compare.
+/// What a page shows: one placement, or several to compare.
 #[derive(Clone, Debug, Serialize)]
 pub struct HtmlPage<'a> {
     #[serde(skip)]
@@ -62,6 +70,11 @@ pub struct HtmlPage<'a> {
     /// How to carry out all the advice: a sentence, and perhaps a command.
     apply: Option<(&'static str, Option<String>)>,
     health: Option<&'a MapHealth>,
+    /// Sentences and tables below the headline.
+    #[serde(skip)]
+    notes: Vec<String>,
+    #[serde(skip)]
+    tables: Vec<Cells>,
 }
 
 #[derive(Clone, Copy, Debug, Serialize)]
@@ -85,31 +98,39 @@ pub struct PageError(#[from] minijinja::Error);
 
 impl<'a> HtmlPage<'a> {
     pub fn new(headline: &str, source: &'a str, map: &'a Map, findings: &'a [Finding]) -> Self {
-        Self {
-            headline: headline.to_owned(),
-            source,
-            placements: vec![Placement { title: "", map }],
-            moves: Vec::new(),
-            advice: findings.iter().map(Advice::of_finding).collect(),
-            apply: None,
-            health: None,
-        }
+        let page = Self::of_placements(source, vec![Placement { title: "", map }]);
+        let advice = findings.iter().map(Advice::of_finding).collect();
+        Self { headline: headline.to_owned(), advice, ..page }
     }
 
     /// Compares two placements of the same pods.
     pub fn comparing(source: &'a str, placements: [Placement<'a>; 2]) -> Self {
+        let page = Self::of_placements(source, placements.to_vec());
         let maps = placements.map(|placement| placement.map);
-        let moves = comparison::moves(maps[0], maps[1]);
         let titles = placements.map(|placement| placement.title);
+        Self { headline: comparison::headline(titles, maps, page.moves.len()), ..page }
+    }
+
+    /// A page without a headline. Of two placements, it marks the pods whose hosts differ.
+    pub(super) fn of_placements(source: &'a str, placements: Vec<Placement<'a>>) -> Self {
         Self {
-            headline: comparison::headline(titles, maps, moves.len()),
+            headline: String::new(),
             source,
-            placements: placements.to_vec(),
-            moves,
+            moves: match placements.as_slice() {
+                [before, after] => comparison::moves(before.map, after.map),
+                _ => Vec::new(),
+            },
+            placements,
             advice: Vec::new(),
             apply: None,
             health: None,
+            notes: Vec::new(),
+            tables: Vec::new(),
         }
+    }
+
+    pub(super) fn with_verdict(self, headline: String, notes: Vec<String>, table: Cells) -> Self {
+        Self { headline, notes, tables: vec![table], ..self }
     }
 
     /// Also shows what is down, and what is not known.
@@ -148,7 +169,8 @@ impl<'a> HtmlPage<'a> {
             .collect();
 
         let values = context! {
-            caveats => Serde(caveats),
+            caveats => Serde([self.notes.clone(), caveats].concat()),
+            tables => Serde(&self.tables),
             policy => policy(),
             headline => self.headline.as_str(),
             source => self.source,
@@ -156,8 +178,16 @@ impl<'a> HtmlPage<'a> {
             script => SCRIPT,
             data => Serde(PageData { page: self, orders }),
         };
-        Ok(Environment::new().render_named_str(TEMPLATE_NAME, TEMPLATE, values)?)
+        render("page.html", values)
     }
+}
+
+pub(super) fn render(template: &str, values: minijinja::Value) -> Result<String, PageError> {
+    let mut environment = Environment::new();
+    for (name, text) in TEMPLATES {
+        environment.add_template(name, text)?;
+    }
+    Ok(environment.get_template(template)?.render(values)?)
 }
 
 /// The Content-Security-Policy: only our style and our script, no requests, no markup from text.

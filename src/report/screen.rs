@@ -52,6 +52,15 @@ impl Screen {
         format!("{style}{}{style:#}", printable_lines(text))
     }
 
+    /// The first sentence of an answer.
+    pub(crate) fn headline(&self, text: &str) -> String {
+        self.paint(Tone::Headline, self.wrap("", text).trim_end()) + "\n"
+    }
+
+    pub(crate) fn paragraphs(&self, texts: &[String]) -> String {
+        texts.iter().map(|text| self.wrap("", text)).collect()
+    }
+
     /// The last guard of all output: escapes each control character except line breaks and the
     /// colours of [`Self::paint`].
     pub(crate) fn guard(&self, output: &str) -> String {

@@ -3,77 +3,206 @@
 use std::collections::BTreeSet;
 
 use super::caveats::caveats;
+use super::figures::{Cells, Column, Series, verdict};
 use super::grid::{grid, worst_first};
+use super::page::{HtmlPage, PageError, Placement};
 use super::screen::Screen;
-use crate::model::{any_of, counted};
+use crate::model::{all_of, counted};
+use crate::placement::Rating;
 use crate::placement::map::{Database, Map};
-use crate::placement::{MapHealth, Rating};
 use crate::sim::compare::StrategyResult;
+use crate::sim::input::Notes;
+use crate::sim::report::SimulationReport;
+use crate::steps::printable;
+use crate::waiting::in_words;
 
 /// The number of rows of each map.
 const DATABASES_SHOWN_MAX: usize = 10;
+const NAMES_SHOWN_MAX: usize = 4;
 
-/// For example `One failure would stop 2 of 6 databases with kube-scheduler, none with Quorate.`
-/// None unless several strategies have placed databases.
-pub(crate) fn simulation_verdict(results: &[StrategyResult]) -> Option<String> {
-    let maps: Vec<_> = maps(results).collect();
-    if maps.len() < 2 || maps.iter().all(|(_, map)| map.databases.is_empty()) {
-        return None;
-    }
-    if maps.iter().all(|(_, map)| count(exposed_databases(map)) == 0) {
-        let titles = any_of(maps.iter().map(|(title, _)| title), maps.len());
-        return Some(format!("No single failure would stop a database with {titles}."));
-    }
-    let counts = maps.iter().enumerate().map(|(place, (title, map))| {
-        let exposed = match count(exposed_databases(map)) {
-            0 => "none".to_owned(),
-            exposed => exposed.to_string(),
-        };
-        let all = counted(count(map.databases.iter()), "database");
-        let of = if place == 0 { format!(" of {all}") } else { String::new() };
-        format!("{exposed}{of} with {title}")
-    });
-    Some(format!("One failure would stop {}.", counts.collect::<Vec<_>>().join(", ")))
+pub(crate) struct SimulationView<'a> {
+    report: &'a SimulationReport,
+    /// Configurations in the order of the user. Otherwise, the rivals come before Quorate.
+    rows: Vec<&'a StrategyResult>,
+    series: Vec<Series>,
 }
 
-/// The map of each strategy. All have the same rows, the worst first.
-pub(crate) fn placements_text(results: &[StrategyResult], screen: &Screen) -> String {
-    let well = MapHealth::default();
-    let mut names: Vec<&String> = Vec::new();
-    let exposed = maps(results).flat_map(|(_, map)| exposed_databases(map));
-    for database in exposed.chain(maps(results).flat_map(|(_, map)| worst_first(map, &well))) {
-        if names.len() < DATABASES_SHOWN_MAX && !names.contains(&&database.name) {
-            names.push(&database.name);
+impl<'a> SimulationView<'a> {
+    pub fn new(report: &'a SimulationReport, compares_configurations: bool) -> Self {
+        let mut rows: Vec<_> = report.compare.iter().collect();
+        if report.is_idle() {
+            rows.truncate(1);
+        } else if !compares_configurations {
+            rows.reverse();
+        }
+        let series = rows.iter().map(|row| {
+            let name = if report.is_idle() { "today" } else { &row.name };
+            Series { name: name.to_owned(), runs: vec![row.figures()] }
+        });
+        Self { report, series: series.collect(), rows }
+    }
+
+    pub fn verdict(&self) -> String {
+        if !self.report.is_idle() {
+            return verdict(&Vec::from_iter(&self.series)).unwrap_or_else(|| self.pods());
+        }
+        let runs = self.rows.iter().map(|row| row.figures()).collect();
+        let today = verdict(&[&Series { name: String::new(), runs }]);
+        [self.pods()].into_iter().chain(today).collect::<Vec<_>>().join(" ")
+    }
+
+    /// The sentences below the verdict.
+    pub fn notes(&self) -> Vec<String> {
+        let SimulationReport { summary, today, notes, ignored, refused_policies, .. } = self.report;
+        let mut lines = Vec::new();
+        if self.rows.len() == 1 && summary.databases > 0 && !self.report.is_idle() {
+            lines.push(self.pods());
+        }
+        lines.extend(today.iter().map(|today| {
+            let count = today.never_started.len() + today.at_risk.len();
+            format!(
+                "As they are placed today, one failure would stop {count} of {}.",
+                today.databases
+            )
+        }));
+        lines.extend(self.waits());
+        lines.extend(input_notes(notes));
+        if !ignored.is_empty() {
+            let kinds = ignored.iter().map(|(kind, count)| format!("{count} {kind}"));
+            lines.push(format!("Ignored objects: {}.", kinds.collect::<Vec<_>>().join(", ")));
+        }
+        for refused in refused_policies {
+            let of = if refused.namespace.is_empty() { "" } else { "/" };
+            let name = format!("{}{of}{}", refused.namespace, refused.name);
+            lines.push(format!("Ignored invalid policy {name}: {}.", refused.error));
+        }
+        lines
+    }
+
+    pub fn table(&self, screen: &Screen) -> String {
+        self.cells().text(screen)
+    }
+
+    /// What all nodes share, and what is not known.
+    pub fn caveats(&self, screen: &Screen) -> String {
+        let first = self.maps().next();
+        first.map(|(row, map)| caveats(map, &row.summary.health, screen)).unwrap_or_default()
+    }
+
+    /// The map of each strategy. All have the same rows, the worst first.
+    pub fn maps_text(&self, screen: &Screen) -> String {
+        let mut names: Vec<&String> = Vec::new();
+        for database in self.worst_first() {
+            if names.len() < DATABASES_SHOWN_MAX && !names.contains(&&database.name) {
+                names.push(&database.name);
+            }
+        }
+
+        let mut text = String::new();
+        let mut hidden = 0;
+        for (row, map) in self.maps().filter(|_| !names.is_empty()) {
+            let find = |name: &&String| map.databases.iter().find(|it| it.name == **name);
+            let rows: Vec<&Database> = names.iter().filter_map(find).collect();
+            if self.rows.len() > 1 {
+                text += &format!("\nWith {}:", printable(&row.name));
+            }
+            text += &format!("\n{}", grid(map, &row.summary.health, &rows, screen));
+            hidden = map.databases.len() - rows.len();
+        }
+        if hidden > 0 {
+            text += &format!("… and {hidden} more; --output html has them all.\n");
+        }
+        text
+    }
+
+    pub fn page(&self) -> Result<String, PageError> {
+        let titles: Vec<String> =
+            self.maps().map(|(row, _)| format!("with {}", row.name)).collect();
+        let placements = self.maps().zip(&titles).map(|((_, map), title)| Placement { title, map });
+        HtmlPage::of_placements(&self.report.simulation, placements.collect())
+            .with_verdict(self.verdict(), self.notes(), self.cells())
+            .with_health(&self.report.summary.health)
+            .render()
+    }
+
+    /// A pod whose place is worth a look: the last new member of the worst database.
+    pub fn decisive_pod(&self) -> Option<String> {
+        let pods = &self.report.pods;
+        let worst = self.worst_first().first().copied();
+        let member = worst.and_then(|worst| {
+            let names = || worst.members.iter().map(|it| &it.pod).chain(&worst.waiting);
+            pods.iter()
+                .rfind(|pod| pod.namespace == worst.namespace && names().any(|it| *it == pod.name))
+        });
+        member.or(pods.last()).map(|pod| format!("{}/{}", pod.namespace, pod.name))
+    }
+
+    fn cells(&self) -> Cells {
+        Cells::of(&Column::of_placement(&self.series), &self.series)
+    }
+
+    fn maps(&self) -> impl Iterator<Item = (&'a StrategyResult, &'a Map)> {
+        self.rows.iter().filter_map(|row| Some((*row, row.map.as_ref()?)))
+    }
+
+    /// The databases of all maps.
+    fn worst_first(&self) -> Vec<&'a Database> {
+        let rated = self.maps().flat_map(|(row, map)| {
+            let health = &row.summary.health;
+            worst_first(map, health).into_iter().map(move |it| (health.rating(map, it), it))
+        });
+        let mut rated: Vec<(Rating, &Database)> = rated.collect();
+        rated.sort_by_key(|(rating, _)| *rating);
+        rated.into_iter().map(|(_, database)| database).collect()
+    }
+
+    /// Whether all pods have a node.
+    fn pods(&self) -> String {
+        match (self.report.placed, self.report.pending) {
+            (0, 0) => "No pod is pending, so there is nothing to place.".to_owned(),
+            (1, 0) => "The pending pod gets a node.".to_owned(),
+            (placed, 0) => format!("All {placed} pending pods get a node."),
+            (0, 1) => "The pending pod fits on no node.".to_owned(),
+            (placed, 1) => format!("1 of {} pods stays Pending.", placed + 1),
+            (placed, pending) => format!("{pending} of {} pods stay Pending.", placed + pending),
         }
     }
 
-    let Some((_, first)) = maps(results).next() else { return String::new() };
-    let mut text = caveats(first, &well, screen);
-    for (title, map) in maps(results) {
-        let find = |name: &&String| map.databases.iter().find(|database| database.name == **name);
-        let rows: Vec<&Database> = names.iter().filter_map(find).collect();
-        text += &format!("\nWith {title}:\n{}", grid(map, &well, &rows, screen));
+    /// Who has waited, and whether in vain.
+    fn waits(&self) -> Option<String> {
+        let run = self.report.runs.first()?;
+        let placed = run.pods.iter().filter(|pod| !pod.node.is_empty());
+        let waited: Vec<_> = placed.filter(|pod| pod.wait_seconds.is_some()).collect();
+        let seconds = waited.iter().filter_map(|pod| pod.wait_seconds).max()?;
+
+        let exposed = run.map.iter().flat_map(|map| &map.databases).filter(|it| it.is_at_risk());
+        let exposed: BTreeSet<_> = exposed
+            .flat_map(|it| it.members.iter().map(|member| (&it.namespace, &member.pod)))
+            .collect();
+        let in_vain = waited.iter().filter(|pod| exposed.contains(&(&pod.namespace, &pod.name)));
+        let (who, end) = match (waited.as_slice(), in_vain.count()) {
+            ([pod], count) => {
+                let end = (count > 0).then(|| ", and then takes an unsafe one".to_owned());
+                (format!("{}/{} first waits", pod.namespace, pod.name), end)
+            }
+            (all, count) => {
+                let end =
+                    (count > 0).then(|| format!(", and {count} of them end on an unsafe one"));
+                (format!("{} first wait", counted(all.len(), "member")), end)
+            }
+        };
+        let with = (self.rows.len() > 1).then(|| format!("With {}, ", self.report.strategy));
+        let [with, end] = [with, end].map(Option::unwrap_or_default);
+        Some(format!("{with}{who} up to {} for a safer node{end}.", in_words(seconds)))
     }
-    let hidden = first.databases.len().saturating_sub(names.len());
-    if hidden > 0 {
-        text += &format!("… and {hidden} more; --output html has them all.\n");
-    }
-    text
 }
 
-/// The databases that are down or that one failure would stop, the worst first.
-pub(crate) fn exposed_databases(map: &Map) -> impl Iterator<Item = &Database> {
-    let well = MapHealth::default();
-    let all = worst_first(map, &well).into_iter();
-    all.take_while(move |database| well.rating(map, database) <= Rating::Fragile)
-}
-
-/// The rivals come first, and Quorate last.
-fn maps(results: &[StrategyResult]) -> impl Iterator<Item = (&'static str, &Map)> {
-    results.iter().rev().filter_map(|row| Some((row.profile.title(), row.map.as_ref()?)))
-}
-
-/// The parts of one database count once.
-fn count<'a>(parts: impl Iterator<Item = &'a Database>) -> usize {
-    parts.map(|part| (&part.namespace, &part.cluster)).collect::<BTreeSet<_>>().len()
+/// What was left out of an input, and what was filled in.
+pub(crate) fn input_notes(notes: &Notes) -> Vec<String> {
+    let names = all_of(&notes.left_out, NAMES_SHOWN_MAX);
+    let lines = [
+        (&notes.left_out, format!("Left out, because the pods are not known: {names}.")),
+        (&notes.defaults, format!("Defaults: {}.", notes.defaults.join("; "))),
+    ];
+    lines.into_iter().filter(|(items, _)| !items.is_empty()).map(|(_, line)| line).collect()
 }

@@ -1,18 +1,18 @@
 //! The results of a timeline: a table for the terminal, and a page that plots the exposure.
 
+use minijinja::context;
 use minijinja::value::Serde;
-use minijinja::{Environment, context};
 use serde::Serialize;
 
-use super::page::PageError;
-use super::{Screen, Tone, table};
-use crate::model::{counted, plain};
+use super::Screen;
+use super::figures::{Cells, Column, Series, Unit};
+use super::page::{PageError, render};
+use super::simulation::input_notes;
+use crate::model::{all_of, counted, plain};
 use crate::placement::HOST;
-use crate::sim::timeline::{StrategyReport, TimelineReport};
+use crate::sim::timeline::{DatabaseTimes, StrategyReport, TimelineReport};
 
-/// The name of the template. Its ending switches on that values are escaped.
-const TEMPLATE_NAME: &str = "timeline.html";
-const TEMPLATE: &str = include_str!("page/timeline.html");
+const NAMES_SHOWN_MAX: usize = 3;
 
 /// The size of a plot, without its axes.
 const WIDTH: f64 = 720.0;
@@ -31,17 +31,17 @@ const HEADER: [&str; 10] = [
     "mean startup",
     "longest startup",
 ];
-/// The columns of the two tables in a terminal, where one would be too wide.
+/// The columns of the two tables.
 const TABLES: [&[usize]; 2] = [&[0, 1, 2, 3, 4, 5], &[0, 6, 7, 8, 9]];
 const LEGEND: &str = "Times are hours, summed over databases or pending members. Node-hours are \
     those of nodes that the autoscaler has added. A database is exposed while one more failure \
     would stop it. The raw exposure also includes restarts and scripted outages. A startup lasts \
-    from the order of a database until it first serves. Required is Quorate with a Required level.";
+    from the order of a database until it first serves. Evictions leave out those of drains.";
 
 /// The exposure with one strategy.
 #[derive(Serialize)]
-struct Plot {
-    title: &'static str,
+struct Plot<'a> {
+    title: &'a str,
     is_quorate: bool,
     hours: String,
     /// The corners of the area.
@@ -55,30 +55,122 @@ struct Mark {
     label: String,
 }
 
-pub(crate) fn text(report: &TimelineReport, screen: &Screen) -> String {
-    let headline = screen.wrap("", &headline(report));
-    let mut text = screen.paint(Tone::Headline, headline.trim_end()) + "\n";
-    text += &screen.wrap("", &source(report));
-    for columns in TABLES {
-        let header: Vec<&str> = columns.iter().map(|column| HEADER[*column]).collect();
-        let mut table = table(&header, 1..header.len(), screen.columns);
-        for row in report.compare.iter().map(cells) {
-            table.add_row(columns.iter().map(|column| &row[*column]));
+/// `plan` is the command that shows how to move the databases of the cluster.
+pub(crate) fn text(report: &TimelineReport, plan: Option<&str>, screen: &Screen) -> String {
+    let mut text = screen.headline(&headline(report)) + &screen.wrap("", &source(report));
+    text += &screen.paragraphs(&notes(report));
+    text.extend(tables(report).iter().map(|table| table.text(screen)));
+    text += &format!("\n{}", screen.wrap("", LEGEND));
+    text.extend(
+        advice(report, plan)
+            .map(|(advice, plan)| format!("\n{}  {plan}\n", screen.wrap("", advice))),
+    );
+    text
+}
+
+fn tables(report: &TimelineReport) -> Vec<Cells> {
+    let rows = || report.compare.iter();
+    let mut tables = Vec::from(TABLES.map(|columns| {
+        Cells {
+            title: String::new(),
+            header: columns.iter().map(|column| HEADER[*column].to_owned()).collect(),
+            rows: rows()
+                .map(cells)
+                .map(|row| columns.iter().map(|at| row[*at].clone()).collect())
+                .collect(),
         }
-        text += &format!("\n{}\n", table.trim_fmt());
+    }));
+
+    if has_existing(report) {
+        let own = rows().map(|row| {
+            let times = judged(row);
+            let worst = row.existing.iter().rev().max_by_key(|(_, times)| **times);
+            let worst = worst.filter(|(_, it)| it.stopped_seconds + it.exposed_seconds > 0);
+            let figures = [times.stopped_seconds, times.exposed_seconds, times.pending_seconds];
+            let worst = plain(worst.map_or("-", |(name, _)| name));
+            [plain(&row.name)].into_iter().chain(figures.map(hours)).chain([worst]).collect()
+        });
+        let header = ["strategy", "stopped", "exposed", "pending", "worst"].map(String::from);
+        tables[0].title = "The whole cluster".to_owned();
+        tables.insert(
+            0,
+            Cells { title: subject(report).into(), header: header.into(), rows: own.collect() },
+        );
     }
-    text + "\n" + &screen.wrap("", LEGEND)
+    let series = rows().map(|row| Series { name: row.name.clone(), runs: vec![row.figures()] });
+    let series: Vec<Series> = series.collect();
+    let end = Cells::of(&Column::of_placement(&series), &series);
+    tables.push(Cells { title: "At the end".to_owned(), ..end });
+    tables
+}
+
+fn has_existing(report: &TimelineReport) -> bool {
+    report.compare.iter().any(|row| row.existing_times().is_some())
+}
+
+fn subject(report: &TimelineReport) -> &'static str {
+    if has_existing(report) { "Your databases" } else { "Databases" }
+}
+
+/// The times that the verdict is about: those of the cluster's own databases, if it has any.
+fn judged(row: &StrategyReport) -> &DatabaseTimes {
+    row.existing_times().unwrap_or(&row.times)
+}
+
+/// The databases of the cluster that are exposed for most of the time with each strategy.
+fn stuck(report: &TimelineReport) -> Vec<&String> {
+    let half = u64::from(report.days) * DAY_SECONDS as u64 / 2;
+    let names = report.compare.iter().take(1).flat_map(|row| row.existing.keys());
+    let is_stuck = |name: &&String| {
+        let mut times = report.compare.iter().filter_map(|row| row.existing.get(*name));
+        times.all(|times| times.exposed_seconds > half)
+    };
+    names.filter(is_stuck).collect()
+}
+
+fn advice<'a>(report: &TimelineReport, plan: Option<&'a str>) -> Option<(&'static str, &'a str)> {
+    let advice =
+        "No scheduler moves a volume. To see the moves that would make your databases safe:";
+    Some((advice, plan.filter(|_| !stuck(report).is_empty())?))
+}
+
+/// What the timeline assumes, and which databases no strategy helps.
+fn notes(report: &TimelineReport) -> Vec<String> {
+    let TimelineReport { drains, upgrades, outages, ordered_databases, extra_nodes, .. } = report;
+    let events = [
+        (*ordered_databases, "new database"),
+        (*drains as usize, "drain"),
+        (*upgrades as usize, "upgrade"),
+        (outages.len(), "outage"),
+    ];
+    let autoscaler = match extra_nodes {
+        0 => "no autoscaler".to_owned(),
+        most => format!(
+            "an autoscaler that adds up to {} to each pool",
+            counted(*most as usize, "node")
+        ),
+    };
+    let events = events.into_iter().filter(|it| it.0 > 0).map(|(count, what)| counted(count, what));
+    let mut notes =
+        vec![format!("The timeline assumes {}.", all_of(events.chain([autoscaler]), 5))];
+
+    let stuck = stuck(report);
+    if !stuck.is_empty() {
+        let names = all_of(stuck, NAMES_SHOWN_MAX);
+        notes.push(format!("Exposed for most of the time with each strategy: {names}."));
+    }
+    [notes, input_notes(&report.notes)].concat()
 }
 
 /// A page without a script, which loads nothing from the network.
-pub(crate) fn page(report: &TimelineReport) -> Result<String, PageError> {
+pub(crate) fn page(report: &TimelineReport, plan: Option<&str>) -> Result<String, PageError> {
     let days = f64::from(report.days);
     let means: Vec<Vec<f64>> = report.compare.iter().map(|row| means(row, days)).collect();
     let top = means.iter().flatten().fold(1.0, |top: f64, mean| top.max(*mean)).ceil();
     let plots = report.compare.iter().zip(&means).map(|(row, means)| Plot {
-        title: row.profile.title(),
+        title: &row.name,
         is_quorate: row.profile.is_quorate(),
-        hours: hours(row.times.exposed_seconds),
+        hours: hours(judged(row).exposed_seconds),
         points: points(means, top),
     });
 
@@ -89,38 +181,70 @@ pub(crate) fn page(report: &TimelineReport) -> Result<String, PageError> {
         mark(outage.at_seconds as f64 / DAY_SECONDS, format!("{} fails", outage.domain))
     });
 
+    let advice = advice(report, plan).map(|(advice, plan)| format!("{advice} {plan}"));
     let values = context! {
         headline => headline(report),
         source => source(report),
         legend => LEGEND,
-        header => Serde(HEADER),
-        rows => Serde(report.compare.iter().map(cells).collect::<Vec<_>>()),
+        subject => subject(report),
+        notes => Serde([notes(report), Vec::from_iter(advice)].concat()),
+        tables => Serde(tables(report)),
         plots => Serde(plots.collect::<Vec<_>>()),
         ticks => Serde(ticks.collect::<Vec<_>>()),
         outages => Serde(outages.collect::<Vec<_>>()),
         top => format!("{top}"),
     };
-    Ok(Environment::new().render_named_str(TEMPLATE_NAME, TEMPLATE, values)?)
+    render("timeline.html", values)
 }
 
-/// Compares the least exposed strategy of Quorate with the least exposed rival: among those that
-/// place every member, and among those that keep it pending.
-fn headline(report: &TimelineReport) -> String {
+pub(crate) fn headline(report: &TimelineReport) -> String {
+    let times = times_verdict(report);
+    match report.compare.iter().map(|row| row.summary.unknown.len()).max().unwrap_or(0) {
+        0 => times,
+        most => {
+            let databases = counted(most, "database");
+            format!("{times} {databases} may be at risk: not everything is known.")
+        }
+    }
+}
+
+/// The longest stop comes first. Of more than three strategies, it then compares the least exposed
+/// one of Quorate with the least exposed rival: among those that place every member, and among
+/// those that keep it pending.
+fn times_verdict(report: &TimelineReport) -> String {
     if report.compare.iter().all(|row| row.times.database_seconds == 0) {
         return "The cluster has no databases in this timeline.".to_owned();
     }
+    let exposed = |row: &StrategyReport| {
+        format!("{} hours with {}", hours(judged(row).exposed_seconds), row.name)
+    };
     let best = |is_quorate: bool, is_strict: bool| {
         let rows = report.compare.iter().filter(|row| row.profile.is_quorate() == is_quorate);
         let rows = rows.filter(|row| row.profile.is_strict() == is_strict);
-        let row = rows.min_by_key(|row| row.times.exposed_seconds)?;
-        Some(format!("{} hours with {}", hours(row.times.exposed_seconds), row.profile.title()))
+        rows.min_by_key(|row| judged(row).exposed_seconds).map(exposed)
     };
     let modes = [false, true].into_iter().filter_map(|is_strict| {
         let figures = [best(true, is_strict), best(false, is_strict)].into_iter().flatten();
         figures.reduce(|ours, rival| format!("{ours}, and for {rival}"))
     });
-    let modes: Vec<String> = modes.collect();
-    format!("Databases are exposed for {}.", modes.join(". They are exposed for "))
+    let exposure = match report.compare.len() {
+        ..=3 => report.compare.iter().map(exposed).collect::<Vec<_>>().join(", and for "),
+        _ => modes.collect::<Vec<_>>().join(". They are exposed for "),
+    };
+
+    let subject = subject(report);
+    let stopped = |row: &&StrategyReport| judged(row).stopped_seconds;
+    let longest = report.compare.iter().rev().max_by_key(stopped).filter(|row| stopped(row) >= 180);
+    let Some((longest, shortest)) = longest.zip(report.compare.iter().min_by_key(stopped)) else {
+        return format!("{subject} are exposed for {exposure}.");
+    };
+    let stops = match [longest, shortest].map(|row| hours(stopped(&row))) {
+        [most, least] if most == least => format!("{most} hours"),
+        [most, least] => {
+            format!("{most} hours with {}, and for {least} with {}", longest.name, shortest.name)
+        }
+    };
+    format!("{subject} are stopped for {stops}. They are exposed for {exposure}.")
 }
 
 fn source(report: &TimelineReport) -> String {
@@ -140,7 +264,7 @@ fn source(report: &TimelineReport) -> String {
 
 fn cells(row: &StrategyReport) -> [String; HEADER.len()] {
     [
-        row.profile.title().to_owned(),
+        plain(&row.name),
         hours(row.times.stopped_seconds),
         hours(row.times.exposed_seconds),
         hours(row.times.raw_exposed_seconds),
@@ -158,14 +282,14 @@ fn minutes(seconds: u64) -> String {
 }
 
 fn hours(seconds: u64) -> String {
-    let hours = seconds as f64 / 3600.0;
-    format!("{hours:.*}", usize::from(hours < 1000.0))
+    Unit::Seconds.show(seconds as f64)
 }
 
 /// The mean number of exposed databases in each period.
 fn means(row: &StrategyReport, days: f64) -> Vec<f64> {
     let period = days * DAY_SECONDS / row.exposure.len() as f64;
-    row.exposure.iter().map(|seconds| *seconds as f64 / period).collect()
+    let exposure = if row.existing.is_empty() { &row.exposure } else { &row.existing_exposure };
+    exposure.iter().map(|seconds| *seconds as f64 / period).collect()
 }
 
 fn points(means: &[f64], top: f64) -> String {

@@ -77,7 +77,7 @@ use crate::model::{Instant, Str};
 use crate::placement::TopologyMemo;
 use crate::planted::{Bug, planted};
 use crate::queue::{BackoffLimits, Lengths, Queue, QueuedPod};
-use crate::snapshot::PodInfo;
+use crate::snapshot::{PodInfo, View};
 
 /// How many pods one `advance` decides at most, so that events are not kept waiting.
 pub const DECISIONS_MAX: u32 = 64;
@@ -113,8 +113,12 @@ pub struct Scheduler {
     audits: Audits,
     /// None where bindings need not say why.
     reasoning: Option<Reasoning>,
+    pub(crate) on_decision: Option<OnDecision>,
     decisions: Xxh3,
 }
+
+/// Sees each pod with its chosen node, in the cluster from which that node was chosen.
+type OnDecision = Box<dyn Fn(&Framework, &View<'_>, &PodInfo, &Str) + Send + Sync>;
 
 impl Scheduler {
     /// A scheduler that knows nothing yet.
@@ -163,6 +167,7 @@ impl Scheduler {
             placeholders: None,
             audits: Audits::default(),
             reasoning: None,
+            on_decision: None,
             decisions: Xxh3::new(),
         })
     }
@@ -332,6 +337,9 @@ impl Scheduler {
         now: Instant,
     ) {
         let pod = &queued.pod;
+        if let Some(on_decision) = &self.on_decision {
+            on_decision(&framework, &self.cache.snapshot.view(), pod, &decision.node);
+        }
         self.note_decision(pod, &decision.node);
         self.refusals.remove(&pod.uid);
         self.patience.forget(&pod.uid);

@@ -41,6 +41,9 @@ impl ApiServer {
         if pod.metadata.uid.is_empty() {
             self.uids += 1;
             pod.metadata.uid = format!("sim-{}", self.uids).into();
+        } else if let Some(number) = pod.metadata.uid.strip_prefix("sim-") {
+            // The pod is from an earlier simulation.
+            self.uids = self.uids.max(number.parse::<u32>().unwrap_or(0).into());
         }
         Some(self.write(key, pod))
     }

@@ -129,6 +129,12 @@ pub(super) fn picture_with<'a>(
     picture
 }
 
+/// Adds pods, also pending ones. Without these, a database that has no other pod is not seen.
+pub(super) fn add_pods<'a>(picture: &mut Snapshot, pods: impl Iterator<Item = &'a api::Pod>) {
+    pods.for_each(|pod| _ = picture.apply(Change::upsert(pod.clone()).into()));
+    picture.find_groups();
+}
+
 fn union<T: Ord + Clone>(one: &[T], other: &[T]) -> Vec<T> {
     let all: BTreeSet<&T> = one.iter().chain(other).collect();
     all.into_iter().cloned().collect()

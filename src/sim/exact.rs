@@ -15,8 +15,10 @@ use rustc_hash::FxHashMap;
 
 use crate::framework::{CycleError, Framework};
 use crate::groups::{GroupKey, Membership};
-use crate::model::{Labels, Str};
-use crate::snapshot::{NodeIndex, PodInfo, Snapshot};
+use crate::model::{CPU, Labels, MEMORY, Str};
+use crate::plugins::demands::demands;
+use crate::plugins::has_volume;
+use crate::snapshot::{NodeIndex, NodeSet, PodInfo, Snapshot};
 
 /// Larger problems would take too long.
 pub const NODES_MAX: usize = 32;
@@ -55,28 +57,45 @@ pub fn place(
     picture: &mut Snapshot,
     pods: &[Arc<PodInfo>],
 ) -> Result<usize, ExactError> {
+    let (left_out, is_proven) = search(framework, picture, pods)?;
+    is_proven.then_some(left_out).ok_or(ExactError::TooHard)
+}
+
+/// The same, but after the last step it takes the best placement so far. Also returns whether no
+/// better one exists.
+pub(super) fn search(
+    framework: &Framework,
+    picture: &mut Snapshot,
+    pods: &[Arc<PodInfo>],
+) -> Result<(usize, bool), ExactError> {
     let nodes = picture.nodes().present().len();
     if pods.len() > PODS_MAX || nodes > NODES_MAX {
         return Err(ExactError::TooLarge { pods: pods.len(), nodes });
     }
     let mut search = ExactSearch::new(framework, picture, pods);
-    search.from(0, 0)?;
+    let is_proven = match search.from(0, 0, NodeSet::default()) {
+        Err(ExactError::TooHard) => false,
+        other => other.map(|()| true)?,
+    };
     let best = search.best.map(|(_, _, nodes)| nodes).unwrap_or_default();
     for (pod, node) in pods.iter().zip(&best) {
         if let Some(name) = node {
             picture.place(pod.clone(), name);
         }
     }
-    Ok(pods.len() - best.iter().flatten().count())
+    Ok((pods.len() - best.iter().flatten().count(), is_proven))
 }
 
-/// A group that can lose a voter.
+/// The groups that do not start, those that one domain would stop, and all such domains.
+type Cost = [u32; 3];
+
 struct GroupCost {
     tolerance: u32,
-    /// The number of members in each domain.
-    members: BTreeMap<usize, u32>,
-    /// For each level, the number of domains that would stop the group, now and at least.
-    lost: [u32; LEVELS.len()],
+    /// The members that get no node.
+    missing: u32,
+    /// The number of members in each domain, by level and domain.
+    members: BTreeMap<(usize, usize), u32>,
+    /// For each level, how many domains would stop the group in any placement.
     least: [u32; LEVELS.len()],
 }
 
@@ -90,9 +109,10 @@ struct ExactSearch<'a> {
     /// The groups of each pod.
     of_pod: Vec<Vec<usize>>,
     chosen: Vec<Option<Str>>,
-    /// The number of pods that do not fit, the number of groups that one domain would stop, and the
-    /// placement.
-    best: Option<(usize, u32, Vec<Option<Str>>)>,
+    /// Whether each pod can change places with the next one.
+    has_twin: Vec<bool>,
+    /// The number of pods that do not fit, the cost, and the placement.
+    best: Option<(usize, Cost, Vec<Option<Str>>)>,
     steps: u32,
 }
 
@@ -117,27 +137,46 @@ impl<'a> ExactSearch<'a> {
             let definition = &membership.definition;
             let size = definition.desired_size.unwrap_or(voters).max(voters);
             let tolerance = definition.rule_for(size).tolerance(size);
-            if tolerance > 0 {
-                let mut group = GroupCost::new(size, tolerance, &domains);
-                for node in placed.get(&key).into_iter().flatten() {
-                    group.add(&domains[node]);
-                }
-                numbers.insert(key, groups.len());
-                groups.push(group);
-            }
+            let mut group = GroupCost::new(size, tolerance, &domains);
+            let nodes = placed.get(&key).into_iter().flatten();
+            nodes.filter_map(|node| domains.get(node)).for_each(|domains| group.add(domains));
+            numbers.insert(key, groups.len());
+            groups.push(group);
         }
         let of_pod = memberships.iter().map(|own| {
             own.iter().filter_map(|membership| numbers.get(&membership.key).copied()).collect()
         });
-        let of_pod = of_pod.collect();
+        let of_pod: Vec<Vec<usize>> = of_pod.collect();
+        let pairs = pods.windows(2).zip(of_pod.windows(2));
+        let has_twin = pairs.map(|(pods, own)| own[0] == own[1] && are_twins(pods, picture));
+        let has_twin = has_twin.chain([false]).collect();
         let chosen = vec![None; pods.len()];
-        Self { framework, picture, pods, domains, groups, of_pod, chosen, best: None, steps: 0 }
+        Self {
+            framework,
+            picture,
+            pods,
+            domains,
+            groups,
+            of_pod,
+            chosen,
+            has_twin,
+            best: None,
+            steps: 0,
+        }
     }
 
-    /// Places the pods from this index on, in all ways that can still be the best.
-    fn from(&mut self, place: usize, left_out: usize) -> Result<(), ExactError> {
-        let cost = self.groups.iter().map(GroupCost::cost).sum::<u32>();
-        if self.best.as_ref().is_some_and(|(out, best, _)| (*out, *best) <= (left_out, cost)) {
+    /// Places the pods from this index on, in all ways that can still be the best. A twin of the
+    /// first pod has been on the nodes in `tried` already.
+    fn from(
+        &mut self,
+        place: usize,
+        left_out: usize,
+        mut tried: NodeSet,
+    ) -> Result<(), ExactError> {
+        let costs = self.groups.iter().map(GroupCost::cost);
+        let cost = costs.fold([0; 3], |sum, own| std::array::from_fn(|at| sum[at] + own[at]));
+        let least = (left_out + self.surplus(place), cost);
+        if self.best.as_ref().is_some_and(|(out, best, _)| (*out, *best) <= least) {
             return Ok(());
         }
         let Some(pod) = self.pods.get(place) else {
@@ -150,19 +189,43 @@ impl<'a> ExactSearch<'a> {
         }
         let pod = pod.clone();
         let mut nodes = self.framework.filter(&pod, &self.picture.view())?.feasible;
+        nodes.retain(|node| !tried.contains(*node));
         nodes.sort_by_cached_key(|node| self.promise(place, *node));
+        let has_twin = self.has_twin[place];
+        let for_next = |tried: &NodeSet| if has_twin { tried.clone() } else { NodeSet::default() };
         for node in nodes {
             let name = self.picture.nodes().name(node).clone();
+            let claims = self.framework.reserve(&pod, &self.picture.view(), node)?;
             self.count(place, node, GroupCost::add);
             self.picture.place(pod.clone(), &name);
+            self.picture.assume_claims(&pod.uid, &claims);
             self.chosen[place] = Some(name);
-            let found = self.from(place + 1, left_out);
+            let found = self.from(place + 1, left_out, for_next(&tried));
             self.chosen[place] = None;
+            self.picture.forget_claims(&pod.uid);
             self.picture.remove_pod(&pod.uid);
             self.count(place, node, GroupCost::remove);
             found?;
+            tried.insert(node);
         }
-        self.from(place + 1, left_out + 1)
+
+        self.of_pod[place].iter().for_each(|group| self.groups[*group].missing += 1);
+        let found = self.from(place + 1, left_out + 1, for_next(&tried));
+        self.of_pod[place].iter().for_each(|group| self.groups[*group].missing -= 1);
+        found
+    }
+
+    /// How many pods from this index on would not fit even if all were as small as the smallest.
+    fn surplus(&self, place: usize) -> usize {
+        let rest = &self.pods[place..];
+        let least = |name| rest.iter().map(|pod| pod.template.usage.requested.get(name)).min();
+        let view = self.picture.view();
+        let requests = [CPU, MEMORY].map(|name| (name, least(name).unwrap_or(0)));
+        let demands = demands(requests.into_iter(), &view);
+        let room = self.domains.keys().filter_map(|node| {
+            usize::try_from(demands.iter().map(|it| it.left(*node) / it.request).min()?).ok()
+        });
+        room.fold(rest.len(), usize::saturating_sub)
     }
 
     /// Tries promising nodes first: those whose domains have few members of the group, then those
@@ -171,10 +234,10 @@ impl<'a> ExactSearch<'a> {
         let groups = self.of_pod[place].iter().map(|group| &self.groups[*group]);
         let crowd = groups.flat_map(|group| {
             let domains = self.domains[&node].iter();
-            domains.map(|(_, domain)| group.members.get(domain).copied().unwrap_or(0))
+            domains.map(|domain| group.members.get(domain).copied().unwrap_or(0))
         });
         let columns = self.picture.nodes().columns();
-        let free = columns.resource(crate::model::CPU).map_or(0, |cpu| {
+        let free = columns.resource(CPU).map_or(0, |cpu| {
             columns.allocatable(cpu)[node.index()] - columns.requested(cpu)[node.index()]
         });
         (crowd.collect(), Reverse(free), node)
@@ -198,31 +261,44 @@ impl GroupCost {
         let least = std::array::from_fn(|level| {
             let count = all.iter().filter(|(own, _)| *own == level).count();
             let held = u32::try_from(count).unwrap_or(u32::MAX).saturating_mul(tolerance);
-            u32::from(count > 0 && held < size)
+            u32::from(count > 0 && tolerance > 0 && held < size)
         });
-        Self { tolerance, members: BTreeMap::new(), lost: [0; LEVELS.len()], least }
+        Self { tolerance, missing: 0, members: BTreeMap::new(), least }
     }
 
     fn add(&mut self, domains: &[(usize, usize)]) {
-        for (level, domain) in domains {
-            let members = self.members.entry(*domain).or_default();
-            *members += 1;
-            self.lost[*level] += u32::from(*members == self.tolerance + 1);
-        }
+        domains.iter().for_each(|domain| *self.members.entry(*domain).or_default() += 1);
     }
 
     fn remove(&mut self, domains: &[(usize, usize)]) {
-        for (level, domain) in domains {
-            let members = self.members.entry(*domain).or_default();
-            self.lost[*level] -= u32::from(*members == self.tolerance + 1);
-            *members = members.saturating_sub(1);
-        }
+        domains.iter().for_each(|domain| _ = self.members.entry(*domain).and_modify(|it| *it -= 1));
     }
 
     /// A lower bound for the result.
-    fn cost(&self) -> u32 {
-        self.lost.iter().zip(&self.least).map(|(lost, least)| lost.max(least)).sum()
+    fn cost(&self) -> Cost {
+        let spare = self.tolerance.saturating_sub(self.missing);
+        let mut lost = [0; LEVELS.len()];
+        for ((level, _), members) in &self.members {
+            lost[*level] += u32::from(*members > spare && self.tolerance > 0);
+        }
+        if self.missing > self.tolerance {
+            return [1, 0, lost.iter().sum()];
+        }
+        let stops = lost.iter().zip(&self.least).map(|(lost, least)| lost.max(least)).sum();
+        [0, u32::from(stops > 0 || spare == 0), stops]
     }
+}
+
+/// Whether two pods are equal, and fit in any order.
+fn are_twins(pods: &[Arc<PodInfo>], picture: &Snapshot) -> bool {
+    let view = picture.view();
+    pods.iter().all(|pod| {
+        pod.is_of("StatefulSet")
+            && pod.template.owner == pods[0].template.owner
+            && pod.key.namespace == pods[0].key.namespace
+            && pod.spec.topology_spread_constraints.is_empty()
+            && !has_volume(pod, &view)
+    })
 }
 
 /// The groups in which a pod votes.

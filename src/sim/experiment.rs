@@ -1,5 +1,7 @@
 //! Reads `experiment.yaml`: a cluster, its pods, and their order.
 
+mod short;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::Read;
@@ -10,6 +12,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
+pub(super) use self::short::POOL;
 use super::error::ExperimentError;
 use super::placer::Placer;
 use super::scaling::Scaling;
@@ -21,6 +24,7 @@ use crate::model::{Str, Taint, quoted, yaml_problem_in};
 
 pub const API_VERSION: &str = "quorate.dev/v1alpha1";
 pub const KIND: &str = "Experiment";
+pub(super) const FILE_NAME: &str = "experiment.yaml";
 
 /// The maximum number of nodes in a group: several times the largest clusters that Kubernetes
 /// supports.
@@ -48,6 +52,10 @@ pub struct Experiment {
     pub configuration: Option<PathBuf>,
     #[serde(default)]
     pub nodes: Vec<NodeGroup>,
+    #[serde(default)]
+    pools: Vec<short::Pool>,
+    #[serde(default)]
+    databases: Vec<short::Databases>,
     /// Files with Kubernetes objects, relative to the experiment.
     #[serde(default)]
     pub manifests: Vec<PathBuf>,
@@ -128,7 +136,7 @@ pub struct Run {
 impl Experiment {
     /// Reads an experiment from a folder or a file.
     pub fn read(path: &Path) -> Result<(Self, PathBuf), ExperimentError> {
-        let file = if path.is_dir() { path.join("experiment.yaml") } else { path.to_owned() };
+        let file = if path.is_dir() { path.join(FILE_NAME) } else { path.to_owned() };
         if path.is_dir() && !file.exists() {
             return Err(ExperimentError::NoExperiment { path: path.to_owned() });
         }
@@ -162,9 +170,7 @@ impl Experiment {
 
     fn validate(&self, file: &Path) -> Result<(), ExperimentError> {
         let invalid = |field: String, value: String, expected: &str| {
-            let path = file.to_owned();
-            let expected = expected.to_owned();
-            Err(ExperimentError::Invalid { path, field, value, expected })
+            Err(invalid(file, &field, value, expected))
         };
         if self.api_version != API_VERSION {
             return invalid("apiVersion".into(), quoted(&self.api_version), API_VERSION);
@@ -205,11 +211,56 @@ impl Experiment {
             }
         }
         let no_manifests = self.manifests.is_empty() && self.isolated_manifests.is_empty();
-        if self.nodes.is_empty() && self.trace.is_none() && no_manifests {
+        let no_short_forms = self.pools.is_empty() && self.databases.is_empty();
+        if self.nodes.is_empty() && self.trace.is_none() && no_manifests && no_short_forms {
             return invalid("nodes".into(), "none".into(), "node groups, manifests or a trace");
         }
         Ok(())
     }
+}
+
+/// Whether a path is meant as an experiment, even an invalid one. A pipe cannot be read twice, so
+/// it is none.
+pub(crate) fn is_experiment(path: &Path) -> bool {
+    if path.is_dir() {
+        return is_experiment(&path.join(FILE_NAME));
+    }
+    let is_small = path.metadata().is_ok_and(|it| it.is_file() && it.len() <= FILE_BYTES_MAX);
+    let text = is_small.then(|| read_document(path).ok()).flatten();
+    // Each Kubernetes object has metadata, so most dumps need not be parsed twice.
+    let text = text.filter(|text| text.contains(KIND) || !text.contains("metadata"));
+    let document = text.and_then(|text| serde_saphyr::from_str::<Value>(&text).ok());
+    document.is_some_and(|it| {
+        let has_short_forms = !it["pools"].is_null() || !it["databases"].is_null();
+        it["spec"].is_null() && (it["kind"] == KIND || has_short_forms)
+    })
+}
+
+pub(super) fn invalid(
+    file: &Path,
+    field: &str,
+    value: impl ToString,
+    expected: &str,
+) -> ExperimentError {
+    ExperimentError::Invalid {
+        path: file.to_owned(),
+        field: field.to_owned(),
+        value: value.to_string(),
+        expected: expected.to_owned(),
+    }
+}
+
+pub(super) fn within(
+    file: &Path,
+    field: &str,
+    value: u32,
+    min: u32,
+    max: u32,
+) -> Result<(), ExperimentError> {
+    if (min..=max).contains(&value) {
+        return Ok(());
+    }
+    Err(invalid(file, field, value, &format!("a number from {min} to {max}")))
 }
 
 /// Reads the text of an experiment or a timeline.

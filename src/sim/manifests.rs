@@ -1,13 +1,7 @@
 //! Puts the pods of rendered manifests on a cluster, as its scheduler would.
 
-mod operators;
-mod resources;
-
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::json;
-
-pub(crate) use self::resources::{derive_workloads, unjudged};
 use super::error::SimulationError;
 use super::placer::Placer;
 use super::simulation::Simulation;
@@ -15,64 +9,6 @@ use crate::api::{self, Object, Objects};
 use crate::framework::Registry;
 use crate::model::{Labels, PodKey, Selector, Str};
 use crate::offline::expand::missing_pods;
-use crate::placement::{HOST, ZONE};
-
-const EXAMPLE_ZONES: [&str; 3] = ["a", "b", "c"];
-/// The hosts of an example zone: enough for one member on each, within these limits.
-const EXAMPLE_HOSTS_MIN: usize = 3;
-const EXAMPLE_HOSTS_MAX: usize = 32;
-
-/// Three zones of empty nodes with room for these manifests, and with the labels that they select.
-pub(crate) fn example_nodes(rendered: &Objects) -> Vec<api::Node> {
-    let replicas = rendered.stateful_sets.iter().map(|set| set.spec.replicas.unwrap_or(1));
-    let largest = replicas.max().and_then(|count| usize::try_from(count).ok()).unwrap_or(0);
-    let hosts = largest.div_ceil(EXAMPLE_ZONES.len()).clamp(EXAMPLE_HOSTS_MIN, EXAMPLE_HOSTS_MAX);
-
-    let selected = selected_labels(rendered);
-    let named = selected.iter().filter(|(key, _)| *key == ZONE).map(|(_, zone)| *zone);
-    let mut zones: Vec<&str> = Vec::new();
-    for zone in named.chain(EXAMPLE_ZONES) {
-        if !zones.contains(&zone) && zones.len() < EXAMPLE_ZONES.len() {
-            zones.push(zone);
-        }
-    }
-
-    let room = json!({"cpu": "256", "memory": "2Ti", "ephemeral-storage": "64Ti", "pods": "250"});
-    // The hosts that the manifests name go to the zones in turn.
-    let named = selected.iter().filter(|(key, _)| *key == HOST).map(|(_, host)| *host);
-    let named: BTreeSet<&str> = named.collect();
-    let examples =
-        zones.iter().flat_map(|zone| (1..=hosts).map(move |host| (*zone, format!("{zone}{host}"))));
-    let examples = examples.filter(|(_, name)| !named.contains(&**name));
-    let own = zones.iter().copied().cycle().zip(named.iter().map(ToString::to_string));
-    let nodes = examples.chain(own).filter_map(|(zone, name)| {
-        let mut labels: BTreeMap<&str, &str> = selected.iter().copied().collect();
-        labels.extend([(HOST, &*name), (ZONE, zone)]);
-        let metadata = json!({"name": name, "labels": labels});
-        api::from_value(&json!({"metadata": metadata, "status": {"allocatable": room}})).ok()
-    });
-    nodes.collect()
-}
-
-/// The labels of nodes in the node selectors and required affinities of the workloads.
-fn selected_labels(rendered: &Objects) -> Vec<(&str, &str)> {
-    let sets = rendered.stateful_sets.iter().map(|set| &set.spec);
-    let workloads = sets.chain(rendered.deployments.iter().map(|one| &one.spec));
-    let mut labels = Vec::new();
-    for spec in workloads.filter_map(|workload| Some(&workload.template.as_ref()?.spec)) {
-        labels.extend(spec.node_selector.iter().map(|(key, value)| (&**key, &**value)));
-
-        let required =
-            spec.affinity.iter().filter_map(|all| all.node_affinity.as_ref()?.required.as_ref());
-        let terms = required.flat_map(|selector| &selector.node_selector_terms);
-        for rule in
-            terms.flat_map(|term| &term.match_expressions).filter(|one| &*one.operator == "In")
-        {
-            labels.extend(rule.values.iter().map(|value| (&*rule.key, &**value)));
-        }
-    }
-    labels
-}
 
 /// Adds the workloads of `rendered` to a cluster, in place of those with the same names. Returns
 /// the uids of their pods and custom resources. Pods that fit on no node stay pending.
@@ -141,7 +77,9 @@ fn schedule(
 
     let is_ours = pods.iter().any(|pod| &*pod.spec.scheduler_name == "quorate");
     let placer = if is_ours { Placer::Database } else { Placer::Parity };
-    Simulation::of_objects(String::new(), objects, None, 0, registry)?.nodes(placer, registry)
+    let simulation = Simulation::of_objects(String::new(), objects, None, 0, registry)?;
+    let settled = simulation.settled(&simulation.settings.with(placer)?, registry, None)?;
+    Ok(settled.pods.into_iter().map(|pod| (pod.key(), pod.spec.node_name)).collect())
 }
 
 /// The namespaces and selectors of the pods that are derived from custom resources. The real ones

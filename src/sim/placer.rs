@@ -6,6 +6,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
+use super::contender::BuiltIn;
 use super::error::SimulationError;
 use crate::config::{Base, EffectiveConfiguration, PluginPoints, Profile, SchedulerConfiguration};
 use crate::framework::{Framework, Registry};
@@ -18,8 +19,10 @@ use crate::snapshot::View;
 #[serde(rename_all = "camelCase")]
 pub enum Placer {
     /// The profile with the base `database`.
+    #[serde(alias = "quorate")]
     Database,
     /// The profile with the base `parity`.
+    #[serde(alias = "kube-scheduler")]
     Parity,
     /// A random node among those that the filters of the base `parity` accept.
     Random,
@@ -67,12 +70,21 @@ impl Placer {
     }
 }
 
+impl BuiltIn for Placer {
+    const ALL: &[Self] = &Placer::ALL;
+    const QUORATE: Self = Self::Database;
+
+    fn names(self) -> [&'static str; 2] {
+        [self.name(), self.title()]
+    }
+}
+
 impl FromStr for Placer {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let found = Self::ALL.into_iter().find(|placer| placer.name() == text);
-        found.ok_or_else(|| format!("expected {}", Self::ALL.map(Self::name).join(", ")))
+        Self::named(text)
+            .ok_or_else(|| format!("expected {}", Self::ALL.map(Self::name).join(", ")))
     }
 }
 
@@ -118,6 +130,25 @@ impl PlacerSettings {
             effective.profiles.iter_mut().for_each(|profile| profile.score.clear());
         }
         Ok(effective)
+    }
+
+    /// kube-scheduler as it is shipped.
+    pub(super) fn stock_rival(&self) -> Result<EffectiveConfiguration, SimulationError> {
+        let profiles = vec![Profile { base: Some(Base::Parity), ..Profile::default() }];
+        self.resolve(&SchedulerConfiguration { profiles, ..SchedulerConfiguration::default() })
+    }
+
+    /// Another configuration for the same failure domains.
+    pub(crate) fn alternative(
+        &self,
+        file: &Path,
+        registry: &Registry,
+    ) -> Result<EffectiveConfiguration, SimulationError> {
+        let mut other = Self::read(Some(file), registry)?;
+        if !other.declares_infrastructure() {
+            other.written.infrastructure.clone_from(&self.written.infrastructure);
+        }
+        other.as_written()
     }
 
     /// Reads failure domains from a file of kind Infrastructure, which must match the nodes of the

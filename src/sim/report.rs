@@ -12,12 +12,15 @@ pub use self::claims::{ClaimReport, ClaimsReport};
 use super::compare::StrategyResult;
 use super::databases::Databases;
 use super::experiment::Run;
+use super::input::Notes;
 use super::placer::Placer;
 use super::scaling::ScalingStep;
+pub use super::summary::Utilisation;
+use super::summary::{Summary, utilisation};
 use super::world::SimulatedCluster;
 use crate::api;
 use crate::api::wait::WaitRecord;
-use crate::model::{CPU, Instant, MEMORY, PodKey, Str};
+use crate::model::{Instant, PodKey, Str};
 use crate::placement::map::Map;
 use crate::placement::{HOST, RACK, ZONE};
 use crate::scheduler::Refusal;
@@ -50,6 +53,15 @@ pub struct SimulationReport {
     pub profile: Str,
     /// The number of objects of unknown kinds in the input, which are ignored.
     pub ignored: BTreeMap<Str, usize>,
+    /// The name of the row in `compare` that the other fields are about.
+    pub(crate) strategy: String,
+    #[serde(flatten)]
+    pub(crate) notes: Notes,
+    #[serde(flatten)]
+    pub(crate) summary: Summary,
+    /// With `--anew`, how the databases stand in the input.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) today: Option<Summary>,
     /// Invalid policies, which are ignored.
     pub refused_policies: Vec<RefusedPolicy>,
     /// The pods that were pending at the start and now have a node, in all runs.
@@ -97,6 +109,8 @@ pub struct RunReport {
     pub databases: Databases,
     /// The results of each scaling step.
     pub steps: Vec<ScalingStep>,
+    #[serde(skip)]
+    pub(crate) summary: Summary,
     /// The nodes of the databases at the end.
     #[serde(skip)]
     pub map: Option<Map>,
@@ -124,15 +138,6 @@ pub struct PodReport {
     pub wait_seconds: Option<u64>,
 }
 
-/// The requested part of a resource. CPU is in milli-CPU, memory in bytes.
-#[derive(Clone, Debug, Serialize)]
-#[serde(rename_all = "camelCase")]
-pub struct Utilisation {
-    pub requested: i64,
-    pub allocatable: i64,
-    pub percent: f64,
-}
-
 /// How the replicas of a workload are spread.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -156,17 +161,26 @@ pub struct LevelSpread {
 impl StrategyResult {
     /// Combines all runs.
     pub fn of_runs(profile: Placer, runs: &[RunReport]) -> Self {
-        Self {
+        let results = runs.iter().map(|run| Self {
             profile,
-            placed: runs.iter().map(|run| run.placed).sum(),
-            pending: runs.iter().map(|run| run.pending).sum(),
-            databases: Databases::worst_of(runs.iter().map(|run| &run.databases)),
-            map: runs.first().and_then(|run| run.map.clone()),
-        }
+            name: String::new(),
+            placed: run.placed,
+            pending: run.pending,
+            proven: None,
+            summary: run.summary.clone(),
+            databases: run.databases.clone(),
+            map: run.map.clone(),
+        });
+        Self::sum(profile, results.collect())
     }
 }
 
 impl SimulationReport {
+    /// Whether no strategy had a pod to place.
+    pub(crate) fn is_idle(&self) -> bool {
+        self.pods.is_empty() && self.runs.iter().all(|run| run.steps.is_empty())
+    }
+
     pub fn new(simulated: Simulated, runs: Vec<RunReport>, compare: Vec<StrategyResult>) -> Self {
         let mut hash = Xxh3::new();
         runs.iter().for_each(|run| hash.update(run.decisions_hash.as_bytes()));
@@ -174,17 +188,23 @@ impl SimulationReport {
             [only] => only.decisions_hash.clone(),
             _ => format!("{:016x}", hash.digest()),
         };
+        let StrategyResult { name, placed, pending, summary, databases, .. } =
+            StrategyResult::of_runs(Placer::Database, &runs);
         Self {
             schema: SCHEMA,
+            strategy: name,
+            notes: Notes::default(),
+            summary,
+            today: None,
             simulation: simulated.name,
             seed: simulated.seed,
             profile: simulated.profile,
             ignored: simulated.ignored,
             refused_policies: simulated.refused_policies,
-            placed: runs.iter().map(|run| run.placed).sum(),
-            pending: runs.iter().map(|run| run.pending).sum(),
+            placed,
+            pending,
             decisions_hash,
-            databases: Databases::worst_of(runs.iter().map(|run| &run.databases)),
+            databases,
             compare,
             pods: runs.iter().flat_map(|run| run.pods.iter().cloned()).collect(),
             claims: runs.iter().flat_map(|run| run.claim_rows.iter().cloned()).collect(),
@@ -219,6 +239,7 @@ impl RunReport {
             decisions_hash: world.scheduler.decisions_hash(),
             databases,
             steps: Vec::new(),
+            summary: Summary::default(),
             map: None,
             pods,
             claim_rows,
@@ -239,23 +260,6 @@ fn pod_report(world: &SimulatedCluster, pod: &api::Pod) -> Option<PodReport> {
         u64::try_from(wait.until.as_second() - start.as_second()).ok()
     });
     Some(PodReport { namespace, name, node, refusals, wait_seconds })
-}
-
-fn utilisation(snapshot: &Snapshot) -> BTreeMap<Str, Utilisation> {
-    let columns = snapshot.nodes().columns();
-    let rows = [CPU, MEMORY].into_iter().filter_map(|name| {
-        let resource = columns.resource(name)?;
-        let sum = |column: &[i64]| {
-            let nodes = snapshot.nodes().present().iter();
-            nodes.map(|node| column[node.index()]).fold(0, i64::saturating_add)
-        };
-        let requested = sum(columns.requested(resource));
-        let allocatable = sum(columns.allocatable(resource));
-        let percent = 100.0 * requested as f64 / (allocatable.max(1)) as f64;
-        let percent = (percent * 100.0).round() / 100.0;
-        Some((Str::from(name), Utilisation { requested, allocatable, percent }))
-    });
-    rows.collect()
 }
 
 /// The spread of each workload with a pod that was pending, including its older pods.

@@ -87,9 +87,7 @@ impl Scaled<'_> {
     /// Takes the pods of the StatefulSet out of the list, except for those of its first size.
     pub fn hold_back(&mut self, objects: &mut Objects, pending: &mut Vec<api::Pod>) {
         let key = self.set.key();
-        if let Some(set) = objects.stateful_sets.iter_mut().find(|set| set.key() == key) {
-            set.spec.replicas = self.set.spec.replicas;
-        }
+        self.store_size(objects);
         let is_own = |pod: &api::Pod| {
             let owner = pod.metadata.controller();
             pod.metadata.namespace == key.namespace
@@ -98,6 +96,14 @@ impl Scaled<'_> {
         self.pods = pending.iter().filter(|pod| is_own(pod)).cloned().collect();
         let later: Vec<PodKey> = self.pods.iter().skip(self.replicas).map(Object::key).collect();
         pending.retain(|pod| !later.contains(&pod.key()));
+    }
+
+    /// Gives the StatefulSet among the objects its current size.
+    pub(super) fn store_size(&self, objects: &mut Objects) {
+        let key = self.set.key();
+        if let Some(set) = objects.stateful_sets.iter_mut().find(|set| set.key() == key) {
+            set.spec.replicas = i32::try_from(self.replicas).ok();
+        }
     }
 
     /// Runs all steps, each one until nothing changes any more.

@@ -1,56 +1,53 @@
 //! Runs a simulation of an experiment or a dump.
 
+mod best;
+mod play;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::sync::Arc;
 
 use xxhash_rust::xxh3::Xxh3;
 
+pub(super) use self::play::Stage;
+use super::anew::start_over;
 use super::compare::StrategyResult;
-use super::databases::{Databases, picture_with};
+use super::contender::Contender;
 use super::error::SimulationError;
-use super::exact::{self, ExactError};
-use super::experiment::{Experiment, Run, Trace};
+use super::experiment::Run;
+use super::input::{Input, Notes};
 use super::placer::{Placer, PlacerSettings};
 use super::report::{RefusedPolicy, RunReport, Simulated, SimulationReport};
-use super::scaling::{Scaled, Scaling};
-use super::volumes::Storage;
-use super::world::{MessageDelays, SimulatedCluster};
+use super::scaling::Scaling;
+use super::summary::Summary;
+use crate::analysis::extenders::forget_managed_resources;
+use crate::api::Object;
 use crate::api::decode::Objects;
-use crate::api::hold::HOLD;
-use crate::api::moves::PLACEHOLDER_LABEL;
-use crate::api::{self, Object};
 use crate::config::{Base, EffectiveConfiguration};
-use crate::framework::{Framework, ProfileError, Registry};
+use crate::framework::Registry;
 use crate::groups::Catalogue;
-use crate::model::{Instant, PodKey, Str};
-use crate::offline::admission::admit;
-use crate::offline::expand::missing_pods;
-use crate::offline::input::{read_isolated, read_snapshot};
-use crate::offline::openb::{self};
-use crate::placement::map::Map;
-use crate::placement::{FailureDomains, State, Topology};
-use crate::scheduler::{Event, Scheduler, Setup, topology};
+use crate::model::Str;
+use crate::placement::Topology;
+use crate::scheduler::topology;
 use crate::snapshot::{PodInfo, Snapshot};
 
 /// A simulation: a cluster, its new pods, and the profile that schedules them.
 pub struct Simulation {
     pub name: String,
     pub seed: u64,
-    pub(super) settings: PlacerSettings,
-    configuration: EffectiveConfiguration,
-    pub(super) topology: Topology,
+    pub(crate) settings: PlacerSettings,
+    pub(crate) configuration: EffectiveConfiguration,
+    pub(crate) topology: Topology,
     /// The strategies to compare, unless the command line has others.
-    compare: Vec<Placer>,
+    pub(crate) compare: Vec<Contender<Placer>>,
+    pub(crate) notes: Notes,
+    /// How the databases stood before they were taken off their nodes.
+    today: Option<Summary>,
     scale: Vec<Scaling>,
     pub(super) objects: Objects,
     /// The time from one pod to the next. Without it all pods are there from the start.
     interval: Option<std::time::Duration>,
     runs: Vec<Run>,
 }
-
-/// A cluster, its new pods, and the StatefulSets to scale.
-type Cluster<'a> = (Objects, Vec<api::Pod>, Vec<Scaled<'a>>);
 
 /// The progress of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -63,39 +60,32 @@ pub struct RunProgress {
 impl Simulation {
     /// Reads an experiment from a folder.
     pub fn of_experiment(path: &Path, registry: &Registry) -> Result<Self, SimulationError> {
-        let (experiment, folder) = Experiment::read(path)?;
-        let configuration = experiment.configuration.as_ref().map(|file| folder.join(file));
-        let mut objects = Objects::default();
-        objects.nodes = experiment.nodes();
-        objects.csi_nodes = experiment.csi_nodes();
-        for manifest in &experiment.manifests {
-            objects.extend(read_snapshot(&folder.join(manifest))?)?;
+        Self::of_input(Input::of_experiment(path, &[])?, None, registry)
+    }
+
+    /// Schedules what is pending in any input. `configuration` replaces that of an experiment.
+    pub(crate) fn of_input(
+        mut input: Input,
+        configuration: Option<&Path>,
+        registry: &Registry,
+    ) -> Result<Self, SimulationError> {
+        input.complete(&registry.presets().all().unwrap_or_default())?;
+        let own = input.configuration();
+        let Input { path, objects, experiment, notes, .. } = input;
+        let path = path.canonicalize().ok().filter(|_| experiment.is_some()).unwrap_or(path);
+        let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let configuration = configuration.or(own.as_deref());
+
+        let mut simulation = Self::of_objects(name, objects, configuration, 0, registry)?;
+        simulation.notes = notes;
+        if let Some((experiment, _)) = experiment {
+            simulation.compare_with(&experiment.compare);
+            simulation.seed = experiment.seed;
+            simulation.interval = Some(experiment.arrivals.interval());
+            simulation.runs = experiment.runs();
+            simulation.scale = experiment.scale;
         }
-        for manifest in &experiment.isolated_manifests {
-            objects.extend(read_isolated(&folder, manifest)?)?;
-        }
-        for workload in &experiment.workloads {
-            workload.add_to(&mut objects, &folder)?;
-        }
-        if let Some(trace) = &experiment.trace {
-            read_trace(trace, &folder, &mut objects)?;
-        }
-        let name = path.canonicalize().unwrap_or_else(|_| path.to_owned());
-        let name = name.file_name().map(|name| name.to_string_lossy().into_owned());
-        let settings = PlacerSettings::read(configuration.as_deref(), registry)?;
-        let configuration = settings.as_written()?;
-        Ok(Self {
-            name: name.unwrap_or_default(),
-            seed: experiment.seed,
-            topology: topology(&configuration)?,
-            configuration,
-            settings,
-            compare: experiment.compare.clone(),
-            scale: experiment.scale.clone(),
-            objects,
-            interval: Some(experiment.arrivals.interval()),
-            runs: experiment.runs(),
-        })
+        Ok(simulation)
     }
 
     /// Reads a dump, and schedules its pending pods.
@@ -105,8 +95,8 @@ impl Simulation {
         seed: u64,
         registry: &Registry,
     ) -> Result<Self, SimulationError> {
-        let name = path.file_name().map(|n| n.to_string_lossy().into_owned()).unwrap_or_default();
-        Self::of_objects(name, read_snapshot(path)?, configuration, seed, registry)
+        let input = Input::read(&[path.to_owned()], true)?;
+        Ok(Self { seed, ..Self::of_input(input, configuration, registry)? })
     }
 
     /// Schedules what is pending among these objects.
@@ -126,6 +116,8 @@ impl Simulation {
             configuration,
             settings,
             compare: Vec::new(),
+            notes: Notes::default(),
+            today: None,
             scale: Vec::new(),
             objects,
             interval: None,
@@ -144,7 +136,23 @@ impl Simulation {
 
     /// Replaces the strategies of the experiment.
     pub fn compare_with(&mut self, placers: &[Placer]) {
-        self.compare = placers.to_vec();
+        self.compare = placers.iter().copied().map(Contender::built_in).collect();
+    }
+
+    /// Takes all databases off their nodes, so that they are placed as on their first day.
+    pub(crate) fn place_anew(&mut self) {
+        forget_managed_resources(&mut self.objects);
+        let cluster =
+            Snapshot::from_objects(&self.objects, Some(self.settings.presets.catalogue()));
+        let view = cluster.view();
+        let members = self.objects.pods.iter().filter(|pod| {
+            let pod = PodInfo::of_object(pod);
+            let is_fixed = pod.terminal || pod.is_of("Node") || pod.is_of("DaemonSet");
+            !is_fixed && !view.memberships(&pod).is_empty()
+        });
+        let members: BTreeSet<_> = members.map(Object::key).collect();
+        self.today = (!members.is_empty()).then(|| Summary::of(&cluster, &self.topology).0);
+        self.notes.defaults.extend(start_over(&mut self.objects, &members));
     }
 
     /// Runs the simulation. `progress` is called with the progress of each run.
@@ -153,44 +161,78 @@ impl Simulation {
         registry: &Registry,
         mut progress: impl FnMut(&Run, RunProgress),
     ) -> Result<SimulationReport, SimulationError> {
-        let reports = self.run_all(&self.configuration, self.seed, registry, &mut progress)?;
-        let mut compare = vec![StrategyResult::of_runs(self.placer(), &reports)];
-        for placer in self.rivals() {
-            compare.push(self.result_of(placer, self.seed, registry, &mut progress)?);
+        let main = self.main();
+        let configuration = self.configuration_of(&main)?;
+        let reports = self.run_all(&configuration, self.seed, registry, &mut progress)?;
+        let mut compare = Vec::new();
+        for contender in self.contenders() {
+            compare.push(match contender.name() == main.name() {
+                true => StrategyResult::of_runs(main.strategy, &reports).of(&main),
+                false => self.result_of(&contender, self.seed, registry, &mut progress)?,
+            });
         }
-        compare.sort_by_key(|row| row.profile);
         let simulated = Simulated {
             name: self.name.clone(),
             seed: self.seed,
-            profile: self.profile(),
+            profile: profile_of(&configuration),
             ignored: self.ignored(),
             refused_policies: self.refused_policies(),
         };
-        Ok(SimulationReport::new(simulated, reports, compare))
+        let report = SimulationReport::new(simulated, reports, compare);
+        let strategy = main.title().to_owned();
+        Ok(SimulationReport {
+            strategy,
+            notes: self.notes.clone(),
+            today: self.today.clone(),
+            ..report
+        })
     }
 
-    /// The strategies that [`Self::run`] reports on.
-    pub(crate) fn placers(&self) -> Vec<Placer> {
-        let mut placers = self.rivals();
-        placers.insert(self.placer());
-        placers.into_iter().collect()
+    /// The strategy whose pods the report lists: the first configuration to compare, or else that
+    /// of the simulation.
+    pub(crate) fn main(&self) -> Contender<Placer> {
+        let first = self.compare.iter().find(|it| it.own.is_some());
+        first.cloned().unwrap_or_else(|| Contender::built_in(self.placer()))
+    }
+
+    /// The strategies that [`Self::run`] reports on. Quorate is one of them, unless the user
+    /// compares a configuration with something else.
+    pub(crate) fn contenders(&self) -> Vec<Contender<Placer>> {
+        if self.main().own.is_some() {
+            let own = (self.compare.len() == 1).then(|| Contender::built_in(self.placer()));
+            return self.compare.iter().cloned().chain(own).collect();
+        }
+        let rivals = self.compare.iter().flat_map(|it| [it.strategy, Placer::Database]);
+        let placers: BTreeSet<Placer> = rivals.chain([self.placer()]).collect();
+        placers.into_iter().map(Contender::built_in).collect()
+    }
+
+    /// kube-scheduler has its own defaults, unless the configuration of the simulation is for it.
+    pub(crate) fn configuration_of(
+        &self,
+        contender: &Contender<Placer>,
+    ) -> Result<EffectiveConfiguration, SimulationError> {
+        match (&contender.own, contender.strategy) {
+            (Some((_, configuration)), _) => Ok(configuration.clone()),
+            (None, placer) if placer == self.placer() => Ok(self.configuration.clone()),
+            (None, Placer::Parity) => self.settings.stock_rival(),
+            (None, placer) => self.settings.with(placer),
+        }
     }
 
     /// The result of one strategy with this seed.
     pub(super) fn result_of(
         &self,
-        placer: Placer,
+        contender: &Contender<Placer>,
         seed: u64,
         registry: &Registry,
         progress: &mut dyn FnMut(&Run, RunProgress),
     ) -> Result<StrategyResult, SimulationError> {
-        let configuration = match placer {
-            Placer::Exact => return self.exact(seed, registry),
-            _ if placer == self.placer() => self.configuration.clone(),
-            _ => self.settings.with(placer)?,
-        };
-        let runs = self.run_all(&configuration, seed, registry, progress)?;
-        Ok(StrategyResult::of_runs(placer, &runs))
+        if contender.strategy == Placer::Exact {
+            return self.exact(seed, registry);
+        }
+        let runs = self.run_all(&self.configuration_of(contender)?, seed, registry, progress)?;
+        Ok(StrategyResult::of_runs(contender.strategy, &runs).of(contender))
     }
 
     /// Adds all that the results depend on to a hash, except for the seed.
@@ -200,79 +242,12 @@ impl Simulation {
         self.objects.changes().for_each(|change| hash.update(format!("{change:?}").as_bytes()));
     }
 
-    /// The node of each pod, after a strategy has placed those that are pending.
-    pub(super) fn nodes(
-        &self,
-        placer: Placer,
-        registry: &Registry,
-    ) -> Result<BTreeMap<PodKey, Str>, SimulationError> {
-        let scheduler = self.scheduler(&self.settings.with(placer)?, registry, self.seed)?;
-        let mut world = SimulatedCluster::new(scheduler, MessageDelays::default(), self.seed);
-        let run = Run { name: String::new(), nodes_percent: 100 };
-        let (mut objects, pending, _) = self.cluster(&run)?;
-
-        objects.pods.drain(..).for_each(|pod| world.list_pod(pod));
-        list_objects(&mut world, &objects);
-        world.list_storage(&objects);
-        pending.into_iter().for_each(|pod| world.list_pod(pod));
-        world.run(|_| {});
-        Ok(world.api.pods().map(|pod| (pod.key(), pod.spec.node_name.clone())).collect())
-    }
-
-    /// Quorate runs with the defaults of its chart. Its rivals have no pods of their own.
-    fn scheduler(
-        &self,
-        configuration: &EffectiveConfiguration,
-        registry: &Registry,
-        seed: u64,
-    ) -> Result<Scheduler, ProfileError> {
-        let mut setup = Setup::of_chart(seed, self.objects.time());
-        setup.holds.take_if(|_| configuration.profiles.iter().all(|it| it.base == Base::Parity));
-        setup.scheduler(configuration, registry)
-    }
-
     /// The profile that schedules the pods.
     fn placer(&self) -> Placer {
         match self.configuration.profiles.first().map(|profile| profile.base) {
             Some(Base::Parity) => Placer::Parity,
             _ => Placer::Database,
         }
-    }
-
-    /// The result of the strategy `exact`.
-    fn exact(&self, seed: u64, registry: &Registry) -> Result<StrategyResult, SimulationError> {
-        if self.settings.declares_infrastructure() {
-            return Err(ExactError::Infrastructure.into());
-        }
-        let configuration = self.settings.with(Placer::Exact)?;
-        let profile = configuration.profiles.first().ok_or(ProfileError::None)?;
-        let framework = Framework::new(profile, registry)?;
-        let mut placed = 0;
-        let mut pending = 0;
-        let mut databases = Vec::new();
-        let mut map = None;
-        for run in &self.runs {
-            let (objects, pods, _) = self.cluster(run)?;
-            let mut picture = picture_with(&objects, objects.pods.iter(), &self.settings.presets);
-            let pods: Vec<_> = pods.iter().map(|pod| Arc::new(PodInfo::new(pod))).collect();
-            let left_out = exact::place(&framework, &mut picture, &pods)?;
-            placed += pods.len() - left_out;
-            pending += left_out;
-            databases.push(Databases::of(&picture, &self.topology, seed));
-            map.get_or_insert_with(|| self.map(&picture));
-        }
-        let databases = Databases::worst_of(&databases);
-        Ok(StrategyResult { profile: Placer::Exact, placed, pending, databases, map })
-    }
-
-    /// The strategies to compare. `database` is always one of them, unless there are none.
-    fn rivals(&self) -> BTreeSet<Placer> {
-        let mut rivals: BTreeSet<Placer> = self.compare.iter().copied().collect();
-        if !rivals.is_empty() {
-            rivals.insert(Placer::Database);
-        }
-        rivals.remove(&self.placer());
-        rivals
     }
 
     /// The number of objects of unknown kinds in the input.
@@ -304,8 +279,7 @@ impl Simulation {
 
     /// The name of the profile.
     pub fn profile(&self) -> Str {
-        let first = self.configuration.profiles.first();
-        first.map(|profile| profile.scheduler_name.clone()).unwrap_or_default()
+        profile_of(&self.configuration)
     }
 
     fn run_all(
@@ -320,117 +294,8 @@ impl Simulation {
         };
         self.runs.iter().map(run_once).collect()
     }
-
-    fn run_once(
-        &self,
-        run: &Run,
-        configuration: &EffectiveConfiguration,
-        seed: u64,
-        registry: &Registry,
-        mut progress: impl FnMut(RunProgress),
-    ) -> Result<RunReport, SimulationError> {
-        let scheduler = self.scheduler(configuration, registry, seed)?;
-        let mut world = SimulatedCluster::new(scheduler, MessageDelays::default(), seed);
-        let (mut objects, pending, mut scaled) = self.cluster(run)?;
-        let waiting: Vec<_> = pending.iter().map(Object::key).collect();
-        for pod in objects.pods.drain(..) {
-            world.list_pod(pod);
-        }
-        list_objects(&mut world, &objects);
-        world.list_storage(&objects);
-        let mut at = Instant::default();
-        for pod in pending {
-            match self.interval {
-                Some(interval) => {
-                    world.create_at(at, pod);
-                    at = at.plus(interval);
-                }
-                None => world.list_pod(pod),
-            }
-        }
-        let pods = waiting.len();
-        world.run(|world| {
-            let lengths = world.scheduler.queue_lengths();
-            let waiting = lengths.active + lengths.backoff + lengths.unschedulable + lengths.gated;
-            progress(RunProgress { pods, bound: world.bound(), waiting });
-        });
-        let count = |world: &SimulatedCluster| {
-            Databases::of(
-                &picture_with(&objects, world.api.pods(), &self.settings.presets),
-                &self.topology,
-                seed,
-            )
-        };
-        let steps = scaled.iter_mut().flat_map(|set| set.run(&mut world, count)).collect();
-        let picture = picture_with(&objects, world.api.pods(), &self.settings.presets);
-        let databases = Databases::of(&picture, &self.topology, seed);
-        let mut report = RunReport::new(run, &world, &waiting, &objects.replica_sets, databases);
-        report.steps = steps;
-        report.map = Some(self.map(&picture));
-        Ok(report)
-    }
-
-    fn map(&self, picture: &Snapshot) -> Map {
-        let view = picture.view();
-        Map::in_state(&view, &FailureDomains::of(&view, &self.topology), None, State::Placement)
-    }
-
-    /// The cluster of a run, its new pods, and its scaling steps.
-    fn cluster(&self, run: &Run) -> Result<Cluster<'_>, SimulationError> {
-        let mut objects = self.objects.clone();
-        let percent = run.nodes_percent as usize;
-        let mut share = 0;
-        objects.nodes.retain(|_| {
-            share += percent;
-            let taken = share >= 100;
-            share %= 100;
-            taken
-        });
-        let profile = self.profile();
-        let scaled = self.scale.iter().enumerate();
-        let scaled = scaled.map(|(index, scaling)| scaling.widen(index, &mut objects));
-        let mut scaled = scaled.collect::<Result<Vec<_>, _>>()?;
-        let missing = missing_pods(&mut objects)?;
-        let mut pods = std::mem::take(&mut objects.pods);
-        // Finished pods use nothing, not even their names.
-        pods.retain(|pod| !pod.is_terminal());
-        pods.extend(missing);
-        pods.iter_mut().for_each(|pod| admit(pod, &objects.priority_classes));
-        let holds: Vec<_> = pods.extract_if(.., |pod| is_request_for_room(pod)).collect();
-        // All pending pods are scheduled, whatever their schedulerName. Others are pending again if
-        // they are evicted.
-        pods.iter_mut().for_each(|pod| pod.spec.scheduler_name = profile.clone());
-        let (mut pending, placed): (Vec<_>, Vec<_>) =
-            pods.into_iter().partition(|pod| pod.spec.node_name.is_empty());
-        objects.pods = placed;
-        objects.pods.extend(holds);
-        let start = self.objects.time();
-        for claim in objects.persistent_volume_claims.iter_mut() {
-            // A claim without a time would count as old once it is bound.
-            if claim.spec.volume_name.is_empty() {
-                claim.metadata.creation_timestamp.get_or_insert(start);
-            }
-        }
-        scaled.iter_mut().for_each(|set| set.hold_back(&mut objects, &mut pending));
-        Ok((objects, pending, scaled))
-    }
 }
 
-/// Whether a pod is a hold or a placeholder. The simulated Quorate takes it over.
-fn is_request_for_room(pod: &api::Pod) -> bool {
-    [HOLD, PLACEHOLDER_LABEL].iter().any(|label| pod.metadata.labels.contains_key(label))
-}
-
-fn read_trace(trace: &Trace, folder: &Path, objects: &mut Objects) -> Result<(), SimulationError> {
-    objects.nodes.extend(openb::read_nodes(&folder.join(&trace.nodes))?);
-    objects.pods.extend(openb::read_pods(&folder.join(&trace.pods))?);
-    Ok(())
-}
-
-/// Shows the scheduler the initial objects, except for pods and for the storage that
-/// [`SimulatedCluster`] manages.
-fn list_objects(world: &mut SimulatedCluster, objects: &Objects) {
-    for change in objects.changes().filter(|change| !Storage::keeps(change)) {
-        world.list(Event::Object(change));
-    }
+fn profile_of(configuration: &EffectiveConfiguration) -> Str {
+    configuration.profiles.first().map(|it| it.scheduler_name.clone()).unwrap_or_default()
 }

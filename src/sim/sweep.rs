@@ -65,7 +65,7 @@ pub(crate) struct SweepReport {
     pub subject: Subject,
     /// The statistics of each strategy, by the name of the figure.
     pub summary: BTreeMap<String, Vec<Statistics>>,
-    runs: Vec<SweepRun>,
+    pub runs: Vec<SweepRun>,
 }
 
 /// One figure of one strategy over all seeds.
@@ -218,7 +218,7 @@ fn summary(strategies: &[String], runs: &[SweepRun]) -> BTreeMap<String, Vec<Sta
 }
 
 impl Statistics {
-    fn of(profile: &str, mut values: Vec<u64>) -> Option<Self> {
+    pub fn of(profile: &str, mut values: Vec<u64>) -> Option<Self> {
         values.sort_unstable();
         let min = *values.first()?;
         let max = *values.last()?;

@@ -160,20 +160,26 @@ impl SimulatedCluster {
     pub fn run(&mut self, mut progress: impl FnMut(&SimulatedCluster)) {
         self.scheduler.observe(self.now, Event::Synced);
         let mut effects = Vec::new();
+        let mut due = Some(self.now);
         loop {
-            let wake = self.scheduler.advance(self.now, self.credit(), &mut effects);
+            // As in the daemon, the scheduler sleeps until it has news or its own time comes.
+            if due.is_some_and(|due| due <= self.now) {
+                due = self.scheduler.advance(self.now, self.credit(), &mut effects);
+            }
             for effect in effects.drain(..) {
                 self.send(effect);
             }
             progress(self);
             let next = self.under_way.next_at();
-            let wake = wake.filter(|_| !self.is_quiet());
+            let wake = due.filter(|_| !self.is_quiet());
             let Some(at) = next.into_iter().chain(wake).min() else {
                 return;
             };
             self.note_progress(next.is_none());
             self.now = self.now.max(at);
-            self.happen();
+            if self.happen() {
+                due = Some(self.now);
+            }
         }
     }
 
@@ -199,8 +205,9 @@ impl SimulatedCluster {
         Credit { binds: BINDS_UNDER_WAY_MAX.saturating_sub(self.calls_under_way) }
     }
 
-    /// Handles all events that are due.
-    fn happen(&mut self) {
+    /// Handles all events that are due. Returns whether the scheduler has seen any.
+    fn happen(&mut self) -> bool {
+        let mut has_news = false;
         while let Some((_, what)) = self.under_way.pop_due(self.now) {
             match what {
                 SimulatedEvent::Seen(event) => {
@@ -208,6 +215,7 @@ impl SimulatedCluster {
                         self.calls_under_way = self.calls_under_way.saturating_sub(1);
                     }
                     self.scheduler.observe(self.now, *event);
+                    has_news = true;
                 }
                 SimulatedEvent::Called(effect) => self.answer(&effect),
                 SimulatedEvent::Created(pod) => {
@@ -231,6 +239,7 @@ impl SimulatedCluster {
                 SimulatedEvent::Polled => self.publish_room(),
             }
         }
+        has_news
     }
 
     fn send(&mut self, effect: Effect) {

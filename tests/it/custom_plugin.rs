@@ -156,6 +156,9 @@ fn simulate_and_plan_choose_the_node_that_the_plugin_prefers() {
         let simulated = run_json(&["simulate", "--snapshot", &dump, "--config", &config]);
         assert_eq!(simulated["pods"][0]["node"], expected, "{simulated:#}");
 
+        let compared = run_json(&["simulate", &dump, "--compare", &format!("{config},quorate")]);
+        assert_eq!(compared["pods"][0]["node"], expected, "{compared:#}");
+
         let plan = run_json(&["plan", "--snapshot", &dump, "--config", &config]);
         assert_eq!(plan["moves"][0]["to"], expected, "{plan:#}");
     }

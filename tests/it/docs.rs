@@ -12,7 +12,7 @@ use crate::command::quorate;
 /// Folders that are not part of the source.
 const FOREIGN: [&str; 2] = ["target", ".git"];
 /// The pages directly in `docs/` can be read in one sitting.
-const MANUAL_WORDS_MAX: usize = 10_000;
+const MANUAL_WORDS_MAX: usize = 8_000;
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))

@@ -98,6 +98,7 @@ mod secrets;
 #[cfg(feature = "kubernetes")]
 mod shadow;
 mod simulations;
+mod simulator;
 #[cfg(feature = "kubernetes")]
 mod stateful_sets;
 #[cfg(feature = "kubernetes")]

@@ -20,7 +20,11 @@ impl Step {
 }
 
 fn steps() -> Vec<Step> {
-    let steps = PAGE.split("\n    $ ").skip(1).map(|text| {
+    steps_of(PAGE)
+}
+
+fn steps_of(page: &'static str) -> Vec<Step> {
+    let steps = page.split("\n    $ ").skip(1).map(|text| {
         let (line, rest) = text.split_once('\n').unwrap_or((text, ""));
         let block = rest.lines().take_while(|line| line.is_empty() || line.starts_with("    "));
         let shown = block.map(str::trim).filter(|line| !["", "…"].contains(line));
@@ -73,6 +77,16 @@ fn the_commands_for_the_demo_print_what_the_page_shows() {
         let result = check(&home, step);
         let names_database = ["ledger", "orders", "queue"].iter().any(|name| result.contains(name));
         assert!(names_database, "{}: {result}", step.line);
+    }
+}
+
+#[test]
+fn the_simulator_prints_what_its_page_and_the_readme_show() {
+    let manual = include_str!("../../docs/simulate.md");
+    assert!(manual.contains(include_str!("../../simulations/small.yaml")));
+    for steps in [manual, include_str!("../../README.md")].map(steps_of) {
+        assert!(!steps.is_empty(), "the commands were not found");
+        steps.iter().for_each(|step| _ = check(Path::new(env!("CARGO_MANIFEST_DIR")), step));
     }
 }
 

@@ -91,7 +91,7 @@ pub(super) fn if_lost(
 }
 
 /// The hosts that these losses take.
-pub(super) fn lost_hosts(
+pub(crate) fn lost_hosts(
     question: &AuditQuestion<'_>,
     domains: &FailureDomains,
 ) -> Result<NodeSet, LossError> {

@@ -52,6 +52,7 @@ pub(crate) use drain::drain_with_waits;
 pub use drain::{DrainReport, DrainStep, DrainedNode, drain};
 pub use field_change::{FieldChange, Operation};
 pub(crate) use gates::{Gate, add_fragile};
+pub(crate) use losses::lost_hosts;
 pub use losses::{Loss, LossError};
 pub use new_volumes::{data_loss, missing_volume};
 pub(crate) use obstacle::Obstacle;

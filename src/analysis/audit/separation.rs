@@ -13,13 +13,16 @@ use super::rules::RuleChange;
 use crate::analysis::replay::{Progress, Replay};
 use crate::moves::{Procedure, Search, crowded_members};
 use crate::placement::{GroupStanding, LevelDomains, UnitKind};
-use crate::safety::{Blocker, Restriction, members_are_up, restrictions};
+use crate::safety::{Blocker, Crowding, Restriction, members_are_up, restrictions};
 use crate::snapshot::Member;
 use crate::steps::{Brief, Command, Step, by_hand};
 
 /// No command restarts all members if one of them has such a restriction.
 const NO_RESTARTS: [Restriction; 3] =
     [Restriction::Protected, Restriction::Sealed, Restriction::LocalData];
+
+/// More moves are left to `quorate plan`, so that one large database does not hold up the map.
+const MOVES_MAX: u32 = 8;
 
 pub(super) struct Separation<'s, 'a> {
     pub remedies: &'s Remedies<'a>,
@@ -37,6 +40,16 @@ impl<'s> Separation<'s, '_> {
         };
         if let Err(down) = members_are_up(self.replay.view, self.group, None, &BTreeSet::new()) {
             return Obstacle::from(down).into_step().into();
+        }
+
+        let moves = Crowding::of(self.group, &self.replay.domains).moves_min();
+        if moves > MOVES_MAX {
+            let plan = Command::quorate("plan").operand(self.group.key.database());
+            return Step::inspect(
+                format!("move {moves} or more members, as this plan shows"),
+                plan,
+            )
+            .into();
         }
 
         let rules = self.remedies.rules(self.group, &self.level.key, first);

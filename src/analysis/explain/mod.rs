@@ -142,7 +142,6 @@ pub fn explain(question: &ExplainQuestion<'_>) -> Result<Explanation, CycleError
     }
     let Filtered { feasible, diagnosis, .. } = framework.filter(&info, view)?;
     let verdicts = verdicts(framework, &info, view, &feasible)?;
-    let best = best(question, &info, &feasible)?;
     let down = question.node.and_then(|_| down_reason(view, &info.uid));
 
     let mut unblock = match question.node.zip(down) {
@@ -161,21 +160,51 @@ pub fn explain(question: &ExplainQuestion<'_>) -> Result<Explanation, CycleError
         first.cause += &format!(" (the Move {} is in progress)", object.metadata.name);
     }
 
+    let stages = (framework, question.profile);
+    let explanation =
+        filters_and_scores(stages, view, (&info, question.node), &verdicts, &feasible)?;
+    Ok(Explanation { down, unblock, ..explanation })
+}
+
+/// Why a scheduler has chosen this node, in the cluster that it saw.
+pub(crate) fn explain_decision(
+    stages: Stages<'_>,
+    view: &View<'_>,
+    pod: &PodInfo,
+    node: &Str,
+) -> Result<Explanation, CycleError> {
+    // The filters would try the nominated node alone.
+    let pod = &PodInfo { nominated_node: Str::default(), ..pod.clone() };
+    let feasible = stages.0.filter(pod, view)?.feasible;
+    let verdicts = verdicts(stages.0, pod, view, &feasible)?;
+    filters_and_scores(stages, view, (pod, Some(node)), &verdicts, &feasible)
+}
+
+/// The plugins of a profile, and the profile with their weights.
+type Stages<'a> = (&'a Framework, &'a EffectiveProfile);
+
+fn filters_and_scores(
+    stages: Stages<'_>,
+    view: &View<'_>,
+    (pod, node): (&PodInfo, Option<&Str>),
+    verdicts: &[StageVerdict],
+    feasible: &[NodeIndex],
+) -> Result<Explanation, CycleError> {
     Ok(Explanation {
         schema: SCHEMA,
-        namespace: info.key.namespace.clone(),
-        pod: info.key.name.clone(),
-        node: question.node.cloned(),
-        down,
-        profile: framework.scheduler_name.clone(),
-        scheduler: info.template.scheduler_name.clone(),
-        groups: view.memberships(&info).iter().map(|one| one.key.to_string()).collect(),
+        namespace: pod.key.namespace.clone(),
+        pod: pod.key.name.clone(),
+        node: node.cloned(),
+        down: None,
+        profile: stages.0.scheduler_name.clone(),
+        scheduler: pod.template.scheduler_name.clone(),
+        groups: view.memberships(pod).iter().map(|one| one.key.to_string()).collect(),
         nodes: view.nodes().present().len(),
         feasible: feasible.len(),
-        stages: (0..verdicts.len()).map(|place| stage(&verdicts, place, view)).collect(),
-        zones: Explanation::zones(view, &info, &verdicts, &feasible),
-        best,
-        unblock,
+        stages: (0..verdicts.len()).map(|place| stage(verdicts, place, view)).collect(),
+        zones: Explanation::zones(view, pod, verdicts, feasible),
+        best: best(stages, view, (pod, node), feasible)?,
+        unblock: Vec::new(),
     })
 }
 
@@ -227,20 +256,20 @@ fn stage(verdicts: &[StageVerdict], place: usize, view: &View<'_>) -> Stage {
     }
 }
 
+/// Of equal nodes, that of the pod comes first.
 fn best(
-    question: &ExplainQuestion<'_>,
-    pod: &PodInfo,
+    (framework, profile): Stages<'_>,
+    view: &View<'_>,
+    (pod, node): (&PodInfo, Option<&Str>),
     feasible: &[NodeIndex],
 ) -> Result<Vec<Best>, CycleError> {
     let mut columns = Vec::new();
-    let totals = question.framework.score(pod, question.view, feasible, Keep::All(&mut columns))?;
-    let name = |place: usize| question.view.nodes().name(feasible[place]);
+    let totals = framework.score(pod, view, feasible, Keep::All(&mut columns))?;
+    let name = |place: usize| view.nodes().name(feasible[place]);
     let mut order: Vec<usize> = (0..feasible.len()).collect();
-    order.sort_by(|one, other| {
-        totals[*other].cmp(&totals[*one]).then_with(|| name(*one).cmp(name(*other)))
-    });
+    order.sort_by_key(|at| (std::cmp::Reverse(totals[*at]), Some(name(*at)) != node, name(*at)));
     let weights: BTreeMap<&Str, i64> =
-        question.profile.score.iter().map(|(plugin, weight)| (plugin, *weight)).collect();
+        profile.score.iter().map(|(plugin, weight)| (plugin, *weight)).collect();
     let shown = order.into_iter().take(BEST_SHOWN_MAX).map(|place| Best {
         node: name(place).clone(),
         total: totals[place],

@@ -6,13 +6,13 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
 
-use super::{Cluster, warn};
+use super::{Cluster, warn, warn_of};
 use crate::analysis::audit::has_leader;
 use crate::api::Objects;
 use crate::model::Str;
-use crate::offline::input::read_snapshot;
 use crate::plugins::registry;
-use crate::sim::manifests::{derive_workloads, example_nodes, install, unjudged};
+use crate::sim::input::{Input, Notes, example_nodes, unjudged};
+use crate::sim::manifests::install;
 
 #[derive(Debug, clap::Args)]
 pub struct ManifestArgs {
@@ -47,7 +47,11 @@ impl ManifestArgs {
         read: impl FnOnce() -> anyhow::Result<Cluster>,
     ) -> anyhow::Result<Cluster> {
         let rendered = rendered(path, namespace).context("--manifests")?;
-        let mut cluster = if self.example_zones || !(is_named || has_kubeconfig()) {
+        let mut cluster = if !(rendered.nodes.is_empty() || is_named || self.example_zones) {
+            let mut objects = Objects::default();
+            objects.nodes.clone_from(&rendered.nodes);
+            Cluster::new(objects, Vec::new())
+        } else if self.example_zones || !(is_named || has_kubeconfig()) {
             if !self.example_zones {
                 warn(format_args!("there is no kubeconfig, so the pods go to three example zones"));
             }
@@ -73,10 +77,16 @@ impl ManifestArgs {
     }
 }
 
+/// Only an experiment brings nodes.
 fn rendered(path: &Path, namespace: Option<&str>) -> anyhow::Result<Objects> {
-    let mut objects = read_snapshot(path)?;
-    derive_workloads(&mut objects).with_context(|| path.display().to_string())?;
-    let has_databases = !unjudged(&objects, &crate::cli::preset_files::presets().all()?).is_empty();
+    let mut input = Input::read(&[path.to_owned()], true)?;
+    input.derive(&crate::cli::preset_files::presets().all()?)?;
+    let Input { mut objects, experiment, notes: Notes { defaults, left_out }, .. } = input;
+    warn_of(&Notes { defaults, ..Notes::default() });
+    if experiment.is_none() {
+        objects.nodes.clear();
+    }
+    let has_databases = !left_out.is_empty();
     if objects.stateful_sets.is_empty() && objects.deployments.is_empty() && !has_databases {
         if let Some(mistake) = objects.mistakes.first() {
             bail!("{} has no StatefulSet and no Deployment: {mistake}", path.display());

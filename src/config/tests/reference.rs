@@ -80,8 +80,12 @@ fn the_defaults_in_the_docs_are_right() {
 #[test]
 fn the_defaults_in_the_shipped_file_are_right() {
     let shipped = include_str!("../../../config/quorate.yaml");
-    let default = resolve(&SchedulerConfiguration::default(), &CATALOG).unwrap();
-    assert_eq!(load(shipped, &CATALOG).unwrap(), default);
+    let catalog = crate::plugins::registry().catalog();
+    let default = resolve(&SchedulerConfiguration::default(), &catalog).unwrap();
+    assert_eq!(load(shipped, &catalog).unwrap(), default);
+    for (name, weight) in &default.profiles[0].score {
+        assert!(shipped.contains(&format!("{{name: {name}, weight: {weight}}}")), "{name}");
+    }
     let uncommented: Vec<String> = shipped
         .lines()
         .map(|line| match line.strip_prefix('#') {
@@ -90,7 +94,7 @@ fn the_defaults_in_the_shipped_file_are_right() {
             _ => line.to_owned(),
         })
         .collect();
-    let mut all = load(&uncommented.join("\n"), &CATALOG).unwrap();
+    let mut all = load(&uncommented.join("\n"), &catalog).unwrap();
     let profile = &mut all.profiles[0];
     assert_eq!(profile.args.len(), 5, "{:?}", profile.args);
     profile.args.clear();

@@ -1,6 +1,5 @@
 //! Plays the runs of a sweep on all cores.
 
-use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::Path;
 
@@ -9,18 +8,19 @@ use xxhash_rust::xxh3::Xxh3;
 
 use super::{SHARD_SCHEMA, Shard, ShardReport, Subject, SweepRun};
 use crate::framework::Registry;
-use crate::sim::compare::StrategyResult;
+use crate::sim::contender::{BuiltIn, Contender};
 use crate::sim::error::SimulationError;
 use crate::sim::placer::Placer;
 use crate::sim::simulation::Simulation;
-use crate::sim::timeline::{Options, Scenario, Strategy, StrategyReport};
+use crate::sim::summary::Figures;
+use crate::sim::timeline::{Options, Scenario, Strategy};
 
 /// The strategies of a sweep.
 pub(crate) enum Strategies<'a> {
     /// They place the pending pods once.
-    Placers(Vec<Placer>),
+    Placers(Vec<Contender<Placer>>),
     /// They play a timeline.
-    Timeline { file: &'a Path, options: Options, strategies: Vec<Strategy> },
+    Timeline { file: &'a Path, options: Options, strategies: Vec<Contender<Strategy>> },
 }
 
 /// A simulation with its seeds and strategies.
@@ -40,18 +40,18 @@ impl<'a> Sweep<'a> {
         hash.update(env!("CARGO_PKG_VERSION").as_bytes());
         simulation.hash_input(&mut hash);
 
-        let names: Vec<&str> = match &strategies {
-            Strategies::Placers(placers) => placers.iter().map(|one| one.name()).collect(),
+        let names = match &strategies {
+            Strategies::Placers(placers) => names(placers, &mut hash),
             Strategies::Timeline { file, options, strategies } => {
                 Scenario::read(simulation, file, *options, seeds.start)?.hash_input(&mut hash);
-                strategies.iter().map(|one| one.name()).collect()
+                names(strategies, &mut hash)
             }
         };
         let subject = Subject {
             simulation: simulation.name.clone(),
             input_hash: format!("{:016x}", hash.digest()),
             seeds,
-            strategies: names.into_iter().map(str::to_owned).collect(),
+            strategies: names,
         };
         Ok(Self { simulation, strategies, subject })
     }
@@ -89,36 +89,24 @@ impl<'a> Sweep<'a> {
         seed: u64,
         strategy: usize,
         registry: &Registry,
-    ) -> Result<BTreeMap<String, u64>, SimulationError> {
-        let figures = match &self.strategies {
+    ) -> Result<Figures, SimulationError> {
+        Ok(match &self.strategies {
             Strategies::Placers(placers) => {
-                let placer = placers[strategy];
-                of_placement(&self.simulation.result_of(placer, seed, registry, &mut |_, _| {})?)
+                let placer = &placers[strategy];
+                self.simulation.result_of(placer, seed, registry, &mut |_, _| {})?.figures()
             }
             Strategies::Timeline { file, options, strategies } => {
                 let scenario = Scenario::read(self.simulation, file, *options, seed)?;
-                of_timeline(&scenario.play(strategies[strategy], registry, &|| {})?)
+                scenario.play(&strategies[strategy], registry, None, &|| {})?.figures()
             }
-        };
-        Ok(figures.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
+        })
     }
 }
 
-fn of_placement(result: &StrategyResult) -> Vec<(&'static str, u64)> {
-    let databases = &result.databases;
-    vec![
-        ("pending", result.pending as u64),
-        ("quorumsLostByOneDomain", databases.quorums_lost_by_one_domain as u64),
-        ("degraded", databases.degraded.len() as u64),
-        ("lostByTwoHostsPpm", (databases.risk.p_any_lost_two_hosts * 1e6).round() as u64),
-    ]
-}
-
-fn of_timeline(report: &StrategyReport) -> Vec<(&'static str, u64)> {
-    vec![
-        ("exposedSeconds", report.times.exposed_seconds),
-        ("stoppedSeconds", report.times.stopped_seconds),
-        ("pendingSeconds", report.times.pending_seconds),
-        ("evictions", report.counts.evictions),
-    ]
+/// Also adds the configurations of the user to the hash.
+fn names<S: BuiltIn>(contenders: &[Contender<S>], hash: &mut Xxh3) -> Vec<String> {
+    for own in contenders.iter().filter_map(|contender| contender.own.as_ref()) {
+        hash.update(format!("{own:?}").as_bytes());
+    }
+    contenders.iter().map(|contender| contender.name().to_owned()).collect()
 }

@@ -7,12 +7,13 @@ use rand::rngs::ChaCha8Rng;
 use rand::seq::{IndexedRandom, SliceRandom};
 use rand::{RngExt, SeedableRng};
 
-use super::file::{Timeline, invalid};
+use super::file::Timeline;
 use super::plans::Offer;
 use super::script::{Controller, Script, Scripted};
 use crate::api::{self, requests};
 use crate::model::{Instant, Resources, Str, quoted};
 use crate::sim::error::SimulationError;
+use crate::sim::experiment::invalid;
 use crate::snapshot::Snapshot;
 
 /// The maximum number of pods that a script can have: as many as the largest clusters have.

@@ -11,7 +11,7 @@ use crate::api::storage::CsiNodeDriver;
 use crate::model::{GoDuration, Str, is_dns_subdomain, quoted};
 use crate::placement::ZONE;
 use crate::sim::error::ExperimentError;
-use crate::sim::experiment::{API_VERSION, parse_document, read_document};
+use crate::sim::experiment::{API_VERSION, invalid, parse_document, read_document, within};
 
 /// The name of the file in the folder of an experiment.
 pub(crate) const FILE_NAME: &str = "timeline.yaml";
@@ -252,27 +252,6 @@ impl Plan {
         }
         self.replicas.iter().try_for_each(|size| within(file, &field, *size, 1, REPLICAS_MAX))
     }
-}
-
-pub(super) fn invalid(
-    file: &Path,
-    field: &str,
-    value: impl ToString,
-    expected: &str,
-) -> ExperimentError {
-    ExperimentError::Invalid {
-        path: file.to_owned(),
-        field: field.to_owned(),
-        value: value.to_string(),
-        expected: expected.to_owned(),
-    }
-}
-
-fn within(file: &Path, field: &str, value: u32, min: u32, max: u32) -> Result<(), ExperimentError> {
-    if (min..=max).contains(&value) {
-        return Ok(());
-    }
-    Err(invalid(file, field, value, &format!("a number from {min} to {max}")))
 }
 
 fn positive<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Duration, D::Error> {

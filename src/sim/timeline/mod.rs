@@ -16,15 +16,19 @@ use xxhash_rust::xxh3::Xxh3;
 
 use self::draw::{Demand, Offers, draw_disruptions};
 pub(crate) use self::file::FILE_NAME;
-use self::file::{Timeline, invalid};
+use self::file::Timeline;
 use self::plans::Offer;
 use self::script::{Script, Scripted};
 pub(crate) use self::strategy::Strategy;
-pub(crate) use self::world::{OutageReport, StrategyReport, TimelineReport};
+pub(crate) use self::world::{DatabaseTimes, OutageReport, StrategyReport, TimelineReport};
 use self::world::{Schedulers, World};
+use super::contender::Contender;
 use super::error::SimulationError;
+use super::experiment::invalid;
+use super::input::add_missing;
+use super::probe::Probe;
 use super::simulation::Simulation;
-use crate::api::{self, Object, ObjectMeta, Objects};
+use crate::api::{self, ObjectMeta, Objects};
 use crate::framework::Registry;
 use crate::model::{Instant, quoted};
 use crate::offline::admission::admit;
@@ -102,6 +106,9 @@ impl<'a> Scenario<'a> {
         // A pod of a timeline is ready only when it works, as if it had a probe.
         let containers = script.replicas.iter_mut().flat_map(|one| &mut one.pod.spec.containers);
         containers.for_each(|container| container.readiness_probe = Some(api::Present));
+        for outage in &mut timeline.outages {
+            outage.level = script.label_of(&outage.level);
+        }
         draw_disruptions(&mut script, &timeline, file, seed)?;
         Ok(Self { simulation, file: file.to_owned(), timeline, script, seed })
     }
@@ -124,12 +131,14 @@ impl<'a> Scenario<'a> {
     /// Plays the timeline with one strategy. Calls `progress` after each day.
     pub fn play(
         &self,
-        strategy: Strategy,
+        contender: &Contender<Strategy>,
         registry: &Registry,
+        probe: Option<&Probe>,
         progress: &dyn Fn(),
     ) -> Result<StrategyReport, SimulationError> {
         let Simulation { settings, topology, .. } = self.simulation;
-        let schedulers = Schedulers::new(strategy, settings, registry, self.seed)?;
+        let schedulers = Schedulers::new(contender, settings, registry, self.seed, probe)?;
+        let strategy = contender.strategy;
         let mut world = World::new(&self.script, &self.timeline, topology, strategy, schedulers);
         world.run(progress);
 
@@ -141,7 +150,19 @@ impl<'a> Scenario<'a> {
                 return Err(invalid(&self.file, &field, manifest, expected).into());
             }
         }
-        Ok(StrategyReport::of(world, topology, self.seed))
+        Ok(StrategyReport::of(world, contender.title(), topology, self.seed))
+    }
+
+    fn ordered_databases(&self) -> usize {
+        let plans = &self.timeline.databases.plans;
+        let workloads = self.script.workloads.iter();
+        workloads.filter(|workload| plans.iter().any(|plan| plan.name == workload.plan)).count()
+    }
+
+    /// The names of the members that the timeline has.
+    pub fn members(&self) -> impl Iterator<Item = String> {
+        let members = self.script.replicas.iter().filter(|replica| replica.is_member());
+        members.map(|member| member.pod.metadata.key().to_string())
     }
 
     pub fn report(&self, compare: Vec<StrategyReport>) -> TimelineReport {
@@ -163,6 +184,11 @@ impl<'a> Scenario<'a> {
             fill_percent: self.timeline.applications.fill_percent,
             missing_levels: self.script.missing_levels.clone(),
             outages: outages.collect(),
+            drains: self.timeline.drains,
+            upgrades: self.timeline.upgrades,
+            ordered_databases: self.ordered_databases(),
+            extra_nodes: self.timeline.autoscaler.as_ref().map_or(0, |it| it.extra_nodes),
+            notes: self.simulation.notes.clone(),
             compare,
         }
     }
@@ -193,9 +219,4 @@ fn equip(cluster: &mut Objects, timeline: &Timeline, file: &Path) -> Result<(), 
         }
     }
     Ok(())
-}
-
-fn add_missing<T: Object>(list: &mut Vec<T>, mut more: Vec<T>) {
-    more.retain(|new| list.iter().all(|old| old.meta().name != new.meta().name));
-    list.append(&mut more);
 }

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::file::{Plan, invalid};
+use super::file::Plan;
 use crate::api::decode::{Format, Objects, decode};
 use crate::api::{self, ObjectMeta, requests};
 use crate::model::{Resources, Str, quoted};
@@ -10,6 +10,7 @@ use crate::offline::admission::admit;
 use crate::offline::expand::missing_pods;
 use crate::offline::input::read_text;
 use crate::sim::error::SimulationError;
+use crate::sim::experiment::invalid;
 
 /// A plan with its decoded manifest.
 pub(super) struct Offer {

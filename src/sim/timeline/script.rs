@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
+use crate::analysis::audit::level_word;
 use crate::api::decode::Objects;
 use crate::api::{self, Object, ObjectChange};
 use crate::groups::{GroupKey, Membership, Presets};
@@ -13,7 +14,7 @@ use crate::offline::expand::claims_of_set;
 use crate::snapshot::{PodInfo, Snapshot};
 
 /// The plan of the workloads that the cluster has before the timeline starts.
-const EXISTING: &str = "existing";
+pub(super) const EXISTING: &str = "existing";
 
 pub(super) struct Script {
     /// The cluster at the start, without its pods.
@@ -174,6 +175,13 @@ impl Script {
         let objects = objects.changes().collect();
         self.workloads.push(Workload { plan, objects, replicas: first..self.replicas.len() });
         workload
+    }
+
+    /// The node label of a level, which may be a word such as `zone`.
+    pub fn label_of(&self, level: &Str) -> Str {
+        let word = if level == "node" { "host" } else { level };
+        let named = self.levels.iter().find(|key| level_word(key) == word);
+        named.filter(|_| self.domains(level).is_empty()).unwrap_or(level).clone()
     }
 
     /// The values of a label on the nodes.

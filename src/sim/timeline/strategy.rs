@@ -9,6 +9,7 @@ use crate::api::{self, ClusterPlacementPolicy, LevelRule, Mode, TopologySpreadCo
 use crate::groups::Membership;
 use crate::model::{LabelSelector, Str};
 use crate::placement::HOST;
+use crate::sim::contender::BuiltIn;
 
 /// Labels that differ between the members of a StatefulSet, now or after its next update.
 const LABELS_OF_ONE_POD: [&str; 4] = [
@@ -35,6 +36,15 @@ pub(crate) enum Strategy {
     RequiredRepair,
 }
 
+impl BuiltIn for Strategy {
+    const ALL: &[Self] = &Strategy::ALL;
+    const QUORATE: Self = Self::Database;
+
+    fn names(self) -> [&'static str; 2] {
+        [self.name(), self.title()]
+    }
+}
+
 impl Strategy {
     pub const ALL: [Self; 8] = [
         Self::Parity,
@@ -46,10 +56,6 @@ impl Strategy {
         Self::Required,
         Self::RequiredRepair,
     ];
-
-    pub fn named(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|strategy| strategy.name() == name)
-    }
 
     pub fn name(self) -> &'static str {
         match self {

@@ -26,6 +26,7 @@ use crate::api::decode::Objects;
 use crate::api::{self, Object};
 use crate::model::{Labels, PodKey, Quantity, Str};
 use crate::offline::admission::admit_claim;
+use crate::offline::expand::ephemeral_claims;
 use crate::scheduler::{Change, Event, ObjectChange};
 use crate::snapshot::volumes::{ClaimInfo, ClassInfo, VolumeInfo};
 use rustc_hash::FxHashMap;
@@ -147,6 +148,24 @@ impl Storage {
         volumes.chain(claims).chain(capacities)
     }
 
+    /// Replaces the claims, volumes and capacities among the objects.
+    pub(super) fn store_in(&self, objects: &mut Objects) {
+        objects.persistent_volume_claims = self.claims.values().cloned().collect();
+        objects.persistent_volumes = self.volumes.values().cloned().collect();
+        objects.csi_storage_capacities = self.room.published().cloned().collect();
+    }
+
+    /// Does at once what the controllers do for these pods before a scheduler decides.
+    pub(super) fn settle(&mut self, pods: &[api::Pod]) {
+        pods.iter().flat_map(ephemeral_claims).for_each(|claim| _ = self.create_claim(claim));
+        for claim in self.unbound().cloned().collect::<Vec<_>>() {
+            if let (_, Some(order)) = self.sync(&claim) {
+                self.finish(&order, false);
+            }
+            self.sync(&claim);
+        }
+    }
+
     /// Creates a claim. Fails if the name is in use.
     pub fn create_claim(&mut self, mut claim: api::PersistentVolumeClaim) -> Option<Event> {
         let key = claim.key();
@@ -225,6 +244,14 @@ impl Storage {
                 claim: claim.key,
             }
         })
+    }
+
+    /// Why a claim has no volume, unless it only waits for its pod to get a node.
+    pub(super) fn failure(&self, key: &PodKey) -> Option<String> {
+        let claim = ClaimInfo::new(self.claims.get(key)?);
+        let waits = self.class(&claim.class).is_some_and(|class| class.waits_for_consumer);
+        let has_failed = !waits || self.troubles.contains_key(key);
+        (has_failed && !claim.is_bound()).then(|| self.reason(&claim))
     }
 
     /// Why a claim is pending.

@@ -75,6 +75,14 @@ impl SimulatedCluster {
         self.watched(event);
     }
 
+    /// Creates a claim, and shows it to the scheduler at once.
+    pub(in crate::sim) fn list_claim(&mut self, claim: api::PersistentVolumeClaim) {
+        if let Some(event) = self.api.storage.create_claim(claim) {
+            self.alert(&event);
+            self.list(event);
+        }
+    }
+
     /// Deletes a claim that no pod uses.
     pub fn delete_claim(&mut self, claim: &PodKey) {
         for event in self.api.storage.delete_claim(claim) {

@@ -12,8 +12,8 @@ use super::{Timer, World};
 use crate::api::hold::HOLD;
 use crate::api::{self, Change, ObjectChange, ObjectMeta};
 use crate::model::{Instant, PodKey, Str};
-use crate::placement::HOST;
 use crate::scheduler::Event;
+use crate::sim::new_node::new_node_like;
 use crate::sim::timeline::file::AutoscalerSettings;
 use crate::snapshot::{NodeInfo, PodInfo};
 
@@ -43,7 +43,7 @@ struct Pool {
     /// The first node is the template of new ones.
     nodes: Vec<api::Node>,
     /// How many nodes it has got in all.
-    serial: u32,
+    serial: usize,
 }
 
 struct AddedNode {
@@ -61,10 +61,7 @@ impl Autoscaler {
         let mut pools: BTreeMap<_, Vec<api::Node>> = BTreeMap::new();
         for node in nodes {
             let mut node = node.clone();
-            node.spec.unschedulable = false;
             node.spec.taints.retain(|taint| !taint.is_passing());
-            node.spec.taint_times.clear();
-            node.status.conditions.clear();
 
             let labels = settings.pool_labels.iter();
             let labels: Vec<_> = labels.map(|key| node.metadata.labels.get(key).cloned()).collect();
@@ -106,19 +103,10 @@ impl Autoscaler {
 }
 
 impl Pool {
-    /// Its next node. Labels that hold the name of the template hold the new name.
     fn next_node(&self) -> Option<api::Node> {
-        let mut node = self.nodes.first()?.clone();
-        let old = node.metadata.name.clone();
-        let name: Str = format!("{old}-added-{}", self.serial).into();
-        let labels = node.metadata.labels.iter().map(|(key, value)| {
-            let is_name = *value == old || **key == *HOST;
-            (key.clone(), if is_name { name.clone() } else { value.clone() })
-        });
-        let labels = labels.collect();
-        let uid = format!("node/{name}").into();
-        node.metadata = ObjectMeta { name, uid, labels, ..ObjectMeta::default() };
-        Some(node)
+        let template = self.nodes.first()?;
+        let name = format!("{}-added-{}", template.metadata.name, self.serial);
+        Some(new_node_like(template, name.into()))
     }
 }
 
@@ -358,6 +346,7 @@ mod tests {
     use super::*;
     use crate::placement::Topology;
     use crate::plugins::registry;
+    use crate::sim::contender::Contender;
     use crate::sim::placer::PlacerSettings;
     use crate::sim::timeline::script::Script;
     use crate::sim::timeline::strategy::Strategy;
@@ -374,7 +363,8 @@ mod tests {
                 "autoscaler": {"extraNodes": 1, "consolidates": consolidates}});
             let timeline = serde_json::from_value(timeline).unwrap();
             let settings = PlacerSettings::read(None, &registry()).unwrap();
-            let schedulers = Schedulers::new(Strategy::Parity, &settings, &registry(), 0).unwrap();
+            let rival = Contender::built_in(Strategy::Parity);
+            let schedulers = Schedulers::new(&rival, &settings, &registry(), 0, None).unwrap();
             let topology = Topology::default();
             let mut world = World::new(&script, &timeline, &topology, Strategy::Parity, schedulers);
 

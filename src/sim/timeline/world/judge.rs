@@ -13,7 +13,7 @@ use crate::groups::GroupKey;
 use crate::model::{Instant, PodKey, Str};
 use crate::placement::{FailureDomains, GroupStanding, Quota, State, Topology, levels_of};
 use crate::safety::database_of;
-use crate::sim::timeline::script::Script;
+use crate::sim::timeline::script::{EXISTING, Script};
 use crate::snapshot::{Member, Snapshot};
 
 /// The number of equal periods for which the exposure is recorded.
@@ -44,6 +44,10 @@ pub(super) struct Judge<'a> {
     pub by_level: BTreeMap<Str, Duration>,
     /// The exposed time of all databases in each period.
     pub exposure: Vec<Duration>,
+    /// The same for the databases that the cluster has from the start.
+    pub existing_exposure: Vec<Duration>,
+    /// The stopped and the exposed time of each of these.
+    pub existing: BTreeMap<PodKey, [Duration; 2]>,
 }
 
 /// Times, summed over databases.
@@ -106,6 +110,8 @@ impl<'a> Judge<'a> {
             by_plan: BTreeMap::new(),
             judged_plans: BTreeSet::new(),
             by_level: script.levels.iter().map(|level| (level.clone(), Duration::ZERO)).collect(),
+            existing: BTreeMap::new(),
+            existing_exposure: vec![Duration::ZERO; PERIODS as usize],
             exposure: vec![Duration::ZERO; PERIODS as usize],
         }
     }
@@ -275,15 +281,23 @@ impl<'a> Judge<'a> {
         for level in &verdict.levels {
             *self.by_level.entry(level.clone()).or_default() += time;
         }
+        let is_existing = database.plan == EXISTING;
+        if is_existing {
+            let [stopped, exposed] = self.existing.entry(key.clone()).or_default();
+            *stopped += time * u32::from(verdict.is_stopped);
+            *exposed += time * u32::from(verdict.is_exposed);
+        }
         if !verdict.is_exposed {
             return;
         }
 
         totals.exposed += time;
         let mut start = Instant::default();
-        for exposed in &mut self.exposure {
+        for (all, existing) in self.exposure.iter_mut().zip(&mut self.existing_exposure) {
             let end = start.plus(self.period);
-            *exposed += end.min(now).since(start.max(from));
+            let time = end.min(now).since(start.max(from));
+            *all += time;
+            *existing += time * u32::from(is_existing);
             start = end;
         }
     }

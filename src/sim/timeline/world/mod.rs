@@ -29,7 +29,7 @@ pub(super) use self::kubelet::backdate;
 use self::nodes::Host;
 use self::report::Counts;
 pub(super) use self::report::SCHEMA;
-pub(crate) use self::report::{OutageReport, StrategyReport, TimelineReport};
+pub(crate) use self::report::{DatabaseTimes, OutageReport, StrategyReport, TimelineReport};
 pub(super) use self::schedulers::Schedulers;
 use self::workloads::Slot;
 use super::file::{Timeline, Times};

@@ -9,7 +9,10 @@ use super::World;
 use super::judge::Totals;
 use crate::model::Str;
 use crate::placement::Topology;
-use crate::sim::databases::Databases;
+use crate::sim::databases::{Databases, add_pods};
+use crate::sim::input::Notes;
+use crate::sim::summary::{Figures, Summary};
+use crate::sim::timeline::script::EXISTING;
 use crate::sim::timeline::strategy::Strategy;
 
 pub(crate) const SCHEMA: &str = "quorate.dev/simulate-timeline/v1";
@@ -27,6 +30,14 @@ pub(crate) struct TimelineReport {
     /// The levels of outages that were left out, because no node has the label.
     pub missing_levels: Vec<Str>,
     pub outages: Vec<OutageReport>,
+    pub drains: u32,
+    pub upgrades: u32,
+    /// The databases that the timeline adds to those of the cluster.
+    pub ordered_databases: usize,
+    /// How many nodes the autoscaler can add to each pool.
+    pub extra_nodes: u32,
+    #[serde(flatten)]
+    pub notes: Notes,
     pub compare: Vec<StrategyReport>,
 }
 
@@ -43,6 +54,8 @@ pub(crate) struct OutageReport {
 #[serde(rename_all = "camelCase")]
 pub(crate) struct StrategyReport {
     pub profile: Strategy,
+    /// The name in texts. For a configuration of the user, it is the file.
+    pub name: String,
     #[serde(flatten)]
     pub times: DatabaseTimes,
     #[serde(flatten)]
@@ -51,6 +64,9 @@ pub(crate) struct StrategyReport {
     pub exposed_seconds_by_level: BTreeMap<Str, u64>,
     /// The exposed seconds in each of equal periods.
     pub exposure: Vec<u64>,
+    /// The databases that the cluster has from the start, and their part of `exposure`.
+    pub existing: BTreeMap<String, ExistingTimes>,
+    pub existing_exposure: Vec<u64>,
     /// The pods with and without a node at the end.
     pub placed: usize,
     pub pending: usize,
@@ -58,6 +74,15 @@ pub(crate) struct StrategyReport {
     /// The placement at the end.
     #[serde(flatten)]
     pub databases: Databases,
+    #[serde(flatten)]
+    pub summary: Summary,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct ExistingTimes {
+    pub stopped_seconds: u64,
+    pub exposed_seconds: u64,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
@@ -98,6 +123,7 @@ pub(crate) struct Counts {
 impl StrategyReport {
     pub(in crate::sim::timeline) fn of(
         mut world: World<'_>,
+        name: &str,
         topology: &Topology,
         seed: u64,
     ) -> Self {
@@ -108,9 +134,19 @@ impl StrategyReport {
         plans.values().for_each(|plan| times.add(plan));
 
         world.cluster.set_presets(Some(world.script.presets.catalogue()));
+        let databases = Databases::of(&world.cluster, topology, seed);
+        add_pods(&mut world.cluster, world.pending.iter().filter_map(|key| world.api.pod(key)));
+        let existing = world.judge.existing.iter().map(|(key, times)| {
+            let [stopped_seconds, exposed_seconds] = times.each_ref().map(seconds);
+            (key.to_string(), ExistingTimes { stopped_seconds, exposed_seconds })
+        });
         let levels = world.judge.by_level.iter();
         Self {
             profile: world.strategy,
+            name: name.to_owned(),
+            existing: existing.collect(),
+            existing_exposure: world.judge.existing_exposure.iter().map(seconds).collect(),
+            summary: Summary::of(&world.cluster, topology).0,
             times,
             counts: world.counts,
             plans,
@@ -121,8 +157,28 @@ impl StrategyReport {
             placed: world.cluster.pods_len(),
             pending: world.pending.len(),
             decisions_hash: world.schedulers.decisions_hash(),
-            databases: Databases::of(&world.cluster, topology, seed),
+            databases,
         }
+    }
+
+    /// The times of the databases that the cluster has from the start; none without any.
+    pub fn existing_times(&self) -> Option<&DatabaseTimes> {
+        self.plans.get(EXISTING).filter(|_| !self.existing.is_empty())
+    }
+
+    pub fn figures(&self) -> Figures {
+        let mut figures = vec![
+            ("pending", self.pending as u64),
+            ("exposedSeconds", self.times.exposed_seconds),
+            ("stoppedSeconds", self.times.stopped_seconds),
+            ("pendingSeconds", self.times.pending_seconds),
+            ("evictions", self.counts.evictions),
+        ];
+        if let Some(times) = self.existing_times() {
+            figures.push(("existingExposedSeconds", times.exposed_seconds));
+            figures.push(("existingStoppedSeconds", times.stopped_seconds));
+        }
+        self.summary.figures(&figures)
     }
 }
 

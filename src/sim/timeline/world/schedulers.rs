@@ -16,8 +16,10 @@ use crate::queue::UNSCHEDULABLE_MAX;
 use crate::scheduler::{
     Credit, Event, Op, Outcome, RepairOp, RepairSettings, Reply, Scheduler, Setup,
 };
+use crate::sim::contender::Contender;
 use crate::sim::error::SimulationError;
 use crate::sim::placer::{Placer, PlacerSettings};
+use crate::sim::probe::Probe;
 use crate::sim::rules::{Ruling, lease_version, rule};
 use crate::sim::timeline::strategy::Strategy;
 
@@ -43,20 +45,26 @@ struct Running {
 
 impl Schedulers {
     pub fn new(
-        strategy: Strategy,
+        contender: &Contender<Strategy>,
         settings: &PlacerSettings,
         registry: &Registry,
         seed: u64,
+        probe: Option<&Probe>,
     ) -> Result<Self, SimulationError> {
-        let mut parity = PlacerSettings::read(None, registry)?.with(Placer::Parity)?;
+        let strategy = contender.strategy;
+        let mut parity = settings.stock_rival()?;
         let profile = parity.profiles.first_mut().ok_or(ProfileError::None)?;
         profile.scheduler_name = DEFAULT_SCHEDULER.into();
         let filters = Framework::new(profile, registry)?;
         let mut schedulers = vec![Scheduler::new(&parity, registry, seed)?.trusting_gated_pods()];
+        probe.iter().for_each(|probe| probe.attach(&mut schedulers[0], &parity));
         let mut for_members = Str::from(DEFAULT_SCHEDULER);
 
         if strategy.is_quorate() {
-            let mut quorate = settings.with(Placer::Database)?;
+            let mut quorate = match &contender.own {
+                Some((_, configuration)) => configuration.clone(),
+                None => settings.with(Placer::Database)?,
+            };
             quorate.profiles.truncate(1);
             let profile = quorate.profiles.first_mut().ok_or(ProfileError::None)?;
             if profile.scheduler_name == for_members {
@@ -66,6 +74,7 @@ impl Schedulers {
             let repair = strategy.repairs().then(RepairSettings::default);
             let setup = Setup { repair, ..Setup::of_chart(seed, timestamp(Instant::default())) };
             schedulers.push(setup.scheduler(&quorate, registry)?);
+            probe.iter().for_each(|probe| probe.attach(&mut schedulers[1], &quorate));
         }
 
         let start = |scheduler| Running { scheduler, wake: None, has_news: true };

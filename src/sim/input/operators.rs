@@ -30,6 +30,8 @@ pub(super) struct Members {
     /// The spec of a pod. `resources` stands for its only container.
     pub spec: Value,
     pub is_ephemeral: bool,
+    /// The specs of the claims, first that for the data.
+    pub claims: Vec<Value>,
 }
 
 /// Empty for other kinds. `beside` has the resources of the same namespace.
@@ -74,6 +76,7 @@ impl Members {
             labels,
             spec: json!({}),
             is_ephemeral: false,
+            claims: Vec::new(),
         };
         members.copy(fields);
         members
@@ -124,6 +127,16 @@ fn cloudnative_pg(name: &str, spec: &Value) -> Members {
         "podAffinity": own["additionalPodAffinity"],
         "podAntiAffinity": apart,
     });
+    let tablespaces = list(&spec["tablespaces"]).map(|space| &space["storage"]);
+    let disks = [&spec["storage"], &spec["walStorage"]].into_iter().chain(tablespaces);
+    let claims = disks.filter(|disk| disk.is_object()).map(|disk| match &disk["pvcTemplate"] {
+        template if disk["size"].is_null() => template.clone(),
+        template if disk["storageClass"].is_null() => {
+            claim(&disk["size"], &template["storageClassName"])
+        }
+        _ => claim(&disk["size"], &disk["storageClass"]),
+    });
+    members.claims = claims.collect();
     Members { first: 1, ..members }.labelled(&spec["inheritedMetadata"]["labels"])
 }
 
@@ -177,8 +190,10 @@ fn strimzi(cluster: &str, (name, component): (&str, &str), spec: &Value, pod: &V
     let mut members = Members::new(format!("{cluster}-{name}"), &spec["replicas"], labels, pod);
     members.spec["resources"] = spec["resources"].clone();
     let storage = &spec["storage"];
-    let mut volumes = list(&storage["volumes"]).chain([storage]);
-    members.is_ephemeral = !volumes.any(|volume| volume["type"] == "persistent-claim");
+    let volumes = list(&storage["volumes"]).chain([storage]);
+    let disks = volumes.filter(|volume| volume["type"] == "persistent-claim");
+    members.claims = disks.map(|disk| claim(&disk["size"], &disk["class"])).collect();
+    members.is_ephemeral = members.claims.is_empty();
     members.labelled(&pod["metadata"]["labels"])
 }
 
@@ -208,6 +223,7 @@ fn elasticsearch(cluster: &str, set: &Value) -> Members {
     let mut members = Members::new(name, &set["count"], labels, &template["spec"]);
     members.selector = json!({label("statefulset-name"): members.name});
     members.spec["containers"] = template["spec"]["containers"].clone();
+    members.claims = list(&set["volumeClaimTemplates"]).map(|it| it["spec"].clone()).collect();
     if members.spec["affinity"].is_null() {
         members.spec["affinity"] =
             json!({"podAntiAffinity": anti_affinity(&of_cluster, HOST, false)});
@@ -224,7 +240,9 @@ fn rabbitmq(name: &str, spec: &Value) -> Members {
     members.spec["topologySpreadConstraints"] = json!([soft_spread(&members.labels, ZONE)]);
     let template = &spec["override"]["statefulSet"]["spec"]["template"];
     members.copy(&template["spec"]);
-    members.is_ephemeral = ["0", "0Gi"].contains(&text(&spec["persistence"]["storage"]));
+    let data = &spec["persistence"];
+    members.is_ephemeral = ["0", "0Gi"].contains(&text(&data["storage"]));
+    members.claims = vec![claim(&data["storage"], &data["storageClassName"])];
     members.labelled(&template["metadata"]["labels"])
 }
 
@@ -239,6 +257,7 @@ fn percona(name: String, component: &Value, labels: Value) -> Members {
         advanced => advanced.clone(),
     };
     members.is_ephemeral = !component["volumeSpec"]["emptyDir"].is_null();
+    members.claims = vec![component["volumeSpec"]["persistentVolumeClaim"].clone()];
     members.labelled(&component["labels"])
 }
 
@@ -289,6 +308,9 @@ fn patroni(cluster: &str, spec: &Value, is_percona: bool) -> Vec<Members> {
             let defaults = [HOST, ZONE].map(|level| soft_spread(apart, level));
             members.spec["topologySpreadConstraints"] = own.chain(defaults).collect();
         }
+        let tablespaces = list(&set["tablespaceVolumes"]).map(|it| &it["dataVolumeClaimSpec"]);
+        let own = [&set["dataVolumeClaimSpec"], &set["walVolumeClaimSpec"]].into_iter();
+        members.claims = own.chain(tablespaces).filter(|it| it.is_object()).cloned().collect();
         members.labelled(&set["metadata"]["labels"])
     };
     let all = list(&spec["instances"]).enumerate().map(|(index, set)| {
@@ -304,6 +326,14 @@ fn patroni(cluster: &str, spec: &Value, is_percona: bool) -> Vec<Members> {
     let labels = json!({label("cluster"): cluster, label("role"): "pgbouncer"});
     let pooler = proxy.is_object().then(|| derive("pgbouncer", proxy, labels.clone(), &labels));
     all.chain(pooler.map(Members::into_pooler)).collect()
+}
+
+fn claim(size: &Value, class: &Value) -> Value {
+    let requests = (!size.is_null()).then(|| json!({"storage": size}));
+    json!({
+        "accessModes": ["ReadWriteOnce"], "storageClassName": class,
+        "resources": {"requests": requests},
+    })
 }
 
 fn recommended(instance: &str, name: &str, component: &str) -> Value {
@@ -328,7 +358,7 @@ fn soft_spread(labels: &Value, level: &str) -> Value {
     })
 }
 
-fn text(value: &Value) -> &str {
+pub(super) fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use comfy_table::Table;
 
-use super::{new_table, terminal};
+use crate::cli::{new_table, terminal};
 use crate::model::{Str, plain};
 use crate::sim::compare::StrategyResult;
 use crate::sim::report::SimulationReport;
@@ -44,7 +44,7 @@ fn placers_table(rows: &[StrategyResult]) -> Table {
     for row in rows {
         let databases = &row.databases;
         table.add_row([
-            row.profile.title().to_owned(),
+            plain(&row.name),
             row.placed.to_string(),
             row.pending.to_string(),
             databases.quorums_lost_by_one_domain.to_string(),
@@ -60,8 +60,9 @@ fn placers_table(rows: &[StrategyResult]) -> Table {
 
 /// The domains that would stop each group.
 fn groups_table(rows: &[StrategyResult], groups: &BTreeSet<&Str>) -> Table {
-    let names = rows.iter().map(|row| row.profile.title());
-    let header: Vec<&str> = std::iter::once("stops without").chain(names).collect();
+    let names = rows.iter().map(|row| plain(&row.name)).collect::<Vec<_>>();
+    let header: Vec<&str> =
+        std::iter::once("stops without").chain(names.iter().map(String::as_str)).collect();
     let mut table = new_table(&header, 0..0);
     for group in groups.iter().take(GROUPS_SHOWN_MAX) {
         let cells = rows.iter().map(|row| {

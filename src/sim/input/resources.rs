@@ -1,12 +1,15 @@
 //! The custom resources in manifests: the pods that their operators would create, or that these are
 //! not known.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use serde_json::{Value, json};
 use thiserror::Error;
 
-use super::operators::{Members, members};
+use super::operators::{Members, members, text};
 use crate::api::{self, CustomResource, FieldProblem, Object, Objects};
 use crate::groups::Preset;
+use crate::model::PodKey;
 
 /// Kinds with these endings belong to a database or an application, but are none.
 #[rustfmt::skip]
@@ -34,39 +37,74 @@ pub(crate) struct InvalidResource {
     problem: String,
 }
 
-/// Adds a StatefulSet for each set of pods that a known operator would create. Each custom resource
-/// gets a uid, so that it can own them.
-pub(crate) fn derive_workloads(objects: &mut Objects) -> Result<(), InvalidResource> {
+/// Adds a StatefulSet for each set of pods that a known operator would create. The resources of a
+/// dump have their pods already. Each other one gets a uid, so that it can own the sets.
+pub(super) fn derive_workloads(objects: &mut Objects) -> Result<(), InvalidResource> {
     let whole = std::mem::take(&mut objects.whole_resources);
     let whole: Vec<Value> =
         whole.iter().filter_map(|text| serde_json::from_str(text.get()).ok()).collect();
+    let mut by_name = BTreeMap::new();
+    let mut by_namespace: BTreeMap<&str, Vec<&Value>> = BTreeMap::new();
+    for object in &whole {
+        let namespace = object["metadata"]["namespace"].as_str().unwrap_or("default");
+        let group = text(&object["apiVersion"]).split('/').next().unwrap_or_default();
+        let name = text(&object["metadata"]["name"]);
+        by_name.insert([group, text(&object["kind"]), namespace, name].join("/"), object);
+        by_namespace.entry(namespace).or_default().push(object);
+    }
 
+    let applied = applied(objects);
+    let sets: BTreeSet<PodKey> = objects.stateful_sets.iter().map(Object::key).collect();
+    let is_dump = !objects.nodes.is_empty() && !objects.pods.is_empty();
     for resource in &mut objects.custom_resources {
-        resource.metadata.uid = format!("{} {}", resource.kind, resource.key()).into();
-        let beside = whole.iter().filter(|object| {
-            object["metadata"]["namespace"].as_str().unwrap_or("default")
-                == resource.metadata.namespace
-        });
-        let beside: Vec<&Value> = beside.collect();
-        let is_own = |object: &&&Value| {
-            object["kind"] == *resource.kind
-                && object["metadata"]["name"] == *resource.metadata.name
-                && object["apiVersion"]
-                    .as_str()
-                    .is_some_and(|api| api.starts_with(&*resource.group))
-        };
-        let Some(object) = beside.iter().rfind(is_own) else { continue };
+        if applied.contains(&name(resource)) || (is_dump && !resource.metadata.uid.is_empty()) {
+            continue;
+        }
+        resource.metadata.uid = name(resource).into();
+        let id = format!("{}/{}/{}", resource.group, resource.kind, resource.key());
+        let found = by_name.get(&id).zip(by_namespace.get(&*resource.metadata.namespace));
+        let Some((object, beside)) = found else { continue };
 
-        for members in members(&resource.group, object, &beside) {
+        for members in members(&resource.group, object, beside) {
             let set =
                 stateful_set(resource, object, members).map_err(|problem| InvalidResource {
                     resource: name(resource),
                     problem: format!("in its pods: {problem}"),
                 })?;
-            objects.stateful_sets.push(set);
+            objects.stateful_sets.extend(Some(set).filter(|set| !sets.contains(&set.key())));
         }
     }
     Ok(())
+}
+
+/// The resources that have pods or StatefulSets, by [`name`]. Where an operator's own kinds stand
+/// in between, a label of the pods names the resource.
+fn applied(objects: &Objects) -> BTreeSet<String> {
+    if objects.custom_resources.is_empty() {
+        return BTreeSet::new();
+    }
+    let sets = objects.stateful_sets.iter().filter(|set| set.spec.replicas != Some(0));
+    let sets = sets.filter_map(|set| Some((&set.metadata, &set.spec.template.as_ref()?.metadata)));
+    let mut owners = BTreeSet::new();
+    let mut labelled = BTreeSet::new();
+    for (meta, pod) in sets.chain(objects.pods.iter().map(|pod| (&pod.metadata, &pod.metadata))) {
+        let namespace = &meta.namespace;
+        owners.extend(meta.owner_references.iter().map(|it| (namespace, &it.kind, &it.name)));
+        labelled.extend(pod.labels.iter().map(|(key, value)| (namespace, value, &**key)));
+    }
+
+    let has_pods = |resource: &&CustomResource| {
+        let api::ObjectMeta { namespace, name: own, uid, .. } = &resource.metadata;
+        let is_stored = !uid.is_empty() && **uid != name(resource);
+        let labels = labelled.range((namespace, own, "")..);
+        let mut labels = labels.take_while(|label| (label.0, label.1) == (namespace, own));
+        owners.contains(&(namespace, &resource.kind, own))
+            || labels.any(|(.., key)| {
+                key.split_once('/').is_some_and(|(prefix, _)| resource.group.ends_with(prefix))
+                    || is_stored
+            })
+    };
+    objects.custom_resources.iter().filter(has_pods).map(name).collect()
 }
 
 fn stateful_set(
@@ -74,8 +112,13 @@ fn stateful_set(
     object: &Value,
     members: Members,
 ) -> Result<api::StatefulSet, FieldProblem> {
-    let Members { name, replicas, labels, selector, mut spec, is_ephemeral, first } = members;
-    let mut claims = json!([{"metadata": {"name": "data"}}]);
+    let Members { name, replicas, labels, selector, mut spec, is_ephemeral, first, claims } =
+        members;
+    let template = |number: usize| {
+        let name = if number == 0 { "data".to_owned() } else { format!("data{number}") };
+        json!({"metadata": {"name": name}, "spec": claims.get(number)})
+    };
+    let mut claims: Value = (0..claims.len().max(1)).map(template).collect();
     if !spec["containers"].as_array().is_some_and(|all| all.first().is_some_and(Value::is_object)) {
         spec["containers"] = json!([{"name": "database", "resources": spec["resources"]}]);
     }
@@ -105,24 +148,8 @@ fn stateful_set(
 
 /// The custom resources that may be databases, and for which the manifests have no pods.
 pub(crate) fn unjudged(objects: &Objects, presets: &[Preset]) -> Vec<String> {
-    let owners: Vec<_> = objects
-        .stateful_sets
-        .iter()
-        .filter(|set| set.spec.replicas != Some(0))
-        .filter_map(|set| set.metadata.controller())
-        .collect();
-    let has_pods = |resource: &CustomResource| {
-        let name = &resource.metadata.name;
-        // The pods of a Kafka belong to its node pools.
-        let is_of_pool = |set: &api::StatefulSet| {
-            let labels = set.spec.template.as_ref().map(|template| &template.metadata.labels);
-            resource.kind == "Kafka"
-                && labels.and_then(|all| all.get("strimzi.io/cluster")) == Some(name)
-        };
-        owners.iter().any(|owner| owner.uid == resource.metadata.uid)
-            || objects.stateful_sets.iter().any(is_of_pool)
-    };
-    let open = objects.custom_resources.iter().filter(|resource| !has_pods(resource));
+    let applied = applied(objects);
+    let open = objects.custom_resources.iter().filter(|it| !applied.contains(&name(it)));
     open.filter(|resource| may_be_database(resource, presets)).map(name).collect()
 }
 

@@ -1,0 +1,52 @@
+//! `--snapshot`: a dump is taken as it is, and the pods of an experiment are placed first.
+
+use std::path::{Path, PathBuf};
+
+use super::{Cluster, warn, warned};
+use crate::cli::{preset_files, progress};
+use crate::model::all_of;
+use crate::sim::input::{Input, unjudged};
+use crate::sim::simulation::Simulation;
+
+const NAMES_SHOWN_MAX: usize = 3;
+
+pub(super) fn read(paths: &[PathBuf], infrastructure: Option<&Path>) -> anyhow::Result<Cluster> {
+    progress::phase("Reading the dump");
+    let input = warned(Input::read(paths, false)?);
+    if input.is_dump() {
+        if paths.len() > 1 {
+            warn_of_new_resources(&input)?;
+        }
+        let forbidden = input.objects.dump.clone().unwrap_or_default().forbidden;
+        return Ok(Cluster::new(input.objects, forbidden));
+    }
+
+    progress::phase("Placing the pods");
+    let registry = preset_files::registry();
+    if input.experiment.is_none() {
+        warn(format_args!("Quorate places these pods. For their own scheduler, use --manifests"));
+    }
+    let configuration = input.configuration();
+    let mut simulation = Simulation::of_input(input, None, &registry)?;
+    if let Some(file) = infrastructure {
+        simulation.declare(file)?;
+    }
+    let objects = simulation.settled(&simulation.configuration, &registry, None)?;
+    Ok(Cluster {
+        unjudged: simulation.notes.left_out.clone(),
+        notes: simulation.notes,
+        seed: Some(simulation.seed),
+        configuration,
+        ..Cluster::new(objects, Vec::new())
+    })
+}
+
+/// A dump shows a cluster as it is, so a resource in a further file gets no pods.
+fn warn_of_new_resources(input: &Input) -> anyhow::Result<()> {
+    let names = unjudged(&input.objects, &preset_files::presets().all()?);
+    if !names.is_empty() {
+        let names = all_of(names, NAMES_SHOWN_MAX);
+        warn(format_args!("the dump has no pods of {names}. To place them, use --manifests"));
+    }
+    Ok(())
+}

@@ -1,0 +1,144 @@
+//! The answers of `what-if add`, and the nodes that `what-if lose` proposes.
+
+use super::figures::Cells;
+use super::headline::word;
+use super::screen::Screen;
+use crate::model::{all_of, counted, plain};
+use crate::sim::capacity::{Capacity, Caveats, NodePlan, NodesAfterLoss, Obstacle, ZoneRoom};
+
+const NAMES_SHOWN_MAX: usize = 4;
+
+/// For example `4 more of etcd.yaml fit safely, and 6 fit at all: zone c runs out of cpu first.`
+pub(crate) fn capacity_verdict(capacity: &Capacity, name: &str) -> String {
+    let Capacity { fit_safely, fit, is_complete, limit, obstacle, refusal, zones, unknown } =
+        capacity;
+    let verb = |count: &usize| if *count == 1 { "fits" } else { "fit" };
+    let safely = if unknown.is_empty() { "safely" } else { "safely, as far as is known" };
+    let least = if *is_complete { "" } else { "at least " };
+    let counts = match (fit_safely, fit) {
+        (_, 0) => format!("No more of {name} fit"),
+        (0, _) => format!("No more of {name} fit safely, but {least}{fit} {} at all", verb(fit)),
+        _ if fit_safely == fit && *is_complete => {
+            format!("{fit} more of {name} {} {safely}, and the next does not fit", verb(fit))
+        }
+        _ => format!(
+            "{fit_safely} more of {name} {} {safely}, and {least}{fit} fit at all",
+            verb(fit_safely)
+        ),
+    };
+    let cause = match (obstacle.as_ref().filter(|_| *fit > 0), limit) {
+        (Some(obstacle), _) => Some(reason(obstacle)),
+        (None, Some(limit)) => Some(limit_text(limit, zones)),
+        (None, None) => refusal.clone().or_else(|| closed_zones(zones).next()),
+    };
+    cause.map_or_else(|| format!("{counts}."), |cause| format!("{counts}: {cause}."))
+}
+
+fn closed_zones(zones: &[ZoneRoom]) -> impl Iterator<Item = String> {
+    let closed = zones.iter().filter(|zone| zone.resource.is_none());
+    closed.filter_map(|it| {
+        Some(format!("zone {} takes no member ({})", cell(&it.zone), it.refusal.as_ref()?))
+    })
+}
+
+pub(crate) fn caveat_lines(caveats: &Caveats) -> Vec<String> {
+    let zone = caveats.only_zone.iter();
+    let zone =
+        zone.map(|zone| format!("All nodes are in zone {zone}. If it fails, all databases stop."));
+    let pods = counted(caveats.pending_before, "pending pod");
+    let pending = (caveats.pending_before > 0)
+        .then(|| format!("The room goes first to the {pods} of the cluster."));
+    zone.chain(pending).collect()
+}
+
+fn limit_text(limit: &ZoneRoom, zones: &[ZoneRoom]) -> String {
+    let equal = zones.iter().filter(|it| (it.room, &it.resource) == (limit.room, &limit.resource));
+    let names: Vec<_> = equal.map(|it| &it.zone).filter(|name| !name.is_empty()).collect();
+    let resource = limit.resource.as_deref().unwrap_or_default();
+    match names.as_slice() {
+        [] => format!("the nodes run out of {resource}"),
+        [only] => format!("zone {only} runs out of {resource} first"),
+        _ => format!("zones {} run out of {resource} first", all_of(names, NAMES_SHOWN_MAX)),
+    }
+}
+
+pub(crate) fn capacity_table(capacity: &Capacity, screen: &Screen) -> String {
+    let rows = capacity.zones.iter().map(|zone| {
+        let resource = plain(zone.resource.as_deref().unwrap_or("takes no member"));
+        vec![cell(&zone.zone), zone.nodes.to_string(), zone.room.to_string(), resource]
+    });
+    let header = ["zone", "nodes", "room for members", "runs out of"].map(String::from).into();
+    let title = match capacity.fit_safely {
+        0 => "Now".to_owned(),
+        count => format!("With {count} more"),
+    };
+    let unknown = capacity.unknown.iter().map(|gap| screen.wrap("", &format!("Not known: {gap}.")));
+    String::from_iter(unknown) + &Cells { title, header, rows: rows.collect() }.text(screen)
+}
+
+/// `what` is the object of "to place".
+pub(crate) fn nodes_verdict(plan: &NodePlan, what: &str) -> String {
+    let action = match plan.nodes() {
+        0 => "No new node is needed".to_owned(),
+        count => format!("Add {}", counted(count, "node")),
+    };
+    if plan.is_safe {
+        let doubt = if plan.unknown.is_empty() { "" } else { ", as far as is known" };
+        return format!("{action} to place {what} safely{doubt}.");
+    }
+    if plan.pending > 0 {
+        let pods = counted(plan.pending, "pod");
+        let cause = plan.refusal.as_ref().map(|text| format!(" ({text})")).unwrap_or_default();
+        let rest =
+            if plan.add.is_empty() { String::new() } else { format!(" {action} for the rest.") };
+        let outcome = format!("up to {pods} would stay Pending{cause}");
+        return format!("More nodes of these pools cannot place {what}: {outcome}.{rest}");
+    }
+    let cause = plan
+        .obstacle
+        .as_ref()
+        .map_or_else(|| "one failure would still stop a database".to_owned(), reason);
+    format!("{action} to place {what} as safely as these pools allow. That is not safe: {cause}.")
+}
+
+/// Empty if no node is needed.
+pub(crate) fn nodes_table(plan: &NodePlan, screen: &Screen) -> String {
+    if plan.add.is_empty() {
+        return String::new();
+    }
+    let rows = plan.add.iter();
+    let rows =
+        rows.map(|it| vec![cell(&it.pool), cell(&it.zone), it.count.to_string(), cell(&it.like)]);
+    let header = ["pool", "zone", "nodes to add", "like"].map(String::from).into();
+    Cells { title: String::new(), header, rows: rows.collect() }.text(screen)
+}
+
+pub(crate) fn nodes_after_loss_text(found: &NodesAfterLoss, screen: &Screen) -> String {
+    // The list of the lost members has the reasons.
+    let nodes = NodePlan { refusal: None, ..found.nodes.clone() };
+    let rebuilt = "the lost pods (if the tied members give up their data)";
+    let plans = [(Some(&nodes), "the lost pods"), (found.nodes_to_rebuild.as_ref(), rebuilt)];
+    let texts = plans.into_iter().filter_map(|(plan, what)| {
+        Some(format!(
+            "\n{}{}",
+            screen.wrap("", &nodes_verdict(plan?, what)),
+            nodes_table(plan?, screen)
+        ))
+    });
+    texts.collect()
+}
+
+fn reason(obstacle: &Obstacle) -> String {
+    match obstacle {
+        Obstacle::NoDatabase => "the pods are no database that Quorate knows".to_owned(),
+        Obstacle::Fragile => "a database can lose no member".to_owned(),
+        Obstacle::TooFewDomains { level } => {
+            format!("there are too few {}s for a database to survive the loss of one", word(level))
+        }
+        Obstacle::Unlabelled { level } => format!("some nodes have no label {level}"),
+    }
+}
+
+fn cell(text: &str) -> String {
+    if text.is_empty() { "-".to_owned() } else { plain(text) }
+}

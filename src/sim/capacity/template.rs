@@ -1,0 +1,142 @@
+//! The database that a user wants more of.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use crate::api::decode::{Format, decode};
+use crate::api::{self, Object, ObjectMeta, Objects};
+use crate::model::{PodKey, Str};
+use crate::offline::expand::missing_pods;
+use crate::offline::input::read_text;
+use crate::sim::error::SimulationError;
+use crate::sim::experiment::is_experiment;
+use crate::sim::input::{
+    Input, add_default_storage, add_missing, immediate_classes, refusal, wanted_classes,
+};
+use crate::sim::simulation::Simulation;
+use crate::sim::workloads::PLACEHOLDER;
+
+pub(crate) struct Template {
+    path: PathBuf,
+    /// The text, if its names have `$(number)`. Otherwise, each copy gets its own namespace.
+    numbered: Option<String>,
+    objects: Objects,
+    /// The namespace that the database is meant for.
+    namespace: ObjectMeta,
+    /// The workloads and the namespaces that the cluster has.
+    taken: BTreeSet<PodKey>,
+    /// The pods of one copy. There is at least one.
+    pub(super) pods: Vec<api::Pod>,
+}
+
+impl Template {
+    /// Reads a database, and adds to the cluster what all copies share.
+    pub fn read(
+        path: &Path,
+        namespace: Option<&str>,
+        simulation: &mut Simulation,
+    ) -> Result<Self, SimulationError> {
+        let mut input = Input::read(&[path.to_owned()], true)?;
+        input.objects.pods.clear();
+        input.derive(&simulation.settings.presets.all().unwrap_or_default())?;
+        let Input { mut objects, notes, .. } = input;
+        let cluster = &mut simulation.objects;
+        add_missing(&mut cluster.storage_classes, objects.storage_classes.clone());
+        add_missing(&mut cluster.priority_classes, objects.priority_classes.clone());
+        let policies = objects.cluster_placement_policies.clone();
+        add_missing(&mut cluster.cluster_placement_policies, policies);
+
+        objects = namespaced(objects);
+        let pods = missing_pods(&mut objects.clone())?;
+        let Some(first) = pods.first() else {
+            let reason = match notes.left_out.first() {
+                Some(name) => format!("the pods of {name} are not known: pass its StatefulSets"),
+                None => "expected a StatefulSet, a Deployment or a database resource".to_owned(),
+            };
+            return Err(refusal(path, &reason));
+        };
+        let classes = wanted_classes(&objects);
+        let storage =
+            [add_default_storage(cluster, &classes), immediate_classes(cluster, &classes)];
+        let mut defaults = [notes.defaults, storage.concat()].concat();
+        defaults.retain(|it| !simulation.notes.defaults.contains(it));
+        simulation.notes.defaults.extend(defaults);
+        simulation.notes.left_out.extend(notes.left_out);
+
+        let name = namespace.map_or(first.metadata.namespace.clone(), Str::from);
+        let policies = cluster.placement_policies.iter().filter(|it| it.metadata.namespace == name);
+        add_missing(&mut objects.placement_policies, policies.cloned().collect());
+        let known = cluster.namespaces.iter().find(|it| it.metadata.name == name);
+        let labels = known.map(|it| it.metadata.labels.clone()).unwrap_or_default();
+
+        let is_numbered = path.is_file()
+            && !is_experiment(path)
+            && workloads(&objects).all(|key| key.to_string().contains(PLACEHOLDER));
+        let names = cluster.pods.iter().map(|pod| PodKey::new("", pod.metadata.namespace.clone()));
+        Ok(Self {
+            path: path.to_owned(),
+            numbered: is_numbered.then(|| read_text(path)).transpose()?,
+            namespace: ObjectMeta { name, labels, ..ObjectMeta::default() },
+            taken: workloads(cluster).chain(names).collect(),
+            objects,
+            pods,
+        })
+    }
+
+    /// The copies whose names are free.
+    pub(super) fn copies(&self) -> impl Iterator<Item = Result<Objects, SimulationError>> {
+        let is_taken = |copy: &Objects| {
+            let mut keys = workloads(copy).chain(copy.namespaces.iter().map(Object::key));
+            keys.any(|key| self.taken.contains(&key))
+        };
+        let copies = (0..u32::MAX).map(|number| self.copy(number));
+        copies.filter(move |copy| !copy.as_ref().is_ok_and(is_taken))
+    }
+
+    fn copy(&self, number: u32) -> Result<Objects, SimulationError> {
+        if let Some(text) = &self.numbered {
+            let text = text.replace(PLACEHOLDER, &number.to_string());
+            let objects = decode(&text, Format::guess(&text))?;
+            let mut input = Input::of_objects(self.path.clone(), objects);
+            input.derive(&[])?;
+            let mut objects = namespaced(input.objects);
+            if self.pods.iter().all(|pod| pod.metadata.namespace != self.namespace.name) {
+                objects.move_to_namespace(&self.namespace.name)?;
+            }
+            return Ok(objects);
+        }
+
+        let mut objects = self.objects.clone();
+        let name: Str = format!("{}-copy-{number}", self.namespace.name).into();
+        objects.move_to_namespace(&name)?;
+        let sets = objects.stateful_sets.iter_mut().map(|set| &mut set.metadata);
+        for meta in sets.chain(objects.custom_resources.iter_mut().map(|it| &mut it.metadata)) {
+            let owners = meta.owner_references.iter_mut().map(|owner| &mut owner.uid);
+            for uid in owners.chain([&mut meta.uid]).filter(|uid| !uid.is_empty()) {
+                *uid = format!("{name} {uid}").into();
+            }
+        }
+        let metadata = ObjectMeta { name, ..self.namespace.clone() };
+        objects.namespaces = vec![api::Namespace { metadata }];
+        Ok(objects)
+    }
+}
+
+/// What each copy has of its own. The Jobs and bare pods of a chart are its hooks and tests.
+fn namespaced(all: Objects) -> Objects {
+    let mut objects = Objects::default();
+    objects.stateful_sets = all.stateful_sets;
+    objects.deployments = all.deployments;
+    objects.services = all.services;
+    objects.custom_resources = all.custom_resources;
+    objects.placement_policies = all.placement_policies;
+    objects.persistent_volume_claims = all.persistent_volume_claims;
+    objects.persistent_volume_claims.retain(|claim| claim.spec.volume_name.is_empty());
+    objects
+}
+
+fn workloads(objects: &Objects) -> impl Iterator<Item = PodKey> {
+    let sets = objects.stateful_sets.iter().map(Object::key);
+    let resources = objects.custom_resources.iter().map(Object::key);
+    sets.chain(objects.deployments.iter().map(Object::key)).chain(resources)
+}

@@ -1,0 +1,208 @@
+//! A running simulation that takes one database after the other, and judges each.
+
+use std::collections::BTreeSet;
+
+use serde::Serialize;
+
+use super::Planner;
+use crate::api::{self, Object, Objects};
+use crate::model::{PodKey, Str};
+use crate::offline::admission::admit;
+use crate::offline::expand::missing_pods;
+use crate::placement::map::stops_without;
+use crate::placement::{Gap, GroupStanding, HOST, State, TopologyMemo};
+use crate::scheduler::Event;
+use crate::sim::databases::{add_pods, picture_with};
+use crate::sim::error::SimulationError;
+use crate::sim::simulation::Stage;
+use crate::sim::volumes::Storage;
+use crate::sim::world::SimulatedCluster;
+use crate::snapshot::{PodInfo, Snapshot, View};
+
+pub(super) struct Trial<'a> {
+    stage: Stage<'a>,
+    /// The cluster with its databases, which the scheduler of a configuration may not know.
+    judge: Snapshot,
+    topology: TopologyMemo,
+    /// The pods that were still pending before the first database came.
+    backlog: usize,
+}
+
+/// What keeps some pods from being placed safely.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Shortfall {
+    pub pending: usize,
+    /// The pairs of a requirement and a domain that would stop it.
+    pub stops: usize,
+    /// All pods that were pending at the start. They take new room first.
+    pub backlog: usize,
+    pub obstacle: Option<Obstacle>,
+    /// Why no node takes the first pending pod.
+    pub refusal: Option<String>,
+    pub unknown: BTreeSet<String>,
+}
+
+/// Why a database is not safe, however much room the nodes have.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase", tag = "kind")]
+pub(crate) enum Obstacle {
+    /// No preset, engine or policy knows the pods.
+    NoDatabase,
+    /// It can lose no member.
+    Fragile,
+    TooFewDomains {
+        level: Str,
+    },
+    /// Nodes of its members lack this label.
+    Unlabelled {
+        level: Str,
+    },
+}
+
+impl<'a> Trial<'a> {
+    /// Places the pending pods of a cluster.
+    pub fn start(
+        planner: &Planner<'a>,
+        cluster: Objects,
+        seed: u64,
+    ) -> Result<Self, SimulationError> {
+        let Planner { simulation, registry, .. } = *planner;
+        let mut stage = simulation.stage(cluster, &simulation.configuration, seed, registry)?;
+        stage.world.run(|_| {});
+        let pods = || stage.world.api.pods();
+        let judge = picture_with(&stage.objects, pods(), &simulation.settings.presets);
+        let backlog = stage.world.scheduler.queue_lengths().unschedulable;
+        Ok(Self { stage, judge, topology: TopologyMemo::new(simulation.topology.clone()), backlog })
+    }
+
+    /// How many pods were pending at the start.
+    pub fn pending_before(&self) -> usize {
+        self.stage.pending.len()
+    }
+
+    /// The cluster as the scheduler sees it.
+    pub fn view(&self) -> View<'_> {
+        self.stage.world.scheduler.cache().snapshot.view()
+    }
+
+    /// Creates the objects of a database, but for its pods. Returns these.
+    pub fn prepare(&mut self, mut objects: Objects) -> Result<Vec<api::Pod>, SimulationError> {
+        let Stage { world, objects: cluster, profile, .. } = &mut self.stage;
+        let now = world.scheduler.time_of(world.now());
+        // With one empty uid, the pods of all copies would count as those of one controller.
+        for set in &mut objects.stateful_sets {
+            set.metadata.uid = format!("StatefulSet {}", set.key()).into();
+        }
+        let mut pods = missing_pods(&mut objects)?;
+        for pod in &mut pods {
+            admit(pod, &cluster.priority_classes);
+            spare_others(pod);
+            pod.spec.scheduler_name = profile.clone();
+            pod.metadata.creation_timestamp = Some(now);
+        }
+        for change in objects.changes().filter(|change| !Storage::keeps(change)) {
+            self.judge.apply(change.clone());
+            world.list(Event::Object(change));
+        }
+        for mut claim in objects.persistent_volume_claims {
+            claim.metadata.creation_timestamp = Some(now);
+            world.list_claim(claim);
+        }
+        Ok(pods)
+    }
+
+    /// Lets the scheduler place the pods of a new database, with all its waits.
+    pub fn place(&mut self, pods: Vec<api::Pod>) -> Shortfall {
+        let keys: Vec<PodKey> = pods.iter().map(Object::key).collect();
+        pods.into_iter().for_each(|pod| self.stage.world.list_pod(pod));
+        self.stage.world.run(|_| {});
+        let (shortfall, requirements) = self.judge(&keys);
+        let unknown = (requirements == 0).then_some(Obstacle::NoDatabase);
+        Shortfall { obstacle: shortfall.obstacle.or(unknown), ..shortfall }
+    }
+
+    /// Judges these pods and their databases. Also returns the number of their requirements.
+    pub fn judge(&mut self, keys: &[PodKey]) -> (Shortfall, usize) {
+        let world = &self.stage.world;
+        let pods = || keys.iter().filter_map(|key| world.api.pod(key));
+        add_pods(&mut self.judge, pods());
+        let pending = || pods().filter(|pod| pod.spec.node_name.is_empty());
+        let refusal = pending().next().map(|pod| refusal(world, pod));
+        let mut shortfall = Shortfall {
+            pending: pending().count(),
+            backlog: self.backlog,
+            refusal,
+            ..Shortfall::default()
+        };
+
+        let view = self.judge.view();
+        let domains = self.topology.domains(&view);
+        let memberships = pods().flat_map(|pod| view.memberships(&PodInfo::of_object(pod)));
+        let groups: BTreeSet<_> = memberships.map(|membership| membership.key).collect();
+        for key in &groups {
+            let in_state = |state| GroupStanding::in_state(&view, &domains, key, state);
+            if let Some((group, now)) = in_state(State::Placement).zip(in_state(State::Now)) {
+                shortfall.add(Shortfall::of_group(&group, &now.gaps));
+            }
+        }
+        (shortfall, groups.len())
+    }
+}
+
+/// Why a pod is pending: what has become of its claims, or else what the filters say.
+fn refusal(world: &SimulatedCluster, pod: &api::Pod) -> String {
+    let mut claims = pod.spec.volumes.iter().filter_map(|it| it.persistent_volume_claim.as_ref());
+    let key = |name: &Str| PodKey::new(pod.metadata.namespace.clone(), name.clone());
+    let failure = claims.find_map(|claim| world.api.storage.failure(&key(&claim.claim_name)));
+    failure.unwrap_or_else(|| {
+        let reasons = world.scheduler.refusals(&pod.metadata.uid).iter();
+        reasons.map(|it| &*it.reason).collect::<Vec<_>>().join("; ")
+    })
+}
+
+/// Room that preemption makes is missing elsewhere, so it does not count.
+pub(super) fn spare_others(pod: &mut api::Pod) {
+    pod.spec.preemption_policy = Some("Never".into());
+}
+
+impl Shortfall {
+    fn of_group(group: &GroupStanding<'_>, gaps: &[Gap]) -> Self {
+        let narrow = group.levels.iter().find(|level| {
+            let has_others = level.domains > 1 || !level.lost_by.is_empty() || level.key == HOST;
+            has_others && level.domains > 0 && !level.quota.feasible
+        });
+        let narrow = narrow.map(|level| Obstacle::TooFewDomains { level: level.key.clone() });
+        let unlabelled = gaps.iter().find_map(|gap| match gap {
+            Gap::Label { key, .. } => Some(Obstacle::Unlabelled { level: key.clone() }),
+            _ => None,
+        });
+        // A guessed rule counts here as if it were known.
+        let own = group.stopping_levels().map(|level| level.lost_by.len()).sum::<usize>();
+        let stops = stops_without(group).iter().map(|level| level.domains.len()).sum();
+        let guess = group.definition.rule_is_guess.then(|| "its rule is a guess".to_owned());
+        Self {
+            stops: own.max(stops),
+            obstacle: (!group.is_tolerant()).then_some(Obstacle::Fragile).or(narrow).or(unlabelled),
+            unknown: gaps.iter().map(Gap::to_string).chain(guess).collect(),
+            ..Self::default()
+        }
+    }
+
+    pub fn add(&mut self, other: Self) {
+        self.pending += other.pending;
+        self.stops += other.stops;
+        self.backlog = self.backlog.max(other.backlog);
+        self.obstacle = self.obstacle.take().or(other.obstacle);
+        self.refusal = self.refusal.take().or(other.refusal);
+        self.unknown.extend(other.unknown);
+    }
+
+    /// Lower is better.
+    pub fn rank(&self) -> (usize, bool, usize) {
+        (self.pending, self.obstacle.is_some(), self.stops)
+    }
+
+    pub fn is_none(&self) -> bool {
+        self.rank() == (0, false, 0)
+    }
+}

@@ -1,0 +1,170 @@
+//! The one way in for all commands: dumps, manifests and experiments become the objects of a
+//! cluster.
+
+mod defaults;
+mod example_zones;
+mod operators;
+mod resources;
+
+use std::path::{Path, PathBuf};
+
+use serde::Serialize;
+
+pub(super) use self::defaults::{
+    add_classes, add_default_storage, immediate_classes, wanted_classes,
+};
+pub(crate) use self::example_zones::example_nodes;
+pub(crate) use self::resources::unjudged;
+use super::error::{ExperimentError, SimulationError};
+use super::experiment::{self, Experiment, is_experiment};
+use crate::api::{Object, Objects};
+use crate::groups::Preset;
+use crate::offline::input::{Dump, read_dumps, read_isolated, read_snapshot};
+use crate::offline::openb;
+
+/// What was read from files.
+pub(crate) struct Input {
+    /// The experiment, or else the first file.
+    pub path: PathBuf,
+    pub objects: Objects,
+    /// With the folder to which its paths are relative.
+    pub experiment: Option<(Experiment, PathBuf)>,
+    pub notes: Notes,
+    /// What was skipped while reading.
+    pub warnings: Vec<String>,
+}
+
+/// How the simulated cluster differs from what the user has written.
+#[derive(Clone, Debug, Default, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Notes {
+    /// What was filled in, a phrase each.
+    pub defaults: Vec<String>,
+    /// The custom resources that may be databases, and whose pods are not known.
+    pub left_out: Vec<String>,
+}
+
+impl Input {
+    /// Reads several paths as one input. Unless `is_strict` is set, it skips the invalid objects of
+    /// a dump that do not concern databases.
+    pub fn read(paths: &[PathBuf], is_strict: bool) -> Result<Self, SimulationError> {
+        let (experiments, dumps): (Vec<_>, Vec<_>) =
+            paths.iter().cloned().partition(|path| is_experiment(path));
+        match experiments.as_slice() {
+            [] => {
+                let Dump { objects, warnings } = read_dumps(&dumps, is_strict)?;
+                let path = dumps.into_iter().next().unwrap_or_default();
+                Ok(Self { warnings, ..Self::of_objects(path, objects) })
+            }
+            [experiment] => Self::of_experiment(experiment, &dumps),
+            [_, second, ..] => Err(refusal(second, "expected only one experiment")),
+        }
+    }
+
+    /// Reads the path after `simulate`. It is an experiment, unless it has objects that Quorate
+    /// reads. So a mistake in an experiment gets the error of an experiment.
+    pub fn of_argument(path: &Path) -> Result<Self, SimulationError> {
+        let is_pipe = path.exists() && !path.is_file() && !path.is_dir();
+        if is_pipe || path.join(experiment::FILE_NAME).exists() {
+            return Self::of_experiment(path, &[]);
+        }
+        match Self::read(&[path.to_owned()], true)? {
+            input if input.experiment.is_some() || input.objects.changes().next().is_some() => {
+                Ok(input)
+            }
+            _ => Self::of_experiment(path, &[]),
+        }
+    }
+
+    pub fn of_objects(path: PathBuf, objects: Objects) -> Self {
+        Self { path, objects, experiment: None, notes: Notes::default(), warnings: Vec::new() }
+    }
+
+    /// Reads an experiment, as if it also had these manifests.
+    pub fn of_experiment(path: &Path, manifests: &[PathBuf]) -> Result<Self, SimulationError> {
+        let (mut experiment, folder) = Experiment::read(path)?;
+        let mut input = Self::of_objects(path.to_owned(), Objects::default());
+        let Self { objects, notes, .. } = &mut input;
+
+        let own = experiment.manifests.iter().map(|manifest| folder.join(manifest));
+        for manifest in own.chain(manifests.iter().cloned()) {
+            objects.extend(read_snapshot(&manifest)?)?;
+        }
+        for manifest in &experiment.isolated_manifests {
+            objects.extend(read_isolated(&folder, manifest)?)?;
+        }
+        for workload in &experiment.workloads {
+            workload.add_to(objects, &folder)?;
+        }
+        notes.defaults = experiment.expand_short_forms(objects, path)?;
+        notes.defaults.extend(defaults::complete_nodes(&mut experiment.nodes, objects));
+        objects.nodes.splice(..0, experiment.nodes());
+        objects.csi_nodes.splice(..0, experiment.csi_nodes());
+        if let Some(trace) = &experiment.trace {
+            objects.nodes.extend(openb::read_nodes(&folder.join(&trace.nodes))?);
+            objects.pods.extend(openb::read_pods(&folder.join(&trace.pods))?);
+        }
+        input.experiment = Some((experiment, folder));
+        Ok(input)
+    }
+
+    /// Whether the objects show a cluster as it is, and not what a user wants to create.
+    pub fn is_dump(&self) -> bool {
+        self.experiment.is_none() && !self.has_only_manifests()
+    }
+
+    fn has_only_manifests(&self) -> bool {
+        let Objects { nodes, pods, dump, stateful_sets, custom_resources, .. } = &self.objects;
+        let sets = stateful_sets.iter().map(|set| &set.metadata);
+        let mut databases = sets.chain(custom_resources.iter().map(|it| &it.metadata)).peekable();
+        nodes.is_empty()
+            && dump.is_none()
+            && pods.iter().all(|pod| pod.spec.node_name.is_empty())
+            && databases.peek().is_some()
+            && (self.experiment.is_some() || databases.all(|meta| meta.uid.is_empty()))
+    }
+
+    /// Adds the workloads that operators would create, and names those that are not known.
+    pub fn derive(&mut self, presets: &[Preset]) -> Result<(), SimulationError> {
+        let derived = resources::derive_workloads(&mut self.objects);
+        derived.map_err(|error| refusal(&self.path, &error.to_string()))?;
+        self.notes.left_out = unjudged(&self.objects, presets);
+        Ok(())
+    }
+
+    /// The configuration that the experiment names.
+    pub fn configuration(&self) -> Option<PathBuf> {
+        let (experiment, folder) = self.experiment.as_ref()?;
+        Some(folder.join(experiment.configuration.as_ref()?))
+    }
+
+    /// Also adds the nodes and the storage that manifests or an experiment leave out.
+    pub(super) fn complete(&mut self, presets: &[Preset]) -> Result<(), SimulationError> {
+        let is_dump = self.is_dump();
+        let lacks_nodes = self.has_only_manifests();
+        self.derive(presets)?;
+        let Self { objects, notes, .. } = self;
+        if lacks_nodes {
+            objects.nodes = example_nodes(objects);
+            notes.defaults.push("three zones of large, empty nodes".to_owned());
+        }
+        let classes = wanted_classes(objects);
+        notes.defaults.extend(immediate_classes(objects, &classes));
+        if !is_dump {
+            notes.defaults.extend(add_default_storage(objects, &classes));
+            notes.defaults.extend(defaults::unbounded_classes(objects, &classes));
+        }
+        Ok(())
+    }
+}
+
+/// An error about a whole file.
+pub(super) fn refusal(path: &Path, reason: &str) -> SimulationError {
+    ExperimentError::Syntax { path: path.to_owned(), reason: reason.to_owned() }.into()
+}
+
+/// Adds the objects whose names a list does not have.
+pub(super) fn add_missing<T: Object>(list: &mut Vec<T>, mut more: Vec<T>) {
+    more.retain(|new| list.iter().all(|old| old.meta().name != new.meta().name));
+    list.append(&mut more);
+}

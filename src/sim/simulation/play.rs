@@ -1,0 +1,197 @@
+//! One run of a simulation: the scheduler places the pending pods of a cluster.
+
+use super::{RunProgress, Simulation};
+use crate::api::hold::HOLD;
+use crate::api::moves::PLACEHOLDER_LABEL;
+use crate::api::{self, Object, Objects};
+use crate::config::{Base, EffectiveConfiguration};
+use crate::framework::{ProfileError, Registry};
+use crate::model::{Instant, NO_SCHEDULE, PodKey, Str, Taint};
+use crate::offline::admission::admit;
+use crate::offline::expand::missing_pods;
+use crate::scheduler::{Event, Setup};
+use crate::sim::databases::{Databases, add_pods, picture_with};
+use crate::sim::error::SimulationError;
+use crate::sim::experiment::Run;
+use crate::sim::probe::Probe;
+use crate::sim::report::RunReport;
+use crate::sim::scaling::Scaled;
+use crate::sim::summary::Summary;
+use crate::sim::volumes::Storage;
+use crate::sim::world::{MessageDelays, SimulatedCluster};
+
+/// A cluster, its new pods, and the StatefulSets to scale.
+type Cluster<'a> = (Objects, Vec<api::Pod>, Vec<Scaled<'a>>);
+
+/// A run that is ready to start.
+pub(in crate::sim) struct Stage<'a> {
+    pub world: SimulatedCluster,
+    /// The objects at the start, without the pods.
+    pub objects: Objects,
+    pub profile: Str,
+    pub pending: Vec<PodKey>,
+    scaled: Vec<Scaled<'a>>,
+}
+
+impl Simulation {
+    /// Shows a cluster to a scheduler. Quorate runs with the defaults of its chart, and its rivals
+    /// have no pods of their own.
+    pub(in crate::sim) fn stage(
+        &self,
+        objects: Objects,
+        configuration: &EffectiveConfiguration,
+        seed: u64,
+        registry: &Registry,
+    ) -> Result<Stage<'_>, SimulationError> {
+        let mut setup = Setup::of_chart(seed, objects.time());
+        setup.holds.take_if(|_| configuration.profiles.iter().all(|it| it.base == Base::Parity));
+        let scheduler = setup.scheduler(configuration, registry)?;
+        let mut world = SimulatedCluster::new(scheduler, MessageDelays::default(), seed);
+
+        let profile = &configuration.profiles.first().ok_or(ProfileError::None)?.scheduler_name;
+        let (mut objects, pods, scaled) = self.expand(objects, profile)?;
+        objects.pods.drain(..).for_each(|pod| world.list_pod(pod));
+        for change in objects.changes().filter(|change| !Storage::keeps(change)) {
+            world.list(Event::Object(change));
+        }
+        world.list_storage(&objects);
+
+        let pending = pods.iter().map(Object::key).collect();
+        let mut at = Instant::default();
+        for pod in pods {
+            match self.interval {
+                Some(interval) => {
+                    world.create_at(at, pod);
+                    at = at.plus(interval);
+                }
+                None => world.list_pod(pod),
+            }
+        }
+        Ok(Stage { world, objects, profile: profile.clone(), pending, scaled })
+    }
+
+    pub(super) fn run_once(
+        &self,
+        run: &Run,
+        configuration: &EffectiveConfiguration,
+        seed: u64,
+        registry: &Registry,
+        mut progress: impl FnMut(RunProgress),
+    ) -> Result<RunReport, SimulationError> {
+        let Stage { mut world, mut objects, pending, mut scaled, .. } =
+            self.stage(self.objects_of(run), configuration, seed, registry)?;
+        world.run(|world| {
+            let lengths = world.scheduler.queue_lengths();
+            let waiting = lengths.active + lengths.backoff + lengths.unschedulable + lengths.gated;
+            progress(RunProgress { pods: pending.len(), bound: world.bound(), waiting });
+        });
+        let presets = &self.settings.presets;
+        let count = |world: &SimulatedCluster| {
+            Databases::of(&picture_with(&objects, world.api.pods(), presets), &self.topology, seed)
+        };
+        let steps = scaled.iter_mut().flat_map(|set| set.run(&mut world, count)).collect();
+
+        let mut picture = picture_with(&objects, world.api.pods(), presets);
+        let databases = Databases::of(&picture, &self.topology, seed);
+        let mut report = RunReport::new(run, &world, &pending, &objects.replica_sets, databases);
+        report.steps = steps;
+
+        scaled.iter().for_each(|set| set.store_size(&mut objects));
+        if !scaled.is_empty() {
+            picture = picture_with(&objects, world.api.pods(), presets);
+        }
+        add_pods(&mut picture, world.api.pods().filter(|pod| pod.spec.node_name.is_empty()));
+        let (summary, map) = Summary::of(&picture, &self.topology);
+        Ok(RunReport { summary, map: Some(map), ..report })
+    }
+
+    /// The cluster after a scheduler has placed all pods that it can.
+    pub(crate) fn settled(
+        &self,
+        configuration: &EffectiveConfiguration,
+        registry: &Registry,
+        probe: Option<&Probe>,
+    ) -> Result<Objects, SimulationError> {
+        let Stage { mut world, mut objects, pending, scaled, .. } =
+            self.stage(self.objects.clone(), configuration, self.seed, registry)?;
+        probe.iter().for_each(|probe| probe.attach(&mut world.scheduler, configuration));
+        world.run(|_| {});
+        for mut set in scaled {
+            set.run(&mut world, |_| Databases::default());
+            set.store_size(&mut objects);
+        }
+
+        // No kubelet has reported on the new pods. Without a status, they count as working.
+        for key in &pending {
+            if let Some(pod) = world.api.pod(key).filter(|pod| !pod.spec.node_name.is_empty()) {
+                world.api.update(api::Pod { status: Default::default(), ..pod.clone() });
+            }
+        }
+        objects.pods = world.api.pods().filter(|pod| !is_request_for_room(pod)).cloned().collect();
+        world.api.storage.store_in(&mut objects);
+        objects.read_at = Some(world.scheduler.time_of(world.now()));
+        Ok(objects)
+    }
+
+    /// The objects with the part of the nodes that a run has.
+    pub(super) fn objects_of(&self, run: &Run) -> Objects {
+        let mut objects = self.objects.clone();
+        let mut share = 0;
+        objects.nodes.retain(|_| {
+            share += run.nodes_percent;
+            let taken = share >= 100;
+            share %= 100;
+            taken
+        });
+        objects
+    }
+
+    /// Creates the missing pods, and gives all pods to this profile.
+    pub(super) fn expand(
+        &self,
+        mut objects: Objects,
+        profile: &Str,
+    ) -> Result<Cluster<'_>, SimulationError> {
+        let start = objects.time();
+        objects.nodes.iter_mut().for_each(taint_if_down);
+        let scaled = self.scale.iter().enumerate();
+        let scaled = scaled.map(|(index, scaling)| scaling.widen(index, &mut objects));
+        let mut scaled = scaled.collect::<Result<Vec<_>, _>>()?;
+        let missing = missing_pods(&mut objects)?;
+        let mut pods = std::mem::take(&mut objects.pods);
+        // Finished pods use nothing, not even their names.
+        pods.retain(|pod| !pod.is_terminal());
+        pods.extend(missing);
+        pods.iter_mut().for_each(|pod| admit(pod, &objects.priority_classes));
+        let holds: Vec<_> = pods.extract_if(.., |pod| is_request_for_room(pod)).collect();
+        // Pods with a node are pending again if they are evicted.
+        pods.iter_mut().for_each(|pod| pod.spec.scheduler_name = profile.clone());
+        let (mut pending, placed): (Vec<_>, Vec<_>) =
+            pods.into_iter().partition(|pod| pod.spec.node_name.is_empty());
+        objects.pods = placed;
+        objects.pods.extend(holds);
+        for claim in objects.persistent_volume_claims.iter_mut() {
+            // A claim without a time would count as old once it is bound.
+            if claim.spec.volume_name.is_empty() {
+                claim.metadata.creation_timestamp.get_or_insert(start);
+            }
+        }
+        scaled.iter_mut().for_each(|set| set.hold_back(&mut objects, &mut pending));
+        Ok((objects, pending, scaled))
+    }
+}
+
+/// Whether a pod is a hold or a placeholder. The simulated Quorate takes it over.
+fn is_request_for_room(pod: &api::Pod) -> bool {
+    [HOLD, PLACEHOLDER_LABEL].iter().any(|label| pod.metadata.labels.contains_key(label))
+}
+
+/// The node controller does this within seconds, but a dump can be older.
+fn taint_if_down(node: &mut api::Node) {
+    let is_down =
+        node.status.conditions.iter().any(|it| it.type_ == "Ready" && it.status != "True");
+    if is_down && !node.spec.taints.iter().any(Taint::is_passing) {
+        let key = "node.kubernetes.io/not-ready".into();
+        node.spec.taints.push(Taint { key, value: "".into(), effect: NO_SCHEDULE.into() });
+    }
+}
