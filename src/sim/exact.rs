@@ -2,7 +2,7 @@
 //! domain failed.
 //!
 //! It shares no code for domains and quorums with the scheduler, so that the results can be
-//! compared.
+//! compared. Only the nodes that a `Required` level refuses come from there.
 
 #[cfg(test)]
 mod tests;
@@ -16,8 +16,9 @@ use rustc_hash::FxHashMap;
 use crate::framework::{CycleError, Framework};
 use crate::groups::{GroupKey, Membership};
 use crate::model::{CPU, Labels, MEMORY, Str};
+use crate::placement::{Topology, TopologyMemo};
 use crate::plugins::demands::demands;
-use crate::plugins::has_volume;
+use crate::plugins::{has_volume, refused_by_required_levels};
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, Snapshot};
 
 /// Larger problems would take too long.
@@ -57,7 +58,7 @@ pub fn place(
     picture: &mut Snapshot,
     pods: &[Arc<PodInfo>],
 ) -> Result<usize, ExactError> {
-    let (left_out, is_proven) = search(framework, picture, pods)?;
+    let (left_out, is_proven) = search(framework, &Topology::default(), picture, pods)?;
     is_proven.then_some(left_out).ok_or(ExactError::TooHard)
 }
 
@@ -65,6 +66,7 @@ pub fn place(
 /// better one exists.
 pub(super) fn search(
     framework: &Framework,
+    topology: &Topology,
     picture: &mut Snapshot,
     pods: &[Arc<PodInfo>],
 ) -> Result<(usize, bool), ExactError> {
@@ -72,7 +74,7 @@ pub(super) fn search(
     if pods.len() > PODS_MAX || nodes > NODES_MAX {
         return Err(ExactError::TooLarge { pods: pods.len(), nodes });
     }
-    let mut search = ExactSearch::new(framework, picture, pods);
+    let mut search = ExactSearch::new(framework, topology, picture, pods);
     let is_proven = match search.from(0, 0, NodeSet::default()) {
         Err(ExactError::TooHard) => false,
         other => other.map(|()| true)?,
@@ -101,6 +103,7 @@ struct GroupCost {
 
 struct ExactSearch<'a> {
     framework: &'a Framework,
+    topology: TopologyMemo,
     picture: &'a mut Snapshot,
     pods: &'a [Arc<PodInfo>],
     /// The domains of each node with their levels, as numbers, widest first.
@@ -117,7 +120,12 @@ struct ExactSearch<'a> {
 }
 
 impl<'a> ExactSearch<'a> {
-    fn new(framework: &'a Framework, picture: &'a mut Snapshot, pods: &'a [Arc<PodInfo>]) -> Self {
+    fn new(
+        framework: &'a Framework,
+        topology: &Topology,
+        picture: &'a mut Snapshot,
+        pods: &'a [Arc<PodInfo>],
+    ) -> Self {
         let domains = domains(picture);
         let mut voters: BTreeMap<GroupKey, (Membership, u32)> = BTreeMap::new();
         let mut placed: FxHashMap<GroupKey, Vec<NodeIndex>> = FxHashMap::default();
@@ -153,6 +161,7 @@ impl<'a> ExactSearch<'a> {
         let chosen = vec![None; pods.len()];
         Self {
             framework,
+            topology: TopologyMemo::new(topology.clone()),
             picture,
             pods,
             domains,
@@ -189,7 +198,8 @@ impl<'a> ExactSearch<'a> {
         }
         let pod = pod.clone();
         let mut nodes = self.framework.filter(&pod, &self.picture.view())?.feasible;
-        nodes.retain(|node| !tried.contains(*node));
+        let refused = refused_by_required_levels(&pod, &self.picture.view(), &self.topology);
+        nodes.retain(|node| !tried.contains(*node) && !refused.contains(*node));
         nodes.sort_by_cached_key(|node| self.promise(place, *node));
         let has_twin = self.has_twin[place];
         let for_next = |tried: &NodeSet| if has_twin { tried.clone() } else { NodeSet::default() };

@@ -59,8 +59,8 @@ impl Simulation {
 
         let mut picture = picture_with(&objects, objects.pods.iter(), &self.settings.presets);
         let infos: Vec<_> = pods.iter().map(|pod| Arc::new(PodInfo::of_object(pod))).collect();
-        let (pending, is_proven) =
-            exact::search(&Framework::new(profile, registry)?, &mut picture, &infos)?;
+        let filters = Framework::new(profile, registry)?;
+        let (pending, is_proven) = exact::search(&filters, &self.topology, &mut picture, &infos)?;
         let databases = Databases::of(&picture, &self.topology, seed);
 
         let left = pods.iter().zip(&infos).filter(|(_, info)| picture.pod(&info.uid).is_none());
