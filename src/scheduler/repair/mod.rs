@@ -35,10 +35,10 @@ use super::binder::OpenCalls;
 use super::placeholders::{NodeRequest, Placeholders};
 use super::{Change, ObjectChange, Reply, Scheduler};
 use crate::groups::GroupKey;
-use crate::model::{Instant, Str};
+use crate::model::{Instant, Resources, Str};
 use crate::queue::QueuedPod;
 use crate::safety::Readiness;
-use crate::snapshot::{NodeInfo, PodInfo};
+use crate::snapshot::PodInfo;
 
 /// The state of repair.
 #[derive(Debug)]
@@ -132,7 +132,7 @@ impl Scheduler {
                     (Some(old), Change::Upsert(new)) => {
                         old.labels == new.metadata.labels
                             && *old.taints == new.spec.taints
-                            && old.allocatable == NodeInfo::new(new).allocatable
+                            && old.allocatable == Resources::from_amounts(&new.status.allocatable)
                     }
                     _ => false,
                 };
