@@ -308,8 +308,10 @@ impl SimulateArgs {
         flags.extend(self.seed.map(|seed| format!("--seed={seed}")));
         flags.extend(self.config.iter().map(|file| format!("--config={}", file.display())));
         flags.extend(has_configurations.then(|| format!("--compare={}", report.strategy)));
+        let piped = flags.iter().any(|flag| flag == "-").then_some(", pipe the same input to");
         let next = |purpose: &str, arguments: &[&str]| {
-            format!("\nTo {purpose}:\n  {}\n", invocation(flags).command(arguments.iter().copied()))
+            let command = invocation(flags).command(arguments.iter().copied());
+            format!("\nTo {purpose}{}:\n  {command}\n", piped.unwrap_or_default())
         };
         text + &match view.decisive_pod() {
             Some(pod) => {

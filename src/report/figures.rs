@@ -208,10 +208,7 @@ pub(super) fn verdict(all: &[&Series]) -> Option<String> {
         let what = if sentences.is_empty() { &of_all } else { "of the others" };
         sentences.push(format!("one failure would stop {}", counts("atRisk", what)));
     }
-    if has("unknown") {
-        let most = all.iter().map(|series| series.most("unknown")).max().unwrap_or(0);
-        sentences.push(format!("{most} {of_all} may be at risk: not everything is known"));
-    }
+    sentences.extend(doubt(all.iter().copied()));
     if sentences.is_empty() {
         sentences.push(format!("no single failure would stop a database{with_any}"));
     }
@@ -219,6 +216,19 @@ pub(super) fn verdict(all: &[&Series]) -> Option<String> {
         sentences.push(format!("the pods use {}", counts("nodesUsed", "of the nodes")));
     }
     Some(sentences.iter().map(|text| super::steps::sentence(text)).collect::<Vec<_>>().join(" "))
+}
+
+/// Follows a verdict about hours, which count a database that is not known as if it were.
+pub(super) fn with_doubt(verdict: String, all: &[Series]) -> String {
+    doubt(all.iter()).into_iter().fold(verdict, |verdict, doubt| format!("{verdict} {doubt}."))
+}
+
+/// How many databases cannot be judged, in the worst run. None if all can.
+fn doubt<'a>(all: impl Iterator<Item = &'a Series>) -> Option<String> {
+    let counts = all.map(|series| (series.most("unknown"), series.most("databases")));
+    let (unknown, total) = counts.max().filter(|(unknown, _)| *unknown > 0)?;
+    let total = counted(total as usize, "database");
+    Some(format!("{unknown} of {total} may be at risk: not everything is known"))
 }
 
 /// A row for each strategy and seed.

@@ -60,10 +60,12 @@ impl<'a> SimulationView<'a> {
         }
         lines.extend(today.iter().map(|today| {
             let count = today.never_started.len() + today.at_risk.len();
-            format!(
-                "As they are placed today, one failure would stop {count} of {}.",
-                today.databases
-            )
+            let doubt = match today.unknown.len() {
+                0 => String::new(),
+                unknown => format!(", and may stop {unknown} more"),
+            };
+            let total = today.databases;
+            format!("As they are placed today, one failure would stop {count} of {total}{doubt}.")
         }));
         lines.extend(self.waits());
         lines.extend(input_notes(notes));

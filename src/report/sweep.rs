@@ -7,7 +7,9 @@ use minijinja::context;
 use minijinja::value::Serde;
 use serde::Serialize;
 
-use super::figures::{Cells, Column, EXISTING_TIMES, RISKS, Series, TIMES, Unit, verdict};
+use super::figures::{
+    Cells, Column, EXISTING_TIMES, RISKS, Series, TIMES, Unit, verdict, with_doubt,
+};
 use super::page::{PageError, render};
 use super::screen::Screen;
 use crate::model::plain;
@@ -68,7 +70,8 @@ impl<'a> SweepView<'a> {
         let yours = hours("existingExposedSeconds").map(|hours| ("your databases", hours));
         match yours.or_else(|| Some(("databases", hours("exposedSeconds")?))) {
             Some((who, hours)) => {
-                format!("In the median, {who} are stopped or exposed for {hours}.")
+                let hours = format!("In the median, {who} are stopped or exposed for {hours}.");
+                with_doubt(hours, &self.series)
             }
             None => verdict(&Vec::from_iter(&self.series))
                 .unwrap_or_else(|| "These are the results of all seeds.".to_owned()),

@@ -5,7 +5,7 @@ use minijinja::value::Serde;
 use serde::Serialize;
 
 use super::Screen;
-use super::figures::{Cells, Column, Series, Unit};
+use super::figures::{Cells, Column, Series, Unit, with_doubt};
 use super::page::{PageError, render};
 use super::simulation::input_notes;
 use crate::model::{all_of, counted, plain};
@@ -97,11 +97,15 @@ fn tables(report: &TimelineReport) -> Vec<Cells> {
             Cells { title: subject(report).into(), header: header.into(), rows: own.collect() },
         );
     }
-    let series = rows().map(|row| Series { name: row.name.clone(), runs: vec![row.figures()] });
-    let series: Vec<Series> = series.collect();
+    let series = series(report);
     let end = Cells::of(&Column::of_placement(&series), &series);
     tables.push(Cells { title: "At the end".to_owned(), ..end });
     tables
+}
+
+fn series(report: &TimelineReport) -> Vec<Series> {
+    let rows = report.compare.iter();
+    rows.map(|row| Series { name: row.name.clone(), runs: vec![row.figures()] }).collect()
 }
 
 fn has_existing(report: &TimelineReport) -> bool {
@@ -198,14 +202,7 @@ pub(crate) fn page(report: &TimelineReport, plan: Option<&str>) -> Result<String
 }
 
 pub(crate) fn headline(report: &TimelineReport) -> String {
-    let times = times_verdict(report);
-    match report.compare.iter().map(|row| row.summary.unknown.len()).max().unwrap_or(0) {
-        0 => times,
-        most => {
-            let databases = counted(most, "database");
-            format!("{times} {databases} may be at risk: not everything is known.")
-        }
-    }
+    with_doubt(times_verdict(report), &series(report))
 }
 
 /// The longest stop comes first. Of more than three strategies, it then compares the least exposed

@@ -3,6 +3,7 @@
 use anyhow::{anyhow, bail};
 
 use crate::analysis::explain::Explanation;
+use crate::api::is_default_scheduler;
 use crate::cli::terminal::screen;
 use crate::cli::{Format, print, print_json, print_yaml, progress, why};
 use crate::framework::Registry;
@@ -54,12 +55,10 @@ pub(super) fn in_timeline(
         let members = all_of(scenario.members(), NAMES_SHOWN_MAX);
         bail!("no pod {pod:?} gets a node during the timeline. Its members are {members}");
     };
-    let is_member = !decision.groups.is_empty();
-    show(
-        &decision,
-        Some(if is_member { contender.title() } else { Placer::Parity.title() }),
-        output,
-    )
+    // Only with Quorate does a second scheduler run.
+    let is_of_other = contender.strategy.is_quorate() && is_default_scheduler(&decision.profile);
+    let placed_by = if is_of_other { Placer::Parity.title() } else { contender.title() };
+    show(&decision, Some(placed_by), output)
 }
 
 fn only_decision(probe: Probe) -> anyhow::Result<Option<Explanation>> {

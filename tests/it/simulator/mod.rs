@@ -150,6 +150,21 @@ fn exact_places_pods_with_claims() {
 }
 
 #[test]
+fn exact_keeps_a_required_level() {
+    let policy = input("policy-7d.yaml").replace("team0", "default").replace("rule: promotion", "");
+    let policy = written("required.yaml", &policy.replace("app: etcd", "app: etcd-8"));
+    let tight = input("nine.yaml").replace("count: 2", "count: 1").replace("count: 9", "count: 1");
+    let tight = tight.replace("zone: c}, allocatable: {cpu: 8", "zone: c}, allocatable: {cpu: 1");
+    let set = written("etcd-8.yaml", &input("etcd.yaml").replace("$(number)", "8"));
+    let tight = written("tight.yaml", tight.split("workloads").next().unwrap());
+
+    let line = format!("simulate --snapshot {tight} --snapshot {set} --compare exact");
+    let pending = |line: &str| column(&answer(line)["compare"], "pending");
+    assert_eq!(pending(&line), json!([0, 0]));
+    assert_eq!(pending(&format!("{line} --snapshot {policy}")), json!([1, 1]));
+}
+
+#[test]
 fn a_member_that_waits_in_vain_is_named_and_is_a_risk() {
     let wait = "etcd-8-2 first waits up to 3 minutes for a safer node, and then takes an unsafe";
     check("simulate nine.yaml --fail-on risk", 1, &["would stop 1 of 9 databases", wait]);
@@ -193,12 +208,21 @@ fn the_databases_of_a_dump_are_placed_anew_on_request() {
 }
 
 #[test]
+fn the_placement_of_today_counts_the_databases_that_are_not_known() {
+    let dump = written("acme.json", &input("healthy.json").replace("etcd", "acme"));
+    check(&format!("simulate {dump} --anew"), 0, &["today, one failure would", "and may stop"]);
+}
+
+#[test]
 fn the_verdict_of_a_timeline_counts_the_databases_that_are_not_known() {
     let set = written("acme.yaml", &input("etcd.yaml").replace("etcd", "acme"));
     let cluster = written("acmes.yaml", &input("no-class.yaml").replace("etcd.yaml", &set));
     let day = written("calm.yaml", "{apiVersion: quorate.dev/v1alpha1, kind: Timeline, days: 1}");
     let line = format!("simulate {cluster} --timeline {day} --compare quorate");
-    check(&line, 0, &["4 databases may be at risk: not everything is known."]);
+    for line in [format!("{line} --seeds 2"), line] {
+        check(&line, 0, &["4 of 4 databases may be at risk: not everything is known."]);
+    }
+    check(&format!("simulate {cluster} --compare parity"), 0, &["4 of 4 databases may be at risk"]);
 }
 
 #[test]
