@@ -3,14 +3,17 @@
 use super::figures::Cells;
 use super::headline::word;
 use super::screen::Screen;
+use super::steps::sentence;
 use crate::model::{all_of, counted, plain};
-use crate::sim::capacity::{Capacity, Caveats, NodePlan, NodesAfterLoss, Obstacle, ZoneRoom};
+use crate::sim::capacity::{
+    Capacity, Caveats, NamedDomain, NodePlan, NodesAfterLoss, Obstacle, ZoneRoom,
+};
 
 const NAMES_SHOWN_MAX: usize = 4;
 
 /// For example `4 more of etcd.yaml fit safely, and 6 fit at all: zone c runs out of cpu first.`
 pub(crate) fn capacity_verdict(capacity: &Capacity, name: &str) -> String {
-    let Capacity { fit_safely, fit, is_complete, limit, obstacle, refusal, zones, unknown } =
+    let Capacity { fit_safely, fit, is_complete, limit, obstacle, refusal, zones, unknown, .. } =
         capacity;
     let verb = |count: &usize| if *count == 1 { "fits" } else { "fit" };
     let safely = if unknown.is_empty() { "safely" } else { "safely, as far as is known" };
@@ -29,7 +32,11 @@ pub(crate) fn capacity_verdict(capacity: &Capacity, name: &str) -> String {
     let cause = match (obstacle.as_ref().filter(|_| *fit > 0), limit) {
         (Some(obstacle), _) => Some(reason(obstacle)),
         (None, Some(limit)) => Some(limit_text(limit, zones)),
-        (None, None) => refusal.clone().or_else(|| closed_zones(zones).next()),
+        (None, None) => refusal.clone().or_else(|| closed_zones(zones).next()).or_else(|| {
+            let domain = capacity.stopped_by.as_ref()?;
+            let others = word(&domain.level);
+            Some(format!("{} would stop the next, as other {others}s lack room", loss_of(domain)))
+        }),
     };
     cause.map_or_else(|| format!("{counts}."), |cause| format!("{counts}: {cause}."))
 }
@@ -48,7 +55,8 @@ pub(crate) fn caveat_lines(caveats: &Caveats) -> Vec<String> {
     let pods = counted(caveats.pending_before, "pending pod");
     let pending = (caveats.pending_before > 0)
         .then(|| format!("The room goes first to the {pods} of the cluster."));
-    zone.chain(pending).collect()
+    let closed = closed_zones(&caveats.closed_zones).map(|text| sentence(&text));
+    zone.chain(closed).chain(pending).collect()
 }
 
 fn limit_text(limit: &ZoneRoom, zones: &[ZoneRoom]) -> String {
@@ -72,52 +80,76 @@ pub(crate) fn capacity_table(capacity: &Capacity, screen: &Screen) -> String {
         0 => "Now".to_owned(),
         count => format!("With {count} more"),
     };
-    let unknown = capacity.unknown.iter().map(|gap| screen.wrap("", &format!("Not known: {gap}.")));
-    String::from_iter(unknown) + &Cells { title, header, rows: rows.collect() }.text(screen)
+    not_known(&capacity.unknown, screen)
+        + &Cells { title, header, rows: rows.collect() }.text(screen)
+}
+
+fn not_known<'a>(gaps: impl IntoIterator<Item = &'a String>, screen: &Screen) -> String {
+    let shown = gaps.into_iter().take(NAMES_SHOWN_MAX);
+    shown.map(|gap| screen.wrap("", &format!("Not known: {gap}."))).collect()
+}
+
+/// The nodes for so many copies of the database with this name.
+pub(crate) fn copies_verdict(plan: &NodePlan, count: usize, name: &str) -> String {
+    if plan.copies_left == 0 {
+        return nodes_verdict(plan, &format!("{count} more of {name}"));
+    }
+    let cause = plan.refusal.as_ref().map(|text| format!(": {text}")).unwrap_or_default();
+    let rest = match count - plan.copies_left {
+        0 => String::new(),
+        fit => format!(" {} to place {fit}.", action(plan)),
+    };
+    format!("More nodes of these pools cannot place {count} more of {name}{cause}.{rest}")
+}
+
+fn action(plan: &NodePlan) -> String {
+    match plan.nodes() {
+        0 => "No new node is needed".to_owned(),
+        count => format!("Add {}", counted(count, "node")),
+    }
 }
 
 /// `what` is the object of "to place".
-pub(crate) fn nodes_verdict(plan: &NodePlan, what: &str) -> String {
-    let action = match plan.nodes() {
-        0 => "No new node is needed".to_owned(),
-        count => format!("Add {}", counted(count, "node")),
-    };
-    if plan.is_safe {
-        let doubt = if plan.unknown.is_empty() { "" } else { ", as far as is known" };
+fn nodes_verdict(plan: &NodePlan, what: &str) -> String {
+    let action = action(plan);
+    if plan.is_safe != Some(false) {
+        let doubt = if plan.is_safe.is_some() { "" } else { ", as far as is known" };
         return format!("{action} to place {what} safely{doubt}.");
     }
-    if plan.pending > 0 {
-        let pods = counted(plan.pending, "pod");
-        let cause = plan.refusal.as_ref().map(|text| format!(" ({text})")).unwrap_or_default();
-        let rest =
-            if plan.add.is_empty() { String::new() } else { format!(" {action} for the rest.") };
-        let outcome = format!("up to {pods} would stay Pending{cause}");
-        return format!("More nodes of these pools cannot place {what}: {outcome}.{rest}");
+    if let Some(first) = &plan.first_pending {
+        let pods = match plan.pending {
+            1 => format!("one of {what}: {first}"),
+            count => format!("{count} of {what}, such as {first}"),
+        };
+        let rest = (!plan.add.is_empty()).then(|| format!(" {action} for the other lost pods."));
+        return format!(
+            "More nodes of these pools cannot place {pods}.{}",
+            rest.unwrap_or_default()
+        );
     }
-    let cause = plan
-        .obstacle
-        .as_ref()
-        .map_or_else(|| "one failure would still stop a database".to_owned(), reason);
+    let cause = plan.obstacle.as_ref().map(reason).unwrap_or_else(|| {
+        let failure = plan.stopped_by.as_ref().map_or("one failure".to_owned(), loss_of);
+        format!("{failure} would still stop a database")
+    });
     format!("{action} to place {what} as safely as these pools allow. That is not safe: {cause}.")
 }
 
-/// Empty if no node is needed.
+/// What is not known, and the nodes if any are needed.
 pub(crate) fn nodes_table(plan: &NodePlan, screen: &Screen) -> String {
+    let unknown = not_known(&plan.unknown, screen);
     if plan.add.is_empty() {
-        return String::new();
+        return unknown;
     }
     let rows = plan.add.iter();
     let rows =
         rows.map(|it| vec![cell(&it.pool), cell(&it.zone), it.count.to_string(), cell(&it.like)]);
     let header = ["pool", "zone", "nodes to add", "like"].map(String::from).into();
-    Cells { title: String::new(), header, rows: rows.collect() }.text(screen)
+    unknown + &Cells { title: String::new(), header, rows: rows.collect() }.text(screen)
 }
 
 pub(crate) fn nodes_after_loss_text(found: &NodesAfterLoss, screen: &Screen) -> String {
-    // The list of the lost members has the reasons.
-    let nodes = NodePlan { refusal: None, ..found.nodes.clone() };
     let rebuilt = "the lost pods (if the tied members give up their data)";
-    let plans = [(Some(&nodes), "the lost pods"), (found.nodes_to_rebuild.as_ref(), rebuilt)];
+    let plans = [(Some(&found.nodes), "the lost pods"), (found.nodes_to_rebuild.as_ref(), rebuilt)];
     let texts = plans.into_iter().filter_map(|(plan, what)| {
         Some(format!(
             "\n{}{}",
@@ -137,6 +169,10 @@ fn reason(obstacle: &Obstacle) -> String {
         }
         Obstacle::Unlabelled { level } => format!("some nodes have no label {level}"),
     }
+}
+
+fn loss_of(domain: &NamedDomain) -> String {
+    format!("the loss of {} {}", word(&domain.level), domain.name)
 }
 
 fn cell(text: &str) -> String {

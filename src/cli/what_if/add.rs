@@ -11,7 +11,7 @@ use crate::cli::terminal::screen;
 use crate::cli::{Format, print, print_json, print_yaml, progress};
 use crate::framework::Registry;
 use crate::report::capacity::{
-    capacity_table, capacity_verdict, caveat_lines, nodes_table, nodes_verdict,
+    capacity_table, capacity_verdict, caveat_lines, copies_verdict, nodes_table,
 };
 use crate::report::input_notes;
 use crate::sim::capacity::{Capacity, Caveats, NodePlan, Planner, Template};
@@ -83,7 +83,7 @@ pub(super) fn run(args: &AddArgs, registry: &Registry) -> anyhow::Result<ExitCod
     let (verdict, table) = match &answer {
         Answer::Capacity(found) => (capacity_verdict(found, &name), capacity_table(found, &screen)),
         Answer::Nodes { count, nodes } => {
-            (nodes_verdict(nodes, &format!("{count} more of {name}")), nodes_table(nodes, &screen))
+            (copies_verdict(nodes, (*count).into(), &name), nodes_table(nodes, &screen))
         }
     };
     let report = AddReport { schema: SCHEMA, verdict, answer, caveats, notes: &simulation.notes };

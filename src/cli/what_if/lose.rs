@@ -11,7 +11,7 @@ use crate::analysis::audit::{
 };
 use crate::analysis::extenders::forget_managed_resources;
 use crate::cli::audit::{ask_about, losses};
-use crate::cli::cluster::{Cluster, ScopeArgs, warn};
+use crate::cli::cluster::{Cluster, ScopeArgs, lacks_nodes, warn};
 use crate::cli::terminal::screen;
 use crate::cli::{Format, preset_files, print, print_json, print_yaml, progress};
 use crate::framework::Registry;
@@ -59,7 +59,8 @@ pub(super) fn run(args: &LoseArgs, registry: &Registry) -> anyhow::Result<ExitCo
     forget_managed_resources(&mut cluster.objects);
     let after = Snapshot::from_objects(&cluster.objects, Some(preset_files::presets().catalogue()));
     let is_too_large = cluster.objects.pods.len() > QUICK_PODS_MAX && !args.find_nodes;
-    let copy = (!is_too_large).then(|| cluster.clone());
+    // Without the right to list nodes, their room is not known.
+    let copy = (!is_too_large && !lacks_nodes(&cluster.forbidden)).then(|| cluster.clone());
 
     let (if_lost, members, nodes) = ask_about(scope, cluster, BTreeMap::new(), |question| {
         let question = AuditQuestion { lost, ..*question };
@@ -71,18 +72,19 @@ pub(super) fn run(args: &LoseArgs, registry: &Registry) -> anyhow::Result<ExitCo
     })?;
     let Some(if_lost) = &if_lost else { return Ok(ExitCode::SUCCESS) };
 
-    let with = |outcome| members.iter().filter(move |member| member.next.outcome == outcome);
+    let with = |outcomes: &[Recovery]| {
+        let found = members.iter().filter(|member| outcomes.contains(&member.next.outcome));
+        found.map(|member| member.pod.clone()).collect()
+    };
     let loss = LostNodes {
         nodes,
         is_of_hosts: lost.iter().all(|it| matches!(it, Loss::Labelled { key, .. } if key == HOST)),
-        tied: with(Recovery::Tied).map(|member| member.pod.clone()).collect(),
+        tied: with(&[Recovery::Tied]),
+        left_out: with(&[Recovery::Unknown, Recovery::NotReplaced]),
     };
-    // The simulation would take a member for returned of which that is not known.
-    let is_known = !members.is_empty()
-        && with(Recovery::Unknown).chain(with(Recovery::NotReplaced)).next().is_none();
-    let nodes = copy.filter(|_| is_known).and_then(|cluster| {
+    let nodes = copy.and_then(|cluster| {
         let found = find_nodes(cluster, &loss, scope, registry);
-        found.inspect_err(|error| warn(format_args!("found no nodes to add: {error}"))).ok()
+        found.inspect_err(|error| warn(format_args!("found no nodes to add: {error}"))).ok()?
     });
 
     let report = LossReport { schema: SCHEMA, if_lost, members: &members, nodes };
@@ -94,9 +96,7 @@ pub(super) fn run(args: &LoseArgs, registry: &Registry) -> anyhow::Result<ExitCo
             print(&recovery_text(&members, &screen()))?;
             match &report.nodes {
                 Some(nodes) => print(&nodes_after_loss_text(nodes, &screen()))?,
-                None if is_known && is_too_large => {
-                    print("\n--find-nodes shows which nodes to add.\n")?
-                }
+                None if is_too_large => print("\n--find-nodes shows which nodes to add.\n")?,
                 None => {}
             }
         }
@@ -109,7 +109,7 @@ fn find_nodes(
     loss: &LostNodes,
     scope: &ScopeArgs,
     registry: &Registry,
-) -> anyhow::Result<NodesAfterLoss> {
+) -> anyhow::Result<Option<NodesAfterLoss>> {
     progress::phase("Searching for the nodes to add");
     let simulation = &simulation_of(cluster, scope, registry)?;
     Ok(Planner { simulation, registry, progress: &|| {} }.nodes_after(loss)?)

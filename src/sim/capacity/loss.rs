@@ -19,6 +19,8 @@ pub(crate) struct LostNodes {
     pub is_of_hosts: bool,
     /// The members that cannot leave the lost nodes, as `namespace/name`.
     pub tied: BTreeSet<String>,
+    /// The members that are not replaced, or whose fate is not known. No nodes are sought for them.
+    pub left_out: BTreeSet<String>,
 }
 
 #[derive(Debug, Serialize)]
@@ -31,15 +33,25 @@ pub(crate) struct NodesAfterLoss {
 }
 
 impl Planner<'_> {
-    pub fn nodes_after(&self, loss: &LostNodes) -> Result<NodesAfterLoss, SimulationError> {
+    /// None if no lost pod needs a node.
+    pub fn nodes_after(&self, loss: &LostNodes) -> Result<Option<NodesAfterLoss>, SimulationError> {
         let mut cluster = self.simulation.objects.clone();
         cluster.pods.retain(|pod| !loss.nodes.contains(&pod.spec.node_name) || is_replaced(pod));
         let mut lost: Vec<PodKey> = Vec::new();
         for pod in cluster.pods.iter_mut().filter(|pod| loss.nodes.contains(&pod.spec.node_name)) {
             *pod = successor(pod);
             spare_others(pod);
-            lost.push(pod.key());
+            if loss.left_out.contains(&pod.key().to_string()) {
+                // The gate keeps it pending. Without the pod, its controller would create one.
+                pod.spec.scheduling_gates.push(api::SchedulingGate { name: "lost".into() });
+            } else {
+                lost.push(pod.key());
+            }
         }
+        if lost.is_empty() {
+            return Ok(None);
+        }
+
         // The Node objects stay, so spread constraints go on counting their domains.
         for node in cluster.nodes.iter_mut().filter(|it| loss.nodes.contains(&it.metadata.name)) {
             let taint = Taint { key: "lost".into(), value: "".into(), effect: NO_SCHEDULE.into() };
@@ -53,7 +65,12 @@ impl Planner<'_> {
         let pools = Pool::all(self, can_grow, pending);
         let simulate = |cluster| {
             (self.progress)();
-            Ok(Trial::start(self, cluster, self.simulation.seed)?.judge(&lost).0)
+            let (mut shortfall, _) =
+                Trial::start(self, cluster, self.simulation.seed)?.judge(&lost);
+            shortfall
+                .unknown
+                .extend(loss.left_out.iter().map(|pod| format!("{pod} may not return")));
+            Ok(shortfall)
         };
         let nodes = NodePlan::search(&cluster, &pools, simulate)?;
 
@@ -64,7 +81,7 @@ impl Planner<'_> {
             let plan = NodePlan::search(&cluster, &pools, simulate)?;
             nodes_to_rebuild = Some(plan).filter(|plan| plan.pending < nodes.pending);
         }
-        Ok(NodesAfterLoss { nodes, nodes_to_rebuild })
+        Ok(Some(NodesAfterLoss { nodes, nodes_to_rebuild }))
     }
 }
 

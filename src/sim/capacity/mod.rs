@@ -16,7 +16,7 @@ use self::pools::Pool;
 pub(crate) use self::room::ZoneRoom;
 use self::room::Zones;
 pub(crate) use self::template::Template;
-pub(crate) use self::trial::Obstacle;
+pub(crate) use self::trial::{NamedDomain, Obstacle};
 use self::trial::{Shortfall, Trial};
 use super::error::SimulationError;
 use super::simulation::Simulation;
@@ -39,6 +39,8 @@ pub(crate) struct Caveats {
     pub pending_before: usize,
     /// The zone of all nodes. No placement survives its failure.
     pub only_zone: Option<Str>,
+    /// The zones that take no member, if new nodes do not make all copies safe.
+    pub closed_zones: Vec<ZoneRoom>,
 }
 
 /// A cluster, and the scheduler that answers for it.
@@ -64,6 +66,8 @@ pub(crate) struct Capacity {
     pub limit: Option<ZoneRoom>,
     /// Why the next copy is not safe, whatever room the nodes have.
     pub obstacle: Option<Obstacle>,
+    /// A domain whose failure would stop that copy.
+    pub stopped_by: Option<NamedDomain>,
     /// Why a pod of that copy is pending.
     pub refusal: Option<String>,
     /// The room that the safe copies leave.
@@ -79,8 +83,11 @@ impl Planner<'_> {
         let trial = Trial::start(self, objects.clone(), *seed)?;
         let mut zones = objects.nodes.iter().map(|node| node.metadata.labels.get(ZONE));
         let only_zone = zones.next().flatten().filter(|first| zones.all(|it| it == Some(first)));
-        let caveats =
-            Caveats { pending_before: trial.pending_before(), only_zone: only_zone.cloned() };
+        let caveats = Caveats {
+            pending_before: trial.pending_before(),
+            only_zone: only_zone.cloned(),
+            closed_zones: Vec::new(),
+        };
         Ok((trial, caveats))
     }
 
@@ -100,6 +107,7 @@ impl Planner<'_> {
             if was_safe {
                 capacity.fit_safely += usize::from(shortfall.is_none());
                 capacity.obstacle = shortfall.obstacle;
+                capacity.stopped_by = shortfall.stopped_by;
                 capacity.refusal = shortfall.refusal;
                 capacity.unknown = shortfall.unknown.into_iter().collect();
             }
@@ -126,19 +134,32 @@ impl Planner<'_> {
         template: &Template,
         count: usize,
     ) -> Result<(NodePlan, Caveats), SimulationError> {
-        let (_, caveats) = self.start()?;
+        let (mut trial, mut caveats) = self.start()?;
         let seeds = if caveats.pending_before > 0 { SEEDS_WITH_PENDING } else { 1 };
         let pools = Pool::all(self, |_| true, template.pods.iter());
-        let plan = NodePlan::search(&self.simulation.objects, &pools, |cluster| {
-            let seeds = (0..seeds).map(|offset| self.simulation.seed.wrapping_add(offset));
-            let all = seeds.map(|seed| self.place(cluster.clone(), template, count, seed));
-            let all = all.collect::<Result<Vec<_>, _>>()?;
-            Ok(all.into_iter().max_by_key(Shortfall::rank).unwrap_or_default())
-        })?;
+        let search = |count| {
+            NodePlan::search(&self.simulation.objects, &pools, |cluster| {
+                let seeds = (0..seeds).map(|offset| self.simulation.seed.wrapping_add(offset));
+                let all = seeds.map(|seed| self.place(cluster.clone(), template, count, seed));
+                let all = all.collect::<Result<Vec<_>, _>>()?;
+                Ok(all.into_iter().max_by_key(Shortfall::rank).unwrap_or_default())
+            })
+        };
+        let mut plan = search(count)?;
+        if plan.copies_left > 0 {
+            // Nodes for a part of a copy would be wasted.
+            plan.add = search(count - plan.copies_left)?.add;
+        }
+
+        if let Some(copy) = template.copies().next().filter(|_| plan.is_safe == Some(false)) {
+            let pods = trial.prepare(copy?)?;
+            caveats.closed_zones = Zones::new(self, &trial.view())?.room_for(&pods, &trial.view());
+            caveats.closed_zones.retain(|zone| zone.resource.is_none());
+        }
         Ok((plan, caveats))
     }
 
-    /// Places so many copies. After one with a pending pod, all others count as pending.
+    /// Places so many copies. It ends after one with a pending pod.
     fn place(
         &self,
         cluster: Objects,
@@ -149,11 +170,11 @@ impl Planner<'_> {
         (self.progress)();
         let mut trial = Trial::start(self, cluster, seed)?;
         let mut total = Shortfall::default();
-        for (left, copy) in (0..count).rev().zip(template.copies()) {
+        for (left, copy) in (1..=count).rev().zip(template.copies()) {
             let pods = trial.prepare(copy?)?;
             total.add(trial.place(pods));
             if total.pending > 0 {
-                total.pending += left * template.pods.len();
+                total.copies_left = left;
                 break;
             }
         }

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 
 use super::pools::Pool;
-use super::trial::{Obstacle, Shortfall};
+use super::trial::{NamedDomain, Obstacle, Shortfall};
 use crate::api::Objects;
 use crate::model::Str;
 use crate::sim::error::SimulationError;
@@ -21,12 +21,18 @@ const NODES_MAX: usize = 20_000;
 #[serde(rename_all = "camelCase")]
 pub(crate) struct NodePlan {
     pub add: Vec<NewNodes>,
-    /// Whether all pods have a node, and no single failure stops their databases.
-    pub is_safe: bool,
-    /// The pods that no new node helps, and why no node takes the first one.
+    /// Whether all pods have a node, and no single failure stops their databases. None if that
+    /// rests on something unknown.
+    pub is_safe: Option<bool>,
+    /// The copies of a database for which no new node makes room.
+    pub copies_left: usize,
+    /// The pods that no new node helps. Of the copies that are left, only the first one counts.
     pub pending: usize,
+    /// The first of these pods, and why no node takes it.
+    pub first_pending: Option<String>,
     pub refusal: Option<String>,
     pub obstacle: Option<Obstacle>,
+    pub stopped_by: Option<NamedDomain>,
     /// What is not known about the databases, a clause each.
     pub unknown: BTreeSet<String>,
 }
@@ -71,9 +77,17 @@ impl NodePlan {
         });
         let mut add: Vec<_> = add.collect();
         add.sort();
-        let is_safe = shortfall.is_none();
-        let Shortfall { pending, refusal, obstacle, unknown, .. } = shortfall;
-        Ok(Self { add, is_safe, pending, refusal, obstacle, unknown })
+        Ok(Self {
+            add,
+            is_safe: Some(shortfall.is_none()).filter(|it| !it || shortfall.unknown.is_empty()),
+            copies_left: shortfall.copies_left,
+            pending: shortfall.pending,
+            first_pending: shortfall.first_pending,
+            refusal: shortfall.refusal,
+            obstacle: shortfall.obstacle,
+            stopped_by: shortfall.stopped_by,
+            unknown: shortfall.unknown,
+        })
     }
 
     pub fn nodes(&self) -> usize {

@@ -31,15 +31,26 @@ pub(super) struct Trial<'a> {
 /// What keeps some pods from being placed safely.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Shortfall {
+    /// The copies of a database from the first one with a pending pod on.
+    pub copies_left: usize,
     pub pending: usize,
     /// The pairs of a requirement and a domain that would stop it.
     pub stops: usize,
+    /// The first of these domains, at the widest level.
+    pub stopped_by: Option<NamedDomain>,
     /// All pods that were pending at the start. They take new room first.
     pub backlog: usize,
     pub obstacle: Option<Obstacle>,
-    /// Why no node takes the first pending pod.
+    /// The first pending pod, and why no node takes it.
+    pub first_pending: Option<String>,
     pub refusal: Option<String>,
     pub unknown: BTreeSet<String>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct NamedDomain {
+    pub level: Str,
+    pub name: Str,
 }
 
 /// Why a database is not safe, however much room the nodes have.
@@ -131,6 +142,7 @@ impl<'a> Trial<'a> {
         let mut shortfall = Shortfall {
             pending: pending().count(),
             backlog: self.backlog,
+            first_pending: pending().next().map(|pod| pod.key().to_string()),
             refusal,
             ..Shortfall::default()
         };
@@ -178,10 +190,15 @@ impl Shortfall {
         });
         // A guessed rule counts here as if it were known.
         let own = group.stopping_levels().map(|level| level.lost_by.len()).sum::<usize>();
-        let stops = stops_without(group).iter().map(|level| level.domains.len()).sum();
+        let stopping = stops_without(group);
+        let stops = stopping.iter().map(|level| level.domains.len()).sum();
+        let stopped_by = stopping.first().and_then(|first| {
+            Some(NamedDomain { level: first.level.clone(), name: first.domains.first()?.clone() })
+        });
         let guess = group.definition.rule_is_guess.then(|| "its rule is a guess".to_owned());
         Self {
             stops: own.max(stops),
+            stopped_by,
             obstacle: (!group.is_tolerant()).then_some(Obstacle::Fragile).or(narrow).or(unlabelled),
             unknown: gaps.iter().map(Gap::to_string).chain(guess).collect(),
             ..Self::default()
@@ -191,18 +208,20 @@ impl Shortfall {
     pub fn add(&mut self, other: Self) {
         self.pending += other.pending;
         self.stops += other.stops;
+        self.stopped_by = self.stopped_by.take().or(other.stopped_by);
         self.backlog = self.backlog.max(other.backlog);
         self.obstacle = self.obstacle.take().or(other.obstacle);
+        self.first_pending = self.first_pending.take().or(other.first_pending);
         self.refusal = self.refusal.take().or(other.refusal);
         self.unknown.extend(other.unknown);
     }
 
     /// Lower is better.
-    pub fn rank(&self) -> (usize, bool, usize) {
-        (self.pending, self.obstacle.is_some(), self.stops)
+    pub fn rank(&self) -> (usize, usize, bool, usize) {
+        (self.copies_left, self.pending, self.obstacle.is_some(), self.stops)
     }
 
     pub fn is_none(&self) -> bool {
-        self.rank() == (0, false, 0)
+        self.rank() == (0, 0, false, 0)
     }
 }

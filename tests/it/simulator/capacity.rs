@@ -61,6 +61,77 @@ fn after_a_loss_the_nodes_to_add_are_named() {
 }
 
 #[test]
+fn lost_pods_that_are_no_members_get_nodes_too() {
+    let web = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {replicas: 8, \
+               selector: {matchLabels: {app: web}}, template: {metadata: {labels: {app: web}}, \
+               spec: {containers: [{name: web, resources: {requests: {cpu: 5}}}]}}}}";
+    let file = experiment("web.yaml", &format!("{POOL}\nmanifests: [{}]", written("w.yaml", web)));
+    let line = format!("what-if lose zone=c --snapshot {file}");
+    check(&line, 0, &["Add 2 nodes to place the lost pods safely."]);
+}
+
+#[test]
+fn a_member_that_nobody_replaces_gets_no_node_and_leaves_the_answer_open() {
+    let bare = "{apiVersion: v1, kind: Pod, metadata: {name: zk, labels: \
+                {app.kubernetes.io/name: zookeeper, app.kubernetes.io/component: zookeeper, \
+                app.kubernetes.io/instance: zk}}, spec: {nodeName: c-0, containers: [{name: zk}]}}";
+    let bare = written("bare.yaml", bare);
+    let found = answer(&format!("what-if lose node=c-0 --snapshot nine.yaml --snapshot {bare}"));
+    assert_eq!(column(&found["nodes"]["add"], "count"), json!([1]));
+    assert_eq!(found["nodes"]["unknown"], json!(["default/zk may not return"]));
+    assert_eq!(found["nodes"]["isSafe"], json!(null));
+}
+
+#[test]
+fn nodes_for_a_database_that_is_not_known_are_not_called_safe() {
+    let queue = experiment("queue.yaml", "databases: [{engine: rabbitmq}]");
+    let line = format!("what-if add {queue} --count 2 --snapshot one.yaml");
+    assert_eq!(answer(&line)["nodes"]["isSafe"], json!(null));
+    check(&line, 0, &["as far as is known", "Not known: nothing shows that"]);
+}
+
+#[test]
+fn only_the_copies_that_can_start_get_nodes() {
+    // Seven volumes are enough for two copies, and one pod of the third.
+    let volumes = (0..7).map(|number| {
+        json!({"apiVersion": "v1", "kind": "PersistentVolume",
+            "metadata": {"name": format!("disk-{number}")}, "status": {"phase": "Available"},
+            "spec": {"storageClassName": "disks", "capacity": {"storage": "10Gi"},
+                "accessModes": ["ReadWriteOnce"]}})
+    });
+    let class = json!({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass",
+        "metadata": {"name": "disks"}, "provisioner": "kubernetes.io/no-provisioner",
+        "volumeBindingMode": "WaitForFirstConsumer"});
+    let disks = written("disks.json", &Value::from_iter(volumes.chain([class])).to_string());
+    let pools = "pools: [{name: db, zones: {a: 1, b: 1, c: 1}, cpu: 8, memory: 32Gi}]";
+    let cluster = experiment("few-disks.yaml", &format!("{pools}\nmanifests: [{disks}]"));
+    let large =
+        experiment("on-disks.yaml", "databases: [{engine: etcd, cpu: 8, storageClass: disks}]");
+
+    let line = format!("what-if add {large} --count 5 --snapshot {cluster}");
+    check(&line, 0, &["cannot place 5 more of on-disks.yaml", "Add 3 nodes to place 2."]);
+    assert_eq!(answer(&line)["nodes"]["copiesLeft"], 3);
+}
+
+#[test]
+fn an_unsafe_answer_names_the_domain_and_the_closed_zones() {
+    let rack = |name: &str, nodes: u32| {
+        json!({"name": name, "zones": {"a": nodes}, "cpu": 8, "memory": "32Gi",
+            "labels": {"topology.kubernetes.io/rack": name}})
+    };
+    let pools = json!([rack("r1", 3), rack("r2", 3), rack("r3", 1)]);
+    let racks = experiment("racks.yaml", &format!("pools: {pools}"));
+    let expected =
+        ["4 more of etcd.yaml fit safely", "the loss of rack a/r", "other racks lack room"];
+    check(&format!("what-if add etcd.yaml --snapshot {racks}"), 0, &expected);
+
+    let fields = "databases: [{engine: etcd, nodeSelector: {topology.kubernetes.io/zone: a}}]";
+    let line =
+        format!("what-if add {} --count 2 --snapshot one.yaml", experiment("a.yaml", fields));
+    check(&line, 0, &["the loss of zone a would still stop", "Zone b takes no member (node(s)"]);
+}
+
+#[test]
 fn each_volume_of_a_resource_counts() {
     let driver = "pods: 110}, drivers: [{name: ebs.csi.aws.com, allocatable: {count: 2}}]";
     let nodes = input("no-class.yaml").replace("pods: 110}", driver);
