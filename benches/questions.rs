@@ -95,11 +95,14 @@ fn main() {
 
     let nodes = [cluster(1_000, 100), cluster(100, 100)];
     let databases = [cluster(1_000, 1_000), cluster(1_000, 100)];
+    // As full as each other, unlike the two before.
+    let both = [cluster(1_000, 1_000), cluster(100, 100)];
     let few = [siblings(300), siblings(30)];
     let many = [siblings(1_000), siblings(100)];
     for (command, [large, small]) in [
         ("simulate", &nodes),
         ("simulate", &databases),
+        ("simulate", &both),
         ("simulate", &many),
         ("--snapshot", &databases),
         ("--snapshot", &few),

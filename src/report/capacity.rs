@@ -131,7 +131,11 @@ fn nodes_verdict(plan: &NodePlan, what: &str) -> String {
         let failure = plan.stopped_by.as_ref().map_or("one failure".to_owned(), loss_of);
         format!("{failure} would still stop a database")
     });
-    format!("{action} to place {what} as safely as these pools allow. That is not safe: {cause}.")
+    let rest = match plan.nodes() {
+        0 => "More nodes would not help".to_owned(),
+        _ => format!("{action} to come as close as they allow"),
+    };
+    format!("These pools cannot place {what} safely: {cause}. {rest}.")
 }
 
 /// What is not known, and the nodes if any are needed.
@@ -150,14 +154,17 @@ pub(crate) fn nodes_table(plan: &NodePlan, screen: &Screen) -> String {
 pub(crate) fn nodes_after_loss_text(found: &NodesAfterLoss, screen: &Screen) -> String {
     let rebuilt = "the lost pods (if the tied members give up their data)";
     let plans = [(Some(&found.nodes), "the lost pods"), (found.nodes_to_rebuild.as_ref(), rebuilt)];
-    let texts = plans.into_iter().filter_map(|(plan, what)| {
-        Some(format!(
-            "\n{}{}",
-            screen.wrap("", &nodes_verdict(plan?, what)),
-            nodes_table(plan?, screen)
-        ))
-    });
-    texts.collect()
+    let mut text = String::new();
+    let mut last_table = String::new();
+    for (plan, what) in plans.into_iter().filter_map(|(plan, what)| Some((plan?, what))) {
+        let table = nodes_table(plan, screen);
+        let is_same = table == last_table && !plan.add.is_empty();
+        let same = if is_same { " The nodes are the same." } else { "" };
+        text += &format!("\n{}", screen.wrap("", &(nodes_verdict(plan, what) + same)));
+        text += if is_same { "" } else { &table };
+        last_table = table;
+    }
+    text
 }
 
 fn reason(obstacle: &Obstacle) -> String {

@@ -71,7 +71,7 @@ fn only_domains(map: &Map) -> Option<String> {
 }
 
 /// Names the widest domains in which no host is ready.
-fn down_domains(map: &Map, health: &MapHealth) -> Option<String> {
+pub(super) fn down_domains(map: &Map, health: &MapHealth) -> Option<String> {
     let mut hosts: Vec<_> =
         map.hosts.iter().filter(|host| health.down_hosts.contains(&host.name)).collect();
     if hosts.is_empty() {

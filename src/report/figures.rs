@@ -52,7 +52,10 @@ pub(super) const TIMES: &Columns = &[
     ("pendingSeconds", "hours\npending", Unit::Seconds),
     ("evictions", "evictions", Unit::Count),
 ];
-/// These leave out the databases that never start.
+/// What the columns of [`RISKS`] count.
+pub(super) const RISKS_LEGEND: &str = "A requirement is a part that a database needs, such as a \
+    shard. A level, such as the zone, is given up if a member took an unsafe node there. These \
+    figures leave out the databases that never start, and those that can lose no member.";
 pub(super) const RISKS: &Columns = &[
     ("quorumsLostByOneDomain", "domains that stop\na requirement", Unit::Count),
     ("degraded", "levels\ngiven up", Unit::Count),
@@ -218,9 +221,20 @@ pub(super) fn verdict(all: &[&Series]) -> Option<String> {
     Some(sentences.iter().map(|text| super::steps::sentence(text)).collect::<Vec<_>>().join(" "))
 }
 
-/// Follows a verdict about hours, which count a database that is not known as if it were.
-pub(super) fn with_doubt(verdict: String, all: &[Series]) -> String {
-    doubt(all.iter()).into_iter().fold(verdict, |verdict, doubt| format!("{verdict} {doubt}."))
+/// Adds to a verdict about hours what it hides: the databases that do not run at the end come
+/// before it, and those that are not known after it.
+pub(super) fn around_hours(verdict: String, all: &[Series]) -> String {
+    const FIGURE: &str = "neverStarted";
+    let worst = all.iter().rev().max_by_key(|series| series.most(FIGURE));
+    let down = worst.filter(|series| series.most(FIGURE) > 0).map(|worst| {
+        let total = counted(worst.most("databases") as usize, "database");
+        let count = worst.range(FIGURE);
+        let is_same = all.iter().all(|series| series.range(FIGURE) == count);
+        let with = if is_same { String::new() } else { format!(" with {}", worst.name) };
+        format!("At the end, {count} of {total} would not run{with}.")
+    });
+    let doubt = doubt(all.iter()).map(|doubt| format!("{doubt}."));
+    down.into_iter().chain([verdict]).chain(doubt).collect::<Vec<_>>().join(" ")
 }
 
 /// How many databases cannot be judged, in the worst run. None if all can.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::caveats::caveats;
+use super::caveats::{caveats, down_domains};
 use super::figures::{Cells, Column, Series, verdict};
 use super::grid::{grid, worst_first};
 use super::page::{HtmlPage, PageError, Placement};
@@ -67,6 +67,8 @@ impl<'a> SimulationView<'a> {
             let total = today.databases;
             format!("As they are placed today, one failure would stop {count} of {total}{doubt}.")
         }));
+        let down = self.maps().take(1).flat_map(|(_, map)| down_domains(map, &summary.health_now));
+        lines.extend(down.map(|down| format!("{down} No new pod goes there.")));
         lines.extend(self.waits());
         lines.extend(input_notes(notes));
         if !ignored.is_empty() {

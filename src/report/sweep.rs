@@ -8,7 +8,7 @@ use minijinja::value::Serde;
 use serde::Serialize;
 
 use super::figures::{
-    Cells, Column, EXISTING_TIMES, RISKS, Series, TIMES, Unit, verdict, with_doubt,
+    Cells, Column, EXISTING_TIMES, RISKS, RISKS_LEGEND, Series, TIMES, Unit, around_hours, verdict,
 };
 use super::page::{PageError, render};
 use super::screen::Screen;
@@ -67,12 +67,16 @@ impl<'a> SweepView<'a> {
             });
             medians.collect::<Option<Vec<_>>>().map(|medians| medians.join(", "))
         };
-        let yours = hours("existingExposedSeconds").map(|hours| ("your databases", hours));
-        match yours.or_else(|| Some(("databases", hours("exposedSeconds")?))) {
-            Some((who, hours)) => {
-                let hours = format!("In the median, {who} are stopped or exposed for {hours}.");
-                with_doubt(hours, &self.series)
-            }
+        let times = |who: &str, stopped: &str, exposed: &str| {
+            let is_stopped = self.series.iter().flat_map(|it| it.values(stopped)).any(|it| it > 0);
+            let stops = hours(stopped).filter(|_| is_stopped);
+            let stops = stops.map(|hours| format!("stopped for {hours}. They are "));
+            let stops = stops.unwrap_or_default();
+            Some(format!("In the median, {who} are {stops}exposed for {}.", hours(exposed)?))
+        };
+        let yours = times("your databases", "existingStoppedSeconds", "existingExposedSeconds");
+        match yours.or_else(|| times("databases", "stoppedSeconds", "exposedSeconds")) {
+            Some(times) => around_hours(times, &self.series),
             None => verdict(&Vec::from_iter(&self.series))
                 .unwrap_or_else(|| "These are the results of all seeds.".to_owned()),
         }
@@ -83,6 +87,7 @@ impl<'a> SweepView<'a> {
         screen.headline(&self.verdict())
             + &screen.wrap("", &self.source())
             + &String::from_iter(tables)
+            + &String::from_iter(is_verbose.then(|| format!("\n{}", screen.wrap("", RISKS_LEGEND))))
     }
 
     /// A page without a script.
@@ -92,6 +97,7 @@ impl<'a> SweepView<'a> {
         let values = context! {
             headline => self.verdict(),
             source => self.source(),
+            legend => RISKS_LEGEND,
             tables => Serde(tables),
             plots => Serde(plots),
         };

@@ -5,7 +5,7 @@ use minijinja::value::Serde;
 use serde::Serialize;
 
 use super::Screen;
-use super::figures::{Cells, Column, Series, Unit, with_doubt};
+use super::figures::{Cells, Column, Series, Unit, around_hours};
 use super::page::{PageError, render};
 use super::simulation::input_notes;
 use crate::model::{all_of, counted, plain};
@@ -202,7 +202,7 @@ pub(crate) fn page(report: &TimelineReport, plan: Option<&str>) -> Result<String
 }
 
 pub(crate) fn headline(report: &TimelineReport) -> String {
-    with_doubt(times_verdict(report), &series(report))
+    around_hours(times_verdict(report), &series(report))
 }
 
 /// The longest stop comes first. Of more than three strategies, it then compares the least exposed

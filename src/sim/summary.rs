@@ -34,6 +34,9 @@ pub(crate) struct Summary {
     zones: usize,
     #[serde(skip)]
     pub health: MapHealth,
+    /// Also has what is down now, which the verdict leaves out.
+    #[serde(skip)]
+    pub health_now: MapHealth,
 }
 
 /// The requested part of a resource. CPU is in milli-CPU, memory in bytes.
@@ -51,7 +54,8 @@ impl Summary {
         let view = cluster.view();
         let domains = FailureDomains::of(&view, topology);
         let map = Map::in_state(&view, &domains, None, State::Placement);
-        let health = MapHealth::of_namespace(&view, &domains, None).only_unknown();
+        let health_now = MapHealth::of_namespace(&view, &domains, None);
+        let health = health_now.clone().only_unknown();
 
         let mut ratings: BTreeMap<String, (Rating, bool)> = BTreeMap::new();
         for part in &map.databases {
@@ -76,6 +80,7 @@ impl Summary {
             fragile: ratings.values().filter(|it| **it == (Rating::Fragile, true)).count(),
             zones: domains.level(ZONE).map_or(0, |level| level.column.len()),
             health,
+            health_now,
         };
         (summary, map)
     }

@@ -59,7 +59,7 @@
   command: >-
     kubectl describe --namespace priority pod/payments-0
 - pod: large/lake-0
-  cause: it requests 200Gi memory, and the largest node has 32Gi
+  cause: it requests 200Gi memory, and the largest node that it may use has 32Gi
   command: >-
     kubectl edit --namespace large statefulset.apps lake
 - pod: device/vectors-0

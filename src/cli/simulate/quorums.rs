@@ -19,6 +19,9 @@ pub fn text(report: &SimulationReport) -> String {
         return String::new();
     }
     let mut text = format!("\nThe databases at the end:\n\n{}\n", placers_table(rows).trim_fmt());
+    if report.summary.fragile > 0 {
+        text += "The table leaves out the databases that can lose no member.\n";
+    }
     let groups: BTreeSet<&Str> =
         rows.iter().flat_map(|row| row.databases.lost.iter().map(|lost| &lost.group)).collect();
     if !groups.is_empty() {

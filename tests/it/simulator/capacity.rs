@@ -30,7 +30,7 @@ fn no_number_of_nodes_makes_a_majority_safe_in_two_zones() {
     let two = experiment("two.yaml", &POOL.replace(", c: 2", ""));
     let line = format!("what-if add etcd.yaml --snapshot {two}");
     check(&line, 0, &["No more of etcd.yaml fit safely, but 8 fit at all", "too few zones"]);
-    check(&format!("{line} --count 2"), 0, &["That is not safe", "too few zones"]);
+    check(&format!("{line} --count 2"), 0, &["These pools cannot place 2 more", "too few zones"]);
 }
 
 #[test]

@@ -87,7 +87,7 @@ fn too_large(plugin: &NodeResourcesFit, blocked: &BlockedPod<'_>) -> Proposal {
             .shown_by(Command::kubectl("get daemonsets --all-namespaces"));
     }
     let cause = format!(
-        "it requests {} {name}, and the largest node{with} has {}",
+        "it requests {} {name}, and the largest node{with} that it may use has {}",
         amount(name, wanted),
         amount(name, has)
     );
