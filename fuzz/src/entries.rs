@@ -11,6 +11,7 @@ use quorate::analysis::conformance;
 use quorate::api::{self, Format, Kind, Object, ObjectChange};
 use quorate::config::{self, EffectiveConfiguration};
 use quorate::framework::{Framework, Registry};
+use quorate::groups::Catalogue;
 use quorate::model::{Instant, LabelSelector, Labels, NodeSelector, Quantity};
 use quorate::offline::expand::missing_pods;
 use quorate::offline::openb;
@@ -18,10 +19,10 @@ use quorate::plugins::registry;
 use quorate::scheduler::recording::{self, Reader};
 use quorate::scheduler::{Credit, Effect, Event, Outcome, Reply, Scheduler};
 use quorate::sim::experiment::Experiment;
-use quorate::snapshot::{NodeInfo, PodInfo};
+use quorate::snapshot::{NodeInfo, PodInfo, Snapshot};
 use quorate::watch::{StreamEvent, Watch, WatchStep};
 use serde::Deserialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 /// A name, and the function for it.
 pub type Entry = (&'static str, fn(&[u8]));
@@ -34,6 +35,7 @@ pub const ENTRIES: &[Entry] = &[
     ("pod", pod),
     ("node", node),
     ("cluster", cluster),
+    ("answers", answers),
     ("config", config),
     ("experiment", experiment),
     ("trace", trace),
@@ -142,6 +144,31 @@ pub fn cluster(data: &[u8]) {
         scheduler.observe(Instant(0), Event::Object(change));
     }
     turn(&mut scheduler);
+}
+
+/// The first line names a question of `--ask`. Each line `# pod NAME` starts the answer of a pod.
+pub fn answers(data: &[u8]) {
+    let text = String::from_utf8_lossy(data);
+    let mut parts = text.split("\n# pod ");
+    let question = parts.next().unwrap_or_default();
+    let said: Vec<(&str, &str)> = parts.filter_map(|part| part.split_once('\n')).collect();
+    let answers = said.iter().map(|(pod, output)| {
+        json!({"namespace": "shop", "database": "db", "pod": pod, "question": question,
+            "time": "2026-01-01T00:00:00Z", "output": output})
+    });
+    let info = json!({"apiVersion": "quorate.dev/v1alpha1", "kind": "DumpInfo",
+        "answers": Vec::from_iter(answers)});
+    let pods = said.iter().map(|(pod, _)| {
+        json!({"apiVersion": "v1", "kind": "Pod",
+            "metadata": {"namespace": "shop", "name": pod, "ownerReferences": [
+                {"kind": "StatefulSet", "name": "db", "uid": "db", "controller": true}]},
+            "spec": {"containers": [{"name": "db", "image": "redis"}]}})
+    });
+    let dump = Value::from_iter(pods.chain([info])).to_string();
+    let snapshot = Snapshot::from_objects(&objects(dump.as_bytes()), Some(Catalogue::default()));
+    for (key, _) in snapshot.groups().iter() {
+        assert_eq!(&*key.namespace, "shop");
+    }
 }
 
 pub fn config(data: &[u8]) {

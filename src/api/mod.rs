@@ -2,6 +2,7 @@
 //! manifests and traces use the same decoder.
 
 mod amounts;
+pub(crate) mod answer;
 mod change;
 pub mod claim;
 pub(crate) mod coordinators;

@@ -31,6 +31,12 @@ pub struct Move {
 #[serde(rename_all = "camelCase", default)]
 #[non_exhaustive]
 pub struct MoveSpec {
+    /// `switchover` or `swap` if the member stays on its node, and exchanges its role with the
+    /// partner. Empty if it goes to a node.
+    #[serde(skip_serializing_if = "str_is_empty")]
+    pub(crate) kind: Str,
+    #[serde(skip_serializing_if = "str_is_empty")]
+    pub(crate) partner: Str,
     /// The name of the database, in the namespace of the move.
     pub database: Str,
     /// The name of the member's pod.

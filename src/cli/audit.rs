@@ -85,7 +85,7 @@ pub fn run(args: &AuditArgs, database: Option<&str>) -> anyhow::Result<ExitCode>
     let accepted: Vec<String> = named.keys().cloned().collect();
     let selection = args.selector.and(database);
     let mut audited =
-        ask_selected(&args.scope, args.scope.read()?, selection, named, |question| {
+        ask_selected(&args.scope, args.scope.read_for(selection)?, selection, named, |question| {
             let report = audit(&AuditQuestion { lost: &lost, seed: args.seed, ..*question });
             let mut report = report.context("--if-lost")?;
             if lacks_nodes(&question.view.snapshot().forbidden) {

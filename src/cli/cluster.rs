@@ -1,6 +1,8 @@
 //! The cluster that a command is about: a dump, or the API server of a running cluster.
 
 #[cfg(feature = "kubernetes")]
+pub(super) mod ask;
+#[cfg(feature = "kubernetes")]
 mod connection;
 mod files;
 mod manifests;
@@ -19,6 +21,7 @@ use self::connection::ConnectionArgs;
 use self::manifests::ManifestArgs;
 use super::demo;
 use super::progress;
+use super::selection::Selection;
 use super::terminal::{invocation, program};
 use crate::api::wait::WaitRecord;
 use crate::api::{Objects, Pod, from_value, is_default_scheduler};
@@ -151,12 +154,17 @@ impl Cluster {
 impl ScopeArgs {
     /// Reads the cluster.
     pub fn read(&self) -> anyhow::Result<Cluster> {
-        self.read_all(false)
+        self.read_for(Selection::default())
+    }
+
+    /// With `--ask`, only the selected databases are asked.
+    pub(super) fn read_for(&self, selection: Selection<'_>) -> anyhow::Result<Cluster> {
+        self.read_all(false, selection)
     }
 
     /// Also reads the events that show why controllers cannot create pods.
     pub fn read_with_events(&self) -> anyhow::Result<Cluster> {
-        self.read_all(true)
+        self.read_all(true, Selection::default())
     }
 
     /// Reads a cluster that may have no pods yet, and not the namespace.
@@ -214,12 +222,14 @@ impl ScopeArgs {
         Ok(cluster)
     }
 
-    fn read_all(&self, with_events: bool) -> anyhow::Result<Cluster> {
+    fn read_all(&self, with_events: bool, selection: Selection<'_>) -> anyhow::Result<Cluster> {
         let declared = self.infrastructure.as_deref();
+        let namespace = self.namespace.as_deref();
         let read = || {
-            self.cluster
-                .read_with(self.namespace.as_deref(), with_events, declared)
-                .inspect(|it| warn_of(&it.notes))
+            let mut cluster = self.cluster.read_with(namespace, with_events, declared)?;
+            warn_of(&cluster.notes);
+            self.cluster.ask(&mut cluster, namespace, selection)?;
+            Ok(cluster)
         };
         let Some(path) = self.manifests.path() else { return self.checked(read()?) };
         let is_named = !self.cluster.flags().is_empty();
@@ -330,6 +340,25 @@ impl ClusterArgs {
         }
         progress::phase("Checking the databases");
         Ok(cluster)
+    }
+
+    /// With `--ask`, adds the answers of the selected databases.
+    #[cfg_attr(not(feature = "kubernetes"), expect(unused_variables))]
+    pub(super) fn ask(
+        &self,
+        cluster: &mut Cluster,
+        namespace: Option<&str>,
+        selection: Selection<'_>,
+    ) -> anyhow::Result<()> {
+        #[cfg(feature = "kubernetes")]
+        if self.live.ask {
+            let catalogue = super::preset_files::presets().catalogue();
+            let mut snapshot = Snapshot::from_objects(&cluster.objects, Some(catalogue));
+            selection.apply(&mut snapshot, namespace)?;
+            let connection = invocation(self.flags()).connection();
+            cluster.objects.answers = ask::ask(&snapshot, namespace, &connection)?;
+        }
+        Ok(())
     }
 
     #[cfg(feature = "kubernetes")]

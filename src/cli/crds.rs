@@ -185,6 +185,8 @@ mod tests {
     fn the_schema_of_a_move_has_exactly_the_fields_and_phases_of_the_type() {
         let (_, schema) = schema(CRDS[2]);
         let spec = MoveSpec {
+            kind: "swap".into(),
+            partner: "other".into(),
             needs_person: vec!["primary".into()],
             database: "x".into(),
             pod: "x".into(),

@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use super::cluster::{Cluster, ClusterArgs};
 use super::progress;
+use super::selection::Selection;
 use crate::api::decode::{DumpInfo, to_value};
 use crate::scheduler::recording::remove_unread;
 
@@ -20,7 +21,8 @@ pub struct DumpArgs {
 }
 
 pub fn run(args: &DumpArgs) -> anyhow::Result<ExitCode> {
-    let cluster = args.cluster.read(args.namespace.as_deref(), true)?;
+    let mut cluster = args.cluster.read(args.namespace.as_deref(), true)?;
+    args.cluster.ask(&mut cluster, args.namespace.as_deref(), Selection::default())?;
     progress::end();
     let time = match args.cluster.is_dump() {
         true => cluster.objects.dump.as_ref().and_then(|dump| dump.time),
@@ -35,7 +37,11 @@ pub fn run(args: &DumpArgs) -> anyhow::Result<ExitCode> {
 
 /// A List with one object on each line. The types of Quorate have only the fields that it reads.
 fn write(cluster: &Cluster, info: &DumpInfo, output: &mut dyn Write) -> io::Result<()> {
-    let info = text_of("quorate.dev/v1alpha1", DumpInfo::KIND, to_value(info)?);
+    let mut info = to_value(info)?;
+    if !cluster.objects.answers.is_empty() {
+        info["answers"] = serde_json::to_value(&cluster.objects.answers)?;
+    }
+    let info = text_of("quorate.dev/v1alpha1", DumpInfo::KIND, info);
     write!(output, "{{\"apiVersion\":\"v1\",\"kind\":\"List\",\"items\":[\n{info}")?;
 
     for (kind, object) in cluster.objects.values() {

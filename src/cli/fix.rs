@@ -5,8 +5,9 @@ use std::process::ExitCode;
 
 use serde::Serialize;
 
-use super::audit::ask;
+use super::audit::ask_about;
 use super::cluster::{ScopeArgs, require_nodes};
+use super::selection::Selection;
 use super::terminal::screen;
 use super::{FOUND, Format, print, print_json, print_yaml, selection};
 use crate::analysis::audit::{AuditQuestion, Finding, Operation, audit_for};
@@ -52,7 +53,8 @@ struct CheckedFix<'a> {
 }
 
 pub fn run(args: &FixArgs) -> anyhow::Result<ExitCode> {
-    let (database, mut findings) = ask(&args.scope, BTreeMap::new(), |question| {
+    let cluster = args.scope.read_for(Selection::named(&args.database))?;
+    let (database, mut findings) = ask_about(&args.scope, cluster, BTreeMap::new(), |question| {
         require_nodes(&question.view.snapshot().forbidden)?;
         examine(question, &args.database)
     })?;

@@ -2,6 +2,8 @@
 
 use std::process::ExitCode;
 
+use anyhow::ensure;
+
 use super::cluster::{Cluster, require_nodes, snapshot, warn};
 use super::planning::{PlanArgs, ask};
 use super::terminal::screen;
@@ -17,8 +19,12 @@ use crate::report::{PlanCall, PlanText};
 use crate::snapshot::{Snapshot, View};
 
 pub fn run(args: &PlanArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
-    let Cluster { mut objects, forbidden, .. } = args.scope.read()?;
+    let Cluster { mut objects, forbidden, .. } = args.scope.read_for(args.selection())?;
     require_nodes(&forbidden)?;
+    ensure!(
+        !args.spread_primaries || !objects.answers.is_empty(),
+        "--spread-primaries: needs the answers of Patroni to --ask, and has none"
+    );
     // An extender can refuse the node of a move, so such moves are shown but not made.
     if !args.applies() {
         for resource in forget_managed_resources(&mut objects) {
@@ -38,13 +44,13 @@ pub fn run(args: &PlanArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let code = ask(args, registry, &presets, &today, &objects.pods, |question| {
         progress::phase("Planning moves");
         #[cfg_attr(not(feature = "kubernetes"), expect(unused_variables))]
-        let (mut plan, moves) = plan_and_moves(question, &mut copy);
+        let (mut plan, moves) = plan_and_moves(question, &mut copy, args.spread_primaries);
         plan.connect(&args.scope.invocation().connection());
         show(args, &plan, question, &copy.view())?;
 
         #[cfg(feature = "kubernetes")]
         if args.apply && !plan.moves.is_empty() {
-            return super::apply::run(args, registry, &plan, &moves, question);
+            return super::apply::run(args, registry, &plan, &moves, question, &objects.answers);
         }
         Ok(if plan.remaining.is_empty() { ExitCode::SUCCESS } else { ExitCode::from(FOUND) })
     });

@@ -26,6 +26,10 @@ pub struct PlanArgs {
     /// Show each step with its kubectl commands.
     #[arg(long)]
     pub(super) commands: bool,
+    /// Also spread the primaries evenly over hosts and zones, with the fewest switchovers. Needs
+    /// --ask, or a dump with answers.
+    #[arg(long)]
+    pub(super) spread_primaries: bool,
     /// Show all moves, and all databases that they do not repair.
     #[arg(long, short)]
     pub(super) verbose: bool,
@@ -55,6 +59,7 @@ impl PlanArgs {
         let namespace = self.scope.namespace.iter().map(|name| format!("--namespace={name}"));
         let config = self.config.iter().map(|file| format!("--config={}", file.display()));
         let flags = self.selection().arguments().into_iter().chain(namespace).chain(config);
+        let flags = flags.chain(self.spread_primaries.then(|| "--spread-primaries".to_owned()));
         std::iter::once("plan".to_owned()).chain(flags).collect()
     }
 

@@ -31,7 +31,11 @@ impl SelectorArgs {
     }
 }
 
-impl Selection<'_> {
+impl<'a> Selection<'a> {
+    pub(super) fn named(name: &'a str) -> Self {
+        Self { name: Some(name), labels: None }
+    }
+
     /// The arguments that select the same databases again.
     pub(super) fn arguments(self) -> Vec<String> {
         let labels = self.labels.map(|labels| format!("--selector={labels}"));

@@ -1,5 +1,6 @@
 //! All definitions of groups, and which of them a pod falls under.
 
+mod answers;
 mod needs;
 
 use std::cell::RefCell;
@@ -17,6 +18,7 @@ use super::membership::{GroupKey, Membership, Primary};
 use super::need::Need;
 use super::policy::{CheckPolicy, Policy, PolicyError};
 use super::preset::{OwnerKind, Preset, PresetError};
+use super::roles::Roles;
 use super::rule::Rule;
 use crate::api::{ClusterPlacementPolicy, PlacementPolicy};
 use crate::model::{Labels, Str};
@@ -46,6 +48,8 @@ pub struct Catalogue {
     overlaid: RefCell<Overlaid>,
     /// The definitions of requirements, by the address of the definition that they are made of.
     stated: RefCell<FxHashMap<(usize, Need), Arc<Definition>>>,
+    /// What databases have answered. The daemon asks none.
+    roles: Arc<Roles>,
 }
 
 /// The definitions of a preset, for the pods of objects of one kind.
@@ -98,6 +102,7 @@ impl Default for Catalogue {
             policies: Vec::new(),
             overlaid: RefCell::default(),
             stated: RefCell::default(),
+            roles: Arc::default(),
         }
     }
 }
@@ -190,7 +195,8 @@ impl Catalogue {
             policy.covers(candidate.namespace, candidate.namespace_labels)
                 && policy.selector.matches(candidate.labels)
         });
-        self.with_needs(candidate, policy, self.packaged(candidate, policy))
+        let found = self.with_needs(candidate, policy, self.packaged(candidate, policy));
+        if self.roles.is_empty() { found } else { self.with_answers(candidate, found) }
     }
 
     /// The groups of a pod by its labels and owners alone.

@@ -21,6 +21,7 @@ mod preset;
 mod presets;
 mod remedy;
 mod restart;
+mod roles;
 mod rule;
 mod siblings;
 mod terms;
@@ -36,7 +37,7 @@ pub use definition::{
     CopiesFrom, CopyUnit, Definition, InitialPrimary, ResourceKind, Role, SizeField, Source,
     Synchronous,
 };
-pub(crate) use engines::{Address, Check, ENGINES, Engine, SENTINELS, Software};
+pub(crate) use engines::{Address, Check, ENGINES, Engine, InContainer, SENTINELS, Software};
 pub use evidence::{Verification, VerifiedBy};
 pub use membership::{GroupKey, Membership, Primary};
 pub use policy::{LEVELS_MAX, MEMBERS_MAX, PolicyError};
@@ -50,6 +51,7 @@ pub use remedy::{
     CaughtUp, OwnedBudget, PLACEHOLDERS, PresetRemedy, RemedyObject, Replacement, Setting,
 };
 pub use restart::Restart;
+pub(crate) use roles::{Question, REDIS_CLUSTER, Roles, Seat};
 pub use rule::{Rule, RuleError};
 pub(crate) use siblings::{Family, Tie};
 pub(crate) use terms::{Applies, Backend, Counting};

@@ -33,6 +33,10 @@ pub(crate) struct Terms {
     pub copies: Option<Fact>,
     /// If it has several members and no backend is found, its coordinator is not known.
     pub is_coordinated: bool,
+    /// The running database has confirmed the requirement.
+    pub is_answered: bool,
+    /// For a guessed shard of Redis Cluster, the ordinal of the master of the next shard.
+    pub next_master: Option<u32>,
 }
 
 /// How settings change the number of members that the rule needs.

@@ -4,12 +4,15 @@
 //!  better ─▶ search ─▶ steering ─▶ Move ─┬─▶ procedure: the steps for people
 //!                                        └─▶ executor: the phases of a stored Move
 //! ```
+//!
+//! `roles` has the moves in which two members exchange their roles. Only commands make those.
 
 mod better;
 mod executor;
 mod leases;
 mod placeholders;
 mod procedure;
+mod roles;
 mod search;
 mod steering;
 mod volumes;
@@ -26,6 +29,9 @@ pub(crate) use self::executor::{
 };
 pub use self::procedure::with_warning;
 pub(crate) use self::procedure::{OURS, Procedure, closing_steps};
+#[cfg(feature = "kubernetes")]
+pub(crate) use self::roles::Order;
+pub(crate) use self::roles::{RoleChange, Seated};
 pub(crate) use self::search::{Members, Outlook, Search};
 pub use self::steering::Schedulers;
 use crate::api::{self, DisplacedPod, MovePhase, MoveSpec, MoveStatus, ObjectMeta};
@@ -79,6 +85,8 @@ impl Move {
             uid: pod.uid.clone(),
         });
         let spec = MoveSpec {
+            kind: Str::default(),
+            partner: Str::default(),
             database,
             pod: member.key.name.clone(),
             pod_uid: member.uid.clone(),

@@ -22,6 +22,11 @@ const COPIED: &str = "all members are ready again and the new one has copied its
 const UNKNOWN_VOLUMES: &str = "the dump does not show whether its volumes can be used there. Add \
                                PersistentVolumeClaims and PersistentVolumes to get the commands";
 
+/// A server without its volume has a new node id, and knows no cluster.
+const REJOIN_REDIS_CLUSTER: &str = "make it a replica with CLUSTER FAILOVER if it is a master, \
+    delete its claim and its pod, remove its old id on all other servers with CLUSTER FORGET, and \
+    add the new server with CLUSTER MEET and CLUSTER REPLICATE";
+
 /// How a person or `plan --apply` makes a move.
 pub(crate) struct Procedure<'a> {
     pub view: &'a View<'a>,
@@ -200,6 +205,9 @@ impl Procedure<'_> {
                  untested)"
             ),
             Some(_) => format!("replace {name}, so that it gets a new volume elsewhere"),
+            None if let Some(how) = self.rejoining() => {
+                format!("give {name} a new volume elsewhere. To do this, {how}")
+            }
             None => format!(
                 "give {name} a new volume elsewhere, as the documentation of {} describes for a \
                  lost disk",
@@ -292,6 +300,7 @@ impl Procedure<'_> {
 
         let actions: Vec<ReplaceAction> = match self.replacement() {
             Some(procedure) => procedure.actions().collect(),
+            None if self.rejoining().is_some() => Vec::new(),
             None if pod.is_of("StatefulSet") && is_lost(self.view, pod) => {
                 vec![ReplaceAction::Release]
             }
@@ -381,6 +390,14 @@ impl Procedure<'_> {
 
     fn to(&self) -> Option<Str> {
         Some(self.planned.to.clone()).filter(|node| !node.is_empty())
+    }
+
+    /// What the engine needs before a member starts without its data.
+    fn rejoining(&self) -> Option<&'static str> {
+        if self.view.snapshot().groups().is_redis_cluster(&self.group.key) {
+            return Some(REJOIN_REDIS_CLUSTER);
+        }
+        self.member.pod.template.software.as_ref()?.engine()?.rejoining
     }
 
     fn replacement(&self) -> Option<&Replacement> {

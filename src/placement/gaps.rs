@@ -5,7 +5,7 @@ use std::fmt;
 
 use super::domains::{LevelDomains, ZONE};
 use crate::api::OwnerReference;
-use crate::groups::{Definition, GroupKey, Mode, Origin, ResourceKind};
+use crate::groups::{Definition, GroupKey, Mode, Origin, Primary, ResourceKind};
 use crate::model::{PodKey, Str, all_of};
 use crate::snapshot::{Group, NodeIndex, PodInfo, View};
 
@@ -46,6 +46,8 @@ pub enum Gap {
     Zone(BTreeSet<Str>),
     /// The rule needs copies that the database does not keep by default. The text says which.
     Copies(Str),
+    /// No live source shows the roles of the members. If asking has failed, the text says why.
+    Roles(Option<Str>),
 }
 
 impl Gap {
@@ -89,6 +91,7 @@ impl Gap {
         let copies = group.doubt_about_copies(definition).filter(|_| group.size(definition).0 > 1);
         let unknown = copies.filter(|fact| fact.origin == Origin::Unknown);
         gaps.extend(unknown.map(|fact| Self::Copies(fact.text.as_str().into())));
+        gaps.extend(unknown_roles(view, key, group, definition));
         gaps
     }
 }
@@ -112,6 +115,10 @@ impl fmt::Display for Gap {
             }
             Self::Dependency(name) => write!(f, "it needs {name}, which is no known database"),
             Self::Copies(text) => write!(f, "nothing shows that {text}"),
+            Self::Roles(Some(cause)) => write!(f, "asking for the roles has failed: {cause}"),
+            Self::Roles(None) => f.write_str(
+                "failovers change which pods are the masters, and only --ask shows them",
+            ),
             Self::Quorum => f.write_str("nothing says whether it needs a majority of its pods"),
             Self::Release => f.write_str(
                 "it is in one zone, and may be one part of a database with a release in each zone",
@@ -125,6 +132,24 @@ impl fmt::Display for Gap {
             }
         }
     }
+}
+
+/// A failover changes what stops a Redis Cluster, while no policy and no ordinal changes. A guess
+/// says so itself, and a label with the role is kept current.
+fn unknown_roles(
+    view: &View<'_>,
+    key: &GroupKey,
+    group: &Group,
+    definition: &Definition,
+) -> Option<Gap> {
+    let groups = view.snapshot().groups();
+    if let Some(cause) = groups.failure_of_asking(key) {
+        return Some(Gap::Roles(Some(cause.clone())));
+    }
+    let is_live = definition.terms.is_answered
+        || group.members.values().any(|member| member.membership.primary == Primary::Live);
+    (!is_live && !definition.rule_is_guess && groups.is_redis_cluster(key))
+        .then_some(Gap::Roles(None))
 }
 
 /// The custom resource that owns the members, if Quorate would read it and does not have it.

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 
 use super::invocation::Invocation;
+use super::overview::ASK;
 use super::screen::{Screen, Tone};
 use crate::analysis::audit::GroupReport;
 use crate::groups::{Fact, Origin};
@@ -31,7 +32,8 @@ pub(crate) fn assumptions_text(
     }
 
     let mut engines = BTreeSet::new();
-    let checked = groups.iter().filter(|group| engines.insert(group.basis.engine));
+    let unasked = groups.iter().filter(|group| !group.basis.is_answered);
+    let checked = unasked.filter(|group| engines.insert(group.basis.engine));
     let checks: Vec<String> = checked
         .filter_map(|group| Some(format!("  {}\n", invocation.line(group.basis.check.as_ref()?))))
         .collect();
@@ -39,8 +41,19 @@ pub(crate) fn assumptions_text(
         text += &screen.wrap("", "To check the assumptions (add credentials if it needs them):");
         text += &(checks.concat() + "\n");
     }
+    if groups.iter().any(|group| group.basis.can_ask) {
+        text += &(screen.wrap("", ASK) + "\n");
+    }
+    // A policy would keep the roles of today, which the next failover changes.
+    if groups.iter().any(|group| group.basis.is_answered) {
+        return text.trim_end().to_owned() + "\n";
+    }
     if let Some(policy) = policy(groups).and_then(|one| serde_saphyr::to_string(&one).ok()) {
-        text += &screen.wrap("", "To correct them, edit this policy and apply it:");
+        let purpose = match groups.iter().any(|group| group.basis.needs_roles) {
+            true => "A policy cannot confirm roles. To tell the scheduler about other pairs",
+            false => "To correct them",
+        };
+        text += &screen.wrap("", &format!("{purpose}, edit this policy and apply it:"));
         text.extend(policy.lines().map(|line| format!("  {}\n", printable(line))));
     }
     text

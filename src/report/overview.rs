@@ -22,6 +22,8 @@ const DATABASES_SHOWN_MAX: usize = 20;
 const FINDINGS_SHOWN_MAX: usize = 5;
 /// The number of names in a line.
 const NAMES_SHOWN_MAX: usize = 4;
+/// Follows the assumptions that the answers of a database would replace.
+pub(super) const ASK: &str = "With --ask, Quorate asks the running database instead.";
 
 /// What to print, and how.
 #[derive(Clone, Copy)]
@@ -94,6 +96,7 @@ impl Overview<'_> {
     /// What the guessed rules of known engines assume, and what all rules assume about copies.
     fn guesses(&self) -> String {
         let mut guesses: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+        let mut can_ask = false;
         for group in &self.report.groups {
             let basis = &group.basis;
             let guess = basis.guess.as_ref().filter(|_| basis.engine.is_some());
@@ -101,6 +104,7 @@ impl Overview<'_> {
                 let texts = guesses.entry(format!("{}/{}", group.namespace, group.cluster));
                 let texts = texts.or_default();
                 texts.extend(Some(&**text).filter(|text| !texts.contains(text)));
+                can_ask |= basis.can_ask;
             }
         }
         let Some(first) = guesses.keys().next() else { return String::new() };
@@ -118,7 +122,8 @@ impl Overview<'_> {
         });
         let more = self.more(lines.len().saturating_sub(most), "assumption");
         let command = Command::quorate("assumptions").operand(first);
-        format!("\n{}  {}\n{more}", shown.collect::<String>(), self.invocation.line(&command))
+        let shown: String = shown.chain(can_ask.then(|| self.screen.wrap("", ASK))).collect();
+        format!("\n{shown}  {}\n{more}", self.invocation.line(&command))
     }
 
     /// One sentence for all databases that lack a budget. `--verbose` shows it as a finding.
@@ -240,7 +245,10 @@ pub fn if_lost_text(if_lost: &IfLost, namespace: Option<&str>, screen: &Screen) 
     let within = within(namespace);
     let other = if if_lost.down.is_empty() { "" } else { "other " };
     let result = match databases.len() {
-        0 if if_lost.unknown.is_empty() => format!("no {other}database{within} would stop"),
+        0 if if_lost.unknown.is_empty() => {
+            let doubt = if if_lost.can_ask { ", unless roles have changed" } else { "" };
+            format!("no {other}database{within} would stop{doubt}")
+        }
         0 => format!("it is not known whether a database{within} would stop"),
         several => format!("{}{within} would stop", counted(several, &format!("{other}database"))),
     };
@@ -265,6 +273,7 @@ pub fn if_lost_text(if_lost: &IfLost, namespace: Option<&str>, screen: &Screen) 
     for (name, guess) in if_lost.assumed.iter().take(DATABASES_SHOWN_MAX) {
         text += &screen.wrap("", &format!("Assumed for {name}: {guess}."));
     }
+    text.extend(if_lost.can_ask.then(|| screen.wrap("", ASK)));
     text + &gaps_text(if_lost.unknown.iter(), screen)
 }
 

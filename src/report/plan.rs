@@ -117,7 +117,7 @@ impl PlanText<'_> {
     /// A sentence, and the command if there is a cluster to run it in. None if all moves need a
     /// person.
     pub(super) fn how_to_apply(&self, call: &PlanCall) -> Option<(&'static str, Option<String>)> {
-        self.plan.moves.iter().any(|moved| moved.waits).then(|| match call.is_live {
+        self.plan.moves.iter().any(Move::is_automatic).then(|| match call.is_live {
             true => (
                 "To make the moves (Quorate asks before each one that has a risk):",
                 Some(self.again(call, "--apply")),
@@ -141,6 +141,8 @@ impl PlanText<'_> {
         let today = headline_now(self.today, health);
         let moves = self.plan.moves.len();
         let change = match (self.plan.before.stops, self.plan.after.stops) {
+            (0, _) if moves == 1 => "This switchover spreads the primaries.".to_owned(),
+            (0, _) if moves > 1 => format!("These {moves} switchovers spread the primaries."),
             (0, _)
                 if self.plan.remaining.is_empty()
                     && self.today.databases.iter().all(|one| one.is_tolerant) =>
@@ -169,7 +171,15 @@ impl PlanText<'_> {
     fn maps(&self, [today, afterwards]: &[MapHealth; 2]) -> String {
         let moves = self.plan.moves.iter().map(|one| &one.database);
         let remaining = self.plan.remaining.iter().map(|one| &one.database);
-        let named: BTreeSet<&String> = moves.chain(remaining).collect();
+        let mut named: BTreeSet<&String> = moves.chain(remaining).collect();
+        // A change of roles changes several groups of its database.
+        let changes = || self.plan.moves.iter().filter(|one| one.partner.is_some());
+        let is_changed = |part: &&Database| {
+            changes().any(|one| {
+                one.namespace == part.namespace && part.members.iter().any(|it| it.pod == one.pod)
+            })
+        };
+        named.extend(self.today.databases.iter().filter(is_changed).map(|part| &part.name));
         if self.plan.moves.is_empty() || named.len() > DATABASES_SHOWN_MAX {
             return String::new();
         }
@@ -195,7 +205,7 @@ impl PlanText<'_> {
     /// The moves of one database, as one sequence.
     fn moves(&self, moves: &[Move]) -> String {
         let mut text = format!("\n{}", self.reason(&moves[0].database));
-        for Move { pod, from, to, pinned, .. } in moves {
+        for Move { pod, from, to, pinned, .. } in moves.iter().filter(|it| it.partner.is_none()) {
             let volume = if *pinned { " Its volume cannot be used there." } else { "" };
             text += &self.screen.wrap("", &format!("Move {pod} from {from} to {to}.{volume}"));
         }

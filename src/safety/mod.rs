@@ -1,6 +1,6 @@
 //! The only code that says whether a pod may leave its node. Repair, advice, `plan --apply`,
 //! preemption and the eviction guard all ask [`Departure`], and an eviction needs its
-//! [`Clearance`].
+//! [`Clearance`]. A change of roles needs members that are [`exchangeable`].
 
 mod blocker;
 mod conditions;
@@ -9,6 +9,7 @@ mod exposure;
 mod guard;
 mod ledger;
 mod restrictions;
+mod roles;
 mod settling;
 #[cfg(test)]
 mod tests;
@@ -25,4 +26,5 @@ pub(crate) use self::guard::needed_members;
 pub(crate) use self::guard::{EvictionRequest, GUARD_LABEL, is_guarded, rule_on_eviction};
 pub(crate) use self::ledger::{Ledger, Limit, Outcome, Ruling};
 pub(crate) use self::restrictions::{Restriction, restrictions};
+pub(crate) use self::roles::exchangeable;
 pub(crate) use self::settling::Readiness;

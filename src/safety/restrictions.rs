@@ -43,6 +43,8 @@ pub(crate) enum Restriction {
     NoVolume,
     #[error("the member needs a new volume")]
     NewVolume,
+    #[error("two shards lack a replica until it has copied their data")]
+    OtherMaster,
 }
 
 impl Restriction {
@@ -64,6 +66,7 @@ impl Restriction {
             Self::LocalData => "localData",
             Self::NoVolume => "noVolume",
             Self::NewVolume => "newVolume",
+            Self::OtherMaster => "otherMaster",
         }
     }
 

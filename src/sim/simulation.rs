@@ -152,6 +152,7 @@ impl Simulation {
         });
         let members: BTreeSet<_> = members.map(Object::key).collect();
         self.today = (!members.is_empty()).then(|| Summary::of(&cluster, &self.topology).0);
+        self.objects.answers.clear();
         self.notes.defaults.extend(start_over(&mut self.objects, &members));
     }
 

@@ -11,7 +11,7 @@ use super::volumes::{
 use super::{NodeInfo, PodInfo, Snapshot};
 use crate::api::hold::{HeldRoom, Purpose};
 use crate::api::{self, Change, Object, ObjectChange, Objects};
-use crate::groups::Catalogue;
+use crate::groups::{Catalogue, Roles};
 use crate::model::{PodKey, Str};
 use crate::planted::{Bug, planted};
 
@@ -60,7 +60,7 @@ impl Snapshot {
         // No watch shows them, so that they are known from files alone.
         objects.deployments.iter().for_each(|one| snapshot.set_controller(&one.metadata));
         objects.changes().for_each(|change| _ = snapshot.apply(change));
-        snapshot.set_presets(presets);
+        snapshot.set_presets(presets.map(|it| it.with_roles(Roles::of(&objects.answers))));
         snapshot
     }
 

@@ -101,6 +101,11 @@ pub const PREEMPTION_BY_SCHEDULER: &str = "PreemptionByScheduler";
 static NO_SPEC: LazyLock<Arc<api::PodSpec>> = LazyLock::new(Arc::default);
 
 impl PodInfo {
+    /// The name of the container that runs the database; empty if none is known.
+    pub(crate) fn main_container(&self) -> &str {
+        self.template.software.as_ref().map_or("", |software| software.container())
+    }
+
     pub fn new(pod: &api::Pod) -> Self {
         let pending = pod.spec.node_name.is_empty();
         let spec = match pending {

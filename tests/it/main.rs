@@ -87,6 +87,7 @@ mod public_data;
 mod remedies;
 #[cfg(feature = "kubernetes")]
 mod repair;
+mod roles;
 mod safe_advice;
 #[cfg(feature = "kubernetes")]
 #[allow(dead_code, reason = "the longer scenarios run on demand: examples/chaos")]

@@ -59,6 +59,12 @@ spec:
                 - rule: self == oldSelf
                   message: the spec of a move cannot change
               properties:
+                kind:
+                  type: string
+                  description: switchover or swap, if the member stays on its node and exchanges its role with the partner.
+                partner:
+                  type: string
+                  description: The name of the pod whose role the member takes.
                 database:
                   type: string
                   description: The name of the database, in the namespace of the move.

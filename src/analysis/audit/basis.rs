@@ -9,7 +9,7 @@ use super::words;
 use crate::groups::{Check, Engine, Fact, Origin, Outage, Rule};
 use crate::model::Str;
 use crate::placement::{Gap, GroupStanding};
-use crate::snapshot::{PodInfo, SizeSource};
+use crate::snapshot::{PodInfo, SizeSource, View};
 use crate::steps::{Command, url_segment};
 
 /// Labels that differ from pod to pod, or from version to version.
@@ -31,6 +31,13 @@ pub struct Basis {
     pub assumed_copies: Option<String>,
     /// Shows on the database whether the assumptions hold.
     pub check: Option<Command>,
+    /// Whether `--ask` would replace assumptions with the answers of the database.
+    pub can_ask: bool,
+    /// Whether the running database has confirmed the requirement.
+    pub is_answered: bool,
+    /// Whether each failover changes what stops the database, as in a Redis Cluster.
+    #[serde(skip)]
+    pub needs_roles: bool,
     /// The entry of `spec.requirements` that says the same.
     pub requirement: Value,
     /// The labels that all members have, for the selector of a policy.
@@ -42,7 +49,7 @@ pub struct Basis {
 }
 
 impl Basis {
-    pub(super) fn of(group: &GroupStanding<'_>) -> Self {
+    pub(super) fn of(view: &View<'_>, group: &GroupStanding<'_>) -> Self {
         let mut pods: Vec<&PodInfo> = group.voters().into_iter().map(|one| &*one.pod).collect();
         pods.extend(group.pods.waiting.values().map(|pod| &**pod));
         let engine = engine(group);
@@ -54,6 +61,9 @@ impl Basis {
             guess: guess(group),
             assumed_copies: assumed_copies(group).map(|fact| fact.text.clone()),
             check: how.zip(pods.first()).and_then(|(how, pod)| check(how, pod)),
+            can_ask: can_ask(view, group),
+            is_answered: group.definition.terms.is_answered,
+            needs_roles: view.snapshot().groups().is_redis_cluster(&group.key),
             requirement: requirement(group, &pods),
             labels: shared_labels(&pods),
             settings: settings(group),
@@ -66,6 +76,16 @@ pub(super) fn engine(group: &GroupStanding<'_>) -> Option<&'static Engine> {
     let by_image =
         || group.pods.voters().find_map(|one| one.pod.template.software.as_ref()?.engine());
     group.definition.terms.engine.and_then(Engine::named).or_else(by_image)
+}
+
+/// Whether nobody has asked a database that could answer. Plain replication of Redis shows only
+/// its master, which settles no assumption.
+pub(super) fn can_ask(view: &View<'_>, group: &GroupStanding<'_>) -> bool {
+    let groups = view.snapshot().groups();
+    let pod = group.pods.voters().next().filter(|_| !group.definition.terms.is_answered);
+    let mut questions = pod.into_iter().flat_map(|it| groups.questions(&group.key, &it.pod));
+    !group.gaps.iter().any(|gap| matches!(gap, Gap::Roles(Some(_))))
+        && questions.any(|(question, _)| question.settles_assumptions())
 }
 
 /// What a guessed rule assumes.
@@ -94,6 +114,10 @@ fn facts(group: &GroupStanding<'_>) -> Vec<Fact> {
         (SizeSource::StatefulSet, _) => Fact::read(size, "spec.replicas of its StatefulSets"),
         _ => Fact::assumed(format!("{size}, as its pods suggest")),
     }];
+    // The answer names the members of such a requirement.
+    if definition.terms.is_answered && definition.terms.subset.is_some() {
+        facts.clear();
+    }
 
     facts.extend(group.pods.declared_facts().iter().cloned());
     if definition.is_rule_of_policy {

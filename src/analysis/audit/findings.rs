@@ -10,6 +10,7 @@ use super::{
     AuditQuestion, dependencies, empty_dirs, guarantees, incomplete, outages, returning,
     shortfalls, spot, words,
 };
+use crate::analysis::plan;
 use crate::analysis::policy_status::{PolicyProblem, policy_of};
 use crate::analysis::replay::Replay;
 use crate::model::{PodKey, Str};
@@ -351,11 +352,16 @@ impl<'a> Findings<'a> {
             let fix = Command::quorate("fix").operand(&group.key);
             return Step::inspect("get the steps for this database", fix).into();
         }
+        if plan::roles_help(self.view, &self.replay.domains, group) {
+            let plan = Command::quorate("plan").operand(group.key.database());
+            return Step::inspect("change the roles, which moves no pod", plan).into();
+        }
         let remedy =
             Separation { remedies: &self.remedies, replay: &self.replay, group, level }.remedy();
         // Where the members of a requirement are a guess, changing them may be all that it takes.
         let terms = &group.definition.terms;
-        let Some(advice) = terms.advice.filter(|_| terms.subset.is_some()) else { return remedy };
+        let is_guess = terms.subset.is_some() && !terms.is_answered;
+        let Some(advice) = terms.advice.filter(|_| is_guess) else { return remedy };
         let steps = [vec![Step::manual(advice)], remedy.steps.clone()].concat();
         remedy.with_steps(steps)
     }

@@ -5,7 +5,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use super::AuditQuestion;
-use super::basis::guess;
+use super::basis::{can_ask, guess};
 use super::report::{DomainReport, IfLost, LostGroup, PairReport};
 use super::words;
 use crate::groups::Outage;
@@ -87,7 +87,7 @@ pub(super) fn if_lost(
     if question.lost.is_empty() {
         return Ok(None);
     }
-    Ok(Some(outcome(question.lost, &lost_hosts(question, domains)?, groups)))
+    Ok(Some(outcome(question, &lost_hosts(question, domains)?, groups)))
 }
 
 /// The hosts that these losses take.
@@ -119,7 +119,8 @@ pub(crate) fn lost_hosts(
 }
 
 /// Asks each group whether it serves without its members on these hosts.
-fn outcome(lost: &[Loss], hosts: &NodeSet, groups: &[GroupStanding<'_>]) -> IfLost {
+fn outcome(question: &AuditQuestion<'_>, hosts: &NodeSet, groups: &[GroupStanding<'_>]) -> IfLost {
+    let lost = question.lost;
     let mut outcome = IfLost {
         lost: lost.iter().map(ToString::to_string).collect(),
         hosts: hosts.len(),
@@ -127,6 +128,7 @@ fn outcome(lost: &[Loss], hosts: &NodeSet, groups: &[GroupStanding<'_>]) -> IfLo
         down: Vec::new(),
         unknown: BTreeMap::new(),
         assumed: BTreeMap::new(),
+        can_ask: false,
     };
 
     for group in groups {
@@ -153,9 +155,10 @@ fn outcome(lost: &[Loss], hosts: &NodeSet, groups: &[GroupStanding<'_>]) -> IfLo
             (_, Serves::Yes) => {
                 let gap = group.gaps.iter().find(|gap| matters(gap, lost, !uids.is_empty()));
                 outcome.unknown.extend(gap.map(|gap| (name.clone(), gap.to_string())));
-                outcome
-                    .assumed
-                    .extend(guess(group).filter(|_| !uids.is_empty()).map(|g| (name, g)));
+                if let Some(guess) = guess(group).filter(|_| !uids.is_empty()) {
+                    outcome.assumed.insert(name, guess);
+                    outcome.can_ask |= can_ask(question.view, group);
+                }
             }
         }
     }
@@ -196,7 +199,9 @@ fn matters(gap: &Gap, lost: &[Loss], loses_members: bool) -> bool {
             Loss::Labelled { key, .. } => key == missing,
             Loss::Declared(_) => true,
         }),
-        Gap::CustomResource { .. } | Gap::Forbidden(_) | Gap::Copies(_) => loses_members,
+        Gap::CustomResource { .. } | Gap::Forbidden(_) | Gap::Copies(_) | Gap::Roles(_) => {
+            loses_members
+        }
     }
 }
 

@@ -308,6 +308,8 @@ pub struct IfLost {
     pub unknown: BTreeMap<String, String>,
     /// The groups that lose members and survive by a guess, with what it assumes.
     pub assumed: BTreeMap<String, String>,
+    /// Whether `--ask` would replace one of these guesses.
+    pub can_ask: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -417,7 +419,7 @@ impl GroupReport {
             lost_by_declared: group.lost_by_declared.clone(),
             lost_by_pairs: HostPairs::of(view, group),
             primary: PrimaryReport::of(view, group),
-            basis: Basis::of(group),
+            basis: Basis::of(view, group),
             spread: BTreeMap::new(),
             health: DatabaseHealth::of(view, group),
         }

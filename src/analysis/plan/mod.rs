@@ -2,6 +2,7 @@
 
 mod planner;
 mod report;
+mod roles;
 #[cfg(feature = "kubernetes")]
 mod running;
 #[cfg(test)]
@@ -10,8 +11,10 @@ mod trial;
 
 pub use self::report::{AtRisk, Failures, Move, Plan, Remaining};
 #[cfg(feature = "kubernetes")]
-pub(crate) use self::running::RunningMove;
+pub(crate) use self::running::{RunningMove, as_command, no_rival};
 pub use crate::moves::Schedulers;
+
+use std::collections::BTreeSet;
 
 use self::planner::Planner;
 use self::report::PlanWriter;
@@ -19,8 +22,8 @@ use crate::analysis::audit::Remedies;
 use crate::analysis::replay::Replay;
 use crate::api;
 use crate::groups::Preset;
-use crate::moves;
-use crate::placement::{ClusterStanding, FailureDomains, Topology};
+use crate::moves::{self, RoleChange};
+use crate::placement::{ClusterStanding, FailureDomains, GroupStanding, Topology};
 use crate::snapshot::{Snapshot, View};
 
 /// What is asked.
@@ -38,25 +41,57 @@ pub struct PlanQuestion<'a> {
     pub namespace: Option<&'a str>,
 }
 
+/// Whether a plan would change roles in the database of this group.
+pub(super) fn roles_help(
+    view: &View<'_>,
+    domains: &FailureDomains,
+    group: &GroupStanding<'_>,
+) -> bool {
+    !roles::for_safety(view, domains, std::slice::from_ref(group)).is_empty()
+}
+
+/// What is behind a move of a plan.
+#[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
+pub(crate) enum Planned {
+    Departure(moves::Move),
+    Roles(RoleChange),
+}
+
 /// Plans the moves. `copy` is the same cluster a second time. The members move in it, so that it
 /// shows the cluster after the plan.
 pub fn plan(question: &PlanQuestion<'_>, copy: &mut Snapshot) -> Plan {
-    plan_and_moves(question, copy).0
+    plan_and_moves(question, copy, false).0
 }
 
-/// The same, with the move behind each one of the plan.
+/// The same, with what is behind each move. Changes of roles come first, because they cost least.
+/// A database that gets one gets no other move in the same plan.
 pub(crate) fn plan_and_moves(
     question: &PlanQuestion<'_>,
     copy: &mut Snapshot,
-) -> (Plan, Vec<moves::Move>) {
+    spreads_primaries: bool,
+) -> (Plan, Vec<Planned>) {
     let domains = FailureDomains::of(question.view, question.topology);
     let today = ClusterStanding::of_namespace(question.view, &domains, question.namespace).groups;
     let filters = question.schedulers.kube_scheduler;
     let replay = Replay::new(question.view, filters, question.pods).with_domains(&domains);
+
+    let mut changes = roles::for_safety(question.view, &domains, &today);
+    roles::make(&changes, copy);
+    let mut taken: BTreeSet<String> = changes.iter().map(|it| it.group.database()).collect();
+    let others = today.iter().filter(|group| !taken.contains(&group.key.database()));
+    let others: Vec<&GroupStanding<'_>> = others.collect();
     let mut planner = Planner::new(question, &replay, copy);
-    planner.repair_all(&today);
+    planner.repair_all(&others);
     let blocked = planner.obstacles();
     let moves = planner.into_moves();
+    if spreads_primaries {
+        taken.extend(moves.iter().flat_map(|it| &it.groups).map(|key| key.database()));
+        let unmoved = others.into_iter().filter(|group| !taken.contains(&group.key.database()));
+        let switchovers = roles::for_spread(&copy.view(), &domains, unmoved);
+        roles::make(&switchovers, copy);
+        changes.extend(switchovers);
+    }
+
     let view = copy.view();
     let afterwards = ClusterStanding::of_namespace(&view, &domains, question.namespace).groups;
     let writer = PlanWriter {
@@ -65,5 +100,5 @@ pub(crate) fn plan_and_moves(
         remedies: Remedies::new(question.presets, question.pods, question.view.snapshot()),
         today: &today,
     };
-    writer.plan(&moves, &view, &afterwards, &blocked)
+    writer.plan(changes, &moves, &view, &afterwards, &blocked)
 }

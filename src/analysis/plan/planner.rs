@@ -58,7 +58,7 @@ impl<'s, 'a> Planner<'s, 'a> {
     }
 
     /// Moves members until no domain is crowded that need not be.
-    pub(super) fn repair_all(&mut self, today: &[GroupStanding<'_>]) {
+    pub(super) fn repair_all(&mut self, today: &[&GroupStanding<'_>]) {
         self.crowded = together(today, &self.replay.domains);
         let mut order: Vec<usize> = (0..self.crowded.len()).collect();
         let mut best: Option<(Cost, Vec<Moved>)> = None;
@@ -173,7 +173,7 @@ fn needs_moves(group: &GroupStanding<'_>, domains: &FailureDomains) -> bool {
 
 /// The crowded databases, the worst first. Those that share members, directly or through others,
 /// are together.
-fn together(groups: &[GroupStanding<'_>], domains: &FailureDomains) -> Vec<Vec<GroupKey>> {
+fn together(groups: &[&GroupStanding<'_>], domains: &FailureDomains) -> Vec<Vec<GroupKey>> {
     let mut sets = UnionFind::<usize>::new(groups.len());
     let mut first_of: FxHashMap<&Str, usize> = FxHashMap::default();
     for (place, group) in groups.iter().enumerate() {

@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
-use super::PlanQuestion;
 use super::planner::Moved;
+use super::{PlanQuestion, Planned};
 use crate::analysis::audit::{self, Finding, Obstacle, Relocations, Remedies};
 use crate::analysis::replay::{Progress, Replay};
 use crate::groups::GroupKey;
 use crate::model::Str;
-use crate::moves;
+use crate::moves::{self, RoleChange};
 use crate::placement::GroupStanding;
 use crate::snapshot::View;
 use crate::steps::{self, Step};
@@ -51,10 +51,14 @@ pub struct AtRisk {
     pub domains: Vec<Str>,
 }
 
-/// A member that moves to another node.
+/// A member that moves to another node, or whose role does.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Move {
+    /// `restart`, `newVolume`, `switchover` or `swap`.
+    pub kind: &'static str,
+    /// In a change of roles, the pod on the node `to` that takes the role of `pod`.
+    pub partner: Option<Str>,
     pub namespace: Str,
     pub pod: Str,
     pub from: Str,
@@ -112,6 +116,35 @@ impl Plan {
     }
 }
 
+impl Move {
+    /// Whether `plan --apply` can make the move.
+    pub(crate) fn is_automatic(&self) -> bool {
+        self.waits || self.partner.is_some()
+    }
+
+    fn of_roles(change: &RoleChange) -> Self {
+        let RoleChange { group, replica, other } = change;
+        let steps = change.steps();
+        Self {
+            kind: change.kind(),
+            partner: Some(replica.name().clone()),
+            namespace: group.namespace.clone(),
+            pod: other.name().clone(),
+            from: other.node.clone(),
+            to: replica.node.clone(),
+            database: group.to_string(),
+            pinned: false,
+            unknown_volumes: false,
+            cordoned: Vec::new(),
+            text: change.text(),
+            commands: steps::lines(&steps),
+            steps,
+            waits: false,
+            until: change.until(),
+        }
+    }
+}
+
 impl Failures {
     fn of(groups: &[GroupStanding<'_>]) -> Self {
         let databases = groups
@@ -125,12 +158,14 @@ impl Failures {
 impl PlanWriter<'_, '_> {
     pub(super) fn plan(
         &self,
+        changes: Vec<RoleChange>,
         moves: &[Moved],
         view: &View<'_>,
         afterwards: &[GroupStanding<'_>],
         blocked: &BTreeMap<GroupKey, Obstacle>,
-    ) -> (Plan, Vec<moves::Move>) {
-        let (moves, planned) = self.moves(moves).into_iter().unzip();
+    ) -> (Plan, Vec<Planned>) {
+        let changes = changes.into_iter().map(|it| (Move::of_roles(&it), Planned::Roles(it)));
+        let (moves, planned) = changes.chain(self.moves(moves)).unzip();
         // A database can have several groups.
         let databases = self.today.iter().map(|group| (&group.key.namespace, &group.key.cluster));
         let plan = Plan {
@@ -144,7 +179,7 @@ impl PlanWriter<'_, '_> {
         (plan, planned)
     }
 
-    fn moves(&self, moves: &[Moved]) -> Vec<(Move, moves::Move)> {
+    fn moves(&self, moves: &[Moved]) -> Vec<(Move, Planned)> {
         let groups: BTreeMap<&GroupKey, &GroupStanding<'_>> =
             self.today.iter().map(|group| (&group.key, group)).collect();
         // How far commands get each set of databases; none once a person has taken over.
@@ -170,7 +205,7 @@ impl PlanWriter<'_, '_> {
             if progress.is_none() {
                 unsettled.insert(&planned.from);
             }
-            Some((found, planned.clone()))
+            Some((found, Planned::Departure(planned.clone())))
         });
         moves.collect()
     }
@@ -208,6 +243,8 @@ impl PlanWriter<'_, '_> {
         };
 
         Move {
+            kind: if planned.new_volumes { "newVolume" } else { "restart" },
+            partner: None,
             namespace: member.pod.key.namespace.clone(),
             pod: member.pod.key.name.clone(),
             from: planned.from.clone(),

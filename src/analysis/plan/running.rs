@@ -6,6 +6,7 @@ use super::{Move, PlanQuestion};
 use crate::analysis::replay::{Progress, Replay};
 use crate::api::moves::COMMAND_LABEL;
 use crate::api::{self, MovePhase, Object};
+use crate::groups::GroupKey;
 use crate::model::{PodKey, Str};
 use crate::moves::{self, is_back, occupies_target};
 use crate::placement::{FailureDomains, GroupStanding};
@@ -16,6 +17,8 @@ use crate::steps::{Action, Step};
 #[derive(Debug)]
 pub(crate) struct RunningMove {
     pub shown: Move,
+    /// A group in which the member votes.
+    pub group: GroupKey,
     /// What the user has to agree to.
     pub restrictions: Vec<Restriction>,
     /// The record that keeps others from moving a member of the same database.
@@ -58,11 +61,11 @@ impl RunningMove {
         }
 
         let memberships = question.view.memberships(&planned.member);
-        let database = memberships.into_iter().find(|one| one.voter)?.key.cluster;
-        let mut object = planned.object(database, salt);
-        object.metadata.labels = [(COMMAND_LABEL, "plan")].into_iter().collect();
+        let group = memberships.into_iter().find(|one| one.voter)?.key;
+        let object = as_command(planned.object(group.cluster.clone(), salt));
         Some(Self {
             shown: shown.clone(),
+            group,
             restrictions: planned.restrictions.clone(),
             members: members(&object, question),
             object,
@@ -93,26 +96,11 @@ impl RunningMove {
         }
 
         let Move { database, pod, to, pinned, .. } = &self.shown;
-        // Nobody may be left to store the end of a move.
-        let is_over = |other: &api::Move| {
-            other.status.phase != MovePhase::MakingRoom
-                && is_back(other, view, &domains, &BTreeSet::new())
-        };
-        let others = stored.iter().filter(|other| other.key() != self.object.key());
-        let mut open = others.filter(|other| !(other.status.phase.is_active() && is_over(other)));
-        let rival = open.clone().find(|other| {
-            other.status.phase.is_active() && other.is_of_same_database(&self.object)
-        });
-        if let Some(rival) = rival {
-            let database = database.clone();
-            return Err(match rival.is_of_command() {
-                true => Objection::Rival { database, name: rival.metadata.name.clone() },
-                false => Objection::Busy(database),
-            });
-        }
+        no_rival(&self.object, question, stored)?;
         let is_ahead =
             |one: &&api::Move| one.spec.to == *to && occupies_target(one, view, &domains);
-        if let Some(other) = open.find(is_ahead) {
+        if let Some(other) = other_moves(&self.object, question, stored).into_iter().find(is_ahead)
+        {
             return Err(Objection::Occupied { pod: other.pod(), node: to.clone() });
         }
         if members(&self.object, question) != self.members {
@@ -131,6 +119,44 @@ impl RunningMove {
     pub(crate) fn database<'a>(&self, question: &PlanQuestion<'a>) -> Vec<GroupStanding<'a>> {
         database(&self.object, question)
     }
+}
+
+/// Marks a Move as one of `plan --apply`.
+pub(crate) fn as_command(mut object: api::Move) -> api::Move {
+    object.metadata.labels = [(COMMAND_LABEL, "plan")].into_iter().collect();
+    object
+}
+
+/// Fails if another of the stored moves is at work in the same database.
+pub(crate) fn no_rival(
+    object: &api::Move,
+    question: &PlanQuestion<'_>,
+    stored: &[api::Move],
+) -> Result<(), Objection> {
+    let mut others = other_moves(object, question, stored).into_iter();
+    let rival = others.find(|it| it.status.phase.is_active() && it.is_of_same_database(object));
+    let database = format!("{}/{}", object.metadata.namespace, object.spec.database);
+    match rival {
+        Some(rival) if rival.is_of_command() => {
+            Err(Objection::Rival { database, name: rival.metadata.name.clone() })
+        }
+        Some(_) => Err(Objection::Busy(database)),
+        None => Ok(()),
+    }
+}
+
+/// Leaves out those that look active although they are over: nobody may be left to store the end.
+fn other_moves<'a>(
+    object: &api::Move,
+    question: &PlanQuestion<'_>,
+    stored: &'a [api::Move],
+) -> Vec<&'a api::Move> {
+    let domains = FailureDomains::of(question.view, question.topology);
+    let is_over = |other: &api::Move| {
+        matches!(other.status.phase, MovePhase::Evicting | MovePhase::Returning)
+            && is_back(other, question.view, &domains, &BTreeSet::new())
+    };
+    stored.iter().filter(|other| other.key() != object.key() && !is_over(other)).collect()
 }
 
 fn database<'a>(object: &api::Move, question: &PlanQuestion<'a>) -> Vec<GroupStanding<'a>> {

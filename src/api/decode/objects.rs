@@ -10,8 +10,9 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 
 use super::error::{DecodeError, ObjectName, TextLocation};
-use super::own_kinds::{self, DumpInfo};
+use super::own_kinds::{self, DumpInfo, StoredAnswers};
 use super::{copies, to_value, typed};
+use crate::api::answer::Answer;
 use crate::api::custom::DERIVED_GROUPS;
 use crate::api::kinds::with_kinds;
 use crate::api::{
@@ -115,6 +116,7 @@ impl Objects {
         }
         self.append_lists(&mut other);
         self.mistakes.append(&mut other.mistakes);
+        self.answers.append(&mut other.answers);
         self.is_page |= other.is_page;
         if let Some(mut info) = other.dump {
             let own = self.dump.get_or_insert_default();
@@ -160,6 +162,10 @@ impl Objects {
             typed(text).map_err(|problem| problem.at(place, None))?;
         if group == Some(own_kinds::GROUP) && kind == DumpInfo::KIND {
             self.dump = Some(serde_json::from_str(text.get()).unwrap_or_default());
+            match serde_json::from_str::<StoredAnswers>(text.get()) {
+                Ok(stored) => self.answers.extend(stored.answers),
+                Err(error) => self.mistakes.push(format!("ignored DumpInfo: answers: {error}")),
+            }
             return Ok(length);
         }
         let mistake = own_kinds::misspelled_kind(group, kind);
@@ -325,6 +331,8 @@ macro_rules! define {
             pub(crate) is_page: bool,
             /// Present if `quorate dump` has written the objects.
             pub(crate) dump: Option<DumpInfo>,
+            /// What databases have answered to `--ask`.
+            pub(crate) answers: Vec<Answer>,
             /// When a command has read the objects.
             pub(crate) read_at: Option<Timestamp>,
         }

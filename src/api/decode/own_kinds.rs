@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use strsim::damerau_levenshtein;
 
 use crate::api::Kind;
+use crate::api::answer::Answer;
 use crate::model::{LabelSelector, Str, plain};
 
 pub(super) const GROUP: &str = "quorate.dev";
@@ -21,6 +22,13 @@ pub(crate) struct DumpInfo {
     /// When the cluster was read.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) time: Option<jiff::Timestamp>,
+}
+
+/// More fields of the same item.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub(super) struct StoredAnswers {
+    pub answers: Vec<Answer>,
 }
 
 impl DumpInfo {

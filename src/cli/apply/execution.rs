@@ -86,7 +86,7 @@ impl<'a> Execution<'a> {
             }
         }
         self.store(&self.executor.object.status);
-        Ok(())
+        self.live.ask_again(&self.running.group)
     }
 
     /// Waits until the members have been ready for some time, and stores the Move.
@@ -101,6 +101,8 @@ impl<'a> Execution<'a> {
                 Ok(settled <= live.now().plus(SETTLING_LEFT))
             })
         })?;
+        // Only the answers of now show that the member is no primary.
+        live.ask_again(&running.group)?;
         self.stored = StoredMove::create(live, &running.object)?;
         Ok(())
     }

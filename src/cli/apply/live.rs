@@ -7,14 +7,15 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, ensure};
 
-use crate::analysis::plan::{Plan, PlanQuestion, plan_and_moves};
+use crate::analysis::plan::{Plan, PlanQuestion, Planned, plan_and_moves};
 use crate::api::Objects;
+use crate::api::answer::Answer;
+use crate::cli::cluster::ask::ask as ask_databases;
 use crate::cli::planning::{PlanArgs, ask};
 use crate::framework::Registry;
-use crate::groups::{Catalogue, Preset};
+use crate::groups::{Catalogue, GroupKey, Preset};
 use crate::kubernetes::{LeftOut, Reach, Session, list_objects};
 use crate::model;
-use crate::moves::Move;
 use crate::safety::Readiness;
 use crate::snapshot::Snapshot;
 
@@ -29,6 +30,8 @@ pub(super) struct Live<'a> {
     /// The databases of the first plan. Labels of pods can change during a move.
     selected: Option<BTreeSet<String>>,
     start: Instant,
+    /// The last answers of each database. Empty without `--ask`.
+    answers: RefCell<Vec<Answer>>,
     /// What all looks so far have shown.
     pub readiness: RefCell<Readiness>,
 }
@@ -38,12 +41,15 @@ impl<'a> Live<'a> {
         args: &'a PlanArgs,
         registry: &'a Registry,
         first: &PlanQuestion<'_>,
+        answers: &[Answer],
     ) -> anyhow::Result<Self> {
         let session = Session::start(args.scope.cluster.connection()?)?;
         let selected = first.view.snapshot().selected.clone();
         let presets = first.presets.to_vec();
         let readiness = RefCell::default();
-        Ok(Self { session, args, registry, presets, selected, start: Instant::now(), readiness })
+        let answers = RefCell::new(answers.to_vec());
+        let start = Instant::now();
+        Ok(Self { session, args, registry, presets, selected, start, answers, readiness })
     }
 
     pub(super) fn now(&self) -> model::Instant {
@@ -57,9 +63,10 @@ impl<'a> Live<'a> {
     ) -> anyhow::Result<T> {
         self.stop_if_interrupted()?;
         let connection = self.args.scope.cluster.connection()?;
-        let listed = list_objects(connection, Reach::Whole, self.registry.presets())
+        let mut listed = list_objects(connection, Reach::Whole, self.registry.presets())
             .context("failed to read the cluster")?
             .cluster;
+        listed.objects.answers.clone_from(&self.answers.borrow());
         let mut now = self.snapshot(&listed.objects)?;
         let forbidden = listed.left_out.iter().filter(|kind| kind.is_forbidden());
         now.forbidden = forbidden.map(LeftOut::resource).collect();
@@ -76,16 +83,35 @@ impl<'a> Live<'a> {
         Ok(result)
     }
 
+    /// Replaces the answers of one database, if it was asked before.
+    pub(super) fn ask_again(&self, group: &GroupKey) -> anyhow::Result<()> {
+        let is_own =
+            |it: &Answer| (&it.namespace, &it.database) == (&group.namespace, &group.cluster);
+        if !self.answers.borrow().iter().any(is_own) {
+            return Ok(());
+        }
+        let new = self.look(|_, objects| {
+            let mut cluster = Snapshot::from_objects(objects, None);
+            cluster.set_presets(Some(Catalogue::new(&self.presets)?));
+            cluster.selected = Some(BTreeSet::from([group.database()]));
+            ask_databases(&cluster, None, &self.args.scope.invocation().connection())
+        })?;
+        let mut answers = self.answers.borrow_mut();
+        answers.retain(|answer| !is_own(answer));
+        answers.extend(new);
+        Ok(())
+    }
+
     /// A new plan, and what `choose` finds in it.
     pub(super) fn plan<T>(
         &self,
-        choose: impl FnOnce(&Plan, &[Move], &PlanQuestion<'_>) -> T,
+        choose: impl FnOnce(&Plan, &[Planned], &PlanQuestion<'_>) -> T,
     ) -> anyhow::Result<(Plan, T)> {
         self.look(|question, objects| {
             let mut copy = self.snapshot(objects)?;
             copy.forbidden.clone_from(&question.view.snapshot().forbidden);
 
-            let (plan, moves) = plan_and_moves(question, &mut copy);
+            let (plan, moves) = plan_and_moves(question, &mut copy, self.args.spread_primaries);
             let chosen = choose(&plan, &moves, question);
             Ok((plan, chosen))
         })

@@ -2,6 +2,7 @@
 
 mod execution;
 mod live;
+mod roles;
 mod stored;
 mod subprocess;
 
@@ -18,15 +19,22 @@ use super::cluster::warn;
 use super::planning::PlanArgs;
 use super::terminal::screen;
 use super::{FOUND, print};
-use crate::analysis::plan::{Move, Plan, PlanQuestion, RunningMove};
+use crate::analysis::plan::{Move, Plan, PlanQuestion, Planned, RunningMove};
+use crate::api::answer::Answer;
 use crate::framework::Registry;
 use crate::model::all_of;
-use crate::moves;
+use crate::moves::RoleChange;
 use crate::report::sentence;
 use crate::safety::Restriction;
 
 /// The number of pods or databases that a message names.
 const NAMES_SHOWN_MAX: usize = 5;
+
+/// A move that needs no person to take a step.
+enum Chosen {
+    Departure(Box<RunningMove>),
+    Roles(Box<RoleChange>),
+}
 
 /// Plans again after each move, because a pod can land on another node than expected. It makes no
 /// more moves than the plan that the user has seen.
@@ -34,14 +42,16 @@ pub(super) fn run(
     args: &PlanArgs,
     registry: &Registry,
     shown: &Plan,
-    moves: &[moves::Move],
+    moves: &[Planned],
     question: &PlanQuestion<'_>,
+    answers: &[Answer],
 ) -> anyhow::Result<ExitCode> {
-    let automatic = shown.moves.iter().zip(moves).filter(|(one, _)| one.waits);
-    let restricted = automatic.map(|(_, one)| one).filter(|one| !one.restrictions.is_empty());
-    let restricted: Vec<_> = restricted
-        .map(|one| format!("{} ({})", one.member.key, Restriction::clause(&one.restrictions)))
-        .collect();
+    let automatic = shown.moves.iter().zip(moves).filter(|(one, _)| one.is_automatic());
+    let restricted = automatic.filter_map(|(Move { namespace, pod, .. }, planned)| {
+        let risks = Some(restrictions(planned)).filter(|risks| !risks.is_empty())?;
+        Some(format!("{namespace}/{pod} ({})", Restriction::clause(&risks)))
+    });
+    let restricted: Vec<_> = restricted.collect();
     if !restricted.is_empty() && !args.yes && !io::stdin().is_terminal() {
         bail!(
             "--apply: these moves need your consent: {}. There is no terminal to ask, so nothing \
@@ -50,7 +60,7 @@ pub(super) fn run(
         );
     }
 
-    let live = Live::connect(args, registry, question)?;
+    let live = Live::connect(args, registry, question, answers)?;
     match apply(&live, shown, args.yes) {
         Ok(true) => Ok(ExitCode::SUCCESS),
         Ok(false) => Ok(ExitCode::from(FOUND)),
@@ -78,33 +88,57 @@ fn apply(live: &Live<'_>, shown: &Plan, yes: bool) -> anyhow::Result<bool> {
             let left = all.filter(|(one, _)| !skipped.contains(&one.database));
             let (shown, planned) = left.min_by_key(|(one, _)| position(&one.database))?;
             let salt = jiff::Timestamp::now().to_string();
-            Some((shown.clone(), RunningMove::new(shown, planned, question, &salt)))
+            let chosen = match planned {
+                Planned::Departure(planned) => RunningMove::new(shown, planned, question, &salt)
+                    .map(|running| Chosen::Departure(running.into())),
+                Planned::Roles(change) => Some(Chosen::Roles(change.clone().into())),
+            };
+            Some((shown.clone(), chosen, restrictions(planned)))
         })?;
-        let Some((planned, running)) = next.filter(|_| made < total) else {
+        let Some((planned, chosen, risks)) = next.filter(|_| made < total) else {
             return Ok(summarize(&plan, made));
         };
 
         let Move { namespace, pod, from, to, database, text, .. } = &planned;
-        let Some(running) = running else {
+        let Some(chosen) = chosen else {
             begin(&format!("Skipping {database}: a person has to move {pod}."));
             skipped.insert(planned.database);
             continue;
         };
 
-        begin(&format!("Move {} of {total}: {namespace}/{pod} from {from} to {to}.", made + 1));
-        if !running.restrictions.is_empty() && !yes && !agrees(live, &sentence(text))? {
+        let what = match &chosen {
+            Chosen::Departure(_) => format!("{namespace}/{pod} from {from} to {to}"),
+            Chosen::Roles(change) => format!("in {}, {text}", change.group.database()),
+        };
+        begin(&format!("Move {} of {total}: {what}.", made + 1));
+        if !risks.is_empty() && !yes && !agrees(live, &sentence(text))? {
             say("", &format!("Skipping {database}."));
             skipped.insert(planned.database);
             continue;
         }
 
-        Execution::new(live, &running).run()?;
+        match chosen {
+            Chosen::Departure(running) => Execution::new(live, &running).run()?,
+            Chosen::Roles(change) if roles::change(live, &change)? => {}
+            Chosen::Roles(_) => {
+                skipped.insert(planned.database);
+                continue;
+            }
+        }
         made += 1;
+    }
+}
+
+fn restrictions(planned: &Planned) -> Vec<Restriction> {
+    match planned {
+        Planned::Departure(planned) => planned.restrictions.clone(),
+        Planned::Roles(change) => change.restrictions(),
     }
 }
 
 fn summarize(plan: &Plan, made: usize) -> bool {
     let at_risk = plan.before.databases.iter().map(|one| &one.name);
+    let at_risk = at_risk.chain(plan.moves.iter().map(|one| &one.database));
     let left: BTreeSet<&String> =
         at_risk.chain(plan.remaining.iter().map(|one| &one.database)).collect();
 

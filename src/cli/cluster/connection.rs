@@ -31,13 +31,17 @@ pub struct ConnectionArgs {
     #[arg(long, conflicts_with_all = ["snapshot", "demo"], value_name = "DURATION",
         value_parser = timeout)]
     request_timeout: Option<Duration>,
+    /// Ask Redis, Valkey, Patroni and etcd for their roles. This runs their clients in their pods,
+    /// with kubectl exec.
+    #[arg(long, conflicts_with_all = ["snapshot", "demo"])]
+    pub ask: bool,
     /// All requests of a command share one login.
     #[arg(skip)]
     connection: OnceLock<Connection>,
 }
 
 impl ConnectionArgs {
-    /// The flags that select the same cluster and user again, each followed by its value.
+    /// The flags that select the same cluster and user again, with their values.
     pub fn flags(&self) -> Vec<String> {
         let kubeconfig = self.kubeconfig.as_ref().map(|file| file.display().to_string());
         let single = [
@@ -47,7 +51,8 @@ impl ConnectionArgs {
         ];
         let groups = self.as_group.iter().map(|group| ("--as-group", Some(group.clone())));
         let flags = single.into_iter().chain(groups);
-        flags.filter_map(|(name, value)| Some([name.to_owned(), value?])).flatten().collect()
+        let flags = flags.filter_map(|(name, value)| Some([name.to_owned(), value?])).flatten();
+        flags.chain(self.ask.then(|| "--ask".to_owned())).collect()
     }
 
     pub fn connect(&self) -> anyhow::Result<&Connection> {

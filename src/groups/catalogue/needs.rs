@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::{Catalogue, membership};
 use crate::api::OwnerReference;
 use crate::groups::candidate::MemberCandidate;
-use crate::groups::engines::{Engine, SENTINELS, Server};
+use crate::groups::engines::{Engine, SENTINELS, Server, synchronous_patroni};
 use crate::groups::need::Need;
 use crate::groups::terms::Applies;
 use crate::groups::{Definition, GroupKey, Membership, Primary, Rule};
@@ -17,6 +17,7 @@ impl Catalogue {
     /// Whether pods of one StatefulSet can be in different groups, if its template is in these.
     pub(crate) fn tells_pods_apart(&self, of_template: &[Membership]) -> bool {
         of_template.iter().any(|one| one.definition.terms.engine.is_some())
+            || !self.roles.is_empty()
             || self.policies.iter().any(|policy| !policy.requirements.is_empty())
     }
 
@@ -50,14 +51,19 @@ impl Catalogue {
         found
     }
 
-    /// The groups of a pod whose preset names an engine.
+    /// The groups of a pod whose preset names an engine, or whose Patroni is synchronous. A custom
+    /// resource says that too, but the pods may have none.
     fn of_preset(
         &self,
         candidate: MemberCandidate<'_>,
         base: &Membership,
     ) -> Option<Vec<Membership>> {
-        let engine = Engine::named(base.definition.terms.engine?)?;
-        let needs = engine.needs_of(&server(candidate, &base.key.preset));
+        let server = server(candidate, &base.key.preset);
+        let needs = match base.definition.terms.engine {
+            Some(name) => Engine::named(name)?.needs_of(&server),
+            None if base.definition.rule == Rule::Promotion => synchronous_patroni(&server),
+            None => return None,
+        };
         let groups = needs.into_iter().map(|need| self.joining(candidate, base, need));
         Some(groups.collect::<Vec<_>>()).filter(|groups| !groups.is_empty())
     }
@@ -132,7 +138,7 @@ impl Catalogue {
         }
     }
 
-    fn stated(&self, base: &Membership, need: Need) -> Arc<Definition> {
+    pub(super) fn stated(&self, base: &Membership, need: Need) -> Arc<Definition> {
         let mut stated = self.stated.borrow_mut();
         if stated.len() >= STATED_MAX {
             stated.clear();

@@ -2,9 +2,11 @@
 
 use super::server::{Server, quorum_of_copies};
 use super::{Check, Engine, Restart, engine};
-use crate::groups::Rule;
 use crate::groups::need::Need;
 use crate::groups::terms::Fact;
+use crate::groups::{Rule, roles};
+
+pub(in crate::groups) const NO_LEARNER: &str = "no member is a learner";
 
 pub(super) const ETCD: Engine = Engine {
     name: "etcd",
@@ -12,7 +14,14 @@ pub(super) const ETCD: Engine = Engine {
     images: &["etcd"],
     tested: true,
     check: Check::Exec(&["etcdctl", "member", "list"]),
-    needs: |_| majority("members", "The members are one Raft group.", "no member is a learner"),
+    needs: |_| majority("members", "The members are one Raft group.", NO_LEARNER),
+    questions: |server| server.asking(&roles::ETCD),
+    rejoining: Some(
+        "set updateStrategy: OnDelete and the initial cluster state `existing` in its StatefulSet, \
+         remove the member with etcdctl member remove, add it again under the same name and peer \
+         URL with etcdctl member add, and only then delete its claim and its pod. In another \
+         order, the new pod cannot start",
+    ),
     ..engine(Restart::Harmless)
 };
 

@@ -11,13 +11,17 @@ mod server;
 mod sharded;
 mod sql;
 
+pub(super) use consensus::NO_LEARNER;
+pub(super) use redis::CHANGE_PAIRS;
 pub(crate) use redis::SENTINELS;
 pub(super) use server::Server;
 pub(crate) use server::{Address, Software};
+pub(super) use sql::{ASYNCHRONOUS, synchronous_patroni};
 
 use super::need::Need;
 use super::restart::Restart;
-use super::{Origin, Rule};
+use super::{Origin, Question, Rule};
+use crate::model::{Labels, Str};
 
 /// One database program, or a family of them.
 #[derive(Debug)]
@@ -34,11 +38,18 @@ pub(crate) struct Engine {
     pub check: Check,
     /// How to make it keep copies in different zones.
     pub awareness: Option<&'static str>,
+    /// How a member that has lost its volume joins again, if a new volume alone is not enough.
+    pub rejoining: Option<&'static str>,
     /// The endings by which the names of the workloads of one database differ.
     pub(super) suffixes: &'static [&'static str],
     /// The requirements in which a pod counts, the main one first.
     pub(super) needs: fn(&Server<'_>) -> Vec<Need>,
+    /// What `--ask` asks a pod.
+    questions: fn(&Server<'_>) -> Vec<InContainer>,
 }
+
+/// A question, and the name of the container that can answer it.
+pub(crate) type InContainer = (&'static Question, Str);
 
 /// How a user sees on the database whether the assumptions hold.
 #[derive(Clone, Copy, Debug)]
@@ -60,8 +71,10 @@ const fn engine(restart: Restart) -> Engine {
         tested: false,
         check: Check::None,
         awareness: None,
+        rejoining: None,
         suffixes: &[],
         needs: |_| Vec::new(),
+        questions: |_| Vec::new(),
     }
 }
 
@@ -88,6 +101,23 @@ pub(crate) const ENGINES: &[Engine] = &[
     sharded::YUGABYTEDB,
     consensus::ZOOKEEPER,
 ];
+
+impl Software {
+    /// What `--ask` asks a pod with these labels. `workload` and `preset` are names.
+    pub fn questions(&self, labels: &Labels, workload: &str, preset: &str) -> Vec<InContainer> {
+        let software = Some(self);
+        let server = Server {
+            software,
+            labels,
+            pod: "",
+            workload,
+            replicas: None,
+            has_claims: true,
+            preset,
+        };
+        self.engine().map(|engine| (engine.questions)(&server)).unwrap_or_default()
+    }
+}
 
 impl Engine {
     pub fn named(name: &str) -> Option<&'static Self> {

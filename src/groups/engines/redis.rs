@@ -2,8 +2,9 @@
 
 use super::server::{Process, Server};
 use super::sql::{ROLES, Replication, with_confirming};
-use super::{Check, Engine, Restart, engine};
+use super::{Check, Engine, InContainer, Restart, engine};
 use crate::groups::need::Need;
+use crate::groups::roles::{REDIS_CLUSTER, REDIS_REPLICATION, SENTINEL};
 use crate::groups::terms::{Applies, Counting, Fact};
 use crate::groups::{MEMBERS_MAX, Rule};
 
@@ -24,6 +25,7 @@ pub(super) const REDIS: Engine = Engine {
     check: Check::Exec(&["redis-cli", "info", "replication"]),
     suffixes: ROLES,
     needs,
+    questions,
     ..engine(Restart::Primary)
 };
 
@@ -35,8 +37,8 @@ const SENTINEL_PORT: i32 = 26379;
 /// `redis-cli --cluster create` refuses fewer.
 const MASTERS_MIN: u32 = 3;
 
-const CHANGE_PAIRS: &str = "see with CLUSTER NODES which replica follows which master. CLUSTER \
-    REPLICATE changes that, and CLUSTER FAILOVER makes a replica the master";
+pub(in crate::groups) const CHANGE_PAIRS: &str = "see with CLUSTER NODES which replica follows \
+    which master. CLUSTER REPLICATE changes that, and CLUSTER FAILOVER makes a replica the master";
 
 fn needs(server: &Server<'_>) -> Vec<Need> {
     if is_cluster(server) {
@@ -64,6 +66,19 @@ fn needs(server: &Server<'_>) -> Vec<Need> {
         failover: "run three sentinels, which promote a replica automatically",
     };
     replication.needs(server, confirming)
+}
+
+fn questions(server: &Server<'_>) -> Vec<InContainer> {
+    if is_cluster(server) {
+        return server.asking(&REDIS_CLUSTER);
+    }
+    let sentinel = server.processes().iter().find(|process| is_sentinel(process));
+    if sentinel.is_none() && server.role(&["sentinel", SENTINELS]).is_some() {
+        return server.asking(&SENTINEL);
+    }
+    let main = server.processes().iter().find(|process| !is_sentinel(process));
+    let all = [(&REDIS_REPLICATION, main), (&SENTINEL, sentinel)].into_iter();
+    all.filter_map(|(question, process)| Some((question, process?.name.clone()))).collect()
 }
 
 fn is_sentinel(process: &Process) -> bool {
@@ -141,7 +156,8 @@ fn cluster(server: &Server<'_>) -> Vec<Need> {
     let pods: Vec<String> = pods.map(|ordinal| ordinal.to_string()).collect();
     let text = format!("pods {} have the same slots, as at creation", pods.join(" and "));
     let why = "A shard needs its master or one of its replicas.";
-    let shard = guessed(&format!("shard-{own}"), Rule::Promotion, why, pods.len(), text);
+    let mut shard = guessed(&format!("shard-{own}"), Rule::Promotion, why, pods.len(), text);
+    shard.terms.next_master = Some((own + 1) % masters);
     if ordinal >= masters {
         return vec![shard];
     }

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use super::Engine;
+use super::{Engine, InContainer};
 use crate::api::{self, settings};
-use crate::groups::Rule;
 use crate::groups::need::Need;
 use crate::groups::ordinal;
 use crate::groups::terms::{Applies, Backend, Fact, Outage};
+use crate::groups::{Question, Rule};
 use crate::model::{Labels, Str};
 
 /// The labels by which charts and operators name the role of a pod.
@@ -146,6 +146,11 @@ impl<'a> Server<'a> {
     /// The image of the main container.
     pub(super) fn image(&self) -> &'a str {
         self.processes().first().map_or("", |process| &process.image)
+    }
+
+    /// A question for the main container.
+    pub(super) fn asking(&self, question: &'static Question) -> Vec<InContainer> {
+        Vec::from_iter(self.processes().first().map(|main| (question, main.name.clone())))
     }
 
     pub(super) fn is_bitnami(&self) -> bool {

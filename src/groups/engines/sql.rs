@@ -3,9 +3,11 @@
 use super::server::{Address, Server, Setting, stem};
 use super::{Check, Engine, Restart, engine};
 use crate::api::settings::PATRONI_STORES;
-use crate::groups::Rule;
 use crate::groups::need::Need;
 use crate::groups::terms::{Applies, Counting, Fact, Outage};
+use crate::groups::{Rule, roles};
+
+pub(in crate::groups) const ASYNCHRONOUS: &str = "replication is asynchronous";
 
 pub(super) const POSTGRESQL: Engine = Engine {
     name: "postgresql",
@@ -31,6 +33,9 @@ pub(super) const POSTGRESQL: Engine = Engine {
     ]),
     suffixes: ROLES,
     needs: postgresql,
+    questions: |server| {
+        if is_patroni(server) { server.asking(&roles::PATRONI) } else { Vec::new() }
+    },
     ..engine(Restart::Primary)
 };
 
@@ -171,7 +176,7 @@ impl Replication {
 
 /// Adds that a write needs the primary and as many replicas as a setting says.
 pub(super) fn with_confirming(mut need: Need, setting: Option<Setting<'_>>) -> Need {
-    let Some(setting) = setting else { return need.assuming("replication is asynchronous") };
+    let Some(setting) = setting else { return need.assuming(ASYNCHRONOUS) };
     let count = setting.number().unwrap_or(1);
     need.terms.counting = Counting::AtLeast(count.saturating_add(1));
 
@@ -182,12 +187,22 @@ pub(super) fn with_confirming(mut need: Need, setting: Option<Setting<'_>>) -> N
     })
 }
 
+/// The requirement of a pod whose Patroni promotes only synchronous standbys; none for other pods.
+pub(in crate::groups) fn synchronous_patroni(server: &Server<'_>) -> Vec<Need> {
+    let mut needs = if is_patroni(server) { POSTGRESQL.needs_of(server) } else { Vec::new() };
+    needs.retain(|need| matches!(need.terms.counting, Counting::Standbys { .. }));
+    needs
+}
+
+fn is_patroni(server: &Server<'_>) -> bool {
+    let signs = ["patroni", "PATRONI_SCOPE", "PATRONI_NAME", "PATRONI_CONFIGURATION"];
+    ["spilo", "patroni"].iter().any(|name| server.image().starts_with(name))
+        || server.setting(&signs).or(server.setting(PATRONI_STORES)).is_some()
+}
+
 fn postgresql(server: &Server<'_>) -> Vec<Need> {
     let image = server.image();
-    let signs = ["patroni", "PATRONI_SCOPE", "PATRONI_NAME", "PATRONI_CONFIGURATION"];
-    if ["spilo", "patroni"].iter().any(|name| image.starts_with(name))
-        || server.setting(&signs).or(server.setting(PATRONI_STORES)).is_some()
-    {
+    if is_patroni(server) {
         return vec![patroni(server)];
     }
 
@@ -225,7 +240,7 @@ fn patroni(server: &Server<'_>) -> Need {
     };
     let is_on = |key| value(key).is_some_and(|value| ["true", "on", "quorum"].contains(&value));
     let Some(document) = document.filter(|_| is_on("synchronous_mode")) else {
-        return need.assuming("replication is asynchronous");
+        return need.assuming(ASYNCHRONOUS);
     };
     let count = value("synchronous_node_count").and_then(|count| count.parse().ok()).unwrap_or(1);
     need.terms.counting = Counting::Standbys { count, is_strict: is_on("synchronous_mode_strict") };

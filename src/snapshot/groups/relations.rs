@@ -5,7 +5,10 @@ use std::sync::Arc;
 use super::{Group, Groups};
 use crate::api::OwnerReference;
 use crate::api::coordinators::{Coordinator, coordinators, names_coordinator};
-use crate::groups::{Address, Applies, Backend, GroupKey, SENTINELS};
+use crate::groups::Seat;
+use crate::groups::{
+    Address, Applies, Backend, GroupKey, InContainer, REDIS_CLUSTER, Rule, SENTINELS,
+};
 use crate::model::{PodKey, Str};
 use crate::snapshot::{Owners, PodInfo};
 
@@ -25,6 +28,38 @@ impl Groups {
                 other.namespace == key.namespace && other.cluster == key.cluster
             })
             .filter(move |(other, _)| *other != key)
+    }
+
+    /// What `--ask` asks a pod of this group.
+    pub(crate) fn questions(&self, key: &GroupKey, pod: &PodInfo) -> Vec<InContainer> {
+        let Some(software) = &pod.template.software else { return Vec::new() };
+        if self.has_masters(key) {
+            return vec![(&REDIS_CLUSTER, pod.main_container().into())];
+        }
+        let workload = pod.template.owner.as_ref().map_or("", |owner| &owner.name);
+        software.questions(&pod.labels, workload, &key.preset)
+    }
+
+    /// Whether a preset, a policy or the pods show that the database of a group is a Redis Cluster.
+    pub(crate) fn is_redis_cluster(&self, key: &GroupKey) -> bool {
+        let pod = self.by_key.get(key).and_then(|group| group.pods().next());
+        let mut questions = pod.into_iter().flat_map(|pod| self.questions(key, pod));
+        self.has_masters(key) || questions.any(|(question, _)| question.name == REDIS_CLUSTER.name)
+    }
+
+    /// The role of a pod, if its database has answered and Quorate can change the role.
+    pub(crate) fn seat(&self, pod: &PodKey) -> Option<&Seat> {
+        self.catalogue()?.roles().seat(pod)
+    }
+
+    /// Why asking the database of a group has not shown its roles.
+    pub(crate) fn failure_of_asking(&self, key: &GroupKey) -> Option<&Str> {
+        self.catalogue()?.roles().failure(&key.namespace, &key.cluster)
+    }
+
+    fn has_masters(&self, key: &GroupKey) -> bool {
+        let all = self.siblings(key).map(|(_, group)| group).chain(self.by_key.get(key));
+        all.filter_map(Group::definition).any(|it| it.rule == Rule::MastersMajority)
     }
 
     /// Whether a group is a requirement that does not apply, or that adds nothing to another.

@@ -168,7 +168,8 @@ fn the_printed_policy_says_what_was_assumed() {
 
     let policy: Value = serde_saphyr::from_str(shown.split_once("apply it:\n").unwrap().1).unwrap();
     let corrected = dump(&sets, &[policy]);
-    assert_eq!(stopping_zones(&corrected), "a");
+    // No policy confirms the roles of a Redis Cluster.
+    assert_eq!(stopping_zones(&corrected), "ab?c?");
     assert_eq!(ask(&["audit"], &corrected)["summary"]["guessed"], 0);
 }
 

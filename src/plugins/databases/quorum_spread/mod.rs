@@ -13,6 +13,7 @@ use crate::framework::{
     Advice, BlockedPod, ClusterEvent, Hint, Instance, Normalize, Prepared, Proposal, ReadyFilter,
     Registration, SCORE_MAX, SaferPlaces, Score, SetPlugin,
 };
+use crate::groups::{Membership, ordinal};
 use crate::placement::{FailureDomains, TopologyMemo, UnitKind};
 use crate::snapshot::{DomainSums, NodeIndex, NodeSet, PodInfo, View};
 
@@ -55,7 +56,7 @@ impl SetPlugin for QuorumSpread {
         nodes: &'a [NodeIndex],
     ) -> Prepared<Box<dyn Score + 'a>> {
         let memberships = view.memberships(pod);
-        let others: Vec<NodeIndex> = memberships
+        let mut others: Vec<NodeIndex> = memberships
             .iter()
             .filter(|membership| kind_of(membership, view) == UnitKind::Voters)
             .flat_map(|membership| {
@@ -64,6 +65,9 @@ impl SetPlugin for QuorumSpread {
                 members.map(|member| member.node).collect::<Vec<_>>()
             })
             .collect();
+        if let [shard] = memberships.as_slice() {
+            others.extend(avoided_by_replica(pod, shard, view));
+        }
         if others.is_empty() {
             return Prepared::Skip;
         }
@@ -91,6 +95,24 @@ impl SetPlugin for QuorumSpread {
     fn proposals(&self, blocked: &BlockedPod<'_>) -> Vec<Proposal> {
         advice(blocked, &self.memo, UnitKind::Voters)
     }
+}
+
+/// The nodes of the other shards of a Redis Cluster, but for that of the next master. So each
+/// replica prefers the zone of that master, and if all replicas take over, the masters are still
+/// spread. Only avoiding the other replicas could leave the last one the zone of its own master.
+fn avoided_by_replica(pod: &PodInfo, shard: &Membership, view: &View<'_>) -> Vec<NodeIndex> {
+    let Some(next) = shard.definition.terms.next_master else { return Vec::new() };
+    let mut nodes = Vec::new();
+    for (key, _) in view.snapshot().groups().siblings(&shard.key) {
+        let group = view.group(key);
+        let avoided = group.members.values().filter(|member| {
+            member.membership.definition.terms.next_master.is_some()
+                && member.pod.uid != pod.uid
+                && ordinal(&member.pod.key.name) != Some(next)
+        });
+        nodes.extend(avoided.map(|member| member.node));
+    }
+    nodes
 }
 
 impl<'a> MembersNearby<'a> {

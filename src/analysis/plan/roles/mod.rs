@@ -1,0 +1,121 @@
+//! Finds the changes of roles that make a database safer, and those that spread the primaries.
+
+mod primaries;
+mod shards;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use self::shards::{Layout, Place};
+use crate::groups::{GroupKey, Primaries};
+use crate::moves::{RoleChange, Seated};
+use crate::placement::{FailureDomains, GroupStanding, ZONE};
+use crate::safety::exchangeable;
+use crate::snapshot::{NodeIndex, Snapshot, View};
+
+/// The members of one database whose roles may change.
+struct Database<'a> {
+    group: &'a GroupKey,
+    members: Vec<(NodeIndex, Seated)>,
+}
+
+/// The changes after which fewer failures stop the Redis Clusters among these groups.
+pub(super) fn for_safety(
+    view: &View<'_>,
+    domains: &FailureDomains,
+    groups: &[GroupStanding<'_>],
+) -> Vec<RoleChange> {
+    let at_risk = groups.iter().filter(|group| !super::report::stopping(group).is_empty());
+    let mut changes = Vec::new();
+    for Database { group, members } in databases(view, domains, at_risk) {
+        if !members.iter().all(|(_, member)| member.seat.is_in_cluster()) {
+            continue;
+        }
+        let places = members.iter().map(|(node, Seated { seat, .. })| Place {
+            domains: domains_of(*node, domains),
+            shard: seat.shard,
+            is_master: seat.is_primary,
+        });
+        let mut seated: Vec<Seated> = members.iter().map(|(_, member)| member.clone()).collect();
+        for (one, another) in Layout::new(places.collect()).exchanges() {
+            let [replica, other] = [one, another].map(|index| seated[index].clone());
+            seated[one].seat = other.seat.clone();
+            seated[another].seat = replica.seat.clone();
+            changes.push(RoleChange { group: group.clone(), replica, other });
+        }
+    }
+    changes
+}
+
+/// The fewest switchovers in these groups after which the primaries of the whole cluster are as
+/// even as they can be. The masters of a Redis Cluster stay where they are safe.
+pub(super) fn for_spread<'a>(
+    view: &View<'_>,
+    domains: &FailureDomains,
+    groups: impl Iterator<Item = &'a GroupStanding<'a>>,
+) -> Vec<RoleChange> {
+    let balanced = groups.filter(|group| group.definition.primaries == Primaries::Balance);
+    let mut databases = databases(view, domains, balanced);
+    databases.retain_mut(|Database { members, .. }| {
+        members.sort_by_key(|(_, member)| !member.seat.is_primary);
+        members.first().is_some_and(|(_, it)| it.seat.is_primary && !it.seat.is_in_cluster())
+    });
+
+    let counted: BTreeMap<_, _> = view.snapshot().groups().primaries().iter().copied().collect();
+    let members = databases.iter().flat_map(|database| &database.members);
+    let hosts: BTreeSet<NodeIndex> =
+        members.map(|it| it.0).chain(counted.keys().copied()).collect();
+    let hosts = Vec::from_iter(hosts);
+    let number = |node: &NodeIndex| hosts.partition_point(|host| host < node);
+    let options: Vec<Vec<usize>> =
+        databases.iter().map(|it| it.members.iter().map(|it| number(&it.0)).collect()).collect();
+    let loads = hosts.iter().map(|host| counted.get(host).copied().unwrap_or(0));
+    let zones = hosts.iter().map(|host| domains.level(ZONE)?.domain(*host));
+
+    let chosen = primaries::spread(&options, loads.collect(), &Vec::from_iter(zones));
+    let changed = databases.iter().zip(chosen).filter(|(_, chosen)| *chosen > 0);
+    let changes = changed.map(|(Database { group, members }, chosen)| RoleChange {
+        group: (*group).clone(),
+        replica: members[chosen].1.clone(),
+        other: members[0].1.clone(),
+    });
+    changes.collect()
+}
+
+/// Gives the members in a copy of the cluster the roles that they have after the changes.
+pub(super) fn make(changes: &[RoleChange], copy: &mut Snapshot) {
+    let Some(catalogue) = copy.groups().catalogue().filter(|_| !changes.is_empty()) else { return };
+    let mut roles = catalogue.roles().clone();
+    changes.iter().for_each(|it| roles.exchange(&it.replica.pod.key, &it.other.pod.key));
+    copy.set_catalogue(Some(catalogue.clone().with_roles(roles)));
+}
+
+/// Each database once, under the first of its groups.
+fn databases<'a>(
+    view: &View<'_>,
+    domains: &FailureDomains,
+    groups: impl Iterator<Item = &'a GroupStanding<'a>>,
+) -> Vec<Database<'a>> {
+    let mut seen = BTreeSet::new();
+    let answered = groups.filter(|group| group.definition.terms.is_answered);
+    let firsts = answered.filter(|group| seen.insert(group.key.database()));
+    let databases = firsts.filter_map(|group| {
+        let members = exchangeable(view, domains, &group.key).ok()?.into_iter();
+        let members = members.map(|(member, seat)| {
+            let node = view.nodes().name(member.node).clone();
+            (member.node, Seated { pod: member.pod, node, seat })
+        });
+        Some(Database { group: &group.key, members: members.collect() })
+    });
+    databases.collect()
+}
+
+/// The failure domains of a host: the number of a level and of the domain in it. Declared domains
+/// come after the levels.
+fn domains_of(node: NodeIndex, domains: &FailureDomains) -> Vec<(usize, usize)> {
+    let levels = domains.levels.iter().enumerate();
+    let levels = levels.filter_map(|(at, level)| Some((at, level.domain(node)?.index())));
+    let declared = domains.declared.iter().enumerate().filter(|(_, it)| it.hosts.contains(node));
+    levels.chain(declared.map(|(at, _)| (domains.levels.len(), at))).collect()
+}

@@ -1,0 +1,68 @@
+//! Chooses a primary for each database, as a flow of least cost: from the databases over their
+//! hosts and zones to a sink. A host or a zone costs the square of its number of primaries, and a
+//! switchover less than any difference between such squares.
+
+use std::collections::BTreeMap;
+
+use petgraph::algo::bellman_ford;
+use petgraph::graph::{DiGraph, NodeIndex};
+
+/// For each database, the place of its new primary among its options.
+///
+/// `options` has the hosts of the members that may lead, and that of the primary first. `loads`
+/// has the number of primaries on each host, also those of other databases.
+pub(super) fn spread<Zone: Ord>(
+    options: &[Vec<usize>],
+    mut loads: Vec<u32>,
+    zones: &[Zone],
+) -> Vec<usize> {
+    options.iter().for_each(|hosts| loads[hosts[0]] = loads[hosts[0]].saturating_sub(1));
+    // The nodes are the databases, the hosts, the zones and the sink. A zone has the number of its
+    // last host.
+    let last_hosts: BTreeMap<&Zone, usize> = zones.iter().zip(0..).collect();
+    let host_node = |host: usize| options.len() + host;
+    let zone_node = |host: usize| host_node(zones.len()) + last_hosts[&zones[host]];
+    let sink = host_node(2 * zones.len());
+    let weight = options.len() as f64 + 1.0;
+    let one_more = |load: u32| weight * f64::from(2 * load + 1);
+
+    // Each database joins by the cheapest path, on which earlier ones may make way.
+    let mut chosen: Vec<usize> = Vec::new();
+    for new in 0..options.len() {
+        let mut edges: Vec<(usize, usize, f64)> = Vec::new();
+        for (database, hosts) in options.iter().enumerate().take(new + 1) {
+            let switchovers = |host: usize| f64::from(host != hosts[0]);
+            let own = chosen.get(database).map(|option| hosts[*option]);
+            let others = hosts.iter().filter(|host| Some(**host) != own);
+            edges.extend(others.map(|host| (database, host_node(*host), switchovers(*host))));
+            edges.extend(own.map(|host| (host_node(host), database, -switchovers(host))));
+        }
+        let mut zone_loads: BTreeMap<usize, u32> = BTreeMap::new();
+        for (host, load) in loads.iter().copied().enumerate() {
+            *zone_loads.entry(zone_node(host)).or_default() += load;
+            edges.push((host_node(host), zone_node(host), one_more(load)));
+            let one_less = load.checked_sub(1).map(|load| -one_more(load));
+            edges.extend(one_less.map(|cost| (zone_node(host), host_node(host), cost)));
+        }
+        edges.extend(zone_loads.into_iter().map(|(zone, load)| (zone, sink, one_more(load))));
+
+        chosen.push(0);
+        loads[options[new][0]] += 1;
+        for (database, node) in cheapest_path(edges, new, sink) {
+            let Some(hosts) = options.get(database) else { continue };
+            let Some(option) = hosts.iter().position(|it| host_node(*it) == node) else { continue };
+            loads[hosts[chosen[database]]] -= 1;
+            loads[hosts[option]] += 1;
+            chosen[database] = option;
+        }
+    }
+    chosen
+}
+
+/// Its edges, in any order. A flow of least cost leaves no cycle of negative cost.
+fn cheapest_path(edges: Vec<(usize, usize, f64)>, from: usize, to: usize) -> Vec<(usize, usize)> {
+    let graph: DiGraph<(), f64, usize> = DiGraph::from_edges(edges);
+    let Ok(paths) = bellman_ford(&graph, NodeIndex::new(from)) else { return Vec::new() };
+    let edge_to = |node: usize| Some((paths.predecessors[node]?.index(), node));
+    std::iter::successors(edge_to(to), |(before, _)| edge_to(*before)).collect()
+}

@@ -1,0 +1,159 @@
+//! `--ask`: runs the client of each database in its pods, through `kubectl exec`.
+
+use std::collections::BTreeMap;
+use std::io::{self, Read};
+use std::process::{self, Child, Stdio};
+use std::thread::{self, JoinHandle};
+use std::time::{Duration, Instant};
+
+use anyhow::Context;
+use jiff::Timestamp;
+use rayon::prelude::*;
+
+use crate::api::answer::{Answer, Reply};
+use crate::cli::progress;
+use crate::groups::{GroupKey, Question};
+use crate::model::{PodKey, Str};
+use crate::snapshot::{PodInfo, Snapshot};
+use crate::steps::Command;
+
+/// Each kubectl takes about 50 MiB.
+const AT_ONCE: usize = 8;
+/// A node that has lost power answers nothing at all.
+const TIME_MAX: Duration = Duration::from_secs(45);
+const PAUSE: Duration = Duration::from_millis(20);
+/// `CLUSTER NODES` of the largest clusters has a fifth of this.
+const OUTPUT_BYTES_MAX: u64 = 1 << 20;
+
+/// One question to one pod.
+struct Request<'a> {
+    group: &'a GroupKey,
+    pod: &'a PodInfo,
+    has_node: bool,
+    question: &'static Question,
+    container: Str,
+}
+
+/// Why a command in a pod has not succeeded.
+pub(in crate::cli) struct Failure {
+    /// None if kubectl had to be ended.
+    code: Option<i32>,
+    pub cause: String,
+}
+
+/// Asks all members of the selected databases. `connection` has the flags for kubectl.
+pub(in crate::cli) fn ask(
+    cluster: &Snapshot,
+    namespace: Option<&str>,
+    connection: &[String],
+) -> anyhow::Result<Vec<Answer>> {
+    let groups = cluster.groups();
+    let is_selected = |key: &GroupKey| {
+        namespace.is_none_or(|name| *key.namespace == *name)
+            && cluster.selected.as_ref().is_none_or(|names| names.contains(&key.database()))
+    };
+    let mut requests = BTreeMap::new();
+    for (key, group) in groups.iter().filter(|(key, _)| is_selected(key)) {
+        for pod in group.pods() {
+            let has_node = group.members.contains_key(&pod.uid);
+            for (question, container) in groups.questions(key, pod) {
+                let request = Request { group: key, pod, has_node, question, container };
+                requests.insert((&pod.key, question.name), request);
+            }
+        }
+    }
+
+    let bar = progress::bar(requests.len() as u64, "{bar:40} {pos}/{len} answers, {elapsed}");
+    let pool = rayon::ThreadPoolBuilder::new().num_threads(AT_ONCE).build()?;
+    let requests: Vec<Request<'_>> = requests.into_values().collect();
+    let send = |request: &Request<'_>| request.send(connection).inspect(|_| bar.inc(1));
+    let answers: io::Result<_> =
+        pool.install(|| requests.par_iter().with_max_len(1).map(send).collect());
+    bar.finish_and_clear();
+    answers.context("--ask: failed to run kubectl")
+}
+
+impl Request<'_> {
+    fn send(&self, connection: &[String]) -> io::Result<Answer> {
+        let time = Timestamp::now();
+        let run = |words: &[&str]| exec(&self.pod.key, &self.container, words, connection);
+        let Question { without_shell, .. } = self.question;
+        let lacks_shell = |failure: &Failure| failure.code.is_some_and(|it| it != Question::FAILED);
+        let result = match self.has_node.then(|| run(&["sh", "-c", &self.question.script()])) {
+            Some(Ok(Err(it))) if lacks_shell(&it) && !without_shell.is_empty() => {
+                run(without_shell)?
+            }
+            Some(result) => result?,
+            None => Err(Failure { code: None, cause: "it has no node".to_owned() }),
+        };
+        let reply = result.map_or_else(|failure| Reply::Error(failure.cause), Reply::Output);
+        Ok(Answer {
+            namespace: self.group.namespace.clone(),
+            database: self.group.cluster.clone(),
+            pod: self.pod.key.name.clone(),
+            question: self.question.name.into(),
+            time,
+            reply,
+        })
+    }
+}
+
+/// Runs a command in a container, and returns its output. The outer error is kubectl's own.
+pub(in crate::cli) fn exec(
+    pod: &PodKey,
+    container: &str,
+    words: &[&str],
+    connection: &[String],
+) -> io::Result<Result<String, Failure>> {
+    let exec = Command::kubectl("exec").namespace(&pod.namespace).object("pod", &pod.name);
+    let mut exec = exec.flag("--container", container);
+    exec.connect(connection);
+    let parts = exec.parts().ok_or(io::ErrorKind::InvalidInput)?;
+    let mut child = process::Command::new(parts.program)
+        .args(parts.arguments)
+        .arg("--")
+        .args(words)
+        .stdin(Stdio::null())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()?;
+    let output = read(child.stdout.take());
+    let errors = read(child.stderr.take());
+
+    let text = |reader: JoinHandle<String>| reader.join().unwrap_or_default();
+    let code = wait(&mut child)?;
+    let cause = match code {
+        Some(0) => return Ok(Ok(text(output))),
+        Some(code) => {
+            // After the errors of a command that has run, kubectl adds a line of its own.
+            let errors = text(errors);
+            let cause = errors.lines().rev().nth(usize::from(code == Question::FAILED));
+            cause.unwrap_or("its client has not ended in time").to_owned()
+        }
+        None => format!("gave up after {} s", TIME_MAX.as_secs()),
+    };
+    Ok(Err(Failure { code, cause }))
+}
+
+/// Reads on another thread, so that a full pipe does not block the process.
+fn read(pipe: Option<impl Read + Send + 'static>) -> JoinHandle<String> {
+    thread::spawn(move || {
+        let mut bytes = Vec::new();
+        // The parser refuses an answer that ends early.
+        _ = pipe.map(|pipe| pipe.take(OUTPUT_BYTES_MAX).read_to_end(&mut bytes));
+        String::from_utf8_lossy(&bytes).into_owned()
+    })
+}
+
+/// The exit code; none if the time is over, or if a signal has ended the process.
+fn wait(child: &mut Child) -> io::Result<Option<i32>> {
+    let start = Instant::now();
+    while start.elapsed() < TIME_MAX {
+        if let Some(status) = child.try_wait()? {
+            return Ok(status.code());
+        }
+        thread::sleep(PAUSE);
+    }
+    child.kill()?;
+    child.wait().map(|_| None)
+}

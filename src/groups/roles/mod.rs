@@ -1,0 +1,228 @@
+//! The roles that databases have reported. Each engine has a file with its questions and their
+//! parsers. A database has roles only if all its members have answered, and agree.
+
+mod etcd;
+mod patroni;
+mod redis;
+mod seat;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+
+pub(super) use self::etcd::ETCD;
+pub(super) use self::patroni::PATRONI;
+pub(crate) use self::redis::REDIS_CLUSTER;
+pub(super) use self::redis::{REDIS_REPLICATION, SENTINEL};
+pub(crate) use self::seat::Seat;
+use super::need::Need;
+use super::terms::{Counting, Fact};
+use super::{Restart, Rule};
+use crate::api::answer::{Answer, Reply};
+use crate::model::{PodKey, Str, plain};
+
+const QUESTIONS: [&Question; 5] = [&ETCD, &PATRONI, &REDIS_CLUSTER, &REDIS_REPLICATION, &SENTINEL];
+
+/// A cause quotes so many characters of an answer.
+const QUOTED_MAX: usize = 200;
+
+/// Starts each script. A server that hangs must not leave a client behind in its pod.
+const PRELUDE: &str = "limit=$(command -v timeout) && limit=\"$limit 20\"\n";
+
+/// What to run in each member of a database, and how to read the answers.
+#[derive(Debug)]
+pub(crate) struct Question {
+    /// Dumps store it.
+    pub name: &'static str,
+    /// What users call it.
+    title: &'static str,
+    engine: &'static str,
+    /// The parts of a script for `sh`. It finds passwords and certificates in the pod, prints none
+    /// of them, and exits with [`Question::FAILED`] if the client fails.
+    script: &'static [&'static str],
+    /// The command for an image without a shell; empty if there is none.
+    pub without_shell: &'static [&'static str],
+    /// The assumption that the answers replace.
+    settles: Option<&'static str>,
+    /// Returns a role for each answer, in the same order.
+    read: fn(&[Said<'_>]) -> Result<Vec<Role>, String>,
+}
+
+/// The output of the client in one pod.
+#[derive(Clone, Copy)]
+struct Said<'a> {
+    pod: &'a str,
+    text: &'a str,
+}
+
+/// What one question has shown about one pod.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Role {
+    pub is_primary: bool,
+    /// Changes the main requirement that the objects show.
+    pub amendment: Option<Amendment>,
+    /// More requirements in which the pod counts.
+    pub needs: Vec<Need>,
+    /// Whether these are all its requirements.
+    pub is_complete: bool,
+    /// None if Quorate cannot change the role, or if the member lags.
+    pub seat: Option<Seat>,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Amendment {
+    pub votes: bool,
+    pub counting: Counting,
+    pub fact: Fact,
+    pub settles: Option<&'static str>,
+}
+
+/// The roles in all databases that were asked.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Roles {
+    of_pod: BTreeMap<PodKey, Vec<Role>>,
+    /// Why the roles in a database are not known, by its namespace and name.
+    failures: BTreeMap<PodKey, Str>,
+}
+
+impl Question {
+    /// Tells a failed client from a shell that could not start.
+    #[cfg(feature = "kubernetes")]
+    pub const FAILED: i32 = 9;
+
+    #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
+    pub fn script(&self) -> String {
+        PRELUDE.to_owned() + &self.script.concat()
+    }
+
+    /// Whether the answers say more than which pod is the primary.
+    pub fn settles_assumptions(&self) -> bool {
+        self.name != REDIS_REPLICATION.name
+    }
+
+    fn roles(&self, answers: &[&Answer]) -> Result<Vec<Role>, String> {
+        let said = answers.iter().map(|Answer { pod, reply, .. }| match reply {
+            Reply::Output(text) => Ok(Said { pod, text }),
+            Reply::Error(cause) => Err(format!("{pod} has not answered: {}", quoted(cause))),
+        });
+        let mut roles = (self.read)(&said.collect::<Result<Vec<_>, _>>()?)?;
+
+        let time = answers.iter().map(|answer| answer.time).min().unwrap_or_default();
+        let source = Some(Str::from(format!("{} at {time:.0}", self.title)));
+        for role in &mut roles {
+            for need in &mut role.needs {
+                need.terms.engine = Some(self.engine);
+                need.terms.restart = Some(Restart::Primary);
+                need.terms.is_answered = true;
+                need.terms.facts.iter_mut().for_each(|fact| fact.field.clone_from(&source));
+            }
+            if let Some(amendment) = &mut role.amendment {
+                amendment.fact.field.clone_from(&source);
+                amendment.settles = self.settles;
+            }
+        }
+        Ok(roles)
+    }
+}
+
+impl Roles {
+    /// Ignores the questions of later releases.
+    pub fn of(answers: &[Answer]) -> Self {
+        let mut asked: BTreeMap<(PodKey, &str), BTreeMap<&Str, &Answer>> = BTreeMap::new();
+        for answer in answers {
+            let database = PodKey::new(answer.namespace.clone(), answer.database.clone());
+            asked.entry((database, &answer.question)).or_default().insert(&answer.pod, answer);
+        }
+
+        let mut roles = Self::default();
+        for ((database, name), answers) in asked {
+            let Some(question) = QUESTIONS.iter().find(|it| it.name == name) else { continue };
+            let answers: Vec<&Answer> = answers.into_values().collect();
+            match question.roles(&answers) {
+                Ok(found) => {
+                    for (answer, role) in answers.iter().zip(found) {
+                        let pod = PodKey::new(answer.namespace.clone(), answer.pod.clone());
+                        roles.of_pod.entry(pod).or_default().push(role);
+                    }
+                }
+                Err(cause) => _ = roles.failures.entry(database).or_insert(plain(&cause).into()),
+            }
+        }
+        roles
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.of_pod.is_empty()
+    }
+
+    pub(super) fn of_pod(&self, namespace: &Str, name: &Str) -> &[Role] {
+        self.of_pod.get(&PodKey::new(namespace.clone(), name.clone())).map_or(&[], Vec::as_slice)
+    }
+
+    pub fn seat(&self, pod: &PodKey) -> Option<&Seat> {
+        self.of_pod.get(pod)?.iter().find_map(|role| role.seat.as_ref())
+    }
+
+    /// Gives each of two members the role of the other.
+    pub fn exchange(&mut self, one: &PodKey, other: &PodKey) {
+        let roles = [one, other].map(|pod| self.of_pod.remove(pod).unwrap_or_default());
+        self.of_pod.extend([other.clone(), one.clone()].into_iter().zip(roles));
+    }
+
+    /// Why asking a database has not shown its roles. None if it has, or if nobody has asked.
+    pub fn failure(&self, namespace: &Str, database: &Str) -> Option<&Str> {
+        self.failures.get(&PodKey::new(namespace.clone(), database.clone()))
+    }
+}
+
+impl Amendment {
+    fn new(counting: Counting, fact: String) -> Self {
+        Self { votes: true, counting, fact: Fact::read(fact, ""), settles: None }
+    }
+}
+
+impl Said<'_> {
+    /// The cause if the text is not the answer to the question. Clients print refusals too.
+    fn unexpected(&self) -> String {
+        match self.text.lines().find(|line| !line.trim().is_empty()) {
+            Some(line) => format!("{} answers: {}", self.pod, quoted(line)),
+            None => format!("{} answers nothing", self.pod),
+        }
+    }
+
+    /// The value of a line `key:value`.
+    fn field(&self, key: &str) -> Option<&str> {
+        self.text.lines().find_map(|line| Some(line.strip_prefix(key)?.strip_prefix(':')?.trim()))
+    }
+}
+
+/// What each of the pods says, in the same order.
+fn each<'a, T>(all: &[Said<'a>], parse: impl Fn(&Said<'a>) -> Option<T>) -> Result<Vec<T>, String> {
+    all.iter().map(|said| parse(said).ok_or_else(|| said.unexpected())).collect()
+}
+
+/// The view that all pods have. `views` has one for each of them.
+fn agreed<T: PartialEq>(all: &[Said<'_>], views: Vec<T>) -> Result<T, String> {
+    let mut views = all.iter().zip(views);
+    let (first, view) = views.next().ok_or("no member has answered")?;
+    match views.find(|(_, other)| *other != view) {
+        Some((other, _)) => Err(format!("{} and {} disagree", first.pod, other.pod)),
+        None => Ok(view),
+    }
+}
+
+/// The requirement that the primary or a replica that can be promoted is left.
+fn failover(primary: &str, replicas: &[&str]) -> Need {
+    let why = "Writes need the primary, or a replica that can be promoted.";
+    let text = match replicas {
+        [] => format!("{primary} is the primary, and no replica can take over"),
+        _ => format!("{primary} is the primary, and {} can take over", replicas.join(" or ")),
+    };
+    let mut need = Need::further("failover", Rule::Promotion, why).with(Fact::read(text, ""));
+    need.terms.subset = u32::try_from(replicas.len() + 1).ok();
+    need
+}
+
+fn quoted(text: &str) -> String {
+    text.trim().trim_end_matches('.').chars().take(QUOTED_MAX).collect()
+}

@@ -1,0 +1,54 @@
+//! The roles that Quorate can change, and how it tells a database to change them.
+
+use super::PRELUDE;
+use crate::model::Str;
+
+/// The role of a primary, or of a replica that has caught up with one.
+#[derive(Clone, Debug)]
+pub(crate) struct Seat {
+    pub control: &'static Control,
+    /// A failover does not change this number.
+    pub shard: usize,
+    pub is_primary: bool,
+    /// False for a replica that its database would not promote.
+    pub may_lead: bool,
+    /// The node id of the master of the shard, in a Redis Cluster.
+    pub(super) master_id: Option<Str>,
+}
+
+/// How to give orders to the members of a database. No order loses an acknowledged write.
+#[derive(Debug)]
+pub(crate) struct Control {
+    /// The program that takes the orders.
+    pub client: &'static str,
+    /// The parts of a script that runs it with the credentials of the pod, and with its arguments.
+    pub(super) script: &'static [&'static str],
+    /// The order for the replica with this name to become the primary.
+    pub take_over: fn(&str) -> Vec<String>,
+}
+
+impl Control {
+    pub fn script(&self) -> String {
+        PRELUDE.to_owned() + &self.script.concat()
+    }
+}
+
+impl Seat {
+    /// Whether the database has shards, and its replicas can go from one to another.
+    pub fn is_in_cluster(&self) -> bool {
+        self.master_id.is_some()
+    }
+
+    /// The order for another replica of the cluster to follow the master of this one.
+    pub fn follow_its_master(&self) -> Vec<String> {
+        let id = self.master_id.as_deref().unwrap_or_default();
+        ["cluster", "replicate", id].map(String::from).into()
+    }
+
+    /// Whether the member and its primary have had no other roles in between, as far as it shows.
+    #[cfg(feature = "kubernetes")]
+    pub fn is_same(&self, other: &Self) -> bool {
+        (self.shard, self.is_primary, &self.master_id)
+            == (other.shard, other.is_primary, &other.master_id)
+    }
+}
