@@ -116,7 +116,7 @@ impl RoleChange {
         }
     }
 
-    /// The steps for people. Their commands have no credentials.
+    /// The steps for people.
     pub(crate) fn steps(&self) -> Vec<Step> {
         let commands = self.orders().into_iter().map(|Order { pod, words, .. }| {
             let key = &pod.key;
@@ -127,7 +127,8 @@ impl RoleChange {
                 .args(["--", self.replica.seat.control.client])
                 .args(words)
         });
-        let mut order = Step::new(Action::Exec, self.text()).with(commands);
+        let text = format!("{}. Add the port, TLS and credentials if it needs them", self.text());
+        let mut order = Step::new(Action::Exec, text).with(commands);
         order.needs_person = self.restrictions().iter().map(|one| one.name()).collect();
         let wait = Step::manual(format!("wait until {}", self.until()));
         vec![order.briefly(self.brief()), wait.briefly(Brief::Omitted)]

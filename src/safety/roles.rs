@@ -7,7 +7,8 @@ use crate::placement::{FailureDomains, Health};
 use crate::snapshot::{Member, View};
 
 /// The members of a database that may exchange their roles: its primaries, and the replicas that
-/// have caught up and can be promoted. There are none unless the database has answered.
+/// have caught up and can be promoted. There are none unless the database has answered. A replica
+/// on a cordoned node is left out, because it is about to leave.
 pub(crate) fn exchangeable(
     view: &View<'_>,
     domains: &FailureDomains,
@@ -22,7 +23,8 @@ pub(crate) fn exchangeable(
     let is_ready = |member: &&Member| Health::of(view, &member.pod, member.node).is_ready();
     let seated = members.into_iter().filter(is_ready).filter_map(|member| {
         let seat = view.snapshot().groups().seat(&member.pod.key)?;
-        seat.may_lead.then(|| (member.clone(), seat.clone()))
+        let stays = seat.is_primary || !view.nodes().info(member.node).is_cordoned();
+        (seat.may_lead && stays).then(|| (member.clone(), seat.clone()))
     });
     Ok(seated.collect())
 }

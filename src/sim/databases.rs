@@ -125,7 +125,7 @@ pub(super) fn picture_with<'a>(
     let pods = pods.map(|pod| Change::upsert(pod.clone()).into());
     let others = objects.changes().filter(|change| !matches!(change, ObjectChange::Pod(_)));
     others.chain(pods).for_each(|change| _ = picture.apply(change));
-    picture.set_presets(Some(presets.catalogue()));
+    picture.set_presets(Some(presets.catalogue().with_roles(groups::Roles::of(&objects.answers))));
     picture
 }
 

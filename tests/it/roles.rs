@@ -90,6 +90,19 @@ fn one_missing_answer_makes_the_verdict_unknown_and_changes_no_role() {
 }
 
 #[test]
+fn a_replica_that_cannot_take_over_is_named_and_is_no_master() {
+    let idle = edited("as-created", "idle", |items| {
+        let output = &mut items[0]["answers"][4]["output"];
+        *output =
+            output.as_str().unwrap().replace("myself,slave", "myself,slave,nofailover").into();
+    });
+    let facts = text("assumptions fresh", &idle);
+    assert!(facts.contains("masters needs 2 of 3 members"), "{facts}");
+    assert!(facts.contains("fresh-4 cannot take over"), "{facts}");
+    assert!(!text("what-if lose zone=b", &dump("as-created")).contains("guess"));
+}
+
+#[test]
 fn a_synchronous_standby_can_be_beside_its_primary() {
     let lost = answer("what-if lose zone=b", &dump("patroni-standby-beside-primary"));
     assert_eq!(lost["groups"][0]["group"], "shop/quad/spilo");
@@ -123,6 +136,15 @@ fn a_plan_changes_roles_instead_of_volumes() {
     assert!(text("audit", &dump("drain")).contains("plan shop/drained --snapshot"));
     let commands = text("plan --commands", &dump("drain"));
     assert!(commands.contains("pod/drained-2 --container redis -- redis-cli cluster failover"));
+}
+
+#[test]
+fn no_replica_on_a_cordoned_node_takes_over() {
+    let cordoned = edited("drain", "cordoned", |items| {
+        let node = items.iter_mut().find(|item| item["metadata"]["name"] == "c1").unwrap();
+        node["spec"]["unschedulable"] = true.into();
+    });
+    assert!(!kinds(&answer("plan", &cordoned)).contains(&"switchover"));
 }
 
 #[test]

@@ -119,10 +119,15 @@ fn apply(live: &Live<'_>, shown: &Plan, yes: bool) -> anyhow::Result<bool> {
 
         match chosen {
             Chosen::Departure(running) => Execution::new(live, &running).run()?,
-            Chosen::Roles(change) if roles::change(live, &change)? => {}
-            Chosen::Roles(_) => {
-                skipped.insert(planned.database);
-                continue;
+            Chosen::Roles(change) => {
+                let is_made = roles::change(live, &change)?;
+                // Only a cluster with shards needs more than one change.
+                if !is_made || !change.replica.seat.is_in_cluster() {
+                    skipped.insert(planned.database);
+                }
+                if !is_made {
+                    continue;
+                }
             }
         }
         made += 1;

@@ -31,7 +31,7 @@ password=$([ ! -r "${ETCD_ROOT_PASSWORD_FILE:-}" ] || cat "$ETCD_ROOT_PASSWORD_F
 password=${password:-${ETCD_ROOT_PASSWORD:-}}
 [ -z "$password" ] || export ETCDCTL_USER="${ETCDCTL_USER:-root:$password}"
 $limit etcdctl member list --write-out=json 2>/dev/null ||
-  $limit etcdctl endpoint status --write-out=json || exit 9
+  $limit etcdctl endpoint status --write-out=json || failed
 "#;
 
 pub(in crate::groups) const ETCD: Question = Question {

@@ -27,7 +27,10 @@ const QUESTIONS: [&Question; 5] = [&ETCD, &PATRONI, &REDIS_CLUSTER, &REDIS_REPLI
 const QUOTED_MAX: usize = 200;
 
 /// Starts each script. A server that hangs must not leave a client behind in its pod.
-const PRELUDE: &str = "limit=$(command -v timeout) && limit=\"$limit 20\"\n";
+const PRELUDE: &str = r#"
+limit=$(command -v timeout) && limit="$limit 20"
+failed() { case $? in 124 | 143) echo "its server has not answered within 20 s" >&2; esac; exit 9; }
+"#;
 
 /// What to run in each member of a database, and how to read the answers.
 #[derive(Debug)]
@@ -41,6 +44,7 @@ pub(crate) struct Question {
     /// of them, and exits with [`Question::FAILED`] if the client fails.
     script: &'static [&'static str],
     /// The command for an image without a shell; empty if there is none.
+    #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
     pub without_shell: &'static [&'static str],
     /// The assumption that the answers replace.
     settles: Option<&'static str>,

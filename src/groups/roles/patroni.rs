@@ -37,6 +37,7 @@ done <<END
 $configuration
 END
 $limit patronictl list --format json 2>/dev/null || fail list
+! { pg_isready || pg_isready -h 127.0.0.1; } >/dev/null 2>&1 || echo accepts:yes
 export PGPASSWORD="${PATRONI_SUPERUSER_PASSWORD:-${PGPASSWORD_SUPERUSER:-${PGPASSWORD:-}}}"
 $limit psql -XAtqw -v ON_ERROR_STOP=1 -d postgres 2>/dev/null \
   -U "${PATRONI_SUPERUSER_USERNAME:-${PGUSER_SUPERUSER:-postgres}}" <<'END' || true
@@ -177,7 +178,10 @@ fn read(all: &[Said<'_>]) -> Result<Vec<Role>, String> {
     };
 
     let mut candidates = view.with(Standing::Candidate);
-    candidates.retain(is_pod);
+    // Patroni shows a server that hangs as running. Where pg_isready does not even reach the
+    // leader, it shows nothing.
+    let accepts = |pod: &str| all.iter().any(|it| it.pod == pod && it.field("accepts").is_some());
+    candidates.retain(|pod| is_pod(pod) && (accepts(pod) || !accepts(leader)));
     let need = failover(leader, &candidates);
     let lines = all.iter().filter(|said| said.pod == leader).flat_map(|said| said.text.lines());
     let caught_up: Vec<&str> = lines.filter_map(|line| line.strip_prefix("caught-up:")).collect();

@@ -52,7 +52,7 @@ default_port=26379 auth=${SENTINELAUTH:-}";
 pub(crate) const REDIS_CLUSTER: Question = Question {
     name: "redis-cluster",
     title: "CLUSTER NODES",
-    script: &[OF_SERVER, CLIENT, r#""$@" cluster nodes && "$@" info replication || exit 9"#],
+    script: &[OF_SERVER, CLIENT, r#""$@" cluster nodes && "$@" info replication || failed"#],
     read: cluster,
     ..REDIS_REPLICATION
 };
@@ -61,7 +61,7 @@ pub(in crate::groups) const REDIS_REPLICATION: Question = Question {
     name: "redis-replication",
     title: "INFO replication",
     engine: "redis",
-    script: &[OF_SERVER, CLIENT, r#""$@" info replication || exit 9"#],
+    script: &[OF_SERVER, CLIENT, r#""$@" info replication || failed"#],
     without_shell: &[],
     settles: None,
     read: replication,
@@ -70,7 +70,7 @@ pub(in crate::groups) const REDIS_REPLICATION: Question = Question {
 pub(in crate::groups) const SENTINEL: Question = Question {
     name: "sentinel",
     title: "SENTINEL MASTERS",
-    script: &[OF_SENTINEL, CLIENT, r#""$@" sentinel masters || exit 9"#],
+    script: &[OF_SENTINEL, CLIENT, r#""$@" sentinel masters || failed"#],
     read: sentinels,
     ..REDIS_REPLICATION
 };
@@ -82,7 +82,7 @@ const CONTROL: Control = Control {
     script: &["order=$*; set --\n", OF_SERVER, CLIENT, GIVE_ORDER],
     take_over: |_| ["cluster", "failover"].map(String::from).into(),
 };
-const GIVE_ORDER: &str = r#"answer=$("$@" $order) || exit 9
+const GIVE_ORDER: &str = r#"answer=$("$@" $order) || failed
 [ "$answer" = OK ] || { echo "$answer" >&2; exit 9; }"#;
 
 /// A line of `CLUSTER NODES`.
@@ -179,6 +179,12 @@ fn cluster(all: &[Said<'_>]) -> Result<Vec<Role>, String> {
         let replicas: Vec<&str> = replicas.map(|(id, _)| *id).collect();
         let shard =
             shard(number, name(master), &Vec::from_iter(replicas.iter().map(|id| name(id))));
+        let idle = ids.iter().filter(|(id, may_fail_over)| !may_fail_over && follows(id));
+        let shard = idle.fold(shard, |shard, (id, _)| {
+            let text =
+                format!("{} cannot take over: its link is down, or it has nofailover", name(id));
+            shard.with(Fact::read(text, ""))
+        });
         needs.extend(replicas.into_iter().map(|id| (id, vec![shard.clone()])));
         needs.insert(master, vec![majority.clone(), shard]);
     }

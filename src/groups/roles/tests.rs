@@ -36,6 +36,7 @@ fn only_a_replica_that_has_caught_up_and_can_be_promoted_may_lead() {
 
     assert_eq!(seats(POSTGRESQL), "Prr");
     assert_eq!(seats(&POSTGRESQL.replace("caught-up:db-1\n", "")), "P-r");
+    assert_eq!(seats(&POSTGRESQL.replacen("]\n", "]\naccepts:yes\n", 2)), "Prf");
     let tagged = r#""Member": "db-2", "Tags": {"nofailover": true}"#;
     assert_eq!(seats(&POSTGRESQL.replace(r#""Member": "db-2""#, tagged)), "Prf");
     assert_eq!(seats(&POSTGRESQL.replace("\n[", "\npause: true\n[")), "Pff");

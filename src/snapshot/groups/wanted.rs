@@ -93,7 +93,10 @@ impl Groups {
         for position in 0..set.replicas {
             let pod = set.pod(&key.name, position).into();
             for membership in self.memberships_of_set((key, set), &pod, labels) {
-                match groups.iter_mut().find(|(known, _)| known.key == membership.key) {
+                let is_alike = |known: &Membership| {
+                    known.key == membership.key && known.voter == membership.voter
+                };
+                match groups.iter_mut().find(|(known, _)| is_alike(known)) {
                     Some((_, only)) => only.get_or_insert_default().push(position),
                     None => groups.push((membership, Some(vec![position]))),
                 }

@@ -74,6 +74,11 @@ fn each_format_has_the_same_verdict_and_starts_with_what_never_starts() {
 }
 
 #[test]
+fn a_simulation_names_the_zone_that_is_down() {
+    check("simulate ../day-two/zone-down.json", 0, &["Down now: zone c. No new pod goes there."]);
+}
+
+#[test]
 fn each_command_derives_the_pods_of_operators_or_names_them() {
     check("simulate operator.yaml --fail-on pending", 0, &["All 18 pending pods get a node"]);
     let pg = written("one-pg.yaml", &input("pg.yaml").replace("-$(number)", ""));
