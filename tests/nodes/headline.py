@@ -119,18 +119,9 @@ def restore(databases: list[Database]) -> None:
         if isinstance(each, RedisCluster):
             wait_until(f"{each.name} replicates", each.reconnect)
             for host in each.hosts()[:3]:
-                promote(host)
+                redis.promote(host)
     for each in databases:
         each.wait()
-
-
-def promote(host: str) -> None:
-    def is_master() -> bool:
-        return bool(redis.call(host, "ROLE")[0] == "master")
-
-    if not is_master():
-        redis.call(host, "CLUSTER FAILOVER")
-        wait_until(f"{host.split('.')[0]} is a master again", is_master)
 
 
 def report(results: Path) -> None:

@@ -59,9 +59,9 @@ def problems() -> list[str]:
     return [check["text"] for check in ask("check")["checks"] if check["state"] == "problem"]
 
 
-def would_stop(zone: str) -> tuple[set[str], set[str]]:
+def would_stop(zone: str, *flags: str) -> tuple[set[str], set[str]]:
     """The databases that stop without a zone, and those of which Quorate does not know it."""
-    answer = ask("what-if", "lose", f"zone={zone}")
+    answer = ask("what-if", "lose", f"zone={zone}", *flags)
     stop = {group["group"].split("/")[1] for group in answer["groups"]}
     unknown = {group.split("/")[1] for group in answer["unknown"]} - stop
     say(f"what-if lose zone={zone}: stops {sorted(stop)}, unknown {sorted(unknown)}")

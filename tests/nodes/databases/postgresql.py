@@ -29,10 +29,12 @@ class Patroni(PostgreSql):
     """With the labels of Zalando's operator, but without the operator."""
 
     def objects(self) -> list[Json]:
-        own = [
+        own: list[Json] = [
             {"name": name, "valueFrom": {"fieldRef": {"fieldPath": path}}}
             for name, path in [("POD", "metadata.name"), ("IP", "status.podIP")]
         ]
+        # The image has no compiled Python, without which each patronictl takes seconds to start.
+        own += variables(PYTHONPYCACHEPREFIX="/tmp/pycache")
         server = self.container(
             "postgres",
             "patroni:15",

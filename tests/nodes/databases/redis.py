@@ -129,6 +129,15 @@ def call(host: str, command: str, port: int = SERVER, seconds: float = WRITE_SEC
             return _read(answer)
 
 
+def promote(host: str) -> None:
+    def is_master() -> bool:
+        return bool(call(host, "ROLE")[0] == "master")
+
+    if not is_master():
+        call(host, "CLUSTER FAILOVER")
+        wait_until(f"{host.split('.')[0]} is a master", is_master)
+
+
 def _read(answer: IO[bytes]) -> Any:
     line = answer.readline().decode().strip()
     kind, rest = line[:1], line[1:]
