@@ -1,7 +1,8 @@
 //! Tells the keeper which pods the holds need, and takes over those of an earlier leader.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
+
+use rustc_hash::FxHashSet;
 
 use super::hold::{Hold, covers};
 use super::overlap::Barrier;
@@ -57,7 +58,8 @@ impl Holds {
         }
         self.has_orders = !self.table.is_empty();
 
-        let mut orders = Orders { keeper, namespace, keys: BTreeSet::new(), set: Vec::new(), now };
+        let names = FxHashSet::with_capacity_and_hasher(self.table.len(), Default::default());
+        let mut orders = Orders { keeper, namespace, names, set: Vec::new(), now };
         let mut spare = PODS_MAX.saturating_sub(self.table.len());
         for hold in self.table.values_mut() {
             let barrier = hold.barrier((cache, framework), self.changes, now);
@@ -71,7 +73,7 @@ impl Holds {
                 // The priority of a pod cannot change, so this takes a second one.
                 Barrier::Against(rival) => {
                     spare -= 1;
-                    let name = format!("{pod_name}-{:x}", rival.template.priority);
+                    let name = format!("{pod_name}-{:x}", rival.template.priority).into();
                     let room = HeldRoom { purpose: Purpose::Overlap, ..room.clone() };
                     Some(orders.add(&name, &room, (model, rival), true))
                 }
@@ -83,7 +85,7 @@ impl Holds {
             hold.state = second.unwrap_or(first);
         }
 
-        orders.keeper.retain(OwnPodKind::Hold, |key| orders.keys.contains(key));
+        orders.keeper.retain(OwnPodKind::Hold, |key| orders.names.contains(&key.name));
         for purpose in Purpose::ALL {
             metrics::holds(purpose, orders.set.iter().filter(|set| **set == purpose).count());
         }
@@ -95,7 +97,7 @@ impl Holds {
 struct Orders<'a> {
     keeper: &'a mut Keeper,
     namespace: &'a Str,
-    keys: BTreeSet<PodKey>,
+    names: FxHashSet<Str>,
     /// The purpose of each pod that keeps room.
     set: Vec<Purpose>,
     now: Instant,
@@ -110,12 +112,12 @@ impl Orders<'_> {
     /// Orders a pod with the requests of `sized_like` and the priority of `ranked_like`.
     fn add(
         &mut self,
-        name: &str,
+        name: &Str,
         room: &HeldRoom,
         (sized_like, ranked_like): (&PodInfo, &PodInfo),
         is_nominated: bool,
     ) -> HoldState {
-        let key = PodKey::new(self.namespace.clone(), name);
+        let key = PodKey::new(self.namespace.clone(), name.clone());
         let label = self.keeper.hold_label();
         let shape = (&sized_like.template.usage.requested, &*ranked_like.template.priority_class);
         let creation = |template: &OwnPodTemplate| RepairOp::CreateHold {
@@ -134,7 +136,7 @@ impl Orders<'_> {
         if is_nominated && matches!(state, HoldState::Set { .. }) {
             self.set.push(room.purpose);
         }
-        self.keys.insert(key);
+        self.names.insert(key.name);
         state
     }
 }
