@@ -98,6 +98,10 @@ impl Outlook {
         groups.fold(Self::default(), |sum, group| sum.and(&Crowding::of(&group, domains)))
     }
 
+    fn of_standings(groups: &[GroupStanding<'_>], domains: &FailureDomains) -> Self {
+        groups.iter().fold(Self::default(), |sum, group| sum.and(&Crowding::of(group, domains)))
+    }
+
     fn and(self, group: &Crowding<'_>) -> Self {
         Self {
             exposure: [self.exposure, group.exposure()].into_iter().sum(),
@@ -122,24 +126,27 @@ impl<'a> Search<'a> {
     /// The moves in their order, up to the last one after which fewer failures stop a database.
     pub(crate) fn moves(mut self) -> Vec<Move> {
         let mut moves = Vec::new();
-        let mut useful = (0, self.outlook().exposure);
-        let is_large = self.standings(self.start).iter().any(|it| it.placed > SEARCHED_MEMBERS_MAX);
+        let mut groups = self.standings(self.start);
+        let mut outlook = Outlook::of_standings(&groups, self.domains);
+        let mut useful = (0, outlook.exposure);
+        let is_large = groups.iter().any(|it| it.placed > SEARCHED_MEMBERS_MAX);
         let mut plan = if is_large { Vec::new() } else { self.plan() };
         let mut stuck = BTreeSet::new();
 
         loop {
             let next = match plan.pop() {
                 Some(step) => self.settle(&step, &mut plan).map(|found| (step.member, found)),
-                None if is_large => self.first_helpful(&mut stuck),
+                None if is_large => self.first_helpful(&groups, outlook, &mut stuck),
                 None => None,
             };
             let Some((member, (found, node))) = next else { break };
             moves.push(found);
             self.place(&member, node);
 
-            let exposure = self.outlook().exposure;
-            if exposure.has_fewer_stops_than(useful.1) {
-                useful = (moves.len(), exposure);
+            groups = self.standings(&self.view());
+            outlook = Outlook::of_standings(&groups, self.domains);
+            if outlook.exposure.has_fewer_stops_than(useful.1) {
+                useful = (moves.len(), outlook.exposure);
             }
         }
         moves.truncate(useful.0);
@@ -150,10 +157,11 @@ impl<'a> Search<'a> {
     /// `stuck` has the members that were tried in vain, and whether with new volumes.
     fn first_helpful(
         &self,
+        groups: &[GroupStanding<'_>],
+        before: Outlook,
         stuck: &mut BTreeSet<(Str, bool)>,
     ) -> Option<(Candidate, (Move, NodeIndex))> {
-        let before = Some(self.outlook()).filter(|outlook| outlook.moves_min > 0)?;
-        let members = self.crowded();
+        let members = (before.moves_min > 0).then(|| self.crowded(groups))?;
         let mut tries = [false, true].into_iter().flat_map(|it| members.iter().zip(repeat(it)));
         tries.find_map(|(member, new_volumes)| {
             let is_new = stuck.insert((member.pod.uid.clone(), new_volumes));
@@ -287,7 +295,7 @@ impl<'a> Search<'a> {
         let view = self.view();
         let mut found = Vec::new();
         let mut known = BTreeSet::new();
-        for member in self.crowded() {
+        for member in self.crowded(&self.standings(&view)) {
             let Candidate { pod, node, is_primary, rack } = &member;
             let Some(restrictions) = self.members.restrictions(pod, false) else { continue };
 
@@ -303,8 +311,7 @@ impl<'a> Search<'a> {
     }
 
     /// The crowded members that have not moved. After a primary, no replica moves.
-    fn crowded(&self) -> Vec<Candidate> {
-        let groups = self.standings(&self.view());
+    fn crowded(&self, groups: &[GroupStanding<'_>]) -> Vec<Candidate> {
         let members = groups.iter().flat_map(|group| crowded_members(group, self.domains));
         members
             .map(|member| Candidate {

@@ -133,13 +133,13 @@ impl Units {
             return unplaced;
         }
         let absent = self.size.saturating_sub(self.placed());
-        let members = group.size(definition).0.saturating_sub(number(self.placed.len()));
+        let members = || group.size(definition).0.saturating_sub(number(self.placed.len()));
         match self.kind {
             UnitKind::Voters => absent,
-            UnitKind::Hosts => absent.saturating_add(members),
+            UnitKind::Hosts => absent.saturating_add(members()),
             UnitKind::Racks => {
                 let incomplete = number(self.incomplete_racks(group).len());
-                absent.saturating_add(incomplete).max(members.min(1))
+                absent.saturating_add(incomplete).max(members().min(1))
             }
         }
     }
@@ -209,6 +209,9 @@ impl Units {
 
     /// How many stand on nodes.
     pub fn placed(&self) -> u32 {
+        if self.kind == UnitKind::Voters {
+            return number(self.placed.len());
+        }
         let units: BTreeSet<Unit> = self.placed.iter().map(|(_, unit)| *unit).collect();
         number(units.len())
     }

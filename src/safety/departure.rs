@@ -78,7 +78,7 @@ impl Departure<'_> {
             }
             let mut losing = groups.iter().filter(|_| new_volumes);
             losing.try_for_each(|group| data_is_spare(view, group, pod, away))?;
-            Ok(restrictions(view, domains, pod, new_volumes))
+            Ok(restrictions(view, domains, (pod, &groups), new_volumes))
         };
         self.verdict(check())
     }

@@ -1,6 +1,6 @@
 //! What is missing for the proof that a member may move without a person.
 
-use super::conditions::{database_of, groups_of, has_unknown_copies};
+use super::conditions::{database_of, has_unknown_copies};
 use crate::groups::{Applies, InitialPrimary, Primary, Restart, Rule, SENTINELS};
 use crate::model::PodKey;
 use crate::placement::{FailureDomains, GroupStanding};
@@ -76,17 +76,17 @@ impl Restriction {
     }
 }
 
-/// The restrictions on a restart of a member on another node, in the order of their type.
+/// The restrictions on a restart of a member on another node, in the order of their type. `groups`
+/// are those in which it votes.
 pub(crate) fn restrictions(
     view: &View<'_>,
     domains: &FailureDomains,
-    pod: &PodInfo,
+    (pod, groups): (&PodInfo, &[GroupStanding<'_>]),
     new_volumes: bool,
 ) -> Vec<Restriction> {
     if planted(Bug::MoveAnyMember) && !new_volumes {
         return Vec::new();
     }
-    let groups = groups_of(view, domains, pod);
     let risks = |restart| groups.iter().any(|group| restart_of(pod, group) == restart);
     let mut voters = groups.iter().flat_map(|group| group.pods.voters());
 
@@ -100,14 +100,14 @@ pub(crate) fn restrictions(
     let all = [
         (Restriction::Protected, pod.template.mobility.is_protected),
         (Restriction::Sealed, is_sealed),
-        (Restriction::Primary, has_primary && !is_replica(view, domains, pod, &groups)),
+        (Restriction::Primary, has_primary && !is_replica(view, domains, pod, groups)),
         (Restriction::Guess, groups.iter().any(|group| group.definition.rule_is_guess)),
         (Restriction::Copies, groups.iter().any(has_unknown_copies)),
         (Restriction::NoProbe, voters.any(|member| !member.pod.template.mobility.has_probe)),
         // A new volume has a proof of its own, or is left to a person anyway.
         (Restriction::ReadyEarly, risks(Restart::ReadyEarly) && !new_volumes),
         (Restriction::OtherTemplate, may_change_template(view, pod)),
-        (Restriction::OperatorPaused, is_operator_paused(view, pod, &groups)),
+        (Restriction::OperatorPaused, is_operator_paused(view, pod, groups)),
         (Restriction::LocalData, has_local_data),
         (Restriction::NoVolume, has_no_volume && !has_local_data),
         (Restriction::NewVolume, new_volumes),

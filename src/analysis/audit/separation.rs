@@ -13,7 +13,7 @@ use super::rules::RuleChange;
 use crate::analysis::replay::{Progress, Replay};
 use crate::moves::{Procedure, Search, crowded_members};
 use crate::placement::{GroupStanding, LevelDomains, UnitKind};
-use crate::safety::{Blocker, Crowding, Restriction, members_are_up, restrictions};
+use crate::safety::{Blocker, Crowding, Restriction, groups_of, members_are_up, restrictions};
 use crate::snapshot::Member;
 use crate::steps::{Brief, Command, Step, by_hand};
 
@@ -113,7 +113,9 @@ impl<'s> Separation<'s, '_> {
     fn with_rule(&self, mut steps: Vec<Step>, rule: Remedy) -> Remedy {
         let Replay { view, domains, .. } = self.replay;
         let voters = self.group.pods.voters();
-        let mut all = voters.flat_map(|member| restrictions(view, domains, &member.pod, false));
+        let mut all = voters.flat_map(|Member { pod, .. }| {
+            restrictions(view, domains, (pod, &groups_of(view, domains, pod)), false)
+        });
         if let Some(risk) = all.find(|restriction| NO_RESTARTS.contains(restriction)) {
             let text = format!("{}. This restarts each member, and {risk}", rule.text);
             steps.push(Step { needs_person: vec![risk.name()], ..by_hand(text, &rule.steps) });

@@ -30,7 +30,8 @@ impl Replay<'_> {
         let pod = self.view.snapshot().pod(&pod.uid).map_or(pod, AsRef::as_ref);
 
         // To wait for the budget of a member without volumes does less harm than a new volume.
-        for group in groups_of(self.view, &self.domains, pod).iter().filter(|_| new_volumes) {
+        let groups = new_volumes.then(|| groups_of(self.view, &self.domains, pod));
+        for group in groups.iter().flatten() {
             let crowded = crowded_members(group, &self.domains);
             for other in crowded.into_iter().filter(|other| !other.pod.has_claims()) {
                 let verdict = self.may_move(&start, &other.pod, None, false);
