@@ -123,8 +123,9 @@ impl<'a> SimulationView<'a> {
         let titles: Vec<String> =
             self.maps().map(|(row, _)| format!("with {}", row.name)).collect();
         let placements = self.maps().zip(&titles).map(|((_, map), title)| Placement { title, map });
+        let notes = self.notes().into_iter().chain(self.first_refusal()).collect();
         HtmlPage::of_placements(&self.report.simulation, placements.collect())
-            .with_verdict(self.verdict(), self.notes(), self.cells())
+            .with_verdict(self.verdict(), notes, self.cells())
             .with_health(&self.report.summary.health)
             .render()
     }
@@ -170,6 +171,15 @@ impl<'a> SimulationView<'a> {
             (placed, 1) => format!("1 of {} pods stays Pending.", placed + 1),
             (placed, pending) => format!("{pending} of {} pods stay Pending.", placed + pending),
         }
+    }
+
+    /// Why the first pending pod has no node. The terminal has a table instead.
+    fn first_refusal(&self) -> Option<String> {
+        let SimulationReport { pods, strategy, .. } = self.report;
+        let pod = pods.iter().find(|pod| pod.node.is_empty() && !pod.refusals.is_empty())?;
+        let reasons = pod.refusals.iter().map(|it| format!("{} {}", it.nodes, it.reason));
+        let reasons = reasons.collect::<Vec<_>>().join("; ");
+        Some(format!("With {strategy}, no node takes {}/{}: {reasons}.", pod.namespace, pod.name))
     }
 
     /// Who has waited, and whether in vain.

@@ -105,7 +105,7 @@ fn the_quickstart_prints_tables() {
     }
     assert!(
         text.contains(
-            "timeseries/influxdb/servers: the cluster has too few domains of the level rack"
+            "timeseries/influxdb/servers: its members can use too few domains of the level rack"
         ),
         "{text}"
     );

@@ -71,6 +71,7 @@ fn each_format_has_the_same_verdict_and_starts_with_what_never_starts() {
         check(&line, 0, &[verdict]);
         check(&format!("{line} -o html"), 0, &[&format!("<h1>{verdict}</h1>")]);
     }
+    check(&format!("simulate {dead} -o html"), 0, &["no node takes", "8 Insufficient cpu"]);
 }
 
 #[test]
