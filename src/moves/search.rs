@@ -27,6 +27,10 @@ const TRIES_MIN: usize = 20;
 /// With more members, the search takes the first move that helps, again and again.
 const SEARCHED_MEMBERS_MAX: u32 = 32;
 
+/// In such a database, the search ends if the scheduler sends so many members to nodes that do not
+/// help. It would do the same with the others.
+const UNSTEERED_MAX: usize = 32;
+
 /// What the search has to know about members.
 pub(crate) trait Members {
     /// The pending pod that a controller creates in place of a member, and the cluster that it
@@ -85,6 +89,14 @@ struct Choice {
     is_crowded: bool,
 }
 
+/// What the search in a large database has tried so far.
+#[derive(Default)]
+struct Tried {
+    /// The uids of the members, and whether with new volumes.
+    members: BTreeSet<(Str, bool)>,
+    unsteered: usize,
+}
+
 impl Choice {
     /// A place that is only less crowded is not worth a volume.
     fn helps(&self, before: Outlook) -> bool {
@@ -131,12 +143,12 @@ impl<'a> Search<'a> {
         let mut useful = (0, outlook.exposure);
         let is_large = groups.iter().any(|it| it.placed > SEARCHED_MEMBERS_MAX);
         let mut plan = if is_large { Vec::new() } else { self.plan() };
-        let mut stuck = BTreeSet::new();
+        let mut tried = Tried::default();
 
         loop {
             let next = match plan.pop() {
                 Some(step) => self.settle(&step, &mut plan).map(|found| (step.member, found)),
-                None if is_large => self.first_helpful(&groups, outlook, &mut stuck),
+                None if is_large => self.first_helpful(&groups, outlook, &mut tried),
                 None => None,
             };
             let Some((member, (found, node))) = next else { break };
@@ -154,18 +166,17 @@ impl<'a> Search<'a> {
     }
 
     /// The best move of the first member that has one which helps, if possible with its volumes.
-    /// `stuck` has the members that were tried in vain, and whether with new volumes.
     fn first_helpful(
         &self,
         groups: &[GroupStanding<'_>],
         before: Outlook,
-        stuck: &mut BTreeSet<(Str, bool)>,
+        tried: &mut Tried,
     ) -> Option<(Candidate, (Move, NodeIndex))> {
         let members = (before.moves_min > 0).then(|| self.crowded(groups))?;
         let mut tries = [false, true].into_iter().flat_map(|it| members.iter().zip(repeat(it)));
         tries.find_map(|(member, new_volumes)| {
-            let is_new = stuck.insert((member.pod.uid.clone(), new_volumes));
-            if !is_new {
+            let is_new = tried.members.insert((member.pod.uid.clone(), new_volumes));
+            if !is_new || tried.unsteered >= UNSTEERED_MAX {
                 return None;
             }
             self.members.restrictions(&member.pod, false)?;
@@ -175,7 +186,9 @@ impl<'a> Search<'a> {
             for choice in choices.iter().filter(|choice| choice.outlook == best.outlook) {
                 equal.union_with(&choice.nodes);
             }
-            Some((member.clone(), self.route(best, &equal, best.outlook.moves_min == 0)?))
+            let route = self.route(best, &equal, best.outlook.moves_min == 0);
+            tried.unsteered += usize::from(route.is_none());
+            Some((member.clone(), route?))
         })
     }
 
