@@ -104,9 +104,7 @@ fn the_quickstart_prints_tables() {
         assert!(lines.any(|line| line.eq(expected)), "{expected:?}: {text}");
     }
     assert!(
-        text.contains(
-            "timeseries/influxdb/servers: its members can use too few domains of the level rack"
-        ),
+        text.contains("timeseries/influxdb/servers: it can use too few domains of the level rack"),
         "{text}"
     );
 }

@@ -86,7 +86,7 @@ pub fn infeasible(report: &SimulationReport) -> String {
         .map(|degraded| {
             let level = degraded.level.rsplit('/').next().unwrap_or(&degraded.level);
             let [group, level] = [&*degraded.group, level].map(plain);
-            let text = format!("{group}: its members can use too few domains of the level {level}");
+            let text = format!("{group}: it can use too few domains of the level {level}");
             screen.wrap("  ", &text)
         })
         .collect();
