@@ -25,4 +25,6 @@ pub(crate) enum Reply {
     Output(String),
     /// Why it has not.
     Error(String),
+    /// The pod has no node, so it has no role.
+    Pending {},
 }

@@ -13,6 +13,9 @@ pub(crate) const ANCHOR_LABEL: &str = "quorate.dev/anchor";
 /// Marks the moves that a command makes. The daemon only waits for their end.
 pub(crate) const COMMAND_LABEL: &str = "quorate.dev/command";
 
+/// The kind of a move in which a pending member gives up a lost volume.
+pub(crate) const REBUILD: &str = "rebuild";
+
 /// One member that goes to a node. Only Quorate writes these objects.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase", default)]
@@ -32,7 +35,7 @@ pub struct Move {
 #[non_exhaustive]
 pub struct MoveSpec {
     /// `switchover` or `swap` if the member stays on its node, and exchanges its role with the
-    /// partner. Empty if it goes to a node.
+    /// partner. `rebuild` if it has lost its host. Otherwise empty.
     #[serde(skip_serializing_if = "str_is_empty")]
     pub(crate) kind: Str,
     #[serde(skip_serializing_if = "str_is_empty")]
@@ -103,6 +106,15 @@ impl Move {
     /// Whether `plan --apply` makes the move.
     pub(crate) fn is_of_command(&self) -> bool {
         self.metadata.labels.contains_key(COMMAND_LABEL)
+    }
+
+    pub(crate) fn is_rebuild(&self) -> bool {
+        self.spec.kind == REBUILD
+    }
+
+    /// Whether the member only waits for room, and does not leave.
+    pub(crate) fn only_makes_room(&self) -> bool {
+        self.spec.from.is_empty() && !self.is_rebuild()
     }
 
     pub(crate) fn is_of_same_database(&self, other: &Self) -> bool {

@@ -16,6 +16,7 @@ const VARIABLES: &[&str] = &[
     "CASSANDRA_DATACENTER", "CASSANDRA_DC", "CASSANDRA_RACK",
     "DATABASES_HOST", "DB_HOST",
     "ELASTICSEARCH_NODE_ROLES",
+    "ETCD_CONFIG_FILE", "ETCD_INITIAL_CLUSTER_STATE",
     "KAFKA_BROKER_RACK", "KAFKA_CFG_BROKER_RACK", "KAFKA_CFG_DEFAULT_REPLICATION_FACTOR",
     "KAFKA_CFG_MIN_INSYNC_REPLICAS", "KAFKA_CFG_PROCESS_ROLES", "KAFKA_CFG_ZOOKEEPER_CONNECT",
     "KAFKA_DEFAULT_REPLICATION_FACTOR", "KAFKA_MIN_INSYNC_REPLICAS", "KAFKA_PROCESS_ROLES",
@@ -76,6 +77,7 @@ const PATRONI_KEYS: [&str; 3] =
 #[rustfmt::skip]
 const FLAGS: &[&str] = &[
     "--cluster-enabled", "--min-replicas-to-write", "--replicaof", "--slaveof", "--replSet",
+    "--config-file", "--initial-cluster-state",
     "--group-replication-group-name", "--wsrep-cluster-address",
     "--locality", "--placement-zone", "--replication-factor",
     "--receive.replication-factor",
@@ -86,11 +88,11 @@ const FLAGS: &[&str] = &[
 
 const SENTINEL_FLAG: &str = "--sentinel";
 
-/// Programs that share an image with others.
+/// Programs that share an image with others, or that a script of their image may start instead.
 #[rustfmt::skip]
 const PROGRAMS: &[&str] = &[
-    "clickhouse-keeper", "mongos", "patroni", "receive", "redis-sentinel", "valkey-sentinel",
-    "yb-master", "yb-tserver",
+    "clickhouse-keeper", "etcd", "mongos", "patroni", "receive", "redis-sentinel",
+    "valkey-sentinel", "yb-master", "yb-tserver",
 ];
 
 /// An environment variable.
@@ -180,6 +182,8 @@ fn setting(word: &str, next: Option<&str>, starts_command: bool) -> Option<Strin
         let name = name.trim_start_matches('-').replace('_', "-");
         let flag = format!("--{}", name.trim_start_matches("loose-"));
         let value = limited(unquoted(value.or(next).unwrap_or_default()));
+        // Only the presence of a file matters.
+        let value = if flag == "--config-file" { "" } else { value };
         let is_kept = (FLAGS.contains(&&*flag) && is_plausible(&flag, value))
             || (PEER_LISTS.contains(&&*flag) && is_peer_list(value));
         return is_kept.then(|| format!("{flag}={value}"));

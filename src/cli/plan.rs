@@ -23,7 +23,7 @@ pub fn run(args: &PlanArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     require_nodes(&forbidden)?;
     ensure!(
         !args.spread_primaries || !objects.answers.is_empty(),
-        "--spread-primaries: needs the answers of Patroni to --ask, and has none"
+        "--spread-primaries: needs the answers of Patroni or CloudNativePG to --ask, and has none"
     );
     // An extender can refuse the node of a move, so such moves are shown but not made.
     if !args.applies() {
@@ -52,7 +52,13 @@ pub fn run(args: &PlanArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
         if args.apply && !plan.moves.is_empty() {
             return super::apply::run(args, registry, &plan, &moves, question, &objects.answers);
         }
-        Ok(if plan.remaining.is_empty() { ExitCode::SUCCESS } else { ExitCode::from(FOUND) })
+        let groups = today.groups();
+        let is_known = groups.iter().all(|(key, _)| groups.failure_of_asking(key).is_none());
+        Ok(if plan.remaining.is_empty() && is_known {
+            ExitCode::SUCCESS
+        } else {
+            ExitCode::from(FOUND)
+        })
     });
 
     // The process ends here. Freeing the memory of a large cluster would only take time.

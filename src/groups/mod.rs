@@ -51,7 +51,9 @@ pub use remedy::{
     CaughtUp, OwnedBudget, PLACEHOLDERS, PresetRemedy, RemedyObject, Replacement, Setting,
 };
 pub use restart::Restart;
-pub(crate) use roles::{Question, REDIS_CLUSTER, Roles, Seat};
+pub(crate) use roles::{
+    Client, Control, ETCD, ETCDCTL, PATRONI, Question, REDIS_CLUSTER, Roles, Seat, Vacancy,
+};
 pub use rule::{Rule, RuleError};
 pub(crate) use siblings::{Family, Tie};
 pub(crate) use terms::{Applies, Backend, Counting};

@@ -1,5 +1,6 @@
 //! Lists a cluster, for commands that only read.
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -49,6 +50,8 @@ pub(crate) struct Listing {
     pub(crate) only_namespace: Option<Str>,
     /// The `apiVersion` of each group of custom resources.
     pub(crate) versions: BTreeMap<Str, Str>,
+    /// The `resourceVersion` of the list of each path.
+    pub(super) list_versions: RefCell<BTreeMap<String, Str>>,
 }
 
 /// How much of a cluster a command needs.
@@ -113,6 +116,8 @@ struct PageHead {
 struct PageMeta {
     #[serde(rename = "continue")]
     continue_token: String,
+    #[serde(rename = "resourceVersion")]
+    resource_version: Str,
 }
 
 impl LeftOut {
@@ -382,6 +387,8 @@ impl Lister<'_> {
             page.set_source(path);
             all.extend(page).map_err(|source| ListError::decode(path, source))?;
             if reply.metadata.continue_token.is_empty() {
+                let version = reply.metadata.resource_version;
+                self.listing.list_versions.borrow_mut().insert(path.to_owned(), version);
                 return Ok(all);
             }
             continue_token = Some(reply.metadata.continue_token.as_str().into());

@@ -4,6 +4,7 @@
 mod answer;
 mod calls;
 mod certificate;
+mod changes;
 mod clock;
 mod connection;
 mod connections;
@@ -37,6 +38,7 @@ mod untyped;
 mod wire;
 
 pub use certificate::CertificateFiles;
+pub(crate) use changes::Changes;
 pub(crate) use connection::{ConnectOptions, Connection};
 pub(crate) use daemon::run_extended;
 pub use daemon::{Candidacy, DaemonError, Https, Options, RecordingOptions, run};

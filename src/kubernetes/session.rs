@@ -1,4 +1,4 @@
-//! The writes of `plan --apply`, and the signals that end it.
+//! The writes and watches of `plan --apply`, and the signals that end it.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -11,8 +11,9 @@ use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 use tokio::signal::unix::{SignalKind, signal};
 
+use super::changes::Changes;
 use super::connection::{Connection, Purpose, describe};
-use super::listing::ListError;
+use super::listing::{ListError, Listing};
 use super::requests::{self, MERGE_PATCH, Written};
 use super::untyped::{ask_json, items};
 use crate::model::NO_SCHEDULE;
@@ -76,6 +77,10 @@ impl Session {
     /// Sends a call of a move, as the daemon does.
     pub(crate) fn call(&self, op: &RepairOp) -> Result<Value, WriteError> {
         self.send(requests::repair(op, Timestamp::now()).1)
+    }
+
+    pub(crate) fn watch(&self, listing: &Listing) -> Changes {
+        Changes::since(listing, &self.client, &self.runtime)
     }
 
     /// Keeps new pods off a node. Returns false if it was closed already.

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::placement::{FailureDomains, GroupStanding, LevelDomains};
-use crate::safety::{Crowding, Exposure, groups_of, piles_up, targets_of};
+use crate::safety::{Crowding, Exposure, groups_of, known_places, piles_up, targets_of};
 use crate::snapshot::{Domain, Member, NodeIndex, NodeSet, Overlay, PodInfo, View};
 
 /// Of a level with so few domains each one is tried, also if they look the same.
@@ -60,6 +60,19 @@ pub(crate) fn better_places(
         }
     }
     better
+}
+
+/// The working nodes on which a pending member would not be one too many for a failure domain.
+pub(crate) fn places_for(
+    view: &View<'_>,
+    domains: &FailureDomains,
+    group: &GroupStanding<'_>,
+    member: &Member,
+) -> NodeSet {
+    let mut places = known_places(view, domains, member.node);
+    places.intersect_with(&group.eligible);
+    places.difference_with(&group.full_for(domains, member));
+    places
 }
 
 /// Sorts the nodes to which a member may go into sets that make no difference to its groups. Each

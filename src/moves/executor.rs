@@ -185,7 +185,8 @@ impl Executor {
     /// Takes the next step. Returns when to look again if nothing happens.
     pub(crate) fn advance(&mut self, seen: &Observed<'_>, caller: &dyn Caller) -> Option<Instant> {
         let now = seen.now;
-        let pod = seen.view.snapshot().pod(&self.object.spec.pod_uid);
+        let placed = seen.view.snapshot().pod(&self.object.spec.pod_uid);
+        let pod = if self.object.is_rebuild() { seen.member } else { placed };
         if self.phase() == MovePhase::Evicting && pod.is_none_or(|pod| pod.terminating) {
             self.enter(MovePhase::Returning, "the member has left its node", now);
         }
@@ -244,7 +245,7 @@ impl Executor {
     ) -> Result<Option<Instant>, String> {
         let spec = &self.object.spec;
         let snapshot = seen.view.snapshot();
-        let is_pending = spec.from.is_empty();
+        let is_pending = self.object.only_makes_room();
         if let Some(node) = snapshot.node_of(&spec.pod_uid).filter(|_| is_pending) {
             let node = snapshot.nodes().name(node);
             if *node != spec.to {
@@ -313,7 +314,7 @@ impl Executor {
         let staying: Vec<_> = displaced.clone().filter(|pod| !pod.terminating).cloned().collect();
         if !staying.is_empty() && self.eviction == Eviction::NotSent {
             Next::Displace(staying)
-        } else if displaced.count() == 0 && !spec.from.is_empty() {
+        } else if displaced.count() == 0 && !self.object.only_makes_room() {
             Next::Evict
         } else {
             Next::Wait
@@ -432,13 +433,12 @@ impl Executor {
     }
 
     fn why_late(&self, seen: &Observed<'_>, settled: Option<Instant>) -> String {
-        let spec = &self.object.spec;
         match (self.leases.silent(), &self.refusal, self.still_displaced(seen)) {
             _ if !seen.is_stored => "the move could not be stored".to_owned(),
             (Some(node), ..) => format!("node {node} has not renewed its Lease, and may be down"),
             (_, Some(cause), _) => format!("the member was not evicted: {cause}"),
             (.., Some(pod)) => format!("the room was not free in time: {pod} is still there"),
-            _ if !spec.from.is_empty() && settled.is_none_or(|at| seen.now < at) => {
+            _ if !self.object.only_makes_room() && settled.is_none_or(|at| seen.now < at) => {
                 "not all members have been ready for long enough".to_owned()
             }
             _ => "the room was not free in time".to_owned(),
@@ -463,7 +463,8 @@ impl Executor {
     }
 }
 
-/// Whether the pod of a move is gone, and all members report that they are ready.
+/// Whether the pod of a move is gone, and all members report that they are ready. After a rebuild,
+/// others may still wait for theirs.
 pub(crate) fn is_back(
     object: &api::Move,
     view: &View<'_>,
@@ -471,8 +472,10 @@ pub(crate) fn is_back(
     away: &BTreeSet<Str>,
 ) -> bool {
     let database = database(object, view, domains);
+    let is_rebuilt =
+        object.is_rebuild() && voters(&database).any(|it| it.pod.key.name == object.spec.pod);
     view.snapshot().pod(&object.spec.pod_uid).is_none()
-        && database.iter().all(|group| members_are_up(view, group, None, away).is_ok())
+        && (is_rebuilt || database.iter().all(|it| members_are_up(view, it, None, away).is_ok()))
         && voters(&database).all(|member| Health::of(view, &member.pod, member.node).is_ready())
 }
 

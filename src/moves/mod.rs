@@ -5,13 +5,16 @@
 //!                                        └─▶ executor: the phases of a stored Move
 //! ```
 //!
-//! `roles` has the moves in which two members exchange their roles. Only commands make those.
+//! `roles` has the moves in which two members exchange their roles. Only commands make those, and
+//! the rebuilds of members that have lost their hosts.
 
 mod better;
 mod executor;
 mod leases;
+mod orders;
 mod placeholders;
 mod procedure;
+mod rejoin;
 mod roles;
 mod search;
 mod steering;
@@ -21,7 +24,7 @@ use std::sync::Arc;
 
 use xxhash_rust::xxh3::xxh3_64;
 
-pub(crate) use self::better::{better_places, crowded_members, is_better};
+pub(crate) use self::better::{better_places, crowded_members, is_better, places_for};
 #[cfg(feature = "kubernetes")]
 pub(crate) use self::executor::is_back;
 pub(crate) use self::executor::{
@@ -29,11 +32,11 @@ pub(crate) use self::executor::{
 };
 pub use self::procedure::with_warning;
 pub(crate) use self::procedure::{OURS, Procedure, closing_steps};
-#[cfg(feature = "kubernetes")]
-pub(crate) use self::roles::Order;
+pub(crate) use self::rejoin::Rejoin;
 pub(crate) use self::roles::{RoleChange, Seated};
 pub(crate) use self::search::{Members, Outlook, Search};
 pub use self::steering::Schedulers;
+use crate::api::moves::REBUILD;
 use crate::api::{self, DisplacedPod, MovePhase, MoveSpec, MoveStatus, ObjectMeta};
 use crate::model::Str;
 use crate::safety::Restriction;
@@ -59,6 +62,8 @@ pub(crate) struct Move {
     pub may_stray: bool,
     /// What a person has to agree to.
     pub restrictions: Vec<Restriction>,
+    /// What a member of etcd needs besides a new volume.
+    pub rejoin: Option<Rejoin>,
 }
 
 impl Move {
@@ -72,7 +77,13 @@ impl Move {
             closed: Vec::new(),
             may_stray: false,
             restrictions: Vec::new(),
+            rejoin: None,
         }
+    }
+
+    /// Whether a pending member starts again without its data.
+    pub(crate) fn is_rebuild(&self) -> bool {
+        self.new_volumes && self.from.is_empty()
     }
 
     /// The object that records the move, in the phase with which it starts. `salt` tells it from
@@ -85,7 +96,7 @@ impl Move {
             uid: pod.uid.clone(),
         });
         let spec = MoveSpec {
-            kind: Str::default(),
+            kind: if self.is_rebuild() { REBUILD.into() } else { Str::default() },
             partner: Str::default(),
             database,
             pod: member.key.name.clone(),
@@ -99,6 +110,7 @@ impl Move {
         let phase =
             if self.displaced.is_empty() { MovePhase::Evicting } else { MovePhase::MakingRoom };
         let goal = match &**from {
+            "" if self.is_rebuild() => format!("the member gets a new volume on node {to}"),
             "" => format!("the pending member gets room on node {to}"),
             from => format!("the database is safer with it on node {to} than on {from}"),
         };

@@ -62,6 +62,7 @@ impl Procedure<'_> {
         let action = Action::Wait { ready: vec![pod.uid.clone()] };
         steps.push(Step { action, ..self.wait("is ready", "condition=Ready") });
         steps.extend(self.catch_up());
+        steps.extend(self.planned.rejoin.as_ref().and_then(|rejoin| rejoin.afterwards.clone()));
 
         for step in steps.iter_mut().filter(|step| step.brief == Brief::Text) {
             step.brief = Brief::Omitted;
@@ -194,6 +195,9 @@ impl Procedure<'_> {
         }
 
         let text = match self.replacement() {
+            _ if let Some(rejoin) = &self.planned.rejoin => {
+                format!("add {name} to etcd again, {}", rejoin.text())
+            }
             Some(Replacement { how: Some(how), .. }) if pod.has_claims() => {
                 format!("give {name} a new volume elsewhere. To do this, {how}")
             }
@@ -207,6 +211,9 @@ impl Procedure<'_> {
             Some(_) => format!("replace {name}, so that it gets a new volume elsewhere"),
             None if let Some(how) = self.rejoining() => {
                 format!("give {name} a new volume elsewhere. To do this, {how}")
+            }
+            None if self.preset.is_none() && !self.departure_commands().is_empty() => {
+                format!("give {name} a new volume elsewhere")
             }
             None => format!(
                 "give {name} a new volume elsewhere, as the documentation of {} describes for a \
@@ -298,14 +305,30 @@ impl Procedure<'_> {
             return Step { text: self.text(), ..Step::evict(&pod.key, self.from(), self.to()) };
         }
 
-        let actions: Vec<ReplaceAction> = match self.replacement() {
+        let namespace = pod.key.namespace.clone();
+        let action = Action::ReplaceVolume { namespace, pod: pod.key.name.clone(), to: self.to() };
+        let starts_with_eviction =
+            self.from().is_some() && self.actions().first() == Some(&ReplaceAction::Release);
+        let step = Step::new(action, self.text()).with(self.departure_commands());
+        Step { starts_with_eviction, ..step }
+    }
+
+    fn actions(&self) -> Vec<ReplaceAction> {
+        let pod = &self.member.pod;
+        match self.replacement() {
             Some(procedure) => procedure.actions().collect(),
-            None if self.rejoining().is_some() => Vec::new(),
+            None if self.rejoining().is_some() && self.planned.rejoin.is_none() => Vec::new(),
             None if pod.is_of("StatefulSet") && is_lost(self.view, pod) => {
                 vec![ReplaceAction::Release]
             }
             None => Vec::new(),
-        };
+        }
+    }
+
+    /// The commands by which the member gives up its volumes. Empty if none are known.
+    fn departure_commands(&self) -> Vec<Command> {
+        let pod = &self.member.pod;
+        let actions = self.actions();
         let commands = actions.iter().map(|action| match action {
             ReplaceAction::Release => Some(volumes::release(self.view, pod, self.keeps_name())),
             ReplaceAction::InMember(_) if self.from().is_none() => Some(Vec::new()),
@@ -313,15 +336,11 @@ impl Procedure<'_> {
             ReplaceAction::Run(line) => Some(vec![self.command(line, self.member)?]),
         });
         let mut commands = commands.collect::<Option<Vec<_>>>().unwrap_or_default().concat();
+        commands.splice(..0, self.planned.rejoin.iter().flat_map(|rejoin| rejoin.before.clone()));
         if !commands.is_empty() {
             commands.extend(self.from().map(|node| Command::wait_until_gone(&pod.key, node)));
         }
-
-        let namespace = pod.key.namespace.clone();
-        let action = Action::ReplaceVolume { namespace, pod: pod.key.name.clone(), to: self.to() };
-        let starts_with_eviction =
-            self.from().is_some() && actions.first() == Some(&ReplaceAction::Release);
-        Step { starts_with_eviction, ..Step::new(action, self.text()).with(commands) }
+        commands
     }
 
     /// Waits for the successor. If its name is not known, it waits until all members are ready.
@@ -354,7 +373,9 @@ impl Procedure<'_> {
             procedure.afterwards.iter().filter_map(|line| self.command(line, self.member));
         let step = Step::new(Action::Exec, format!("make sure that {}", self.until()))
             .with(afterwards)
-            .with(self.proof(self.others().chain([self.member])));
+            .with(
+                self.proof(self.others().chain([self.member])).into_iter().map(Command::repeated),
+            );
         (!step.commands.is_empty()).then_some(step)
     }
 

@@ -4,15 +4,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::Move;
+use super::orders::{CREDENTIALS, in_pod, promote_instance};
 use crate::api::{self, MovePhase, MoveStatus};
-use crate::groups::{GroupKey, Seat};
-use crate::model::Str;
+use crate::groups::{Control, GroupKey, Seat};
+use crate::model::{PodKey, Str};
 use crate::safety::Restriction;
 use crate::snapshot::{PodInfo, View};
 use crate::steps::{Action, Brief, Command, Step};
 
-/// A switchover takes seconds, and Patroni then restarts the old primary.
-const SWITCHOVER_MAX: Duration = Duration::from_secs(2 * 60);
+/// A client gives up sooner by itself, unless its node is gone.
+const ORDER_MAX: Duration = Duration::from_secs(60);
+/// A switchover takes seconds, and the old primary of PostgreSQL then restarts.
+const SWITCHOVER_MAX: Duration = Duration::from_secs(5 * 60);
 /// Both replicas of a swap copy all data of their new shards.
 const SWAP_MAX: Duration = Duration::from_secs(60 * 60);
 
@@ -31,16 +34,6 @@ pub(crate) struct RoleChange {
     pub group: GroupKey,
     pub replica: Seated,
     pub other: Seated,
-}
-
-/// Tells the database in one pod to change a role.
-pub(crate) struct Order<'a> {
-    pub pod: &'a PodInfo,
-    /// A script for `sh`, which finds the credentials in the pod.
-    #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
-    pub script: String,
-    /// The arguments of the script, which passes them on to the client of the database.
-    pub words: Vec<String>,
 }
 
 impl Seated {
@@ -64,24 +57,22 @@ impl RoleChange {
         Vec::from_iter((!self.is_switchover()).then_some(Restriction::OtherMaster))
     }
 
-    pub(crate) fn time_limit(&self) -> Duration {
-        if self.is_switchover() { SWITCHOVER_MAX } else { SWAP_MAX }
-    }
-
     /// The orders of a swap follow each other at once. Otherwise, Redis would itself give the
     /// master without a replica another one.
-    pub(crate) fn orders(&self) -> Vec<Order<'_>> {
-        let Self { replica, other, .. } = self;
-        let control = replica.seat.control;
-        let orders = match self.is_switchover() {
-            true => vec![(replica, (control.take_over)(replica.name()))],
-            false => Vec::from(
-                [(replica, other), (other, replica)]
-                    .map(|(one, like)| (one, like.seat.follow_its_master())),
-            ),
-        };
-        let orders = orders.into_iter();
-        orders.map(|(to, words)| Order { pod: &to.pod, script: control.script(), words }).collect()
+    fn orders(&self) -> Vec<Command> {
+        let Self { group, replica, other } = self;
+        match replica.seat.control {
+            Control::CloudNativePg => {
+                let cluster = PodKey::new(group.namespace.clone(), group.cluster.clone());
+                vec![promote_instance(&cluster, other.name(), replica.name())]
+            }
+            Control::Client { client, take_over } if self.is_switchover() => {
+                vec![in_pod(&replica.pod, client, take_over(replica.name()))]
+            }
+            Control::Client { client, .. } => [(replica, other), (other, replica)]
+                .map(|(one, like)| in_pod(&one.pod, client, like.seat.follow_its_master()))
+                .into(),
+        }
     }
 
     /// Whether each of the two has the role of the other, and the replicas have caught up.
@@ -116,21 +107,16 @@ impl RoleChange {
         }
     }
 
-    /// The steps for people.
+    /// The orders, and the wait for their result, for which people get no command.
     pub(crate) fn steps(&self) -> Vec<Step> {
-        let commands = self.orders().into_iter().map(|Order { pod, words, .. }| {
-            let key = &pod.key;
-            Command::kubectl("exec")
-                .namespace(&key.namespace)
-                .object("pod", &key.name)
-                .flag("--container", pod.main_container())
-                .args(["--", self.replica.seat.control.client])
-                .args(words)
-        });
-        let text = format!("{}. Add the port, TLS and credentials if it needs them", self.text());
-        let mut order = Step::new(Action::Exec, text).with(commands);
+        let text = match self.replica.seat.control {
+            Control::Client { .. } => format!("{}. {CREDENTIALS}", self.text()),
+            Control::CloudNativePg => self.text(),
+        };
+        let mut order = Step::new(Action::Exec, text).with(self.orders()).within(ORDER_MAX);
         order.needs_person = self.restrictions().iter().map(|one| one.name()).collect();
-        let wait = Step::manual(format!("wait until {}", self.until()));
+        let limit = if self.is_switchover() { SWITCHOVER_MAX } else { SWAP_MAX };
+        let wait = Step::manual(format!("wait until {}", self.until())).within(limit);
         vec![order.briefly(self.brief()), wait.briefly(Brief::Omitted)]
     }
 

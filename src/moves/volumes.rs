@@ -3,6 +3,7 @@
 use serde_json::json;
 
 use crate::model::all_of;
+use crate::safety::is_lost;
 use crate::snapshot::volumes::{ClaimInfo, VolumeInfo};
 use crate::snapshot::{NodeSet, PodInfo, View};
 use crate::steps::{Action, Brief, Command, Step, WAIT_MAX};
@@ -94,9 +95,10 @@ pub(super) fn release(view: &View<'_>, pod: &PodInfo, is_recreated: bool) -> Vec
     if !pod.has_claims() {
         return vec![evict];
     }
-    // A pod without a node holds no claim back, and no budget refuses its eviction.
+    // No budget refuses the eviction of a pending pod. It holds no claim back either, unless its
+    // lost host has just returned.
     if pod.node_name.is_empty() {
-        return vec![delete, evict];
+        return vec![delete.args(is_lost(view, pod).then_some("--wait=false")), evict];
     }
 
     let released = Command::kubectl("wait")

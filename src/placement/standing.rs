@@ -15,7 +15,7 @@ use super::risk::GroupHosts;
 use super::units::Units;
 use crate::groups::{Definition, GroupKey, Mode, Rule};
 use crate::model::{Str, Taint};
-use crate::snapshot::{Domain, Group, Member, NodeSet, SizeSource, View};
+use crate::snapshot::{Domain, Group, Member, NodeSet, PodInfo, SizeSource, View};
 
 /// How a group stands. Where the database keeps copies apart by racks or hosts, these are counted
 /// instead of voters.
@@ -199,6 +199,13 @@ impl GroupStanding<'_> {
             }
         }
         full
+    }
+
+    /// A pending pod as a member. It has the node of another one, which has the same kinds of
+    /// labels. None if the group has no other voter on a node.
+    pub(crate) fn stand_in_for(&self, view: &View<'_>, pod: &Arc<PodInfo>) -> Option<Member> {
+        let membership = view.memberships(pod).into_iter().find(|one| one.key == self.key)?;
+        Some(Member { pod: pod.clone(), node: self.pods.voters().next()?.node, membership })
     }
 
     /// What risk figures are made of.

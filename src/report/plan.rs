@@ -140,7 +140,15 @@ impl PlanText<'_> {
     pub(super) fn verdict(&self, health: &MapHealth) -> String {
         let today = headline_now(self.today, health);
         let moves = self.plan.moves.len();
+        let rebuilds = self.plan.moves.iter().filter(|one| one.is_rebuild()).count();
+        let today = match rebuilds {
+            0 => today,
+            _ => {
+                format!("{today} The plan rebuilds {} of lost hosts.", counted(rebuilds, "member"))
+            }
+        };
         let change = match (self.plan.before.stops, self.plan.after.stops) {
+            (0, _) if rebuilds > 0 => return today,
             (0, _) if moves == 1 => "This switchover spreads the primaries.".to_owned(),
             (0, _) if moves > 1 => format!("These {moves} switchovers spread the primaries."),
             (0, _)
@@ -153,7 +161,8 @@ impl PlanText<'_> {
             (_, _) if moves == 0 => "No safe move would change this.".to_owned(),
             (_, left) => {
                 let moves = if moves == 1 { "this move" } else { &format!("these {moves} moves") };
-                let is_fragile = self.today.databases.iter().any(|one| !one.is_tolerant);
+                let mut fragile = self.today.databases.iter().filter(|one| !one.is_tolerant);
+                let is_fragile = fragile.any(|one| !self.is_rebuilt(one));
                 match left {
                     0 if is_fragile => {
                         format!("After {moves}, only those would that can lose no member.")
@@ -165,6 +174,13 @@ impl PlanText<'_> {
             }
         };
         format!("{today} {change}")
+    }
+
+    /// Whether a member of the database is rebuilt. Until then, its answers show fewer replicas.
+    fn is_rebuilt(&self, part: &Database) -> bool {
+        let database = |name: &'_ str| name.rsplit_once('/').map(|(it, _)| it.to_owned());
+        let mut rebuilds = self.plan.moves.iter().filter(|one| one.is_rebuild());
+        rebuilds.any(|one| database(&one.database) == database(&part.name))
     }
 
     /// The databases that the plan is about, today and afterwards.
@@ -207,7 +223,11 @@ impl PlanText<'_> {
         let mut text = format!("\n{}", self.reason(&moves[0].database));
         for Move { pod, from, to, pinned, .. } in moves.iter().filter(|it| it.partner.is_none()) {
             let volume = if *pinned { " Its volume cannot be used there." } else { "" };
-            text += &self.screen.wrap("", &format!("Move {pod} from {from} to {to}.{volume}"));
+            let line = match from.is_empty() {
+                true => format!("Rebuild {pod} on {to}. Its host is lost."),
+                false => format!("Move {pod} from {from} to {to}.{volume}"),
+            };
+            text += &self.screen.wrap("", &line);
         }
 
         text + &self.steps("").numbered(&steps_of(moves))

@@ -46,6 +46,18 @@ pub(crate) enum Blocker {
     IgnoresCordons(Str),
     #[error("a new volume of {pod} would be a clone of {original}, and can land beside it again")]
     Cloned { pod: Str, original: String },
+    #[error("the host of {0} is back, with its data")]
+    HostIsBack(Str),
+    #[error("the Node of {0} is deleted, but Kubernetes has not removed the pod yet")]
+    NotCollected(Str),
+    #[error("no other member is known to be the primary, so {0} may have had the last good copy")]
+    NoPrimary(Str),
+    #[error("the members that are left cannot serve, so {0} has nobody to copy from")]
+    TooManyLost(Str),
+    #[error("{0} has lost its host, and only the other members know its id")]
+    NotAsked(Str),
+    #[error("{} has lost its host, but Quorate does not rebuild it: {reason}", pod.name)]
+    NoProcedure { pod: PodKey, reason: &'static str },
 }
 
 impl Blocker {
@@ -80,6 +92,17 @@ impl Blocker {
             Self::Primary(_) => Step::manual("make another member the primary first"),
             Self::VolumeAway(_) => Step::manual("bring back a node where the volume is"),
             Self::NotRecreated(_) => Step::manual("create the pod on another node yourself"),
+            Self::HostIsBack(_) => Step::manual("wait until the member is ready"),
+            Self::NotCollected(_) => Step::manual("wait about a minute"),
+            Self::NoPrimary(_) => {
+                Step::manual("wait for the failover, or add --ask if no label shows the primary")
+            }
+            Self::TooManyLost(_) => Step::manual("bring a host back, or restore a backup"),
+            Self::NotAsked(_) => Step::manual("add --ask, and make sure that all others answer"),
+            Self::NoProcedure { pod, .. } => Step::inspect(
+                "follow the advice of this command",
+                Command::quorate("why").namespace(&pod.namespace).operand(&pod.name),
+            ),
             Self::NoNode(_) | Self::NoBetterPlace(_) => Step::manual("add a node that it fits on"),
         }
     }

@@ -66,8 +66,9 @@ impl Departure<'_> {
     pub(crate) fn voluntary(&self, target: Option<NodeIndex>, new_volumes: bool) -> Verdict {
         let Self { view, domains, pod, away } = *self;
         let groups = groups_of(view, domains, pod);
+        let has_node = !pod.node_name.is_empty() || view.snapshot().node_of(&pod.uid).is_some();
         let check = || {
-            if !pod.node_name.is_empty() || view.snapshot().node_of(&pod.uid).is_some() {
+            if has_node {
                 self.may_restart(&groups, target)?;
             }
             if new_volumes && groups.is_empty() {
@@ -78,7 +79,10 @@ impl Departure<'_> {
             }
             let mut losing = groups.iter().filter(|_| new_volumes);
             losing.try_for_each(|group| data_is_spare(view, group, pod, away))?;
-            Ok(restrictions(view, domains, (pod, &groups), new_volumes))
+            Ok(match new_volumes && !has_node {
+                true => vec![Restriction::NewVolume],
+                false => restrictions(view, domains, (pod, &groups), new_volumes),
+            })
         };
         self.verdict(check())
     }

@@ -1,6 +1,7 @@
 //! The only code that says whether a pod may leave its node. Repair, advice, `plan --apply`,
 //! preemption and the eviction guard all ask [`Departure`], and an eviction needs its
-//! [`Clearance`]. A change of roles needs members that are [`exchangeable`].
+//! [`Clearance`]. A change of roles needs members that are [`exchangeable`], and a rebuild needs
+//! [`may_rebuild`].
 
 mod blocker;
 mod conditions;
@@ -8,6 +9,7 @@ mod departure;
 mod exposure;
 mod guard;
 mod ledger;
+mod rebuild;
 mod restrictions;
 mod roles;
 mod settling;
@@ -25,6 +27,7 @@ pub(crate) use self::exposure::{Crowding, Exposure, piles_up};
 pub(crate) use self::guard::needed_members;
 pub(crate) use self::guard::{EvictionRequest, GUARD_LABEL, is_guarded, rule_on_eviction};
 pub(crate) use self::ledger::{Ledger, Limit, Outcome, Ruling};
-pub(crate) use self::restrictions::{Restriction, restrictions};
+pub(crate) use self::rebuild::may_rebuild;
+pub(crate) use self::restrictions::{Restriction, may_change_template, restrictions};
 pub(crate) use self::roles::exchangeable;
 pub(crate) use self::settling::Readiness;

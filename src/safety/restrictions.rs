@@ -172,7 +172,7 @@ fn has_host_path_volume(view: &View<'_>, pod: &PodInfo) -> bool {
 }
 
 /// A pod without the label has a controller without revisions, or comes from a manifest.
-fn may_change_template(view: &View<'_>, pod: &PodInfo) -> bool {
+pub(crate) fn may_change_template(view: &View<'_>, pod: &PodInfo) -> bool {
     let next = view.snapshot().rollout_of(pod).map(|rollout| rollout.revision_of(&pod.key.name));
     pod.labels.get(REVISION).is_some_and(|revision| Some(revision) != next)
 }

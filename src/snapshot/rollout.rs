@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use serde_json::{Value, json};
+
 use crate::api::StatefulSet;
 use crate::groups::ordinal;
 use crate::model::Str;
@@ -15,6 +17,8 @@ pub(crate) struct Rollout {
     /// Both are empty until the controller has seen the last change.
     current_revision: Str,
     update_revision: Str,
+    /// `spec.updateStrategy` as JSON text, which needs less memory than its value.
+    strategy: Str,
 }
 
 impl Rollout {
@@ -33,7 +37,12 @@ impl Rollout {
             first_updated: partition.unwrap_or(0).saturating_add(start.unwrap_or(0)),
             current_revision: status.current_revision,
             update_revision: status.update_revision,
+            strategy: strategy.map(|it| it.to_string().into()).unwrap_or_default(),
         }
+    }
+
+    pub(crate) fn strategy(&self) -> Value {
+        serde_json::from_str(&self.strategy).unwrap_or_else(|_| json!({"type": "RollingUpdate"}))
     }
 
     /// The revision from which the pod with this name would be created; empty if it is not known.

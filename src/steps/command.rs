@@ -21,6 +21,16 @@ pub struct Command {
     reader: Option<Box<Command>>,
     /// Runs if this command fails.
     fallback: Option<Box<Command>>,
+    script: Option<Script>,
+    /// Whether `plan --apply` repeats it until it succeeds.
+    is_repeated: bool,
+}
+
+/// Stands in for the program that `kubectl exec` starts, when Quorate runs the command itself.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Script {
+    text: String,
+    is_needed: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,6 +48,7 @@ pub(crate) struct Parts<'a> {
     pub stdin: Option<&'a str>,
     /// Runs if the process fails.
     pub fallback: Option<&'a Command>,
+    pub is_repeated: bool,
 }
 
 impl Command {
@@ -59,6 +70,8 @@ impl Command {
             stdin: None,
             reader: None,
             fallback: None,
+            script: None,
+            is_repeated: false,
         }
     }
 
@@ -110,6 +123,30 @@ impl Command {
         Self { fallback: Some(Box::new(fallback)), ..self }
     }
 
+    /// For a check that changes nothing, and may pass only after some time.
+    pub(crate) fn repeated(self) -> Self {
+        Self { is_repeated: true, ..self }
+    }
+
+    /// Lets `plan --apply` pass the arguments of the program after `--` to a script for `sh`, which
+    /// finds the credentials in the pod. The line for people stays short.
+    pub(crate) fn through_script(self, text: String, is_needed: bool) -> Self {
+        Self { script: Some(Script { text, is_needed }), ..self }
+    }
+
+    /// The command with its script, and whether it is useless without. None if it has none.
+    #[cfg(feature = "kubernetes")]
+    pub(crate) fn scripted(&self) -> Option<(Self, bool)> {
+        let Script { text, is_needed } = self.script.as_ref()?;
+        let program = self.arguments.iter().position(|word| word.text == "--")? + 1;
+        let mut command = Self { script: None, ..self.clone() };
+        let mut words = command.arguments.split_off(program).into_iter();
+        words.next();
+        command = command.args(["sh", "-c", text, "sh"]);
+        command.arguments.extend(words);
+        Some((command, *is_needed))
+    }
+
     /// The arguments, if this is a command of Quorate.
     pub(crate) fn own_arguments(&self) -> Option<Vec<&str>> {
         (self.program == QUORATE).then(|| self.words())
@@ -123,6 +160,7 @@ impl Command {
             arguments: self.connected_words(),
             stdin: self.stdin.as_deref(),
             fallback: self.fallback.as_deref(),
+            is_repeated: self.is_repeated,
         })
     }
 

@@ -6,6 +6,8 @@ mod command;
 mod constructors;
 mod text;
 
+use std::time::Duration;
+
 use serde::Serialize;
 use serde_json::Value;
 
@@ -13,6 +15,9 @@ pub use self::command::Command;
 pub(crate) use self::constructors::{CLOSED_KEY, WAIT_MAX};
 pub(crate) use self::text::{printable, quote, url_segment};
 use crate::model::Str;
+
+/// A little longer than the printed commands wait. A member may have to copy its data in this time.
+const TIME_MAX: Duration = Duration::from_secs(61 * 60);
 
 /// One thing to do.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -35,6 +40,9 @@ pub struct Step {
     pub(crate) starts_with_eviction: bool,
     #[serde(skip)]
     pub(crate) brief: Brief,
+    /// When `plan --apply` gives up.
+    #[serde(skip)]
+    pub(crate) time_limit: Duration,
 }
 
 /// What the short form of advice, which has no commands, shows for a step.
@@ -116,6 +124,7 @@ impl Step {
             needs_person: Vec::new(),
             starts_with_eviction: false,
             brief: Brief::Text,
+            time_limit: TIME_MAX,
         }
     }
 
@@ -126,6 +135,10 @@ impl Step {
 
     pub(crate) fn briefly(self, brief: Brief) -> Self {
         Self { brief, ..self }
+    }
+
+    pub(crate) fn within(self, time_limit: Duration) -> Self {
+        Self { time_limit, ..self }
     }
 
     pub(crate) fn is_manual(&self) -> bool {

@@ -109,8 +109,17 @@ fn a_synchronous_standby_can_be_beside_its_primary() {
 }
 
 #[test]
-fn a_lost_member_of_etcd_is_left_to_a_person() {
-    let with_volume = edited("etcd-lost-host", "volume", |items| {
+fn the_advice_for_a_lost_member_of_etcd_has_no_bare_deletion() {
+    let advice = text("why shop/orders-0", &lost_host("why", |_| {}));
+    assert!(
+        advice.contains("etcdctl member add") && !advice.contains("kubectl delete"),
+        "{advice}"
+    );
+}
+
+/// etcd has lost the host of orders-0. The node a3 has a free disk, and the others have answered.
+fn lost_host(name: &str, edit: impl FnOnce(&mut Vec<Value>)) -> String {
+    edited("etcd-lost-host", name, |items| {
         let mut free = items.iter().find(|it| it["kind"] == "PersistentVolume").unwrap().clone();
         free["metadata"] = json!({"name": "free"});
         free["status"]["phase"] = "Available".into();
@@ -118,12 +127,104 @@ fn a_lost_member_of_etcd_is_left_to_a_person() {
         let terms = &mut free["spec"]["nodeAffinity"]["required"]["nodeSelectorTerms"];
         terms[0]["matchExpressions"][0]["values"] = json!(["a3"]);
         items.push(free);
+
+        let members = [0, 1, 2].map(|number| {
+            let name = format!("orders-{number}");
+            json!({"ID": 160 + number, "peerURLs": [format!("http://{name}:2380")], "name": name})
+        });
+        let answers = [0, 1, 2].map(|number| {
+            let mut answer = json!({"namespace": "shop", "database": "orders", "question": "etcd",
+                "pod": format!("orders-{number}"), "time": "2026-01-01T00:00:00Z"});
+            let list = json!({"header": {"member_id": 160 + number}, "members": members});
+            match number {
+                0 => answer["pending"] = json!({}),
+                _ => answer["output"] = list.to_string().into(),
+            }
+            answer
+        });
+        items[0]["answers"] = json!(answers);
+        lost_container(items)["command"] = json!(["/usr/local/bin/etcd"]);
+        edit(items);
+    })
+}
+
+fn named<'a>(items: &'a mut [Value], kind: &str, name: &str) -> &'a mut Value {
+    items.iter_mut().find(|it| it["kind"] == kind && it["metadata"]["name"] == name).unwrap()
+}
+
+fn lost_container(items: &mut [Value]) -> &mut Value {
+    &mut named(items, "Pod", "orders-0")["spec"]["containers"][0]
+}
+
+#[test]
+fn a_rebuild_of_etcd_replaces_the_id_before_the_claim_and_restores_the_template() {
+    let new = json!([{"name": "ETCD_INITIAL_CLUSTER_STATE", "value": "new"}]);
+    let plan = answer("plan", &lost_host("new", |items| lost_container(items)["env"] = new));
+    assert_eq!((kinds(&plan), &plan["moves"][0]["to"]), (vec!["rebuild"], &json!("a3")));
+    assert_eq!(plan["remaining"], json!([]));
+    let commands = plan["moves"][0]["commands"].to_string().replace('\\', "");
+    let mut rest = commands.as_str();
+    for part in [
+        "Retain",
+        r#""value":"existing"}"#,
+        "OnDelete",
+        "member remove a0",
+        "member add orders-0 --peer-urls http://orders-0:2380",
+        "delete --namespace shop pvc/data-orders-0",
+        "condition=Ready",
+        r#""value":"new"}"#,
+        "RollingUpdate",
+    ] {
+        rest = rest.split_once(part).unwrap_or_else(|| panic!("{part}: {commands}")).1;
+    }
+
+    let flag = json!(["--initial-cluster-state", "existing"]);
+    let plan = answer("plan", &lost_host("joins", |items| lost_container(items)["args"] = flag));
+    assert_eq!(kinds(&plan), ["rebuild"]);
+    assert!(!plan["moves"].to_string().contains("statefulset"), "{plan}");
+}
+
+#[test]
+fn a_plan_says_why_it_does_not_rebuild_a_member() {
+    type Edit = fn(&mut Vec<Value>);
+    let cases: [(&str, Edit); 8] = [
+        ("only the other members know", |items| items[0]["answers"] = json!([])),
+        ("no other safe node", |items| items.retain(|it| it["metadata"]["name"] != "free")),
+        ("does not start etcd", |items| lost_container(items)["command"] = json!(["/start.sh"])),
+        ("sets the initial cluster state", |items| {
+            lost_container(items)["args"] = json!(["--initial-cluster-state=new"]);
+        }),
+        ("configuration file", |items| {
+            lost_container(items)["args"] = json!(["--config-file", "/etc/etcd.yaml"]);
+        }),
+        ("has a partition", |items| {
+            named(items, "StatefulSet", "orders")["spec"]["updateStrategy"] =
+                json!({"type": "RollingUpdate", "rollingUpdate": {"partition": 1}});
+        }),
+        ("has not removed the pod", |items| {
+            named(items, "Pod", "orders-0")["spec"]["nodeName"] = "a1".into();
+        }),
+        ("nobody to copy from", |items| {
+            named(items, "Pod", "orders-1")["status"]["conditions"] =
+                json!([{"type": "Ready", "status": "False"}]);
+        }),
+    ];
+    for (reason, edit) in cases {
+        let plan = answer("plan", &lost_host(reason, edit));
+        assert_eq!(kinds(&plan), [""; 0], "{reason}");
+        assert!(plan["remaining"][0]["because"].to_string().contains(reason), "{reason}: {plan}");
+    }
+}
+
+#[test]
+fn a_plan_fails_if_a_database_has_not_answered() {
+    let code = |dump: &str| quorate(&["plan", "--snapshot", dump]).status.code();
+    let silent = edited("as-created", "silent-plan", |items| {
+        let answer = items[0]["answers"][0].as_object_mut().unwrap();
+        answer.remove("output");
+        answer.insert("error".into(), "NOAUTH".into());
     });
-    let advice = text("why shop/orders-0", &with_volume);
-    assert!(
-        advice.contains("etcdctl member add") && !advice.contains("kubectl delete"),
-        "{advice}"
-    );
+    assert_eq!([code(&dump("as-created")), code(&silent)], [Some(0), Some(1)]);
 }
 
 #[test]

@@ -61,7 +61,7 @@ spec:
               properties:
                 kind:
                   type: string
-                  description: switchover or swap, if the member stays on its node and exchanges its role with the partner.
+                  description: switchover or swap, if the member stays on its node and exchanges its role with the partner. rebuild, if it has lost its host.
                 partner:
                   type: string
                   description: The name of the pod whose role the member takes.

@@ -9,9 +9,9 @@ use super::report::Remedy;
 use crate::analysis::replay::{Progress, Replay};
 use crate::groups::{Preset, ordinal};
 use crate::model::Str;
-use crate::moves::{Move, Procedure};
+use crate::moves::{Move, Procedure, places_for};
 use crate::placement::{FailureDomains, GroupStanding, Topology, UnitKind};
-use crate::safety::{Blocker, Restriction, data_is_spare, is_lost, known_places};
+use crate::safety::{Blocker, Restriction, data_is_spare, is_lost};
 use crate::snapshot::{Member, NodeSet, PodInfo, View};
 use crate::steps::Step;
 
@@ -21,8 +21,6 @@ pub struct PendingMember<'a> {
     remedies: Remedies<'a>,
     group: GroupStanding<'a>,
     member: Member,
-    /// The nodes where it would be one member too many.
-    full: NodeSet,
 }
 
 impl<'a> PendingMember<'a> {
@@ -31,11 +29,9 @@ impl<'a> PendingMember<'a> {
         let membership = view.memberships(pod).into_iter().find(|one| one.voter)?;
         let domains = FailureDomains::of(view, &Topology::default());
         let group = GroupStanding::of(view, &domains, &membership.key)?;
-        let node = group.pods.voters().next()?.node;
-        let member = Member { pod: Arc::new(pod.clone()), node, membership };
-        let full = group.full_for(&domains, &member);
+        let member = group.stand_in_for(view, &Arc::new(pod.clone()))?;
         let remedies = Remedies::new(presets, &[], view.snapshot());
-        Some(Self { view, remedies, group, member, full })
+        Some(Self { view, remedies, group, member })
     }
 
     /// How it gets a new volume, or why it must not. Nothing checks where it then lands.
@@ -58,9 +54,7 @@ impl<'a> PendingMember<'a> {
         let nowhere = || Blocker::NoBetterPlace(pod.key.name.clone());
         let (successor, view) =
             replay.successor(&Progress::default(), pod, true).ok_or_else(nowhere)?;
-        let mut wanted = known_places(&view, &replay.domains, self.member.node);
-        wanted.intersect_with(&self.group.eligible);
-        wanted.difference_with(&self.full);
+        let wanted = places_for(&view, &replay.domains, &self.group, &self.member);
         let steered = replay.schedulers().steer(&successor, &view, &wanted, &NodeSet::default());
         if let Some(destination) = steered {
             let mut procedure = self.procedure();

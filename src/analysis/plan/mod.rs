@@ -1,6 +1,7 @@
 //! The fewest moves after which no single failure stops a database.
 
 mod planner;
+mod rebuilds;
 mod report;
 mod roles;
 #[cfg(feature = "kubernetes")]
@@ -11,12 +12,13 @@ mod trial;
 
 pub use self::report::{AtRisk, Failures, Move, Plan, Remaining};
 #[cfg(feature = "kubernetes")]
-pub(crate) use self::running::{RunningMove, as_command, no_rival};
+pub(crate) use self::running::{Objection, RunningMove};
 pub use crate::moves::Schedulers;
 
 use std::collections::BTreeSet;
 
 use self::planner::Planner;
+use self::rebuilds::Rebuilds;
 use self::report::PlanWriter;
 use crate::analysis::audit::Remedies;
 use crate::analysis::replay::Replay;
@@ -53,8 +55,19 @@ pub(super) fn roles_help(
 /// What is behind a move of a plan.
 #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
 pub(crate) enum Planned {
-    Departure(moves::Move),
-    Roles(RoleChange),
+    Departure(Box<moves::Move>),
+    Roles(Box<RoleChange>),
+}
+
+#[cfg(feature = "kubernetes")]
+impl Planned {
+    /// What a person has to agree to.
+    pub(crate) fn restrictions(&self) -> Vec<crate::safety::Restriction> {
+        match self {
+            Self::Departure(planned) => planned.restrictions.clone(),
+            Self::Roles(change) => change.restrictions(),
+        }
+    }
 }
 
 /// Plans the moves. `copy` is the same cluster a second time. The members move in it, so that it
@@ -63,8 +76,8 @@ pub fn plan(question: &PlanQuestion<'_>, copy: &mut Snapshot) -> Plan {
     plan_and_moves(question, copy, false).0
 }
 
-/// The same, with what is behind each move. Changes of roles come first, because they cost least.
-/// A database that gets one gets no other move in the same plan.
+/// The same, with what is behind each move. Changes of roles come first, because they cost least,
+/// and then rebuilds. A database that gets one of these gets no other move in the same plan.
 pub(crate) fn plan_and_moves(
     question: &PlanQuestion<'_>,
     copy: &mut Snapshot,
@@ -78,12 +91,14 @@ pub(crate) fn plan_and_moves(
     let mut changes = roles::for_safety(question.view, &domains, &today);
     roles::make(&changes, copy);
     let mut taken: BTreeSet<String> = changes.iter().map(|it| it.group.database()).collect();
+    let Rebuilds { mut moves, mut blocked } = Rebuilds::plan(question, &replay, &today, copy);
+    taken.extend(moves.iter().flat_map(|it| &it.groups).map(|key| key.database()));
     let others = today.iter().filter(|group| !taken.contains(&group.key.database()));
     let others: Vec<&GroupStanding<'_>> = others.collect();
     let mut planner = Planner::new(question, &replay, copy);
     planner.repair_all(&others);
-    let blocked = planner.obstacles();
-    let moves = planner.into_moves();
+    blocked.extend(planner.obstacles());
+    moves.extend(planner.into_moves());
     if spreads_primaries {
         taken.extend(moves.iter().flat_map(|it| &it.groups).map(|key| key.database()));
         let unmoved = others.into_iter().filter(|group| !taken.contains(&group.key.database()));

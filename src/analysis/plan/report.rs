@@ -8,11 +8,12 @@ use super::planner::Moved;
 use super::{PlanQuestion, Planned};
 use crate::analysis::audit::{self, Finding, Obstacle, Relocations, Remedies};
 use crate::analysis::replay::{Progress, Replay};
+use crate::api::moves::REBUILD;
 use crate::groups::GroupKey;
 use crate::model::Str;
 use crate::moves::{self, RoleChange};
 use crate::placement::GroupStanding;
-use crate::snapshot::View;
+use crate::snapshot::{Member, View};
 use crate::steps::{self, Step};
 
 /// The name of this JSON schema.
@@ -55,7 +56,7 @@ pub struct AtRisk {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Move {
-    /// `restart`, `newVolume`, `switchover` or `swap`.
+    /// `restart`, `newVolume`, `rebuild`, `switchover` or `swap`.
     pub kind: &'static str,
     /// In a change of roles, the pod on the node `to` that takes the role of `pod`.
     pub partner: Option<Str>,
@@ -81,7 +82,7 @@ pub struct Move {
     pub until: String,
 }
 
-/// A database that single failures still stop after the plan, or that is down.
+/// A database that single failures still stop after the plan, that is down, or that is not rebuilt.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Remaining {
@@ -120,6 +121,10 @@ impl Move {
     /// Whether `plan --apply` can make the move.
     pub(crate) fn is_automatic(&self) -> bool {
         self.waits || self.partner.is_some()
+    }
+
+    pub(crate) fn is_rebuild(&self) -> bool {
+        self.kind == REBUILD
     }
 
     fn of_roles(change: &RoleChange) -> Self {
@@ -164,7 +169,8 @@ impl PlanWriter<'_, '_> {
         afterwards: &[GroupStanding<'_>],
         blocked: &BTreeMap<GroupKey, Obstacle>,
     ) -> (Plan, Vec<Planned>) {
-        let changes = changes.into_iter().map(|it| (Move::of_roles(&it), Planned::Roles(it)));
+        let changes =
+            changes.into_iter().map(|it| (Move::of_roles(&it), Planned::Roles(it.into())));
         let (moves, planned) = changes.chain(self.moves(moves)).unzip();
         // A database can have several groups.
         let databases = self.today.iter().map(|group| (&group.key.namespace, &group.key.cluster));
@@ -190,10 +196,15 @@ impl PlanWriter<'_, '_> {
 
         let moves = moves.iter().filter_map(|Moved { groups: keys, planned }| {
             let groups = keys.iter().filter_map(|key| groups.get(key).copied());
-            let of_member =
-                groups.filter(|group| group.pods.members.contains_key(&planned.member.uid));
+            let of_member = groups.filter_map(|group| {
+                let member = match planned.is_rebuild() {
+                    true => group.stand_in_for(self.question.view, &planned.member)?,
+                    false => group.pods.members.get(&planned.member.uid)?.clone(),
+                };
+                Some((group, member))
+            });
             // Of several groups, the one that a failure stops is the reason.
-            let group = of_member.max_by_key(|group| stopping(group).len())?;
+            let (group, member) = of_member.max_by_key(|(group, _)| stopping(group).len())?;
 
             let progress = progress.entry(keys).or_insert(Some(Progress::default()));
             let is_first_there = targets.insert(&planned.to);
@@ -201,11 +212,11 @@ impl PlanWriter<'_, '_> {
                 unsettled.contains(&planned.to)
                     && !(is_first_there && self.fits_today(so_far, planned))
             });
-            let found = self.one_move(planned, group, progress);
+            let found = self.one_move(planned, group, &member, progress);
             if progress.is_none() {
                 unsettled.insert(&planned.from);
             }
-            Some((found, Planned::Departure(planned.clone())))
+            Some((found, Planned::Departure(planned.clone().into())))
         });
         moves.collect()
     }
@@ -223,9 +234,9 @@ impl PlanWriter<'_, '_> {
         &self,
         planned: &moves::Move,
         group: &GroupStanding<'_>,
+        member: &Member,
         progress: &mut Option<Progress>,
     ) -> Move {
-        let member = &group.pods.members[&planned.member.uid];
         let procedure = self.remedies.procedure(self.question.view, group, member, planned.clone());
 
         let steps = match progress.take().map(|so_far| self.replay.run(&so_far, &procedure.steps()))
@@ -243,7 +254,11 @@ impl PlanWriter<'_, '_> {
         };
 
         Move {
-            kind: if planned.new_volumes { "newVolume" } else { "restart" },
+            kind: match planned.new_volumes {
+                true if planned.is_rebuild() => REBUILD,
+                true => "newVolume",
+                false => "restart",
+            },
             partner: None,
             namespace: member.pod.key.namespace.clone(),
             pod: member.pod.key.name.clone(),
@@ -267,7 +282,9 @@ impl PlanWriter<'_, '_> {
         afterwards: &[GroupStanding<'_>],
         blocked: &BTreeMap<GroupKey, Obstacle>,
     ) -> Vec<Remaining> {
-        let left = afterwards.iter().filter(|one| one.is_down() || !stopping(one).is_empty());
+        let left = afterwards.iter().filter(|one| {
+            one.is_down() || !stopping(one).is_empty() || blocked.contains_key(&one.key)
+        });
         let left: Vec<GroupStanding<'_>> = left.cloned().collect();
         if left.is_empty() {
             return Vec::new();

@@ -1,16 +1,18 @@
 //! Checks a move of a plan against the cluster of a later moment, while it is carried out.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
-use super::{Move, PlanQuestion};
+use super::{Move, PlanQuestion, Planned};
 use crate::analysis::replay::{Progress, Replay};
 use crate::api::moves::COMMAND_LABEL;
 use crate::api::{self, MovePhase, Object};
 use crate::groups::GroupKey;
 use crate::model::{PodKey, Str};
-use crate::moves::{self, is_back, occupies_target};
+use crate::moves::{RoleChange, is_back, occupies_target};
 use crate::placement::{FailureDomains, GroupStanding};
-use crate::safety::{Blocker, Restriction, database_of};
+use crate::safety::{Blocker, Restriction, database_of, exchangeable, may_rebuild};
+use crate::snapshot::PodInfo;
 use crate::steps::{Action, Step};
 
 /// A move that has been chosen, with what its plan has counted on.
@@ -23,6 +25,8 @@ pub(crate) struct RunningMove {
     pub restrictions: Vec<Restriction>,
     /// The record that keeps others from moving a member of the same database.
     pub object: api::Move,
+    /// None if the member goes to a node.
+    pub roles: Option<RoleChange>,
     /// The uid and the node of each member of the database.
     members: BTreeSet<(Str, Str)>,
 }
@@ -45,6 +49,10 @@ pub(crate) enum Objection {
     Occupied { pod: PodKey, node: Str },
     #[error("{pod} no longer fits on {node}")]
     NoRoom { pod: Str, node: Str },
+    #[error("{0}")]
+    Unanswered(Str),
+    #[error("{0} has another role now, or lags")]
+    OtherRole(Str),
 }
 
 impl RunningMove {
@@ -52,24 +60,47 @@ impl RunningMove {
     /// `salt` makes the name of the Move unique.
     pub(crate) fn new(
         shown: &Move,
-        planned: &moves::Move,
+        planned: &Planned,
         question: &PlanQuestion<'_>,
         salt: &str,
     ) -> Option<Self> {
-        if shown.steps.iter().any(Step::is_manual) {
+        if !shown.is_automatic() {
             return None;
         }
 
-        let memberships = question.view.memberships(&planned.member);
-        let group = memberships.into_iter().find(|one| one.voter)?.key;
-        let object = as_command(planned.object(group.cluster.clone(), salt));
+        let (group, mut object, roles) = match planned {
+            Planned::Departure(planned) => {
+                let memberships = question.view.memberships(&planned.member);
+                let group = memberships.into_iter().find(|one| one.voter)?.key;
+                (group.clone(), planned.object(group.cluster, salt), None)
+            }
+            Planned::Roles(it) => (it.group.clone(), it.object(salt), Some(RoleChange::clone(it))),
+        };
+        object.metadata.labels = [(COMMAND_LABEL, "plan")].into_iter().collect();
         Some(Self {
             shown: shown.clone(),
             group,
-            restrictions: planned.restrictions.clone(),
+            restrictions: planned.restrictions(),
+            roles,
             members: members(&object, question),
             object,
         })
+    }
+
+    /// Whether the step changes the database, and cannot be taken back.
+    pub(crate) fn is_decisive(&self, step: &Step) -> bool {
+        match step.action {
+            Action::Evict { .. } | Action::ReplaceVolume { .. } => true,
+            Action::Exec => self.roles.is_some(),
+            _ => false,
+        }
+    }
+
+    /// The pod of the move, also if it is pending.
+    pub(crate) fn member(&self, question: &PlanQuestion<'_>) -> Option<Arc<PodInfo>> {
+        let snapshot = question.view.snapshot();
+        let uid = &self.object.spec.pod_uid;
+        snapshot.pod(uid).or_else(|| snapshot.groups().get(&self.group)?.waiting.get(uid)).cloned()
     }
 
     /// Whether the pod that was to leave no longer exists.
@@ -88,28 +119,31 @@ impl RunningMove {
         let domains = FailureDomains::of(view, question.topology);
         let replay = Replay::new(view, question.schedulers.kube_scheduler, question.pods)
             .with_domains(&domains);
-        let departs = |step: &Step| {
-            matches!(step.action, Action::Evict { .. } | Action::ReplaceVolume { .. })
-        };
-        if !steps.iter().any(departs) {
+        if !steps.iter().any(|step| self.is_decisive(step)) {
             return Ok(replay.check(steps)?);
         }
 
         let Move { database, pod, to, pinned, .. } = &self.shown;
         no_rival(&self.object, question, stored)?;
+        if let Some(change) = &self.roles {
+            return may_exchange(change, question, &domains);
+        }
         let is_ahead =
             |one: &&api::Move| one.spec.to == *to && occupies_target(one, view, &domains);
         if let Some(other) = other_moves(&self.object, question, stored).into_iter().find(is_ahead)
         {
             return Err(Objection::Occupied { pod: other.pod(), node: to.clone() });
         }
+        let member = self.member(question).ok_or_else(|| Objection::Changed(database.clone()))?;
+        if self.object.is_rebuild() {
+            may_rebuild(view, &domains, &member)?;
+        }
         if members(&self.object, question) != self.members {
             return Err(Objection::Changed(database.clone()));
         }
         replay.check(steps)?;
 
-        let member = view.snapshot().pod(&self.object.spec.pod_uid);
-        let successor = member.and_then(|pod| replay.successor(&Progress::default(), pod, *pinned));
+        let successor = replay.successor(&Progress::default(), &member, *pinned);
         let fits = successor
             .zip(view.nodes().find(to))
             .is_some_and(|((pod, view), node)| replay.framework.fits(&pod, &view, node));
@@ -121,14 +155,24 @@ impl RunningMove {
     }
 }
 
-/// Marks a Move as one of `plan --apply`.
-pub(crate) fn as_command(mut object: api::Move) -> api::Move {
-    object.metadata.labels = [(COMMAND_LABEL, "plan")].into_iter().collect();
-    object
+/// Fails unless the last answers show both members as they were planned.
+fn may_exchange(
+    change: &RoleChange,
+    question: &PlanQuestion<'_>,
+    domains: &FailureDomains,
+) -> Result<(), Objection> {
+    if let Some(cause) = question.view.snapshot().groups().failure_of_asking(&change.group) {
+        return Err(Objection::Unanswered(cause.clone()));
+    }
+    let now = exchangeable(question.view, domains, &change.group)?;
+    let changed = [&change.replica, &change.other].into_iter().find(|planned| {
+        !now.iter().any(|(it, seat)| it.pod.uid == planned.pod.uid && seat.is_same(&planned.seat))
+    });
+    changed.map_or(Ok(()), |member| Err(Objection::OtherRole(member.name().clone())))
 }
 
 /// Fails if another of the stored moves is at work in the same database.
-pub(crate) fn no_rival(
+fn no_rival(
     object: &api::Move,
     question: &PlanQuestion<'_>,
     stored: &[api::Move],

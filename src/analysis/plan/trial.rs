@@ -40,7 +40,7 @@ impl<'a> Trial<'a> {
     /// Puts the successor of a member on the target. Others see the room of its new volumes as
     /// taken.
     pub(super) fn make(&mut self, planned: &Move, schedulers: Schedulers<'_>) -> Option<()> {
-        let before = self.cluster.pod(&planned.member.uid)?.clone();
+        let before = self.cluster.pod(&planned.member.uid).unwrap_or(&planned.member).clone();
         let node = self.cluster.nodes().find(&planned.to)?;
         let declared = self.declared.get(&before.key)?.created_again();
         let mut pod = self.cluster.volumes.with_known_claims(PodInfo::of_object(&declared));

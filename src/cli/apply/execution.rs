@@ -1,40 +1,39 @@
-//! Takes the steps of one move. The executor decides when the member leaves, and when it is back.
+//! Takes the steps of one move, of any kind. Each step is checked against the cluster of now, and
+//! has a time limit. The executor decides when a member leaves, and when it is back.
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context, bail, ensure};
 
-use super::live::Live;
+use super::live::{Live, TimeLimit};
 use super::stored::StoredMove;
 use super::{say, subprocess};
-use crate::analysis::plan::RunningMove;
+use crate::analysis::plan::{Objection, RunningMove};
 use crate::api::{self, MovePhase, MoveStatus, Object};
 use crate::cli::cluster::warn;
 use crate::kubernetes::WriteError;
 use crate::model::Str;
-use crate::moves::{Answer, Call, Caller, Executor, Next, Observed, Output, is_back};
+use crate::moves::{Answer, Call, Caller, Executor, Next, Observed, Output, RoleChange, is_back};
 use crate::placement::FailureDomains;
 use crate::report::sentence;
 use crate::scheduler::RepairOp;
 use crate::steps::{Action, Command, Step};
 
-/// As long as the printed commands wait. A member may have to copy its data in this time.
-const WAIT_MAX: Duration = Duration::from_secs(60 * 60);
+/// How long the members may take to be ready for long enough.
+const SETTLING_MAX: Duration = Duration::from_secs(60 * 60);
 /// So much of the settling time is left to the executor, which waits for Leases meanwhile.
 const SETTLING_LEFT: Duration = Duration::from_secs(10);
-/// The shortest time between two looks at the cluster while nothing but waiting is left.
-const POLL_PAUSE: Duration = Duration::from_secs(1);
-/// A pause is this much longer than the last look took, to spare the API server of a large cluster.
-const POLL_PAUSE_FACTOR: u32 = 3;
 
 pub(super) struct Execution<'a> {
     live: &'a Live<'a>,
     running: &'a RunningMove,
     executor: Executor,
     stored: Option<StoredMove<'a>>,
-    /// Whether the member may have left.
+    /// Whether the member may have left, or may have another role.
     has_departed: bool,
+    /// That of the current step.
+    limit: TimeLimit,
     /// How many commands of the current step have succeeded.
     commands_done: usize,
     /// The nodes that this process has closed, or may have.
@@ -64,13 +63,15 @@ impl<'a> Execution<'a> {
             ),
             stored: None,
             has_departed: false,
+            limit: TimeLimit::from_now(SETTLING_MAX),
             commands_done: 0,
             closed: Vec::new(),
         }
     }
 
     /// However it ends, the nodes that it has closed are opened again, and its Move is ended.
-    pub(super) fn run(mut self) -> anyhow::Result<()> {
+    /// Returns false, with nothing changed, if the answers of now rule out a change of roles.
+    pub(super) fn run(mut self) -> anyhow::Result<bool> {
         let steps = &self.running.shown.steps;
         let pod = self.running.object.pod();
         self.begin().with_context(|| pod.to_string())?;
@@ -80,17 +81,41 @@ impl<'a> Execution<'a> {
             say("  ", &format!("Step {position}: {}", sentence(&step.text)));
 
             self.commands_done = 0;
-            if let Err(error) = self.take(step, &steps[index..]) {
-                self.give_up(&format!("{error:#}"), &steps[index..]);
-                return Err(error.context(format!("{pod}, step {position}")));
+            self.limit = TimeLimit::from_now(step.time_limit);
+            let Err(error) = self.take(step, &steps[index..]) else { continue };
+            self.store_failure(&format!("{error:#}"));
+            match &self.running.roles {
+                None => self.explain_state(&steps[index..]),
+                Some(_) if self.has_departed => {
+                    say("  ", "The roles may have changed. To go on, run the plan again.");
+                }
+                Some(_) if error.is::<Objection>() => {
+                    say("  ", &format!("Nothing was changed: {error}."));
+                    return Ok(false);
+                }
+                Some(_) => {}
             }
+            return Err(error.context(format!("{pod}, step {position}")));
         }
         self.store(&self.executor.object.status);
-        self.live.ask_again(&self.running.group)
+        // The last step of a change of roles has asked already.
+        if self.running.roles.is_none() {
+            self.live.ask_again(&self.running.group)?;
+        }
+        Ok(true)
     }
 
-    /// Waits until the members have been ready for some time, and stores the Move.
+    /// Stores the Move.
     fn begin(&mut self) -> anyhow::Result<()> {
+        if self.running.roles.is_none() {
+            self.settle()?;
+        }
+        self.stored = StoredMove::create(self.live, &self.running.object)?;
+        Ok(())
+    }
+
+    /// Waits until the members have been ready for some time.
+    fn settle(&mut self) -> anyhow::Result<()> {
         let Self { live, running, .. } = *self;
         self.poll(|_| {
             live.look(|question, objects| {
@@ -100,16 +125,17 @@ impl<'a> Execution<'a> {
                 let settled = settled.context("not all members report that they are ready")?;
                 Ok(settled <= live.now().plus(SETTLING_LEFT))
             })
-        })?;
-        // Only the answers of now show that the member is no primary.
-        live.ask_again(&running.group)?;
-        self.stored = StoredMove::create(live, &running.object)?;
-        Ok(())
+        })
     }
 
     /// `left` starts with the step.
     fn take(&mut self, step: &Step, left: &[Step]) -> anyhow::Result<()> {
         let Self { live, running, .. } = *self;
+        // Only the answers of now show which member is a primary, and which has caught up.
+        if running.is_decisive(step) {
+            live.ask_again(&running.group)?;
+            self.limit = TimeLimit::from_now(step.time_limit);
+        }
         live.look(|question, objects| Ok(running.check(left, question, &objects.moves)?))?;
 
         match &step.action {
@@ -133,10 +159,26 @@ impl<'a> Execution<'a> {
                 self.await_return()
             }
             Action::Wait { .. } | Action::Patch { .. } | Action::Exec | Action::Inspect => {
+                self.has_departed |= running.is_decisive(step);
                 self.run_commands(step)
             }
-            Action::Manual { .. } => bail!("a person has to take this step"),
+            Action::Manual { .. } => match &running.roles {
+                Some(change) => self.await_roles(change),
+                None => bail!("a person has to take this step"),
+            },
         }
+    }
+
+    /// A client can report success for an order that changes nothing, so the database is asked.
+    fn await_roles(&mut self, change: &RoleChange) -> anyhow::Result<()> {
+        let live = self.live;
+        self.poll(|_| {
+            live.ask_again(&change.group)?;
+            live.look(|question, _| Ok(change.is_done(question.view)))
+        })?;
+        let message = change.until().into();
+        self.executor.object.status = MoveStatus { phase: MovePhase::Succeeded, message };
+        Ok(())
     }
 
     /// Runs the executor until the member has left. `left` starts with the step that says how.
@@ -182,10 +224,11 @@ impl<'a> Execution<'a> {
         live.look(|question, objects| {
             running.check(steps, question, &objects.moves)?;
             let view = question.view;
+            let member = running.member(question);
             let seen = Observed {
                 view,
                 domains: &FailureDomains::of(view, question.topology),
-                member: view.snapshot().pod(&running.object.spec.pod_uid),
+                member: member.as_ref(),
                 away: &BTreeSet::new(),
                 readiness: &live.readiness.borrow(),
                 is_stored: true,
@@ -237,24 +280,32 @@ impl<'a> Execution<'a> {
         })
     }
 
-    /// Ends the Move, and says what state the database is left in.
-    fn give_up(&self, cause: &str, left: &[Step]) {
-        let api::MoveSpec { pod, from, .. } = &self.running.object.spec;
+    fn store_failure(&self, cause: &str) {
         let last = &self.executor.object.status;
         let phase = if self.has_departed { MovePhase::Failed } else { MovePhase::Cancelled };
         self.store(&MoveStatus {
             phase,
             message: format!("the command has stopped: {cause}; before, {}", last.message).into(),
         });
+    }
+
+    /// Says where the member is, and how to go on.
+    fn explain_state(&self, left: &[Step]) {
+        let api::MoveSpec { pod, from, .. } = &self.running.object.spec;
+        let from = if from.is_empty() { "its lost host" } else { from };
+        let last = &self.executor.object.status;
         if !self.has_departed {
             let retained = self.running.shown.pinned.then_some(" Its volume may be set to Retain.");
-            let state = format!("{pod} has not left {from}.{}", retained.unwrap_or_default());
+            let state = match self.running.object.is_rebuild() {
+                true => format!("{pod} still has its claim.{}", retained.unwrap_or_default()),
+                false => format!("{pod} has not left {from}.{}", retained.unwrap_or_default()),
+            };
             return say("  ", &format!("{state} To go on, run the plan again."));
         }
 
         let verb = if last.phase == MovePhase::Evicting { "may have" } else { "has" };
         let data = match self.running.shown.pinned {
-            true => "Its claim may be deleted, and its old volume is kept.",
+            true => "Its claim may be gone already, and its old volume is kept.",
             false => "Its controller creates it again.",
         };
         let invocation = self.live.args.scope.invocation();
@@ -303,20 +354,13 @@ impl<'a> Execution<'a> {
         &mut self,
         mut is_done: impl FnMut(&mut Self) -> anyhow::Result<bool>,
     ) -> anyhow::Result<()> {
-        let start = Instant::now();
-        loop {
-            let look = Instant::now();
-            if is_done(self)? {
-                return Ok(());
-            }
-            ensure!(start.elapsed() < WAIT_MAX, "not done after an hour");
-            self.live.pause(POLL_PAUSE.max(look.elapsed() * POLL_PAUSE_FACTOR))?;
-        }
+        let Self { live, limit, .. } = *self;
+        live.wait(&limit, || is_done(self))
     }
 
     fn run_commands(&mut self, step: &Step) -> anyhow::Result<()> {
         while let Some(command) = step.commands.get(self.commands_done) {
-            subprocess::run(command, self.live)?;
+            subprocess::run(command, self.live, &self.limit)?;
             self.commands_done += 1;
         }
         Ok(())

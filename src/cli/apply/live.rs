@@ -1,6 +1,6 @@
-//! The running cluster, which is read again for each decision.
+//! The running cluster, which is listed for each decision, and watched during a wait.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -14,13 +14,16 @@ use crate::cli::cluster::ask::ask as ask_databases;
 use crate::cli::planning::{PlanArgs, ask};
 use crate::framework::Registry;
 use crate::groups::{Catalogue, GroupKey, Preset};
-use crate::kubernetes::{LeftOut, Reach, Session, list_objects};
+use crate::kubernetes::{Changes, LeftOut, Listing, Reach, Session, list_objects};
 use crate::model;
 use crate::safety::Readiness;
 use crate::snapshot::Snapshot;
+use crate::waiting::in_words;
 
 /// How soon a signal is noticed.
 pub(super) const SHORT_PAUSE: Duration = Duration::from_millis(50);
+/// The time between two looks during a wait.
+const WAIT_PAUSE: Duration = Duration::from_secs(1);
 
 pub(super) struct Live<'a> {
     pub session: Session,
@@ -34,6 +37,29 @@ pub(super) struct Live<'a> {
     answers: RefCell<Vec<Answer>>,
     /// What all looks so far have shown.
     pub readiness: RefCell<Readiness>,
+    is_waiting: Cell<bool>,
+    /// The cluster at the last look of this wait.
+    watched: Cell<Option<(Listing, Changes)>>,
+}
+
+/// The time that a step may take.
+#[derive(Clone, Copy)]
+pub(super) struct TimeLimit {
+    start: Instant,
+    length: Duration,
+}
+
+impl TimeLimit {
+    pub(super) fn from_now(length: Duration) -> Self {
+        Self { start: Instant::now(), length }
+    }
+
+    /// Fails once the time is over.
+    pub(super) fn check(&self) -> anyhow::Result<()> {
+        let length = in_words(self.length.as_secs());
+        ensure!(self.start.elapsed() < self.length, "not done after {length}");
+        Ok(())
+    }
 }
 
 impl<'a> Live<'a> {
@@ -46,10 +72,18 @@ impl<'a> Live<'a> {
         let session = Session::start(args.scope.cluster.connection()?)?;
         let selected = first.view.snapshot().selected.clone();
         let presets = first.presets.to_vec();
-        let readiness = RefCell::default();
-        let answers = RefCell::new(answers.to_vec());
-        let start = Instant::now();
-        Ok(Self { session, args, registry, presets, selected, start, answers, readiness })
+        Ok(Self {
+            session,
+            args,
+            registry,
+            presets,
+            selected,
+            start: Instant::now(),
+            answers: RefCell::new(answers.to_vec()),
+            readiness: RefCell::default(),
+            is_waiting: Cell::default(),
+            watched: Cell::default(),
+        })
     }
 
     pub(super) fn now(&self) -> model::Instant {
@@ -62,10 +96,8 @@ impl<'a> Live<'a> {
         answer: impl FnOnce(&PlanQuestion<'_>, &Objects) -> anyhow::Result<T>,
     ) -> anyhow::Result<T> {
         self.stop_if_interrupted()?;
-        let connection = self.args.scope.cluster.connection()?;
-        let mut listed = list_objects(connection, Reach::Whole, self.registry.presets())
-            .context("failed to read the cluster")?
-            .cluster;
+        let (mut listing, changes) = self.read()?;
+        let listed = &mut listing.cluster;
         listed.objects.answers.clone_from(&self.answers.borrow());
         let mut now = self.snapshot(&listed.objects)?;
         let forbidden = listed.left_out.iter().filter(|kind| kind.is_forbidden());
@@ -79,8 +111,29 @@ impl<'a> Live<'a> {
             ask(self.args, self.registry, &self.presets, &now, &objects.pods, |question| {
                 answer(question, objects)
             })?;
+        self.watched.set(changes.map(|changes| (listing, changes)));
         self.stop_if_interrupted()?;
         Ok(result)
+    }
+
+    /// Repeats a check until it passes. Only its first look lists the cluster, and so sees all
+    /// earlier writes.
+    pub(super) fn wait(
+        &self,
+        limit: &TimeLimit,
+        mut is_done: impl FnMut() -> anyhow::Result<bool>,
+    ) -> anyhow::Result<()> {
+        self.is_waiting.set(true);
+        let result = (|| {
+            while !is_done()? {
+                limit.check()?;
+                self.pause(WAIT_PAUSE)?;
+            }
+            Ok(())
+        })();
+        self.is_waiting.set(false);
+        self.watched.take();
+        result
     }
 
     /// Replaces the answers of one database, if it was asked before.
@@ -130,6 +183,19 @@ impl<'a> Live<'a> {
     pub(super) fn stop_if_interrupted(&self) -> anyhow::Result<()> {
         ensure!(!self.session.is_interrupted(), "interrupted");
         Ok(())
+    }
+
+    fn read(&self) -> anyhow::Result<(Listing, Option<Changes>)> {
+        if let Some((mut listing, changes)) = self.watched.take()
+            && changes.apply_to(&mut listing.cluster.objects)
+        {
+            return Ok((listing, Some(changes)));
+        }
+        let connection = self.args.scope.cluster.connection()?;
+        let listing = list_objects(connection, Reach::Whole, self.registry.presets());
+        let listing = listing.context("failed to read the cluster")?;
+        let changes = self.is_waiting.get().then(|| self.session.watch(&listing));
+        Ok((listing, changes))
     }
 
     /// Does not repeat the warnings of the first plan.

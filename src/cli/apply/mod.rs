@@ -2,7 +2,6 @@
 
 mod execution;
 mod live;
-mod roles;
 mod stored;
 mod subprocess;
 
@@ -23,18 +22,11 @@ use crate::analysis::plan::{Move, Plan, PlanQuestion, Planned, RunningMove};
 use crate::api::answer::Answer;
 use crate::framework::Registry;
 use crate::model::all_of;
-use crate::moves::RoleChange;
 use crate::report::sentence;
 use crate::safety::Restriction;
 
 /// The number of pods or databases that a message names.
 const NAMES_SHOWN_MAX: usize = 5;
-
-/// A move that needs no person to take a step.
-enum Chosen {
-    Departure(Box<RunningMove>),
-    Roles(Box<RoleChange>),
-}
 
 /// Plans again after each move, because a pod can land on another node than expected. It makes no
 /// more moves than the plan that the user has seen.
@@ -48,7 +40,7 @@ pub(super) fn run(
 ) -> anyhow::Result<ExitCode> {
     let automatic = shown.moves.iter().zip(moves).filter(|(one, _)| one.is_automatic());
     let restricted = automatic.filter_map(|(Move { namespace, pod, .. }, planned)| {
-        let risks = Some(restrictions(planned)).filter(|risks| !risks.is_empty())?;
+        let risks = Some(planned.restrictions()).filter(|risks| !risks.is_empty())?;
         Some(format!("{namespace}/{pod} ({})", Restriction::clause(&risks)))
     });
     let restricted: Vec<_> = restricted.collect();
@@ -81,63 +73,52 @@ fn apply(live: &Live<'_>, shown: &Plan, yes: bool) -> anyhow::Result<bool> {
     let position = |database: &String| {
         shown.moves.iter().position(|one| one.database == *database).unwrap_or(total)
     };
+    // A rebuild is made only if it was shown, and no other move takes its place.
+    let is_expected = |one: &Move| {
+        let mut rebuilds = shown.moves.iter().filter(|it| it.is_rebuild());
+        match one.is_rebuild() {
+            true => rebuilds.any(|it| (&it.namespace, &it.pod) == (&one.namespace, &one.pod)),
+            false => rebuilds.all(|it| it.database != one.database),
+        }
+    };
 
     loop {
         let (plan, next) = live.plan(|plan, moves, question| {
             let all = plan.moves.iter().zip(moves);
-            let left = all.filter(|(one, _)| !skipped.contains(&one.database));
+            let left = all.filter(|(one, _)| !skipped.contains(&one.database) && is_expected(one));
             let (shown, planned) = left.min_by_key(|(one, _)| position(&one.database))?;
             let salt = jiff::Timestamp::now().to_string();
-            let chosen = match planned {
-                Planned::Departure(planned) => RunningMove::new(shown, planned, question, &salt)
-                    .map(|running| Chosen::Departure(running.into())),
-                Planned::Roles(change) => Some(Chosen::Roles(change.clone().into())),
-            };
-            Some((shown.clone(), chosen, restrictions(planned)))
+            Some((shown.clone(), RunningMove::new(shown, planned, question, &salt)))
         })?;
-        let Some((planned, chosen, risks)) = next.filter(|_| made < total) else {
+        let Some((planned, running)) = next.filter(|_| made < total) else {
             return Ok(summarize(&plan, made));
         };
 
         let Move { namespace, pod, from, to, database, text, .. } = &planned;
-        let Some(chosen) = chosen else {
+        let Some(running) = running else {
             begin(&format!("Skipping {database}: a person has to move {pod}."));
             skipped.insert(planned.database);
             continue;
         };
 
-        let what = match &chosen {
-            Chosen::Departure(_) => format!("{namespace}/{pod} from {from} to {to}"),
-            Chosen::Roles(change) => format!("in {}, {text}", change.group.database()),
+        let what = match &running.roles {
+            Some(change) => format!("in {}, {text}", change.group.database()),
+            None if planned.is_rebuild() => format!("rebuild {namespace}/{pod} on {to}"),
+            None => format!("{namespace}/{pod} from {from} to {to}"),
         };
         begin(&format!("Move {} of {total}: {what}.", made + 1));
-        if !risks.is_empty() && !yes && !agrees(live, &sentence(text))? {
+        if !running.restrictions.is_empty() && !yes && !agrees(live, &sentence(text))? {
             say("", &format!("Skipping {database}."));
             skipped.insert(planned.database);
             continue;
         }
 
-        match chosen {
-            Chosen::Departure(running) => Execution::new(live, &running).run()?,
-            Chosen::Roles(change) => {
-                let is_made = roles::change(live, &change)?;
-                // Only a cluster with shards needs more than one change.
-                if !is_made || !change.replica.seat.is_in_cluster() {
-                    skipped.insert(planned.database);
-                }
-                if !is_made {
-                    continue;
-                }
-            }
+        let is_made = Execution::new(live, &running).run()?;
+        // Only a cluster with shards needs more than one change of roles.
+        if !is_made || running.roles.is_some_and(|change| !change.replica.seat.is_in_cluster()) {
+            skipped.insert(planned.database);
         }
-        made += 1;
-    }
-}
-
-fn restrictions(planned: &Planned) -> Vec<Restriction> {
-    match planned {
-        Planned::Departure(planned) => planned.restrictions.clone(),
-        Planned::Roles(change) => change.restrictions(),
+        made += usize::from(is_made);
     }
 }
 

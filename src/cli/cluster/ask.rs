@@ -35,10 +35,10 @@ struct Request<'a> {
 }
 
 /// Why a command in a pod has not succeeded.
-pub(in crate::cli) struct Failure {
+struct Failure {
     /// None if kubectl had to be ended.
     code: Option<i32>,
-    pub cause: String,
+    cause: String,
 }
 
 /// Asks all members of the selected databases. `connection` has the flags for kubectl.
@@ -76,17 +76,7 @@ pub(in crate::cli) fn ask(
 impl Request<'_> {
     fn send(&self, connection: &[String]) -> io::Result<Answer> {
         let time = Timestamp::now();
-        let run = |words: &[&str]| exec(&self.pod.key, &self.container, words, connection);
-        let Question { without_shell, .. } = self.question;
-        let lacks_shell = |failure: &Failure| failure.code.is_some_and(|it| it != Question::FAILED);
-        let result = match self.has_node.then(|| run(&["sh", "-c", &self.question.script()])) {
-            Some(Ok(Err(it))) if lacks_shell(&it) && !without_shell.is_empty() => {
-                run(without_shell)?
-            }
-            Some(result) => result?,
-            None => Err(Failure { code: None, cause: "it has no node".to_owned() }),
-        };
-        let reply = result.map_or_else(|failure| Reply::Error(failure.cause), Reply::Output);
+        let reply = if self.has_node { self.reply(connection)? } else { Reply::Pending {} };
         Ok(Answer {
             namespace: self.group.namespace.clone(),
             database: self.group.cluster.clone(),
@@ -96,10 +86,21 @@ impl Request<'_> {
             reply,
         })
     }
+
+    fn reply(&self, connection: &[String]) -> io::Result<Reply> {
+        let run = |words: &[&str]| exec(&self.pod.key, &self.container, words, connection);
+        let Question { without_shell, .. } = self.question;
+        let lacks_shell = |failure: &Failure| failure.code.is_some_and(|it| it != Question::FAILED);
+        let result = match run(&["sh", "-c", &self.question.script()])? {
+            Err(it) if lacks_shell(&it) && !without_shell.is_empty() => run(without_shell)?,
+            result => result,
+        };
+        Ok(result.map_or_else(|failure| Reply::Error(failure.cause), Reply::Output))
+    }
 }
 
 /// Runs a command in a container, and returns its output. The outer error is kubectl's own.
-pub(in crate::cli) fn exec(
+fn exec(
     pod: &PodKey,
     container: &str,
     words: &[&str],

@@ -80,7 +80,7 @@ impl ConnectionArgs {
         progress::phase("Reading the cluster");
 
         let reach = Reach::AtLeast(namespace.unwrap_or(connection.namespace()));
-        let Listing { cluster, only_namespace, versions } =
+        let Listing { cluster, only_namespace, versions, .. } =
             list_objects(connection, reach, &crate::cli::preset_files::presets())?;
         let mut objects = cluster.objects;
 

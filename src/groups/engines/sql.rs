@@ -33,8 +33,10 @@ pub(super) const POSTGRESQL: Engine = Engine {
     ]),
     suffixes: ROLES,
     needs: postgresql,
-    questions: |server| {
-        if is_patroni(server) { server.asking(&roles::PATRONI) } else { Vec::new() }
+    questions: |server| match server.label("cnpg.io/podRole") {
+        "instance" => server.asking(&roles::CLOUDNATIVE_PG),
+        _ if is_patroni(server) => server.asking(&roles::PATRONI),
+        _ => Vec::new(),
     },
     ..engine(Restart::Primary)
 };

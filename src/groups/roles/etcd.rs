@@ -1,16 +1,16 @@
-//! Asks etcd which of its members vote.
+//! Asks etcd which of its members vote, and which id a pending one has.
 
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
-use super::{Amendment, Question, Role, Said, agreed, each, quoted};
+use super::{Amendment, Client, Question, Role, Said, agreed, each, quoted};
 use crate::groups::engines::NO_LEARNER;
 use crate::groups::terms::Counting;
 
 /// etcdctl gets the address and the certificates of the server, from its variables or its flags.
 /// `ETCD_ROOT_PASSWORD` is that of the Bitnami chart.
-const SCRIPT: &str = r#"
+const CLIENT: &str = r#"
 set -f
 flag() {
   previous=
@@ -30,19 +30,36 @@ export ETCDCTL_KEY="${ETCDCTL_KEY:-${ETCD_KEY_FILE:-$(flag key-file)}}"
 password=$([ ! -r "${ETCD_ROOT_PASSWORD_FILE:-}" ] || cat "$ETCD_ROOT_PASSWORD_FILE")
 password=${password:-${ETCD_ROOT_PASSWORD:-}}
 [ -z "$password" ] || export ETCDCTL_USER="${ETCDCTL_USER:-root:$password}"
+"#;
+
+const SCRIPT: &str = r#"
 $limit etcdctl member list --write-out=json 2>/dev/null ||
   $limit etcdctl endpoint status --write-out=json || failed
 "#;
 
-pub(in crate::groups) const ETCD: Question = Question {
+pub(crate) const ETCDCTL: Client = Client {
+    program: "etcdctl",
+    script: &[CLIENT, r#"$limit etcdctl "$@" || failed"#],
+    needs_script: false,
+};
+
+pub(crate) const ETCD: Question = Question {
     name: "etcd",
     title: "etcdctl member list",
     engine: "etcd",
-    script: &[SCRIPT],
+    script: &[CLIENT, SCRIPT],
     without_shell: &["etcdctl", "member", "list", "--write-out=json"],
     settles: Some(NO_LEARNER),
     read,
 };
+
+/// The place of a pending pod among the members.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Vacancy {
+    /// None if the member has been removed already.
+    pub old_id: Option<u64>,
+    pub peer_url: String,
+}
 
 /// A learner refuses to list the members, so it answers with its own status.
 #[derive(Deserialize)]
@@ -58,7 +75,7 @@ struct Header {
     member_id: u64,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, PartialEq)]
 struct Member {
     #[serde(rename = "ID")]
     id: u64,
@@ -66,6 +83,8 @@ struct Member {
     name: String,
     #[serde(default, rename = "isLearner")]
     is_learner: bool,
+    #[serde(default, rename = "peerURLs")]
+    peer_urls: Vec<String>,
 }
 
 #[derive(Deserialize)]
@@ -87,31 +106,56 @@ impl Output {
         }
     }
 
-    /// The name of each member, and whether it votes.
-    fn members(&self) -> Option<BTreeMap<u64, (&str, bool)>> {
+    fn members(&self) -> Option<BTreeMap<u64, &Member>> {
         let Self::List { members, .. } = self else { return None };
-        Some(members.iter().map(|it| (it.id, (&*it.name, !it.is_learner))).collect())
+        Some(members.iter().map(|member| (member.id, member)).collect())
     }
 }
 
-fn read(all: &[Said<'_>]) -> Result<Vec<Role>, String> {
+fn read(all: &[Said<'_>], pending: &[&str]) -> Result<Vec<Role>, String> {
     let outputs: Vec<Output> = each(all, |said| serde_json::from_str(said.text).ok())?;
     let lists = all.iter().zip(&outputs).filter_map(|(said, it)| Some((*said, it.members()?)));
     let (listing, lists): (Vec<_>, Vec<_>) = lists.unzip();
-    let mut members = agreed(&listing, lists)?;
+    let mut others = agreed(&listing, lists)?;
 
-    let voters = members.values().filter(|(_, votes)| *votes).count();
+    let voters = others.values().filter(|member| !member.is_learner).count();
     let amendment = Amendment::new(Counting::ByRule, format!("{voters} of its members vote"));
-    let roles = all.iter().zip(&outputs).map(|(said, output)| {
+    let answered = all.iter().zip(&outputs).map(|(said, output)| {
         let unlisted = || format!("{} has not answered as a member of its own", said.pod);
-        let (_, votes) = members.remove(&output.id()).ok_or_else(unlisted)?;
-        Ok(Role { amendment: Some(Amendment { votes, ..amendment.clone() }), ..Role::default() })
+        Ok((said.pod, others.remove(&output.id()).ok_or_else(unlisted)?))
     });
-    let roles = roles.collect::<Result<Vec<_>, String>>()?;
-    match members.into_iter().find(|(_, (_, votes))| *votes) {
-        Some((id, (name, _))) => {
+    let answered = answered.collect::<Result<Vec<_>, String>>()?;
+    let role = |votes, vacancy| {
+        let amendment = Some(Amendment { votes, ..amendment.clone() });
+        Role { amendment, vacancy, ..Role::default() }
+    };
+    let mut roles: Vec<Role> = answered.iter().map(|(_, it)| role(!it.is_learner, None)).collect();
+
+    for pod in pending {
+        // A member that was added and has never started has no name.
+        let url = peer_url(pod, &answered);
+        let is_own = |it: &&Member| it.name == *pod || it.peer_urls == url.as_slice();
+        let old = others.values().copied().find(is_own).and_then(|it| others.remove(&it.id));
+        let vacancy = url.filter(|url| old.is_none_or(|old| old.peer_urls == [url.as_str()]));
+        let vacancy = vacancy.map(|peer_url| Vacancy { old_id: old.map(|it| it.id), peer_url });
+        roles.push(role(old.is_none_or(|old| !old.is_learner), vacancy));
+    }
+    match others.into_values().find(|member| !member.is_learner) {
+        Some(Member { id, name, .. }) => {
             Err(format!("the member {id:x} ({}) votes, but is none of its pods", quoted(name)))
         }
         None => Ok(roles),
     }
+}
+
+/// The peer URL of a pod, if those of all others differ only by the names of their pods.
+fn peer_url(pod: &str, others: &[(&str, &Member)]) -> Option<String> {
+    let mut urls = others.iter().map(|(other, member)| {
+        let [url] = member.peer_urls.as_slice() else { return None };
+        let (scheme, address) = url.split_once("://")?;
+        let rest = address.strip_prefix(other).filter(|rest| rest.starts_with(['.', ':']))?;
+        ["http", "https"].contains(&scheme).then(|| format!("{scheme}://{pod}{rest}"))
+    });
+    let first = urls.next()??;
+    urls.all(|url| url.as_ref() == Some(&first)).then_some(first)
 }

@@ -1,6 +1,7 @@
 //! The roles that databases have reported. Each engine has a file with its questions and their
-//! parsers. A database has roles only if all its members have answered, and agree.
+//! parsers. A database has roles only if all its members with a node have answered, and agree.
 
+mod cloudnative_pg;
 mod etcd;
 mod patroni;
 mod redis;
@@ -10,18 +11,20 @@ mod tests;
 
 use std::collections::BTreeMap;
 
-pub(super) use self::etcd::ETCD;
-pub(super) use self::patroni::PATRONI;
+pub(super) use self::cloudnative_pg::CLOUDNATIVE_PG;
+pub(crate) use self::etcd::{ETCD, ETCDCTL, Vacancy};
+pub(crate) use self::patroni::PATRONI;
 pub(crate) use self::redis::REDIS_CLUSTER;
 pub(super) use self::redis::{REDIS_REPLICATION, SENTINEL};
-pub(crate) use self::seat::Seat;
+pub(crate) use self::seat::{Client, Control, Seat};
 use super::need::Need;
 use super::terms::{Counting, Fact};
 use super::{Restart, Rule};
 use crate::api::answer::{Answer, Reply};
 use crate::model::{PodKey, Str, plain};
 
-const QUESTIONS: [&Question; 5] = [&ETCD, &PATRONI, &REDIS_CLUSTER, &REDIS_REPLICATION, &SENTINEL];
+const QUESTIONS: [&Question; 6] =
+    [&CLOUDNATIVE_PG, &ETCD, &PATRONI, &REDIS_CLUSTER, &REDIS_REPLICATION, &SENTINEL];
 
 /// A cause quotes so many characters of an answer.
 const QUOTED_MAX: usize = 200;
@@ -48,9 +51,12 @@ pub(crate) struct Question {
     pub without_shell: &'static [&'static str],
     /// The assumption that the answers replace.
     settles: Option<&'static str>,
-    /// Returns a role for each answer, in the same order.
-    read: fn(&[Said<'_>]) -> Result<Vec<Role>, String>,
+    read: Read,
 }
+
+/// Takes the answers, and the names of the pending pods. Returns a role for each answer, in the
+/// same order. Roles for the pending pods may follow.
+type Read = fn(&[Said<'_>], &[&str]) -> Result<Vec<Role>, String>;
 
 /// The output of the client in one pod.
 #[derive(Clone, Copy)]
@@ -71,6 +77,8 @@ pub(super) struct Role {
     pub is_complete: bool,
     /// None if Quorate cannot change the role, or if the member lags.
     pub seat: Option<Seat>,
+    /// Only a pending member of etcd has one.
+    pub vacancy: Option<Vacancy>,
 }
 
 #[derive(Clone, Debug)]
@@ -101,15 +109,26 @@ impl Question {
 
     /// Whether the answers say more than which pod is the primary.
     pub fn settles_assumptions(&self) -> bool {
-        self.name != REDIS_REPLICATION.name
+        ![REDIS_REPLICATION.name, CLOUDNATIVE_PG.name].contains(&self.name)
     }
 
+    /// The answers of pending pods come last.
     fn roles(&self, answers: &[&Answer]) -> Result<Vec<Role>, String> {
-        let said = answers.iter().map(|Answer { pod, reply, .. }| match reply {
-            Reply::Output(text) => Ok(Said { pod, text }),
-            Reply::Error(cause) => Err(format!("{pod} has not answered: {}", quoted(cause))),
-        });
-        let mut roles = (self.read)(&said.collect::<Result<Vec<_>, _>>()?)?;
+        let mut said = Vec::new();
+        let mut pending = Vec::new();
+        for Answer { pod, reply, .. } in answers {
+            match reply {
+                Reply::Output(text) => said.push(Said { pod, text }),
+                Reply::Error(cause) => {
+                    return Err(format!("{pod} has not answered: {}", quoted(cause)));
+                }
+                Reply::Pending {} => pending.push(&**pod),
+            }
+        }
+        if said.is_empty() {
+            return Err("none of its pods has a node".to_owned());
+        }
+        let mut roles = (self.read)(&said, &pending)?;
 
         let time = answers.iter().map(|answer| answer.time).min().unwrap_or_default();
         let source = Some(Str::from(format!("{} at {time:.0}", self.title)));
@@ -141,7 +160,8 @@ impl Roles {
         let mut roles = Self::default();
         for ((database, name), answers) in asked {
             let Some(question) = QUESTIONS.iter().find(|it| it.name == name) else { continue };
-            let answers: Vec<&Answer> = answers.into_values().collect();
+            let mut answers: Vec<&Answer> = answers.into_values().collect();
+            answers.sort_by_key(|answer| matches!(answer.reply, Reply::Pending {}));
             match question.roles(&answers) {
                 Ok(found) => {
                     for (answer, role) in answers.iter().zip(found) {
@@ -165,6 +185,14 @@ impl Roles {
 
     pub fn seat(&self, pod: &PodKey) -> Option<&Seat> {
         self.of_pod.get(pod)?.iter().find_map(|role| role.seat.as_ref())
+    }
+
+    pub fn vacancy(&self, pod: &PodKey) -> Option<&Vacancy> {
+        self.of_pod.get(pod)?.iter().find_map(|role| role.vacancy.as_ref())
+    }
+
+    pub fn has(&self, pod: &PodKey) -> bool {
+        self.of_pod.contains_key(pod)
     }
 
     /// Gives each of two members the role of the other.
@@ -198,6 +226,11 @@ impl Said<'_> {
     fn field(&self, key: &str) -> Option<&str> {
         self.text.lines().find_map(|line| Some(line.strip_prefix(key)?.strip_prefix(':')?.trim()))
     }
+}
+
+/// Fails if a pod is pending.
+fn all_have_answered(pending: &[&str]) -> Result<(), String> {
+    pending.first().map_or(Ok(()), |pod| Err(format!("{pod} has not answered: it has no node")))
 }
 
 /// What each of the pods says, in the same order.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::seat::Control;
+use super::seat::{Client, Control};
 use super::{Amendment, Question, Role, Said, Seat, agreed, each, failover};
 use crate::groups::engines::ASYNCHRONOUS;
 use crate::groups::terms::Counting;
@@ -24,9 +24,6 @@ done
 fail() { echo "patronictl $1 has failed: run it in the pod to see why" >&2; exit 9; }
 "#;
 
-/// Patroni's own figure for the lag is rounded to megabytes and seconds old, and an older Patroni
-/// shows a replica without a connection as running. So the primary names the replicas that replay
-/// within a second what it has written. If psql fails, none is known to have caught up.
 const SCRIPT: &str = r#"
 configuration=$($limit patronictl show-config 2>/dev/null) || fail show-config
 while IFS= read -r line; do
@@ -38,9 +35,18 @@ $configuration
 END
 $limit patronictl list --format json 2>/dev/null || fail list
 ! { pg_isready || pg_isready -h 127.0.0.1; } >/dev/null 2>&1 || echo accepts:yes
+"#;
+
+/// Patroni's own figure for the lag is rounded to megabytes and seconds old, and an older Patroni
+/// shows a replica without a connection as running. So the primary names the replicas that replay
+/// within a second what it has written. If psql fails, none is known to have caught up.
+pub(super) const REPLICATION: &str = r#"
 export PGPASSWORD="${PATRONI_SUPERUSER_PASSWORD:-${PGPASSWORD_SUPERUSER:-${PGPASSWORD:-}}}"
 $limit psql -XAtqw -v ON_ERROR_STOP=1 -d postgres 2>/dev/null \
   -U "${PATRONI_SUPERUSER_USERNAME:-${PGUSER_SUPERUSER:-postgres}}" <<'END' || true
+select 'primary:' || (not pg_is_in_recovery());
+select 'streams:' || (not pg_is_in_recovery()
+  or exists (select from pg_stat_wal_receiver where status = 'streaming'));
 select pg_current_wal_flush_lsn() as written \gset
 select pg_sleep(1);
 select 'caught-up:' || application_name from pg_stat_replication
@@ -49,17 +55,21 @@ END
 "#;
 
 /// The primary shuts down cleanly, and sends its replicas all that it has written.
-const CONTROL: Control = Control {
-    client: "patronictl",
-    script: &["order=$*", CLIENT, "$limit patronictl $order >/dev/null 2>&1 || fail switchover"],
+const CONTROL: Control = Control::Client {
+    client: Client {
+        program: "patronictl",
+        script: &["order=$*", CLIENT, GIVE_ORDER],
+        needs_script: true,
+    },
     take_over: |name| ["switchover", "--candidate", name, "--force"].map(String::from).into(),
 };
+const GIVE_ORDER: &str = "$limit patronictl $order >/dev/null 2>&1 || fail switchover";
 
-pub(in crate::groups) const PATRONI: Question = Question {
+pub(crate) const PATRONI: Question = Question {
     name: "patroni",
     title: "patronictl",
     engine: "postgresql",
-    script: &[CLIENT, SCRIPT],
+    script: &[CLIENT, SCRIPT, REPLICATION],
     without_shell: &[],
     settles: Some(ASYNCHRONOUS),
     read,
@@ -164,7 +174,12 @@ impl Member {
     }
 }
 
-fn read(all: &[Said<'_>]) -> Result<Vec<Role>, String> {
+/// The replicas that a primary names in its answer to [`REPLICATION`].
+pub(super) fn caught_up<'a>(primary: &Said<'a>) -> Vec<&'a str> {
+    primary.text.lines().filter_map(|line| line.strip_prefix("caught-up:")).collect()
+}
+
+fn read(all: &[Said<'_>], _pending: &[&str]) -> Result<Vec<Role>, String> {
     let view = agreed(all, each(all, View::parse)?)?;
     if let Some(said) = all.iter().find(|said| !view.members.contains_key(said.pod)) {
         return Err(format!("Patroni has no member {}", said.pod));
@@ -182,9 +197,11 @@ fn read(all: &[Said<'_>]) -> Result<Vec<Role>, String> {
     // leader, it shows nothing.
     let accepts = |pod: &str| all.iter().any(|it| it.pod == pod && it.field("accepts").is_some());
     candidates.retain(|pod| is_pod(pod) && (accepts(pod) || !accepts(leader)));
+    // It shows the same for a standby that has diverged, and cannot follow the leader.
+    let cut_off = all.iter().filter(|said| said.field("streams") == Some("false"));
+    candidates.retain(|pod| cut_off.clone().all(|said| said.pod != *pod));
     let need = failover(leader, &candidates);
-    let lines = all.iter().filter(|said| said.pod == leader).flat_map(|said| said.text.lines());
-    let caught_up: Vec<&str> = lines.filter_map(|line| line.strip_prefix("caught-up:")).collect();
+    let caught_up = all.iter().find(|said| said.pod == leader).map(caught_up).unwrap_or_default();
     let roles = all.iter().map(|said| {
         let is_primary = said.pod == leader;
         let counts = is_primary || candidates.contains(&said.pod);
@@ -192,7 +209,6 @@ fn read(all: &[Said<'_>]) -> Result<Vec<Role>, String> {
             is_primary,
             amendment: Some(view.amendment()),
             needs: Vec::from_iter(counts.then(|| need.clone())),
-            is_complete: false,
             seat: (is_primary || caught_up.contains(&said.pod)).then_some(Seat {
                 control: &CONTROL,
                 shard: 0,
@@ -200,6 +216,7 @@ fn read(all: &[Said<'_>]) -> Result<Vec<Role>, String> {
                 may_lead: counts,
                 master_id: None,
             }),
+            ..Role::default()
         }
     });
     Ok(roles.collect())

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use super::seat::Control;
-use super::{Amendment, Question, Role, Said, Seat, agreed, each, failover};
+use super::seat::{Client, Control};
+use super::{Amendment, Question, Role, Said, Seat, agreed, all_have_answered, each, failover};
 use crate::groups::Rule;
 use crate::groups::engines::CHANGE_PAIRS;
 use crate::groups::need::Need;
@@ -77,9 +77,12 @@ pub(in crate::groups) const SENTINEL: Question = Question {
 
 /// Without FORCE or TAKEOVER, a master pauses its clients until the replica has all writes.
 /// Sentinel has no such order: its failover loses the writes of clients that stay connected.
-const CONTROL: Control = Control {
-    client: "redis-cli",
-    script: &["order=$*; set --\n", OF_SERVER, CLIENT, GIVE_ORDER],
+const CONTROL: Control = Control::Client {
+    client: Client {
+        program: "redis-cli",
+        script: &["order=$*; set --\n", OF_SERVER, CLIENT, GIVE_ORDER],
+        needs_script: true,
+    },
     take_over: |_| ["cluster", "failover"].map(String::from).into(),
 };
 const GIVE_ORDER: &str = r#"answer=$("$@" $order) || failed
@@ -142,7 +145,8 @@ fn is_connected(said: &Said<'_>) -> bool {
     said.field("master_link_status").is_none_or(|status| status == "up")
 }
 
-fn cluster(all: &[Said<'_>]) -> Result<Vec<Role>, String> {
+fn cluster(all: &[Said<'_>], pending: &[&str]) -> Result<Vec<Role>, String> {
+    all_have_answered(pending)?;
     let views = each(all, View::parse)?;
     let ids: Vec<(&str, bool)> = views.iter().map(|it| (it.myself, it.may_fail_over)).collect();
     let pods: BTreeMap<&str, &str> = ids.iter().zip(all).map(|(id, it)| (id.0, it.pod)).collect();
@@ -226,7 +230,8 @@ fn requirement(mut need: Need, size: usize, fact: String) -> Need {
     need.with(Fact::read(fact, ""))
 }
 
-fn replication(all: &[Said<'_>]) -> Result<Vec<Role>, String> {
+fn replication(all: &[Said<'_>], pending: &[&str]) -> Result<Vec<Role>, String> {
+    all_have_answered(pending)?;
     let are_masters = each(all, |said| Some(said.field("role")? == "master"))?;
     let servers = || all.iter().zip(are_masters.iter().copied());
     let masters: Vec<&str> = servers().filter(|it| it.1).map(|(said, _)| said.pod).collect();
@@ -250,7 +255,8 @@ fn replication(all: &[Said<'_>]) -> Result<Vec<Role>, String> {
 }
 
 /// A failover needs the quorum, and a majority of all sentinels that were ever seen.
-fn sentinels(all: &[Said<'_>]) -> Result<Vec<Role>, String> {
+fn sentinels(all: &[Said<'_>], pending: &[&str]) -> Result<Vec<Role>, String> {
+    all_have_answered(pending)?;
     let needed = each(all, |said| {
         let lines: Vec<&str> = said.text.lines().map(str::trim).collect();
         let most = |key| {

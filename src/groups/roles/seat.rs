@@ -16,18 +16,30 @@ pub(crate) struct Seat {
     pub(super) master_id: Option<Str>,
 }
 
-/// How to give orders to the members of a database. No order loses an acknowledged write.
+/// How to change the roles of a database. No order loses an acknowledged write.
 #[derive(Debug)]
-pub(crate) struct Control {
-    /// The program that takes the orders.
-    pub client: &'static str,
-    /// The parts of a script that runs it with the credentials of the pod, and with its arguments.
-    pub(super) script: &'static [&'static str],
-    /// The order for the replica with this name to become the primary.
-    pub take_over: fn(&str) -> Vec<String>,
+pub(crate) enum Control {
+    /// Its members take the orders.
+    Client {
+        client: Client,
+        /// The order for the replica with this name to become the primary.
+        take_over: fn(&str) -> Vec<String>,
+    },
+    /// The operator reads them from the status of its custom resource.
+    CloudNativePg,
 }
 
-impl Control {
+/// A program in the pods of a database that takes orders.
+#[derive(Debug)]
+pub(crate) struct Client {
+    pub program: &'static str,
+    /// The parts of a script that runs it with the credentials of the pod, and with its arguments.
+    pub(super) script: &'static [&'static str],
+    /// False if the program is worth a try in an image without a shell.
+    pub needs_script: bool,
+}
+
+impl Client {
     pub fn script(&self) -> String {
         PRELUDE.to_owned() + &self.script.concat()
     }

@@ -6,6 +6,7 @@ const CLUSTER: &str = include_str!("../../../fuzz/corpus/answers/redis-cluster")
 const REPLICATION: &str = include_str!("../../../fuzz/corpus/answers/redis-replication");
 const SENTINELS: &str = include_str!("../../../fuzz/corpus/answers/sentinel");
 const POSTGRESQL: &str = include_str!("../../../fuzz/corpus/answers/patroni");
+const INSTANCES: &str = include_str!("../../../fuzz/corpus/answers/cloudnative-pg");
 const MEMBERS: &str = include_str!("../../../fuzz/corpus/answers/etcd");
 
 /// Reads the answers in a file of the fuzzer's corpus.
@@ -13,8 +14,10 @@ fn read(text: &str) -> Result<Vec<Role>, String> {
     let mut parts = text.split("\n# pod ");
     let name = parts.next().unwrap();
     let said = parts.map(|part| part.split_once('\n').unwrap());
-    let said: Vec<Said<'_>> = said.map(|(pod, text)| Said { pod, text }).collect();
-    (QUESTIONS.iter().find(|question| question.name == name).unwrap().read)(&said)
+    let (pending, said): (Vec<_>, Vec<_>) = said.partition(|(_, text)| *text == "pending");
+    let said: Vec<Said<'_>> = said.into_iter().map(|(pod, text)| Said { pod, text }).collect();
+    let pending: Vec<&str> = pending.into_iter().map(|(pod, _)| pod).collect();
+    (QUESTIONS.iter().find(|question| question.name == name).unwrap().read)(&said, &pending)
 }
 
 /// A letter for each pod: the primary, a replica that may lead now, one that only follows, or none.
@@ -37,12 +40,40 @@ fn only_a_replica_that_has_caught_up_and_can_be_promoted_may_lead() {
     assert_eq!(seats(POSTGRESQL), "Prr");
     assert_eq!(seats(&POSTGRESQL.replace("caught-up:db-1\n", "")), "P-r");
     assert_eq!(seats(&POSTGRESQL.replacen("]\n", "]\naccepts:yes\n", 2)), "Prf");
+    assert_eq!(seats(&format!("{POSTGRESQL}streams:false\n")), "Prf");
     let tagged = r#""Member": "db-2", "Tags": {"nofailover": true}"#;
     assert_eq!(seats(&POSTGRESQL.replace(r#""Member": "db-2""#, tagged)), "Prf");
     assert_eq!(seats(&POSTGRESQL.replace("\n[", "\npause: true\n[")), "Pff");
     let synchronous = POSTGRESQL.replace("\n[", "\nsynchronous_mode: true\n[");
     let standby = r#""db-2", "Role": "Sync Standby""#;
     assert_eq!(seats(&synchronous.replace(r#""db-2", "Role": "Replica""#, standby)), "Pfr");
+}
+
+#[test]
+fn cloudnative_pg_has_one_primary_or_follows_another_cluster() {
+    assert_eq!(seats(INSTANCES), "Prr");
+    assert_eq!(seats(&INSTANCES.replace("caught-up:db-2\n", "")), "P-r");
+    assert_eq!(seats(&INSTANCES.replace("primary:true", "primary:false")), "");
+    let two = INSTANCES.replacen("primary:false", "primary:true", 1);
+    assert_eq!(read(&two).unwrap_err(), "db-1 and db-2 are both primaries");
+}
+
+#[test]
+fn a_pending_member_of_etcd_is_found_in_each_state_of_its_rebuild() {
+    let (others, _) = MEMBERS.split_once("# pod db-2").unwrap();
+    let vacancy = |text: String| {
+        let last = read(&format!("{text}# pod db-2\npending")).unwrap().pop().unwrap();
+        last.vacancy.map(|it| (it.old_id, it.peer_url))
+    };
+    let id = 10_501_334_649_042_878_790;
+    let entry = format!(r#",{{"ID":{id},"name":"db-2","peerURLs":["http://db-2:2380"]}}"#);
+    let url = || "http://db-2:2380".to_owned();
+
+    assert_eq!(vacancy(others.to_owned()), Some((Some(id), url())));
+    assert_eq!(vacancy(others.replace(&entry, "")), Some((None, url())));
+    assert_eq!(vacancy(others.replace(r#""name":"db-2","#, "")), Some((Some(id), url())));
+    assert_eq!(vacancy(others.replace("//db-2:", "//10.0.0.2:")), None);
+    assert_eq!(vacancy(others.replace("//db-0:", "//10.0.0.1:")), None);
 }
 
 #[test]

@@ -5,9 +5,8 @@ use std::sync::Arc;
 use super::{Group, Groups};
 use crate::api::OwnerReference;
 use crate::api::coordinators::{Coordinator, coordinators, names_coordinator};
-use crate::groups::Seat;
 use crate::groups::{
-    Address, Applies, Backend, GroupKey, InContainer, REDIS_CLUSTER, Rule, SENTINELS,
+    Address, Applies, Backend, GroupKey, InContainer, REDIS_CLUSTER, Rule, SENTINELS, Seat, Vacancy,
 };
 use crate::model::{PodKey, Str};
 use crate::snapshot::{Owners, PodInfo};
@@ -50,6 +49,16 @@ impl Groups {
     /// The role of a pod, if its database has answered and Quorate can change the role.
     pub(crate) fn seat(&self, pod: &PodKey) -> Option<&Seat> {
         self.catalogue()?.roles().seat(pod)
+    }
+
+    /// Whether a pod and the other members of its database have answered.
+    pub(crate) fn has_answered(&self, pod: &PodKey) -> bool {
+        self.catalogue().is_some_and(|catalogue| catalogue.roles().has(pod))
+    }
+
+    /// The place that etcd has for a pending pod.
+    pub(crate) fn vacancy(&self, pod: &PodKey) -> Option<&Vacancy> {
+        self.catalogue()?.roles().vacancy(pod)
     }
 
     /// Why asking the database of a group has not shown its roles.

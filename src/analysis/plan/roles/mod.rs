@@ -98,7 +98,9 @@ fn databases<'a>(
     groups: impl Iterator<Item = &'a GroupStanding<'a>>,
 ) -> Vec<Database<'a>> {
     let mut seen = BTreeSet::new();
-    let answered = groups.filter(|group| group.definition.terms.is_answered);
+    let answered = groups.filter(|group| {
+        group.pods.voters().any(|member| view.snapshot().groups().seat(&member.pod.key).is_some())
+    });
     let firsts = answered.filter(|group| seen.insert(group.key.database()));
     let databases = firsts.filter_map(|group| {
         let members = exchangeable(view, domains, &group.key).ok()?.into_iter();

@@ -1,0 +1,134 @@
+//! Finds a node for each member whose host is gone with its disk.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use super::PlanQuestion;
+use super::planner::Moved;
+use super::trial::Trial;
+use crate::analysis::audit::{Obstacle, missing_volume};
+use crate::analysis::replay::Replay;
+use crate::groups::{ETCD, GroupKey, PATRONI, Question};
+use crate::model::Str;
+use crate::moves::{Members, Move, Rejoin, places_for};
+use crate::placement::GroupStanding;
+use crate::safety::{Blocker, Restriction, groups_of, is_lost, may_rebuild, members_are_up};
+use crate::snapshot::{NodeSet, Overlay, PodInfo, Snapshot, View};
+use crate::steps::Step;
+
+#[derive(Default)]
+pub(super) struct Rebuilds {
+    pub moves: Vec<Moved>,
+    /// Why the other lost members stay as they are.
+    pub blocked: BTreeMap<GroupKey, Obstacle>,
+}
+
+impl Rebuilds {
+    /// Also places the members in `copy`, so that two do not count on the same disk.
+    pub(super) fn plan(
+        question: &PlanQuestion<'_>,
+        replay: &Replay<'_>,
+        today: &[GroupStanding<'_>],
+        copy: &mut Snapshot,
+    ) -> Self {
+        let view = question.view;
+        let nodes = view.nodes().present();
+        let mut lost = BTreeMap::new();
+        // In a dump without nodes, each local volume looks lost.
+        for group in today.iter().filter(|_| !nodes.is_empty()) {
+            let orphans = group.pods.voters().filter(|it| !nodes.contains(it.node));
+            let pods = group.pods.waiting.values().chain(orphans.map(|member| &member.pod));
+            for pod in pods.filter(|pod| pod.has_claims() && is_lost(view, pod)) {
+                lost.entry(&pod.key).or_insert((pod, group));
+            }
+        }
+
+        let mut found = Self::default();
+        if lost.is_empty() {
+            return found;
+        }
+        let mut trial = Trial::new(copy, question.pods);
+        for (pod, group) in lost.into_values() {
+            match rebuild(question, replay, &trial.view(), pod, group) {
+                Ok(planned) => {
+                    trial.make(&planned, question.schedulers);
+                    found.moves.push(Moved { groups: vec![group.key.clone()], planned });
+                }
+                Err(obstacle) => _ = found.blocked.entry(group.key.clone()).or_insert(obstacle),
+            }
+        }
+        found
+    }
+}
+
+/// `planned` is the cluster after the earlier rebuilds.
+fn rebuild(
+    question: &PlanQuestion<'_>,
+    replay: &Replay<'_>,
+    planned: &View<'_>,
+    pod: &Arc<PodInfo>,
+    group: &GroupStanding<'_>,
+) -> Result<Move, Obstacle> {
+    may_rebuild(question.view, &replay.domains, pod)?;
+    let rejoin = procedure(question, pod, group)?;
+
+    let name = &pod.key.name;
+    let successor = Members::successor(replay, planned.with(Overlay::without([pod])), pod, true);
+    let (successor, view) = successor.ok_or_else(|| Blocker::NotRecreated(name.clone()))?;
+    let mut wanted = view.nodes().present().clone();
+    for group in groups_of(planned, &replay.domains, pod) {
+        let member = group.stand_in_for(planned, pod);
+        member
+            .inspect(|it| wanted.intersect_with(&places_for(planned, &replay.domains, &group, it)));
+        group.pods.voters().for_each(|other| wanted.remove(other.node));
+    }
+
+    let Some(to) = question.schedulers.steer(&successor, &view, &wanted, &NodeSet::default())
+    else {
+        let volume = missing_volume(&view, pod, &wanted).filter(|_| !wanted.is_empty());
+        let remedy = volume.unwrap_or_else(|| "add a node in place of the lost one".to_owned());
+        let because = format!("{name} has lost its host, and fits on no other safe node");
+        return Err(Obstacle { because, remedy: Step::manual(remedy).into() });
+    };
+    let rebuild = Move {
+        new_volumes: true,
+        restrictions: vec![Restriction::NewVolume],
+        rejoin,
+        ..Move::new(pod, Str::default(), Str::default())
+    };
+    Ok(rebuild.steered_to(&to, &view))
+}
+
+/// Fails unless the commands for this set-up have run on the real database. Returns what they need
+/// besides a new volume.
+fn procedure(
+    question: &PlanQuestion<'_>,
+    pod: &PodInfo,
+    group: &GroupStanding<'_>,
+) -> Result<Option<Rejoin>, Blocker> {
+    let view = question.view;
+    let replacement = group.definition.remedy.of(&pod.labels).replace.as_ref();
+    if let Some(tested) = replacement.filter(|it| it.tested.is_some()) {
+        // Its last command waits for all members.
+        if tested.wait.is_some() {
+            members_are_up(view, group, Some(pod), &BTreeSet::new())?;
+        }
+        return Ok(None);
+    }
+
+    let groups = view.snapshot().groups();
+    let is_plain = pod.is_of("StatefulSet")
+        && !groups.owners(pod).iter().any(|owner| owner.is_custom())
+        && question.presets.iter().all(|preset| preset.name != group.key.preset);
+    let runs = |engine: &Question| {
+        is_plain && groups.questions(&group.key, pod).iter().any(|(it, _)| it.name == engine.name)
+    };
+    match group.voters().first() {
+        Some(other) if runs(&ETCD) => Rejoin::of(view, pod, &other.pod).map(Some),
+        _ if runs(&PATRONI) => Ok(None),
+        _ => Err(Blocker::NoProcedure {
+            pod: pod.key.clone(),
+            reason: "no procedure has been tried on such a database",
+        }),
+    }
+}

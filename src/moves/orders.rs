@@ -1,0 +1,44 @@
+//! The commands that tell a database, or its operator, to change its members or their roles.
+
+use serde_json::json;
+
+use crate::groups::Client;
+use crate::model::PodKey;
+use crate::snapshot::PodInfo;
+use crate::steps::Command;
+
+/// What a person has to add to a command of [`in_pod`].
+pub(super) const CREDENTIALS: &str = "By hand, you may have to add the port, TLS and credentials";
+
+/// Runs the client of a database in one of its pods.
+pub(super) fn in_pod(pod: &PodInfo, client: &Client, words: Vec<String>) -> Command {
+    Command::kubectl("exec")
+        .namespace(&pod.key.namespace)
+        .object("pod", &pod.key.name)
+        .flag("--container", pod.main_container())
+        .args(["--", client.program])
+        .args(words)
+        .through_script(client.script(), client.needs_script)
+}
+
+/// Asks CloudNativePG for a switchover. It fails if the operator is busy with the cluster, or if
+/// the primary has changed.
+pub(super) fn promote_instance(cluster: &PodKey, old: &str, new: &str) -> Command {
+    let on =
+        |op, field, value| json!({"op": op, "path": format!("/status/{field}"), "value": value});
+    let reason = format!("Switching over to {new}");
+    let patch = json!([
+        on("test", "phase", "Cluster in healthy state"),
+        on("test", "currentPrimary", old),
+        on("test", "targetPrimary", old),
+        on("add", "targetPrimary", new),
+        on("add", "phase", "Switchover in progress"),
+        on("add", "phaseReason", &reason),
+    ]);
+    Command::kubectl("patch")
+        .namespace(&cluster.namespace)
+        .resource("postgresql.cnpg.io", "Cluster", &cluster.name)
+        .flag("--subresource", "status")
+        .flag("--type", "json")
+        .flag("--patch", patch)
+}
