@@ -37,6 +37,12 @@ def off(*names: str) -> None:
     _switch("off", *names)
 
 
+def lose(*names: str) -> None:
+    """The hosts fail, and somebody deletes their Nodes."""
+    off(*names)
+    kube.kubectl("delete", "node", *names)
+
+
 def cut(*names: str) -> None:
     _switch("cut", *names)
 

@@ -9,6 +9,7 @@ from databases.postgresql import PostgreSql
 from kube import ZONE, Json, Pod, manifest
 
 OPERATOR = "cnpg-system"
+CLUSTERS = f"/apis/postgresql.cnpg.io/v1/namespaces/{kube.NAMESPACE}/clusters"
 
 
 class CloudNativePg(PostgreSql):
@@ -35,6 +36,11 @@ class CloudNativePg(PostgreSql):
     def primary(self) -> Pod:
         (pod,) = kube.pods(f"cnpg.io/cluster={self.name},cnpg.io/instanceRole=primary")
         return pod
+
+    def has_primary_on(self, node: str) -> bool:
+        status = kube.get(f"{CLUSTERS}/{self.name}")["status"]
+        on_node = [pod.name for pod in self.members() if pod.node == node]
+        return status["currentPrimary"] in on_node and "healthy" in status["phase"]
 
     def hosts(self) -> list[str]:
         return [f"{self.name}.{DOMAIN}"]

@@ -29,20 +29,25 @@ class Etcd(Database):
 
     def is_replicating(self) -> bool:
         # A member answers a read only when it has caught up with the leader.
-        return all(_call(host, "range", WRITE_SECONDS, key=_encode("any")) for host in self.hosts())
+        return all(
+            _call(host, "kv/range", WRITE_SECONDS, key=_encode("any")) for host in self.hosts()
+        )
+
+    def member_ids(self, host: str) -> set[str]:
+        return {it["ID"] for it in _call(host, "cluster/member/list", READ_SECONDS)["members"]}
 
     def write(self, host: str, key: str) -> None:
-        _call(host, "put", WRITE_SECONDS, key=_encode(key), value="")
+        _call(host, "kv/put", WRITE_SECONDS, key=_encode(key), value="")
 
     def keys(self, host: str) -> set[str]:
         # The range from a zero byte to a zero byte has all keys.
-        answer = _call(host, "range", READ_SECONDS, key=_encode("\0"), range_end=_encode("\0"))
+        answer = _call(host, "kv/range", READ_SECONDS, key=_encode("\0"), range_end=_encode("\0"))
         return {base64.b64decode(pair["key"]).decode() for pair in answer.get("kvs", [])}
 
 
 def _call(host: str, verb: str, seconds: float, **request: str) -> Json:
     with contextlib.closing(http.client.HTTPConnection(host, 2379, timeout=seconds)) as connection:
-        connection.request("POST", f"/v3/kv/{verb}", json.dumps(request))
+        connection.request("POST", f"/v3/{verb}", json.dumps(request))
         response = connection.getresponse()
         if response.status != 200:
             raise OSError(response.read())

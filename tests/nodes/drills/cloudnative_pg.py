@@ -1,12 +1,16 @@
 """The real operator CloudNativePG runs PostgreSQL, and reacts to what Quorate does."""
 
+from collections import Counter
+from functools import partial
+
 import kube
 import nodes
 import quorate
-from checks import expect, wait_until
+from checks import expect, say, wait_until
 from client import Client, stopped
 from databases.cloudnative_pg import CloudNativePg, install_operator
 from drills import drill
+from drills.rebuilds import REBUILD, await_pending
 
 
 @drill
@@ -63,6 +67,44 @@ def cloudnative_pg_zone_off() -> None:
 
     wait_until("it takes writes again", lambda: not stopped([client]), 600)
     client.finish()
+
+
+@drill
+def cloudnative_pg_day_two() -> None:
+    """`plan --apply` spreads the primaries after a cordon, and rebuilds what a lost host had."""
+    nodes.start("a1", "b1", "c1")
+    quorate.install()
+    install_operator()
+    databases = [CloudNativePg(name, size=2, storage="node").create() for name in ("one", "two")]
+    clients = [Client(database.wait()) for database in databases]
+    # Two pairs on three hosts share one. Its two members become the primaries.
+    hosts = Counter(pod.node for database in databases for pod in database.members())
+    ((shared, _),) = hosts.most_common(1)
+    for database in databases:
+        if (host := database.primary().node) != shared:
+            kube.kubectl("cordon", host)
+            wait_until("the primary has changed", partial(database.has_primary_on, shared))
+            kube.kubectl("uncordon", host)
+            database.wait()
+
+    def primaries() -> set[str]:
+        return {database.primary().node for database in databases}
+
+    expect(primaries() == {shared}, f"both primaries are on {shared}")
+    say(kube.run("quorate", "plan", "--ask", "--spread-primaries", "--apply"))
+    expect(len(primaries()) == 2 and len(quorate.moves("Succeeded")) == 1, "one has switched")
+    for client in clients:
+        client.expect_no_loss()
+
+    spare = f"{shared[0]}2"
+    nodes.start(spare)
+    nodes.lose(shared)
+    await_pending(databases, 2)
+    clients = [Client(database) for database in databases]
+    say(kube.run("quorate", *REBUILD))
+    for database, client in zip(databases, clients, strict=True):
+        database.wait()
+        client.expect_no_harm()
 
 
 def start_in_three_zones() -> CloudNativePg:
