@@ -5,6 +5,7 @@ import time
 from pathlib import Path
 
 import bystanders
+import day_two
 import drills
 import headline
 import kube
@@ -79,6 +80,9 @@ def main() -> None:
             headline.measure(int(seed), Path(results))
         case ["report", results]:
             headline.report(Path(results))
+        case ["day-two"]:
+            Journal()
+            day_two.measure()
         case ["disturb", scheduler, seed]:
             Journal()
             bystanders.measure(scheduler, int(seed))
