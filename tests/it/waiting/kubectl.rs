@@ -45,7 +45,8 @@ impl Cluster {
                 let name = volume.strip_prefix("pv/").unwrap();
                 self.patch("persistentvolume", name, &serde_json::from_str(patch).unwrap());
             }
-            ["kubectl", "delete", "--namespace", namespace, object] => {
+            ["kubectl", "delete", "--namespace", namespace, object]
+            | ["kubectl", "delete", "--namespace", namespace, object, "--wait=false"] => {
                 self.delete(namespace, object);
             }
             ["echo", _, "|", "kubectl", "create", "--raw", path, ..] => {
