@@ -17,6 +17,7 @@ use crate::model::Str;
 use crate::moves::{Answer, Call, Caller, Executor, Next, Observed, Output, RoleChange, is_back};
 use crate::placement::FailureDomains;
 use crate::report::sentence;
+use crate::safety::members_are_up;
 use crate::scheduler::RepairOp;
 use crate::steps::{Action, Command, Step};
 
@@ -170,11 +171,16 @@ impl<'a> Execution<'a> {
     }
 
     /// A client can report success for an order that changes nothing, so the database is asked.
+    /// The old primary may restart, and its kubelet reports that later than the database.
     fn await_roles(&mut self, change: &RoleChange) -> anyhow::Result<()> {
-        let live = self.live;
+        let Self { live, running, .. } = *self;
         self.poll(|_| {
             live.ask_again(&change.group)?;
-            live.look(|question, _| Ok(change.is_done(question.view)))
+            live.look(|question, _| {
+                let view = question.view;
+                let is_up = |group| members_are_up(view, group, None, &BTreeSet::new()).is_ok();
+                Ok(change.is_done(view) && running.database(question).iter().all(is_up))
+            })
         })?;
         let message = change.until().into();
         self.executor.object.status = MoveStatus { phase: MovePhase::Succeeded, message };
