@@ -196,8 +196,10 @@ fn setting(word: &str, next: Option<&str>, starts_command: bool) -> Option<Strin
         return is_kept.then(|| format!("{name}={}", limited(unquoted(value))));
     }
 
-    let program = word.rsplit('/').next().unwrap_or(word);
-    (starts_command && PROGRAMS.contains(&program)).then(|| program.to_owned())
+    // An argument can be a path too, such as /var/lib/etcd.
+    let (folder, program) = word.rsplit_once('/').unwrap_or(("", word));
+    let is_program = PROGRAMS.contains(&program) && (folder.len() < 2 || folder.ends_with("bin"));
+    (starts_command && is_program).then(|| program.to_owned())
 }
 
 /// Other programs have flags with these names too, and their values may be secret.
@@ -318,5 +320,8 @@ mod tests {
 
         let args = json!(["-target=hvs.hunter2", "--locality=hunter2", "-target=ingester"]);
         check(json!({"args": args}), "args", json!(["--target=ingester"]));
+
+        let args = json!(["/start.sh", "--data-dir", "/var/lib/etcd", "./patroni"]);
+        check(json!({"args": args}), "args", json!(["patroni"]));
     }
 }
