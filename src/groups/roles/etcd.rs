@@ -9,7 +9,8 @@ use crate::groups::engines::NO_LEARNER;
 use crate::groups::terms::Counting;
 
 /// etcdctl gets the address and the certificates of the server, from its variables or its flags.
-/// `ETCD_ROOT_PASSWORD` is that of the Bitnami chart.
+/// `ETCD_ROOT_PASSWORD` is that of the Bitnami chart. Without a CA, nothing can verify the server,
+/// so etcdctl stays within the pod.
 const CLIENT: &str = r#"
 set -f
 flag() {
@@ -27,13 +28,20 @@ export ETCDCTL_API=3 ETCDCTL_ENDPOINTS="${urls%%,*}"
 export ETCDCTL_CACERT="${ETCDCTL_CACERT:-${ETCD_TRUSTED_CA_FILE:-$(flag trusted-ca-file)}}"
 export ETCDCTL_CERT="${ETCDCTL_CERT:-${ETCD_CERT_FILE:-$(flag cert-file)}}"
 export ETCDCTL_KEY="${ETCDCTL_KEY:-${ETCD_KEY_FILE:-$(flag key-file)}}"
+export ETCDCTL_DIAL_TIMEOUT=12s ETCDCTL_COMMAND_TIMEOUT=12s
+case $urls:$ETCDCTL_CACERT in https*:)
+  export ETCDCTL_ENDPOINTS="https://127.0.0.1:${ETCDCTL_ENDPOINTS##*:}"
+  export ETCDCTL_INSECURE_SKIP_TLS_VERIFY=true ETCDCTL_INSECURE_TRANSPORT=false
+esac
 password=$([ ! -r "${ETCD_ROOT_PASSWORD_FILE:-}" ] || cat "$ETCD_ROOT_PASSWORD_FILE")
 password=${password:-${ETCD_ROOT_PASSWORD:-}}
 [ -z "$password" ] || export ETCDCTL_USER="${ETCDCTL_USER:-root:$password}"
 "#;
 
+/// A login is slow, and most versions list their members without one.
 const SCRIPT: &str = r#"
-$limit etcdctl member list --write-out=json 2>/dev/null ||
+(unset ETCDCTL_USER ETCDCTL_PASSWORD; $limit etcdctl member list --write-out=json 2>/dev/null) ||
+  $limit etcdctl member list --write-out=json 2>/dev/null ||
   $limit etcdctl endpoint status --write-out=json || failed
 "#;
 
