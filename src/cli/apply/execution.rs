@@ -191,6 +191,7 @@ impl<'a> Execution<'a> {
     fn depart(&mut self, left: &[Step]) -> anyhow::Result<()> {
         say("  ", "Waiting until the nodes of this move have renewed their Leases.");
         self.executor.since = self.live.now();
+        self.live.listing_time.take();
         self.poll(|this| {
             // The steps cannot be replayed without the member.
             this.advance(if this.executor.may_have_evicted() { &[] } else { left })?;
@@ -240,6 +241,8 @@ impl<'a> Execution<'a> {
                 is_stored: true,
                 now: live.now(),
             };
+            // A slow list must not use up the time in which the nodes show that they are alive.
+            self.executor.since = self.executor.since.plus(live.listing_time.take());
             if self.executor.phase().is_active() {
                 let may_list =
                     !view.snapshot().forbidden.iter().any(|kind| kind.starts_with("moves."));

@@ -40,6 +40,8 @@ pub(super) struct Live<'a> {
     is_waiting: Cell<bool>,
     /// The cluster at the last look of this wait.
     watched: Cell<Option<(Listing, Changes)>>,
+    /// How long the lists have taken since somebody has taken this value.
+    pub listing_time: Cell<Duration>,
 }
 
 /// The time that a step may take.
@@ -83,6 +85,7 @@ impl<'a> Live<'a> {
             readiness: RefCell::default(),
             is_waiting: Cell::default(),
             watched: Cell::default(),
+            listing_time: Cell::default(),
         })
     }
 
@@ -192,7 +195,9 @@ impl<'a> Live<'a> {
             return Ok((listing, Some(changes)));
         }
         let connection = self.args.scope.cluster.connection()?;
+        let start = Instant::now();
         let listing = list_objects(connection, Reach::Whole, self.registry.presets());
+        self.listing_time.set(self.listing_time.get() + start.elapsed());
         let listing = listing.context("failed to read the cluster")?;
         let changes = self.is_waiting.get().then(|| self.session.watch(&listing));
         Ok((listing, changes))

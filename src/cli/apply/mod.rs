@@ -131,11 +131,16 @@ fn summarize(plan: &Plan, made: usize) -> bool {
     let moves = if made == 1 { "1 move".to_owned() } else { format!("{made} moves") };
     let result = match left.is_empty() {
         true => "No move is left to make.".to_owned(),
-        false => {
-            format!("Not repaired: {}. Plan again to see why.", all_of(&left, NAMES_SHOWN_MAX))
-        }
+        false => format!("Not repaired: {}.", all_of(&left, NAMES_SHOWN_MAX)),
     };
     begin(&format!("Made {moves}. {result}"));
+    // The cause may have passed when the user plans again.
+    for remaining in plan.remaining.iter().take(NAMES_SHOWN_MAX) {
+        say("  ", &format!("{}: {}.", remaining.database, remaining.because));
+    }
+    if !plan.moves.is_empty() {
+        say("  ", "Plan again to see the moves that are left.");
+    }
     left.is_empty()
 }
 
