@@ -40,6 +40,9 @@ parts:
       source: cloudnative-pg/cloudnative-pg, docs/src/storage.md, "Re-creating storage"
       tested: CloudNativePG 1.30.2 with PostgreSQL 15
       commands: [evict-and-delete-claims]
+      # The operator would take the finished Job of the old volume for that of the new one.
+      ifLost:
+      - kubectl delete jobs --namespace $namespace --selector cnpg.io/instanceName=$member
       wait: >-
         kubectl wait --namespace $namespace cluster.postgresql.cnpg.io/$object --for
         jsonpath='{.status.readyInstances}'=$size --timeout 60m

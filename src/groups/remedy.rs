@@ -138,6 +138,9 @@ pub struct Replacement {
     /// The command that waits for the new member, if its pod can have another name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait: Option<Str>,
+    /// The commands that come first if the volume is lost.
+    #[serde(default, rename = "ifLost", skip_serializing_if = "Vec::is_empty")]
+    pub if_lost: Vec<Str>,
     /// The commands for when the new member is ready.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub afterwards: Vec<Str>,
@@ -232,6 +235,7 @@ impl PresetRemedy {
             .commands
             .iter()
             .chain(&replace.wait)
+            .chain(&replace.if_lost)
             .chain(&replace.afterwards)
             .chain(proof)
             .find(wrong)?;

@@ -70,6 +70,13 @@ fn terminating(claim: &ClaimInfo) -> ClaimProblem {
 /// A claim that does not exist. A StatefulSet would create it.
 fn missing(claim: &PodKey, question: &ExplainQuestion<'_>) -> ClaimProblem {
     let PodKey { namespace, name } = claim;
+    let cause = format!("its claim {name} does not exist");
+    // An empty claim would pass for one that the operator has filled.
+    if question.pod.metadata.controller().is_some_and(api::OwnerReference::is_custom) {
+        let mut step = Step::evict(&question.pod.metadata.key(), None, None);
+        step.text += ", so that its operator creates the pod and the claim again";
+        return ClaimProblem { cause, step };
+    }
     let mut manifest = json!({
         "apiVersion": "v1",
         "kind": "PersistentVolumeClaim",
@@ -84,7 +91,7 @@ fn missing(claim: &PodKey, question: &ExplainQuestion<'_>) -> ClaimProblem {
         what += &format!(" of class {class}");
     }
     ClaimProblem {
-        cause: format!("its claim {name} does not exist"),
+        cause,
         step: Step::patch(
             format!("create the claim, here with {what}"),
             Command::kubectl("create --filename -").stdin(manifest),
