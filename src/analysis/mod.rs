@@ -4,9 +4,11 @@
 pub(crate) mod assignment;
 pub mod audit;
 pub mod conformance;
+pub(crate) mod controllers;
 pub mod explain;
 pub(crate) mod extenders;
 pub mod plan;
 pub mod policy_status;
 pub(crate) mod replay;
 pub mod unserved;
+pub(crate) mod what_if;

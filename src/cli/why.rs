@@ -12,7 +12,10 @@ use super::selection::SelectorArgs;
 use super::suggestion::suggestion;
 use super::terminal::screen;
 use super::{Format, print, print_json, print_yaml};
-use crate::analysis::explain::{ExplainQuestion, Explanation, down_reason, explain, refusal};
+use crate::analysis::controllers::awaits_removal;
+use crate::analysis::explain::{
+    ClusterCopy, ExplainQuestion, Explanation, down_reason, explain_with_copy, refusal,
+};
 use crate::api::{self, DEFAULT_SCHEDULER, Objects};
 use crate::config::{EffectiveConfiguration, EffectiveProfile};
 use crate::framework::{Framework, Registry};
@@ -67,6 +70,7 @@ struct ReadCluster<'a> {
     has_volumes: bool,
     snapshot: &'a Snapshot,
     presets: &'a [Preset],
+    copy: ClusterCopy,
 }
 
 #[derive(Serialize)]
@@ -92,8 +96,13 @@ pub fn run(args: &WhyArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
         select(args, &objects, &mut snapshot)?;
     }
     let schedulers = SchedulerProfiles::read(args, &snapshot, registry)?;
-    let cluster =
-        ReadCluster { objects: &objects, has_volumes, snapshot: &snapshot, presets: &presets };
+    let cluster = ReadCluster {
+        objects: &objects,
+        has_volumes,
+        snapshot: &snapshot,
+        presets: &presets,
+        copy: ClusterCopy::default(),
+    };
     let invocation = args.scope.invocation();
     let explain = |pod: &api::Pod| {
         let mut report = schedulers.explain(&cluster, pod)?;
@@ -151,8 +160,13 @@ pub(super) fn explain_with(
     let quorate = configuration.clone();
     let schedulers =
         SchedulerProfiles { registry, kube_scheduler: quorate.clone(), quorate, is_given: true };
-    let cluster =
-        ReadCluster { objects, has_volumes: true, snapshot: &snapshot, presets: &presets };
+    let cluster = ReadCluster {
+        objects,
+        has_volumes: true,
+        snapshot: &snapshot,
+        presets: &presets,
+        copy: ClusterCopy::default(),
+    };
     schedulers.explain(&cluster, pod)
 }
 
@@ -172,6 +186,10 @@ fn add_missing_pods<'a>(
     for workload in too_large {
         warn(format_args!("ignored the missing pods of {workload}: it asks for too many"));
     }
+    // A pod that has ended keeps its name until it is deleted.
+    let ended = objects.pods.iter().filter(|pod| pod.is_terminal());
+    let ended: BTreeSet<_> = ended.map(api::Object::key).collect();
+    missing.retain(|pod| !ended.contains(&api::Object::key(pod)));
     let pod_name = name.filter(|name| {
         let name = name.rsplit('/').next().unwrap_or(name);
         objects.pods.iter().chain(&missing).any(|pod| *pod.metadata.name == *name)
@@ -211,16 +229,19 @@ fn forget_replaced_claims(objects: &mut Objects) {
     });
 }
 
-/// Whether a pod has no node or is down, and belongs to a database or keeps data.
+/// Whether a pod has no node, is down or has ended, and belongs to a database or keeps data.
 fn needs_help(snapshot: &Snapshot, pod: &api::Pod) -> bool {
     let info = PodInfo::of_object(pod);
     let view = snapshot.view();
     let is_selected = |selected: &BTreeSet<String>| {
         view.memberships(&info).iter().any(|member| selected.contains(&member.key.database()))
     };
-    !info.terminal
+    let is_stuck = match info.terminal {
+        true => awaits_removal(&info),
+        false => pod.spec.node_name.is_empty() || down_reason(&view, &info.uid).is_some(),
+    };
+    is_stuck
         && snapshot.selected.as_ref().is_none_or(is_selected)
-        && (pod.spec.node_name.is_empty() || down_reason(&view, &info.uid).is_some())
         && (info.has_claims() || !view.memberships(&info).is_empty())
 }
 
@@ -255,7 +276,7 @@ impl<'a> SchedulerProfiles<'a> {
         let mut pod = pod.clone();
         let node = std::mem::take(&mut pod.spec.node_name);
         let removed = [PodInfo::of_object(&pod).uid].into();
-        let report = explain(&ExplainQuestion {
+        let question = ExplainQuestion {
             framework: &Framework::new(profile, self.registry)?,
             profile,
             view: &cluster.snapshot.view_with(Overlay { removed, ..Overlay::default() }),
@@ -264,8 +285,8 @@ impl<'a> SchedulerProfiles<'a> {
             presets: cluster.presets,
             objects: cluster.objects,
             has_volumes: cluster.has_volumes,
-        })?;
-        Ok(report)
+        };
+        Ok(explain_with_copy(&question, &cluster.copy)?)
     }
 }
 

@@ -80,6 +80,27 @@ pub struct Proposal {
     pub steps: Vec<Step>,
     /// What the change costs, as a clause.
     pub warning: Option<String>,
+    pub(crate) new_node: Option<NewNode>,
+}
+
+/// The node that advice asks for. `quorate why` tries it on a copy of the cluster.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct NewNode {
+    pub like: NodeIndex,
+    /// It differs from that node in what the advising plugin checks, such as its size or its zone.
+    pub is_better: bool,
+    /// What is left of the advice if such a node would not help.
+    pub otherwise: Option<String>,
+}
+
+impl NewNode {
+    pub(crate) fn like(like: NodeIndex) -> Self {
+        Self { like, is_better: false, otherwise: None }
+    }
+
+    pub(crate) fn better_than(like: NodeIndex) -> Self {
+        Self { like, is_better: true, otherwise: None }
+    }
 }
 
 impl From<Advice> for Proposal {
@@ -115,7 +136,12 @@ impl Advice {
     }
 
     pub(crate) fn with_steps(self, steps: impl IntoIterator<Item = Step>) -> Proposal {
-        Proposal { advice: self, steps: steps.into_iter().collect(), warning: None }
+        Proposal { advice: self, steps: steps.into_iter().collect(), warning: None, new_node: None }
+    }
+
+    /// For advice to add a node.
+    pub(crate) fn adding(self, new_node: Option<NewNode>) -> Proposal {
+        Proposal { new_node, ..self.into() }
     }
 
     /// Adds the command that makes the change. It must restart no pod.
@@ -143,6 +169,11 @@ impl BlockedPod<'_> {
         change(&mut object);
         let patch = merge_patch(&self.object.spec, &object.spec);
         Advice { patch, ..Advice::new(effort, text, (self.fits_on)(&PodInfo::of_object(&object))) }
+    }
+
+    /// A new node like those that only this plugin rejects, but without the cause.
+    pub(crate) fn better_node(&self, otherwise: Option<String>) -> Option<NewNode> {
+        self.nodes.iter().next().map(|node| NewNode { otherwise, ..NewNode::better_than(node) })
     }
 
     /// The first node, and the number of others: `a or one of 2 others`.

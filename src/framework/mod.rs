@@ -25,6 +25,7 @@ mod status;
 mod tests;
 mod unsupported;
 
+pub(crate) use advice::NewNode;
 pub use advice::{Advice, BlockedPod, Effort, Proposal};
 pub(crate) use advice_steps::{clear_away, command_line, describe, describe_node, move_off};
 pub use attempt::CycleError;

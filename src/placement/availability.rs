@@ -6,7 +6,7 @@ use super::health::{DownReason, Health};
 use super::units::{Unit, UnitKind, Units, number};
 use crate::groups::Definition;
 use crate::model::Str;
-use crate::snapshot::{Group, View};
+use crate::snapshot::{Group, PodInfo, View};
 
 /// The state of a database that a question is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -77,8 +77,12 @@ impl Availability {
         doubtful.retain(|unit| !broken.contains(unit));
         broken.extend(&doubtful);
 
-        // Members that leave because the database shrinks are no loss.
-        let leaving = number(group.voters().filter(|member| member.pod.terminating).count());
+        // Members that leave because the database shrinks are no loss, and neither are those that
+        // a Deployment starts beside the old ones.
+        let is_extra = |pod: &PodInfo| {
+            pod.terminating || (down.contains_key(&pod.uid) && pod.deployment().is_some())
+        };
+        let leaving = number(group.voters().filter(|member| is_extra(&member.pod)).count());
         let surplus = units.placed().saturating_sub(units.size).min(leaving);
         let lost = missing.saturating_add(number(broken.len())).saturating_sub(surplus);
         Self { down, up: units.without(&broken), lost, broken, doubtful }

@@ -1,7 +1,7 @@
 //! The text of `quorate what-if drain`.
 
 use super::screen::{Screen, Tone};
-use crate::analysis::audit::{DrainReport, DrainStep, DrainWaits, DrainedNode};
+use crate::analysis::what_if::{DrainReport, DrainStep, DrainWaits, DrainedNode};
 use crate::model::{all_of, counted};
 use crate::steps::printable;
 use crate::waiting::in_words;

@@ -5,10 +5,7 @@ use crate::groups::{Applies, InitialPrimary, Primary, Restart, Rule, SENTINELS};
 use crate::model::PodKey;
 use crate::placement::{FailureDomains, GroupStanding};
 use crate::planted::{Bug, planted};
-use crate::snapshot::{PodInfo, View};
-
-/// The label with which controllers name the revision of the template of a pod.
-const REVISION: &str = "controller-revision-hash";
+use crate::snapshot::{PodInfo, REVISION, View};
 
 /// Why a move is left to a person. It is displayed as a clause.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]

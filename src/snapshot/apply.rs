@@ -60,6 +60,7 @@ impl Snapshot {
         // No watch shows them, so that they are known from files alone.
         objects.deployments.iter().for_each(|one| snapshot.set_controller(&one.metadata));
         objects.changes().for_each(|change| _ = snapshot.apply(change));
+        snapshot.keep_newer_templates(objects);
         snapshot.set_presets(presets.map(|it| it.with_roles(Roles::of(&objects.answers))));
         snapshot
     }

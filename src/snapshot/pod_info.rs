@@ -189,6 +189,13 @@ impl PodInfo {
         self.template.owner.as_ref().is_some_and(|owner| &*owner.kind == kind)
     }
 
+    /// The name of its Deployment, which is that of its ReplicaSet without the hash.
+    pub(crate) fn deployment(&self) -> Option<&str> {
+        let set = self.template.owner.as_ref().filter(|_| self.is_of("ReplicaSet"))?;
+        let hash = self.labels.get("pod-template-hash")?;
+        set.name.strip_suffix(&**hash)?.strip_suffix('-')
+    }
+
     /// Whether it keeps data that outlives it.
     pub fn has_claims(&self) -> bool {
         self.named_claims().next().is_some()

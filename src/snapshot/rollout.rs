@@ -1,12 +1,18 @@
 //! How a StatefulSet replaces its pods.
 
+use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use crate::api::StatefulSet;
+use super::Snapshot;
+use crate::api::{Object, Objects, Pod, PodTemplate, StatefulSet};
 use crate::groups::ordinal;
-use crate::model::Str;
+use crate::model::{PodKey, Str};
+
+/// The label with which controllers name the revision of the template of a pod.
+pub(crate) const REVISION: &str = "controller-revision-hash";
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Rollout {
@@ -19,6 +25,8 @@ pub(crate) struct Rollout {
     update_revision: Str,
     /// `spec.updateStrategy` as JSON text, which needs less memory than its value.
     strategy: Str,
+    /// Only commands keep it, and only while a pod has an older one.
+    template: Option<Arc<PodTemplate>>,
 }
 
 impl Rollout {
@@ -38,6 +46,7 @@ impl Rollout {
             current_revision: status.current_revision,
             update_revision: status.update_revision,
             strategy: strategy.map(|it| it.to_string().into()).unwrap_or_default(),
+            template: None,
         }
     }
 
@@ -51,5 +60,34 @@ impl Rollout {
             true => &self.current_revision,
             false => &self.update_revision,
         }
+    }
+}
+
+impl Snapshot {
+    /// Keeps the templates of the StatefulSets that would replace a pod with a different one.
+    pub(super) fn keep_newer_templates(&mut self, objects: &Objects) {
+        let outdated = objects.pods.iter().filter_map(|pod| self.outdated_set(pod));
+        let outdated: BTreeSet<PodKey> = outdated.collect();
+        for set in objects.stateful_sets.iter().filter(|set| outdated.contains(&set.key())) {
+            if let Some(rollout) = self.rollouts.get_mut(&set.key()) {
+                rollout.template = set.spec.template.clone().map(Arc::new);
+            }
+        }
+    }
+
+    /// The template and the revision of the successor of a pod, if they are not those of the pod.
+    pub(crate) fn newer_template(&self, pod: &Pod) -> Option<(&PodTemplate, &Str)> {
+        let rollout = self.rollouts.get(&self.outdated_set(pod)?)?;
+        Some((rollout.template.as_deref()?, &rollout.update_revision))
+    }
+
+    /// The StatefulSet of a pod, if it would create the pod from a newer template.
+    fn outdated_set(&self, pod: &Pod) -> Option<PodKey> {
+        let own = pod.metadata.labels.get(REVISION)?;
+        let set = pod.metadata.controller().filter(|owner| owner.kind == "StatefulSet")?;
+        let set = PodKey::new(pod.metadata.namespace.clone(), set.name.clone());
+        let rollout = self.rollouts.get(&set)?;
+        let next = rollout.revision_of(&pod.metadata.name);
+        (next != own && !next.is_empty() && *next == rollout.update_revision).then_some(set)
     }
 }

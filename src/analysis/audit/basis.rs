@@ -80,7 +80,7 @@ pub(super) fn engine(group: &GroupStanding<'_>) -> Option<&'static Engine> {
 
 /// Whether nobody has asked a database that could answer. Plain replication of Redis shows only
 /// its master, which settles no assumption.
-pub(super) fn can_ask(view: &View<'_>, group: &GroupStanding<'_>) -> bool {
+pub(crate) fn can_ask(view: &View<'_>, group: &GroupStanding<'_>) -> bool {
     let groups = view.snapshot().groups();
     let pod = group.pods.voters().next().filter(|_| !group.definition.terms.is_answered);
     let mut questions = pod.into_iter().flat_map(|it| groups.questions(&group.key, &it.pod));
@@ -89,7 +89,7 @@ pub(super) fn can_ask(view: &View<'_>, group: &GroupStanding<'_>) -> bool {
 }
 
 /// What a guessed rule assumes.
-pub(super) fn guess(group: &GroupStanding<'_>) -> Option<String> {
+pub(crate) fn guess(group: &GroupStanding<'_>) -> Option<String> {
     let definition = &group.definition;
     let mut facts = definition.terms.facts.iter().filter(|fact| fact.origin != Origin::Read);
     let text = facts.next_back().map(|fact| fact.text.clone());

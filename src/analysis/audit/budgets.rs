@@ -7,14 +7,14 @@ use crate::model::{PodKey, Str};
 use crate::snapshot::{Allowance, View};
 
 /// All budgets, found by their pods.
-pub(super) struct BudgetIndex<'a> {
+pub(crate) struct BudgetIndex<'a> {
     all: Vec<AuditedBudget<'a>>,
     /// The budgets of each pod that has any, by its uid.
     of_pod: FxHashMap<Str, Vec<usize>>,
 }
 
 /// One budget.
-pub(super) struct AuditedBudget<'a> {
+pub(crate) struct AuditedBudget<'a> {
     pub object: &'a PodDisruptionBudget,
     pub allowance: Allowance,
     /// How many pods on nodes it covers.
@@ -22,7 +22,7 @@ pub(super) struct AuditedBudget<'a> {
 }
 
 impl<'a> BudgetIndex<'a> {
-    pub(super) fn new(budgets: &'a [PodDisruptionBudget], view: &View<'_>) -> Self {
+    pub(crate) fn new(budgets: &'a [PodDisruptionBudget], view: &View<'_>) -> Self {
         let mut found = Self { all: Vec::new(), of_pod: FxHashMap::default() };
         for object in budgets {
             // One without a selector covers nothing, and one that cannot be read is refused by
@@ -42,44 +42,44 @@ impl<'a> BudgetIndex<'a> {
     }
 
     /// The places of the budgets that cover a pod.
-    pub(super) fn of_pod(&self, uid: &str) -> &[usize] {
+    pub(crate) fn of_pod(&self, uid: &str) -> &[usize] {
         self.of_pod.get(uid).map_or(&[], |places| places)
     }
 
-    pub(super) fn get(&self, place: usize) -> &AuditedBudget<'a> {
+    pub(crate) fn get(&self, place: usize) -> &AuditedBudget<'a> {
         &self.all[place]
     }
 }
 
 impl AuditedBudget<'_> {
-    pub(super) fn key(&self) -> PodKey {
+    pub(crate) fn key(&self) -> PodKey {
         api::Object::key(self.object)
     }
 
     /// The custom resource that owns it. Its operator undoes manual changes.
-    pub(super) fn custom_owner(&self) -> Option<&api::OwnerReference> {
+    pub(crate) fn custom_owner(&self) -> Option<&api::OwnerReference> {
         self.object.metadata.owner_references.iter().find(|owner| owner.is_custom())
     }
 
     /// How many pods there should be, as far as it is known.
-    pub(super) fn pods(&self) -> u32 {
+    pub(crate) fn pods(&self) -> u32 {
         if self.allowance.expected > 0 { self.allowance.expected } else { self.covered }
     }
 
     /// Whether it only waits until all its pods are healthy again.
-    pub(super) fn is_waiting(&self) -> bool {
+    pub(crate) fn is_waiting(&self) -> bool {
         self.allowance.healthy < self.pods() && self.allowed_if_healthy() > Some(0)
     }
 
     /// Whether it needs the replicas of the pods' controllers, and these cannot be found.
-    pub(super) fn is_uncountable(&self) -> bool {
+    pub(crate) fn is_uncountable(&self) -> bool {
         let has_limit = self.object.spec.allowed(0).is_some();
         self.object.status.failure().is_some()
             || (has_limit && self.allowance.expected == 0 && !self.object.is_stale())
     }
 
     /// How many pods it lets go while all are healthy. None if it has no valid limit.
-    pub(super) fn allowed_if_healthy(&self) -> Option<u32> {
+    pub(crate) fn allowed_if_healthy(&self) -> Option<u32> {
         if self.is_uncountable() {
             return Some(0);
         }
@@ -87,7 +87,7 @@ impl AuditedBudget<'_> {
     }
 
     /// Why it allows no eviction of these pods; without their names if there are none.
-    pub(super) fn refusal(&self, pods: Option<&str>) -> String {
+    pub(crate) fn refusal(&self, pods: Option<&str>) -> String {
         let name = &self.object.metadata.name;
         let of_pods = pods.map_or_else(String::new, |pods| format!(" of {pods}"));
         let refusal = format!("PodDisruptionBudget {name} allows no eviction{of_pods}");

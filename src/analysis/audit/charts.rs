@@ -32,7 +32,7 @@ impl Chart {
     ) -> Self {
         let is_chart = preset.is_some_and(|preset| preset.custom_resource.is_none());
         let has_values = is_chart && fields.object.is_none() && target.is_stateful_set();
-        let is_owner = has_values || (target.is_stateful_set() && is_managed(labels));
+        let is_owner = has_values || (target.is_stateful_set() && is_of_helm(labels));
         Self { is_owner, has_values }
     }
 
@@ -61,12 +61,12 @@ impl Chart {
 pub(super) fn budget_note(budget: &ObjectMeta, database: Option<(&str, Chart)>) -> &'static str {
     let is_of_release =
         database.is_some_and(|(release, chart)| chart.is_owner && budget.name.starts_with(release));
-    match is_of_release || is_managed(&budget.labels) {
+    match is_of_release || is_of_helm(&budget.labels) {
         true => UNDONE,
         false => "",
     }
 }
 
-fn is_managed(labels: &Labels) -> bool {
+pub(crate) fn is_of_helm(labels: &Labels) -> bool {
     MANAGED_BY.iter().any(|key| labels.get(key).is_some_and(|manager| **manager == *HELM))
 }

@@ -12,11 +12,11 @@ use rustc_hash::FxHashMap;
 use super::budgets::{AuditedBudget, BudgetIndex};
 use super::findings::Findings;
 use super::longhorn::{self, LonghornCopies};
-use super::operators::Progress;
 use super::remedies::Remedies;
 use super::report::{Drain, Finding, FindingKind, Remedy, Severity};
-use super::rescheduling::{PendingCause, Rescheduling};
 use super::{AuditQuestion, words};
+use crate::analysis::controllers::{PendingCause, Progress, Rescheduling};
+use crate::groups::Primary;
 use crate::model::{Str, counted};
 use crate::placement::{GroupStanding, State};
 use crate::snapshot::{Allowance, Member, NodeIndex, Overlay, PodInfo};
@@ -117,10 +117,14 @@ impl<'a> Drains<'a> {
 
         let allowed = budget.allowance.disruptions() as usize;
         let view = self.question.view;
-        let is_cordoned = |member: &Member| view.nodes().info(member.node).unschedulable;
-        let progress = Progress { view, away: &BTreeSet::new(), is_cordoned: &is_cordoned };
         if budget.custom_owner().is_some() || allowed == 0 {
-            pods.retain(|pod| progress.release(pod, node).is_none());
+            let moved = self.replicas_that_move(node, pods);
+            let is_cordoned = |member: &Member| match member.node == node {
+                true => !moved.contains(&member.pod.uid),
+                false => view.nodes().info(member.node).unschedulable,
+            };
+            let progress = Progress { view, away: &BTreeSet::new(), is_cordoned: &is_cordoned };
+            pods.retain(|pod| progress.release(pod).is_none());
         }
         if allowed == 0 {
             pods.retain(|pod| !budget.allowance.admits(pod));
@@ -135,6 +139,28 @@ impl<'a> Drains<'a> {
         let cause = self.rescheduling.cause(node, pods, &stuck);
         *pods = stuck;
         Some(DrainObstacle::Pending(budget, cause))
+    }
+
+    /// The uids of the members that share the node with a primary among `pods`, and that the drain
+    /// moves before it.
+    fn replicas_that_move(&mut self, node: NodeIndex, pods: &[&Arc<PodInfo>]) -> BTreeSet<Str> {
+        let view = self.question.view;
+        let memberships = pods.iter().flat_map(|pod| view.memberships(pod));
+        let led = memberships.filter(|membership| membership.primary == Primary::Live);
+        let groups = led.filter_map(|membership| view.snapshot().groups().get(&membership.key));
+        let beside = groups.flat_map(|group| group.voters()).filter(|member| member.node == node);
+
+        let drained = [node].into_iter().collect();
+        let mut moved = Overlay::default();
+        let moving = beside.map(|member| &member.pod).filter(|pod| {
+            let may_leave = match self.budgets.of_pod(&pod.uid) {
+                [] => true,
+                [only] => self.budgets.get(*only).allowance.admits(pod),
+                _ => false,
+            };
+            may_leave && self.rescheduling.starts_elsewhere(&drained, pod, &mut moved)
+        });
+        moving.map(|pod| pod.uid.clone()).collect()
     }
 
     /// The pods that do not start on another node, or the first of them if they are few.
@@ -160,23 +186,23 @@ impl<'a> Drains<'a> {
 }
 
 /// Whether a drain evicts a pod. It leaves those of DaemonSets and of the kubelet alone.
-pub(super) fn is_evicted(pod: &PodInfo) -> bool {
+pub(crate) fn is_evicted(pod: &PodInfo) -> bool {
     let owner = pod.template.owner.as_ref();
     !pod.terminal && !owner.is_some_and(|owner| matches!(&*owner.kind, "DaemonSet" | "Node"))
 }
 
-pub(super) fn names_of(pods: &[&Arc<PodInfo>]) -> String {
+pub(crate) fn names_of(pods: &[&Arc<PodInfo>]) -> String {
     words::names(pods.iter().map(|pod| &pod.key.name))
 }
 
-pub(super) fn keys_of(budgets: &BudgetIndex<'_>, places: &[usize]) -> String {
+pub(crate) fn keys_of(budgets: &BudgetIndex<'_>, places: &[usize]) -> String {
     let keys: Vec<String> =
         places.iter().map(|place| budgets.get(*place).key().to_string()).collect();
     keys.join(" and ")
 }
 
 /// Why pods with several budgets stay.
-pub(super) fn shared(budgets: &BudgetIndex<'_>, places: &[usize], pods: Option<&str>) -> String {
+pub(crate) fn shared(budgets: &BudgetIndex<'_>, places: &[usize], pods: Option<&str>) -> String {
     let pods = pods.unwrap_or("the same pods");
     let names = places.iter().map(|place| &budgets.get(*place).object.metadata.name);
     let names = words::names(names);
@@ -232,9 +258,9 @@ impl DrainObstacle<'_> {
 }
 
 /// The groups of each member, by its uid.
-pub(super) type GroupsByPod<'g, 'a> = FxHashMap<&'g Str, Vec<&'g GroupStanding<'a>>>;
+pub(crate) type GroupsByPod<'g, 'a> = FxHashMap<&'g Str, Vec<&'g GroupStanding<'a>>>;
 
-pub(super) fn groups_by_pod<'g, 'a>(groups: &'g [GroupStanding<'a>]) -> GroupsByPod<'g, 'a> {
+pub(crate) fn groups_by_pod<'g, 'a>(groups: &'g [GroupStanding<'a>]) -> GroupsByPod<'g, 'a> {
     let mut by_pod = GroupsByPod::default();
     for group in groups {
         for uid in group.pods.members.keys() {
@@ -245,7 +271,7 @@ pub(super) fn groups_by_pod<'g, 'a>(groups: &'g [GroupStanding<'a>]) -> GroupsBy
 }
 
 /// For each member, the groups that depend on its group.
-pub(super) fn clients_by_pod<'g, 'a>(groups: &'g [GroupStanding<'a>]) -> GroupsByPod<'g, 'a> {
+pub(crate) fn clients_by_pod<'g, 'a>(groups: &'g [GroupStanding<'a>]) -> GroupsByPod<'g, 'a> {
     let mut by_pod = GroupsByPod::default();
     for group in groups {
         for uid in group.dependencies.iter().flat_map(|needed| needed.pods.members.keys()) {

@@ -97,7 +97,7 @@ impl<'a> Findings<'a> {
             let placement = placement.as_ref().unwrap_or(group);
 
             let is_stopped = stopped.contains(&group.key.database());
-            self.found.extend(outages::finding(self.view, group, placement, is_stopped));
+            self.found.extend(outages::finding(&self.replay, group, placement, is_stopped));
             self.found.extend(group.gaps.iter().map(|gap| incomplete::of_group(group, gap)));
             self.found.extend(shortfalls::too_few_hosts(group, &self.remedies));
             self.found.extend(shortfalls::untolerant(group, &self.remedies));

@@ -15,16 +15,16 @@ use crate::snapshot::{NodeIndex, PodInfo, View};
 const COMPONENT: &str = "longhorn.io/component";
 const INSTANCE_MANAGER: &str = "instance-manager";
 
-pub(super) const KEEPS_BUDGET: &str =
+pub(crate) const KEEPS_BUDGET: &str =
     "Longhorn keeps its PodDisruptionBudget (assuming the default node-drain-policy)";
-pub(super) const REMEDY: &str = "give these volumes a copy on another node (not possible with \
+pub(crate) const REMEDY: &str = "give these volumes a copy on another node (not possible with \
     dataLocality strict-local). If the node returns with its disks, you can instead set \
     Longhorn's node-drain-policy to allow-if-replica-is-stopped. Keep the PodDisruptionBudget: it \
     protects the data";
 
 /// What the PersistentVolumes show about the copies of Longhorn's volumes.
 #[derive(Default)]
-pub(super) struct LonghornCopies<'a> {
+pub(crate) struct LonghornCopies<'a> {
     /// The volumes whose only copy is on a node.
     last: BTreeMap<NodeIndex, Vec<&'a VolumeInfo>>,
     /// The other volumes. Their copies can be on any node.
@@ -32,7 +32,7 @@ pub(super) struct LonghornCopies<'a> {
 }
 
 impl<'a> LonghornCopies<'a> {
-    pub(super) fn of(view: &View<'a>) -> Self {
+    pub(crate) fn of(view: &View<'a>) -> Self {
         let all = view.snapshot().volumes.iter();
         let mut volumes: Vec<_> = all.filter(|volume| volume.longhorn_copies.is_some()).collect();
         volumes.sort_by(|left, right| left.name.cmp(&right.name));
@@ -48,7 +48,7 @@ impl<'a> LonghornCopies<'a> {
     }
 
     /// Why Longhorn keeps the budget of a node. With a namespace, only its volumes count.
-    pub(super) fn refusal(&self, node: NodeIndex, namespace: Option<&str>) -> Option<String> {
+    pub(crate) fn refusal(&self, node: NodeIndex, namespace: Option<&str>) -> Option<String> {
         let volumes = self.last.get(&node)?.iter().copied().filter(|volume| {
             namespace.is_none() || volume.claim.as_ref().map(|claim| &*claim.namespace) == namespace
         });
@@ -56,7 +56,7 @@ impl<'a> LonghornCopies<'a> {
     }
 
     /// Names the volumes that may have all their copies on this many nodes.
-    pub(super) fn warning(&self, nodes: usize) -> Option<String> {
+    pub(crate) fn warning(&self, nodes: usize) -> Option<String> {
         let volumes =
             self.unlocated.iter().copied().filter(|volume| {
                 volume.longhorn_copies.is_some_and(|copies| copies as usize <= nodes)
@@ -69,12 +69,12 @@ impl<'a> LonghornCopies<'a> {
     }
 }
 
-pub(super) fn is_instance_manager(pod: &PodInfo) -> bool {
+pub(crate) fn is_instance_manager(pod: &PodInfo) -> bool {
     pod.labels.get(COMPONENT).is_some_and(|component| &**component == INSTANCE_MANAGER)
 }
 
 /// Whether Longhorn has created the budget for this pod. It names both after the InstanceManager.
-pub(super) fn manages(budget: &PodDisruptionBudget, pod: &PodInfo) -> bool {
+pub(crate) fn manages(budget: &PodDisruptionBudget, pod: &PodInfo) -> bool {
     is_instance_manager(pod) && budget.metadata.name.starts_with(INSTANCE_MANAGER)
 }
 

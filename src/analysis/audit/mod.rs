@@ -1,12 +1,11 @@
 //! Which single failure takes which quorum, and what is to be done about it.
 
 mod accepted;
-mod basis;
-mod budgets;
+pub(super) mod basis;
+pub(super) mod budgets;
 mod charts;
 mod dependencies;
-mod drain;
-mod drains;
+pub(super) mod drains;
 mod empty_dirs;
 mod evictions;
 mod field_change;
@@ -14,23 +13,19 @@ mod findings;
 mod gates;
 mod guarantees;
 mod incomplete;
-mod longhorn;
-mod losses;
+pub(super) mod longhorn;
 mod new_volumes;
 mod objects;
 mod obstacle;
-mod operators;
 mod outages;
 mod pending;
-mod pinned;
+pub(super) mod pinned;
 mod placed;
 mod racks;
-mod recovery;
 mod relocations;
 mod remedies;
 mod remedy;
 mod report;
-mod rescheduling;
 mod returning;
 mod rules;
 mod selectors;
@@ -41,24 +36,19 @@ mod spot;
 #[cfg(test)]
 mod tests;
 mod unknown;
-mod waits;
-mod words;
+pub(super) mod words;
 
 use std::collections::BTreeSet;
 
 pub use accepted::Acceptances;
 pub use basis::Basis;
-pub(crate) use drain::drain_with_waits;
-pub use drain::{DrainReport, DrainStep, DrainedNode, drain};
+pub(crate) use charts::is_of_helm;
 pub use field_change::{FieldChange, Operation};
 pub(crate) use gates::{Gate, add_fragile};
-pub(crate) use losses::lost_hosts;
-pub use losses::{Loss, LossError};
 pub use new_volumes::{data_loss, missing_volume};
 pub(crate) use obstacle::Obstacle;
 pub use pending::PendingMember;
 pub use placed::{StoppingLevel, degraded};
-pub(crate) use recovery::{LostMember, Recovery, recovery};
 pub use relocations::{Hold, Relocations, Steps};
 pub(crate) use remedies::{Remedies, has_leader};
 pub(crate) use report::Accepted;
@@ -67,12 +57,13 @@ pub use report::{
     LevelReport, LostGroup, PairReport, PrimariesReport, Remedy, Severity, Spread, Summary,
 };
 pub use unknown::Unknown;
-pub(crate) use waits::DrainWaits;
 pub use words::level as level_word;
 
 use self::budgets::BudgetIndex;
 use self::drains::Drains;
 use self::findings::Findings;
+use super::what_if;
+pub use super::what_if::{DrainReport, DrainStep, DrainedNode, Loss, LossError, drain};
 use crate::api::{Pod, PodDisruptionBudget};
 use crate::framework::Framework;
 use crate::groups::Preset;
@@ -118,8 +109,8 @@ pub(crate) fn audit_for(
     let standing = ClusterStanding::of_namespace(view, &domains, question.namespace);
     let groups = &standing.groups;
     let losses = standing.losses();
-    let if_lost = losses::if_lost(question, &domains, groups)?;
-    let (declared, pairs, pairs_left_out) = losses::declared(question, &domains, &losses);
+    let if_lost = what_if::if_lost(question, &domains, groups)?;
+    let (declared, pairs, pairs_left_out) = what_if::declared(question, &domains, &losses);
     let primaries = PrimariesReport::of(view, &standing);
     let mut findings = Findings::new(question, &domains);
     findings.focus = focus.map(str::to_owned);

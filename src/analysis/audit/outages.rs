@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::report::{Finding, FindingKind, Remedy, Severity};
 use super::words;
+use crate::analysis::replay::Replay;
 use crate::model::Str;
 use crate::placement::{DownReason, GroupStanding, Serves};
 use crate::snapshot::{Member, View};
@@ -16,11 +17,12 @@ type DownVoters<'a> = BTreeMap<DownReason, Vec<&'a Member>>;
 /// same group if all its members on nodes were healthy. `is_stopped` is whether any part of its
 /// database is down.
 pub(super) fn finding(
-    view: &View<'_>,
+    replay: &Replay<'_>,
     group: &GroupStanding<'_>,
     placement: &GroupStanding<'_>,
     is_stopped: bool,
 ) -> Option<Finding> {
+    let view = replay.view;
     let mut down = DownVoters::new();
     for member in group.voters() {
         if let Some(reason) = group.availability.down.get(&member.pod.uid) {
@@ -40,7 +42,7 @@ pub(super) fn finding(
         .chain(down.iter().map(|(reason, members)| describe(view, *reason, members)))
         .collect();
     let steps: Vec<Step> = is_short
-        .then(|| find_missing(view, group))
+        .then(|| find_ended(replay, group).unwrap_or_else(|| find_missing(view, group)))
         .into_iter()
         .chain(down.iter().map(|(reason, members)| advice(view, *reason, members)))
         .collect();
@@ -130,6 +132,13 @@ fn node_names(view: &View<'_>, members: &[&Member]) -> String {
     let names: BTreeSet<&Str> =
         members.iter().map(|member| view.nodes().name(member.node)).collect();
     words::names(names)
+}
+
+fn find_ended(replay: &Replay<'_>, group: &GroupStanding<'_>) -> Option<Step> {
+    let is_member = |pod| replay.view.memberships(pod).iter().any(|it| it.key == group.key);
+    let ended = &replay.controllers.ended().iter().find(|pod| is_member(pod))?.key;
+    let text = format!("first find out why {} has ended", ended.name);
+    Some(Step::inspect(text, Command::quorate("why").operand(ended)))
 }
 
 /// What shows why members are missing: they wait for a node, or nobody has created them.

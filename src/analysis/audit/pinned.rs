@@ -28,7 +28,7 @@ pub(super) fn outside(group: &GroupStanding<'_>, level: &LevelDomains, domain: D
 }
 
 /// Whether a volume of a pod cannot be reached from any of these nodes.
-pub(super) fn is_pinned(view: &View<'_>, pod: &PodInfo, outside: &NodeSet) -> bool {
+pub(crate) fn is_pinned(view: &View<'_>, pod: &PodInfo, outside: &NodeSet) -> bool {
     let volumes = view.volumes().shown();
     let claims = pod.volumes.iter().filter_map(|volume| volume.claim());
     let found = claims.filter_map(|(name, _)| {

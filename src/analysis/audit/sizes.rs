@@ -228,6 +228,10 @@ impl Remedies<'_> {
     pub(super) fn resized(&self, group: &GroupStanding<'_>, sizes: &str, size: u32) -> Remedy {
         let GroupObject { fields, target, chart } = self.object(group);
         let text = format!("run {sizes} members");
+        if group.pods.pods().any(|pod| pod.is_of("ReplicaSet") && pod.has_claims()) {
+            let how = "that replicate, each with its own claim: the pods of a Deployment share one";
+            return format!("{text} {how}").into();
+        }
         let (field, note) = match &fields.replicas {
             Some(field) => (chart.field(field, STATEFUL_SET_REPLICAS), chart.note(Some(field))),
             None if target.is_stateful_set() => (STATEFUL_SET_REPLICAS.into(), String::new()),

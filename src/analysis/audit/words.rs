@@ -54,7 +54,7 @@ pub(super) fn needed(group: &GroupStanding<'_>) -> String {
 }
 
 /// One of what a group is counted by.
-pub(super) fn unit(group: &GroupStanding<'_>) -> &'static str {
+pub(crate) fn unit(group: &GroupStanding<'_>) -> &'static str {
     group.units.kind.singular()
 }
 
@@ -70,7 +70,7 @@ pub(super) fn share(group: &GroupStanding<'_>, there: u32) -> String {
 }
 
 /// `a, b and c`; of many names the first ones.
-pub(super) fn names<'a>(names: impl IntoIterator<Item = &'a Str>) -> String {
+pub(crate) fn names<'a>(names: impl IntoIterator<Item = &'a Str>) -> String {
     model::all_of(names, NAMES_MAX)
 }
 

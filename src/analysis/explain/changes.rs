@@ -2,10 +2,12 @@
 
 use std::cmp::Reverse;
 
-use super::edit::edited;
+use super::edit::{edited, undone_later};
 use super::located::located;
 use super::verdicts::{StageVerdict, sole};
-use super::{ExplainQuestion, SuggestedChange, obstacles, room, volumes};
+use super::{
+    Attempt, ClusterCopy, ExplainQuestion, SuggestedChange, obstacles, room, updates, volumes,
+};
 use crate::analysis::replay::Replay;
 use crate::framework::{Advice, BlockedPod, Effort, Proposal, Subject, describe_node};
 use crate::model::Str;
@@ -24,6 +26,8 @@ enum Impact {
     Wait,
     Command,
     PendingPod,
+    /// An update goes on or is taken back, and no healthy member restarts for it.
+    Update,
     /// Nothing stops: a person looks for room on a node.
     Search,
     NewNode,
@@ -58,12 +62,12 @@ impl Impact {
 
 pub(super) fn unblock(
     question: &ExplainQuestion<'_>,
-    pod: &PodInfo,
-    verdicts: &[StageVerdict],
-    feasible: &[NodeIndex],
+    attempt: &Attempt,
     replay: &Replay<'_>,
+    copy: &ClusterCopy,
 ) -> Vec<SuggestedChange> {
-    let mut found = obstacles::obstacles(question, pod, verdicts, replay);
+    let Attempt { pod, verdicts, feasible, .. } = attempt;
+    let mut found = obstacles::obstacles(question, attempt, replay, copy);
     let is_named = !found.is_empty();
     let is_taken = volumes::is_place_taken(question, pod, verdicts);
 
@@ -92,9 +96,8 @@ pub(super) fn unblock(
         if verdict.subject == Subject::Volumes && is_taken {
             proposals.retain(|proposal| proposal.advice.effort != Effort::Node);
         }
-        found.extend(proposals.into_iter().map(|proposal| {
-            (proposal.advice.effort, suggestion(question, pod, verdict, proposal))
-        }));
+        let tried = proposals.into_iter().filter_map(|it| tried(question, pod, verdict, it, copy));
+        found.extend(tried.map(|it| (it.advice.effort, suggestion(question, pod, verdict, it))));
     }
     if found.is_empty() {
         found.extend(closest(question, verdicts).map(|change| (Effort::Unknown, change)));
@@ -105,11 +108,34 @@ pub(super) fn unblock(
         .map(|(effort, change)| (effort, change.checked(question, replay)))
         .map(|(effort, change)| (Impact::of(effort, &change), change))
         .collect();
-    found.sort_by_cached_key(|(impact, change)| {
+    let order = |(impact, change): &(Impact, SuggestedChange)| {
         (*impact, Reverse(change.nodes), change.change.clone())
-    });
+    };
+    found.sort_by_cached_key(order);
+    if let Some((_, first)) = found.first().filter(|_| feasible.is_empty()) {
+        let update = updates::surge(question, pod)
+            .or_else(|| updates::rollback(question, pod, &first.cause));
+        found.extend(update.map(|change| (Impact::Update, change.checked(question, replay))));
+        found.sort_by_cached_key(order);
+    }
     join_alternatives(&mut found);
     found.into_iter().map(|(_, change)| change).take(CHANGES_MAX).collect()
+}
+
+/// What is left of a proposal, if the node that it asks for would not help.
+fn tried(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    verdict: &StageVerdict,
+    mut proposal: Proposal,
+    copy: &ClusterCopy,
+) -> Option<Proposal> {
+    if let Some(new) = proposal.new_node.take()
+        && !copy.fits(question, pod, (&verdict.plugin, &new))
+    {
+        proposal.advice.text = new.otherwise?;
+    }
+    Some(proposal)
 }
 
 /// No command adds a node. If moving a pod removes the same cause, the first change offers both.
@@ -210,12 +236,12 @@ fn suggestion(
     verdict: &StageVerdict,
     proposal: Proposal,
 ) -> SuggestedChange {
-    let Proposal { advice, steps, warning } = proposal;
+    let Proposal { advice, steps, warning, .. } = proposal;
     let Advice { effort, cause, text, command, patch, nodes } = advice;
     let is_of_pod =
         patch.is_some() || matches!(effort, Effort::PodField | Effort::Rule | Effort::OtherNodes);
     let relaxes = |rule: &str| patch.as_ref().is_some_and(|patch| patch.pointer(rule).is_some());
-    let warning = warning.or_else(|| match verdict.subject {
+    let mut warning = warning.or_else(|| match verdict.subject {
         Subject::NodeLabels => crowding(question, pod, nodes),
         Subject::Taints if is_of_pod => crowding(question, pod, nodes),
         _ => (relaxes("/topologySpreadConstraints") || relaxes("/affinity/podAntiAffinity"))
@@ -228,6 +254,7 @@ fn suggestion(
         change(steps).titled(text)
     } else if is_of_pod && command.is_none() {
         let (text, steps) = edited(question, pod, text, patch.as_ref());
+        warning = warning.or_else(|| undone_later(question, pod));
         change(steps).titled(text)
     } else {
         SuggestedChange { command, ..change(vec![Step::manual(text)]) }

@@ -77,16 +77,18 @@ fn missing(claim: &PodKey, question: &ExplainQuestion<'_>) -> ClaimProblem {
         step.text += ", so that its operator creates the pod and the claim again";
         return ClaimProblem { cause, step };
     }
+    let classes = classes(question);
+    let default = question.objects.storage_classes.iter().find(|class| class.is_default());
+    let class = default.map(|class| &class.metadata.name).or(classes.first().copied());
+    let size = class.and_then(|class| free_size(question, class)).unwrap_or(SIZE.to_owned());
     let mut manifest = json!({
         "apiVersion": "v1",
         "kind": "PersistentVolumeClaim",
         "metadata": {"name": name, "namespace": namespace},
-        "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": SIZE}}},
+        "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": size}}},
     });
-    let mut what = SIZE.to_owned();
-    let classes = classes(question);
-    let has_default = question.objects.storage_classes.iter().any(api::StorageClass::is_default);
-    if let Some(class) = classes.first().filter(|_| !has_default) {
+    let mut what = size;
+    if let Some(class) = class.filter(|_| default.is_none()) {
         manifest["spec"]["storageClassName"] = json!(class);
         what += &format!(" of class {class}");
     }
@@ -99,14 +101,23 @@ fn missing(claim: &PodKey, question: &ExplainQuestion<'_>) -> ClaimProblem {
     }
 }
 
+/// The size of the smallest free volume of a class that creates none.
+fn free_size(question: &ExplainQuestion<'_>, class: &Str) -> Option<String> {
+    let shown = question.view.volumes().shown();
+    shown.class(class).filter(|class| !class.creates_volumes())?;
+    let names = question.objects.persistent_volumes.iter().map(|volume| &volume.metadata.name);
+    let volumes = names.filter_map(|name| shown.volume(name));
+    let free = volumes.filter(|volume| volume.class == *class && volume.claim.is_none());
+    free.map(|volume| &volume.size).min().map(|size| size.canonical())
+}
+
 /// Why nothing binds a claim.
 fn problem(question: &ExplainQuestion<'_>, claim: &ClaimInfo) -> Option<ClaimProblem> {
     let volumes = question.view.volumes().shown();
     let name = &claim.key.name;
     let describe = describe("pvc", &claim.key);
     let classes = classes(question);
-    // A dump without any class shows nothing about them.
-    if !claim.volume.is_empty() || classes.is_empty() {
+    if !claim.volume.is_empty() {
         return None;
     }
     let class = volumes.class(&claim.class);
@@ -131,6 +142,17 @@ fn problem(question: &ExplainQuestion<'_>, claim: &ClaimInfo) -> Option<ClaimPro
                 ),
             })
         }
+        // A dump can lack all classes, but not those that a claim has got by default.
+        None if classes.is_empty() => Some(match claim.class.is_empty() {
+            true => ClaimProblem {
+                cause: format!("claim {name} has no StorageClass, and none was found"),
+                step: Step::manual("create a StorageClass, and make it the default"),
+            },
+            false => ClaimProblem {
+                cause: format!("the StorageClass {} of claim {name} was not found", claim.class),
+                step: Step::inspect("create the class, or add it to the dump", describe),
+            },
+        }),
         None if claim.class.is_empty() => Some(without_class(name, &classes)),
         None => Some(missing_class(claim, &classes)),
     }

@@ -1,7 +1,7 @@
 //! Pods that have a node but do not work.
 
 use super::located::located;
-use super::{ExplainQuestion, SuggestedChange};
+use super::{ExplainQuestion, SuggestedChange, updates};
 use crate::framework::{describe, describe_node};
 use crate::model::Str;
 use crate::placement::{DownReason, Health};
@@ -21,7 +21,27 @@ pub(crate) fn down_reason(view: &View<'_>, uid: &str) -> Option<DownReason> {
     }
 }
 
-pub(super) fn change(
+/// What helps, the best first.
+pub(super) fn changes(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    node: &Str,
+    reason: DownReason,
+) -> Vec<SuggestedChange> {
+    let plain = change(question, pod, node, reason);
+    if reason != DownReason::NotReady {
+        return vec![plain];
+    }
+    if let Some(held) = updates::held_volume(question, pod, node) {
+        return vec![held];
+    }
+    // A program that has started may have converted the data for its new version.
+    let has_never_run = pod.starting && pod.start_failure.is_some();
+    let rollback = has_never_run.then(|| updates::rollback(question, pod, &plain.cause));
+    rollback.flatten().into_iter().chain([plain]).collect()
+}
+
+fn change(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
     node: &Str,

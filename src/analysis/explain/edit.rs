@@ -6,10 +6,12 @@ use std::iter::once;
 use serde_json::{Value, json};
 
 use super::ExplainQuestion;
+use crate::analysis::audit::is_of_helm;
+use crate::analysis::controllers::{for_filters, next_pod};
 use crate::api::workload::WorkloadSpec;
 use crate::api::{Object, OwnerReference, Pod, from_value, to_value};
 use crate::framework::merged;
-use crate::model::{Str, Toleration};
+use crate::model::{PodKey, Str, Toleration};
 use crate::snapshot::{Overlay, PodInfo};
 use crate::steps::{Action, Command, Step, WAIT_MAX};
 
@@ -35,12 +37,12 @@ pub(super) fn edited(
 ) -> (String, Vec<Step>) {
     let tolerate = patch.and_then(|patch| tolerate(question.pod, patch));
     let tolerate = tolerate.map(|command| Step::patch(&text, command));
-    let Some(owner) = question.view.snapshot().groups().owners(pod).last().copied() else {
+    let Some(owner) = &owner_of(question, pod) else {
         let step = tolerate.unwrap_or_else(|| Step::manual(&text));
         return (text, vec![step]);
     };
 
-    let edit = OwnerEdit { question, pod, owner, running: running(question, pod, owner) };
+    let edit = OwnerEdit { question, pod, owner, running: running(question, pod) };
     let OwnerReference { kind, name, .. } = owner;
     let steps = match (&**kind, patch, tolerate) {
         ("StatefulSet", Some(patch), _) => edit.stateful_set(&text, patch),
@@ -56,6 +58,41 @@ pub(super) fn edited(
         _ => vec![edit.restarting(&text, patch, edit.kubectl("edit"))],
     };
     (text, steps)
+}
+
+/// The object that a user edits to change a pod. Some operators write no owner references, so the
+/// preset of the database can name a custom resource that is above the topmost owner.
+pub(super) fn owner_of(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<OwnerReference> {
+    let groups = question.view.snapshot().groups();
+    let top = *groups.owners(pod).last()?;
+    let memberships = question.view.memberships(pod);
+    let is_own =
+        |name: &Str| *name == top.name || memberships.iter().any(|it| it.key.cluster == *name);
+    let keys = groups.iter().map(|(key, _)| key).filter(|_| !top.is_custom());
+    let mut keys = keys.filter(|key| key.namespace == pod.key.namespace && is_own(&key.cluster));
+    let declaring = keys.find_map(|key| {
+        let preset = question.presets.iter().find(|preset| preset.name == key.preset)?;
+        let kind = preset.custom_resource.as_ref()?;
+        let name = PodKey::new(key.namespace.clone(), key.cluster.clone());
+        let mut namesakes = groups.custom_resources(&name).iter();
+        namesakes.any(|it| it.group == kind.group && it.kind == kind.kind).then(|| OwnerReference {
+            api_version: format!("{}/", kind.group).into(),
+            kind: kind.kind.clone(),
+            name: name.name,
+            ..OwnerReference::default()
+        })
+    });
+    declaring.or_else(|| Some(top.clone()))
+}
+
+/// A warning if Helm or an operator undoes a change of the workload of a pod.
+pub(super) fn undone_later(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<String> {
+    let owner = owner_of(question, pod)?;
+    if pod.deployment().is_some() && owner.is_custom() {
+        return Some(format!("the operator of {} {} may undo this", owner.kind, owner.name));
+    }
+    let text = "also change the values of its Helm chart, or the next upgrade undoes this";
+    (is_of_helm(&pod.labels) && !owner.is_custom()).then(|| text.to_owned())
 }
 
 /// The spec of the StatefulSet that controls a pod.
@@ -100,9 +137,9 @@ impl OwnerEdit<'_> {
         let mut overlay = Overlay::default();
         let mut place = |pod: &Pod| {
             let view = self.question.view.with(overlay.clone());
-            let spec = from_value(&merged(&to_value(&pod.spec).ok()?, patch)).ok()?;
-            let pod = PodInfo::of_object(&Pod { spec, ..pod.created_again() });
-            let pod = view.volumes().shown().with_known_claims(pod);
+            let next = next_pod(view.snapshot(), pod);
+            let spec = from_value(&merged(&to_value(&next.spec).ok()?, patch)).ok()?;
+            let pod = for_filters(&view, &Pod { spec, ..next });
             let node = *self.question.framework.filter(&pod, &view).ok()?.feasible.first()?;
             overlay.added.push((pod.into(), node));
             Some(view.nodes().name(node).clone())
@@ -176,13 +213,14 @@ impl OwnerEdit<'_> {
     }
 }
 
-/// The uids of the other pods of this owner that are on nodes.
-fn running(question: &ExplainQuestion<'_>, pod: &PodInfo, owner: &OwnerReference) -> Vec<Str> {
+/// The uids of the other pods on nodes that have the same topmost owner.
+fn running(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Vec<Str> {
     let snapshot = question.view.snapshot();
-    let is_sibling = |other: &PodInfo| {
-        let owners = snapshot.groups().owners(other);
-        owners.last().is_some_and(|top| top.kind == owner.kind && top.name == owner.name)
+    let top = |pod: &PodInfo| {
+        snapshot.groups().owners(pod).last().map(|top| (top.kind.clone(), top.name.clone()))
     };
+    let own = top(pod);
+    let is_sibling = |other: &PodInfo| top(other) == own;
 
     let uids: BTreeSet<Str> = snapshot
         .pods()

@@ -7,14 +7,17 @@ mod delays;
 mod down;
 mod edit;
 mod located;
+mod new_node;
 mod obstacles;
 mod preemption;
 mod room;
 mod scheduler;
+mod successors;
 mod suggestion;
 #[cfg(test)]
 mod tests;
 mod uncreated;
+mod updates;
 mod verdicts;
 mod volumes;
 mod waits;
@@ -25,6 +28,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 
 pub(crate) use self::down::down_reason;
+pub(crate) use self::new_node::ClusterCopy;
 pub use self::suggestion::SuggestedChange;
 pub use self::uncreated::refusal;
 use self::verdicts::{StageVerdict, sole, verdicts};
@@ -132,22 +136,48 @@ impl Explanation {
     }
 }
 
+/// What the filters say about a pod.
+struct Attempt {
+    pod: PodInfo,
+    feasible: Vec<NodeIndex>,
+    diagnosis: Diagnosis,
+    verdicts: Vec<StageVerdict>,
+}
+
+impl Attempt {
+    fn of(question: &ExplainQuestion<'_>) -> Result<Self, CycleError> {
+        let ExplainQuestion { framework, view, .. } = *question;
+        let mut pod = PodInfo::of_object(question.pod);
+        if question.node.is_some() || !question.has_volumes {
+            pod = view.volumes().shown().with_known_claims(pod);
+        }
+        let Filtered { feasible, diagnosis, .. } = framework.filter(&pod, view)?;
+        let verdicts = verdicts(framework, &pod, view, &feasible)?;
+        Ok(Self { pod, feasible, diagnosis, verdicts })
+    }
+}
+
 /// Asks every stage about every node.
 pub fn explain(question: &ExplainQuestion<'_>) -> Result<Explanation, CycleError> {
-    let framework = question.framework;
-    let view = question.view;
-    let mut info = PodInfo::of_object(question.pod);
-    if question.node.is_some() || !question.has_volumes {
-        info = view.volumes().shown().with_known_claims(info);
-    }
-    let Filtered { feasible, diagnosis, .. } = framework.filter(&info, view)?;
-    let verdicts = verdicts(framework, &info, view, &feasible)?;
-    let down = question.node.and_then(|_| down_reason(view, &info.uid));
+    explain_with_copy(question, &ClusterCopy::default())
+}
 
-    let mut unblock = match question.node.zip(down) {
-        Some((node, reason)) => vec![down::change(question, &info, node, reason)],
-        None => suggestions(question, &info, &verdicts, &feasible, &diagnosis),
-    };
+/// The same for one of several pods of a cluster.
+pub(crate) fn explain_with_copy(
+    question: &ExplainQuestion<'_>,
+    copy: &ClusterCopy,
+) -> Result<Explanation, CycleError> {
+    let ExplainQuestion { framework, view, .. } = *question;
+    let attempt = Attempt::of(question)?;
+    let down = question.node.and_then(|_| down_reason(view, &attempt.pod.uid));
+    let down = down.or(attempt.pod.terminal.then_some(DownReason::NotReady));
+
+    let replaced = successors::advice(question, &attempt, down, copy)?;
+    let mut unblock = replaced.unwrap_or_else(|| match question.node.zip(down) {
+        Some((node, reason)) => down::changes(question, &attempt.pod, node, reason),
+        None => suggestions(question, &attempt, copy),
+    });
+    let Attempt { pod: info, feasible, verdicts, .. } = attempt;
     if unblock.is_empty() && question.node.is_none() {
         unblock.extend(delays::delay(question, &info, feasible.len()));
     } else if question.node.is_none() && unblock.iter().all(|it| it.plugin == scheduler::FIELD) {
@@ -211,11 +241,10 @@ fn filters_and_scores(
 /// What lets the pod be placed. All steps are replayed.
 fn suggestions(
     question: &ExplainQuestion<'_>,
-    pod: &PodInfo,
-    verdicts: &[StageVerdict],
-    feasible: &[NodeIndex],
-    diagnosis: &Diagnosis,
+    attempt: &Attempt,
+    copy: &ClusterCopy,
 ) -> Vec<SuggestedChange> {
+    let Attempt { pod, feasible, .. } = attempt;
     let replay = Replay::new(question.view, question.framework, &question.objects.pods);
     let checked = |change: SuggestedChange| change.checked(question, &replay);
     let uncreated = uncreated::change(question, pod, feasible.len()).or_else(|| {
@@ -225,21 +254,34 @@ fn suggestions(
         Some(refused) => vec![checked(refused)],
         None => scheduler::absent(question, pod, feasible.len()).into_iter().map(checked).collect(),
     };
+    found.extend(for_nodes(question, attempt, copy));
+    found
+}
 
+/// What lets the pod pass the gates and filters.
+fn for_nodes(
+    question: &ExplainQuestion<'_>,
+    attempt: &Attempt,
+    copy: &ClusterCopy,
+) -> Vec<SuggestedChange> {
+    let Attempt { pod, feasible, diagnosis, verdicts } = attempt;
+    if !feasible.is_empty() && verdicts.iter().all(|verdict| !verdict.is_gate) {
+        return Vec::new();
+    }
+    let replay = Replay::new(question.view, question.framework, &question.objects.pods);
+    let checked = |change: SuggestedChange| change.checked(question, &replay);
+    let mut found = Vec::new();
     if feasible.is_empty() {
         // Whatever else refuses the pod does so because of such a claim or volume.
         let storage = claims::unusable(question, pod, &replay)
             .or_else(|| volumes::unavailable(question, pod, &replay));
         if let Some(change) = storage {
-            found.push(checked(change));
-            return found;
+            return vec![checked(change)];
         }
         found.extend(volumes::misplaced(question, pod, verdicts, &replay).map(checked));
         found.extend(preemption::evictions(question, pod, diagnosis));
     }
-    if feasible.is_empty() || verdicts.iter().any(|verdict| verdict.is_gate) {
-        found.extend(changes::unblock(question, pod, verdicts, feasible, &replay));
-    }
+    found.extend(changes::unblock(question, attempt, &replay, copy));
     found
 }
 

@@ -5,11 +5,11 @@ use serde_json::json;
 
 use super::conflicts::{Conflict, apart, conflicts, domain_name};
 use super::located::NODE;
-use super::verdicts::{StageVerdict, sole};
-use super::{ExplainQuestion, SuggestedChange, volumes};
+use super::verdicts::sole;
+use super::{Attempt, ClusterCopy, ExplainQuestion, SuggestedChange, volumes};
 use crate::analysis::audit::PendingMember;
 use crate::analysis::replay::Replay;
-use crate::framework::{Effort, Subject, clear_away};
+use crate::framework::{Effort, NewNode, Subject, clear_away};
 use crate::groups::{Preset, RemedyObject};
 use crate::model::PodKey;
 use crate::placement::HOST;
@@ -20,10 +20,11 @@ use crate::steps::{Action, Command, Step, WAIT_MAX};
 /// Everything that is in the way. Each thing alone keeps the pod off some nodes.
 pub(super) fn obstacles(
     question: &ExplainQuestion<'_>,
-    pod: &PodInfo,
-    verdicts: &[StageVerdict],
+    attempt: &Attempt,
     replay: &Replay<'_>,
+    copy: &ClusterCopy,
 ) -> Vec<(Effort, SuggestedChange)> {
+    let Attempt { pod, verdicts, .. } = attempt;
     // Another node does not help a pod whose volume is elsewhere.
     let can_move = !verdicts.iter().any(|verdict| verdict.subject == Subject::Volumes);
     let found = verdicts.iter().enumerate().filter_map(|(place, verdict)| {
@@ -35,7 +36,11 @@ pub(super) fn obstacles(
             Subject::Volumes => {
                 (Effort::Volume, volumes::elsewhere(question, pod, verdicts, &nodes, replay)?)
             }
-            Subject::OtherPods => pods_that_keep_away(question, pod, &nodes, can_move)?,
+            Subject::OtherPods => {
+                let new = NewNode::better_than(nodes.iter().next()?);
+                let can_move = || can_move && copy.fits(question, pod, (&verdict.plugin, &new));
+                pods_that_keep_away(question, pod, &nodes, can_move)?
+            }
             Subject::NodeLabels => (Effort::Command, lost_node(question, pod, &nodes, replay)?),
             _ => return None,
         };
@@ -49,7 +54,7 @@ fn pods_that_keep_away(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
     nodes: &NodeSet,
-    can_move: bool,
+    can_move: impl FnOnce() -> bool,
 ) -> Option<(Effort, SuggestedChange)> {
     let view = question.view;
     let all = conflicts(view, pod, nodes);
@@ -68,7 +73,7 @@ fn pods_that_keep_away(
         return Some((Effort::OtherPods, change));
     }
 
-    let add = match domain_name(&all).filter(|_| can_move)? {
+    let add = match domain_name(&all).filter(|_| can_move())? {
         NODE => "add a node".to_owned(),
         domain => format!("add a node in another {domain}"),
     };

@@ -3,10 +3,11 @@
 use std::sync::Arc;
 
 use super::ExplainQuestion;
+use crate::analysis::controllers::for_filters;
 use crate::analysis::replay::Replay;
-use crate::api;
 use crate::framework::move_off;
 use crate::model::PodKey;
+use crate::safety::is_recreated;
 use crate::snapshot::{NodeIndex, Overlay, PodInfo};
 
 /// So many pods of a node are tried: each takes two runs of all filters.
@@ -29,10 +30,7 @@ pub(super) fn movable_from(
         })
     };
     let is_free = |other: &PodInfo| {
-        let owner = other.template.owner.as_ref();
-        owner.is_some_and(|owner| !matches!(&*owner.kind, "DaemonSet" | "Node" | "Job"))
-            && !other.terminating
-            && view.memberships(other).is_empty()
+        is_recreated(other) && !other.terminating && view.memberships(other).is_empty()
     };
     let there = view.pods_on(node).filter(|other| is_free(other) && is_enough(other));
     let mut there: Vec<&Arc<PodInfo>> = there.collect();
@@ -44,7 +42,7 @@ pub(super) fn movable_from(
     });
     let found = there.into_iter().take(PODS_TRIED_MAX).find(|other| {
         fits_without(question, pod, node, other)
-            && starts_elsewhere(question, pod, node, other)
+            && starts_elsewhere(question, pod, node, other, replay)
             && replay.check(&move_off(&other.key, view.nodes().info(node))).is_ok()
     });
     found.map(|other| other.key.clone())
@@ -69,17 +67,14 @@ fn starts_elsewhere(
     pod: &PodInfo,
     node: NodeIndex,
     other: &PodInfo,
+    replay: &Replay<'_>,
 ) -> bool {
-    let is_it = |one: &&api::Pod| {
-        one.metadata.name == other.key.name && one.metadata.namespace == other.key.namespace
-    };
-    let declared = question.objects.pods.iter().find(is_it);
-    let Some(declared) = declared.map(api::Pod::created_again) else { return false };
+    let Some(next) = replay.controllers.next_pod(&other.key) else { return false };
     let view = question.view.with(Overlay {
         removed: [other.uid.clone()].into(),
         added: vec![(Arc::new(pod.clone()), node)],
         ..Overlay::default()
     });
-    let filtered = question.framework.filter(&PodInfo::of_object(&declared), &view);
+    let filtered = question.framework.filter(&for_filters(&view, &next), &view);
     filtered.is_ok_and(|filtered| filtered.feasible.iter().any(|one| *one != node))
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use rustc_hash::FxHashMap;
 
+use crate::analysis::controllers::next_pod;
 use crate::api;
 use crate::model::{PodKey, Str};
 use crate::moves::{Move, Schedulers};
@@ -42,7 +43,7 @@ impl<'a> Trial<'a> {
     pub(super) fn make(&mut self, planned: &Move, schedulers: Schedulers<'_>) -> Option<()> {
         let before = self.cluster.pod(&planned.member.uid).unwrap_or(&planned.member).clone();
         let node = self.cluster.nodes().find(&planned.to)?;
-        let declared = self.declared.get(&before.key)?.created_again();
+        let declared = next_pod(self.cluster, self.declared.get(&before.key)?);
         let mut pod = self.cluster.volumes.with_known_claims(PodInfo::of_object(&declared));
         self.cluster.remove_pod(&before.uid);
 

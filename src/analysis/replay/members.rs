@@ -1,6 +1,7 @@
 //! What the search for moves learns about members from a replay.
 
 use super::{Progress, Replay};
+use crate::analysis::controllers::for_filters;
 use crate::config::{SchedulerConfiguration, resolve};
 use crate::framework::Framework;
 use crate::moves::{Members, Schedulers, crowded_members};
@@ -51,11 +52,11 @@ impl Members for Replay<'_> {
         pod: &PodInfo,
         new_volumes: bool,
     ) -> Option<(PodInfo, View<'v>)> {
-        let successor = PodInfo::of_object(&self.declared(&pod.key)?.created_again());
+        let next = self.controllers.next_pod(&pod.key)?;
         if new_volumes {
-            return Some(view.with_new_volumes(successor));
+            return Some(view.with_new_volumes(PodInfo::of_object(&next)));
         }
-        Some((view.volumes().shown().with_known_claims(successor), view))
+        Some((for_filters(&view, &next), view))
     }
 
     fn restrictions(&self, pod: &PodInfo, new_volumes: bool) -> Option<Vec<Restriction>> {

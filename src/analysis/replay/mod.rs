@@ -11,7 +11,7 @@ use std::sync::Arc;
 use serde_json::Value;
 
 pub(crate) use self::progress::Progress;
-use crate::analysis::unserved::unserved;
+use crate::analysis::controllers::{Controllers, for_filters};
 use crate::api::{self, from_value, to_value};
 use crate::framework::choice::favourites_among;
 use crate::framework::{Framework, merged};
@@ -37,10 +37,7 @@ pub(crate) struct Replay<'a> {
     /// Decides where pods go.
     pub framework: &'a Framework,
     pub domains: FailureDomains,
-    pods: &'a [api::Pod],
-    /// The index of each of the `pods`.
-    declared: OnceCell<BTreeMap<PodKey, usize>>,
-    unserved: OnceCell<BTreeMap<Str, Vec<PodKey>>>,
+    pub controllers: Controllers<'a>,
     verdicts: RefCell<Verdicts>,
     /// The default profile of Quorate.
     quorate: OnceCell<Vec<Framework>>,
@@ -53,9 +50,7 @@ impl<'a> Replay<'a> {
             view,
             framework,
             domains,
-            pods,
-            declared: OnceCell::new(),
-            unserved: OnceCell::new(),
+            controllers: Controllers::new(view, pods),
             verdicts: RefCell::default(),
             quorate: OnceCell::new(),
         }
@@ -97,7 +92,8 @@ impl<'a> Replay<'a> {
         }
 
         self.has_scheduler(pod)?;
-        if new_volumes && self.declared(&pod.key).is_some_and(|pod| !obeys_closing(&pod.spec)) {
+        let declared = self.controllers.declared(&pod.key);
+        if new_volumes && declared.is_some_and(|pod| !obeys_closing(&pod.spec)) {
             return Err(Blocker::IgnoresCordons(pod.key.name.clone()));
         }
         Ok(restrictions)
@@ -163,8 +159,13 @@ impl<'a> Replay<'a> {
         to: Option<&str>,
         new_volumes: bool,
     ) -> Result<(), Blocker> {
-        let declared = self.declared(key).ok_or_else(|| Blocker::NotRecreated(key.name.clone()))?;
-        let pod = Arc::new(PodInfo::of_object(declared));
+        let declared = self.controllers.declared(key);
+        let declared = declared.ok_or_else(|| Blocker::NotRecreated(key.name.clone()))?;
+        // A pod that has ended is on no node.
+        let pod = match declared.is_terminal() {
+            true => Arc::new(PodInfo::of_object(&declared.created_again())),
+            false => Arc::new(PodInfo::of_object(declared)),
+        };
         let target = to.and_then(|name| self.view.nodes().find(name));
         self.may_move(progress, &pod, target, new_volumes)?;
         if self.node_of(progress, &pod).is_none() && to.is_none() {
@@ -227,11 +228,11 @@ impl<'a> Replay<'a> {
     }
 
     fn patched(&self, pod: &PodInfo, patch: Option<&Value>) -> Option<PodInfo> {
-        let mut declared = self.declared(&pod.key)?.created_again();
+        let mut declared = self.controllers.next_pod(&pod.key)?;
         if let Some(patch) = patch {
             declared.spec = from_value(&merged(&to_value(&declared.spec).ok()?, patch)).ok()?;
         }
-        Some(self.view.volumes().shown().with_known_claims(PodInfo::of_object(&declared)))
+        Some(for_filters(self.view, &declared))
     }
 
     /// Where the scheduler puts the successor of a pod. A tie counts as its worst outcome.
@@ -255,8 +256,8 @@ impl<'a> Replay<'a> {
     }
 
     fn has_scheduler(&self, pod: &PodInfo) -> Result<(), Blocker> {
-        let scheduler = pod.template.scheduler_name.clone();
-        if self.unserved.get_or_init(|| unserved(self.view, self.pods)).contains_key(&scheduler) {
+        if !self.controllers.has_scheduler(pod) {
+            let scheduler = pod.template.scheduler_name.clone();
             return Err(Blocker::NoScheduler { scheduler, pod: pod.key.name.clone() });
         }
         Ok(())
@@ -264,10 +265,5 @@ impl<'a> Replay<'a> {
 
     fn node_of(&self, progress: &Progress, pod: &PodInfo) -> Option<NodeIndex> {
         progress.node_of(pod).or_else(|| self.view.snapshot().node_of(&pod.uid))
-    }
-
-    fn declared(&self, key: &PodKey) -> Option<&'a api::Pod> {
-        let index = || self.pods.iter().map(api::Object::key).zip(0..).collect();
-        self.pods.get(*self.declared.get_or_init(index).get(key)?)
     }
 }

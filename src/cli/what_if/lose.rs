@@ -6,10 +6,9 @@ use std::process::ExitCode;
 use serde::Serialize;
 
 use super::simulation_of;
-use crate::analysis::audit::{
-    AuditQuestion, IfLost, Loss, LostMember, Recovery, audit, lost_hosts, recovery,
-};
+use crate::analysis::audit::{AuditQuestion, IfLost, Loss, audit};
 use crate::analysis::extenders::forget_managed_resources;
+use crate::analysis::what_if::{LostMember, Recovery, lost_hosts, recovery};
 use crate::cli::audit::{ask_about, losses};
 use crate::cli::cluster::{Cluster, ScopeArgs, lacks_nodes, warn};
 use crate::cli::terminal::screen;

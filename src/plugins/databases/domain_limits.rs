@@ -155,7 +155,8 @@ pub fn advice(blocked: &BlockedPod<'_>, memo: &TopologyMemo, kind: UnitKind) -> 
     // A node in another domain does not help a pod that has to stay with its volume.
     let mut advice = Vec::new();
     if blocked.volumes_at.is_none() {
-        advice.push(Advice::new(Effort::Node, widest.missing_node(), 1).because(&cause).into());
+        let add = Advice::new(Effort::Node, widest.missing_node(), 1).because(&cause);
+        advice.push(add.adding(blocked.better_node(None)));
     }
     if let Some((policy, command)) = policy {
         let text = format!("set mode: Preferred for level {level} in {policy}");

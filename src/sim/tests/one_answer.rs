@@ -7,8 +7,9 @@ use serde_json::json;
 
 use super::site::{MINUTE, Site, host, member, ready, web};
 use super::waiting::{expect_zone_c, fill_zone_c, third, two_members};
-use crate::analysis::audit::{Acceptances, AuditQuestion, drain_with_waits, recovery};
+use crate::analysis::audit::{Acceptances, AuditQuestion};
 use crate::analysis::explain::{ExplainQuestion, explain};
+use crate::analysis::what_if::{drain_with_waits, recovery};
 use crate::api::{Kind, Objects};
 use crate::config::EffectiveProfile;
 use crate::framework::Framework;

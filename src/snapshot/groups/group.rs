@@ -153,7 +153,7 @@ impl Group {
             return (size, SizeSource::Policy);
         }
         let count = |pods: usize| u32::try_from(pods).unwrap_or(u32::MAX);
-        let seen = count(self.voting_pods().count());
+        let seen = count(self.voting_pods().count() - self.surge());
         let of_sets = match self.wanted {
             0 => 0,
             _ if definition.rule == Rule::MastersMajority => 0,
@@ -175,6 +175,25 @@ impl Group {
         let last = last.filter_map(|pod| ordinal(&pod.key.name)).max();
         let named = last.map_or(0, |last| last.saturating_add(1));
         (seen.max(named.min(MEMBERS_MAX)), SizeSource::Ordinals)
+    }
+
+    /// How many voters are there only because a Deployment replaces others. Of each Deployment, the
+    /// ReplicaSet with the most pods shows its size.
+    fn surge(&self) -> usize {
+        let mut sets: BTreeMap<(&str, Option<&Str>), usize> = BTreeMap::new();
+        let mut pods = 0;
+        for pod in self.voting_pods().take_while(|_| self.wanted == 0) {
+            let Some(deployment) = pod.deployment() else { continue };
+            let set = pod.template.owner.as_ref().map(|owner| &owner.name);
+            *sets.entry((deployment, set)).or_default() += usize::from(!pod.terminating);
+            pods += 1;
+        }
+        let mut sizes: BTreeMap<&str, usize> = BTreeMap::new();
+        for ((deployment, _), count) in sets {
+            let size = sizes.entry(deployment).or_insert(1);
+            *size = count.max(*size);
+        }
+        pods - sizes.values().sum::<usize>()
     }
 
     /// The voters of StatefulSets that are not known to ask for any.

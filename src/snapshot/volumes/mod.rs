@@ -30,6 +30,7 @@ use self::disks::Disks;
 use self::places::Places;
 pub use self::storage::{AttachmentInfo, CapacityInfo, ClassInfo, DriverInfo, NodeDrivers};
 pub use self::view::VolumesView;
+pub(crate) use self::volume::is_label_of_host;
 pub use self::volume::{BOUND_BY_CONTROLLER, VolumeInfo, VolumeSource};
 pub use super::in_tree::{InTree, InTreePlugin};
 pub use super::pod_volumes::{Disk, Exclusive, PodVolume};

@@ -92,14 +92,18 @@ impl VolumeInfo {
     /// Whether it is tied to one machine. Drivers have labels of their own for that.
     pub(crate) fn is_local(&self) -> bool {
         let label = self.affinity.as_ref().and_then(|terms| terms.demanded_label());
-        let word = label.and_then(|(key, _)| key.rsplit('/').next());
-        matches!(word, Some("hostname" | "node" | "nodename"))
+        label.is_some_and(|(key, _)| is_label_of_host(key))
     }
 
     /// Whether a node with these labels reaches the volume. Terms that cannot be read reach none.
     pub fn is_reached_from(&self, labels: &Labels) -> bool {
         self.affinity.as_ref().is_none_or(|terms| terms.matches("", labels).unwrap_or(false))
     }
+}
+
+/// Whether a node label names one machine. OpenEBS has `nodeid` and `nodename`.
+pub(crate) fn is_label_of_host(key: &str) -> bool {
+    matches!(key.rsplit('/').next(), Some("hostname" | "node" | "nodeid" | "nodename"))
 }
 
 impl VolumeSource {

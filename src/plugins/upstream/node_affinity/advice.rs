@@ -34,7 +34,10 @@ pub(super) fn advice(blocked: &BlockedPod<'_>) -> Vec<Proposal> {
     let demands = demands(blocked.object);
     let missing: Vec<&RequiredLabel> = demands.iter().filter(|one| !one.is_met(blocked)).collect();
     let mut advice = match missing.as_slice() {
-        [] => demands.iter().map(|demand| demand.exclude(blocked).into()).collect(),
+        [] => {
+            let removals = demands.iter().map(|demand| demand.exclude(blocked).into());
+            label_at_volume(blocked, &demands).into_iter().chain(removals).collect()
+        }
         [only] => only.correct(blocked),
         several => vec![remove(blocked, several).into()],
     };
@@ -82,6 +85,21 @@ fn term(pod: &Pod) -> Option<&NodeSelectorTerm> {
         [only] => Some(only),
         _ => None,
     }
+}
+
+/// The pod has run beside its volume, so the node there has probably lost a label.
+fn label_at_volume(blocked: &BlockedPod<'_>, demands: &[RequiredLabel]) -> Option<Proposal> {
+    let place = blocked.volumes_at?;
+    let node = blocked.view.nodes().info(blocked.nodes.iter().next()?);
+    let demand = demands.iter().find(|demand| !node.labels.contains_key(&demand.key))?;
+    let value = demand.values.first().filter(|_| !demand.key.contains(KUBERNETES))?;
+    let without = blocked.change_pod(Effort::Command, "", |pod| demand.set(pod, None));
+
+    let label = format!("{}={value}", demand.key);
+    let cause = format!("its volume is {place}, and node {} lacks the label {label}", node.name);
+    let text = format!("label node {} with {label}, if that is true of it", node.name);
+    let command = Command::kubectl("label node").operand(&node.name).operand(label);
+    Some(Advice::new(Effort::Command, text, without.nodes.min(1)).because(cause).done_by(command))
 }
 
 /// Advice for several labels that no node has.

@@ -5,7 +5,7 @@ use serde_json::json;
 use super::NodeResourcesFit;
 use crate::api::Container;
 use crate::framework::extender_resource;
-use crate::framework::{Advice, BlockedPod, Effort, Proposal};
+use crate::framework::{Advice, BlockedPod, Effort, NewNode, Proposal};
 use crate::model::{CPU, EPHEMERAL_STORAGE, MEMORY, Quantity};
 use crate::placement::ZONE;
 use crate::plugins::demands::{Demand, demands};
@@ -54,7 +54,8 @@ pub(super) fn advice(plugin: &NodeResourcesFit, blocked: &BlockedPod<'_>) -> Vec
     let order: Vec<NodeIndex> = by_share.iter().map(|(_, node)| *node).collect();
     let free = blocked.propose_room(&order, |node| format!("free {lacking} on node {node}"));
     let add = format!("add a node like {name}{zone}");
-    vec![free.because(cause.clone()), Advice::new(Effort::Node, add, 1).because(cause).into()]
+    let add = Advice::new(Effort::Node, add, 1).adding(Some(NewNode::like(*node)));
+    vec![free.because(cause.clone()), add.because(cause)]
 }
 
 /// Even an empty node is too small.
@@ -71,7 +72,7 @@ fn too_large(plugin: &NodeResourcesFit, blocked: &BlockedPod<'_>) -> Proposal {
     let Some((name, wanted, has)) = requests.find(|(_, wanted, has)| wanted > has) else {
         return Advice::new(Effort::Node, "add a larger node, or request less", 1)
             .because(format!("each node{with} is too small for it"))
-            .into();
+            .adding(blocked.better_node(Some("request less".to_owned())));
     };
     if extender_resource(blocked.view, blocked.pod) == Some(name) {
         let text = "use a scheduler with the extender of its driver, which Quorate cannot be, or \
@@ -91,16 +92,17 @@ fn too_large(plugin: &NodeResourcesFit, blocked: &BlockedPod<'_>) -> Proposal {
         amount(name, wanted),
         amount(name, has)
     );
-    request_less(blocked, name, wanted).because(cause).into()
+    request_less(blocked, name, wanted).because(cause)
 }
 
 /// Advice to request only what is free on some node.
-fn request_less(blocked: &BlockedPod<'_>, name: &str, wanted: i64) -> Advice {
+fn request_less(blocked: &BlockedPod<'_>, name: &str, wanted: i64) -> Proposal {
     let demands = demands([(name, wanted)].into_iter(), blocked.view);
     let demand = demands.iter().filter(|demand| demand.resource.is_some());
     let free = demand.flat_map(|demand| blocked.nodes.iter().map(|node| demand.left(node)));
     let free = free.max().unwrap_or(0);
-    let larger = Advice::new(Effort::PodField, "add a larger node, or request less", 1);
+    let larger = Advice::new(Effort::PodField, "add a larger node, or request less", 1)
+        .adding(blocked.better_node(Some("request less".to_owned())));
     let requested = |container: &Container| {
         let requested = container.resources.requests.get(name)?;
         Some(if name == CPU { requested.milli_value() } else { requested.value() })
@@ -114,10 +116,12 @@ fn request_less(blocked: &BlockedPod<'_>, name: &str, wanted: i64) -> Advice {
         return larger;
     }
     let less = amount(name, less);
-    let text = format!("request at most {less} {name}, or add a larger node");
+    let lower = format!("request at most {less} {name}");
+    let text = format!("{lower}, or add a larger node");
     let requests = json!({"requests": {name: less}});
     let patch = json!({"containers": [{"name": container, "resources": requests}]});
     Advice { patch: Some(patch), ..Advice::new(Effort::Node, text, 1) }
+        .adding(blocked.better_node(Some(lower)))
 }
 
 /// The labels that the pod asks for, for example ` with disk=ssd`.

@@ -120,7 +120,8 @@ impl SetPlugin for NodeVolumeLimits {
                     "no more volumes can be attached to node {}, and no pod there can move",
                     blocked.any_node()
                 );
-                Advice::new(Effort::Node, format!("add a node{place}"), 1).because(cause).into()
+                let add = Advice::new(Effort::Node, format!("add a node{place}"), 1).because(cause);
+                add.adding(blocked.better_node(None))
             } else if let Some(driver) = reason.strip_suffix(REASON_NO_DRIVER) {
                 let text = format!("install the CSI driver {driver} on node {node}");
                 let cause = format!("node {node} lacks the CSI driver {driver} of its volumes");

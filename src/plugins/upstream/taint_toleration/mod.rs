@@ -130,9 +130,11 @@ impl SetPlugin for TaintToleration {
         sets.retain(|(_, taints)| !taints.iter().any(|taint| taint.is_of_control_plane()));
         if sets.is_empty() && count > 0 && absent.is_empty() {
             let cause = "only nodes of the control plane have room for it";
-            return vec![Advice::new(Effort::Node, "add a node", 1).because(cause).into()];
+            let add = Advice::new(Effort::Node, "add a node", 1).because(cause);
+            return vec![add.adding(blocked.better_node(None))];
         }
 
+        let removal = sets.first().and_then(|(node, taints)| remove(*node, taints, blocked));
         let advice = sets.into_iter().map(|(node, taints)| {
             if taints.iter().any(|taint| taint.is_passing()) {
                 repair(node, &taints, blocked)
@@ -145,7 +147,7 @@ impl SetPlugin for TaintToleration {
         let wait = Outage::of(blocked.view, &absent).map(|outage| {
             Outage { zone: outage.zone.filter(|_| takes_new_node), ..outage }.proposal()
         });
-        advice.chain(wait).collect()
+        removal.into_iter().chain(advice).chain(wait).collect()
     }
 }
 
@@ -202,6 +204,17 @@ fn repair(node: NodeIndex, taints: &[&Taint], blocked: &BlockedPod<'_>) -> Propo
         Advice::new(Effort::Unknown, format!("ask again when node {node} is available"), 1)
     };
     advice.because(cause).shown_by(describe_node(node))
+}
+
+/// A pod that has run beside its volume did so before the node got these taints.
+fn remove(node: NodeIndex, taints: &[&Taint], blocked: &BlockedPod<'_>) -> Option<Proposal> {
+    let place = blocked.volumes_at.filter(|_| !taints.iter().any(|taint| taint.is_passing()))?;
+    let node = blocked.view.nodes().name(node);
+    let operands = taints.iter().map(|taint| format!("{}:{}-", taint.key, taint.effect));
+    let command = Command::kubectl("taint nodes").operand(node).operands(operands);
+    let cause = format!("its volume is {place}, and node {node} has the taint {}", names(taints));
+    let text = format!("remove the taint from node {node}, if it is no longer needed");
+    Some(Advice::new(Effort::Command, text, 1).because(cause).done_by(command))
 }
 
 fn tolerate(taints: &[&Taint], blocked: &BlockedPod<'_>) -> Advice {

@@ -20,7 +20,7 @@ fn for_reason(blocked: &BlockedPod<'_>, reason: &str, nodes: &NodeSet) -> Propos
     let node = blocked.first_of(nodes);
     // A node may have several reasons. The first is the one to solve first.
     if reason.starts_with(REASON_NODE_CONFLICT) {
-        return reach_volume(blocked, nodes).into();
+        return reach_volume(blocked, nodes);
     }
     if reason.starts_with(REASON_BIND_CONFLICT) {
         return provide_volume(blocked, nodes);
@@ -44,7 +44,8 @@ fn for_reason(blocked: &BlockedPod<'_>, reason: &str, nodes: &NodeSet) -> Propos
                 "node {node} is reserved for another pod of the same controller, because of its \
                  volume"
             );
-            return Advice::new(Effort::Node, "add a node", 1).because(cause).into();
+            let add = Advice::new(Effort::Node, "add a node", 1).because(cause);
+            return add.adding(blocked.better_node(None));
         }
         other => ("repair its claims", other),
     };
@@ -62,7 +63,7 @@ fn list_claims(blocked: &BlockedPod<'_>) -> Command {
 }
 
 /// The pod has to go to the volumes that it has.
-fn reach_volume(blocked: &BlockedPod<'_>, nodes: &NodeSet) -> Advice {
+fn reach_volume(blocked: &BlockedPod<'_>, nodes: &NodeSet) -> Proposal {
     let volumes = blocked.view.volumes();
     let bound = claims::names(blocked.pod).into_iter().filter_map(|key| {
         let claim = volumes.claim(&key)?;
@@ -74,17 +75,17 @@ fn reach_volume(blocked: &BlockedPod<'_>, nodes: &NodeSet) -> Advice {
     });
     let Some((claim, volume)) = unreached else {
         let cause = "no node that has room for it can use its volumes";
-        return Advice::new(Effort::Node, "add a node that can", 1).because(cause);
+        return Advice::new(Effort::Node, "add a node that can", 1).because(cause).into();
     };
     let terms = volume.affinity.as_ref();
     let demanded = terms.and_then(|terms| terms.demanded_label());
-    // There can be no second node of that name.
-    let host = demanded.and_then(|(key, values)| values.first().filter(|_| &**key == HOST));
-    if let Some(host) = host.filter(|host| blocked.view.topology(&HOST.into()).find(host).is_some())
-    {
+    let beside = blocked.view.nodes_reaching(volume).iter().next();
+    // No second node can have the disk.
+    if let Some(host) = beside.filter(|_| volume.is_local()) {
+        let host = blocked.view.nodes().name(host);
         let text = format!("make node {host} available to it, because its volume is there");
         let cause = format!("the volume of claim {} can be used only on node {host}", claim.name);
-        return Advice::new(Effort::Node, text, 1).because(cause);
+        return Advice::new(Effort::Node, text, 1).because(cause).into();
     }
     let label = demanded.map(|(key, values)| {
         let values: Vec<&str> = values.iter().map(|value| &**value).collect();
@@ -98,7 +99,7 @@ fn reach_volume(blocked: &BlockedPod<'_>, nodes: &NodeSet) -> Advice {
         if is_spread { ", if its topology spread constraints allow it there" } else { "" };
     let text = format!("add a node {there}{condition}");
     let cause = format!("the volume of claim {} can be used only on nodes {there}", claim.name);
-    Advice::new(Effort::Node, text, 1).because(cause)
+    Advice::new(Effort::Node, text, 1).because(cause).adding(blocked.better_node(None))
 }
 
 /// The pod needs a volume that is not there yet.

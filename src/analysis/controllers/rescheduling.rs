@@ -2,29 +2,26 @@
 
 use std::sync::Arc;
 
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashSet;
 
-use super::pinned::is_pinned;
-use super::{AuditQuestion, words};
-use crate::analysis::unserved::unserved;
+use super::{Controllers, for_filters};
+use crate::analysis::audit::pinned::is_pinned;
+use crate::analysis::audit::{AuditQuestion, words};
 use crate::api::{self, PodSpec};
-use crate::model::{PodKey, Str};
+use crate::model::Str;
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo};
 
 /// Places the pods that controllers create after evictions.
-pub(super) struct Rescheduling<'a> {
+pub(crate) struct Rescheduling<'a> {
     question: &'a AuditQuestion<'a>,
-    /// The pods as they are declared, by namespace and name. Filled when the first one is needed.
-    declared: FxHashMap<PodKey, &'a api::Pod>,
+    pub controllers: Controllers<'a>,
     /// The owners whose pods have no volumes and fit on two nodes or more: on one of them while the
     /// other one is drained.
     movable: FxHashSet<Str>,
-    /// The schedulers for which pods wait in vain.
-    absent: Vec<Str>,
 }
 
 /// Why evicted pods stay Pending.
-pub(super) enum PendingCause {
+pub(crate) enum PendingCause {
     Volumes,
     /// Topology spread constraints over these keys count the cordoned node.
     CordonIgnored(String),
@@ -34,19 +31,19 @@ pub(super) enum PendingCause {
 }
 
 impl<'a> Rescheduling<'a> {
-    pub(super) fn new(question: &'a AuditQuestion<'a>) -> Self {
-        let absent = unserved(question.view, question.pods).into_keys().collect();
-        Self { absent, question, declared: FxHashMap::default(), movable: FxHashSet::default() }
+    pub(crate) fn new(question: &'a AuditQuestion<'a>) -> Self {
+        let controllers = Controllers::new(question.view, question.pods);
+        Self { question, controllers, movable: FxHashSet::default() }
     }
 
     /// Whether a pod starts on another node. It then takes its room there.
-    pub(super) fn starts_elsewhere(
+    pub(crate) fn starts_elsewhere(
         &mut self,
         drained: &NodeSet,
         pod: &PodInfo,
         moved: &mut Overlay,
     ) -> bool {
-        if self.absent.contains(&pod.template.scheduler_name) {
+        if !self.controllers.has_scheduler(pod) {
             return false;
         }
 
@@ -56,7 +53,7 @@ impl<'a> Rescheduling<'a> {
             return true;
         }
 
-        let Some(created) = self.created_again(pod) else { return true };
+        let Some(created) = self.controllers.next_pod(&pod.key) else { return true };
         moved.removed.insert(pod.uid.clone());
         let choices = self.place(drained, &created, moved);
         // With a spread constraint, the answer changes with each pod that moves.
@@ -67,8 +64,8 @@ impl<'a> Rescheduling<'a> {
     }
 
     /// Finds out why the `stuck` ones among the `evicted` pods of a node start nowhere else.
-    pub(super) fn cause(
-        &mut self,
+    pub(crate) fn cause(
+        &self,
         node: NodeIndex,
         evicted: &[&Arc<PodInfo>],
         stuck: &[&Arc<PodInfo>],
@@ -82,7 +79,7 @@ impl<'a> Rescheduling<'a> {
 
         let keys = stuck
             .iter()
-            .filter_map(|pod| self.declared.get(&pod.key))
+            .filter_map(|pod| self.controllers.declared(&pod.key))
             .find(|pod| spread_keys(&pod.spec).next().is_some())
             .map(|pod| words::names(spread_keys(&pod.spec)));
         let Some(keys) = keys else { return PendingCause::Other };
@@ -99,7 +96,7 @@ impl<'a> Rescheduling<'a> {
 
     /// Whether all pods would start elsewhere with a changed spec.
     fn all_start_with(
-        &mut self,
+        &self,
         node: NodeIndex,
         pods: &[&Arc<PodInfo>],
         change: fn(&mut PodSpec),
@@ -107,7 +104,7 @@ impl<'a> Rescheduling<'a> {
         let drained = [node].into_iter().collect();
         let mut moved = Overlay::default();
         pods.iter().all(|pod| {
-            let Some(mut created) = self.created_again(pod) else { return true };
+            let Some(mut created) = self.controllers.next_pod(&pod.key) else { return true };
             change(&mut created.spec);
             moved.removed.insert(pod.uid.clone());
             self.place(&drained, &created, &mut moved) > 0
@@ -117,7 +114,7 @@ impl<'a> Rescheduling<'a> {
     /// Adds the pod to the first node on which it fits. Returns the number of such nodes.
     fn place(&self, drained: &NodeSet, pod: &api::Pod, moved: &mut Overlay) -> usize {
         let view = self.question.view.with(moved.clone()).cordoning(drained);
-        let pod = view.volumes().shown().with_known_claims(PodInfo::of_object(pod));
+        let pod = for_filters(&view, pod);
         let filtered = self.question.framework.filter(&pod, &view);
         let mut nodes = filtered.map(|filtered| filtered.feasible).unwrap_or_default();
         nodes.retain(|node| !drained.contains(*node) && !view.nodes().info(*node).is_not_ready());
@@ -125,23 +122,11 @@ impl<'a> Rescheduling<'a> {
         moved.added.extend(nodes.first().map(|node| (Arc::new(pod), *node)));
         nodes.len()
     }
-
-    /// The pod that its controller creates after the eviction; none if it is not known how the pod
-    /// was declared.
-    pub(super) fn created_again(&mut self, pod: &PodInfo) -> Option<api::Pod> {
-        if self.declared.is_empty() {
-            let pods = self.question.pods.iter();
-            self.declared = pods.map(|pod| (api::Object::key(pod), pod)).collect();
-        }
-        let mut created = self.declared.get(&pod.key)?.created_again();
-        created.metadata.deletion_timestamp = None;
-        Some(created)
-    }
 }
 
 impl PendingCause {
     /// Completes "these pods cannot start on another node".
-    pub(super) fn clause(&self) -> String {
+    pub(crate) fn clause(&self) -> String {
         match self {
             Self::Volumes => ", because of their volumes".to_owned(),
             Self::CordonIgnored(keys) => format!(

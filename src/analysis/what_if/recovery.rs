@@ -2,20 +2,19 @@
 //! room on the other nodes.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use rustc_hash::FxHashMap;
 use serde::Serialize;
 
-use super::AuditQuestion;
 use super::losses::{LossError, lost_hosts};
 use super::waits::{forecast, is_member_of};
-use crate::analysis::unserved::unserved;
-use crate::api::{self, Object, is_default_scheduler};
+use crate::analysis::audit::AuditQuestion;
+use crate::analysis::controllers::{Controllers, NoSuccessor, has_successor};
+use crate::api::{self, is_default_scheduler};
 use crate::framework::choice::favourites_among;
 use crate::framework::{Diagnosis, Framework, KnownEvictions, PostFiltered, unsupported_field};
-use crate::model::{PodKey, Str, all_of};
+use crate::model::{Str, all_of};
 use crate::placement::{ClusterStanding, FailureDomains, TopologyMemo};
 use crate::plugins::eligibility::nodes_without_affinity;
 use crate::plugins::{reaching_claims_of, refused_by_required_levels};
@@ -75,8 +74,7 @@ struct Aftermath<'a> {
     /// The nodes that are not lost, whether they work or not.
     others: NodeSet,
     topology: TopologyMemo,
-    /// The schedulers for which pods wait in vain.
-    absent: BTreeSet<Str>,
+    controllers: Controllers<'a>,
 }
 
 /// What becomes of each lost member, by name. `snapshot` is a second one of the question's cluster.
@@ -105,12 +103,10 @@ pub(crate) fn recovery(
     pods.sort_by_key(|pod| (Reverse(pod.template.priority), !pod.is_of("ReplicaSet"), &pod.key));
     let mut aftermath = Aftermath::new(question, quorate, snapshot, &hosts, &pods);
 
-    let declared: FxHashMap<PodKey, &api::Pod> =
-        question.pods.iter().map(|pod| (pod.key(), pod)).collect();
     let successors: Vec<_> = pods
         .iter()
         .map(|pod| {
-            let successor = aftermath.successor(pod, declared.get(&pod.key).copied())?;
+            let successor = aftermath.successor(pod)?;
             let fits_alone =
                 groups.contains_key(&pod.uid) && aftermath.nodes_for(&successor).is_ok();
             Ok((successor, fits_alone))
@@ -158,35 +154,33 @@ impl<'a> Aftermath<'a> {
         pods.iter().for_each(|pod| _ = snapshot.remove_pod(&pod.uid));
 
         let topology = TopologyMemo::new(question.topology.clone());
-        let absent = unserved(question.view, question.pods).into_keys().collect();
-        Self { question, quorate, snapshot, lost, others, topology, absent }
+        let controllers = Controllers::new(question.view, question.pods);
+        Self { question, quorate, snapshot, lost, others, topology, controllers }
     }
 
     /// The pod that replaces a lost one, or the reason why none looks for another node.
-    fn successor(&self, pod: &PodInfo, declared: Option<&api::Pod>) -> Result<PodInfo, NextStep> {
+    fn successor(&self, pod: &PodInfo) -> Result<PodInfo, NextStep> {
         let unless = |applies: bool, outcome, reason: &str| match applies {
             true => Err(NextStep::new(outcome, reason)),
             false => Ok(()),
         };
-        let scheduler = &pod.template.scheduler_name;
         let forbidden = &self.question.view.snapshot().forbidden;
-        unless(pod.template.owner.is_none(), Recovery::NotReplaced, "no controller")?;
-        unless(pod.is_of("DaemonSet") || pod.is_of("Node"), Recovery::Tied, "one pod per node")?;
-        let is_replaced = pod.is_of("ReplicaSet") && pod.terminating;
-        unless(is_replaced, Recovery::NotReplaced, "already being deleted")?;
+        has_successor(pod).map_err(|reason| match reason {
+            NoSuccessor::TiedToNode => NextStep::new(Recovery::Tied, reason.to_string()),
+            _ => NextStep::new(Recovery::NotReplaced, reason.to_string()),
+        })?;
 
-        let declared = declared.filter(|pod| pod.excess.is_none());
-        let mut created = declared
-            .ok_or_else(|| NextStep::new(Recovery::Unknown, "the pod is too large"))?
-            .created_again();
-        created.metadata.deletion_timestamp = None;
-        let mut successor = PodInfo::of_object(&created);
+        let next = self.controllers.next_pod(&pod.key).filter(|pod| pod.excess.is_none());
+        let next = next.ok_or_else(|| NextStep::new(Recovery::Unknown, "the pod is too large"))?;
+        // A volume that is not known makes the answer unknown.
+        let mut successor = PodInfo::of_object(&next);
         successor.drop_ephemeral_volumes();
 
         let hidden = all_of(forbidden.iter().filter(|kind| decides_room(kind)), CAUSES_MAX);
         unless(!hidden.is_empty(), Recovery::Unknown, &format!("you may not list {hidden}"))?;
         self.check_ties(&successor)?;
-        let is_absent = self.absent.contains(scheduler);
+        let scheduler = &successor.template.scheduler_name;
+        let is_absent = !self.controllers.has_scheduler(&successor);
         unless(is_absent, Recovery::NotReplaced, &format!("scheduler {scheduler} does not run"))?;
         match unsupported_field(&successor.spec) {
             Some(field) => Err(NextStep::new(Recovery::Unknown, field)),

@@ -7,17 +7,15 @@ use std::sync::Arc;
 use rustc_hash::FxHashMap;
 use serde::Serialize;
 
-use super::budgets::BudgetIndex;
-use super::drains::{
+use super::losses::LossError;
+use super::waits::{DrainWaits, MemberWait, forecast, is_member_of};
+use crate::analysis::audit::budgets::BudgetIndex;
+use crate::analysis::audit::drains::{
     GroupsByPod, clients_by_pod, groups_by_pod, is_evicted, keys_of, names_of, shared,
 };
-use super::longhorn::{self, LonghornCopies};
-use super::losses::LossError;
-use super::operators::{Progress, Release};
-use super::report::Drain;
-use super::rescheduling::Rescheduling;
-use super::waits::{DrainWaits, MemberWait, forecast, is_member_of};
-use super::{AuditQuestion, words};
+use crate::analysis::audit::longhorn::{self, LonghornCopies};
+use crate::analysis::audit::{AuditQuestion, Drain, words};
+use crate::analysis::controllers::{Progress, Release, Rescheduling, for_filters, has_successor};
 use crate::api::Pod;
 use crate::framework::Framework;
 use crate::model::Str;
@@ -253,8 +251,8 @@ impl Course<'_, '_> {
             if longhorn::manages(budget.object, pod) {
                 return self.copies.refusal(node, None).is_none();
             }
-            match self.release(node, pod) {
-                Some(Release::Switchover) => _ = self.replaced.insert(pod.uid.clone()),
+            match self.release(pod) {
+                Some(Release::Switchover) => self.note_switchover(pod),
                 Some(Release::Exception) => {}
                 None => return false,
             }
@@ -264,7 +262,17 @@ impl Course<'_, '_> {
         true
     }
 
-    fn release(&self, node: NodeIndex, pod: &PodInfo) -> Option<Release> {
+    /// The operator promotes only a ready member, so the drain has waited for one.
+    fn note_switchover(&mut self, primary: &PodInfo) {
+        self.replaced.insert(primary.uid.clone());
+        let groups = self.groups.get(&primary.uid).into_iter().flatten();
+        let mut members = groups.flat_map(|group| group.pods.members.keys());
+        if let Some(ready) = members.find(|uid| self.restarted.contains(*uid)) {
+            self.unprotected.remove(ready);
+        }
+    }
+
+    fn release(&self, pod: &PodInfo) -> Option<Release> {
         let view = self.question.view;
         let is_cordoned = |member: &Member| {
             !self.restarted.contains(&member.pod.uid)
@@ -272,7 +280,7 @@ impl Course<'_, '_> {
                     || view.nodes().info(member.node).unschedulable)
         };
         let away = &self.gone | &self.leaving;
-        Progress { view, away: &away, is_cordoned: &is_cordoned }.release(pod, node)
+        Progress { view, away: &away, is_cordoned: &is_cordoned }.release(pod)
     }
 
     /// Places the evicted pods on other nodes. A pod that was not healthy stays so.
@@ -317,12 +325,10 @@ impl Course<'_, '_> {
         }
         let view = self.question.view;
         let quorate = self.quorate.filter(|quorate| is_member_of(quorate, pod, view));
-        let Some((quorate, created)) = quorate.zip(self.rescheduling.created_again(pod)) else {
-            return true;
-        };
+        let next = self.rescheduling.controllers.next_pod(&pod.key);
+        let Some((quorate, next)) = quorate.zip(next) else { return true };
 
-        let mut successor = view.volumes().shown().with_known_claims(PodInfo::of_object(&created));
-        successor.drop_ephemeral_volumes();
+        let successor = for_filters(view, &next);
         self.moved.lift(pod);
         let gone = Overlay { removed: self.gone.clone(), ..Overlay::default() };
         let view = view.with(self.moved.clone()).with(gone).cordoning(&self.drained);
@@ -444,11 +450,9 @@ fn runs_guard(pod: &Pod) -> bool {
 
 /// Whether a controller creates a pod for another node after the eviction.
 fn is_created_again(pod: &PodInfo, node: &NodeInfo) -> bool {
-    if pod.is_of("ReplicaSet") {
-        // It replaces a pod as soon as the deletion starts. Others wait until the pod is gone.
-        return !pod.terminating;
-    }
-    pod.template.owner.is_some() && !node.is_not_ready() && !longhorn::is_instance_manager(pod)
+    // Only a ReplicaSet does not wait until the kubelet has ended the pod.
+    let is_gone = pod.is_of("ReplicaSet") || !node.is_not_ready();
+    has_successor(pod).is_ok() && is_gone && !longhorn::is_instance_manager(pod)
 }
 
 /// `kubectl drain` evicts nothing from a node that has pods without a controller.

@@ -5,20 +5,20 @@ use std::collections::BTreeSet;
 use crate::groups::{Membership, OwnedBudget, Primary};
 use crate::model::Str;
 use crate::placement::Health;
-use crate::snapshot::{Member, NodeIndex, PodInfo, View};
+use crate::snapshot::{Member, PodInfo, View};
 
 /// How far a drain has come.
-pub(super) struct Progress<'a> {
+pub(crate) struct Progress<'a> {
     pub view: &'a View<'a>,
     /// The uids of the members that have left and do not run again.
     pub away: &'a BTreeSet<Str>,
-    /// Whether a member runs on a node that is cordoned.
+    /// Whether a member is still on a node that is cordoned.
     pub is_cordoned: &'a dyn Fn(&Member) -> bool,
 }
 
 /// What an operator does for a member.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Release {
+pub(crate) enum Release {
     /// It makes another member the primary, whom the budget then covers.
     Switchover,
     /// It changes its budgets, or deletes the pod itself.
@@ -26,12 +26,12 @@ pub(super) enum Release {
 }
 
 impl Progress<'_> {
-    /// How the operator of a pod on `node` lets it leave. None if it does not.
-    pub(super) fn release(&self, pod: &PodInfo, node: NodeIndex) -> Option<Release> {
+    /// How the operator of a pod lets it leave. None if it does not.
+    pub(crate) fn release(&self, pod: &PodInfo) -> Option<Release> {
         let memberships = self.view.memberships(pod);
         let mut releases = memberships.iter().map(|membership| {
             let budget = membership.definition.remedy.of(&pod.labels).budget.as_ref()?;
-            self.release_from(membership, budget, (pod, node))
+            self.release_from(membership, budget, pod)
         });
         // A pod in several groups needs the consent of all.
         let first = releases.next()??;
@@ -42,14 +42,12 @@ impl Progress<'_> {
         &self,
         membership: &Membership,
         budget: &OwnedBudget,
-        (pod, node): (&PodInfo, NodeIndex),
+        pod: &PodInfo,
     ) -> Option<Release> {
         let group = self.view.group(&membership.key);
         let others = || group.voters().filter(|member| member.pod.uid != pod.uid);
         if budget.moves_primary && membership.primary == Primary::Live {
-            let can_lead = |other: &Member| {
-                other.node != node && self.works(other) && !(self.is_cordoned)(other)
-            };
+            let can_lead = |other: &Member| self.works(other) && !(self.is_cordoned)(other);
             return others().any(can_lead).then_some(Release::Switchover);
         }
 

@@ -4,10 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::str::FromStr;
 
-use super::AuditQuestion;
-use super::basis::{can_ask, guess};
-use super::report::{DomainReport, IfLost, LostGroup, PairReport};
-use super::words;
+use crate::analysis::audit::basis::{can_ask, guess};
+use crate::analysis::audit::{AuditQuestion, DomainReport, IfLost, LostGroup, PairReport, words};
 use crate::groups::Outage;
 use crate::model::Str;
 use crate::placement::risk::Losses;
@@ -79,7 +77,7 @@ impl fmt::Display for Loss {
 }
 
 /// What the losses that were asked about do, all at once.
-pub(super) fn if_lost(
+pub(crate) fn if_lost(
     question: &AuditQuestion<'_>,
     domains: &FailureDomains,
     groups: &[GroupStanding<'_>],
@@ -270,7 +268,7 @@ fn unknown(loss: &Loss, expected: &str, names: impl Iterator<Item = Str>) -> Los
 type Declared = (BTreeMap<Str, DomainReport>, BTreeMap<String, PairReport>, usize);
 
 /// What the loss of each declared domain does, and of each two, and how many pairs were left out.
-pub(super) fn declared(
+pub(crate) fn declared(
     question: &AuditQuestion<'_>,
     domains: &FailureDomains,
     losses: &Losses,

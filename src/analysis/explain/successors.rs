@@ -1,0 +1,131 @@
+//! Pods that only a successor can stand in for: they have ended, or have an outdated template.
+
+use super::updates::working_revision;
+use super::{Attempt, ClusterCopy, ExplainQuestion, SuggestedChange, for_nodes};
+use crate::analysis::controllers::{
+    NoSuccessor, awaits_removal, has_successor, next_pod, revision,
+};
+use crate::api::{self, is_default_scheduler};
+use crate::framework::{CycleError, describe};
+use crate::placement::DownReason;
+use crate::safety::keeps_claims;
+use crate::snapshot::{DISRUPTION_TARGET, PodInfo};
+use crate::steps::{Action, Step, by_hand};
+
+/// These stand for the plugin in reports.
+const ENDED: &str = "Ended";
+const REVISION: &str = "Revision";
+
+/// None if the pod itself can be helped.
+pub(super) fn advice(
+    question: &ExplainQuestion<'_>,
+    attempt: &Attempt,
+    down: Option<DownReason>,
+    copy: &ClusterCopy,
+) -> Result<Option<Vec<SuggestedChange>>, CycleError> {
+    let pod = &attempt.pod;
+    if pod.terminal && !awaits_removal(pod) {
+        return Ok(Some(vec![left_over(question.pod, pod)]));
+    }
+    let next = next_pod(question.view.snapshot(), question.pod);
+    let is_stuck = question.node.is_none() || down == Some(DownReason::NotReady);
+    let is_outdated = is_stuck && !pod.terminating && revision(&next) != revision(question.pod);
+    if !(pod.terminal || is_outdated) || keeps_claims(question.view, pod).is_err() {
+        return Ok(None);
+    }
+
+    let successor = ExplainQuestion { pod: &next, node: None, ..*question };
+    let its_attempt = Attempt::of(&successor)?;
+    let nodes = its_attempt.feasible.len();
+    if !pod.terminal && !gains(question, attempt, &its_attempt) {
+        return Ok(None);
+    }
+
+    let (plugin, cause) = match pod.terminal {
+        true => (ENDED, ending(question.pod)),
+        false => (REVISION, outdated(question.pod)),
+    };
+    let removal = removal(pod);
+    if nodes > 0 {
+        return Ok(Some(vec![SuggestedChange::new(plugin, cause, vec![removal], nodes)]));
+    }
+    let found = for_nodes(&successor, &its_attempt, copy).into_iter().map(|change| {
+        let cause = format!("{cause}. A new pod would wait: {}", change.cause);
+        SuggestedChange { cause, ..followed_by(change, &removal) }
+    });
+    Ok(Some(found.collect()))
+}
+
+/// Whether the new template, and not the old one, decides what helps.
+fn gains(question: &ExplainQuestion<'_>, own: &Attempt, next: &Attempt) -> bool {
+    if question.node.is_some() {
+        return !next.feasible.is_empty();
+    }
+    let [before, after] = [own, next].map(|it| &it.pod.template.scheduler_name);
+    let has_other_scheduler = before != after && !is_default_scheduler(before);
+    match next.feasible.is_empty() {
+        false => own.feasible.is_empty() || has_other_scheduler,
+        // During an update, the old template can be the one that works.
+        true => {
+            own.feasible.is_empty()
+                && working_revision(question).map(|it| it.1) != revision(question.pod)
+        }
+    }
+}
+
+/// A pod whose main container runs may still vote, and may have data in itself.
+fn removal(pod: &PodInfo) -> Step {
+    let name = &pod.key.name;
+    let mut evict = Step::evict(&pod.key, None, None);
+    evict.text = format!("delete pod {name}, so that its controller creates a new one");
+    let has_data = pod.template.mobility.has_local_data && !pod.starting && !pod.terminal;
+    if !pod.running && !has_data {
+        return evict;
+    }
+    by_hand(format!("if the database can do without it, {}", evict.text), &[evict])
+}
+
+fn followed_by(change: SuggestedChange, removal: &Step) -> SuggestedChange {
+    let has_it = change.steps.iter().any(|step| match (&step.action, &removal.action) {
+        (Action::Evict { pod, .. }, Action::Evict { pod: own, .. }) => pod == own,
+        _ => false,
+    });
+    if has_it || change.steps.is_empty() {
+        return change;
+    }
+    let steps = [change.steps, vec![removal.clone()]].concat();
+    let longer = SuggestedChange::new(&change.plugin, change.cause, steps, change.nodes);
+    SuggestedChange { warning: change.warning, ..longer }.titled(change.change)
+}
+
+/// A pod that has ended, and that nothing waits for.
+fn left_over(object: &api::Pod, pod: &PodInfo) -> SuggestedChange {
+    let text = match has_successor(pod) {
+        Err(NoSuccessor::NoController) => "create it again if you need it: it has no controller",
+        Err(NoSuccessor::Replaced) => "look at the pod that its ReplicaSet has created instead",
+        Err(NoSuccessor::TiedToNode) | Ok(()) => "look at how its containers have ended",
+    };
+    let steps = vec![Step::inspect(text, describe("pod", &pod.key))];
+    SuggestedChange::new(ENDED, ending(object), steps, 0)
+}
+
+/// `it has ended (Failed, OutOfcpu: …)`
+fn ending(pod: &api::Pod) -> String {
+    let api::PodStatus { phase, reason, message, .. } = &pod.status;
+    let disruption = pod.condition(DISRUPTION_TARGET).filter(|it| it.status == "True");
+    let reason = disruption.map(|it| &it.reason).filter(|_| reason.is_empty()).unwrap_or(reason);
+    let mut text = phase.to_string();
+    for (separator, more) in [(", ", reason), (": ", message)] {
+        if !more.is_empty() {
+            text = format!("{text}{separator}{}", more.trim_end_matches(['.', ' ']));
+        }
+    }
+    format!("it has ended ({text})")
+}
+
+fn outdated(pod: &api::Pod) -> String {
+    let set = pod.metadata.controller().map_or("", |owner| &owner.name);
+    format!(
+        "it has an earlier template of StatefulSet {set}, which replaces no pod that is not ready"
+    )
+}

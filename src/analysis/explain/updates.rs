@@ -1,0 +1,168 @@
+//! Rolling updates that cannot go on: the new pod needs what an old one holds, or the change itself
+//! keeps it from running.
+
+use std::sync::Arc;
+
+use serde_json::json;
+
+use super::edit::{owner_of, undone_later};
+use super::{ExplainQuestion, SuggestedChange};
+use crate::analysis::controllers::{for_filters, revision, with_spec};
+use crate::api::{self, Object};
+use crate::model::{PodKey, Str};
+use crate::snapshot::{NodeIndex, Overlay, PodInfo};
+use crate::steps::{Action, Command, Step};
+
+/// Stands for the plugin in reports.
+const UPDATE: &str = "RollingUpdate";
+/// So many old pods are tried: each takes a run of all filters.
+const PODS_TRIED_MAX: usize = 4;
+
+/// The update of a Deployment stops no old pod before this new one is ready, which needs its place.
+pub(super) fn surge(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<SuggestedChange> {
+    let view = question.view;
+    let old = old_pods(question, pod)?;
+    let nodes = old.into_iter().take(PODS_TRIED_MAX).find_map(|(old, _)| {
+        let filtered = question.framework.filter(pod, &view.with(Overlay::without([old]))).ok()?;
+        Some((old, filtered.feasible.len())).filter(|(_, nodes)| *nodes > 0)
+    });
+    let (old, nodes) = nodes?;
+    let cause = format!("it needs the place of pod {}", old.key.name);
+    Some(SuggestedChange { nodes, ..stop_old_pod_first(question, pod, cause)? })
+}
+
+/// The pod has a node, but cannot attach a volume that a pod on another node uses.
+pub(super) fn held_volume(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    node: &Str,
+) -> Option<SuggestedChange> {
+    let view = question.view;
+    let claims = view.volumes().shown().claims_of(pod).flatten();
+    let mut claims = claims.filter(|it| pod.starting && it.access_modes == ["ReadWriteOnce"]);
+    let (claim, holder, there) = claims.find_map(|claim| {
+        let (holder, there) = view.snapshot().pods().find(|(other, there)| {
+            other.key.namespace == pod.key.namespace
+                && !other.starting
+                && view.nodes().name(*there) != node
+                && other.named_claims().any(|name| *name == claim.key.name)
+        })?;
+        Some((&claim.key.name, holder, view.nodes().name(there)))
+    })?;
+
+    let name = &holder.key.name;
+    let cause =
+        format!("pod {name} on node {there} holds the ReadWriteOnce volume of claim {claim}");
+    let is_old = old_pods(question, pod).is_some_and(|all| all.iter().any(|it| it.0 == holder));
+    if is_old {
+        return stop_old_pod_first(question, pod, cause);
+    }
+    let step = match holder.terminating {
+        true => Step::wait(format!("wait until {name} has stopped")),
+        false => Step::manual(format!("give each pod its own claim, or stop {name} first")),
+    };
+    Some(SuggestedChange::new("VolumeAttachment", cause, vec![step], 0))
+}
+
+/// The pods of other ReplicaSets of the same Deployment. None if it has stopped one already.
+fn old_pods<'a>(
+    question: &ExplainQuestion<'a>,
+    pod: &PodInfo,
+) -> Option<Vec<(&'a Arc<PodInfo>, NodeIndex)>> {
+    let name = PodKey::new(pod.key.namespace.clone(), pod.deployment()?);
+    let mut all: Vec<_> = question.view.snapshot().pods().collect();
+    all.retain(|(other, _)| {
+        other.key.namespace == name.namespace
+            && other.deployment() == pod.deployment()
+            && !other.terminating
+            && other.uid != pod.uid
+    });
+    let mut deployments = question.objects.deployments.iter();
+    let wanted = deployments.find(|it| it.key() == name).and_then(|it| it.spec.replicas);
+    let is_complete =
+        wanted.is_none_or(|wanted| usize::try_from(wanted).is_ok_and(|it| it <= all.len()));
+
+    all.retain(|(other, _)| other.template.owner != pod.template.owner);
+    all.sort_by(|(one, _), (other, _)| one.key.cmp(&other.key));
+    is_complete.then_some(all)
+}
+
+/// The strategy is no part of the template, so its change starts no second update.
+fn stop_old_pod_first(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    obstacle: String,
+) -> Option<SuggestedChange> {
+    let name = pod.deployment()?;
+    let (setting, strategy) = match pod.has_claims() {
+        true => ("the strategy Recreate", json!({"type": "Recreate", "rollingUpdate": null})),
+        false => ("maxUnavailable: 1", json!({"rollingUpdate": {"maxUnavailable": 1}})),
+    };
+    let command = Command::kubectl("patch")
+        .namespace(&pod.key.namespace)
+        .resource("apps", "Deployment", name)
+        .flag("--patch", json!({"spec": {"strategy": strategy}}));
+    let step = Step::patch(format!("give Deployment {name} {setting}"), command);
+    let cause = format!("{obstacle}, which Deployment {name} stops only when the new pod is ready");
+
+    let is_only = pod.has_claims() || old_pods(question, pod)?.len() == 1;
+    let pause = is_only.then(|| "no pod of it serves until the new one is ready".to_owned());
+    let warnings: Vec<String> = pause.into_iter().chain(undone_later(question, pod)).collect();
+    let warning = (!warnings.is_empty()).then(|| warnings.join("; "));
+    Some(SuggestedChange { warning, ..SuggestedChange::new(UPDATE, cause, vec![step], 1) })
+}
+
+/// A ready sibling, and the revision that all pods of the StatefulSet have that have started.
+pub(super) fn working_revision<'a>(
+    question: &ExplainQuestion<'a>,
+) -> Option<(&'a api::Pod, &'a Str)> {
+    let own = &question.pod.metadata;
+    let siblings = question.objects.pods.iter().filter(|other| {
+        other.metadata.namespace == own.namespace
+            && other.metadata.name != own.name
+            && other.metadata.controller() == own.controller()
+            && other.status.phase == "Running"
+    });
+    let ready = siblings.clone().find(|other| other.is_ready())?;
+    let working = revision(ready)?;
+    siblings.map(revision).all(|it| it == Some(working)).then_some((ready, working))
+}
+
+/// Takes back an update that has reached no other pod, so that none restarts.
+pub(super) fn rollback(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    cause: &str,
+) -> Option<SuggestedChange> {
+    let set = pod.template.owner.as_ref().filter(|_| pod.is_of("StatefulSet"))?;
+    let (sibling, working) = working_revision(question)?;
+    revision(question.pod).filter(|own| *own != working)?;
+    let earlier = for_filters(question.view, &with_spec(question.pod, &sibling.spec));
+    let nodes = question.framework.filter(&earlier, question.view).ok()?.feasible.len();
+
+    let owner = owner_of(question, pod).filter(|_| nodes > 0)?;
+    let kubectl = |verb| Command::kubectl(verb).namespace(&pod.key.namespace);
+    let text = format!("take back the last change of {} {}", owner.kind, owner.name);
+    let undo = if owner == *set {
+        // `kubectl rollout undo` sends the same patch, but needs the number of the revision.
+        let patch = kubectl("patch").resource("apps", "StatefulSet", &set.name);
+        let template = kubectl("get").object("controllerrevision", working);
+        let template = template.flag("--output", "jsonpath={.data}");
+        Step::patch(text, template.pipe(patch.flag("--patch-file", "/dev/stdin")))
+    } else {
+        let edit = kubectl("edit").resource(owner.group(), &owner.kind, &owner.name);
+        Step::new(Action::Manual { hints: vec![edit] }, text)
+    };
+    // The controller must not create the new pod from the template that it saw last.
+    let has_seen = Command::check(
+        &PodKey::new(pod.key.namespace.clone(), set.name.clone()),
+        "statefulset",
+        &format!("jsonpath={{.status.updateRevision}}={working}"),
+    );
+    let seen = Step::wait(format!("wait until StatefulSet {} has its earlier revision", set.name));
+    let steps = vec![undo, seen.with([has_seen]), Step::evict(&pod.key, None, None)];
+
+    let cause = format!("{cause}. It is the first pod with a new template");
+    let warning = undone_later(question, pod);
+    Some(SuggestedChange { warning, ..SuggestedChange::new(UPDATE, cause, steps, nodes) })
+}
