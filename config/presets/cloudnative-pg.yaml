@@ -21,6 +21,7 @@ parts:
   synchronous:
     replicas: [spec.postgresql.synchronous.number]
     unless: spec.postgresql.synchronous.dataDurability=preferred
+    failoverQuorum: spec.postgresql.synchronous.failoverQuorum
   copies:
     basis: design
     text: each instance has all the data

@@ -17,6 +17,7 @@ parts:
   initialPrimary: none
   restart: primary
   rule: majority
+  promotedEngines: [postgresql, redis]
   size:
     field: spec.replicas
     name: workloads.kubeblocks.io/instance
@@ -28,8 +29,8 @@ parts:
       apecloud/kubeblocks-addons, addons/qdrant/configs/config.yaml.tpl, "replication_factor";
       apecloud/kubeblocks-addons, addons/postgresql/README.md, "Create"
   why: >-
-    A component can be any of 35 engines, and no stable label shows which one. A majority is the
-    safe assumption, except for engines that keep fewer copies than members.
+    A component can be any of 35 engines, and only its image shows which one. For most, a majority
+    is the safe assumption, except for engines that keep fewer copies than members.
   remedy:
     schedulerName: spec.schedulingPolicy.schedulerName
     spread: {field: "spec.componentSpecs[].schedulingPolicy.topologySpreadConstraints"}

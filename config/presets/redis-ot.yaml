@@ -14,6 +14,7 @@ parts:
   rule: copies
   replicationFactor: 2
   needed: 1
+  pairedByOrdinal: true
   copies:
     basis: assumed
     text: each leader has a follower
@@ -21,8 +22,8 @@ parts:
       OT-CONTAINER-KIT/redis-operator, api/rediscluster/v1beta2/rediscluster_types.go,
       "GetReplicaCounts"
   why: >-
-    A shard has a leader and one follower, and needs one of them. The pods decide themselves who
-    follows whom, so any two could form a shard.
+    A shard has a leader and one follower, and needs one of them. The operator starts each follower
+    with the leader of the same ordinal (ExecuteRedisReplicationCommand).
   remedy:
     spread: {field: spec.redisLeader.topologySpreadConstraints}
     replicas: spec.clusterSize
@@ -83,6 +84,10 @@ parts:
 scheduler: {none: true}
 defaultPlacement: none
 customResource: {group: redis.redis.opstreelabs.in, kind: RedisCluster, size: spec.clusterSize}
+reads:
+- {group: redis.redis.opstreelabs.in, kind: RedisCluster, plural: redisclusters}
+- {group: redis.redis.opstreelabs.in, kind: RedisReplication, plural: redisreplications}
+- {group: redis.redis.opstreelabs.in, kind: RedisSentinel, plural: redissentinels}
 verified:
   by: schema
   release: v0.26.0

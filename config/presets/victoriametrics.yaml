@@ -7,15 +7,20 @@ parts:
   cluster: app.kubernetes.io/instance
   initialPrimary: none
   restart: harmless
-  rule: untolerant
+  rule: copies
+  replicationFactor: 1
+  needed: 1
+  copiesFrom:
+    resource: {group: operator.victoriametrics.com, kind: VMCluster, plural: vmclusters}
+    replicationFactor: spec.replicationFactor
   copies:
     basis: assumed
     text: each sample has one copy
     source: >-
       VictoriaMetrics/VictoriaMetrics, docs/Cluster-VictoriaMetrics.md, "Cluster availability"
   why: >-
-    By default, spec.replicationFactor is 1, so the data of a lost vmstorage is unavailable. If
-    you have set a higher factor, use a policy to say how many can be lost.
+    Each sample is on spec.replicationFactor pods, by default 1. Writes go on while one pod is
+    left, but all data can be read only while fewer pods than that are lost.
   remedy:
     schedulerName: spec.vmstorage.schedulerName
     spread: {field: spec.vmstorage.topologySpreadConstraints}

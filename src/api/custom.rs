@@ -6,10 +6,10 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-use super::coordinators;
 use super::decode::from_json;
 use super::meta::{Object, ObjectMeta, is_custom};
 use super::node_pool::{CLUSTER_API, kept_spec};
+use super::{coordinators, operator_fields};
 use crate::model::{Str, null_as_default};
 
 /// The annotation with which users accept what the audit finds about a database. Its value is the
@@ -72,8 +72,9 @@ struct WholeResource {
 }
 
 impl From<WholeResource> for CustomResource {
-    fn from(WholeResource { group, kind, metadata, spec, status }: WholeResource) -> Self {
-        let spec = kept_spec(&metadata, &spec, &status).unwrap_or_else(|| numbers(spec));
+    fn from(WholeResource { group, kind, metadata, mut spec, status }: WholeResource) -> Self {
+        let reading = operator_fields::read((&group, &kind), &metadata, &mut spec);
+        let spec = kept_spec(&metadata, &spec, &status).unwrap_or_else(|| numbers(spec, reading));
         Self { group, kind, metadata: identity(metadata), spec }
     }
 }
@@ -274,12 +275,12 @@ fn identity(mut full: ObjectMeta) -> ObjectMeta {
     }
 }
 
-/// The fields that are numbers or switches, or have some within, and the coordinators.
-fn numbers(mut spec: Value) -> Value {
-    let coordinators = coordinators::kept_fields(&spec);
+/// The fields that are numbers or switches, or have some within, the coordinators and `reading`.
+fn numbers(mut spec: Value, reading: Option<(String, Value)>) -> Value {
+    let more: Vec<_> = coordinators::kept_fields(&spec).into_iter().chain(reading).collect();
     let has_numbers = keep_numbers(&mut spec);
     match spec.as_object_mut() {
-        Some(fields) if !coordinators.is_empty() => fields.extend(coordinators),
+        Some(fields) if !more.is_empty() => fields.extend(more),
         _ if !has_numbers => return Value::Null,
         _ => {}
     }
@@ -290,8 +291,14 @@ fn numbers(mut spec: Value) -> Value {
 const NAMES: [&str; 2] = ["name", "component"];
 
 /// Texts that are kept beside numbers: they decide what the numbers mean.
-const SETTINGS: [&str; 4] =
-    ["dataDurability", "default.replication.factor", "min.insync.replicas", "topologyKey"];
+const SETTINGS: [&str; 6] = [
+    "dataDurability",
+    "default.replication.factor",
+    "min.insync.replicas",
+    "offsets.topic.replication.factor",
+    "topologyKey",
+    "transaction.state.log.min.isr",
+];
 
 /// Drops everything but numbers, switches and the names of what has them in lists. Returns whether
 /// there are any.
@@ -414,7 +421,7 @@ mod tests {
             "metadata": {"name": "pg", "namespace": "db", "uid": "u1",
                 "annotations": {"last-applied": "password: secret"}},
             "spec": {"numberOfInstances": 3, "users": {"admin": ["superuser"]},
-                "standby": {"password": "secret", "port": 5432}, "teamId": null,
+                "source": {"password": "secret", "port": 5432}, "teamId": null,
                 "sets": [{"name": "a", "size": 1, "key": "secret"}, {"key": "secret"}]}}"#;
         let seen: CustomResource = serde_json::from_str(text).unwrap();
         assert_eq!((&*seen.group, &*seen.kind), ("acid.zalan.do", "postgresql"));

@@ -91,8 +91,9 @@ const SENTINEL_FLAG: &str = "--sentinel";
 /// Programs that share an image with others, or that a script of their image may start instead.
 #[rustfmt::skip]
 const PROGRAMS: &[&str] = &[
-    "clickhouse-keeper", "etcd", "mongos", "patroni", "receive", "redis-sentinel",
-    "valkey-sentinel", "yb-master", "yb-tserver",
+    "clickhouse-keeper", "connect-distributed", "connect-mirror-maker", "connect-standalone",
+    "etcd", "mongos", "patroni", "receive", "redis-sentinel", "valkey-sentinel", "yb-master",
+    "yb-tserver", "zookeeper-server-start",
 ];
 
 /// An environment variable.
@@ -198,6 +199,8 @@ fn setting(word: &str, next: Option<&str>, starts_command: bool) -> Option<Strin
 
     // An argument can be a path too, such as /var/lib/etcd.
     let (folder, program) = word.rsplit_once('/').unwrap_or(("", word));
+    // Kafka's scripts have this ending in some images only.
+    let program = program.strip_suffix(".sh").filter(|it| it.contains('-')).unwrap_or(program);
     let is_program = PROGRAMS.contains(&program) && (folder.len() < 2 || folder.ends_with("bin"));
     (starts_command && is_program).then(|| program.to_owned())
 }

@@ -40,6 +40,8 @@ pub struct Catalogue {
     by_label: FxHashMap<Str, ByLabelValue>,
     /// The kinds of objects that own pods of presets, by their names.
     kinds: FxHashMap<Str, Vec<OwnerDefinitions>>,
+    /// The kinds of custom resources that presets read for more than a size.
+    read: Vec<ResourceKind>,
     unknown: Arc<Definition>,
     /// The first that fits counts: those of a namespace first, then the older, then by name.
     policies: Vec<Arc<Policy>>,
@@ -98,6 +100,7 @@ impl Default for Catalogue {
             several: Vec::new(),
             by_label: FxHashMap::default(),
             kinds: FxHashMap::default(),
+            read: Vec::new(),
             unknown: Arc::new(Definition::unknown()),
             policies: Vec::new(),
             overlaid: RefCell::default(),
@@ -113,6 +116,7 @@ impl Catalogue {
         for preset in presets {
             let first = catalogue.definitions.len();
             let definitions = preset.definitions()?;
+            catalogue.read.extend(preset.reads.iter().cloned());
             if definitions.len() > 1 {
                 catalogue.several.push(preset.name.clone());
             }
@@ -271,7 +275,7 @@ impl Catalogue {
             let size = definition.size_from.iter().map(|size| &size.resource);
             size.chain(definition.copies_from.iter().map(|copies| &copies.resource))
         });
-        kinds.cloned().collect()
+        kinds.chain(&self.read).cloned().collect()
     }
 
     /// The definitions of the presets.

@@ -211,6 +211,9 @@ pub struct Synchronous {
     /// A setting with which writes go on without them, as PATH=VALUE.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unless: Option<Str>,
+    /// The switch with which a failover needs a replica that surely has all confirmed writes.
+    #[serde(default, rename = "failoverQuorum", skip_serializing_if = "Option::is_none")]
+    pub failover_quorum: Option<Str>,
 }
 
 /// The fields for the rule `copies`, in a custom resource with the name of the cluster.
@@ -219,6 +222,7 @@ pub struct Synchronous {
 pub struct CopiesFrom {
     pub resource: ResourceKind,
     pub replication_factor: Str,
+    #[serde(default, skip_serializing_if = "str::is_empty")]
     pub needed: Str,
     /// The field with the node label by which the database keeps copies apart.
     #[serde(default, skip_serializing_if = "Option::is_none")]

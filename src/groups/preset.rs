@@ -39,6 +39,9 @@ pub struct Preset {
     #[serde(default)]
     pub helpers: Vec<PresetRemedy>,
     pub verified: Verification,
+    /// Other kinds of custom resources whose fields change a verdict.
+    #[serde(default)]
+    pub reads: Vec<ResourceKind>,
 }
 
 /// One kind of group that the operator makes.
@@ -109,6 +112,13 @@ pub struct PresetPart {
     /// resource names.
     #[serde(default, skip_serializing_if = "is_false")]
     pub coordinated: bool,
+    /// The operator makes a shard of the pods with the same ordinal. This is a guess, because
+    /// failovers can change it.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub paired_by_ordinal: bool,
+    /// The engines for which the rule is `promotion`, if the operator runs many.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub promoted_engines: Vec<Str>,
 }
 
 /// A rule for databases whose resource has a switch on.
@@ -295,13 +305,7 @@ impl Preset {
             scatter_width: None,
             copies_apart_by: part.copies_apart_by,
             copies_from: part.copies_from.clone(),
-            terms: Terms {
-                engine: self.engine(index, part)?,
-                restart: part.restart,
-                copies: part.copies.as_ref().and_then(Copies::doubt),
-                is_coordinated: part.coordinated,
-                ..Terms::default()
-            },
+            terms: self.terms(index, part)?,
             patience: PATIENCE_DEFAULT,
             patience_is_set: false,
             defaults: None,
@@ -318,13 +322,25 @@ impl Preset {
         Ok(definition)
     }
 
-    fn engine(&self, index: usize, part: &PresetPart) -> Result<Option<&'static str>, PresetError> {
-        let Some(name) = &part.engine else { return Ok(None) };
+    fn terms(&self, index: usize, part: &PresetPart) -> Result<Terms, PresetError> {
+        let promoted = part.promoted_engines.iter().map(|name| self.engine(index, name));
+        Ok(Terms {
+            engine: part.engine.as_ref().map(|name| self.engine(index, name)).transpose()?,
+            is_paired_by_ordinal: part.paired_by_ordinal,
+            promoted_engines: promoted.collect::<Result<_, _>>()?,
+            restart: part.restart,
+            copies: part.copies.as_ref().and_then(Copies::doubt),
+            is_coordinated: part.coordinated,
+            ..Terms::default()
+        })
+    }
+
+    fn engine(&self, index: usize, name: &Str) -> Result<&'static str, PresetError> {
         let engine = Engine::named(name).ok_or_else(|| {
             let expected = "an engine that `quorate presets` lists";
             self.invalid(format!("parts[{index}].engine"), name.clone(), expected)
         })?;
-        Ok(Some(engine.name))
+        Ok(engine.name)
     }
 
     fn size_from(&self, index: usize, part: &PresetPart) -> Result<Option<SizeField>, PresetError> {

@@ -37,6 +37,10 @@ pub(crate) struct Terms {
     pub is_answered: bool,
     /// For a guessed shard of Redis Cluster, the ordinal of the master of the next shard.
     pub next_master: Option<u32>,
+    /// The pods with the same ordinal in their StatefulSets started as one shard.
+    pub is_paired_by_ordinal: bool,
+    /// With an image of one of these engines, any replica can be promoted.
+    pub promoted_engines: Vec<&'static str>,
 }
 
 /// How settings change the number of members that the rule needs.

@@ -48,6 +48,8 @@ pub enum Gap {
     Copies(Str),
     /// No live source shows the roles of the members. If asking has failed, the text says why.
     Roles(Option<Str>),
+    /// The custom resource has a setting that the rule does not cover. The text says which.
+    Setting(Str),
 }
 
 impl Gap {
@@ -91,6 +93,7 @@ impl Gap {
         let copies = group.doubt_about_copies(definition).filter(|_| group.size(definition).0 > 1);
         let unknown = copies.filter(|fact| fact.origin == Origin::Unknown);
         gaps.extend(unknown.map(|fact| Self::Copies(fact.text.as_str().into())));
+        gaps.extend(group.doubt_about_rule().cloned().map(Self::Setting));
         gaps.extend(unknown_roles(view, key, group, definition));
         gaps
     }
@@ -115,6 +118,7 @@ impl fmt::Display for Gap {
             }
             Self::Dependency(name) => write!(f, "it needs {name}, which is no known database"),
             Self::Copies(text) => write!(f, "nothing shows that {text}"),
+            Self::Setting(clause) => f.write_str(clause),
             Self::Roles(Some(cause)) => write!(f, "asking for the roles has failed: {cause}"),
             Self::Roles(None) => f.write_str(
                 "failovers change which pods are the masters, and only --ask shows them",

@@ -93,12 +93,15 @@ pub(crate) fn restrictions(
         risks(Restart::Primary) || groups.iter().any(|group| group.definition.role.is_some());
     let has_local_data = pod.template.mobility.has_local_data || has_host_path_volume(view, pod);
     let has_no_volume = pod.volumes.is_empty() && groups.iter().any(keeps_data);
+    let is_guess = |group: &GroupStanding<'_>| {
+        group.definition.rule_is_guess || group.pods.doubt_about_rule().is_some()
+    };
 
     let all = [
         (Restriction::Protected, pod.template.mobility.is_protected),
         (Restriction::Sealed, is_sealed),
         (Restriction::Primary, has_primary && !is_replica(view, domains, pod, groups)),
-        (Restriction::Guess, groups.iter().any(|group| group.definition.rule_is_guess)),
+        (Restriction::Guess, groups.iter().any(is_guess)),
         (Restriction::Copies, groups.iter().any(has_unknown_copies)),
         (Restriction::NoProbe, voters.any(|member| !member.pod.template.mobility.has_probe)),
         // A new volume has a proof of its own, or is left to a person anyway.

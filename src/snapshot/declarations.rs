@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::api::operator_fields::Reading;
 use crate::api::{CustomResource, LabelValues, Object, ObjectMeta};
 use crate::groups::{
-    CopiesFrom, Counting, Definition, Fact, GroupKey, MEMBERS_MAX, ResourceKind, Rule, SizeField,
-    Synchronous,
+    CopiesFrom, Counting, Definition, Fact, GroupKey, MEMBERS_MAX, Membership, ResourceKind, Rule,
+    SizeField, Synchronous,
 };
-use crate::model::{PodKey, Str};
+use crate::model::{Labels, PodKey, Str};
 
 /// The custom resources of a cluster by their names, which objects of several kinds may share.
 #[derive(Debug, Default)]
@@ -22,6 +23,8 @@ pub(super) struct Settings {
     pub facts: Vec<Fact>,
     /// What is still assumed if the object has the number of copies.
     pub copies: Option<Fact>,
+    /// Why the rule may be wrong for this database, as a clause.
+    pub doubt: Option<Str>,
 }
 
 impl Settings {
@@ -41,6 +44,14 @@ impl Settings {
             self.counting = Some(Counting::AtLeast(count.saturating_add(1)));
             self.facts.push(Fact::read(format!("a write waits for {count} of the replicas"), path));
         }
+        let quorum = fields.failover_quorum.as_ref().filter(|path| object.is_on(path));
+        if let Some(((count, _), path)) = number.zip(quorum) {
+            self.counting = Some(Counting::Standbys { count, is_strict: !goes_on });
+            self.facts
+                .push(Fact::read("a failover needs a replica with each confirmed write", path));
+        }
+        // This replaces the assumption that replication is asynchronous.
+        self.copies = self.facts.first().cloned();
     }
 
     fn add_copies(&mut self, object: &CustomResource, fields: &CopiesFrom, base: &Definition) {
@@ -142,7 +153,33 @@ impl Declarations {
         {
             settings.add_copies(object, fields, definition);
         }
-        (!settings.facts.is_empty()).then_some(settings)
+        if let Some(reading) = self.reading(key) {
+            let doubt = reading.doubt(&definition.part).filter(|_| !definition.is_rule_of_policy);
+            settings.doubt = doubt.map(Str::from);
+            let has_copies = matches!(definition.rule, Rule::Copies { .. });
+            if let Some(label) = reading.apart_by().filter(|_| has_copies) {
+                settings.apart_by = Some(label.into());
+                let text = format!("copies are kept apart by {label}");
+                settings.facts.push(Fact::read(text, "the custom resource"));
+            }
+        }
+        (!settings.facts.is_empty() || settings.doubt.is_some()).then_some(settings)
+    }
+
+    /// Takes the vote from a member if its operator does.
+    pub(super) fn withhold_votes(&self, memberships: &mut [Membership], labels: &Labels) {
+        for membership in memberships.iter_mut().filter(|it| it.definition.voters.is_some()) {
+            let reading = self.reading(&membership.key);
+            membership.voter &= !reading.is_some_and(|it| it.withholds_vote(|key| labels.get(key)));
+        }
+    }
+
+    fn reading(&self, key: &GroupKey) -> Option<Reading<'_>> {
+        if key.preset.is_empty() || self.0.is_empty() {
+            return None;
+        }
+        let namesakes = self.named(&PodKey::new(key.namespace.clone(), key.cluster.clone()));
+        namesakes.iter().find_map(|object| Reading::of(&object.spec, &key.preset))
     }
 
     /// How many voters the objects of these names ask for together, in a group whose members have

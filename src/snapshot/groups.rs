@@ -64,7 +64,7 @@ impl Groups {
         let owner = pod.template.owner.as_ref().filter(|owner| &*owner.kind == "StatefulSet");
         let set = owner.map(|owner| PodKey::new(pod.key.namespace.clone(), owner.name.clone()));
         let set = set.and_then(|set| self.sets.get(&set));
-        catalogue.memberships(MemberCandidate {
+        let mut found = catalogue.memberships(MemberCandidate {
             namespace: &pod.key.namespace,
             namespace_labels,
             name: &pod.key.name,
@@ -76,7 +76,9 @@ impl Groups {
             software: pod.template.software.as_deref(),
             replicas: set.map(|set| set.replicas),
             family: set.and_then(|set| self.families.of(&pod.key.namespace, &set.ties)),
-        })
+        });
+        self.declarations.withhold_votes(&mut found, &pod.labels);
+        found
     }
 
     /// The groups of a pod that stands on a node or waits for one.
@@ -309,6 +311,11 @@ impl Groups {
         }
     }
 
+    /// An object and everything that it controls, by uid.
+    pub(super) fn below(&self, uid: &Str) -> Vec<Str> {
+        self.controllers.below(uid)
+    }
+
     /// Finds the groups of the StatefulSets with these uids again.
     pub(super) fn find_sets(&mut self, namespace: &Str, uids: &[Str], labels: &Labels) {
         let first = PodKey::new(namespace.clone(), "");
@@ -368,7 +375,7 @@ impl Groups {
             uid: set.uid.clone(),
             controller: Some(true),
         };
-        catalogue.memberships(MemberCandidate {
+        let mut found = catalogue.memberships(MemberCandidate {
             namespace: &key.namespace,
             namespace_labels,
             name: pod,
@@ -380,7 +387,9 @@ impl Groups {
             software: set.software.as_deref(),
             replicas: Some(set.replicas),
             family: self.families.of(&key.namespace, &set.ties),
-        })
+        });
+        self.declarations.withhold_votes(&mut found, &set.labels);
+        found
     }
 
     /// Counts the primaries of a group anew, of which one may be foreseen instead of another.

@@ -76,6 +76,7 @@ use self::pods::{PlacedPod, PodSlots, Pods};
 use self::term_index::TermIndex;
 use crate::api;
 use crate::api::node_pool::NodePool;
+use crate::api::operator_fields::withholds_votes;
 use crate::groups::Catalogue;
 use crate::model::{Labels, PodKey, Str};
 
@@ -299,7 +300,13 @@ impl Snapshot {
             return self.node_pools.0.insert(key, pool.clone()) != Some(pool);
         }
         self.set_controller(&resource.metadata);
-        self.groups.set_custom_resource(resource)
+        let old = self.groups.custom_resources(&api::Object::key(resource));
+        let sets_votes = old.iter().chain([resource]).any(|it| withholds_votes(&it.spec));
+        let is_new = self.groups.set_custom_resource(resource);
+        if is_new && sets_votes {
+            self.regroup(&resource.metadata.namespace, self.groups.below(&resource.metadata.uid));
+        }
+        is_new
     }
 
     /// Forgets such an object. Returns whether it was known.

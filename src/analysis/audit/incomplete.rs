@@ -54,7 +54,9 @@ fn remedy(gap: &Gap) -> String {
             .to_owned(),
         Gap::Roles(None) => "add --ask to this command, or to the one for the dump".to_owned(),
         Gap::Roles(Some(_)) => "ask again when all members run and answer".to_owned(),
-        Gap::Quorum => "set spec.rule in a PlacementPolicy for these pods".to_owned(),
+        Gap::Quorum | Gap::Setting(_) => {
+            "set spec.rule in a PlacementPolicy for these pods".to_owned()
+        }
         Gap::Release => "check on the database that it has a copy in each zone".to_owned(),
         Gap::Zone(_) => "move the members to node pools that have availability zones".to_owned(),
         Gap::Forbidden(_) => "get the permission to list them in all namespaces".to_owned(),

@@ -197,9 +197,11 @@ fn matters(gap: &Gap, lost: &[Loss], loses_members: bool) -> bool {
             Loss::Labelled { key, .. } => key == missing,
             Loss::Declared(_) => true,
         }),
-        Gap::CustomResource { .. } | Gap::Forbidden(_) | Gap::Copies(_) | Gap::Roles(_) => {
-            loses_members
-        }
+        Gap::CustomResource { .. }
+        | Gap::Forbidden(_)
+        | Gap::Copies(_)
+        | Gap::Roles(_)
+        | Gap::Setting(_) => loses_members,
     }
 }
 

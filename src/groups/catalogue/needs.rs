@@ -5,10 +5,10 @@ use std::sync::Arc;
 use super::{Catalogue, membership};
 use crate::api::OwnerReference;
 use crate::groups::candidate::MemberCandidate;
-use crate::groups::engines::{Engine, SENTINELS, Server, synchronous_patroni};
+use crate::groups::engines::{CHANGE_PAIRS, Engine, SENTINELS, Server, synchronous_patroni};
 use crate::groups::need::Need;
-use crate::groups::terms::Applies;
-use crate::groups::{Definition, GroupKey, Membership, Primary, Rule};
+use crate::groups::terms::{Applies, Terms};
+use crate::groups::{Definition, GroupKey, Membership, Primary, Rule, ordinal};
 
 /// Settings can make any number of definitions. Groups keep those that they use.
 const STATED_MAX: usize = 4096;
@@ -16,8 +16,10 @@ const STATED_MAX: usize = 4096;
 impl Catalogue {
     /// Whether pods of one StatefulSet can be in different groups, if its template is in these.
     pub(crate) fn tells_pods_apart(&self, of_template: &[Membership]) -> bool {
-        of_template.iter().any(|one| one.definition.terms.engine.is_some())
-            || !self.roles.is_empty()
+        of_template.iter().any(|one| {
+            let terms = &one.definition.terms;
+            terms.engine.is_some() || terms.is_paired_by_ordinal
+        }) || !self.roles.is_empty()
             || self.policies.iter().any(|policy| !policy.requirements.is_empty())
     }
 
@@ -39,6 +41,9 @@ impl Catalogue {
         };
         let definition = found.first().map(|one| one.definition.clone());
         let mut found = by_engine.unwrap_or(found);
+        if !is_described {
+            found.iter_mut().for_each(|membership| self.pair(candidate, membership));
+        }
 
         let Some(own) = own.filter(|own| !own.requirements.is_empty()) else { return found };
         let Some((first, definition)) = found.first().zip(definition) else { return found };
@@ -62,10 +67,26 @@ impl Catalogue {
         let needs = match base.definition.terms.engine {
             Some(name) => Engine::named(name)?.needs_of(&server),
             None if base.definition.rule == Rule::Promotion => synchronous_patroni(&server),
-            None => return None,
+            None => promoted(&server, &base.definition),
         };
         let groups = needs.into_iter().map(|need| self.joining(candidate, base, need));
         Some(groups.collect::<Vec<_>>()).filter(|groups| !groups.is_empty())
+    }
+
+    /// Gives a pod the shard of its ordinal, if its preset pairs the pods in that way.
+    fn pair(&self, candidate: MemberCandidate<'_>, membership: &mut Membership) {
+        let is_paired = membership.definition.terms.is_paired_by_ordinal;
+        // The template of a StatefulSet has no ordinal, and keeps the rule for any pairs.
+        let is_pod = candidate.owner().is_some_and(|owner| owner.name != *candidate.name);
+        let Some(ordinal) = ordinal(candidate.name).filter(|_| is_paired && is_pod) else { return };
+        let why = "A shard needs its master or one of its replicas.";
+        let mut need = Need::main(&membership.definition.part, Rule::Promotion, why)
+            .guessing("the pods with the same ordinal have the same slots, as at creation");
+        need.terms.engine = Some("redis");
+        need.terms.advice = Some(CHANGE_PAIRS);
+        need.terms.subset = Some(1);
+        membership.definition = self.stated(membership, need);
+        membership.key.part = format!("shard-{ordinal}").into();
     }
 
     /// The groups of a pod that no preset knows, if its image shows an engine.
@@ -147,6 +168,24 @@ impl Catalogue {
         let entry = stated.entry((address, Need { database: None, voter: true, ..need }));
         entry.or_insert_with_key(|(_, need)| Arc::new(need.over(&base.definition))).clone()
     }
+}
+
+/// The requirement of a pod whose operator runs many engines, and promotes replicas of this one.
+fn promoted(server: &Server<'_>, base: &Definition) -> Vec<Need> {
+    let engines = &base.terms.promoted_engines;
+    let engine = server.software.filter(|_| !engines.is_empty()).and_then(|it| it.engine());
+    let engine = engine.filter(|engine| engines.contains(&engine.name));
+    let main = engine.and_then(|engine| engine.needs_of(server).into_iter().next());
+    let main = main.filter(|need| need.is_main && need.rule == Rule::Promotion);
+    Vec::from_iter(main.map(|main| {
+        let mut need = Need::main(&base.part, main.rule, "The operator promotes a replica.");
+        need.terms = Terms {
+            engine: main.terms.engine,
+            counting: main.terms.counting,
+            ..base.terms.clone()
+        };
+        need
+    }))
 }
 
 fn server<'a>(candidate: MemberCandidate<'a>, preset: &'a str) -> Server<'a> {

@@ -94,7 +94,19 @@ impl Software {
     }
 
     pub fn engine(&self) -> Option<&'static Engine> {
-        Engine::of_image(&self.0.first()?.image)
+        let main = self.0.first()?;
+        let engine = Engine::of_image(&main.image)?;
+        if engine.name != "kafka" {
+            return Some(engine);
+        }
+
+        // The images of Kafka have other servers too.
+        let has_ports = [2888, 3888].iter().all(|port| main.ports.contains(port));
+        if has_ports || main.setting(&["zookeeper-server-start"]).is_some() {
+            return Engine::named("zookeeper");
+        }
+        let clients = ["connect-distributed", "connect-mirror-maker", "connect-standalone"];
+        main.setting(&clients).is_none().then_some(engine)
     }
 
     /// The name of the main container.

@@ -3,7 +3,7 @@
 
 use serde_json::{Value, json};
 
-use crate::placement::{HOST, ZONE};
+use crate::placement::{HOST, REGION, ZONE};
 
 /// The fields of a pod's spec that operators copy.
 const PLACEMENT: [&str; 7] = [
@@ -32,6 +32,8 @@ pub(super) struct Members {
     pub is_ephemeral: bool,
     /// The specs of the claims, first that for the data.
     pub claims: Vec<Value>,
+    /// What the operator does differently from what the resource says.
+    pub warning: Option<String>,
 }
 
 /// Empty for other kinds. `beside` has the resources of the same namespace.
@@ -50,12 +52,12 @@ pub(super) fn members(group: &str, object: &Value, beside: &[&Value]) -> Vec<Mem
         ("kafka.strimzi.io", "Kafka") => kafka(name, spec, beside),
         ("kafka.strimzi.io", "KafkaNodePool") => kafka_pool(object, beside).into_iter().collect(),
         ("elasticsearch.k8s.elastic.co", "Elasticsearch") => {
-            list(&spec["nodeSets"]).map(|set| elasticsearch(name, set)).collect()
+            list(&spec["nodeSets"]).map(|set| elasticsearch(name, set, spec)).collect()
         }
-        ("rabbitmq.com", "RabbitmqCluster") => vec![rabbitmq(name, spec)],
+        ("rabbitmq.com", "RabbitmqCluster") => vec![rabbitmq(name, object)],
         ("pxc.percona.com", "PerconaXtraDBCluster") => {
             let labels = recommended(name, "percona-xtradb-cluster", "pxc");
-            vec![percona(format!("{name}-pxc"), &spec["pxc"], labels)]
+            vec![percona(format!("{name}-pxc"), &spec["pxc"], labels, &XTRADB)]
         }
         ("ps.percona.com", "PerconaServerMySQL") => percona_mysql(name, spec),
         ("psmdb.percona.com", "PerconaServerMongoDB") => percona_mongodb(name, spec),
@@ -77,6 +79,7 @@ impl Members {
             spec: json!({}),
             is_ephemeral: false,
             claims: Vec::new(),
+            warning: None,
         };
         members.copy(fields);
         members
@@ -94,6 +97,50 @@ impl Members {
             json!({"name": "main", "image": "pgbouncer", "resources": self.spec["resources"]});
         self.spec["containers"] = json!([main]);
         Self { is_ephemeral: true, ..self }
+    }
+
+    /// Requires a node label, with one of these values if there are any.
+    fn require_label(&mut self, key: &str, values: &Value) {
+        let operator = if list(values).next().is_some() { "In" } else { "Exists" };
+        let required = json!({"key": key, "operator": operator, "values": values});
+        let mut affinity = fields(&self.spec["affinity"]);
+        let mut nodes = fields(&affinity["nodeAffinity"]);
+        let old = &nodes[REQUIRED]["nodeSelectorTerms"];
+        let mut terms: Vec<Value> = list(old).map(fields).collect();
+        terms.resize(terms.len().max(1), json!({}));
+        for term in &mut terms {
+            let all = list(&term["matchExpressions"]).chain([&required]).cloned().collect();
+            term["matchExpressions"] = all;
+        }
+        nodes[REQUIRED] = json!({"nodeSelectorTerms": terms});
+        affinity["nodeAffinity"] = nodes;
+        self.spec["affinity"] = affinity;
+    }
+
+    /// Each node set of ECK that has `zoneAwareness` is spread by itself.
+    fn add_zone_awareness(&mut self, set: &Value, spec: &Value, labels: &Value) {
+        let mut all = list(&spec["nodeSets"]).map(|set| &set["zoneAwareness"]);
+        let Some(first) = all.find(|aware| aware.is_object()) else { return };
+        let level = first["topologyKey"].as_str().unwrap_or(ZONE);
+        let own = &set["zoneAwareness"];
+        self.require_label(level, &own["zones"]);
+        if own.is_object() {
+            let mut default = soft_spread(labels, level);
+            default["whenUnsatisfiable"] = json!("DoNotSchedule");
+            self.add_default_spread(default);
+        }
+    }
+
+    /// A constraint of the user for the same level takes only what it leaves out from the default.
+    fn add_default_spread(&mut self, mut default: Value) {
+        let own = list(&self.spec["topologySpreadConstraints"]);
+        let (same, others): (Vec<&Value>, Vec<&Value>) =
+            own.partition(|it| it["topologyKey"] == default["topologyKey"]);
+        for (key, value) in same.into_iter().filter_map(Value::as_object).flatten() {
+            default[key] = value.clone();
+        }
+        let all = others.into_iter().cloned().chain([default]).collect();
+        self.spec["topologySpreadConstraints"] = all;
     }
 
     /// Adds the labels of a template, without replacing those of the operator.
@@ -197,7 +244,7 @@ fn strimzi(cluster: &str, (name, component): (&str, &str), spec: &Value, pod: &V
     members.labelled(&pod["metadata"]["labels"])
 }
 
-fn elasticsearch(cluster: &str, set: &Value) -> Members {
+fn elasticsearch(cluster: &str, set: &Value, spec: &Value) -> Members {
     let name = format!("{cluster}-es-{}", text(&set["name"]));
     let label = |word: &str| format!("elasticsearch.k8s.elastic.co/{word}");
     let of_cluster = json!({label("cluster-name"): cluster});
@@ -228,29 +275,71 @@ fn elasticsearch(cluster: &str, set: &Value) -> Members {
         members.spec["affinity"] =
             json!({"podAntiAffinity": anti_affinity(&of_cluster, HOST, false)});
     }
+    let mut of_set = of_cluster;
+    of_set[label("statefulset-name")] = json!(members.name);
+    members.add_zone_awareness(set, spec, &of_set);
     members.labelled(&template["metadata"]["labels"])
 }
 
-fn rabbitmq(name: &str, spec: &Value) -> Members {
+fn rabbitmq(name: &str, object: &Value) -> Members {
+    let spec = &object["spec"];
     let labels = json!({
         "app.kubernetes.io/name": name, "app.kubernetes.io/component": "rabbitmq",
         "app.kubernetes.io/part-of": "rabbitmq",
     });
-    let mut members = Members::new(format!("{name}-server"), &spec["replicas"], labels, spec);
-    members.spec["topologySpreadConstraints"] = json!([soft_spread(&members.labels, ZONE)]);
-    let template = &spec["override"]["statefulSet"]["spec"]["template"];
+    let set = &spec["override"]["statefulSet"]["spec"];
+    let replicas = if set["replicas"].is_null() { &spec["replicas"] } else { &set["replicas"] };
+    let mut members = Members::new(format!("{name}-server"), replicas, labels, spec);
+    let template = &set["template"];
     members.copy(&template["spec"]);
+    let opt_out = "rabbitmq.com/disable-default-topology-spread-constraints";
+    if object["metadata"]["annotations"][opt_out] != "true" {
+        members.add_default_spread(soft_spread(&members.labels, ZONE));
+    }
     let data = &spec["persistence"];
     members.is_ephemeral = ["0", "0Gi"].contains(&text(&data["storage"]));
     members.claims = vec![claim(&data["storage"], &data["storageClassName"])];
     members.labelled(&template["metadata"]["labels"])
 }
 
-/// One component of Percona's operators for MySQL and MongoDB.
-fn percona(name: String, component: &Value, labels: Value) -> Members {
+/// How one of Percona's operators for MySQL and MongoDB completes the rules of a component.
+struct Percona {
+    /// It replaces any other `antiAffinityTopologyKey` but `none` with the host name.
+    levels: &'static [&'static str],
+    /// The default for `whenUnsatisfiable`.
+    spread: Option<&'static str>,
+}
+
+const BETA_ZONE: &str = "failure-domain.beta.kubernetes.io/zone";
+const BETA_REGION: &str = "failure-domain.beta.kubernetes.io/region";
+const XTRADB: Percona =
+    Percona { levels: &[ZONE, REGION, BETA_ZONE, BETA_REGION], spread: Some("ScheduleAnyway") };
+const MYSQL: Percona = Percona { levels: &[ZONE, REGION], spread: None };
+const MONGODB: Percona = Percona { levels: &[ZONE, REGION], spread: Some("DoNotSchedule") };
+const MONGODB_BEFORE_1_16: Percona = Percona { levels: &[BETA_ZONE, BETA_REGION], ..MONGODB };
+
+fn percona(name: String, component: &Value, labels: Value, operator: &Percona) -> Members {
     let mut members = Members::new(name, &component["size"], labels, component);
     let own = &component["affinity"];
-    let level = own["antiAffinityTopologyKey"].as_str().unwrap_or(HOST);
+    let mut level = own["antiAffinityTopologyKey"].as_str().unwrap_or(HOST);
+    if ![HOST, "none"].contains(&level) && !operator.levels.contains(&level) {
+        let warning =
+            format!("the operator replaces antiAffinityTopologyKey {level:?} with {HOST}");
+        members.warning = own["advanced"].is_null().then_some(warning);
+        level = HOST;
+    }
+    let completed = list(&component["topologySpreadConstraints"]).map(|own| {
+        let mut all = match operator.spread {
+            Some(mode) => json!({"maxSkew": 1, "topologyKey": HOST, "whenUnsatisfiable": mode}),
+            None => json!({}),
+        };
+        if own["matchLabelKeys"].is_null() {
+            all["labelSelector"] = json!({"matchLabels": members.labels});
+        }
+        own.as_object().into_iter().flatten().for_each(|(key, value)| all[key] = value.clone());
+        all
+    });
+    members.spec["topologySpreadConstraints"] = completed.collect();
     members.spec["affinity"] = match &own["advanced"] {
         Value::Null if level == "none" => Value::Null,
         Value::Null => json!({"podAntiAffinity": anti_affinity(&members.labels, level, true)}),
@@ -267,16 +356,19 @@ fn percona_mysql(cluster: &str, spec: &Value) -> Vec<Members> {
     let all = parts.take(1 + usize::from(has_orchestrator)).map(|(name, component)| {
         let mut labels = recommended(cluster, name, component);
         labels["app.kubernetes.io/part-of"] = json!("percona-server");
-        percona(format!("{cluster}-{name}"), &spec[name], labels)
+        percona(format!("{cluster}-{name}"), &spec[name], labels, &MYSQL)
     });
     all.collect()
 }
 
 fn percona_mongodb(cluster: &str, spec: &Value) -> Vec<Members> {
+    let minor = text(&spec["crVersion"]).strip_prefix("1.").and_then(|it| it.split('.').next());
+    let is_old = minor.and_then(|minor| minor.parse::<u32>().ok()).is_some_and(|minor| minor < 16);
+    let operator = if is_old { &MONGODB_BEFORE_1_16 } else { &MONGODB };
     let component = |replset: &str, component: &str, name: String, fields: &Value| {
         let mut labels = recommended(cluster, "percona-server-mongodb", component);
         labels["app.kubernetes.io/replset"] = json!(replset);
-        let mut members = percona(name, fields, labels);
+        let mut members = percona(name, fields, labels, operator);
         members.spec["schedulerName"] = spec["schedulerName"].clone();
         members
     };
@@ -360,6 +452,11 @@ fn soft_spread(labels: &Value, level: &str) -> Value {
 
 pub(super) fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
+}
+
+/// A copy that can take new fields, even if the value is no object.
+fn fields(value: &Value) -> Value {
+    Value::Object(value.as_object().cloned().unwrap_or_default())
 }
 
 fn list(value: &Value) -> impl Iterator<Item = &Value> {

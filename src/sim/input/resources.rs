@@ -66,6 +66,8 @@ pub(super) fn derive_workloads(objects: &mut Objects) -> Result<(), InvalidResou
         let Some((object, beside)) = found else { continue };
 
         for members in members(&resource.group, object, beside) {
+            let warning = members.warning.iter();
+            objects.mistakes.extend(warning.map(|text| format!("{}: {text}", name(resource))));
             let set =
                 stateful_set(resource, object, members).map_err(|problem| InvalidResource {
                     resource: name(resource),
@@ -112,7 +114,7 @@ fn stateful_set(
     object: &Value,
     members: Members,
 ) -> Result<api::StatefulSet, FieldProblem> {
-    let Members { name, replicas, labels, selector, mut spec, is_ephemeral, first, claims } =
+    let Members { name, replicas, labels, selector, mut spec, is_ephemeral, first, claims, .. } =
         members;
     let template = |number: usize| {
         let name = if number == 0 { "data".to_owned() } else { format!("data{number}") };

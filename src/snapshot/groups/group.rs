@@ -111,6 +111,11 @@ impl Group {
         declared.or(definition.terms.copies.as_ref()).filter(|_| !definition.is_rule_of_policy)
     }
 
+    /// Why a field of the custom resource puts the rule in doubt.
+    pub(crate) fn doubt_about_rule(&self) -> Option<&Str> {
+        self.settings.as_ref()?.doubt.as_ref()
+    }
+
     /// Whether its members are in several StatefulSets.
     pub(crate) fn has_several_sets(&self) -> bool {
         self.sets.len() > 1

@@ -191,11 +191,15 @@ fn settings_of_custom_resources_count() {
     let brokers =
         [brokers.label("strimzi.io/cluster", "db").label("strimzi.io/broker-role", "true")];
     let config = json!({"default.replication.factor": "4", "min.insync.replicas": 2});
+    let mut with_offsets = config.clone();
+    with_offsets["offsets.topic.replication.factor"] = json!(4);
     for (kafka, expected) in [
         (json!({"version": 4}), "abc"),
         (json!({"rack": {"topologyKey": ZONE}}), "a?b?c?"),
         (json!({"rack": {"topologyKey": ZONE}, "config": {"default.replication.factor": 3}}), ""),
-        (json!({"config": config}), ""),
+        (json!({"config": with_offsets}), ""),
+        // The offsets have three copies, of which a zone can have two.
+        (json!({"config": config}), "a?b?c?"),
     ] {
         let declared = resource("kafka.strimzi.io/v1", "Kafka", json!({"kafka": kafka}));
         assert_eq!(stopping_zones(&dump(&brokers, &[declared])), expected, "{kafka}");

@@ -1,0 +1,105 @@
+//! What the decoder concludes from the fields of each operator.
+
+use serde_json::{Value, json};
+
+use super::Reading;
+use crate::api::{CustomResource, from_value, to_value};
+
+/// The resource after a dump, which must keep all that was read.
+fn dumped(kind: &str, annotations: Value, spec: Value) -> CustomResource {
+    let (kind, group) = kind.split_once('.').unwrap();
+    let metadata = json!({"name": "db", "annotations": annotations});
+    let version = format!("{group}/v1");
+    let object = json!({"apiVersion": version, "kind": kind, "metadata": metadata, "spec": spec});
+    let first: CustomResource = from_value(&object).unwrap();
+    let second: CustomResource = from_value(&to_value(&first).unwrap()).unwrap();
+    assert_eq!(first, second);
+    assert!(!second.spec.to_string().contains("hunter2"), "{}", second.spec);
+    second
+}
+
+const CNPG: (&str, &str) = ("cloudnative-pg", "Cluster.postgresql.cnpg.io");
+const CRUNCHY: (&str, &str) =
+    ("crunchy-postgres", "PostgresCluster.postgres-operator.crunchydata.com");
+
+/// `wanted` is a part of the doubt, or empty if there is none.
+#[track_caller]
+fn check((preset, kind): (&str, &str), spec: Value, wanted: &str) {
+    let resource = dumped(kind, json!({}), spec);
+    let doubt = Reading::of(&resource.spec, preset).and_then(|it| it.doubt("brokers"));
+    assert!(
+        doubt.map_or(wanted.is_empty(), |it| !wanted.is_empty() && it.contains(wanted)),
+        "{doubt:?}"
+    );
+}
+
+#[test]
+fn a_database_that_takes_no_writes_or_does_not_fail_over_is_in_doubt() {
+    check(CNPG, json!({"replica": {"primary": "other", "source": "hunter2"}}), "follows");
+    check(CNPG, json!({"instances": 3, "replica": {"primary": "db"}}), "");
+    let zalando = ("zalando-postgres", "postgresql.acid.zalan.do");
+    check(zalando, json!({"standby": {"standby_host": "hunter2"}}), "follows");
+    check(CRUNCHY, json!({"standby": {"enabled": false}}), "");
+    check(CRUNCHY, json!({"patroni": {"dynamicConfiguration": {"pause": "on"}}}), "paused");
+    let mariadb = ("mariadb-operator", "MariaDB.k8s.mariadb.com");
+    let manual = json!({"enabled": true, "primary": {"autoFailover": false}});
+    check(mariadb, json!({"replication": manual}), "failover is off");
+    check(mariadb, json!({"multiCluster": {"enabled": true, "primary": "db"}}), "");
+
+    let fenced = dumped(CNPG.1, json!({"cnpg.io/fencedInstances": "[\"*\"]"}), json!({}));
+    assert!(Reading::of(&fenced.spec, CNPG.0).unwrap().doubt("").unwrap().contains("fenced"));
+    assert!(Reading::of(&fenced.spec, CRUNCHY.0).is_none());
+}
+
+#[test]
+fn other_votes_and_fewer_copies_are_in_doubt() {
+    let xtradb = ("percona-xtradb-cluster", "PerconaXtraDBCluster.pxc.percona.com");
+    check(xtradb, json!({"pxc": {"size": 3, "configuration": "pc.weight=2 hunter2"}}), "votes");
+    let mongodb = ("percona-server-mongodb", "PerconaServerMongoDB.psmdb.percona.com");
+    check(
+        mongodb,
+        json!({"replsets": [{"size": 3, "externalNodes": [{"votes": 1}]}]}),
+        "elsewhere",
+    );
+    check(mongodb, json!({"replsets": [{"size": 3, "externalNodes": [{"votes": 0}]}]}), "");
+    check(mongodb, json!({"replsets": [{"size": 4}]}), "takes the vote");
+    let redis = ("redis-ot", "RedisCluster.redis.redis.opstreelabs.in");
+    check(redis, json!({"clusterSize": 3, "redisFollower": {"replicas": 2}}), "pairs");
+    let rabbitmq = ("rabbitmq", "RabbitmqCluster.rabbitmq.com");
+    check(rabbitmq, json!({"rabbitmq": {"additionalConfig": "quorum_cluster_size = 1"}}), "copies");
+    let eck = ("elasticsearch-eck", "Elasticsearch.elasticsearch.k8s.elastic.co");
+    let config = json!({"cluster.routing": {"allocation.awareness.attributes": "zone"}});
+    check(eck, json!({"nodeSets": [{"config": config}]}), "k8s_node_name");
+
+    let kafka = |copies: &str, offsets: &str| {
+        let config = json!({
+            "default.replication.factor": copies, "min.insync.replicas": 2,
+            "offsets.topic.replication.factor": offsets,
+        });
+        json!({"kafka": {"config": config}})
+    };
+    check(("strimzi", "Kafka.kafka.strimzi.io"), kafka("5", "5"), "");
+    check(("strimzi", "Kafka.kafka.strimzi.io"), kafka("5", "3"), "offsets");
+}
+
+#[test]
+fn other_spellings_of_a_switch_are_read() {
+    let spec = json!({"patroni": {"dynamicConfiguration": {"synchronous_mode": "quorum"}}});
+    let mode = "spec.patroni.dynamicConfiguration.synchronous_mode";
+    assert!(dumped(CRUNCHY.1, json!({}), spec).is_on(mode));
+
+    let annotation = json!({"alpha.cnpg.io/failoverQuorum": "True"});
+    let spec = json!({"postgresql": {"synchronous": {"number": 1}}});
+    assert!(dumped(CNPG.1, annotation, spec).is_on("spec.postgresql.synchronous.failoverQuorum"));
+}
+
+#[test]
+fn a_spec_of_any_shape_is_read() {
+    let kinds = [CNPG.1, CRUNCHY.1, "PerconaServerMongoDB.psmdb.percona.com"];
+    let odd = json!({"replsets": [1, [], {"hidden": 1}], "patroni": [], "postgresql": "x"});
+    for spec in [json!(null), json!([1]), json!("x"), odd] {
+        for kind in kinds {
+            assert!(Reading::of(&dumped(kind, json!({}), spec.clone()).spec, CNPG.0).is_none());
+        }
+    }
+}
