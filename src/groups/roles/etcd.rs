@@ -33,6 +33,8 @@ case $urls:$ETCDCTL_CACERT in https*:)
   export ETCDCTL_ENDPOINTS="https://127.0.0.1:${ETCDCTL_ENDPOINTS##*:}"
   export ETCDCTL_INSECURE_SKIP_TLS_VERIFY=true ETCDCTL_INSECURE_TRANSPORT=false
 esac
+[ -n "$ETCDCTL_CACERT" ] || unset ETCDCTL_CACERT
+[ -n "$ETCDCTL_CERT$ETCDCTL_KEY" ] || unset ETCDCTL_CERT ETCDCTL_KEY
 password=$([ ! -r "${ETCD_ROOT_PASSWORD_FILE:-}" ] || cat "$ETCD_ROOT_PASSWORD_FILE")
 password=${password:-${ETCD_ROOT_PASSWORD:-}}
 [ -z "$password" ] || export ETCDCTL_USER="${ETCDCTL_USER:-root:$password}"
@@ -45,11 +47,14 @@ const SCRIPT: &str = r#"
   $limit etcdctl endpoint status --write-out=json || failed
 "#;
 
-pub(crate) const ETCDCTL: Client = Client {
-    program: "etcdctl",
-    script: &[CLIENT, r#"$limit etcdctl "$@" || failed"#],
-    needs_script: false,
-};
+/// `member add` takes its time limit only from the flag, which must not shadow a variable.
+const COMMAND: &str = r#"
+unset ETCDCTL_COMMAND_TIMEOUT
+$limit etcdctl "$@" --command-timeout=12s || failed
+"#;
+
+pub(crate) const ETCDCTL: Client =
+    Client { program: "etcdctl", script: &[CLIENT, COMMAND], needs_script: false };
 
 pub(crate) const ETCD: Question = Question {
     name: "etcd",
