@@ -319,13 +319,14 @@ impl<'a> Execution<'a> {
         };
         let invocation = self.live.args.scope.invocation();
         let why = Command::quorate("why").namespace(&self.running.shown.namespace);
-        say("  ", &format!("{pod} {verb} left {from}. {data} To go on, run these commands:"));
-
         let steps = left.iter().filter(|step| !matches!(step.action, Action::Taint { .. }));
         let is_skipped =
             left.first().is_some_and(|step| matches!(step.action, Action::Taint { .. }));
         let done = if is_skipped { 0 } else { self.commands_done };
-        for command in steps.flat_map(|step| &step.commands).skip(done) {
+        let commands: Vec<_> = steps.flat_map(|step| &step.commands).skip(done).collect();
+        let next = if commands.is_empty() { "" } else { " To go on, run these commands:" };
+        say("  ", &format!("{pod} {verb} left {from}. {data}{next}"));
+        for command in commands {
             _ = crate::cli::print(&format!("    {}\n", invocation.line(command)));
         }
         say("  ", &format!("If it does not become ready, run: {}", invocation.line(&why)));
