@@ -47,8 +47,12 @@ pub fn waiting_text(pods: &[Explanation], invocation: &Invocation, screen: &Scre
         let earlier = command.and_then(|command| by_command.get(command).copied());
         text += &format!("\n{}", sentence(&same, earlier, invocation, screen));
         command.map(|command| by_command.entry(command).or_insert(same[0]));
-        if let [only] = same.as_slice() {
-            let pod = format!("{}/{}", only.namespace, only.pod);
+        let needs_other = |report: &&&Explanation| {
+            let own = report.unblock.first().and_then(|change| change.command.as_deref());
+            command.is_some() && own != command
+        };
+        if let Some(next) = same.iter().find(|it| same.len() == 1 || needs_other(it)) {
+            let pod = format!("{}/{}", next.namespace, next.pod);
             let more = invocation.command(["why", &pod]);
             text += &format!("  {}\n", screen.paint(Tone::Faint, &format!("More: {more}")));
         }

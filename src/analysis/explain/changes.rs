@@ -6,7 +6,8 @@ use super::edit::{edited, undone_later};
 use super::located::located;
 use super::verdicts::{StageVerdict, sole};
 use super::{
-    Attempt, ClusterCopy, ExplainQuestion, SuggestedChange, obstacles, room, updates, volumes,
+    Attempt, ClusterCopy, ExplainQuestion, SuggestedChange, obstacles, rollback, room, updates,
+    volumes,
 };
 use crate::analysis::replay::Replay;
 use crate::framework::{Advice, BlockedPod, Effort, Proposal, Subject, describe_node};
@@ -113,8 +114,8 @@ pub(super) fn unblock(
     };
     found.sort_by_cached_key(order);
     if let Some((_, first)) = found.first().filter(|_| feasible.is_empty()) {
-        let update = updates::surge(question, pod)
-            .or_else(|| updates::rollback(question, pod, &first.cause));
+        let update =
+            updates::surge(question, pod).or_else(|| rollback::change(question, pod, &first.cause));
         found.extend(update.map(|change| (Impact::Update, change.checked(question, replay))));
         found.sort_by_cached_key(order);
     }

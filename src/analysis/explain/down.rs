@@ -1,7 +1,7 @@
 //! Pods that have a node but do not work.
 
 use super::located::located;
-use super::{ExplainQuestion, SuggestedChange, updates};
+use super::{ExplainQuestion, SuggestedChange, rollback, updates};
 use crate::framework::{describe, describe_node};
 use crate::model::Str;
 use crate::placement::{DownReason, Health};
@@ -35,10 +35,12 @@ pub(super) fn changes(
     if let Some(held) = updates::held_volume(question, pod, node) {
         return vec![held];
     }
-    // A program that has started may have converted the data for its new version.
-    let has_never_run = pod.starting && pod.start_failure.is_some();
-    let rollback = has_never_run.then(|| updates::rollback(question, pod, &plain.cause));
-    rollback.flatten().into_iter().chain([plain]).collect()
+    if !pod.starting {
+        let later = rollback::after_start(question, pod, &plain.cause);
+        return [plain].into_iter().chain(later).collect();
+    }
+    let first = pod.start_failure.and_then(|_| rollback::change(question, pod, &plain.cause));
+    first.into_iter().chain([plain]).collect()
 }
 
 fn change(

@@ -9,7 +9,7 @@ use super::ExplainQuestion;
 use crate::analysis::audit::is_of_helm;
 use crate::analysis::controllers::{for_filters, next_pod};
 use crate::api::workload::WorkloadSpec;
-use crate::api::{Object, OwnerReference, Pod, from_value, to_value};
+use crate::api::{Object, Objects, OwnerReference, Pod, from_value, to_value};
 use crate::framework::merged;
 use crate::model::{PodKey, Str, Toleration};
 use crate::snapshot::{Overlay, PodInfo};
@@ -91,8 +91,14 @@ pub(super) fn undone_later(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Opt
     if pod.deployment().is_some() && owner.is_custom() {
         return Some(format!("the operator of {} {} may undo this", owner.kind, owner.name));
     }
-    let text = "also change the values of its Helm chart, or the next upgrade undoes this";
-    (is_of_helm(&pod.labels) && !owner.is_custom()).then(|| text.to_owned())
+    let Objects { stateful_sets, deployments, .. } = question.objects;
+    let sets = stateful_sets.iter().map(|it| &it.metadata);
+    let mut workloads = sets.chain(deployments.iter().map(|it| &it.metadata));
+    let workload = workloads.find(|it| it.name == owner.name && it.namespace == pod.key.namespace);
+    let is_helm = is_of_helm(&pod.labels) || workload.is_some_and(|it| is_of_helm(&it.labels));
+    let text = "also change the values of its Helm chart, or the next upgrade undoes this. Helm 4 \
+                then needs --force-conflicts";
+    (is_helm && !owner.is_custom()).then(|| text.to_owned())
 }
 
 /// The spec of the StatefulSet that controls a pod.

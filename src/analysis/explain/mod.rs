@@ -10,6 +10,7 @@ mod located;
 mod new_node;
 mod obstacles;
 mod preemption;
+mod rollback;
 mod room;
 mod scheduler;
 mod successors;
@@ -255,6 +256,12 @@ fn suggestions(
         None => scheduler::absent(question, pod, feasible.len()).into_iter().map(checked).collect(),
     };
     found.extend(for_nodes(question, attempt, copy));
+
+    // If the pod fits, no filter has blamed an update.
+    let first = found.first().filter(|_| !feasible.is_empty());
+    if let Some((place, back)) = first.and_then(|first| rollback::beside(question, pod, first)) {
+        found.insert(place, checked(back));
+    }
     found
 }
 

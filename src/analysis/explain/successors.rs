@@ -1,16 +1,17 @@
 //! Pods that only a successor can stand in for: they have ended, or have an outdated template.
 
-use super::updates::working_revision;
+use super::rollback::working_revision;
 use super::{Attempt, ClusterCopy, ExplainQuestion, SuggestedChange, for_nodes};
 use crate::analysis::controllers::{
     NoSuccessor, awaits_removal, has_successor, next_pod, revision,
 };
 use crate::api::{self, is_default_scheduler};
 use crate::framework::{CycleError, describe};
+use crate::model::PodKey;
 use crate::placement::DownReason;
 use crate::safety::keeps_claims;
 use crate::snapshot::{DISRUPTION_TARGET, PodInfo};
-use crate::steps::{Action, Step, by_hand};
+use crate::steps::{Action, Command, Step, by_hand};
 
 /// These stand for the plugin in reports.
 const ENDED: &str = "Ended";
@@ -45,7 +46,7 @@ pub(super) fn advice(
         true => (ENDED, ending(question.pod)),
         false => (REVISION, outdated(question.pod)),
     };
-    let removal = removal(pod);
+    let removal = removal(question, pod);
     if nodes > 0 {
         return Ok(Some(vec![SuggestedChange::new(plugin, cause, vec![removal], nodes)]));
     }
@@ -74,10 +75,19 @@ fn gains(question: &ExplainQuestion<'_>, own: &Attempt, next: &Attempt) -> bool 
 }
 
 /// A pod whose main container runs may still vote, and may have data in itself.
-fn removal(pod: &PodInfo) -> Step {
-    let name = &pod.key.name;
-    let mut evict = Step::evict(&pod.key, None, None);
-    evict.text = format!("delete pod {name}, so that its controller creates a new one");
+fn removal(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Step {
+    let PodKey { namespace, name } = &pod.key;
+    let text = format!("delete pod {name}, so that its controller creates a new one");
+    let snapshot = question.view.snapshot();
+    let budget =
+        snapshot.pod(&pod.uid).and_then(|it| snapshot.budgets().refusing(question.view, it));
+    let evict = match budget {
+        Some(budget) => Step::patch(
+            format!("{text} (budget {} refuses to evict it, although it is down)", budget.name),
+            Command::kubectl("delete").namespace(namespace).object("pod", name),
+        ),
+        None => Step { text, ..Step::evict(&pod.key, None, None) },
+    };
     let has_data = pod.template.mobility.has_local_data && !pod.starting && !pod.terminal;
     if !pod.running && !has_data {
         return evict;

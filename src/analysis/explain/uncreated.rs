@@ -12,7 +12,7 @@ use crate::snapshot::PodInfo;
 use crate::steps::{Command, Step};
 
 /// The reason of such events, and the name of this obstacle in reports.
-const FAILED_CREATE: &str = "FailedCreate";
+pub(super) const FAILED_CREATE: &str = "FailedCreate";
 /// What messages of controllers have before the answer of the API server.
 const INTRODUCTIONS: &[&str] = &["failed error: ", "Error creating: "];
 /// The value of a new PriorityClass. Pods without a class have 0, and system pods 2 billion.
@@ -42,7 +42,7 @@ pub(super) fn change(
 ) -> Option<SuggestedChange> {
     let answer = refusal(&question.objects.events, question.pod).filter(|_| !exists(pod))?;
     let problem = answer.split_once(" is forbidden: ").map_or(answer, |(_, problem)| problem);
-    let (cause, steps) = quota(problem, pod)
+    let (cause, steps) = quota(problem, pod, not_updated(question))
         .or_else(|| priority_class(problem))
         .or_else(|| service_account(problem, pod))
         .map(|(cause, change, command)| (cause, vec![Step::patch(change, command)]))
@@ -96,11 +96,23 @@ pub(super) fn held_back(
     Some(SuggestedChange::new("podManagementPolicy", cause, steps, nodes))
 }
 
+/// The number of pods that an update of the same StatefulSet has yet to replace.
+fn not_updated(question: &ExplainQuestion<'_>) -> usize {
+    let own = &question.pod.metadata;
+    let outdated = question.objects.pods.iter().filter(|other| {
+        other.metadata.namespace == own.namespace
+            && other.metadata.controller().map(|it| &it.name) == own.controller().map(|it| &it.name)
+            && question.view.snapshot().newer_template(other).is_some()
+    });
+    outdated.count()
+}
+
 /// The cause, the change and the command.
 type Found = (String, String, Command);
 
-/// `exceeded quota: NAME, requested: cpu=1,memory=2Gi, used: …, limited: …`
-fn quota(problem: &str, pod: &PodInfo) -> Option<Found> {
+/// `exceeded quota: NAME, requested: cpu=1,memory=2Gi, used: …, limited: …`. An update goes
+/// on to delete the `others`, so the quota gets room for their successors too.
+fn quota(problem: &str, pod: &PodInfo, others: usize) -> Option<Found> {
     let (name, amounts) = problem.strip_prefix("exceeded quota: ")?.split_once(", requested: ")?;
     let (requested, amounts) = amounts.split_once(", used: ")?;
     let (used, limited) = amounts.split_once(", limited: ")?;
@@ -111,7 +123,8 @@ fn quota(problem: &str, pod: &PodInfo) -> Option<Found> {
     let used = pairs(used);
     let needed = pairs(requested).into_iter().filter_map(|(name, amount)| {
         let used = &used.iter().find(|(other, _)| *other == name)?.1;
-        let sum = Quantity::parse(&amount).ok()?.add(&Quantity::parse(used).ok()?);
+        let [amount, used] = [Quantity::parse(&amount).ok()?, Quantity::parse(used).ok()?];
+        let sum = (0..=others).fold(used, |sum, _| amount.add(&sum));
         Some((name, Value::from(sum.canonical())))
     });
     let needed: Map<String, Value> = needed.collect();

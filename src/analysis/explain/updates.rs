@@ -1,20 +1,18 @@
-//! Rolling updates that cannot go on: the new pod needs what an old one holds, or the change itself
-//! keeps it from running.
+//! Rolling updates that cannot go on, because the new pod needs what an old one holds.
 
 use std::sync::Arc;
 
 use serde_json::json;
 
-use super::edit::{owner_of, undone_later};
+use super::edit::undone_later;
 use super::{ExplainQuestion, SuggestedChange};
-use crate::analysis::controllers::{for_filters, revision, with_spec};
-use crate::api::{self, Object};
+use crate::api::Object;
 use crate::model::{PodKey, Str};
 use crate::snapshot::{NodeIndex, Overlay, PodInfo};
-use crate::steps::{Action, Command, Step};
+use crate::steps::{Command, Step};
 
 /// Stands for the plugin in reports.
-const UPDATE: &str = "RollingUpdate";
+pub(super) const UPDATE: &str = "RollingUpdate";
 /// So many old pods are tried: each takes a run of all filters.
 const PODS_TRIED_MAX: usize = 4;
 
@@ -39,7 +37,9 @@ pub(super) fn held_volume(
 ) -> Option<SuggestedChange> {
     let view = question.view;
     let claims = view.volumes().shown().claims_of(pod).flatten();
-    let mut claims = claims.filter(|it| pod.starting && it.access_modes == ["ReadWriteOnce"]);
+    // A kubelet pulls images and starts containers only after it has mounted the volumes.
+    let is_unmounted = pod.starting && pod.start_failure.is_none();
+    let mut claims = claims.filter(|it| is_unmounted && it.access_modes == ["ReadWriteOnce"]);
     let (claim, holder, there) = claims.find_map(|claim| {
         let (holder, there) = view.snapshot().pods().find(|(other, there)| {
             other.key.namespace == pod.key.namespace
@@ -65,7 +65,7 @@ pub(super) fn held_volume(
 }
 
 /// The pods of other ReplicaSets of the same Deployment. None if it has stopped one already.
-fn old_pods<'a>(
+pub(super) fn old_pods<'a>(
     question: &ExplainQuestion<'a>,
     pod: &PodInfo,
 ) -> Option<Vec<(&'a Arc<PodInfo>, NodeIndex)>> {
@@ -110,59 +110,4 @@ fn stop_old_pod_first(
     let warnings: Vec<String> = pause.into_iter().chain(undone_later(question, pod)).collect();
     let warning = (!warnings.is_empty()).then(|| warnings.join("; "));
     Some(SuggestedChange { warning, ..SuggestedChange::new(UPDATE, cause, vec![step], 1) })
-}
-
-/// A ready sibling, and the revision that all pods of the StatefulSet have that have started.
-pub(super) fn working_revision<'a>(
-    question: &ExplainQuestion<'a>,
-) -> Option<(&'a api::Pod, &'a Str)> {
-    let own = &question.pod.metadata;
-    let siblings = question.objects.pods.iter().filter(|other| {
-        other.metadata.namespace == own.namespace
-            && other.metadata.name != own.name
-            && other.metadata.controller() == own.controller()
-            && other.status.phase == "Running"
-    });
-    let ready = siblings.clone().find(|other| other.is_ready())?;
-    let working = revision(ready)?;
-    siblings.map(revision).all(|it| it == Some(working)).then_some((ready, working))
-}
-
-/// Takes back an update that has reached no other pod, so that none restarts.
-pub(super) fn rollback(
-    question: &ExplainQuestion<'_>,
-    pod: &PodInfo,
-    cause: &str,
-) -> Option<SuggestedChange> {
-    let set = pod.template.owner.as_ref().filter(|_| pod.is_of("StatefulSet"))?;
-    let (sibling, working) = working_revision(question)?;
-    revision(question.pod).filter(|own| *own != working)?;
-    let earlier = for_filters(question.view, &with_spec(question.pod, &sibling.spec));
-    let nodes = question.framework.filter(&earlier, question.view).ok()?.feasible.len();
-
-    let owner = owner_of(question, pod).filter(|_| nodes > 0)?;
-    let kubectl = |verb| Command::kubectl(verb).namespace(&pod.key.namespace);
-    let text = format!("take back the last change of {} {}", owner.kind, owner.name);
-    let undo = if owner == *set {
-        // `kubectl rollout undo` sends the same patch, but needs the number of the revision.
-        let patch = kubectl("patch").resource("apps", "StatefulSet", &set.name);
-        let template = kubectl("get").object("controllerrevision", working);
-        let template = template.flag("--output", "jsonpath={.data}");
-        Step::patch(text, template.pipe(patch.flag("--patch-file", "/dev/stdin")))
-    } else {
-        let edit = kubectl("edit").resource(owner.group(), &owner.kind, &owner.name);
-        Step::new(Action::Manual { hints: vec![edit] }, text)
-    };
-    // The controller must not create the new pod from the template that it saw last.
-    let has_seen = Command::check(
-        &PodKey::new(pod.key.namespace.clone(), set.name.clone()),
-        "statefulset",
-        &format!("jsonpath={{.status.updateRevision}}={working}"),
-    );
-    let seen = Step::wait(format!("wait until StatefulSet {} has its earlier revision", set.name));
-    let steps = vec![undo, seen.with([has_seen]), Step::evict(&pod.key, None, None)];
-
-    let cause = format!("{cause}. It is the first pod with a new template");
-    let warning = undone_later(question, pod);
-    Some(SuggestedChange { warning, ..SuggestedChange::new(UPDATE, cause, steps, nodes) })
 }

@@ -1,0 +1,142 @@
+//! Taking back an update that keeps its first pods from running. No healthy member restarts.
+
+use super::edit::{exists, owner_of, stateful_set, undone_later};
+use super::scheduler::FIELD;
+use super::uncreated::FAILED_CREATE;
+use super::updates::{UPDATE, old_pods};
+use super::{ExplainQuestion, SuggestedChange};
+use crate::analysis::controllers::{for_filters, revision, with_spec};
+use crate::api::{self, Object, OwnerReference};
+use crate::config::SCHEDULER_NAME;
+use crate::model::{PodKey, Str};
+use crate::snapshot::{Overlay, PodInfo};
+use crate::steps::{Action, Command, Step, by_hand};
+
+/// The other pods of the same controller that the API server has.
+fn siblings<'a>(question: &ExplainQuestion<'a>) -> impl Iterator<Item = &'a api::Pod> + Clone {
+    let own = &question.pod.metadata;
+    question.objects.pods.iter().filter(move |other| {
+        other.metadata.namespace == own.namespace
+            && other.metadata.name != own.name
+            && other.metadata.controller() == own.controller()
+            && !other.status.phase.is_empty()
+    })
+}
+
+/// A ready sibling, and the revision that all pods of the StatefulSet have that have started.
+pub(super) fn working_revision<'a>(
+    question: &ExplainQuestion<'a>,
+) -> Option<(&'a api::Pod, &'a Str)> {
+    let started = siblings(question).filter(|other| other.status.phase == "Running");
+    let ready = started.clone().find(|other| other.is_ready())?;
+    let working = revision(ready)?;
+    started.map(revision).all(|it| it == Some(working)).then_some((ready, working))
+}
+
+/// None unless the pod has a new template, and would fit with the one that works.
+pub(super) fn change(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    cause: &str,
+) -> Option<SuggestedChange> {
+    let (steps, nodes) = of_stateful_set(question, pod).or_else(|| of_deployment(question, pod))?;
+    let cause = format!("{cause}. No pod with its new template works");
+    let warning = undone_later(question, pod);
+    Some(SuggestedChange { warning, ..SuggestedChange::new(UPDATE, cause, steps, nodes) })
+}
+
+/// The same for a pod whose program has started, and may have converted its data.
+pub(super) fn after_start(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    cause: &str,
+) -> Option<SuggestedChange> {
+    let SuggestedChange { cause, steps, nodes, warning, .. } = change(question, pod, cause)?;
+    let text = format!("if the old version can still read the data, {}", steps.first()?.text);
+    let steps = vec![by_hand(text, &steps)];
+    Some(SuggestedChange { warning, ..SuggestedChange::new(UPDATE, cause, steps, nodes) })
+}
+
+/// For a pod that fits on a node: the change, and its place beside the `first` advice. It comes
+/// first if the update has brought the obstacle, and going on would restart members.
+pub(super) fn beside(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    first: &SuggestedChange,
+) -> Option<(usize, SuggestedChange)> {
+    let [old, new] = [&working_revision(question)?.0.spec, &question.pod.spec];
+    let mut containers = old.containers.iter().zip(&new.containers);
+    let is_changed = containers.any(|(old, new)| old.resources != new.resources)
+        || old.priority_class_name != new.priority_class_name;
+    let template = stateful_set(question).and_then(|set| set.template.as_ref());
+    let place = match &*first.plugin {
+        FIELD if old.scheduler_name == new.scheduler_name => return None,
+        FIELD => usize::from(new.scheduler_name == SCHEDULER_NAME),
+        FAILED_CREATE => usize::from(!is_changed),
+        // A pod that runs has lost its gates, so nothing shows whether its template had them.
+        _ if exists(pod) && !template?.spec.scheduling_gates.is_empty() => 1,
+        _ => return None,
+    };
+    Some((place, change(question, pod, &first.cause)?))
+}
+
+fn of_stateful_set(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<(Vec<Step>, usize)> {
+    let set = pod.template.owner.as_ref().filter(|_| pod.is_of("StatefulSet"))?;
+    let (sibling, working) = working_revision(question)?;
+    let rollout = question.view.snapshot().rollout_of(pod).filter(|_| !exists(pod));
+    let own = revision(question.pod).or(rollout.map(|it| it.revision_of(&pod.key.name)));
+    own.filter(|own| *own != working && !own.is_empty())?;
+    let earlier = for_filters(question.view, &with_spec(question.pod, &sibling.spec));
+    let nodes = question.framework.filter(&earlier, question.view).ok()?.feasible.len();
+
+    let owner = owner_of(question, pod).filter(|_| nodes > 0)?;
+    let kubectl = |verb| Command::kubectl(verb).namespace(&pod.key.namespace);
+    let text = format!("take back the last change of {} {}", owner.kind, owner.name);
+    let undo = if owner == *set {
+        // `kubectl rollout undo` sends the same patch, but needs the number of the revision.
+        let patch = kubectl("patch").resource("apps", "StatefulSet", &set.name);
+        let template = kubectl("get").object("controllerrevision", working);
+        let template = template.flag("--output", "jsonpath={.data}");
+        Step::patch(text, template.pipe(patch.flag("--patch-file", "/dev/stdin")))
+    } else {
+        let edit = kubectl("edit").resource(owner.group(), &owner.kind, &owner.name);
+        Step::new(Action::Manual { hints: vec![edit] }, text)
+    };
+    // The controller must not create the new pod from the template that it saw last.
+    let has_seen = Command::check(
+        &PodKey::new(pod.key.namespace.clone(), set.name.clone()),
+        "statefulset",
+        &format!("jsonpath={{.status.updateRevision}}={working}"),
+    );
+    let seen = Step::wait(format!("wait until StatefulSet {} has its earlier revision", set.name));
+
+    // It replaces no pod that is not ready, and may wait for any of them.
+    let others = siblings(question).filter(|it| it.status.phase == "Pending");
+    let others = others.filter(|it| revision(it).is_some_and(|it| it != working)).map(Object::key);
+    let stuck = exists(pod).then(|| pod.key.clone()).into_iter().chain(others);
+    let evictions = stuck.map(|key| Step::evict(&key, None, None));
+    Some(([undo, seen.with([has_seen])].into_iter().chain(evictions).collect(), nodes))
+}
+
+/// No dump shows which revision the old pods have, so a person looks it up.
+fn of_deployment(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<(Vec<Step>, usize)> {
+    let name = pod.deployment().filter(|_| !siblings(question).any(api::Pod::is_ready))?;
+    let (old, _) = old_pods(question, pod)?.into_iter().find(|(old, _)| old.ready)?;
+    let sibling = question.objects.pods.iter().find(|it| it.key() == old.key)?;
+    let view = question.view.with(Overlay::without([old]));
+    let earlier = for_filters(&view, &sibling.created_again());
+    let nodes = question.framework.filter(&earlier, &view).ok()?.feasible.len();
+    let owner = owner_of(question, pod).filter(|_| nodes > 0)?;
+
+    let kubectl = |verb| Command::kubectl(verb).namespace(&pod.key.namespace);
+    let hints = match owner.is_custom() {
+        true => vec![kubectl("edit").resource(owner.group(), &owner.kind, &owner.name)],
+        false => ["rollout history", "rollout undo"]
+            .map(|verb| kubectl(verb).object("deployment", name))
+            .into(),
+    };
+    let OwnerReference { kind, name, .. } = &owner;
+    let old = &old.key.name;
+    let text = format!("correct or take back the last change of {kind} {name}; {old} still serves");
+    Some((vec![Step::new(Action::Manual { hints }, text)], nodes))
+}
