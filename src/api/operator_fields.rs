@@ -15,6 +15,7 @@ const FIELD: &str = "quorate.dev/reading";
 
 const ZONE: &str = "topology.kubernetes.io/zone";
 const STANDBY: &str = "it follows another cluster, and takes no writes";
+const SHUT_DOWN: &str = "it is shut down";
 const GALERA_VOTES: &str = "its configuration changes the votes of Galera";
 /// MongoDB allows no more.
 const VOTERS_MAX: u64 = 7;
@@ -73,6 +74,15 @@ pub(super) fn read(
         }
         ("pgv2.percona.com", "PerconaPGCluster") => ("percona-postgresql", crunchy(spec)),
         ("pxc.percona.com", "PerconaXtraDBCluster") => ("percona-xtradb-cluster", xtradb(spec)),
+        ("ps.percona.com", "PerconaServerMySQL") => {
+            let is_manual =
+                spec["mysql"]["clusterType"] == "async" && spec["orchestrator"]["enabled"] == false;
+            ("percona-server-mysql", is_manual.then_some("automatic failover is off"))
+        }
+        ("operator.victoriametrics.com", "VMCluster") => {
+            let overrides = !spec["vminsert"]["extraArgs"]["replicationFactor"].is_null();
+            ("victoriametrics", overrides.then_some("extraArgs sets the number of copies"))
+        }
         ("k8s.mariadb.com", "MariaDB") => ("mariadb-operator", mariadb(meta, spec)),
         ("kafka.strimzi.io", "Kafka") => {
             reading["part"] = json!("brokers");
@@ -149,7 +159,7 @@ fn crunchy(spec: &mut Value) -> Option<&'static str> {
     let is_standby = spec["standby"].is_object() && spec["standby"]["enabled"] != false;
     first([
         (is_standby || patroni["standby_cluster"].is_object(), STANDBY),
-        (spec["shutdown"] == true || spec["pause"] == true, "it is shut down"),
+        (spec["shutdown"] == true || spec["pause"] == true, SHUT_DOWN),
         (patroni["pause"] == true, "Patroni is paused, and promotes no replica"),
         (
             !text(by_hand).is_empty() && patroni["synchronous_mode"] != true,
@@ -165,7 +175,7 @@ fn xtradb(spec: &Value) -> Option<&'static str> {
     let has_other_size = number(&pxc["size"]).is_some_and(|size| ![3, 5].contains(&size));
     first([
         (list(&pxc["replicationChannels"]).any(|channel| channel["isSource"] != true), STANDBY),
-        (spec["pause"] == true, "it is shut down"),
+        (spec["pause"] == true, SHUT_DOWN),
         (changes_galera_votes(text(&pxc["configuration"])), GALERA_VOTES),
         (has_other_size && !is_unsafe, "its operator refuses or changes a size other than 3 or 5"),
     ])
@@ -222,8 +232,12 @@ fn kafka(spec: &Value) -> Option<&'static str> {
     let ordinary =
         spare(setting("default.replication.factor")?, setting("min.insync.replicas").unwrap_or(2));
     let offsets = spare(setting("offsets.topic.replication.factor").unwrap_or(3), in_sync);
-    let transactions = setting("transaction.state.log.replication.factor")
-        .map(|copies| spare(copies, setting("transaction.state.log.min.isr").unwrap_or(2)));
+    // A cluster that uses such a topic has a setting for it.
+    let is_weaker = |topic: &str| {
+        let [copies, needed] =
+            ["replication.factor", "min.isr"].map(|name| setting(&format!("{topic}.{name}")));
+        copies.or(needed).is_some() && spare(copies.unwrap_or(3), needed.unwrap_or(2)) < ordinary
+    };
     let rack = &spec["kafka"]["rack"]["type"];
     first([
         (
@@ -231,8 +245,12 @@ fn kafka(spec: &Value) -> Option<&'static str> {
             "offsets.topic.replication.factor lets fewer lost brokers stop the consumer groups",
         ),
         (
-            transactions.is_some_and(|spare| spare < ordinary),
+            is_weaker("transaction.state.log"),
             "the settings of transaction.state.log let fewer lost brokers stop transactions",
+        ),
+        (
+            is_weaker("share.coordinator.state.topic"),
+            "the settings of share.coordinator let fewer lost brokers stop the share groups",
         ),
         (rack.is_string() && rack != "topology-label", "its racks do not come from node labels"),
     ])
@@ -297,6 +315,7 @@ fn mongodb(spec: &mut Value, reading: &mut Value) -> Option<&'static str> {
     };
     let concern = &spec["defaultRWConcern"]["writeConcern"];
     first([
+        (spec["pause"] == true, SHUT_DOWN),
         (spec["unmanaged"] == true, "its votes are configured in another cluster"),
         (any(&|set| list(&set["externalNodes"]).any(votes_outside)), "some voters run elsewhere"),
         (

@@ -1742,6 +1742,11 @@ customResources:
   rabbitmq:
     rabbitmq.com:
     - rabbitmqclusters
+  redis-ot:
+    redis.redis.opstreelabs.in:
+    - redisclusters
+    - redisreplications
+    - redissentinels
   redis-spotahome:
     databases.spotahome.com:
     - redisfailovers
@@ -1774,6 +1779,9 @@ customResources:
   valkey:
     valkey.io:
     - valkeyclusters
+  victoriametrics:
+    operator.victoriametrics.com:
+    - vmclusters
   zalando-postgres:
     acid.zalan.do:
     - postgresqls
