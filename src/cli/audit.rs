@@ -84,13 +84,19 @@ pub fn run(args: &AuditArgs, database: Option<&str>) -> anyhow::Result<ExitCode>
     let named = args.accept.as_deref().map(read_accepted).transpose()?.unwrap_or_default();
     let accepted: Vec<String> = named.keys().cloned().collect();
     let selection = args.selector.and(database);
+    let mut lacks_policies = false;
     let mut audited =
         ask_selected(&args.scope, args.scope.read_for(selection)?, selection, named, |question| {
             let report = audit(&AuditQuestion { lost: &lost, seed: args.seed, ..*question });
             let mut report = report.context("--if-lost")?;
-            if lacks_nodes(&question.view.snapshot().forbidden) {
-                withhold_advice(&mut report);
+            let snapshot = question.view.snapshot();
+            if lacks_nodes(&snapshot.forbidden) {
+                withhold_advice(&mut report, "get the right to list nodes");
+            } else if snapshot.gaps.lacks_nodes {
+                withhold_advice(&mut report, "add the nodes to the dump");
             }
+            let mut kinds = snapshot.forbidden.iter();
+            lacks_policies = kinds.any(|kind| kind.ends_with("placementpolicies.quorate.dev"));
             let map = map(question);
             if args.fail_on.contains(&Gate::Fragile) {
                 add_fragile(question, &map, &mut report);
@@ -136,17 +142,19 @@ pub fn run(args: &AuditArgs, database: Option<&str>) -> anyhow::Result<ExitCode>
     let gates = if args.fail_on.is_empty() { &[Gate::Risk] } else { args.fail_on.as_slice() };
     let fails =
         report.findings.iter().any(|finding| gates.iter().any(|gate| gate.fails(report, finding)));
+    // Without --fail-on, the command is also for people with few rights.
+    let fails = fails || (lacks_policies && !args.fail_on.is_empty());
     Ok(if fails { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
 }
 
 /// Without the nodes, nothing can be said about their labels, or about where a member could go.
-fn withhold_advice(report: &mut AuditReport) {
+fn withhold_advice(report: &mut AuditReport, how: &str) {
     use FindingKind::{Incomplete, OneDomainOnly, PrimariesPileUp, UnknownLevel};
     report
         .findings
         .retain(|one| !matches!(one.kind, OneDomainOnly | PrimariesPileUp | UnknownLevel));
     for finding in report.findings.iter_mut().filter(|finding| finding.kind != Incomplete) {
-        finding.remedy = "get the right to list nodes, and run the audit again".to_owned().into();
+        finding.remedy = format!("{how}, and run the audit again").into();
     }
 }
 

@@ -12,7 +12,7 @@ use std::fmt::Arguments;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, bail};
+use anyhow::{Context, bail, ensure};
 use jiff::Timestamp;
 use serde_json::json;
 
@@ -23,6 +23,7 @@ use super::demo;
 use super::progress;
 use super::selection::Selection;
 use super::terminal::{invocation, program};
+use crate::api::decode::InputGaps;
 use crate::api::wait::WaitRecord;
 use crate::api::{Objects, Pod, from_value, is_default_scheduler};
 use crate::framework::Framework;
@@ -409,7 +410,8 @@ pub(super) fn lacks_nodes(forbidden: &[Str]) -> bool {
 }
 
 /// For commands that say where a pod can run.
-pub(super) fn require_nodes(forbidden: &[Str]) -> anyhow::Result<()> {
+pub(super) fn require_nodes(forbidden: &[Str], gaps: &InputGaps) -> anyhow::Result<()> {
+    ensure!(!gaps.lacks_nodes, "this command needs the nodes, and the dump has no nodes");
     if lacks_nodes(forbidden) {
         bail!(
             "this command needs the right to list nodes, which the ClusterRole quorate-reader of \
@@ -428,7 +430,8 @@ fn check_dump(cluster: &mut Cluster, source: &str) -> anyhow::Result<()> {
          add placementpolicies and the custom resources of databases where they are installed",
         program()
     );
-    if objects.nodes.is_empty() {
+    let has_hosts = objects.pods.iter().any(|pod| !pod.spec.node_name.is_empty());
+    if objects.nodes.is_empty() && !has_hosts {
         bail!("{source} has no nodes. {advice}");
     }
     // A StatefulSet without pods is a database that is down.
@@ -445,6 +448,11 @@ fn check_dump(cluster: &mut Cluster, source: &str) -> anyhow::Result<()> {
     if let Some(missing) = missing_storage(objects) {
         warn(format_args!("{source} has no {missing}, so the result ignores volumes"));
         cluster.has_volumes = false;
+    }
+    if cluster.objects.nodes.is_empty() {
+        warn(format_args!("{source} has no nodes, so only hosts are checked. {advice}"));
+        cluster.objects.gaps.lacks_nodes = true;
+        cluster.infer_hosts()?;
     }
     Ok(())
 }

@@ -55,7 +55,8 @@ struct CheckedFix<'a> {
 pub fn run(args: &FixArgs) -> anyhow::Result<ExitCode> {
     let cluster = args.scope.read_for(Selection::named(&args.database))?;
     let (database, mut findings) = ask_about(&args.scope, cluster, BTreeMap::new(), |question| {
-        require_nodes(&question.view.snapshot().forbidden)?;
+        let snapshot = question.view.snapshot();
+        require_nodes(&snapshot.forbidden, &snapshot.gaps)?;
         examine(question, &args.database)
     })?;
     let connection = args.scope.invocation().connection();

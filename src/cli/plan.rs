@@ -20,7 +20,7 @@ use crate::snapshot::{Snapshot, View};
 
 pub fn run(args: &PlanArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let Cluster { mut objects, forbidden, .. } = args.scope.read_for(args.selection())?;
-    require_nodes(&forbidden)?;
+    require_nodes(&forbidden, &objects.gaps)?;
     ensure!(
         !args.spread_primaries || !objects.answers.is_empty(),
         "--spread-primaries: needs the answers of Patroni or CloudNativePG to --ask, and has none"

@@ -107,7 +107,7 @@ fn simulation_of(
 
 fn drain_nodes(args: &DrainArgs) -> anyhow::Result<ExitCode> {
     let cluster = args.scope.read()?;
-    require_nodes(&cluster.forbidden)?;
+    require_nodes(&cluster.forbidden, &cluster.objects.gaps)?;
     let objects = &cluster.objects;
     let is_foreign_dump =
         args.scope.cluster.has_snapshot() && objects.dump.is_none() && cluster.seed.is_none();

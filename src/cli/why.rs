@@ -84,7 +84,7 @@ struct WaitingReport {
 
 pub fn run(args: &WhyArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let Cluster { mut objects, has_volumes, forbidden, .. } = args.scope.read_with_events()?;
-    require_nodes(&forbidden)?;
+    require_nodes(&forbidden, &objects.gaps)?;
     forget_replaced_claims(&mut objects);
     let pod_name = add_missing_pods(&mut objects, args.pod.as_deref())?;
     let classes = &objects.priority_classes;

@@ -14,6 +14,7 @@ mod engines;
 mod evidence;
 mod guess;
 mod membership;
+mod names;
 mod need;
 pub mod permissions;
 mod policy;
@@ -40,6 +41,7 @@ pub use definition::{
 pub(crate) use engines::{Address, Check, ENGINES, Engine, InContainer, SENTINELS, Software};
 pub use evidence::{Verification, VerifiedBy};
 pub use membership::{GroupKey, Membership, Primary};
+pub(crate) use names::{is_kind_of_servers, is_known_kind, suggests_database};
 pub use policy::{LEVELS_MAX, MEMBERS_MAX, PolicyError};
 pub use preset::{
     DeclaringResource, OwnerKind, PartSize, Preset, PresetError, PresetPart, SchedulerField,

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use thiserror::Error;
 use xxhash_rust::xxh3::xxh3_64;
 
+pub(crate) use self::manifests::read_manifests;
 use self::sources::{Opened, is_hidden, list_files};
 use crate::api::Kind;
 use crate::api::decode::{Conflict, DecodeError, DumpFile, Objects, decode_dump};
@@ -359,6 +360,8 @@ fn implied_kind(path: &Path) -> Option<Kind> {
 }
 
 mod long_list;
+mod manifests;
+mod overlays;
 mod sources;
 #[cfg(test)]
 mod tests;

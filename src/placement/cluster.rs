@@ -97,9 +97,10 @@ impl<'a> ClusterStanding<'a> {
                 && selected.is_none_or(|selected| selected.contains(&key.database()))
         };
         let rendered = &view.snapshot().rendered;
-        let is_shown = |(_, group): &(&GroupKey, &Group)| {
+        let is_shown = |(key, group): &(&GroupKey, &Group)| {
             let mut uids = group.members.keys().chain(group.waiting.keys());
-            rendered.is_empty() || uids.any(|uid| rendered.contains(uid))
+            (rendered.is_empty() || uids.any(|uid| rendered.contains(uid)))
+                && (!view.snapshot().gaps.is_folder || group.resembles_database(key))
         };
         let all = view.snapshot().groups().iter();
         let keys = all.filter(is_shown).map(|(key, _)| key).filter(is_asked);

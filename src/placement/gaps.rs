@@ -50,6 +50,8 @@ pub enum Gap {
     Roles(Option<Str>),
     /// The custom resource has a setting that the rule does not cover. The text says which.
     Setting(Str),
+    /// A patch, a variable or another file may change the manifest of the database.
+    Overlay,
 }
 
 impl Gap {
@@ -71,7 +73,9 @@ impl Gap {
         };
 
         let mut gaps = Vec::new();
-        gaps.extend(nodes_where(&|node| !present.contains(node)).map(Self::Nodes));
+        let lacks_all = view.snapshot().gaps.lacks_nodes;
+        gaps.extend(nodes_where(&|node| lacks_all || !present.contains(node)).map(Self::Nodes));
+        gaps.extend(is_overlaid(view, key, group).then_some(Self::Overlay));
         for (level, _) in levels {
             let nodes = nodes_where(&|node| present.contains(node) && level.domain(node).is_none());
             let is_labelled = |name: &Str| {
@@ -118,6 +122,7 @@ impl fmt::Display for Gap {
             }
             Self::Dependency(name) => write!(f, "it needs {name}, which is no known database"),
             Self::Copies(text) => write!(f, "nothing shows that {text}"),
+            Self::Overlay => f.write_str("a patch, a variable or another file may change it"),
             Self::Setting(clause) => f.write_str(clause),
             Self::Roles(Some(cause)) => write!(f, "asking for the roles has failed: {cause}"),
             Self::Roles(None) => f.write_str(
@@ -136,6 +141,30 @@ impl fmt::Display for Gap {
             }
         }
     }
+}
+
+/// Whether the manifests can have other members than those that were read.
+fn is_overlaid(view: &View<'_>, key: &GroupKey, group: &Group) -> bool {
+    let snapshot = view.snapshot();
+    let has = |kind: &str, name: &str| {
+        let mut overlaid = snapshot.gaps.overlaid.iter();
+        // Objects without a namespace can get any.
+        let is_here = |namespace: &Str| *namespace == key.namespace || *namespace == "default";
+        overlaid.any(|it| it[0] == kind && is_here(&it[1]) && it[2] == name)
+    };
+    let database = PodKey::new(key.namespace.clone(), key.cluster.clone());
+    let is_of_overlaid = |pod: &PodInfo| {
+        snapshot.groups().owners(pod).iter().any(|owner| has(&owner.kind, &owner.name))
+            || pod.deployment().is_some_and(|name| has("Deployment", name))
+    };
+    // The pods of a Kafka belong to its node pools.
+    !snapshot.gaps.overlaid.is_empty()
+        && (group.pods().any(|pod| is_of_overlaid(pod))
+            || snapshot
+                .groups()
+                .custom_resources(&database)
+                .iter()
+                .any(|it| has(&it.kind, &key.cluster)))
 }
 
 /// A failover changes what stops a Redis Cluster, while no policy and no ordinal changes. A guess

@@ -88,7 +88,8 @@ impl MapHealth {
             .filter(|(_, health)| *health != WELL)
             .collect();
         let is_of_selection = view.snapshot().selected.is_some();
-        Self { down_hosts, databases, is_of_selection, unjudged: view.snapshot().unjudged.len() }
+        let unjudged = view.snapshot().unjudged.len() + view.snapshot().gaps.templates.len();
+        Self { down_hosts, databases, is_of_selection, unjudged }
     }
 
     /// The health that belongs to [`Map::of`] with the same arguments.

@@ -12,7 +12,7 @@ use crate::analysis::audit::{
     AuditReport, Finding, FindingKind, IfLost, LostGroup, Severity, Spread, Unknown,
 };
 use crate::groups::Outage;
-use crate::model::{all_of, counted};
+use crate::model::{Str, all_of, counted};
 use crate::placement::map::Map;
 use crate::steps::{Action, Command, Step};
 
@@ -137,7 +137,9 @@ impl Overview<'_> {
 
     fn findings(&self) -> String {
         let is_shown = |finding: &&Finding| self.is_verbose || finding.severity < Severity::Low;
-        let findings: Vec<&Finding> = self.report.findings.iter().filter(is_shown).collect();
+        let mut findings: Vec<&Finding> = self.report.findings.iter().filter(is_shown).collect();
+        let mut problems = BTreeSet::new();
+        findings.retain(|it| self.is_verbose || problem(it).is_none_or(|it| problems.insert(it)));
         let most = if self.is_verbose { findings.len() } else { FINDINGS_SHOWN_MAX };
         let mut text = String::new();
         for finding in findings.iter().take(most) {
@@ -219,6 +221,13 @@ impl Overview<'_> {
             _ => format!("{more}: {}\n", self.invocation.command(["--verbose"])),
         }
     }
+}
+
+/// What tells one problem of a database from another. A pod that is down, or a domain with too many
+/// members, gives a finding for each requirement in which they count. The worst one is enough.
+fn problem(finding: &Finding) -> Option<(Vec<&str>, FindingKind, &[Str], &str)> {
+    let database = finding.group.as_ref()?.splitn(3, '/').take(2).collect();
+    Some((database, finding.kind, &finding.domains, &finding.remedy.text))
 }
 
 /// Nothing is known about these pods, so the rest of the output does not cover them.

@@ -77,7 +77,7 @@ fn hides_rule(gap: &Gap) -> bool {
         Gap::CustomResource { sets_rule, .. } => *sets_rule,
         Gap::Forbidden(_) => true,
         // A drain or a preemption still has to get on. A move is left to a person.
-        Gap::Copies(_) | Gap::Roles(_) | Gap::Setting(_) => false,
+        Gap::Copies(_) | Gap::Roles(_) | Gap::Setting(_) | Gap::Overlay => false,
         // `GroupStanding::serves_without` takes these into account.
         Gap::Nodes(_) | Gap::Quorum | Gap::Release => false,
         // These concern the loss of a domain or of another database, not of one member.

@@ -19,7 +19,7 @@ use super::error::{ExperimentError, SimulationError};
 use super::experiment::{self, Experiment, is_experiment};
 use crate::api::{Object, Objects};
 use crate::groups::Preset;
-use crate::offline::input::{Dump, read_dumps, read_isolated, read_snapshot};
+use crate::offline::input::{Dump, read_dumps, read_isolated, read_manifests, read_snapshot};
 use crate::offline::openb;
 
 /// What was read from files.
@@ -59,6 +59,19 @@ impl Input {
             [experiment] => Self::of_experiment(experiment, &dumps),
             [_, second, ..] => Err(refusal(second, "expected only one experiment")),
         }
+    }
+
+    /// Reads the path after `--manifests`. In a folder, `namespace` is for objects without one.
+    pub fn of_manifests(
+        path: &Path,
+        presets: &[Preset],
+        namespace: Option<&str>,
+    ) -> Result<Self, SimulationError> {
+        if is_experiment(path) {
+            return Self::of_experiment(path, &[]);
+        }
+        let Dump { objects, warnings } = read_manifests(path, presets, namespace)?;
+        Ok(Self { warnings, ..Self::of_objects(path.to_owned(), objects) })
     }
 
     /// Reads the path after `simulate`. It is an experiment, unless it has objects that Quorate

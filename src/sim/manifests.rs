@@ -21,6 +21,7 @@ pub(crate) fn install(
     rendered.jobs.clear();
     rendered.daemon_sets.clear();
     rendered.pods.clear();
+    cluster.gaps.append(std::mem::take(&mut rendered.gaps));
     let mut pods = missing_pods(&mut rendered)?;
     let derived = derived_selectors(&rendered);
     keep_volumes(&mut pods, &cluster.pods, &derived);

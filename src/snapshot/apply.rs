@@ -56,7 +56,8 @@ pub struct Replaced<T> {
 impl Snapshot {
     /// A cluster from the objects of a dump, with its replica groups where there is a catalogue.
     pub fn from_objects(objects: &Objects, presets: Option<Catalogue>) -> Self {
-        let mut snapshot = Self { time: objects.time(), ..Self::default() };
+        let mut snapshot =
+            Self { time: objects.time(), gaps: objects.gaps.clone(), ..Self::default() };
         // No watch shows them, so that they are known from files alone.
         objects.deployments.iter().for_each(|one| snapshot.set_controller(&one.metadata));
         objects.changes().for_each(|change| _ = snapshot.apply(change));

@@ -112,6 +112,8 @@ pub struct Snapshot {
     pub(crate) rendered: std::collections::BTreeSet<Str>,
     /// The kinds and names of the custom resources in manifests whose pods are not known.
     pub(crate) unjudged: Vec<String>,
+    /// What the files of a command leave open.
+    pub(crate) gaps: api::decode::InputGaps,
     /// If set, only these databases are shown. The names have their namespaces.
     pub(crate) selected: Option<std::collections::BTreeSet<String>>,
     topology: RefCell<TopologyCache>,

@@ -138,7 +138,12 @@ impl<'a> Findings<'a> {
     pub(super) fn add_policies(&mut self, groups: &[GroupStanding<'_>], namespace: Option<&str>) {
         let followed: BTreeSet<PodKey> = groups.iter().filter_map(policy_of).collect();
         let policies = self.view.snapshot().policies();
-        let is_asked = |key: &PodKey| namespace.is_none_or(|name| *key.namespace == *name);
+        // An invalid policy of the cluster may have been meant for this namespace.
+        let is_asked = |key: &PodKey| {
+            namespace.is_none_or(|name| *key.namespace == *name)
+                || (key.namespace.is_empty() && policies.refusal(key).is_some())
+        };
+        self.found.extend(incomplete::of_policies(self.view));
         let known = policies.known(false).into_iter().chain(policies.known(true));
         for key in known.filter(is_asked) {
             let is_followed = followed.contains(&key);
@@ -148,6 +153,8 @@ impl<'a> Findings<'a> {
             else {
                 continue;
             };
+            let is_ignored = policies.refusal(&key).is_some();
+            let severity = if is_ignored { Severity::High } else { Severity::Medium };
             let policy = match key.namespace.is_empty() {
                 true => format!("ClusterPlacementPolicy {}", key.name),
                 false => format!("PlacementPolicy {key}"),
@@ -159,7 +166,7 @@ impl<'a> Findings<'a> {
                     resource: Some(policy),
                     .."correct the policy".to_owned().into()
                 },
-                ..Finding::about_cluster(Severity::Medium, FindingKind::Policy)
+                ..Finding::about_cluster(severity, FindingKind::Policy)
             });
         }
     }

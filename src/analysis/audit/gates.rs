@@ -28,6 +28,7 @@ pub(crate) enum Gate {
 impl Gate {
     pub(crate) fn fails(self, report: &AuditReport, finding: &Finding) -> bool {
         match self {
+            _ if finding.is_of_ignored_policy() => true,
             Self::Risk => finding.takes_quorum,
             Self::Placement => match finding.kind {
                 FindingKind::QuorumInDomain
@@ -46,6 +47,13 @@ impl Gate {
             }
             Self::Unknown => finding.kind == FindingKind::Incomplete,
         }
+    }
+}
+
+impl Finding {
+    /// Such a policy may have demanded more than all other findings are measured by.
+    pub(super) fn is_of_ignored_policy(&self) -> bool {
+        self.kind == FindingKind::Policy && self.severity == Severity::High
     }
 }
 

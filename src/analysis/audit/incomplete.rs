@@ -1,8 +1,15 @@
 //! Findings about facts that the audit lacks, with the way to supply them.
 
 use super::report::{Finding, FindingKind, Severity};
+use crate::api::decode::InputGaps;
+use crate::groups::suggests_database;
+use crate::model::all_of;
 use crate::placement::{Gap, GroupStanding};
 use crate::snapshot::View;
+
+const CHARTS_NAMED_MAX: usize = 6;
+const RENDER: &str =
+    "audit the cluster, or give --manifests the output of helm template or kubectl kustomize";
 
 pub(super) fn of_group(group: &GroupStanding<'_>, gap: &Gap) -> Finding {
     // The other gaps are in the input. This one is a risk in the cluster.
@@ -25,12 +32,38 @@ pub(super) fn of_cluster(view: &View<'_>) -> Option<Finding> {
     })
 }
 
-/// The custom resources in manifests from which Quorate cannot derive pods.
+/// What manifests declare without showing its pods: resources, templates and charts.
 pub(super) fn of_manifests(view: &View<'_>) -> impl Iterator<Item = Finding> {
-    view.snapshot().unjudged.iter().map(|resource| Finding {
-        text: format!("{resource} is not judged, because its pods do not exist yet"),
-        remedy: "audit the cluster when its operator has created them".to_owned().into(),
+    let InputGaps { templates, charts, .. } = &view.snapshot().gaps;
+    let resources = view.snapshot().unjudged.iter().map(|resource| {
+        let text = format!("{resource} is not judged, because its pods do not exist yet");
+        (text, "audit the cluster when its operator has created them")
+    });
+    let templates = templates.iter().map(|(kind, file)| {
+        (format!("the {kind} in {file} is not judged, because it is a template"), RENDER)
+    });
+    let mut names: Vec<&String> = charts.iter().collect();
+    names.sort_by_key(|name| !suggests_database(name));
+    let charts = (!names.is_empty()).then(|| {
+        let names = all_of(names, CHARTS_NAMED_MAX);
+        (
+            format!("charts and applications are not rendered, and may have databases: {names}"),
+            RENDER,
+        )
+    });
+    resources.chain(templates).chain(charts).map(|(text, remedy)| Finding {
+        text,
+        remedy: remedy.to_owned().into(),
         ..Finding::about_cluster(Severity::Medium, FindingKind::Incomplete)
+    })
+}
+
+/// The policies in files that are ignored, as a whole or in part.
+pub(super) fn of_policies(view: &View<'_>) -> impl Iterator<Item = Finding> {
+    view.snapshot().gaps.policies.iter().map(|mistake| Finding {
+        text: format!("a policy cannot be read: {mistake}"),
+        remedy: "correct the policy".to_owned().into(),
+        ..Finding::about_cluster(Severity::High, FindingKind::Policy)
     })
 }
 
@@ -57,6 +90,7 @@ fn remedy(gap: &Gap) -> String {
         Gap::Quorum | Gap::Setting(_) => {
             "set spec.rule in a PlacementPolicy for these pods".to_owned()
         }
+        Gap::Overlay => RENDER.to_owned(),
         Gap::Release => "check on the database that it has a copy in each zone".to_owned(),
         Gap::Zone(_) => "move the members to node pools that have availability zones".to_owned(),
         Gap::Forbidden(_) => "get the permission to list them in all namespaces".to_owned(),

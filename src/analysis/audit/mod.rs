@@ -169,6 +169,7 @@ fn keep_selected(findings: &mut Vec<Finding>, selected: &[GroupReport]) {
     let names: BTreeSet<String> = selected.iter().map(GroupReport::name).collect();
     findings.retain(|finding| match &finding.group {
         Some(group) => names.contains(group),
+        None if finding.is_of_ignored_policy() => true,
         None => !matches!(finding.kind, FindingKind::Policy | FindingKind::DrainBlocked),
     });
 }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
+use crate::groups::Membership;
 use crate::model::Str;
 use crate::snapshot::View;
 
@@ -23,7 +24,11 @@ impl Unknown {
         for (pod, _) in view.snapshot().pods() {
             let is_task = pod.template.runs_once || pod.is_of("Job");
             let is_asked = namespace.is_none_or(|namespace| *pod.key.namespace == *namespace);
-            if !is_asked || is_task || !pod.has_claims() || !groups.of_known(&pod.uid).is_empty() {
+            let is_member = groups.of_known(&pod.uid).iter().any(|Membership { key, .. }| {
+                !view.snapshot().gaps.is_folder
+                    || groups.get(key).is_some_and(|it| it.resembles_database(key))
+            });
+            if !is_asked || is_task || !pod.has_claims() || is_member {
                 continue;
             }
             unknown.pods += 1;

@@ -189,7 +189,7 @@ fn matters(gap: &Gap, lost: &[Loss], loses_members: bool) -> bool {
         Gap::Nodes(_) => false,
         // The database can only be better off than the rule says.
         Gap::Quorum | Gap::Release => false,
-        Gap::DataLocation | Gap::Dependency(_) => true,
+        Gap::DataLocation | Gap::Dependency(_) | Gap::Overlay => true,
         Gap::Zone(_) => {
             lost.iter().any(|loss| !matches!(loss, Loss::Labelled { key, .. } if key == HOST))
         }

@@ -54,6 +54,14 @@ pub(crate) fn decode_dump(text: &str, implied: Option<Kind>) -> Result<DumpFile,
     Ok(decoder.file)
 }
 
+/// Decodes one document of a manifest. Any flaw in it is an error.
+pub(crate) fn decode_document(value: &Value, place: TextLocation) -> Result<DumpFile, DecodeError> {
+    let file = DumpFile { objects: Objects::with_copies(), ..DumpFile::default() };
+    let mut decoder = Decoder { file, implied: None };
+    decoder.add_document(&value.to_string(), place)?;
+    decoder.file.skipped.pop().map_or(Ok(decoder.file), Err)
+}
+
 impl Decoder {
     fn add_piece(&mut self, piece: Piece<'_>, place: TextLocation) -> Result<(), DecodeError> {
         match piece {
@@ -67,11 +75,7 @@ impl Decoder {
                 Ok(())
             }
             Piece::Broken { text, lines_before, error } => {
-                let mut error = DecodeError::json(place, &error);
-                if let DecodeError::Syntax { line, .. } = &mut error {
-                    *line += lines_before;
-                }
-                self.skip_unless_needed(text, error)
+                self.skip_unless_needed(text, DecodeError::json(place, &error).after(lines_before))
             }
         }
     }

@@ -65,6 +65,14 @@ impl DecodeError {
         let problem = json_problem(error);
         Self::Syntax { place, line, column, problem }
     }
+
+    /// The same error in a text that has more lines before it.
+    pub(super) fn after(mut self, lines: usize) -> Self {
+        if let Self::Syntax { line, .. } = &mut self {
+            *line += lines;
+        }
+        self
+    }
 }
 
 impl TextLocation {

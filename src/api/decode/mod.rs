@@ -5,8 +5,10 @@
 //! the same meaning.
 
 mod copies;
+mod documents;
 mod dump;
 mod error;
+mod gaps;
 mod items;
 mod objects;
 mod own_kinds;
@@ -25,8 +27,10 @@ use serde::de::{DeserializeOwned, Error as _, IgnoredAny, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::value::RawValue;
 
-pub(crate) use dump::{DumpFile, decode_dump};
+pub(crate) use documents::{Document, documents, has_variable};
+pub(crate) use dump::{DumpFile, decode_document, decode_dump};
 pub use error::{DecodeError, FieldProblem, ObjectName, TextLocation};
+pub(crate) use gaps::InputGaps;
 pub use items::{ItemList, ListPart, Seam};
 pub(crate) use objects::Conflict;
 pub use objects::Objects;

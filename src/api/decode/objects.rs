@@ -10,6 +10,7 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 
 use super::error::{DecodeError, ObjectName, TextLocation};
+use super::gaps::InputGaps;
 use super::own_kinds::{self, DumpInfo, StoredAnswers};
 use super::{copies, to_value, typed};
 use crate::api::answer::Answer;
@@ -118,6 +119,7 @@ impl Objects {
         self.mistakes.append(&mut other.mistakes);
         self.answers.append(&mut other.answers);
         self.is_page |= other.is_page;
+        self.gaps.append(other.gaps);
         if let Some(mut info) = other.dump {
             let own = self.dump.get_or_insert_default();
             own.forbidden.append(&mut info.forbidden);
@@ -169,6 +171,8 @@ impl Objects {
             return Ok(length);
         }
         let mistake = own_kinds::misspelled_kind(group, kind);
+        let is_policy = |_: &&String| own_kinds::resembles_policy(kind);
+        self.gaps.policies.extend(mistake.iter().filter(is_policy).cloned());
         self.mistakes.extend(mistake.filter(|mistake| self.mistakes.last() != Some(mistake)));
         self.custom_resources.extend(CustomResource::read(group, kind, text));
         if group.is_some_and(|group| DERIVED_GROUPS.contains(&group)) {
@@ -176,6 +180,11 @@ impl Objects {
         }
         *self.other.entry(kind.into()).or_default() += 1;
         Ok(length)
+    }
+
+    fn add_policy_mistake(&mut self, text: String) {
+        self.gaps.policies.push(text.clone());
+        self.mistakes.push(text);
     }
 
     /// The position of an object; none if it does not come from a text.
@@ -263,10 +272,10 @@ fn add<T: ListedKind>(
         let text = text.get(..length).unwrap_or_default();
         let name = name_in::<T>(text);
         let fields = own_kinds::unknown_fields(text, &object).into_iter();
-        objects.mistakes.extend(fields.map(|path| format!("{name}: unknown field {path}")));
+        fields.for_each(|path| objects.add_policy_mistake(format!("{name}: unknown field {path}")));
         // The API server rejects this policy, so it must not pass for the defaults.
         if !T::NAMESPACED && own_kinds::has_empty_selector(text) {
-            objects.mistakes.push(format!(
+            objects.add_policy_mistake(format!(
                 "ignored {name}: spec.selector: expected a label that only the members have, or \
                  no selector for the defaults of all databases"
             ));
@@ -327,6 +336,7 @@ macro_rules! define {
             copies: Option<BTreeMap<(&'static str, PodKey), TextLocation>>,
             /// Misspelled kinds, and unknown fields of policies.
             pub(crate) mistakes: Vec<String>,
+            pub(crate) gaps: InputGaps,
             /// Whether a list is one page of several.
             pub(crate) is_page: bool,
             /// Present if `quorate dump` has written the objects.

@@ -63,6 +63,11 @@ pub(super) fn misspelled_kind(group: Option<&str>, kind: &str) -> Option<String>
     Some(format!("ignored kind {}{}: {advice}", plain(kind), group.unwrap_or_default()))
 }
 
+pub(super) fn resembles_policy(kind: &str) -> bool {
+    let kinds = [Kind::PlacementPolicy, Kind::ClusterPlacementPolicy];
+    kinds.iter().any(|known| damerau_levenshtein(known.name(), kind) <= 2)
+}
+
 /// The paths of the fields that a text has, and the object that was decoded from it has not.
 pub(super) fn unknown_fields(text: &str, decoded: &impl Serialize) -> Vec<String> {
     let mut written: Value = serde_json::from_str(text).unwrap_or_default();

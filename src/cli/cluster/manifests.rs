@@ -70,7 +70,10 @@ impl ManifestArgs {
         cluster.unjudged = unjudged(&rendered, &crate::cli::preset_files::presets().all()?);
         cluster.rendered =
             install(&mut cluster.objects, rendered, &registry()).context("--manifests")?;
-        if cluster.rendered.is_empty() {
+        if cluster.rendered.is_empty() && cluster.objects.gaps.is_folder {
+            // Without any uid, all databases of the cluster would be shown.
+            cluster.rendered.insert(Str::default());
+        } else if cluster.rendered.is_empty() {
             bail!("--manifests: the StatefulSets and Deployments ask for no pods");
         }
         Ok(cluster)
@@ -79,14 +82,18 @@ impl ManifestArgs {
 
 /// Only an experiment brings nodes.
 fn rendered(path: &Path, namespace: Option<&str>) -> anyhow::Result<Objects> {
-    let mut input = Input::read(&[path.to_owned()], true)?;
-    input.derive(&crate::cli::preset_files::presets().all()?)?;
+    let presets = crate::cli::preset_files::presets().all()?;
+    let mut input = Input::of_manifests(path, &presets, namespace)?;
+    input.warnings.iter().for_each(|text| warn(format_args!("--manifests: {text}")));
+    input.derive(&presets)?;
     let Input { mut objects, experiment, notes: Notes { defaults, left_out }, .. } = input;
     warn_of(&Notes { defaults, ..Notes::default() });
     if experiment.is_none() {
         objects.nodes.clear();
     }
-    let has_databases = !left_out.is_empty();
+    let gaps = &objects.gaps;
+    let has_databases =
+        !(left_out.is_empty() && gaps.charts.is_empty() && gaps.templates.is_empty());
     if objects.stateful_sets.is_empty() && objects.deployments.is_empty() && !has_databases {
         if let Some(mistake) = objects.mistakes.first() {
             bail!("{} has no StatefulSet and no Deployment: {mistake}", path.display());
@@ -100,7 +107,7 @@ fn rendered(path: &Path, namespace: Option<&str>) -> anyhow::Result<Objects> {
     let sets = objects.stateful_sets.iter().map(|set| &set.metadata);
     let workloads = sets.chain(objects.deployments.iter().map(|one| &one.metadata));
     let namespaces: BTreeSet<Str> = workloads.map(|meta| meta.namespace.clone()).collect();
-    if let Some(namespace) = namespace {
+    if let Some(namespace) = namespace.filter(|_| !objects.gaps.is_folder) {
         if namespaces.iter().any(|own| !["default", namespace].contains(&&**own)) {
             bail!("{} has workloads outside of the namespace {namespace}", path.display());
         }

@@ -60,7 +60,7 @@ enum Answer {
 
 pub(super) fn run(args: &AddArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let mut cluster = args.scope.read_for_new_databases()?;
-    require_nodes(&cluster.forbidden)?;
+    require_nodes(&cluster.forbidden, &cluster.objects.gaps)?;
     cluster.configuration = args.config.clone().or(cluster.configuration);
     let mut simulation = simulation_of(cluster, &args.scope, registry)?;
     let template = Template::read(&args.file, args.scope.namespace.as_deref(), &mut simulation)?;

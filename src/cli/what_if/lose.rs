@@ -59,7 +59,8 @@ pub(super) fn run(args: &LoseArgs, registry: &Registry) -> anyhow::Result<ExitCo
     let after = Snapshot::from_objects(&cluster.objects, Some(preset_files::presets().catalogue()));
     let is_too_large = cluster.objects.pods.len() > QUICK_PODS_MAX && !args.find_nodes;
     // Without the right to list nodes, their room is not known.
-    let copy = (!is_too_large && !lacks_nodes(&cluster.forbidden)).then(|| cluster.clone());
+    let has_nodes = !lacks_nodes(&cluster.forbidden) && !cluster.objects.gaps.lacks_nodes;
+    let copy = (!is_too_large && has_nodes).then(|| cluster.clone());
 
     let (if_lost, members, nodes) = ask_about(scope, cluster, BTreeMap::new(), |question| {
         let question = AuditQuestion { lost, ..*question };

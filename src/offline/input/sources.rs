@@ -194,13 +194,19 @@ pub(super) fn list_files(
         .map_err(failed(folder))?;
     entries.sort();
     for path in entries.into_iter().filter(|path| !path.file_name().is_some_and(is_hidden)) {
-        if path.is_dir() {
-            list_files(&path, depth + 1, files)?;
-        } else {
+        if !path.is_dir() {
             files.push(path);
+        } else if !leads_back(&path) {
+            list_files(&path, depth + 1, files)?;
         }
     }
     Ok(())
+}
+
+/// Whether a path is a link to a folder on its own way, whose files are listed anyway.
+fn leads_back(path: &Path) -> bool {
+    let real = |path: &Path| path.canonicalize().ok();
+    path.is_symlink() && path.ancestors().skip(1).any(|folder| real(folder) == real(path))
 }
 
 /// Such names belong to version control, to macOS, or to mounted ConfigMaps.

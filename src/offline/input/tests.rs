@@ -169,10 +169,14 @@ fn the_error_for_an_object_in_two_files_names_both() {
 
 #[test]
 #[cfg(unix)]
-fn links_that_form_a_circle_are_rejected() {
+fn a_circle_of_links_is_read_once_and_deep_folders_are_rejected() {
     let folder = Folder::new("circle");
     fs::create_dir(folder.0.join("a")).unwrap();
     std::os::unix::fs::symlink(&folder.0, folder.0.join("a/b")).unwrap();
+    folder.write("a/pod.yaml", pod("a"));
+    check_dump(&folder.0, &["a"], &[]);
+
+    folder.write(&format!("{}pod.yaml", "c/".repeat(33)), pod("c"));
     let message = error(&folder, &folder.0);
     assert!(message.ends_with("folders are nested deeper than 32"), "{message}");
 }

@@ -7,24 +7,11 @@ use serde_json::{Value, json};
 use thiserror::Error;
 
 use super::operators::{Members, members, text};
+use crate::api::decode::has_variable;
 use crate::api::{self, CustomResource, FieldProblem, Object, Objects};
-use crate::groups::Preset;
+use crate::groups::{Preset, is_kind_of_servers, is_known_kind};
 use crate::model::PodKey;
 
-/// Kinds with these endings belong to a database or an application, but are none.
-#[rustfmt::skip]
-const HELPERS: &[&str] = &[
-    "Alertmanager", "Backup", "Binding", "Bridge", "Catalog", "Certificate", "Connect", "Connector",
-    "Database", "Grant", "Issuer", "Job", "Kibana", "Monitor", "Object", "Policy", "Pooler",
-    "Queue", "Restore", "Role", "Rollout", "Route", "Rule", "Schedule", "Secret", "SecretStore",
-    "Topic", "User",
-];
-/// Words in the kinds of databases, in lower case.
-#[rustfmt::skip]
-const DATABASES: &[&str] = &[
-    "cluster", "db", "sql", "postgres", "redis", "valkey", "mongo", "kafka", "etcd", "keeper",
-    "cassandra", "search",
-];
 /// Words in the names of fields with a number of servers, in lower case.
 const SIZES: &[&str] =
     &["replica", "instances", "size", "count", "members", "nodes", "servers", "shards"];
@@ -65,15 +52,25 @@ pub(super) fn derive_workloads(objects: &mut Objects) -> Result<(), InvalidResou
         let found = by_name.get(&id).zip(by_namespace.get(&*resource.metadata.namespace));
         let Some((object, beside)) = found else { continue };
 
-        for members in members(&resource.group, object, beside) {
-            let warning = members.warning.iter();
-            objects.mistakes.extend(warning.map(|text| format!("{}: {text}", name(resource))));
-            let set =
-                stateful_set(resource, object, members).map_err(|problem| InvalidResource {
-                    resource: name(resource),
-                    problem: format!("in its pods: {problem}"),
-                })?;
-            objects.stateful_sets.extend(Some(set).filter(|set| !sets.contains(&set.key())));
+        let all = members(&resource.group, object, beside);
+        let warnings = all.iter().flat_map(|members| &members.warning);
+        objects.mistakes.extend(warnings.map(|text| format!("{}: {text}", name(resource))));
+        let derived = all.into_iter().map(|members| stateful_set(resource, object, members));
+        let derived = derived.collect::<Result<Vec<_>, _>>().map_err(|problem| InvalidResource {
+            resource: name(resource),
+            problem: format!("in its pods: {problem}"),
+        });
+        match derived {
+            Ok(mut derived) => {
+                derived.retain(|set| !sets.contains(&set.key()));
+                objects.stateful_sets.append(&mut derived);
+            }
+            // Without pods, it is named as not judged.
+            Err(error) if objects.gaps.is_folder && has_variable(&object.to_string()) => {
+                let resource = error.resource;
+                objects.mistakes.push(format!("{resource} has a variable: render it first"));
+            }
+            Err(error) => return Err(error),
         }
     }
     Ok(())
@@ -155,13 +152,23 @@ pub(crate) fn unjudged(objects: &Objects, presets: &[Preset]) -> Vec<String> {
     open.filter(|resource| may_be_database(resource, presets)).map(name).collect()
 }
 
+/// Without a number of servers, a kind such as `Postgres` declares a database within a server.
 fn may_be_database(resource: &CustomResource, presets: &[Preset]) -> bool {
-    let kind = resource.kind.to_ascii_lowercase();
-    let mut known = presets.iter().flat_map(Preset::owner_kinds);
-    let is_helper = HELPERS.iter().any(|ending| resource.kind.ends_with(ending));
-    known.any(|known| known.group == resource.group && known.kind == resource.kind)
-        || (!is_helper && DATABASES.iter().any(|word| kind.contains(word)))
-        || ((!is_helper || kind.ends_with("database")) && has_size(&resource.spec))
+    let CustomResource { group, kind, spec, .. } = resource;
+    let is_of_known_operator =
+        presets.iter().flat_map(Preset::owner_kinds).any(|it| it.group == *group);
+    let is_cluster = kind.ends_with("Cluster");
+    let has_servers =
+        is_cluster || has_size(spec) || (is_of_known_operator && !kind.ends_with("Database"));
+    is_known_kind(presets, group, kind)
+        || (is_cluster && is_of_known_operator)
+        || (is_kind_of_servers(group, kind) && has_servers)
+        || spec.as_object().into_iter().flatten().any(has_storage_servers)
+}
+
+/// Distributed databases have a part such as `storaged` or `vlstorage`.
+fn has_storage_servers((field, part): (&String, &Value)) -> bool {
+    field.contains("storage") && ["replicas", "replicaCount"].iter().any(|it| part[it].is_u64())
 }
 
 fn has_size(value: &Value) -> bool {

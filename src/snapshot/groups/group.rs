@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::groups::{
     Counting, Definition, Fact, GroupKey, InitialPrimary, MEMBERS_MAX, Membership, Primary, Rule,
-    ordinal,
+    ordinal, suggests_database,
 };
 use crate::model::Str;
 use crate::snapshot::declarations::{Declarations, Settings};
@@ -293,6 +293,19 @@ impl Group {
         let program = |group: &Self| group.pods().next().map(|pod| pod.template.program.clone());
         let is_alone = size(self) == 1 && size(other) > 1 && program(self) != program(other);
         is_alone || (!has_claims(self) && has_claims(other))
+    }
+
+    /// Whether anything but a volume suggests a database: a preset, an engine, a policy, a name, or
+    /// several pods with claims.
+    pub(crate) fn resembles_database(&self, key: &GroupKey) -> bool {
+        let is_known = self.definition().is_some_and(|definition| !definition.is_unknown());
+        // The engine of the image would have a requirement for a part that is a database.
+        let is_other_part =
+            |pod: &PodInfo| pod.template.software.as_ref().is_some_and(|it| it.engine().is_some());
+        is_known
+            || suggests_database(&key.cluster)
+            || self.pods().any(|pod| suggests_database(&pod.template.program))
+            || self.pods().filter(|pod| pod.has_claims() && !is_other_part(pod)).count() > 1
     }
 
     pub(crate) fn pods(&self) -> impl Iterator<Item = &Arc<PodInfo>> {

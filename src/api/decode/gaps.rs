@@ -1,0 +1,32 @@
+//! What files leave open, so that a verdict on them is not the whole truth.
+
+use std::collections::BTreeSet;
+
+use crate::model::Str;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct InputGaps {
+    /// The databases in templates that cannot be read, each with its file.
+    pub templates: Vec<(String, String)>,
+    /// The names of the charts and applications that only Helm, Flux or Argo CD can render.
+    pub charts: BTreeSet<String>,
+    /// The kind, namespace and name of what a patch, a variable or another file may change.
+    pub overlaid: BTreeSet<[Str; 3]>,
+    /// What is wrong with each policy that was ignored, as a whole or in part.
+    pub policies: Vec<String>,
+    /// The dump has no nodes, so the hosts are those that its pods name.
+    pub lacks_nodes: bool,
+    /// The manifests are a folder, which has all sorts of applications.
+    pub is_folder: bool,
+}
+
+impl InputGaps {
+    pub(crate) fn append(&mut self, mut other: Self) {
+        self.templates.append(&mut other.templates);
+        self.charts.append(&mut other.charts);
+        self.overlaid.append(&mut other.overlaid);
+        self.policies.append(&mut other.policies);
+        self.lacks_nodes |= other.lacks_nodes;
+        self.is_folder |= other.is_folder;
+    }
+}

@@ -1,0 +1,358 @@
+//! Reads manifests, which can be a whole GitOps repository. Only a mistake in a database or in a
+//! policy is an error. Any other flaw is a warning, and templates are named as not judged.
+
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+use std::fs::File;
+use std::io::Read;
+use std::path::{Path, PathBuf};
+
+use serde_json::{Value, json};
+
+use super::overlays::{Overlays, has_deciding_variable, is_kustomization, unrendered};
+use super::sources::{Opened, list_files};
+use super::{Dump, InputError, MANIFESTS, ending, first_few, invalid, read_dumps, read_text};
+use crate::api::decode::{
+    DecodeError, Document, InputGaps, Objects, TextLocation, decode_document, documents,
+};
+use crate::groups::{Preset, is_kind_of_servers, is_known_kind, suggests_database};
+use crate::model::quoted;
+
+/// The groups and kinds of the resources that stand for a chart or an application.
+const RELEASES: [(&str, &str); 5] = [
+    ("argoproj.io", "Application"),
+    ("argoproj.io", "ApplicationSet"),
+    ("helm.cattle.io", "HelmChart"),
+    ("helm.toolkit.fluxcd.io", "HelmRelease"),
+    ("template.openshift.io", "Template"),
+];
+/// How much of a file that is no text is searched for a policy.
+const SEARCHED_BYTES_MAX: u64 = 1 << 20;
+
+/// The group, kind, namespace and name of an object.
+type Identity = [String; 4];
+
+/// One definition of an object.
+struct Definition {
+    file: PathBuf,
+    place: TextLocation,
+    value: Value,
+    /// Whether it can have the members of a database.
+    has_members: bool,
+}
+
+/// A file that defines a database or a policy.
+struct Sighting {
+    file: PathBuf,
+    identity: Identity,
+}
+
+struct Reader<'a> {
+    presets: &'a [Preset],
+    /// For objects that have none from themselves or from a kustomization.
+    namespace: Option<&'a str>,
+    overlays: Overlays,
+    /// The folders of Helm charts.
+    charts: Vec<PathBuf>,
+    definitions: Vec<Definition>,
+    /// The index of each of the `definitions`.
+    known: BTreeMap<Identity, usize>,
+    databases: Vec<Sighting>,
+    policies: Vec<Sighting>,
+    gaps: InputGaps,
+    warnings: Vec<String>,
+    flaws: Vec<InputError>,
+}
+
+/// Reads a file, standard input or a folder. An archive is read as a dump.
+pub(crate) fn read_manifests(
+    path: &Path,
+    presets: &[Preset],
+    namespace: Option<&str>,
+) -> Result<Dump, InputError> {
+    let mut reader = Reader {
+        presets,
+        namespace: namespace.filter(|_| path.is_dir()),
+        overlays: Overlays::default(),
+        charts: Vec::new(),
+        definitions: Vec::new(),
+        known: BTreeMap::new(),
+        databases: Vec::new(),
+        policies: Vec::new(),
+        gaps: InputGaps { is_folder: path.is_dir(), ..InputGaps::default() },
+        warnings: Vec::new(),
+        flaws: Vec::new(),
+    };
+    if path.is_dir() {
+        reader.add_folder(path)?;
+        return reader.finish(path);
+    }
+    let opened = Opened::file(path)?;
+    if opened.is_archive() && path.is_file() {
+        return read_dumps(&[path.to_owned()], true);
+    }
+    reader.add_text(path, &opened.text(path)?)?;
+    reader.finish(path)
+}
+
+impl Reader<'_> {
+    fn add_folder(&mut self, folder: &Path) -> Result<(), InputError> {
+        let mut files = Vec::new();
+        list_files(folder, 0, &mut files)?;
+        let helmfiles = files.extract_if(.., |file| file_name(file).starts_with("helmfile."));
+        self.gaps.charts.extend(helmfiles.map(|file| file.display().to_string()));
+        // A pipe or a device would block.
+        files.retain(|file| {
+            (MANIFESTS.contains(&&*ending(file)) || file.ends_with("Kustomization"))
+                && (file.is_file() || !file.exists())
+        });
+        if files.is_empty() && self.gaps.charts.is_empty() {
+            return Err(InputError::NoFiles { path: folder.to_owned() });
+        }
+
+        let text_of = |file: &Path| {
+            let is_inside = file.is_file()
+                && file.canonicalize().ok()?.starts_with(folder.canonicalize().ok()?);
+            is_inside.then(|| read_text(file).ok()).flatten()
+        };
+        for file in files.extract_if(.., |file| is_kustomization(file) && !is_of_flux(file)) {
+            let text = text_of(&file).unwrap_or_default();
+            for fields in documents(&text).0.into_iter().map(|document| document.value) {
+                match fields {
+                    Ok(fields) => {
+                        self.gaps.charts.extend(unrendered(&fields).map(str::to_owned));
+                        self.overlays.add_kustomization(&file, &fields, text_of);
+                    }
+                    Err(error) => self.flaws.push(invalid(&file, Box::new(error))),
+                }
+            }
+        }
+        let charts = files.extract_if(.., |file| file.ends_with("Chart.yaml"));
+        self.charts = charts.filter_map(|file| Some(file.parent()?.to_owned())).collect();
+        self.gaps.charts.extend(self.charts.iter().map(|chart| file_name(chart)));
+
+        files.retain(|file| !self.overlays.is_patch(file));
+        for file in files {
+            match read_text(&file) {
+                Ok(text) => self.add_text(&file, &text)?,
+                Err(error) if may_be_policy(&file) => return Err(error),
+                Err(error) => self.flaws.push(error),
+            }
+        }
+        Ok(())
+    }
+
+    fn add_text(&mut self, file: &Path, text: &str) -> Result<(), InputError> {
+        let (documents, messages) = documents(text);
+        for (number, line) in messages {
+            self.warnings.push(format!(
+                "{}: skipped line {number}: {}",
+                file.display(),
+                quoted(line)
+            ));
+        }
+        for document in documents {
+            let checked = document.value.clone().and_then(|value| {
+                decode_document(&value, document.place.clone())?;
+                Ok(value)
+            });
+            match checked {
+                Ok(value) => self.add_object(file, &document, value)?,
+                Err(error) => self.add_flaw(file, &document, error)?,
+            }
+        }
+        Ok(())
+    }
+
+    fn add_object(
+        &mut self,
+        file: &Path,
+        document: &Document<'_>,
+        mut value: Value,
+    ) -> Result<(), InputError> {
+        let [group, kind] = [document.group(), document.field("kind")];
+        let name = value["metadata"]["name"].as_str().unwrap_or_default().to_owned();
+        if RELEASES.contains(&(group, kind)) {
+            self.gaps.charts.insert(name.clone());
+        }
+        if group.ends_with("fluxcd.io") || group == "argoproj.io" {
+            self.overlays.add_resource(&value["spec"]);
+        }
+        let namespace = self.overlays.namespace_of(file).or(self.namespace);
+        if let Some((fields, namespace)) =
+            value.get_mut("metadata").and_then(Value::as_object_mut).zip(namespace)
+        {
+            fields.entry("namespace").or_insert_with(|| json!(namespace));
+        }
+
+        let has_members = self.has_members(document);
+        let namespace = value["metadata"]["namespace"].as_str().unwrap_or("default");
+        if has_members && has_deciding_variable(document.text) {
+            self.gaps.overlaid.insert([kind, namespace, &name].map(Into::into));
+        }
+        let identity = [group, kind, namespace, &name].map(str::to_owned);
+        let sighting = || Sighting { file: file.to_owned(), identity: identity.clone() };
+        self.databases.extend(has_members.then(sighting));
+        self.policies.extend(is_policy(document).then(sighting));
+        let place = document.place.clone();
+        let new = Definition { file: file.to_owned(), place, value, has_members };
+        match self.known.entry(identity) {
+            Entry::Occupied(entry) if !name.is_empty() => {
+                let index = *entry.get();
+                return self.add_again(index, new, is_policy(document));
+            }
+            entry => _ = entry.or_insert(self.definitions.len()),
+        }
+        self.definitions.push(new);
+        Ok(())
+    }
+
+    /// Overlays and clusters define the same object. The longest definition is the most complete.
+    fn add_again(
+        &mut self,
+        index: usize,
+        new: Definition,
+        is_policy: bool,
+    ) -> Result<(), InputError> {
+        let old = &mut self.definitions[index];
+        if old.value["spec"] == new.value["spec"] {
+            return Ok(());
+        }
+        let [kind, name] = [&new.value["kind"], &new.value["metadata"]["name"]];
+        let [kind, name] = [kind, name].map(|value| value.as_str().unwrap_or_default());
+        let differs = format!(
+            "{kind} {name} differs between {} and {}",
+            old.file.display(),
+            new.file.display()
+        );
+        if is_policy {
+            self.gaps.policies.push(differs.clone());
+        }
+        if is_policy || old.has_members || new.has_members {
+            self.warnings.push(differs);
+            let namespace = new.value["metadata"]["namespace"].as_str().unwrap_or("default");
+            self.gaps.overlaid.insert([kind, namespace, name].map(Into::into));
+        }
+        if new.value.to_string().len() > old.value.to_string().len() {
+            *old = new;
+        }
+        Ok(())
+    }
+
+    fn add_flaw(
+        &mut self,
+        file: &Path,
+        document: &Document<'_>,
+        error: DecodeError,
+    ) -> Result<(), InputError> {
+        let error = invalid(file, Box::new(error));
+        let kind = document.field("kind");
+        let matters = is_policy(document) || self.has_members(document);
+        if matters && !(self.gaps.is_folder && document.is_template()) {
+            return Err(error);
+        }
+
+        let is_in_chart = self.charts.iter().any(|chart| file.starts_with(chart));
+        let is_workload = ["Deployment", "StatefulSet"].contains(&kind);
+        if is_policy(document) {
+            self.gaps.policies.push(error.to_string());
+        } else if matters && !(is_workload && (is_in_chart || !names_database(document))) {
+            self.gaps.templates.push((kind.to_owned(), file.display().to_string()));
+        } else if matters && !is_in_chart {
+            self.gaps.charts.insert(file.display().to_string());
+        }
+        // The note about its chart covers a template.
+        if !is_in_chart {
+            self.flaws.push(error);
+        }
+        Ok(())
+    }
+
+    fn has_members(&self, document: &Document<'_>) -> bool {
+        match (document.group(), document.field("kind")) {
+            (_, "StatefulSet") => true,
+            (_, "Deployment") => !self.gaps.is_folder || names_database(document),
+            (group, kind) => {
+                is_known_kind(self.presets, group, kind) || is_kind_of_servers(group, kind)
+            }
+        }
+    }
+
+    /// Notes the databases that an overlay changes, or whose policy it changes or brings along.
+    fn note_overlays(&mut self) {
+        let is_changed = |Sighting { file, identity: [_, kind, _, name] }: &Sighting| {
+            self.overlays.changes(file, kind, name)
+        };
+        let has_changed_policy = self.policies.iter().any(is_changed);
+        for database in &self.databases {
+            let [_, kind, namespace, name] = &database.identity;
+            let comes_along = |Sighting { file, identity: [_, _, own, _] }: &Sighting| {
+                own != namespace && self.overlays.joins([file, &database.file])
+            };
+            if has_changed_policy || is_changed(database) || self.policies.iter().any(comes_along) {
+                self.gaps.overlaid.insert([kind, namespace, name].map(|it| it.as_str().into()));
+            }
+        }
+    }
+
+    fn finish(mut self, path: &Path) -> Result<Dump, InputError> {
+        self.note_overlays();
+        let mut objects = Objects::with_copies();
+        for Definition { file, place, value, .. } in self.definitions {
+            let mut decoded =
+                decode_document(&value, place).map_err(|it| invalid(&file, it.into()))?;
+            let warnings = decoded.warnings.iter();
+            self.warnings.extend(warnings.map(|text| format!("{}: {text}", file.display())));
+            decoded.objects.set_source(&file.to_string_lossy());
+            objects.extend(decoded.objects).map_err(|it| InputError::Duplicate(it.into()))?;
+        }
+        objects.merge_copies();
+        if objects.is_empty() && self.gaps.charts.is_empty() && self.gaps.templates.is_empty() {
+            let flaw = self.flaws.into_iter().next();
+            return Err(flaw.unwrap_or(InputError::Empty { path: path.to_owned() }));
+        }
+
+        objects.gaps.append(self.gaps);
+        let mut warnings = first_few(self.warnings);
+        warnings.extend(first_few(self.flaws.iter().map(|it| format!("skipped {it}")).collect()));
+        Ok(Dump { objects, warnings })
+    }
+}
+
+/// Flux has a resource of the same name, and some repositories call its file so.
+fn is_of_flux(file: &Path) -> bool {
+    read_text(file).is_ok_and(|text| text.contains("apiVersion: kustomize.toolkit.fluxcd.io"))
+}
+
+/// In a document that cannot be parsed, its name anywhere is enough.
+fn is_policy(document: &Document<'_>) -> bool {
+    match document.value {
+        Ok(_) => {
+            let kind = document.field("kind");
+            (kind.ends_with("PlacementPolicy") || kind.is_empty())
+                && document.group() == "quorate.dev"
+        }
+        Err(_) => {
+            document.text.contains("PlacementPolicy") && document.text.contains("quorate.dev")
+        }
+    }
+}
+
+/// For a file that is no text, or is gone.
+fn may_be_policy(file: &Path) -> bool {
+    let mut bytes = Vec::new();
+    match File::open(file).and_then(|it| it.take(SEARCHED_BYTES_MAX).read_to_end(&mut bytes)) {
+        Ok(_) => String::from_utf8_lossy(&bytes).replace('\0', "").contains("PlacementPolicy"),
+        Err(_) => file_name(file).to_ascii_lowercase().contains("polic"),
+    }
+}
+
+fn file_name(path: &Path) -> String {
+    path.file_name().unwrap_or(path.as_os_str()).display().to_string()
+}
+
+/// Whether the image of a workload suggests a database.
+fn names_database(document: &Document<'_>) -> bool {
+    let images = document.text.lines().filter_map(|line| line.split_once("image"));
+    images.into_iter().any(|(_, image)| suggests_database(image))
+}
