@@ -59,6 +59,7 @@ mod evictions;
 mod extension;
 mod faults;
 mod first_consumers;
+mod gitops;
 mod grounds;
 mod health;
 #[cfg(feature = "kubernetes")]
@@ -73,6 +74,7 @@ mod live_cluster;
 mod neighbours;
 #[cfg(feature = "kubernetes")]
 mod operators;
+mod ordinary_day;
 mod package;
 mod page;
 #[cfg(feature = "kubernetes")]
