@@ -77,6 +77,7 @@ fn a_flaw_in_another_file_is_a_warning_that_names_it() {
         check(&[("other.yaml", flaw)], 0, &["✓ default/pg", "other.yaml"], &[]);
     }
     check(&[("db.yaml", &stateful_set("db", "etcd", "many"))], 2, &["spec.replicas"], &[]);
+    check(&[("db.yaml", &DATABASE.replace("name: pg", ""))], 2, &["name is missing"], &[]);
 }
 
 #[test]

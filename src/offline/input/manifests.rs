@@ -153,8 +153,14 @@ impl Reader<'_> {
         }
         for document in documents {
             let checked = document.value.clone().and_then(|value| {
-                decode_document(&value, document.place.clone())?;
-                Ok(value)
+                let place = document.place.clone();
+                decode_document(&value, place.clone())?;
+                let kind = document.field("kind");
+                let has_name = value["metadata"]["name"].as_str().is_some_and(|it| !it.is_empty());
+                match has_name || !is_known_kind(self.presets, document.group(), kind) {
+                    true => Ok(value),
+                    false => Err(DecodeError::NameMissing { place, kind: "database" }),
+                }
             });
             match checked {
                 Ok(value) => self.add_object(file, &document, value)?,
