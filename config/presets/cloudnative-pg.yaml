@@ -21,7 +21,6 @@ parts:
   synchronous:
     replicas: [spec.postgresql.synchronous.number]
     unless: spec.postgresql.synchronous.dataDurability=preferred
-    failoverQuorum: spec.postgresql.synchronous.failoverQuorum
   copies:
     basis: design
     text: each instance has all the data
@@ -40,10 +39,10 @@ parts:
       by: recorded
       source: cloudnative-pg/cloudnative-pg, docs/src/storage.md, "Re-creating storage"
       tested: CloudNativePG 1.30.2 with PostgreSQL 15
-      commands: [evict-and-delete-claims]
+      commands:
       # The operator would take the finished Job of the old volume for that of the new one.
-      ifLost:
-      - kubectl delete jobs --namespace $namespace --selector cnpg.io/instanceName=$member
+      - if-lost kubectl delete jobs --namespace $namespace --selector cnpg.io/instanceName=$member
+      - evict-and-delete-claims
       wait: >-
         kubectl wait --namespace $namespace cluster.postgresql.cnpg.io/$object --for
         jsonpath='{.status.readyInstances}'=$size --timeout 60m

@@ -17,7 +17,6 @@ parts:
   initialPrimary: none
   restart: primary
   rule: majority
-  promotedEngines: [postgresql, redis]
   size:
     field: spec.replicas
     name: workloads.kubeblocks.io/instance
@@ -30,7 +29,8 @@ parts:
       apecloud/kubeblocks-addons, addons/postgresql/README.md, "Create"
   why: >-
     A component can be any of 35 engines, and only its image shows which one. For most, a majority
-    is the safe assumption, except for engines that keep fewer copies than members.
+    is the safe assumption, except for engines that keep fewer copies than members. For
+    PostgreSQL and Redis, any replica can be promoted.
   remedy:
     schedulerName: spec.schedulingPolicy.schedulerName
     spread: {field: "spec.componentSpecs[].schedulingPolicy.topologySpreadConstraints"}

@@ -14,7 +14,6 @@ parts:
   rule: copies
   replicationFactor: 2
   needed: 1
-  pairedByOrdinal: true
   copies:
     basis: assumed
     text: each leader has a follower
@@ -84,10 +83,6 @@ parts:
 scheduler: {none: true}
 defaultPlacement: none
 customResource: {group: redis.redis.opstreelabs.in, kind: RedisCluster, size: spec.clusterSize}
-reads:
-- {group: redis.redis.opstreelabs.in, kind: RedisCluster, plural: redisclusters}
-- {group: redis.redis.opstreelabs.in, kind: RedisReplication, plural: redisreplications}
-- {group: redis.redis.opstreelabs.in, kind: RedisSentinel, plural: redissentinels}
 verified:
   by: schema
   release: v0.26.0

@@ -116,7 +116,7 @@ impl Catalogue {
         for preset in presets {
             let first = catalogue.definitions.len();
             let definitions = preset.definitions()?;
-            catalogue.read.extend(preset.reads.iter().cloned());
+            catalogue.read.extend(super::peculiar::resources(&preset.name));
             if definitions.len() > 1 {
                 catalogue.several.push(preset.name.clone());
             }

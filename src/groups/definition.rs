@@ -211,9 +211,6 @@ pub struct Synchronous {
     /// A setting with which writes go on without them, as PATH=VALUE.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unless: Option<Str>,
-    /// The switch with which a failover needs a replica that surely has all confirmed writes.
-    #[serde(default, rename = "failoverQuorum", skip_serializing_if = "Option::is_none")]
-    pub failover_quorum: Option<Str>,
 }
 
 /// The fields for the rule `copies`, in a custom resource with the name of the cluster.

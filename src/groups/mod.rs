@@ -16,6 +16,7 @@ mod guess;
 mod membership;
 mod names;
 mod need;
+mod peculiar;
 pub mod permissions;
 mod policy;
 mod preset;

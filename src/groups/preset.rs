@@ -9,6 +9,7 @@ use super::definition::{
 };
 use super::engines::Engine;
 use super::evidence::{Verification, VerifiedBy};
+use super::peculiar;
 use super::remedy::PresetRemedy;
 use super::restart::Restart;
 use super::rule::{Rule, RuleError, RuleName};
@@ -39,9 +40,6 @@ pub struct Preset {
     #[serde(default)]
     pub helpers: Vec<PresetRemedy>,
     pub verified: Verification,
-    /// Other kinds of custom resources whose fields change a verdict.
-    #[serde(default)]
-    pub reads: Vec<ResourceKind>,
 }
 
 /// One kind of group that the operator makes.
@@ -112,13 +110,6 @@ pub struct PresetPart {
     /// resource names.
     #[serde(default, skip_serializing_if = "is_false")]
     pub coordinated: bool,
-    /// The operator makes a shard of the pods with the same ordinal. This is a guess, because
-    /// failovers can change it.
-    #[serde(default, skip_serializing_if = "is_false")]
-    pub paired_by_ordinal: bool,
-    /// The engines for which the rule is `promotion`, if the operator runs many.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub promoted_engines: Vec<Str>,
 }
 
 /// A rule for databases whose resource has a switch on.
@@ -305,7 +296,13 @@ impl Preset {
             scatter_width: None,
             copies_apart_by: part.copies_apart_by,
             copies_from: part.copies_from.clone(),
-            terms: self.terms(index, part)?,
+            terms: Terms {
+                engine: self.engine(index, part)?,
+                restart: part.restart,
+                copies: part.copies.as_ref().and_then(Copies::doubt),
+                is_coordinated: part.coordinated,
+                ..peculiar::terms(&self.name, rule)
+            },
             patience: PATIENCE_DEFAULT,
             patience_is_set: false,
             defaults: None,
@@ -322,25 +319,13 @@ impl Preset {
         Ok(definition)
     }
 
-    fn terms(&self, index: usize, part: &PresetPart) -> Result<Terms, PresetError> {
-        let promoted = part.promoted_engines.iter().map(|name| self.engine(index, name));
-        Ok(Terms {
-            engine: part.engine.as_ref().map(|name| self.engine(index, name)).transpose()?,
-            is_paired_by_ordinal: part.paired_by_ordinal,
-            promoted_engines: promoted.collect::<Result<_, _>>()?,
-            restart: part.restart,
-            copies: part.copies.as_ref().and_then(Copies::doubt),
-            is_coordinated: part.coordinated,
-            ..Terms::default()
-        })
-    }
-
-    fn engine(&self, index: usize, name: &Str) -> Result<&'static str, PresetError> {
+    fn engine(&self, index: usize, part: &PresetPart) -> Result<Option<&'static str>, PresetError> {
+        let Some(name) = &part.engine else { return Ok(None) };
         let engine = Engine::named(name).ok_or_else(|| {
             let expected = "an engine that `quorate presets` lists";
             self.invalid(format!("parts[{index}].engine"), name.clone(), expected)
         })?;
-        Ok(engine.name)
+        Ok(Some(engine.name))
     }
 
     fn size_from(&self, index: usize, part: &PresetPart) -> Result<Option<SizeField>, PresetError> {

@@ -17,6 +17,7 @@ const MEMBERS: &str = "$members";
 const RELEASE: [&str; 2] =
     ["evict-and-delete-claims", "kubectl delete --namespace $namespace pod/$pod $claims"];
 const IN_MEMBER: [&str; 2] = ["in-member ", "kubectl exec --namespace $namespace $pod "];
+const IF_LOST: &str = "if-lost ";
 
 /// What a command may name: see `docs/reference/preset-files.md`.
 pub const PLACEHOLDERS: [&str; 7] =
@@ -138,9 +139,6 @@ pub struct Replacement {
     /// The command that waits for the new member, if its pod can have another name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait: Option<Str>,
-    /// The commands that come first if the volume is lost.
-    #[serde(default, rename = "ifLost", skip_serializing_if = "Vec::is_empty")]
-    pub if_lost: Vec<Str>,
     /// The commands for when the new member is ready.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub afterwards: Vec<Str>,
@@ -163,9 +161,15 @@ pub(crate) enum ReplaceAction {
 }
 
 impl Replacement {
+    /// The commands that come first if the volume is lost.
+    pub(crate) fn if_lost(&self) -> impl Iterator<Item = &str> {
+        self.commands.iter().filter_map(|line| line.strip_prefix(IF_LOST))
+    }
+
     pub(crate) fn actions(&self) -> impl Iterator<Item = ReplaceAction> {
         let [name, exec] = IN_MEMBER;
-        self.commands.iter().map(move |line| match line.strip_prefix(name) {
+        let usual = self.commands.iter().filter(|line| !line.starts_with(IF_LOST));
+        usual.map(move |line| match line.strip_prefix(name) {
             Some(command) => ReplaceAction::InMember(format!("{exec}-- {command}")),
             None if line.starts_with(exec) => ReplaceAction::InMember(line.to_string()),
             None if RELEASE.contains(&&**line) => ReplaceAction::Release,
@@ -235,7 +239,6 @@ impl PresetRemedy {
             .commands
             .iter()
             .chain(&replace.wait)
-            .chain(&replace.if_lost)
             .chain(&replace.afterwards)
             .chain(proof)
             .find(wrong)?;

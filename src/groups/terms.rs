@@ -40,7 +40,7 @@ pub(crate) struct Terms {
     /// The pods with the same ordinal in their StatefulSets started as one shard.
     pub is_paired_by_ordinal: bool,
     /// With an image of one of these engines, any replica can be promoted.
-    pub promoted_engines: Vec<&'static str>,
+    pub promoted_engines: &'static [&'static str],
 }
 
 /// How settings change the number of members that the rule needs.

@@ -337,7 +337,8 @@ impl Procedure<'_> {
         });
         let mut commands = commands.collect::<Option<Vec<_>>>().unwrap_or_default().concat();
         let first = self.replacement().filter(|_| is_lost(self.view, pod)).into_iter();
-        let first = first.flat_map(|it| &it.if_lost).filter_map(|it| self.command(it, self.member));
+        let first =
+            first.flat_map(|it| it.if_lost()).filter_map(|it| self.command(it, self.member));
         commands.splice(..0, first.filter(|_| self.from().is_none()));
         commands.splice(..0, self.planned.rejoin.iter().flat_map(|rejoin| rejoin.before.clone()));
         if !commands.is_empty() {

@@ -10,6 +10,9 @@ use crate::groups::{
 };
 use crate::model::{Labels, PodKey, Str};
 
+/// With this switch of CloudNativePG, a failover needs a replica that has all confirmed writes.
+const FAILOVER_QUORUM: &str = "spec.postgresql.synchronous.failoverQuorum";
+
 /// The custom resources of a cluster by their names, which objects of several kinds may share.
 #[derive(Debug, Default)]
 pub(super) struct Declarations(BTreeMap<PodKey, Vec<CustomResource>>);
@@ -44,7 +47,7 @@ impl Settings {
             self.counting = Some(Counting::AtLeast(count.saturating_add(1)));
             self.facts.push(Fact::read(format!("a write waits for {count} of the replicas"), path));
         }
-        let quorum = fields.failover_quorum.as_ref().filter(|path| object.is_on(path));
+        let quorum = Some(FAILOVER_QUORUM).filter(|path| object.is_on(path));
         if let Some(((count, _), path)) = number.zip(quorum) {
             self.counting = Some(Counting::Standbys { count, is_strict: !goes_on });
             self.facts

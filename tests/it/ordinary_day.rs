@@ -245,3 +245,20 @@ fn a_dump_without_nodes_lists_its_databases_as_unknown() {
     check(&of_groups(&report, "unknown"), &["are missing"], &[]);
     assert_eq!(of_groups(&report, "serves"), json!([true]));
 }
+
+#[test]
+fn the_old_job_of_an_instance_goes_only_with_a_lost_volume() {
+    let commands = |phase: &'static str| {
+        let report = of_changed("why db/pg-2", "cnpg-together-drain", |object| {
+            if object["metadata"]["name"] == "pg-2" && object["kind"] == "Pod" {
+                object["spec"]["nodeName"] = json!("");
+                object["status"] = json!({"phase": "Pending"});
+            } else if object["metadata"]["name"] == "pg-2" {
+                object["status"]["phase"] = json!(phase);
+            }
+        });
+        report["unblock"].clone()
+    };
+    check(&commands("Lost"), &["delete jobs", "cnpg.io/instanceName=pg-2"], &["if-lost"]);
+    check(&commands("Bound"), &[], &["delete jobs"]);
+}

@@ -172,7 +172,7 @@ impl Catalogue {
 
 /// The requirement of a pod whose operator runs many engines, and promotes replicas of this one.
 fn promoted(server: &Server<'_>, base: &Definition) -> Vec<Need> {
-    let engines = &base.terms.promoted_engines;
+    let engines = base.terms.promoted_engines;
     let engine = server.software.filter(|_| !engines.is_empty()).and_then(|it| it.engine());
     let engine = engine.filter(|engine| engines.contains(&engine.name));
     let main = engine.and_then(|engine| engine.needs_of(server).into_iter().next());
