@@ -104,6 +104,10 @@ rules:
   - apiGroups: [rabbitmq.com]
     resources: [rabbitmqclusters]
     verbs: [list, watch]
+  # redis-ot
+  - apiGroups: [redis.redis.opstreelabs.in]
+    resources: [redisclusters, redisreplications, redissentinels]
+    verbs: [list, watch]
   # redis-spotahome
   - apiGroups: [databases.spotahome.com]
     resources: [redisfailovers]
@@ -143,6 +147,10 @@ rules:
   # valkey
   - apiGroups: [valkey.io]
     resources: [valkeyclusters]
+    verbs: [list, watch]
+  # victoriametrics
+  - apiGroups: [operator.victoriametrics.com]
+    resources: [vmclusters]
     verbs: [list, watch]
   # zalando-postgres
   - apiGroups: [acid.zalan.do]
