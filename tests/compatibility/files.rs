@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::{fields, json, path, read};
 
 /// The releases that have a dump, a Move, presets and a timeline.
-const RELEASES: [&str; 2] = ["e0ed4b8", "1ead4f7"];
+const RELEASES: [&str; 3] = ["e0ed4b8", "1ead4f7", "9183ded6"];
 
 /// Unpacks an archive of a release into a folder of its own.
 fn unpacked(release: &str, archive: &str, folder: &str) -> PathBuf {
@@ -55,6 +55,45 @@ fn a_dump_a_move_and_a_policy_lose_no_field() {
 }
 
 #[test]
+fn kinds_of_moves_stored_waits_and_answers_lose_no_field() {
+    for file in ["moves.yaml", "waiting.json", "answers.json"] {
+        let again = json(&format!("dump --snapshot tests/compatibility/9183ded6/{file}"));
+        let documents: Vec<Value> = serde_saphyr::from_multiple(&read("9183ded6", file)).unwrap();
+        let old = documents[0].get("items").cloned().unwrap_or_else(|| documents.into());
+        assert!(is_within(&old, &again["items"]), "{file}: {again}");
+    }
+}
+
+#[test]
+fn a_stored_wait_goes_on_where_it_was() {
+    // Two minutes after the dump. A new wait would end at 14:28.
+    const LATER: &str = r#""time":"2026-12-29T14:25"#;
+    let dump = read("9183ded6", "waiting.json").replace(r#""time":"2026-12-29T14:23"#, LATER);
+    assert!(dump.contains(LATER));
+    let file = format!("{}/9183ded6-waiting.json", env!("CARGO_TARGET_TMPDIR"));
+    fs::write(&file, dump).unwrap();
+
+    let why = json(&format!("why etcd-2 --snapshot {file} -o json")).to_string();
+    assert!(why.contains("2026-12-29T14:26:47Z"), "{why}");
+}
+
+#[test]
+fn stored_answers_decide_the_verdict() {
+    let file = "tests/compatibility/9183ded6/answers.json";
+    let report = json(&format!("--snapshot {file} --if-lost zone=c -o json"));
+    assert_eq!(report["ifLost"]["groups"][0]["group"], "shop/adjacent/masters");
+    assert_eq!(report["groups"][0]["basis"]["isAnswered"], true);
+}
+
+#[test]
+fn a_short_experiment_has_the_same_nodes_and_databases() {
+    let report = json("simulate tests/compatibility/9183ded6/short.yaml -o json");
+    let cpu = &report["utilisation"]["cpu"];
+    let found = [&report["databases"], &report["placed"], &cpu["requested"], &cpu["allocatable"]];
+    assert_eq!(found, [6, 16, 32_000, 64_000]);
+}
+
+#[test]
 fn a_dump_gets_the_same_verdict() {
     for release in RELEASES {
         let file = format!("tests/compatibility/{release}/dump.json");
@@ -68,7 +107,7 @@ fn a_dump_gets_the_same_verdict() {
 
 #[test]
 fn preset_files_are_read_and_find_their_databases() {
-    for (release, expected) in RELEASES.into_iter().zip([7, 8]) {
+    for (release, expected) in RELEASES.into_iter().zip([7, 8, 8]) {
         let file = format!("tests/compatibility/{release}/dump.json");
         let folder = unpacked(release, "inputs.tar.gz", "presets").join("config/presets");
         let mut count = 0;

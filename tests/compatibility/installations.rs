@@ -105,6 +105,12 @@ fn the_chart_with_holds_upgrades_and_keeps_its_moves() {
     check_chart_with_repair("1ead4f7");
 }
 
+#[test]
+#[ignore = "needs the control plane"]
+fn the_chart_with_waits_upgrades_and_keeps_its_moves() {
+    check_chart_with_repair("9183ded6");
+}
+
 fn check_chart_with_repair(release: &str) {
     let plane = install(
         release,

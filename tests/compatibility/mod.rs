@@ -8,6 +8,8 @@
 //! its `quorate dump --demo` wrote. The recording of 1ead4f7 has presets and the settings of holds
 //! and repair, and its program replays it without a difference. `hold.json`, `anchor.json` and
 //! `placeholder.json` are pods that its scheduler asked for, completed as a cluster stores them.
+//! The daemon of 9183ded6 wrote the wait in `waiting.json` on a real API server, and `answers.json`
+//! is its dump of a Redis Cluster that has answered.
 //! `.ci/api` writes and checks `plugin-api.txt`.
 
 mod files;
@@ -22,7 +24,7 @@ use serde_json::Value;
 
 use crate::command::{quorate, tested_presets};
 
-const RELEASES: [&str; 4] = ["1a58461", "81d88c8", "e0ed4b8", "1ead4f7"];
+const RELEASES: [&str; 5] = ["1a58461", "81d88c8", "e0ed4b8", "1ead4f7", "9183ded6"];
 
 fn path(release: &str, file: &str) -> String {
     format!("{}/tests/compatibility/{release}/{file}", env!("CARGO_MANIFEST_DIR"))
@@ -76,21 +78,27 @@ fn all_commands_and_flags_exist() {
 
 #[test]
 fn all_json_fields_exist() {
-    let commands = RELEASES.map(|release| -> BTreeMap<String, BTreeMap<String, String>> {
-        serde_saphyr::from_str(&read(release, "fields.yaml")).unwrap()
-    });
+    let mut promised: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+    for release in RELEASES {
+        let commands: BTreeMap<String, BTreeMap<String, String>> =
+            serde_saphyr::from_str(&read(release, "fields.yaml")).unwrap();
+        for (command, objects) in commands {
+            let paths = objects.iter().flat_map(|(object, names)| {
+                names.split(' ').map(|name| format!("{}.{name}", object.trim_end_matches('.')))
+            });
+            promised.entry(command).or_default().extend(paths);
+        }
+    }
+
     let mut missing = Vec::new();
-    for (command, objects) in commands.iter().flatten() {
-        let mut found = fields(&json(command), "");
+    for (command, mut paths) in promised {
+        paths = &paths - &fields(&json(&command), "");
         // The fields of a step that replaces a volume occur only with a tested procedure.
-        if command.contains("/dump.json") {
-            found.extend(fields(&json(&format!("{command} --presets {}", tested_presets())), ""));
+        if !paths.is_empty() && command.contains("/dump.json") {
+            let command = format!("{command} --presets {}", tested_presets());
+            paths = &paths - &fields(&json(&command), "");
         }
-        for (object, names) in objects {
-            let paths =
-                names.split(' ').map(|name| format!("{}.{name}", object.trim_end_matches('.')));
-            missing.extend(paths.filter(|path| !found.contains(path)).map(|path| (command, path)));
-        }
+        missing.extend(paths.into_iter().map(|path| (command.clone(), path)));
     }
     assert!(missing.is_empty(), "{missing:?}");
 }
@@ -117,7 +125,7 @@ fn all_metrics_exist() {
 
 #[test]
 fn recordings_replay_to_the_same_calls() {
-    for release in ["1a58461", "81d88c8", "1ead4f7"] {
+    for release in ["1a58461", "81d88c8", "1ead4f7", "9183ded6"] {
         let report =
             json(&format!("replay tests/compatibility/{release}/recording.jsonl --output json"));
         assert!(report["effects"] == 2 && report["divergence"].is_null(), "{release}: {report}");
