@@ -178,6 +178,20 @@ fn a_preempted_member_gets_its_node_back_when_the_preemptor_has_left() {
 }
 
 #[test]
+fn the_room_of_a_preempted_member_is_not_held_beside_its_preemptor() {
+    let mut site = local_disks();
+    let job = pod("job").scheduler_name("quorate").priority(100).node_selector(&[(HOST, "b1")]);
+    site.set(job.requests(&[("cpu", "4")]));
+    site.pass(SECOND * 3 / 2);
+
+    // The member has ended, and the other victims have not. A second hold would cost more victims.
+    assert_eq!(["db-1", "job"].map(|name| site.node_of(name)), ["", ""]);
+    let mut held = holds(&site);
+    held.retain(|hold| hold.starts_with("db-1 b1"));
+    assert_eq!(held, [""; 0]);
+}
+
+#[test]
 fn two_members_do_not_keep_the_last_place_on_a_node_from_each_other() {
     let mut site = Site::new(None);
     site.add_node(host("c1", "4"));

@@ -363,4 +363,10 @@ fn namespaces_take_turns_if_more_of_them_ask_than_there_are_placeholders() {
         served.extend(placeholders.iter().map(|pod| pod.metadata.annotations[MEMBER].clone()));
     }
     assert_eq!(served.len(), 25);
+
+    // Once each member has had its turn, the placeholders rest.
+    site.pass(10 * MINUTE);
+    site.calls.clear();
+    site.pass(30 * MINUTE);
+    assert!(!site.calls.iter().any(|op| matches!(op, Op::DeletePod { .. })), "{:?}", site.calls);
 }

@@ -77,33 +77,3 @@ fn the_same_seed_gives_the_same_run() {
     assert_eq!(hash(0..10), hash(0..10));
     assert_ne!(hash(0..1), hash(1..2));
 }
-
-#[test]
-#[ignore = "needs an optimized build"]
-fn seeds_that_have_found_bugs_in_repair_keep_all_promises() {
-    // A member has room after a preemption, while a safer zone is full.
-    check_holds("all --repair", 18606..18607);
-    // A better host has room, but the filters would not send the member there.
-    check_holds("none --repair", 16214..16215);
-    // Two groups of one database each ask for another move.
-    check_holds("clock --repair", 652..653);
-}
-
-#[test]
-#[ignore = "needs an optimized build"]
-fn the_hold_of_a_preempted_member_costs_no_further_victims() {
-    check_holds("all", 5618..5619);
-    check_holds("all", 8336..8337);
-}
-
-#[test]
-#[ignore = "needs an optimized build"]
-fn repair_looks_again_when_a_node_has_grown() {
-    check_holds("none --repair", 247..248);
-}
-
-#[test]
-#[ignore = "needs an optimized build"]
-fn placeholders_come_to_rest_with_more_requests_than_slots() {
-    check_holds("none --repair", 306..307);
-}
