@@ -1,13 +1,15 @@
-//! The package has what the program is built from, and no test data.
+//! The package has what the program is built from, and no test data. The tests reuse the libraries
+//! of the program.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-fn packaged_files() -> Vec<String> {
-    let mut list = Command::new(env!("CARGO"));
-    list.args(["package", "--list", "--allow-dirty"]).current_dir(env!("CARGO_MANIFEST_DIR"));
-    let output = list.output().unwrap();
+/// The lines that cargo prints.
+fn cargo(arguments: &[&str]) -> Vec<String> {
+    let mut command = Command::new(env!("CARGO"));
+    let output = command.args(arguments).current_dir(env!("CARGO_MANIFEST_DIR")).output().unwrap();
 
     assert!(output.status.success(), "{output:?}");
     String::from_utf8(output.stdout).unwrap().lines().map(str::to_owned).collect()
@@ -16,7 +18,7 @@ fn packaged_files() -> Vec<String> {
 #[test]
 fn the_package_has_all_embedded_files_and_no_tests() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).canonicalize().unwrap();
-    let files = packaged_files();
+    let files = cargo(&["package", "--list", "--allow-dirty"]);
     assert_eq!(files.iter().find(|file| file.split('/').any(|part| part == "tests")), None);
 
     let mut embedded = Vec::new();
@@ -32,4 +34,16 @@ fn the_package_has_all_embedded_files_and_no_tests() {
 
     embedded.retain(|path| !files.iter().any(|file| root.join(file) == *path));
     assert!(embedded.is_empty(), "add these to `include` in Cargo.toml: {embedded:?}");
+}
+
+/// Otherwise, `cargo test` after `cargo run` compiles the library and all its users again.
+#[test]
+fn the_tests_switch_on_no_feature_of_a_library_of_the_program() {
+    let libraries = |edges: &str| -> BTreeSet<String> {
+        let lines = cargo(&["tree", "--edges", edges, "--prefix=none", "--format={p} {f}"]);
+        lines.iter().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
+    };
+    let with_tests = libraries("normal,build,dev");
+    let changed: Vec<_> = libraries("normal,build").difference(&with_tests).cloned().collect();
+    assert_eq!(changed, [""; 0], "enable the features of the tests in [dependencies] too");
 }

@@ -133,7 +133,9 @@ impl Process {
 
     /// The first of these settings that the container has.
     pub fn setting(&self, names: &[&str]) -> Option<Setting<'_>> {
-        debug_assert!(names.iter().all(|name| settings::is_kept(name)), "{names:?}");
+        if cfg!(any(test, debug_assertions)) {
+            assert!(names.iter().all(|name| settings::is_kept(name)), "{names:?}");
+        }
         let found = self.settings.iter().find(|(name, _)| names.contains(&&**name));
         found.map(|(name, value)| Setting { name, value })
     }
