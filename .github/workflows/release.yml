@@ -12,7 +12,12 @@ env:
   TAG: ${{ github.ref_name }}
 
 jobs:
+  tests:
+    uses: ./.github/workflows/full.yml
+
+  # This pushes images, so it waits for the tests.
   build:
+    needs: tests
     strategy:
       matrix:
         include:

@@ -3,7 +3,7 @@
 
 use serde_json::{Value, json};
 
-use crate::control_plane::programs::Programs;
+use crate::control_plane::programs;
 use crate::control_plane::{Process, free_port};
 use crate::operator::{Operator, Scene};
 use crate::stage::{CLASS, MEMBERS, NAMESPACE, SYSTEM};
@@ -65,7 +65,7 @@ fn start(scene: &Scene<'_>) -> Vec<Process> {
         .env("OPERATOR_K8S_CLIENT_QPS_LIMIT", "500")
         .env("OPERATOR_K8S_CLIENT_BURST_LIMIT", "500")
         .env("WATCH_NAMESPACE", NAMESPACE);
-    let servers = Programs::get().command("clickhouse");
+    let servers = programs::command("clickhouse");
     vec![
         Process::start("altinity-clickhouse", operator, scene.plane.file("altinity.log")),
         Process::start("clickhouse", servers, scene.plane.file("clickhouse.log")),

@@ -5,7 +5,7 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use crate::control_plane::programs::Programs;
+use crate::control_plane::programs;
 use crate::control_plane::{ADMIN, Process, free_port};
 use crate::operator::{Operator, Scene};
 use crate::stage::{CLASS, MEMBERS, NAMESPACE, SYSTEM};
@@ -55,7 +55,7 @@ fn start(scene: &Scene<'_>) -> Vec<Process> {
         .env("OPERATOR_NAMESPACE", SYSTEM)
         .env("WEBHOOK_CERT_DIR", certificate.parent().unwrap())
         .env("OPERATOR_IMAGE_NAME", "example.com/cloudnative-pg:1");
-    let mut instances = Programs::get().command("cloudnative-pg");
+    let mut instances = programs::command("cloudnative-pg");
     instances
         .arg(format!("--kubeconfig={}", plane.kubeconfig(ADMIN).display()))
         .arg(format!("--operator={}", folder.join(name).display()));

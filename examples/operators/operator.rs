@@ -56,7 +56,7 @@ impl Operator {
         fs::write(folder.join("go.mod"), text).unwrap();
         let program = folder.join("operator");
         let package = format!("{}/{}", self.module, self.package);
-        go(&folder, &["build", "-trimpath", "-ldflags=-s -w", "-o", "operator", &package]);
+        go(&folder, &["build", "-mod=mod", "-ldflags=-s -w", "-o", "operator", &package]);
         let found = go(&folder, &["mod", "download", "-json", &requirement]);
         let found: Value = serde_json::from_str(&found).unwrap();
         (program, found["Dir"].as_str().unwrap().into())
@@ -64,12 +64,9 @@ impl Operator {
 }
 
 fn go(folder: &Path, arguments: &[&str]) -> String {
-    let output = Command::new("go")
+    let output = crate::control_plane::programs::go()
         .args(arguments)
         .current_dir(folder)
-        .env("CGO_ENABLED", "0")
-        .env("GOWORK", "off")
-        .env("GOFLAGS", "-mod=mod -buildvcs=false")
         .output()
         .expect("the operators are built with Go 1.26 or newer, which must be in PATH");
     let errors = String::from_utf8_lossy(&output.stderr);

@@ -8,7 +8,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use crate::control_plane::programs::{Programs, quorate};
+use crate::control_plane::programs::{self, quorate};
 use crate::control_plane::{ADMIN, ControlPlane};
 
 pub struct Shell {
@@ -22,8 +22,7 @@ impl Shell {
         let folder = plane.file("bin");
         fs::create_dir_all(&folder).unwrap();
         let program = folder.join("kubectl");
-        let real = Programs::get().command("kubectl");
-        let script = format!("#!/bin/sh\nexec '{}' kubectl \"$@\"\n", real.get_program().display());
+        let script = format!("#!/bin/sh\nexec {} \"$@\"\n", programs::shell_words("kubectl"));
         fs::write(&program, script).unwrap();
         fs::set_permissions(&program, fs::Permissions::from_mode(0o755)).unwrap();
         let others = std::env::var_os("PATH").unwrap_or_default();

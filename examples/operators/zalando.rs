@@ -3,7 +3,7 @@
 
 use serde_json::{Value, json};
 
-use crate::control_plane::programs::Programs;
+use crate::control_plane::programs;
 use crate::control_plane::{ADMIN, Process, free_port};
 use crate::operator::{Operator, Scene};
 use crate::stage::{CLASS, MEMBERS, NAMESPACE, SYSTEM};
@@ -52,7 +52,7 @@ fn start(scene: &Scene<'_>) -> Vec<Process> {
         .args(["-kubeburst=500", "-kubeconfig", &kubeconfig])
         .env("OPERATOR_NAMESPACE", SYSTEM)
         .env("CONFIG_MAP_NAME", format!("{SYSTEM}/{CONFIGURATION}"));
-    let mut patroni = Programs::get().command("patroni");
+    let mut patroni = programs::command("patroni");
     patroni.arg(format!("--kubeconfig={kubeconfig}"));
     vec![
         Process::start("zalando-postgres", operator, plane.file("zalando-postgres.log")),

@@ -31,6 +31,7 @@ fn json(arguments: &[&str]) -> Value {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn text_fits_80_columns_and_commands_stay_on_one_line() {
     let dumps = cases();
     assert!(dumps.len() > 20, "{}", dumps.len());

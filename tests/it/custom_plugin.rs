@@ -65,7 +65,7 @@ fn config(name: &str, max_percent: u8) -> String {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn the_plugin_filters_scores_and_binds_on_a_real_api_server() {
     let plane = borrow();
     let cluster = plane.cluster();

@@ -131,7 +131,7 @@ fn strings(list: &Value) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn only_the_unchanged_deployment_is_admitted() {
     let plane = borrow();
     let cluster = plane.cluster();
@@ -261,7 +261,7 @@ fn config_of(arguments: &[String]) -> &str {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn the_daemon_answers_the_probes_and_stops_in_time() {
     let plane = borrow();
     let manifests = Manifests::read();
@@ -297,7 +297,7 @@ fn the_daemon_answers_the_probes_and_stops_in_time() {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn the_role_has_no_unused_permissions() {
     let plane = borrow();
     let cluster = plane.cluster();

@@ -111,7 +111,7 @@ fn replay(daemon: &Daemon) -> Value {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn quorate_binds_its_pods_beside_kube_scheduler_and_the_recording_replays() {
     let plane = borrow();
     let cluster = cluster_with_nodes(&plane, 3);
@@ -166,7 +166,7 @@ fn quorate_binds_its_pods_beside_kube_scheduler_and_the_recording_replays() {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn a_pod_with_a_missing_claim_gets_a_reason_and_is_not_bound() {
     let plane = borrow();
     let cluster = cluster_with_nodes(&plane, 1);
@@ -192,7 +192,7 @@ fn a_pod_with_a_missing_claim_gets_a_reason_and_is_not_bound() {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn a_condition_that_arrives_after_the_binding_is_corrected() {
     const PODS: usize = 200;
     let plane = borrow();
@@ -223,7 +223,7 @@ fn a_condition_that_arrives_after_the_binding_is_corrected() {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn recreated_and_deleted_pods_are_bound_at_most_once() {
     let plane = borrow();
     let cluster = cluster_with_nodes(&plane, 2);
@@ -278,7 +278,7 @@ fn a_restart_of_the_api_server_and_expired_watches_do_no_harm() {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn after_a_daemon_was_killed_each_pod_is_bound_once() {
     const PODS: usize = 500;
     let plane = borrow();
@@ -322,7 +322,7 @@ fn after_a_daemon_was_killed_each_pod_is_bound_once() {
 
 /// As `quorate run 2>&1 | head -1`.
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn a_closed_log_does_not_affect_scheduling_or_shutdown() {
     let plane = borrow();
     let cluster = cluster_with_nodes(&plane, 1);

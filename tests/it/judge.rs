@@ -25,6 +25,7 @@ struct Experiment {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn what_if_agrees_with_real_databases() {
     let mut wrong = Vec::new();
     let mut count = 0;

@@ -131,7 +131,7 @@ fn kubeconfig(path: &Path) -> String {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn a_running_cluster_gives_the_same_results_as_its_dump() {
     let plane = borrow();
     fill(&plane.cluster());
@@ -167,7 +167,7 @@ fn a_running_cluster_gives_the_same_results_as_its_dump() {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn fix_asks_the_api_server_about_its_patch_and_changes_nothing() {
     let plane = borrow();
     fill(&plane.cluster());
@@ -191,7 +191,7 @@ fn fix_asks_the_api_server_about_its_patch_and_changes_nothing() {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn check_says_that_quorate_is_not_installed_or_does_not_run() {
     let plane = borrow();
     let admin = kubeconfig(&plane.kubeconfig(ADMIN));
@@ -210,7 +210,7 @@ fn check_says_that_quorate_is_not_installed_or_does_not_run() {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn a_user_without_permissions_gets_an_error_in_one_line() {
     let plane = borrow();
     let file = kubeconfig(&plane.kubeconfig(QUORATE));

@@ -1,6 +1,7 @@
 //! The only integration test binary. It tests what unit tests cannot test.
 //!
-//! Tests of the second suite are marked as ignored, with what they need. `.ci/test` runs them.
+//! Tests that need more than Rust, or much time, are marked as ignored, with what they need.
+//! `.ci/live` runs those that need Kubernetes, and `.ci/test` the others.
 
 // Tests fail by panicking, so the lints against panics do not apply.
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used)]
@@ -17,8 +18,6 @@ mod bad_input;
 #[cfg(feature = "kubernetes")]
 mod broken_cluster;
 mod cases;
-#[cfg(feature = "kubernetes")]
-mod chaos;
 #[cfg(feature = "kubernetes")]
 mod chart;
 mod check;
@@ -71,6 +70,8 @@ mod large_pods;
 mod leader_election;
 #[cfg(feature = "kubernetes")]
 mod live_cluster;
+#[cfg(feature = "kubernetes")]
+mod main_job;
 mod neighbours;
 #[cfg(feature = "kubernetes")]
 mod operators;

@@ -53,7 +53,7 @@ fn fill(cluster: &Cluster) {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn a_database_gets_three_hosts_and_stops_no_other() {
     let plane = borrow();
     let cluster = plane.cluster();

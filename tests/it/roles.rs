@@ -51,6 +51,7 @@ fn kinds(plan: &Value) -> Vec<&str> {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn with_answers_exactly_the_outages_are_named_that_have_stopped_writes() {
     for (case, expected) in CLUSTERS {
         let stops = |zone: &char| {

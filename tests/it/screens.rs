@@ -173,6 +173,7 @@ fn databases_are_selected_by_name_or_by_labels() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn yaml_has_the_same_values_as_json() {
     let commands = ["audit", "plan", "why", "fix queue", "what-if drain b1", "check", "simulate"];
     let lines = commands.iter().map(|command| format!("{command} --demo"));
@@ -226,6 +227,7 @@ fn endless_files_are_refused() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn thousands_of_replicas_take_seconds() {
     // Without optimization, it takes 12 seconds of CPU time. Work for each pair would take minutes.
     let line =

@@ -175,6 +175,7 @@ fn many_shards_share_few_pairs_of_hosts_and_their_primaries_are_spread() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_search_that_is_too_large_is_rejected_in_one_line() {
     let arguments = ["simulate", "simulations/vitess-750", "--compare", "exact"];
     let output = quorate(&arguments);

@@ -12,7 +12,7 @@ pub const ZONES: [&str; 3] = ["zone-a", "zone-b", "zone-c"];
 pub const STAND_IN: &str = "stand-in.quorate.dev";
 /// For classes without a provisioner.
 pub const BY_HAND: &str = "kubernetes.io/no-provisioner";
-const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
+pub const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
 
 /// Creates this many nodes in each of three zones: `zone-a-0` and so on.
 pub fn create_zones(cluster: &Cluster, nodes_per_zone: usize) {
@@ -65,10 +65,14 @@ pub fn create_claim(cluster: &Cluster, namespace: &str, name: &str, class: &str)
     cluster.apply(&claim.to_string());
 }
 
-/// A volume that only nodes with this label can reach.
 pub fn create_volume(cluster: &Cluster, name: &str, class: &str, key: &str, value: &str) {
+    cluster.apply(&volume(name, class, key, value).to_string());
+}
+
+/// A volume that only nodes with this label can reach.
+pub fn volume(name: &str, class: &str, key: &str, value: &str) -> Value {
     let expression = json!({"key": key, "operator": "In", "values": [value]});
-    let volume = json!({
+    json!({
         "apiVersion": "v1", "kind": "PersistentVolume",
         "metadata": {"name": name},
         "spec": {
@@ -79,8 +83,7 @@ pub fn create_volume(cluster: &Cluster, name: &str, class: &str, key: &str, valu
             "nodeAffinity":
                 {"required": {"nodeSelectorTerms": [{"matchExpressions": [expression]}]}},
         },
-    });
-    cluster.apply(&volume.to_string());
+    })
 }
 
 /// A volume of a pod that uses a claim.

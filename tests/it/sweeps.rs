@@ -36,6 +36,7 @@ fn merge_error(name: &str, logs: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_run_of_a_sweep_is_the_simulation_with_its_seed() {
     let report: Value = serde_json::from_str(&sweep(&["-o", "json"])).unwrap();
     let runs = report["runs"].as_array().unwrap();

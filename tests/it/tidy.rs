@@ -1,5 +1,6 @@
 //! House rules that a machine can check: imports, sizes and words.
 
+mod closures;
 mod cycles;
 
 use std::fs;
@@ -63,8 +64,10 @@ const EMPTY_WORDS: &[&str] = &["util", "utils", "helper", "helpers", "manager", 
 /// Marks of unfinished work.
 const UNFINISHED: &[&str] = &["TODO", "FIXME", "XXX", "#[ignore", "todo!", "unimplemented!"];
 
-/// The only reasons to ignore a test. These tests are the second suite, which `.ci/test` runs.
+/// The only reasons to ignore a test. The gate runs the tests with the first one, and `.ci/test` all
+/// others.
 const IGNORED: &[&str] = &[
+    "#[ignore = \"needs Kubernetes\"]",
     "#[ignore = \"needs the control plane\"]",
     "#[ignore = \"needs an optimized build\"]",
     "#[ignore = \"needs a minute\"]",

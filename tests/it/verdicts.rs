@@ -131,6 +131,7 @@ fn a_drain_shows_that_the_operator_first_replaces_the_primary() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn several_failures_are_separated_by_commas_or_spaces() {
     let audit = ["--snapshot", DEMO, "--if-lost"];
     let lose = ["--snapshot", DEMO, "what-if", "lose"];

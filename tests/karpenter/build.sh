@@ -6,9 +6,9 @@ control_plane=$(realpath "$(dirname "$0")/../control-plane")
 module=sigs.k8s.io/karpenter
 version=v1.14.1
 
-export CGO_ENABLED=0 GOWORK=off
-build() { go build -trimpath -buildvcs=false "$@"; }
-version_of() { go list -C "$control_plane" -m -f '{{.Version}}' "$1"; }
+go=$control_plane/../go
+build() { "$go" build "$@"; }
+version_of() { "$go" list -C "$control_plane" -m -f '{{.Version}}' "$1"; }
 
 echo "Building the control plane and Karpenter $version. The first time, this takes long." >&2
 mkdir -p "$tools/module"
@@ -21,9 +21,9 @@ build -o "$tools/control-plane" \
 cd "$tools/module"
 cp "$control_plane"/go.{mod,sum} .
 gnostic=github.com/google/gnostic-models
-go mod edit -require=$module@$version -require=sigs.k8s.io/controller-runtime@v0.25.0 \
+"$go" mod edit -require=$module@$version -require=sigs.k8s.io/controller-runtime@v0.25.0 \
   -replace="$gnostic=$gnostic@$(version_of $gnostic)"
 build -mod=mod -o "$tools/karpenter" -ldflags="-s -w" $module/kwok
 
-sources=$(go list -m -f '{{.Dir}}' $module)
+sources=$("$go" list -m -f '{{.Dir}}' $module)
 install -D --mode=644 --target-directory="$tools/crds" "$sources"/{pkg,kwok}/apis/crds/*.yaml

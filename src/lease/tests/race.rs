@@ -327,6 +327,7 @@ fn two_candidates_never_write_at_the_same_time() {
 }
 
 #[test]
+#[ignore = "needs a minute"]
 fn clocks_with_too_different_speeds_break_the_election() {
     assert!(violations(SEEDS, 0.5..2.0) > 0, "the check finds nothing");
 }

@@ -14,7 +14,7 @@ use kube::api::{Api, ListParams, WatchEvent, WatchParams};
 use serde_json::{Value, json};
 
 use crate::command::tested_presets;
-use crate::control_plane::programs::Programs;
+use crate::control_plane::programs;
 use crate::control_plane::{
     ADMIN, Cluster, ControlPlane, Options, Process, block_on, node, pod, wait_for,
 };
@@ -255,15 +255,14 @@ impl BreakableCluster {
 
 /// Puts `kubectl` into the folder `bin`. Before a dry run, it runs the file `hook` once.
 fn write_kubectl(plane: &ControlPlane) {
-    let program = Programs::get().command("kubectl").get_program().to_owned();
     let script = format!(
         "#!/bin/sh\n\
          hook='{}'\n\
          case \"$*\" in *dryRun*) test -f \"$hook\" && mv \"$hook\" \"$hook.sh\" && \
          sh \"$hook.sh\" < /dev/null;; esac\n\
-         exec '{}' kubectl \"$@\"\n",
+         exec {} \"$@\"\n",
         plane.file("hook").display(),
-        program.display()
+        programs::shell_words("kubectl")
     );
     let path = plane.file("bin/kubectl");
 

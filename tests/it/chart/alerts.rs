@@ -63,7 +63,7 @@ fn the_tests_of_the_alerts_use_existing_metrics() {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn the_alerts_watch_the_lease_of_the_release() {
     let objects = objects(&[
         "image.repository=\"quorate\"",
@@ -77,7 +77,7 @@ fn the_alerts_watch_the_lease_of_the_release() {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn the_links_to_runbooks_start_with_the_base_url() {
     let check = |base: &str, expected: &str| {
         let monitoring = format!(r#"monitoring={{"alerts": true, "runbookBaseUrl": "{base}"}}"#);

@@ -12,7 +12,7 @@ const ZONE: &str = "topology.kubernetes.io/zone";
 const DEFAULTS: &str = "/apis/quorate.dev/v1alpha1/clusterplacementpolicies/quorate-defaults";
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn the_policy_has_only_the_values_that_are_set() {
     let check = |value: &str, expected: Option<Value>| {
         let objects = objects(&["image.repository=\"quorate\"", value]);

@@ -33,7 +33,7 @@ pub fn hold(name: &str, until: &str) -> Pod {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn pods_can_be_created_only_in_the_namespace_of_holds() {
     let check = |values: &[&str], flags: &[&str], namespaces: &[&str]| {
         let objects = objects(&[&["image.repository=\"quorate\""], values].concat());
@@ -61,7 +61,7 @@ fn pods_can_be_created_only_in_the_namespace_of_holds() {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn check_says_why_holds_are_not_possible() {
     let plane = ControlPlane::start(Options::default());
     let cluster = plane.cluster();
@@ -104,7 +104,7 @@ fn check_says_why_holds_are_not_possible() {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn check_names_leftover_holds_and_its_command_removes_only_them() {
     let plane = ControlPlane::start(Options::default());
     let cluster = plane.cluster();

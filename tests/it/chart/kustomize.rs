@@ -11,7 +11,7 @@ const VALUES: [&str; 2] = ["image.repository=\"quorate\"", "existingConfigMap=\"
 const HOOKS: [&str; 2] = ["lease.yaml", "tests/configuration.yaml"];
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn the_kustomization_has_the_objects_of_the_chart() {
     let mut files: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for (source, manifest) in render(&VALUES) {

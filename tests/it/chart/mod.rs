@@ -1,5 +1,4 @@
-//! Tests the Helm chart in `deploy/chart` with the real Helm, which is one of the programs of
-//! `tests/control-plane`.
+//! Tests the Helm chart in `deploy/chart` with the real Helm.
 
 mod alerts;
 mod defaults;
@@ -22,7 +21,7 @@ use std::process::{Command, Output};
 use serde_json::{Value, json};
 
 use crate::control_plane::Cluster;
-use crate::control_plane::programs::{Programs, target};
+use crate::control_plane::programs::{self, target};
 
 const CHART: &str = "deploy/chart";
 const NAMESPACE: &str = "quorate-system";
@@ -34,7 +33,7 @@ const UPDATE: &str = "QUORATE_TEST_UPDATE";
 
 /// Helm in the root folder of the repository, without the settings of the user.
 fn helm(arguments: &[&str]) -> Command {
-    let mut command = Programs::get().command("helm");
+    let mut command = programs::command("helm");
     command.args(arguments).current_dir(env!("CARGO_MANIFEST_DIR")).env_remove("KUBECONFIG");
     for folder in ["HELM_CACHE_HOME", "HELM_CONFIG_HOME", "HELM_DATA_HOME"] {
         command.env(folder, target().join("control-plane/helm"));
@@ -62,7 +61,9 @@ fn render(values: &[&str]) -> Vec<(String, String)> {
     let with_source = documents.map(|document| {
         let (source, manifest) = document.split_once('\n').unwrap();
         let source = source.strip_prefix("# Source: quorate/templates/");
-        (source.unwrap_or_else(|| panic!("{document}")).to_owned(), manifest.to_owned())
+        // Releases of Helm differ in the empty lines at the end.
+        let manifest = format!("{}\n", manifest.trim_end());
+        (source.unwrap_or_else(|| panic!("{document}")).to_owned(), manifest)
     });
     with_source.collect()
 }
@@ -109,6 +110,6 @@ fn check_generated(path: &str, expected: &str) {
     assert!(
         found == expected,
         "{path} is not up to date. Run this:\n\
-        {UPDATE}=1 cargo test --test it chart -- --include-ignored"
+        {UPDATE}=1 .ci/live chart::"
     );
 }

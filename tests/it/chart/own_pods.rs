@@ -15,7 +15,7 @@ fn policy(values: &[&str]) -> Option<Value> {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn the_values_become_flags() {
     let values = json!({
         "image": "a'b\",c]#\\", "labels": {"example.com/team": "no", "empty": ""},
@@ -34,7 +34,7 @@ fn the_values_become_flags() {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn wrong_values_are_refused() {
     let check = |values: &[&str], expected: &str| {
         let error = String::from_utf8(template(&[&[IMAGE], values].concat()).stderr).unwrap();
@@ -48,7 +48,7 @@ fn wrong_values_are_refused() {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn the_policy_exists_where_it_is_needed_and_supported() {
     assert!(policy(&["ownPods=null", "repair=null", "extraArgs=null"]).is_some());
     assert!(policy(&["holds.enabled=false", "repair.enabled=true"]).is_some());
@@ -64,7 +64,7 @@ fn the_policy_exists_where_it_is_needed_and_supported() {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn the_policy_has_the_images_of_values_and_extra_arguments_as_text() {
     let values = [
         r#"ownPods.image="a'\"]+[\\""#,
@@ -89,7 +89,7 @@ fn pod_of(file: &Value, case: &Value) -> Value {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn the_account_can_create_only_holds_placeholders_and_anchors() {
     let plane = ControlPlane::start(Options::default());
     let release = format!("quorate {CHART} --namespace {NAMESPACE} --create-namespace");

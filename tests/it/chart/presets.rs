@@ -38,7 +38,7 @@ fn the_chart_has_the_policies_and_permissions_of_the_presets() {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn the_chart_creates_what_the_commands_print() {
     check(&["presets", "admission"], &["admission={\"enabled\": true}"]);
     check(
@@ -69,7 +69,7 @@ fn check(command: &[&str], values: &[&str]) {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn the_scheduler_and_the_audit_load_the_presets_of_the_user() {
     let text = "name: own\ntitle: '{{ Own }}'\n";
     let presets = format!("presets={}", json!({"own": text}));

@@ -1,5 +1,4 @@
-//! Tests the alerts and the dashboard with promtool, the test tool of Prometheus. Go builds it from
-//! the module in `tests/promtool`.
+//! Tests the alerts and the dashboard with promtool, the test tool of Prometheus.
 
 use std::fs;
 use std::path::Path;
@@ -7,25 +6,21 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use crate::control_plane::programs::assert_second_suite;
+use crate::control_plane::programs::assert_may_use_programs;
 
 /// Long enough for every alert.
 const MINUTES: usize = 60;
 /// No call fails in a test that works.
 const FAILED_CALL: &str = "quorate_calls_total{call=\"bind\",outcome=\"unknown\"} 1";
 
-/// Runs promtool in its folder.
+/// Runs promtool in the folder of its tests.
 fn promtool(arguments: &[&str]) {
-    assert_second_suite();
-    let output = Command::new("go")
-        .args(["tool", "promtool"])
+    assert_may_use_programs();
+    let output = Command::new("promtool")
         .args(arguments)
         .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/promtool"))
-        // Leaves out the clients of all clouds.
-        .env("GOFLAGS", "-tags=remove_all_sd")
-        .env("GOWORK", "off")
         .output()
-        .unwrap_or_else(|error| panic!("failed to run go: {error}"));
+        .unwrap_or_else(|error| panic!("failed to run promtool, which .ci/test installs: {error}"));
     let text = [output.stdout, output.stderr].concat();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&text));
 }

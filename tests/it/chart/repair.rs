@@ -11,7 +11,7 @@ const IMAGE: &str = "image.repository=\"quorate\"";
 const ENABLED: &str = "repair.enabled=true";
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn the_overlay_has_the_objects_of_the_chart() {
     let manifests = render(&[IMAGE, ENABLED]).into_iter();
     let manifests = manifests.filter(|(source, _)| source == "repair.yaml").map(|(_, text)| text);
@@ -21,7 +21,7 @@ fn the_overlay_has_the_objects_of_the_chart() {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn each_mode_gets_only_its_flags_and_permissions() {
     let check = |values: &[&str], flags: &[&str], resources: &[&str]| {
         let objects = objects(&[&[IMAGE], values].concat());
@@ -77,7 +77,7 @@ fn flags_that_make_no_sense_are_refused() {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn check_names_what_repair_lacks() {
     let plane = ControlPlane::start(Options::default());
     let cluster = plane.cluster();

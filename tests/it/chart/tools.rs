@@ -8,11 +8,11 @@ use std::process::Command;
 use serde_json::Value;
 
 use super::{NAMESPACE, objects};
-use crate::control_plane::programs::Programs;
+use crate::control_plane::programs;
 
 /// The manifests of a kustomization.
 fn kustomize(folder: &Path) -> String {
-    let output = Programs::get().command("kubectl").arg("kustomize").arg(folder).output().unwrap();
+    let output = programs::command("kubectl").arg("kustomize").arg(folder).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8(output.stdout).unwrap()
 }
@@ -23,7 +23,7 @@ fn documents(text: &str) -> BTreeSet<String> {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn the_overlay_changes_only_the_namespace_of_the_scheduler() {
     let copy = Path::new(env!("CARGO_TARGET_TMPDIR")).join("namespace-overlay");
     fs::create_dir_all(&copy).unwrap();
@@ -42,7 +42,7 @@ fn the_overlay_changes_only_the_namespace_of_the_scheduler() {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn the_hook_that_blocks_argo_cd_can_be_turned_off() {
     for (value, expected) in [("true", 1), ("null", 1), ("false", 0)] {
         let objects = objects(&["image.repository=\"quorate\"", &format!("leaseHook={value}")]);

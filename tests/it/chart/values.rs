@@ -25,7 +25,7 @@ fn read(name: &str) -> String {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn helm_lint_finds_nothing() {
     let output = helm(&["lint", "--strict", CHART, "--set", super::IMAGE]).output().unwrap();
     let text = String::from_utf8(output.stdout).unwrap();
@@ -69,7 +69,7 @@ fn compare(path: &str, value: &Value, schema: &Value, wrong: &mut Vec<String>) {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn wrong_values_are_rejected_with_a_helpful_message() {
     let check = |values: &[&str], expected: &str| {
         let output = template(values);
@@ -110,7 +110,7 @@ fn wrong_values_are_rejected_with_a_helpful_message() {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn a_value_without_an_effect_is_an_error_that_names_what_it_needs() {
     let needs = [
         (r#"shadow.schedulers=["other"]"#, "shadow.enabled"),
@@ -153,7 +153,7 @@ fn a_value_without_an_effect_is_an_error_that_names_what_it_needs() {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn digest_affinity_and_extra_arguments_reach_the_pods() {
     let digest = format!("sha256:{}", "0a".repeat(32));
     let extra = ["--seed=7", "--log-level=a=debug,b: [c] #\"d\""];
@@ -175,7 +175,7 @@ fn digest_affinity_and_extra_arguments_reach_the_pods() {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn the_configuration_is_the_shipped_one() {
     let effective = |path: &str| {
         let output = quorate(&["check-config", "--output=json", path]);
@@ -190,7 +190,7 @@ fn the_configuration_is_the_shipped_one() {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn a_changed_configuration_restarts_the_pods() {
     let annotations = |values: &[&str]| {
         let objects = objects(&[&[IMAGE], values].concat());
@@ -203,7 +203,7 @@ fn a_changed_configuration_restarts_the_pods() {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn the_audit_may_list_exactly_what_it_reads() {
     let objects = objects(&ALL);
     let role = objects.iter().find(|object| {
@@ -221,7 +221,7 @@ fn the_audit_may_list_exactly_what_it_reads() {
 }
 
 #[test]
-#[ignore = "needs the control plane"]
+#[ignore = "needs Kubernetes"]
 fn the_webhooks_can_be_reached_on_eks_and_are_left_alone_by_aks() {
     let webhooks = ["webhook.enabled=true", "evictionGuard.enabled=true"];
     let objects = objects(&[IMAGE, webhooks[0], webhooks[1], "extensions.hostNetwork=true"]);

@@ -8,17 +8,17 @@ use k8s_openapi::api::core::v1::Pod;
 use serde_json::{Value, json};
 
 use crate::command::quorate;
-use crate::control_plane::programs::Programs;
+use crate::control_plane::programs;
 use crate::control_plane::{ADMIN, ControlPlane, Signal, borrow, node, pod};
 
 pub const SOON: Duration = Duration::from_secs(60);
 
 /// Runs a line in a shell, in the repository. `kubectl` and `helm` reach this control plane.
 pub fn try_shell(plane: &ControlPlane, line: &str) -> Output {
-    let programs = r#"kubectl() { "$0" kubectl "$@"; }; helm() { "$0" helm "$@"; }"#;
+    let [kubectl, helm] = ["kubectl", "helm"].map(programs::shell_words);
+    let functions = format!(r#"kubectl() {{ {kubectl} "$@"; }}; helm() {{ {helm} "$@"; }}"#);
     Command::new("sh")
-        .args(["-c", &format!("{programs}; {line}")])
-        .arg(Programs::get().command("kubectl").get_program())
+        .args(["-c", &format!("{functions}; {line}")])
         .env("KUBECONFIG", plane.kubeconfig(ADMIN))
         .env("HOME", plane.file("home"))
         .current_dir(env!("CARGO_MANIFEST_DIR"))

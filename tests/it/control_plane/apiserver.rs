@@ -9,7 +9,7 @@ use serde_json::json;
 use super::audit;
 use super::cluster::Cluster;
 use super::process::Process;
-use super::programs::Programs;
+use super::programs;
 use super::{ADMIN, Options, Ports, User, wait_for};
 
 const READY_SECONDS_MAX: u64 = 120;
@@ -85,7 +85,7 @@ pub fn certificates(directory: &Path) -> PathBuf {
 }
 
 fn run(directory: &Path, flags: &[String], starts: u32) -> Process {
-    let mut command = Programs::get().command("kube-apiserver");
+    let mut command = programs::command("kube-apiserver");
     command.args(flags);
     let log = directory.join(format!("kube-apiserver-{starts}.log"));
     Process::start("kube-apiserver", command, log)

@@ -76,7 +76,8 @@ fn is_running(pod: &Pod) -> bool {
     phase == Some("Running") && pod.metadata.deletion_timestamp.is_none()
 }
 
-fn is_refused(pod: &Pod) -> bool {
+/// Whether a scheduler has found no node for the pod.
+pub fn is_refused(pod: &Pod) -> bool {
     let mut conditions = pod.status.iter().flat_map(|status| status.conditions.iter().flatten());
     conditions.any(|condition| condition.reason.as_deref() == Some("Unschedulable"))
 }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::process::{Process, Signal};
-use super::programs::Programs;
+use super::programs;
 use super::{Ports, wait_for};
 
 /// `/registry/` and the first key after it, in base64 for etcd's JSON API.
@@ -119,7 +119,7 @@ fn run(directory: &Path, ports: Ports, starts: u32) -> Process {
     let url = |port: u16| format!("http://127.0.0.1:{port}");
     let client = url(ports.etcd);
     let peer = url(ports.etcd_peer);
-    let mut command = Programs::get().command("etcd");
+    let mut command = programs::command("etcd");
     command.arg(format!("--data-dir={}", directory.join("etcd").display()));
     command.arg(format!("--listen-client-urls={client}"));
     command.arg(format!("--advertise-client-urls={client}"));

@@ -36,7 +36,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-pub use applications::Application;
+pub use applications::{Application, is_refused};
 pub use audit::AuditEntry;
 pub use cluster::{Cluster, block_on};
 pub use endpoints::{free_port, get};
@@ -49,7 +49,6 @@ pub use programs::KUBERNETES_VERSION;
 
 use apiserver::ApiServer;
 use etcd::Etcd;
-use programs::Programs;
 use workspace::{Ports, Workspace};
 
 /// The user of the test code, with all permissions.
@@ -202,7 +201,7 @@ impl ControlPlane {
     pub fn start_scheduler_with(&self, config: &Value, flags: &[&str]) -> Process {
         let path = self.file("kube-scheduler.json");
         fs::write(&path, config.to_string()).unwrap();
-        let mut command = Programs::get().command("kube-scheduler");
+        let mut command = programs::command("kube-scheduler");
         command.arg(format!("--config={}", path.display())).args(flags);
         let log = self.workspace.new_log("kube-scheduler");
         Process::start("kube-scheduler", command, log)
@@ -228,13 +227,24 @@ impl ControlPlane {
 
     /// Starts the controllers with flags, such as `--failures`.
     pub fn start_controllers_with(&self, flags: &[&str]) -> Process {
-        let mut command = Programs::get().command("controllers");
+        let mut command = programs::command("controllers");
         command.args(flags);
         command.arg(format!("--kubeconfig={}", self.kubeconfig(CONTROLLERS).display()));
         let log = self.workspace.new_log("controllers");
         let mut process = Process::start("controllers", command, log);
         process.wait_for_line("The controllers run.", Duration::from_secs(30));
         process
+    }
+
+    /// Starts the released kube-controller-manager with the controllers of StatefulSets, volumes and
+    /// quotas. There are no kubelets and no provisioner.
+    pub fn start_controller_manager(&self) -> Process {
+        let mut command = programs::command("kube-controller-manager");
+        command.arg(format!("--kubeconfig={}", self.kubeconfig(CONTROLLERS).display()));
+        command.arg("--controllers=statefulset,persistentvolume-binder,resourcequota");
+        command.args(["--leader-elect=false", "--secure-port=0"]);
+        let log = self.workspace.new_log("kube-controller-manager");
+        Process::start("kube-controller-manager", command, log)
     }
 
     /// Runs `quorate` with these arguments. The environment variable KUBECONFIG has the kubeconfig

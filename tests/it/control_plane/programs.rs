@@ -1,4 +1,4 @@
-//! The programs of the control plane, which are built from `tests/control-plane` if necessary.
+//! The programs of the control plane: released ones, or those built from `tests/control-plane`.
 
 use std::fs::{self, File};
 use std::io::Write;
@@ -19,54 +19,57 @@ const GO_NEEDED: &str = "the integration tests run a real control plane, which t
     tests/control-plane with Go 1.26 or newer; run .ci/test, which installs it, or make sure \
     that `go` is in PATH (a Go from 1.21 on fetches the release that it needs by itself)";
 
-/// The folder with the programs.
-#[derive(Debug)]
-pub struct Programs {
-    built: PathBuf,
-    assets: Option<PathBuf>,
-}
+/// If this variable is set, a test fails instead of using a program that Go has to compile.
+const WITHOUT_GO: &str = "QUORATE_TEST_WITHOUT_GO";
 
-impl Programs {
-    /// Returns the programs. Builds them first, unless an earlier build is up to date. All test
-    /// processes share one build.
-    pub fn get() -> &'static Self {
-        static PROGRAMS: OnceLock<Programs> = OnceLock::new();
-        assert_second_suite();
-        PROGRAMS.get_or_init(|| Self {
-            built: build(&target().join("control-plane")),
-            assets: std::env::var_os("KUBEBUILDER_ASSETS").map(PathBuf::from),
-        })
-    }
-
-    /// The command to run `name`, without flags. If KUBEBUILDER_ASSETS is set, kube-apiserver
-    /// comes from this folder, and so do etcd and kube-scheduler if they are there.
-    pub fn command(&self, name: &str) -> Command {
-        let replaceable = ["etcd", "kube-apiserver", "kube-scheduler"].contains(&name);
-        if let Some(assets) = self.assets.as_ref().filter(|_| replaceable) {
-            let program = assets.join(name);
-            if program.is_file() {
-                return Command::new(program);
-            }
-            let is_missing = name == "kube-apiserver";
-            assert!(!is_missing, "KUBEBUILDER_ASSETS is set but there is no {}", program.display());
+/// The command to run `name`, without flags: the program of this name in KUBEBUILDER_ASSETS, or
+/// else the one that is built from `tests/control-plane`.
+pub fn command(name: &str) -> Command {
+    assert_may_use_programs();
+    if let Some(assets) = std::env::var_os("KUBEBUILDER_ASSETS") {
+        let program = Path::new(&assets).join(name);
+        if program.is_file() {
+            return Command::new(program);
         }
-        let mut command = Command::new(&self.built);
-        command.arg(name);
-        command
+        let is_missing = name == "kube-apiserver";
+        assert!(!is_missing, "KUBEBUILDER_ASSETS is set but there is no {}", program.display());
     }
+    assert!(
+        std::env::var_os(WITHOUT_GO).is_none(),
+        "the gate has no {name}: mark this test as ignored with the reason \"needs the control \
+        plane\", so that it runs in .ci/test"
+    );
+
+    // All test processes share one build.
+    static BUILT: OnceLock<PathBuf> = OnceLock::new();
+    let mut command = Command::new(BUILT.get_or_init(|| build(&target().join("control-plane"))));
+    command.arg(name);
+    command
 }
 
-/// Fails a test that uses a Go program although plain `cargo test` runs it. Examples and benchmarks
-/// share this code, and can always use the programs.
-pub fn assert_second_suite() {
+/// The same as [`command`], as words for a shell.
+pub fn shell_words(name: &str) -> String {
+    let command = command(name);
+    let words = std::iter::once(command.get_program()).chain(command.get_args());
+    shlex::try_join(words.map(|word| word.to_str().unwrap())).unwrap()
+}
+
+/// Fails a test that uses another program although plain `cargo test` runs it. Examples and
+/// benchmarks share this code, and can always use the programs.
+pub fn assert_may_use_programs() {
     let is_test = env!("CARGO_CRATE_NAME") == "it";
     let runs_ignored =
         std::env::args().any(|flag| flag == "--ignored" || flag == "--include-ignored");
     assert!(
         !is_test || runs_ignored,
-        "this test needs Go, which plain `cargo test` must not need: mark it as ignored with the \
-        reason \"needs the control plane\", and run it with `-- --include-ignored`"
+        "plain `cargo test` must need only Rust: mark this test as ignored with the reason \
+        \"needs Kubernetes\", and run it with .ci/live"
     );
+}
+
+/// Go with the flags of all Go programs of the tests, so that they share compiled packages.
+pub fn go() -> Command {
+    Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/go"))
 }
 
 /// The target directory of cargo. Examples do not get its path, but they are inside it.
@@ -142,20 +145,11 @@ fn with_progress(work: impl FnOnce()) {
 fn compile(sources: &Path, output: &Path) {
     let set = |module: &str| format!("-X {module}/version.gitVersion={KUBERNETES_VERSION}");
     let flags = ["k8s.io/component-base", "k8s.io/client-go/pkg"].map(set).join(" ");
-    let built = Command::new("go")
-        .args([
-            "build",
-            "-trimpath",
-            "-buildvcs=false",
-            "-ldflags",
-            &format!("-s -w {flags}"),
-            "-o",
-        ])
+    let built = go()
+        .args(["build", "-ldflags", &format!("-s -w {flags}"), "-o"])
         .arg(output)
         .arg(".")
         .current_dir(sources)
-        .env("CGO_ENABLED", "0")
-        .env("GOWORK", "off")
         .output()
         .unwrap_or_else(|e| panic!("failed to run go: {e}; {GO_NEEDED}"));
     let errors = String::from_utf8_lossy(&built.stderr);

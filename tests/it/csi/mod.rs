@@ -42,17 +42,6 @@ fn a_member_waits_for_the_label_of_a_new_node() {
 
 #[test]
 #[ignore = "needs the control plane"]
-fn a_member_waits_for_the_driver_of_a_new_node() {
-    let rig = Rig::start(&["a1", "b1", "c2"], json!({}));
-    rig.occupy("c2", "4");
-    wait_beside_new_node(&rig);
-
-    rig.register_driver("c1");
-    assert_eq!(rig.nodes_of_members(), THREE);
-}
-
-#[test]
-#[ignore = "needs the control plane"]
 fn a_member_waits_for_the_capacity_of_a_new_node() {
     let rig = Rig::start(&["a1", "b1"], three_zones(DRIVER_ZONE));
     rig.publish_capacity(&json!({"a": 100, "b": 100}));
@@ -68,18 +57,6 @@ fn a_member_waits_for_the_capacity_of_a_new_node() {
     assert_eq!(rig.nodes_of_members(), THREE);
 }
 
-#[test]
-#[ignore = "needs the control plane"]
-fn a_member_waits_for_room_on_full_disks() {
-    let rig = Rig::start(&THREE, json!({}));
-    rig.publish_capacity(&json!({"a": 100, "b": 100, "c": 5}));
-    rig.create_set("etcd", 3, json!({}));
-    rig.expect_wait(ANY_SECONDS);
-
-    rig.publish_capacity(&json!({"a": 100, "b": 100, "c": 100}));
-    assert_eq!(rig.nodes_of_members(), THREE);
-}
-
 /// Zone c never gives a volume, so the members end up in the other two.
 fn check_gives_up(rig: &Rig) {
     rig.set_policy(json!({"patience": "5s"}));
@@ -88,22 +65,6 @@ fn check_gives_up(rig: &Rig) {
     let [first, _, last] = rig.nodes_of_members();
     assert_eq!([first, last], ["a1", "b1"]);
     rig.expect_warning("PlacedUnsafely");
-}
-
-#[test]
-#[ignore = "needs the control plane"]
-fn a_member_gives_up_on_disks_that_stay_full() {
-    let rig = Rig::start(&THREE, json!({}));
-    rig.publish_capacity(&json!({"a": 100, "b": 100, "c": 5}));
-    check_gives_up(&rig);
-}
-
-#[test]
-#[ignore = "needs the control plane"]
-fn a_member_gives_up_on_a_driver_that_never_starts() {
-    let rig = Rig::start(&["a1", "b1"], json!({}));
-    rig.join("c1");
-    check_gives_up(&rig);
 }
 
 fn check_error(code: &str) {

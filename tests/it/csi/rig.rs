@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use crate::command::quorate;
 use crate::control_plane::cluster::from_json;
-use crate::control_plane::programs::target;
+use crate::control_plane::programs::{go, target};
 use crate::control_plane::{
     ADMIN, CONTROLLERS, Cluster, ControlPlane, Options, Process, node, pod, wait_for,
 };
@@ -30,12 +30,11 @@ const BIND_TIMEOUT_SECONDS: u32 = 10;
 /// The folder with both programs. Go links them only if they are out of date.
 static PROGRAMS: LazyLock<PathBuf> = LazyLock::new(|| {
     let folder = target().join("csi/");
-    let output = Command::new("go")
-        .args(["build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o"])
+    let output = go()
+        .args(["build", "-ldflags=-s -w", "-o"])
         .arg(&folder)
         .args([".", "tool"])
         .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/csi"))
-        .envs([("CGO_ENABLED", "0"), ("GOWORK", "off")])
         .output()
         .unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));

@@ -51,6 +51,7 @@ fn check_placement(sets: &[Set], apart: &[&[&str]], seeds: u64) {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_new_redis_cluster_of_six_survives_each_zone() {
     let masters = ["kv-0", "kv-1", "kv-2"];
     let apart = [&masters[..], &["kv-0", "kv-4"], &["kv-1", "kv-5"], &["kv-2", "kv-3"]];

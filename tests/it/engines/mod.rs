@@ -77,6 +77,7 @@ fn an_arbiter_confirms_no_write() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn copies_can_be_on_any_servers_unless_the_database_knows_racks() {
     let kafka = |zones| set("log", "apache/kafka:4", zones);
     check(&[kafka("aabbc")], "ab");

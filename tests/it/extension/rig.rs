@@ -12,7 +12,7 @@ use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
 use serde_json::{Value, json};
 
 use crate::chart;
-use crate::control_plane::programs::{self, Programs};
+use crate::control_plane::programs;
 use crate::control_plane::{
     ADMIN, Cluster, ControlPlane, Options, Process, free_port, get, node, pod, wait_for,
 };
@@ -151,7 +151,7 @@ impl Rig {
     }
 
     pub fn spawn_kubectl(&self, arguments: &str) -> Process {
-        let mut command = Programs::get().command("kubectl");
+        let mut command = programs::command("kubectl");
         command.args(arguments.split(' ')).env("KUBECONFIG", self.plane.kubeconfig(ADMIN));
         command.env("HOME", self.plane.file("home"));
         Process::start("kubectl", command, self.plane.file(&format!("kubectl-{}.log", free_port())))

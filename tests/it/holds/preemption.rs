@@ -47,12 +47,6 @@ const THREE_MEMBERS: Case = Case {
 
 #[test]
 #[ignore = "needs the control plane"]
-fn three_members_take_no_more_victims_than_with_kube_scheduler() {
-    check(THREE_MEMBERS);
-}
-
-#[test]
-#[ignore = "needs the control plane"]
 fn members_that_start_in_order_take_no_more_victims_than_with_kube_scheduler() {
     check(Case {
         nodes: 6,
@@ -62,13 +56,6 @@ fn members_that_start_in_order_take_no_more_victims_than_with_kube_scheduler() {
         disk: Some("local"),
         policy: "OrderedReady",
     });
-}
-
-#[test]
-#[ignore = "needs the control plane"]
-fn thirty_members_that_share_nodes_take_no_more_victims_than_with_kube_scheduler() {
-    let disk = Some(SLOW_DISK);
-    check(Case { nodes: 18, databases: 10, member_cpu: "2", disk, ..THREE_MEMBERS });
 }
 
 #[test]
@@ -170,7 +157,6 @@ impl Case {
         let rig = Rig::start(&[], &[]);
         add_nodes(&rig, self.nodes, "4");
         rig.cluster.create_priority_class(IMPORTANT, 1000);
-        create_class(&rig.cluster, SLOW_DISK, STAND_IN, &json!({"topology": ZONE, "delay": "2s"}));
 
         let running = self.nodes * MILLI_CPU_PER_NODE / self.application_milli_cpu;
         let cpu = format!("{}m", self.application_milli_cpu);

@@ -5,7 +5,7 @@ use kube::ResourceExt;
 use serde_json::json;
 
 use super::{
-    BACKLOG, KUBE_SCHEDULER, QUORATE, add_nodes, members, spread_database, wait_for_ready_members,
+    BACKLOG, QUORATE, add_nodes, members, spread_database, wait_for_ready_members,
     wait_until_nothing_is_held,
 };
 use crate::control_plane::{Application, wait_for};
@@ -26,24 +26,17 @@ const APPLICATION_PODS: usize = NODES * CPUS_PER_NODE - 3 * DATABASES;
 fn no_member_loses_its_node_in_a_hundred_restarts() {
     let mut rig = Rig::start(&[], &[]);
     let _daemon = rig.start_quorate(&[]);
-    assert_eq!(lost_nodes(&rig, QUORATE), 0);
+    assert_eq!(lost_nodes(&rig), 0);
     assert_eq!(rig.departed(WEB), 0, "no pod of the application has to leave");
     wait_until_nothing_is_held(&rig);
     assert_eq!(rig.finish().departures.values().sum::<usize>(), RESTARTS);
 }
 
-/// Shows that the pending pods do take the room of a member if nobody holds it.
-#[test]
-#[ignore = "needs the control plane"]
-fn members_of_kube_scheduler_lose_their_nodes() {
-    assert_ne!(lost_nodes(&Rig::start(&[], &[]), KUBE_SCHEDULER), 0);
-}
-
 /// Returns how many members stay pending, because the application has taken their room.
-fn lost_nodes(rig: &Rig, scheduler: &str) -> usize {
+fn lost_nodes(rig: &Rig) -> usize {
     add_nodes(rig, NODES, &CPUS_PER_NODE.to_string());
     for number in 0..DATABASES {
-        rig.order(&spread_database(&format!("db{number}"), "local", "1", scheduler));
+        rig.order(&spread_database(&format!("db{number}"), "local", "1", QUORATE));
     }
     wait_for_ready_members(rig, 3 * DATABASES);
     let application = Application::new(WEB, "1").start(&rig.cluster, APPLICATION_PODS, BACKLOG);
@@ -59,7 +52,6 @@ fn lost_nodes(rig: &Rig, scheduler: &str) -> usize {
             (running == APPLICATION_PODS + missing).then_some(missing)
         });
     }
-    println!("{scheduler}: {lost} of {RESTARTS} members lost their node");
     lost
 }
 

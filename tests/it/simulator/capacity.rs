@@ -34,6 +34,7 @@ fn no_number_of_nodes_makes_a_majority_safe_in_two_zones() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn new_nodes_lose_the_room_of_their_daemon_sets() {
     let added = |more: &str| {
         let line = format!("what-if add etcd.yaml --count 19 --snapshot one.yaml {more}");
@@ -46,6 +47,7 @@ fn new_nodes_lose_the_room_of_their_daemon_sets() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn after_a_loss_the_nodes_to_add_are_named() {
     let host = answer("what-if lose node=c-0 --snapshot nine.yaml");
     assert_eq!(
@@ -91,6 +93,7 @@ fn nodes_for_a_database_that_is_not_known_are_not_called_safe() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn only_the_copies_that_can_start_get_nodes() {
     // Seven volumes are enough for two copies, and one pod of the third.
     let volumes = (0..7).map(|number| {
@@ -142,6 +145,7 @@ fn each_volume_of_a_resource_counts() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn an_answer_names_what_else_decides_it() {
     let add = |cluster: &str| format!("what-if add etcd.yaml --snapshot {cluster}");
     let one = experiment("one-zone.yaml", &POOL.replace(", b: 3, c: 2", ""));

@@ -55,6 +55,7 @@ fn column(rows: &Value, field: &str) -> Value {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn each_format_has_the_same_verdict_and_starts_with_what_never_starts() {
     let large = written("large-pg.yaml", &input("pg.yaml").replace("cpu: 2", "cpu: 9"));
     let dead =
@@ -178,6 +179,7 @@ fn a_member_that_waits_in_vain_is_named_and_is_a_risk() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn configurations_are_compared_with_the_stock_rival() {
     let rival =
         |file: &str| answer(&format!("simulate {file} --compare parity"))["compare"][1].take();
@@ -232,6 +234,7 @@ fn the_verdict_of_a_timeline_counts_the_databases_that_are_not_known() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_timeline_on_a_dump_starts_with_its_databases_and_names_what_it_assumes() {
     let days = input("month.yaml").replace("days: 30", "days: 3");
     let days =
@@ -255,6 +258,7 @@ fn a_timeline_on_a_dump_starts_with_its_databases_and_names_what_it_assumes() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn why_shows_the_decision_that_the_simulation_has_made() {
     for input in ["nine.yaml", "packed.yaml", "pinned.json --anew --seed 3"] {
         let report = answer(&format!("simulate {input}"));

@@ -56,6 +56,7 @@ fn the_rival_spreads_a_database_of_several_stateful_sets_over_racks() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_hard_constraint_does_not_push_a_replica_to_its_master() {
     let day = Day::new("pairs", &[3, 3, 3], &ordered("redis.yaml", 30, 6, "zonal"));
     let constraint = format!(
@@ -87,6 +88,7 @@ fn a_member_gets_one_node_in_the_safe_zone_and_keeps_it() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_database_that_is_ordered_during_an_outage_waits_for_the_zone_only_under_required() {
     for disk in ["zonal", "network"] {
         let outage = format!("outages: [{{level: {ZONE}, domain: c, at: 0s, duration: 3h}}]");

@@ -16,10 +16,10 @@ rm -rf "$folder"
 mkdir -p "$folder/image/operator"
 cd "$folder"
 
-export CGO_ENABLED=0 GOWORK=off GOFLAGS="-mod=mod -buildvcs=false"
+go=$repository/tests/go
 printf 'module build\n\ngo 1.26.0\n\nrequire %s v%s\n' $module $version >go.mod
-nice go build -trimpath -ldflags="-s -w" -o image/manager $module/cmd/manager
-sources=$(go list -m -f '{{.Dir}}' $module)
+nice "$go" build -mod=mod -ldflags="-s -w" -o image/manager $module/cmd/manager
+sources=$("$go" list -m -f '{{.Dir}}' $module)
 
 # The operator looks here for the program that it copies into the pods.
 ln image/manager "image/operator/manager_$(go env GOARCH)"

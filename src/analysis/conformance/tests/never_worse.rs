@@ -48,6 +48,7 @@ impl Profiles {
 }
 
 #[test]
+#[ignore = "needs a minute"]
 fn in_all_recorded_decisions() {
     let profiles = Profiles::new();
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/conformance");

@@ -1,0 +1,146 @@
+"""Divides the ignored tests into the parts of .ci/test, and selects the parts for a change.
+
+parts.py all            prints all parts, in the order in which they run
+parts.py changed        reads changed paths, and prints their parts
+parts.py tests PART     reads the output of `cargo test -- --list --ignored`, and prints the tests
+                        of a part. The part `gate` has those of .ci/live.
+"""
+
+import re
+import sys
+from collections.abc import Iterable
+from fnmatch import fnmatch
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parent.parent
+PARTS = "lints unit long data browser chart storage holds moves live timed busy judge drills"
+
+# The part of a test that needs no control plane, by the reason for which it is ignored.
+BY_NEED = {
+    "a minute": "unit",
+    "an optimized build": "long",
+    "QUORATE_TEST_DATA": "data",
+    "Chromium": "browser",
+}
+
+# The part of any other test, by its module. The default is `live`.
+BY_MODULE = {
+    "admission chart check compatibility deploy policies": "chart",
+    "csi stateful_sets volumes": "storage",
+    "holds": "holds",
+    "broken_cluster repair": "moves",
+    # A standby may need 17.4 of the 18 seconds that these allow, so no other test runs beside them.
+    "leader_election": "timed",
+    # These keep an API server busy, and would make the timeouts of other tests expire.
+    "bad_input large_pods": "busy",
+    # The Go program has no kube-controller-manager.
+    "main_job": "gate",
+}
+
+# The parts for a changed path. The first row that matches decides. A path that matches no row
+# selects all parts, unless it is a test file.
+BY_PATH = {
+    "docs/reference/upgrading.md docs/runbooks/*": "chart",
+    "docs/start.md docs/development/plugins.md": "live",
+    "*.md docs/* LICENSE .github/* .gitignore Dockerfile .dockerignore": "",
+    "src/scheduler/* src/process/* src/waiting/* src/cache/* src/queue/*": (
+        "unit long storage holds moves live timed busy"
+    ),
+    "src/watch/* src/lease/* src/kubernetes/* src/metrics*": "lints long chart live timed busy",
+    "src/plugin* src/framework/* src/snapshot/* src/config/* src/api/* src/model/*": (
+        "unit long data storage holds moves live"
+    ),
+    "src/moves/* src/safety/* src/analysis/* src/steps/*": "unit long browser moves live",
+    "src/groups/* src/placement/* config/presets/*": "unit long data chart moves live judge",
+    "src/sim/* src/offline/* src/faults/* src/planted.rs simulations/*": "unit long data",
+    "src/report/*": "long browser",
+    "src/cli/*": "lints long chart moves live",
+    "deploy/* config/* tests/promtool/* tests/compatibility/*": "chart holds",
+    "tests/csi/*": "storage",
+    "tests/judge/*": "long judge",
+    "tests/nodes/*": "drills",
+    "tests/memory.rs tests/conformance/* tests/data/* fuzz/*": "long data",
+    "tests/bad-input/*": "long busy",
+    "examples/chaos/*": "timed",
+    "examples/custom_plugin.rs": "live",
+    "benches/* examples/* tests/karpenter/*": "",
+}
+
+# Test files that tests of other modules use.
+SHARED_TESTS = (
+    "tests/it/control_plane/* tests/it/main.rs tests/it/command.rs tests/it/storage.rs "
+    "tests/it/chart/mod.rs tests/it/check/live.rs tests/it/repair/rig.rs tests/it/repair/quorums.rs"
+)
+
+IGNORED_TEST = re.compile(r'#\[ignore = "needs ([^"]+)"\]\s*(?:#\[.*\s*)*fn (\w+)')
+
+
+def ignored_tests(files: Iterable[Path]) -> dict[str, str]:
+    """Returns what each ignored test in these files needs, by the name of its function."""
+    found = (match for file in files for match in IGNORED_TEST.findall(file.read_text()))
+    return {function: need for need, function in found}
+
+
+def part_of(module: str, need: str) -> str:
+    """
+    >>> part_of("bad_input", "an optimized build"), part_of("bad_input", "the control plane")
+    ('long', 'busy')
+    """
+    by_module = (part for names, part in BY_MODULE.items() if module in names.split())
+    return BY_NEED.get(need) or next(by_module, "live")
+
+
+def matches(path: str, patterns: str) -> bool:
+    return any(fnmatch(path, pattern) for pattern in patterns.split())
+
+
+def parts_for(path: str) -> set[str]:
+    """
+    >>> parts_for("src/plugins/databases/quorum_spread/README.md")
+    set()
+    >>> sorted(parts_for("src/report/page/mod.rs"))
+    ['browser', 'long']
+    >>> parts_for("tests/it/holds/mod.rs")
+    {'holds'}
+    >>> parts_for("src/new_module/mod.rs") == parts_for("tests/it/storage.rs") == set(PARTS.split())
+    True
+    """
+    for patterns, parts in BY_PATH.items():
+        if matches(path, patterns):
+            return set(parts.split())
+    if not path.startswith("tests/it/") or matches(path, SHARED_TESTS):
+        return set(PARTS.split())
+
+    module = Path(path).parts[2].removesuffix(".rs")
+    files = [*ROOT.glob(f"tests/it/{module}.rs"), *ROOT.glob(f"tests/it/{module}/**/*.rs")]
+    return {part_of(module, need) for need in ignored_tests(files).values()}
+
+
+def tests_of(part: str, listed: Iterable[str]) -> list[str]:
+    needs = ignored_tests([*ROOT.glob("src/**/*.rs"), *ROOT.glob("tests/**/*.rs")])
+
+    def is_in_part(test: str) -> bool:
+        names = test.split("::")
+        need = needs[names[-1]]
+        return need == "Kubernetes" if part == "gate" else part_of(names[0], need) == part
+
+    tests = (line.removesuffix(": test") for line in listed if line.endswith(": test"))
+    return [test for test in tests if is_in_part(test)]
+
+
+def main() -> None:
+    match sys.argv[1:]:
+        case ["all"]:
+            found = PARTS.split()
+        case ["changed"]:
+            selected = {part for path in sys.stdin for part in parts_for(path.rstrip("\n"))}
+            found = [part for part in PARTS.split() if part in selected]
+        case ["tests", part]:
+            found = tests_of(part, sys.stdin.read().splitlines())
+        case _:
+            sys.exit(__doc__)
+    sys.stdout.writelines(f"{line}\n" for line in found)
+
+
+if __name__ == "__main__":
+    main()
