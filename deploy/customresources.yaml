@@ -163,7 +163,6 @@ rules:
   - apiGroups: [karpenter.sh]
     resources: [nodepools]
     verbs: [list, watch]
-
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -180,4 +179,3 @@ subjects:
   - kind: ServiceAccount
     name: quorate
     namespace: quorate-system
-

@@ -68,4 +68,3 @@ spec:
       volumes:
         - name: config
           configMap: { name: quorate }
-

@@ -11,7 +11,6 @@ metadata:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: quorate
     pod-security.kubernetes.io/enforce: restricted
-
 ---
 # To create holds. The role of the scheduler allows to nominate their nodes, and to delete them.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -30,7 +29,6 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [list]
-
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -48,4 +46,3 @@ subjects:
   - kind: ServiceAccount
     name: quorate
     namespace: quorate-system
-

@@ -75,7 +75,6 @@ spec:
     - message: a placeholder or an anchor must have the PriorityClass of placeholders
       expression: >-
         'hold' in variables.kinds || object.spec.?priorityClassName.orValue('') in variables.classes
-
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

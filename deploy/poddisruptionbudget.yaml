@@ -14,4 +14,3 @@ spec:
     matchLabels:
       app.kubernetes.io/name: quorate
       app.kubernetes.io/instance: quorate
-

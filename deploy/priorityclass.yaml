@@ -10,4 +10,3 @@ description: Placeholders of Quorate. They give way to ordinary pods, and never 
 # The Cluster Autoscaler adds no node for pods below -10.
 value: -1
 preemptionPolicy: Never
-

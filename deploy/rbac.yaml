@@ -64,7 +64,6 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
-
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -81,7 +80,6 @@ subjects:
   - kind: ServiceAccount
     name: quorate
     namespace: quorate-system
-
 ---
 # For leader election. A role cannot limit `create` to a name.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -100,7 +98,6 @@ rules:
     resources: [leases]
     resourceNames: [quorate]
     verbs: [get, update]
-
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -118,4 +115,3 @@ subjects:
   - kind: ServiceAccount
     name: quorate
     namespace: quorate-system
-

@@ -16,7 +16,6 @@ spec:
       - scopeName: PriorityClass
         operator: In
         values: [system-cluster-critical]
-
 ---
 # A hold can have the critical class of its member. A quota delays the pods that it counts, so this one
 # counts no others.
@@ -35,4 +34,3 @@ spec:
       - scopeName: PriorityClass
         operator: In
         values: [system-cluster-critical, system-node-critical]
-

@@ -9,4 +9,3 @@ metadata:
     app.kubernetes.io/instance: quorate
 # Only the Deployment mounts the token, not other pods in this namespace.
 automountServiceAccountToken: false
-

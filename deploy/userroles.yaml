@@ -17,7 +17,6 @@ rules:
   - apiGroups: [status.quorate.dev]
     resources: [quorums]
     verbs: [get, list, watch]
-
 ---
 # Whoever may edit a namespace may write its policies. Moves stay with the administrators of the
 # cluster, because Quorate carries them out.
@@ -34,7 +33,6 @@ rules:
   - apiGroups: [quorate.dev]
     resources: [placementpolicies]
     verbs: [create, update, patch, delete, deletecollection]
-
 ---
 # What the commands read. Nobody has this role until you bind it.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -73,4 +71,3 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [list]
-

@@ -8,7 +8,6 @@ metadata:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: quorate
     pod-security.kubernetes.io/enforce: restricted
-
 ---
 apiVersion: v1
 kind: ResourceQuota
@@ -21,7 +20,6 @@ metadata:
 spec:
   # 20 placeholders and 100 anchors.
   hard: { pods: "120" }
-
 ---
 # The additional permissions of `quorate run --repair`.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -44,7 +42,6 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [get]
-
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -61,7 +58,6 @@ subjects:
   - kind: ServiceAccount
     name: quorate
     namespace: quorate-system
-
 ---
 # To create placeholders. The role of the scheduler allows to delete them.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -80,7 +76,6 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [list]
-
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -98,4 +93,3 @@ subjects:
   - kind: ServiceAccount
     name: quorate
     namespace: quorate-system
-
