@@ -64,8 +64,8 @@ const EMPTY_WORDS: &[&str] = &["util", "utils", "helper", "helpers", "manager", 
 /// Marks of unfinished work.
 const UNFINISHED: &[&str] = &["TODO", "FIXME", "XXX", "#[ignore", "todo!", "unimplemented!"];
 
-/// The only reasons to ignore a test. The gate runs the tests with the first one, and `.ci/test` all
-/// others.
+/// The only reasons to ignore a test. The gate runs the tests with the first one, and `.ci/test`
+/// all others.
 const IGNORED: &[&str] = &[
     "#[ignore = \"needs Kubernetes\"]",
     "#[ignore = \"needs the control plane\"]",

@@ -236,8 +236,8 @@ impl ControlPlane {
         process
     }
 
-    /// Starts the released kube-controller-manager with the controllers of StatefulSets, volumes and
-    /// quotas. There are no kubelets and no provisioner.
+    /// Starts the released kube-controller-manager with the controllers of StatefulSets, volumes
+    /// and quotas. There are no kubelets and no provisioner.
     pub fn start_controller_manager(&self) -> Process {
         let mut command = programs::command("kube-controller-manager");
         command.arg(format!("--kubeconfig={}", self.kubeconfig(CONTROLLERS).display()));
