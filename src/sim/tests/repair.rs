@@ -85,13 +85,17 @@ fn a_member_moves_although_the_zone_of_another_takes_no_more_pods() {
 #[test]
 fn repair_looks_again_when_a_node_has_grown() {
     let mut site = usual();
+    // Only a person can give a member a new volume, so repair leaves the database alone for long.
+    for (ordinal, zone) in [(0, "a"), (1, "b"), (2, "a")] {
+        site.add_volume(ordinal, &[zone]);
+    }
     site.add_node(host("c1", "1"));
-    site.pass(5 * MINUTE);
-    assert_eq!(site.evicted(), [""; 0]);
+    site.pass(2 * MINUTE);
+    assert_eq!(site.phases(), []);
 
     site.add_node(host("c1", "2"));
     site.pass(2 * MINUTE);
-    assert_eq!(site.evicted(), ["db-2"]);
+    assert_eq!(site.phases(), [Proposed]);
 }
 
 #[test]
