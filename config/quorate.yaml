@@ -77,10 +77,15 @@ profiles:
           # The scores for databases. The first two prefer domains with few racks or members.
 #          - {name: DeclaredRack, weight: 10}
 #          - {name: QuorumSpread, weight: 10}
+          # Prefers nodes on which all new volumes of a pod fit together.
+#          - {name: ClaimsFit, weight: 10}
+          # The last three only choose among the nodes that are best for safety and for your wishes,
+          # unless you raise their weights. The first leaves scarce room to later members.
+#          - {name: RoomReserve, weight: 5}
           # Spreads the primaries of all databases.
-#          - {name: PrimaryBalance, weight: 5}
+#          - {name: PrimaryBalance, weight: 1}
           # Prefers hosts that share databases already, so that few pairs of hosts stop any.
-#          - {name: CopysetWidth, weight: 3}
+#          - {name: CopysetWidth, weight: 1}
       # The plugin that binds the pod. Exactly one.
 #      bind:
 #        enabled: [{name: DefaultBinder}]

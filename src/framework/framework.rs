@@ -28,10 +28,19 @@ pub struct Framework {
     pub(super) filters: Vec<(Str, Arc<dyn SetPlugin>)>,
     pub(super) post_filter: Option<(Str, Arc<dyn PostFilterPlugin>)>,
     pub(super) victims: Vec<(Str, Arc<dyn VictimPlugin>)>,
-    pub(super) scores: Vec<(Str, Arc<dyn SetPlugin>, i64)>,
+    pub(super) scores: Vec<WeightedScore>,
     reserve: Vec<(Str, Arc<dyn ReservePlugin>)>,
     pre_bind: Vec<(Str, Arc<dyn PreBindPlugin>)>,
     bind: (Str, Arc<dyn BindPlugin>),
+}
+
+/// A score plugin of a profile.
+pub(super) struct WeightedScore {
+    pub name: Str,
+    pub plugin: Arc<dyn SetPlugin>,
+    pub weight: i64,
+    /// Whether the configuration gives it more than its default weight.
+    pub is_raised: bool,
 }
 
 /// Why a profile is invalid.
@@ -113,7 +122,9 @@ impl Framework {
         }
         for (name, weight) in &profile.score {
             let plugin = plugins.at("score", name, |built| built.set)?;
-            framework.scores.push((name.clone(), plugin, *weight));
+            let is_raised = registry.find(name).is_some_and(|own| *weight > i64::from(own.weight));
+            let name = name.clone();
+            framework.scores.push(WeightedScore { name, plugin, weight: *weight, is_raised });
         }
         for name in &profile.reserve {
             let plugin = plugins.at("reserve", name, |built| built.reserve)?;

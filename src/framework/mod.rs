@@ -43,8 +43,8 @@ pub(crate) use normalize::rescale;
 pub use normalize::{Normalize, min_and_max};
 pub use plugin::{
     BetterNodes, BindPlugin, Binding, Filter, PreBindPlugin, PreEnqueuePlugin, Prepared, Progress,
-    QueueSortPlugin, ReadyFilter, ReservePlugin, SCORE_MAX, SaferPlaces, Score, SetPlugin, Subject,
-    Write,
+    QueueSortPlugin, ReadyFilter, ReservePlugin, SCORE_MAX, SaferPlaces, Score, ScoreRole,
+    SetPlugin, Subject, Write,
 };
 pub use post_filter::{
     Candidate, FailedAttempt, KnownEvictions, PostFilterPlugin, PostFiltered, Protection,

@@ -63,6 +63,12 @@ pub trait SetPlugin: Send + Sync {
         Prepared::Skip
     }
 
+    /// The place of the score in the order of preference. A weight above the plugin's default makes
+    /// any score [`ScoreRole::Deciding`].
+    fn score_role(&self, _pod: &PodInfo) -> ScoreRole {
+        ScoreRole::Deciding
+    }
+
     /// Nodes that are away for now, and for which the pod should rather wait than go to `node`.
     fn better_nodes(
         &self,
@@ -117,6 +123,20 @@ pub trait SetPlugin: Send + Sync {
     fn proposals(&self, blocked: &BlockedPod<'_>) -> Vec<Proposal> {
         self.advice(blocked).into_iter().map(Proposal::from).collect()
     }
+}
+
+/// How a score counts. The nodes with the highest sum of all deciding scores *lead*.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ScoreRole {
+    /// Safety, or something that the user has asked for.
+    Deciding,
+    /// A default of kube-scheduler that nobody has asked for. It counts for all nodes, but does not
+    /// decide which of them lead.
+    Background,
+    /// A preference of the scheduler. Only the leading nodes are scored, and the others get 0. So
+    /// it never wins against a deciding score, whatever their weights.
+    AmongLeading,
 }
 
 /// What a filter compares with a pod. Reports find out by it which object is in the way.

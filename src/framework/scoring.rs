@@ -1,8 +1,8 @@
 //! Scoring: computes, scales, weights and adds the scores of all plugins.
 
 use super::attempt::{CycleError, contained};
-use super::framework::Framework;
-use super::plugin::{Prepared, SCORE_MAX, Score};
+use super::framework::{Framework, WeightedScore};
+use super::plugin::{Prepared, SCORE_MAX, Score, ScoreRole};
 use crate::metrics;
 use crate::model::Str;
 use crate::snapshot::{NodeIndex, PodInfo, View};
@@ -37,6 +37,26 @@ pub struct BriefColumn {
 enum BriefScores {
     Same(u8),
     Each(Vec<u8>),
+}
+
+/// The nodes with the highest sum of the deciding scores.
+struct Leaders {
+    /// Their positions among all nodes that are scored.
+    positions: Vec<usize>,
+    /// The number of all nodes that are scored.
+    nodes: usize,
+}
+
+/// The weighted scores of some plugins, added up for each node.
+struct Totals<'a> {
+    nodes: &'a [NodeIndex],
+    /// Set if `nodes` are only the leading ones.
+    leaders: Option<&'a Leaders>,
+    sums: Vec<i64>,
+    /// What all nodes get besides `sums`.
+    same: i64,
+    /// The scores of the last plugin. The next one reuses the memory.
+    scores: Vec<i64>,
 }
 
 impl BriefColumn {
@@ -76,7 +96,8 @@ impl Keep<'_> {
 }
 
 impl Framework {
-    /// The weighted sums of all scores, in the order of `nodes`.
+    /// The weighted sums of all scores, in the order of `nodes`. [`ScoreRole`] says which nodes a
+    /// plugin scores.
     pub fn score(
         &self,
         pod: &PodInfo,
@@ -84,29 +105,100 @@ impl Framework {
         nodes: &[NodeIndex],
         mut keep: Keep<'_>,
     ) -> Result<Vec<i64>, CycleError> {
-        let keep_raw = matches!(keep, Keep::All(_));
-        let mut totals = vec![0_i64; nodes.len()];
-        let mut scores = vec![0_i64; nodes.len()];
-        let mut same_total = 0;
-        for (name, plugin, weight) in &self.scores {
-            let stage = match contained(name, || plugin.prepare_score(pod, view, nodes))? {
-                Prepared::Skip => continue,
-                Prepared::Reject(status) => return Err(CycleError::of_status(name, &status)),
-                Prepared::Ready(stage) => stage,
-            };
-            let same = contained(name, || stage.same_for_all())?;
-            if let Some(score @ 0..=SCORE_MAX) = same.filter(|_| !keep_raw) {
-                same_total += weight * score;
-                keep.same(name, *weight, score);
-                continue;
+        let mut deciding = Totals::new(nodes);
+        let mut background = Totals::new(nodes);
+        let mut among_leading = Vec::new();
+        for score in &self.scores {
+            match score.role(pod)? {
+                ScoreRole::Deciding => deciding.add(score, pod, view, &mut keep)?,
+                ScoreRole::Background => background.add(score, pod, view, &mut keep)?,
+                ScoreRole::AmongLeading => among_leading.push(score),
             }
-            scores.fill(0);
-            let raw = run_score(name, &*stage, &mut scores, keep_raw)?;
-            add_weighted(&mut totals, &scores, *weight);
-            keep.each(name, *weight, raw, &scores);
         }
-        totals.iter_mut().for_each(|total| *total += same_total);
+
+        let same = deciding.same + background.same;
+        let mut totals = background.sums;
+        totals.iter_mut().zip(&deciding.sums).for_each(|(total, sum)| *total += sum + same);
+        if among_leading.is_empty() {
+            return Ok(totals);
+        }
+
+        let leaders = Leaders::of(&deciding.sums);
+        let leading: Vec<NodeIndex> = leaders.positions.iter().map(|at| nodes[*at]).collect();
+        let mut preferred = Totals { leaders: Some(&leaders), ..Totals::new(&leading) };
+        for score in among_leading {
+            preferred.add(score, pod, view, &mut keep)?;
+        }
+        for (position, sum) in leaders.positions.iter().zip(preferred.sums) {
+            totals[*position] += sum;
+        }
         Ok(totals)
+    }
+}
+
+impl WeightedScore {
+    fn role(&self, pod: &PodInfo) -> Result<ScoreRole, CycleError> {
+        if self.is_raised {
+            return Ok(ScoreRole::Deciding);
+        }
+        contained(&self.name, || self.plugin.score_role(pod))
+    }
+}
+
+impl Leaders {
+    fn of(sums: &[i64]) -> Self {
+        let highest = sums.iter().max();
+        let positions = (0..sums.len()).filter(|position| Some(&sums[*position]) == highest);
+        Self { positions: positions.collect(), nodes: sums.len() }
+    }
+
+    /// A score for each node, from those of the leading ones.
+    fn for_all_nodes(&self, scores: &[i64]) -> Vec<i64> {
+        let mut all = vec![0; self.nodes];
+        self.positions.iter().zip(scores).for_each(|(position, score)| all[*position] = *score);
+        all
+    }
+}
+
+impl<'a> Totals<'a> {
+    fn new(nodes: &'a [NodeIndex]) -> Self {
+        Self { nodes, leaders: None, sums: vec![0; nodes.len()], same: 0, scores: Vec::new() }
+    }
+
+    fn add(
+        &mut self,
+        score: &WeightedScore,
+        pod: &PodInfo,
+        view: &View<'_>,
+        keep: &mut Keep<'_>,
+    ) -> Result<(), CycleError> {
+        let WeightedScore { name, plugin, weight, .. } = score;
+        let stage = match contained(name, || plugin.prepare_score(pod, view, self.nodes))? {
+            Prepared::Skip => return Ok(()),
+            Prepared::Reject(status) => return Err(CycleError::of_status(name, &status)),
+            Prepared::Ready(stage) => stage,
+        };
+        let keep_raw = matches!(keep, Keep::All(_));
+        let same = contained(name, || stage.same_for_all())?;
+        if let Some(score @ 0..=SCORE_MAX) = same.filter(|_| !keep_raw && self.leaders.is_none()) {
+            self.same += weight * score;
+            keep.same(name, *weight, score);
+            return Ok(());
+        }
+
+        self.scores.clear();
+        self.scores.resize(self.nodes.len(), 0);
+        let raw = run_score(name, &*stage, &mut self.scores, keep_raw)?;
+        add_weighted(&mut self.sums, &self.scores, *weight);
+        match self.leaders {
+            _ if matches!(keep, Keep::Nothing) => {}
+            None => keep.each(name, *weight, raw, &self.scores),
+            Some(leaders) => {
+                let raw = if keep_raw { leaders.for_all_nodes(&raw) } else { raw };
+                keep.each(name, *weight, raw, &leaders.for_all_nodes(&self.scores));
+            }
+        }
+        Ok(())
     }
 }
 

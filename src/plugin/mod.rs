@@ -110,8 +110,8 @@ pub use crate::config::{Base, Point};
 #[doc(inline)]
 pub use crate::framework::{
     Advice, ArgsError, BlockedPod, ClusterEvent, Code, Effort, Filter, Hint, Instance, Normalize,
-    Prepared, ReadyFilter, Refusals, Registration, Registry, SCORE_MAX, Score, SetPlugin, Status,
-    decode_args,
+    Prepared, ReadyFilter, Refusals, Registration, Registry, SCORE_MAX, Score, ScoreRole,
+    SetPlugin, Status, decode_args,
 };
 #[doc(inline)]
 pub use crate::model::{Labels, Str};

@@ -14,9 +14,9 @@ use crate::placement::ZONE;
 use crate::snapshot::volumes::{ClaimInfo, ClassInfo};
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
-/// The nodes that the pod could use if they were ready, uncordoned and empty. A new node may yet
-/// get its CSI driver, and the labels of that driver.
-pub(crate) fn usable_nodes(pod: &PodInfo, view: &View<'_>) -> NodeSet {
+/// The nodes that the pod's selector, affinity and tolerations would allow if all nodes were ready
+/// and uncordoned.
+pub(crate) fn eligible_once_ready(pod: &PodInfo, view: &View<'_>) -> NodeSet {
     let table = view.nodes();
     let mut nodes = table.present().clone();
 
@@ -28,6 +28,14 @@ pub(crate) fn usable_nodes(pod: &PodInfo, view: &View<'_>) -> NodeSet {
         }
     }
     nodes.difference_with(&nodes_without_affinity(pod, view).unwrap_or_default());
+    nodes
+}
+
+/// The nodes that the pod could use if they were ready, uncordoned and empty. A new node may yet
+/// get its CSI driver, and the labels of that driver.
+pub(crate) fn usable_nodes(pod: &PodInfo, view: &View<'_>) -> NodeSet {
+    let table = view.nodes();
+    let mut nodes = eligible_once_ready(pod, view);
     nodes.difference_with(&excluded_by_anti_affinity(pod, view));
 
     let demands = demands(pod.template.requests.iter(), view);

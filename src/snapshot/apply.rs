@@ -180,7 +180,7 @@ impl Snapshot {
     pub(super) fn regroup_pods(&mut self, namespace: &Str, owner: Str) {
         let labels = self.namespace_labels(namespace);
         for (pod, node) in self.pods.owned_by(&owner) {
-            self.groups.remove(&pod.uid, node);
+            self.groups.remove(&pod, node);
             self.groups.place(&pod, node, &labels);
         }
         let waiting = self.waiting.get(&(namespace.clone(), owner));

@@ -1,4 +1,4 @@
-//! The nodes on which a CSI driver has not registered.
+//! The nodes on which a CSI driver has not registered, and how many more volumes each node takes.
 
 use super::{NodeSet, Snapshot};
 use crate::model::Str;
@@ -7,6 +7,28 @@ use crate::model::Str;
 const DRIVERS_MAX: usize = 64;
 
 impl Snapshot {
+    /// How many more volumes each node takes, by its index. `i64::MAX` if it has no limit.
+    pub(crate) fn attachments_left(&self) -> Vec<i64> {
+        let left = |name: &str| self.volumes.headroom(name).unwrap_or(i64::MAX);
+        let column = &mut self.topology.borrow_mut().headroom;
+        match self.volumes.take_changed_headroom() {
+            Some(changed) if column.len() == self.nodes.places() => {
+                for name in changed {
+                    if let Some(node) = self.nodes.find(&name) {
+                        column[node.index()] = left(&name);
+                    }
+                }
+            }
+            _ => {
+                *column = vec![i64::MAX; self.nodes.places()];
+                for node in self.nodes.present().iter() {
+                    column[node.index()] = left(self.nodes.name(node));
+                }
+            }
+        }
+        column.clone()
+    }
+
     /// Empty if no node has the driver: a provisioner may need none, or a dump lack CSINodes.
     pub(crate) fn nodes_without_driver(&self, driver: &Str) -> NodeSet {
         let mut cache = self.topology.borrow_mut();

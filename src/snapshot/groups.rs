@@ -7,6 +7,7 @@ mod group;
 mod peers;
 mod relations;
 mod sets;
+mod sizes;
 #[cfg(test)]
 mod tests;
 mod wanted;
@@ -26,8 +27,10 @@ use self::peers::Peers;
 pub use self::peers::SHARING_MAX;
 use self::sets::Set;
 pub use self::sets::{Replica, replicas};
+pub(crate) use self::sizes::MemberSize;
+use self::sizes::Sizes;
 use super::declarations::Declarations;
-use super::node_set::NodeIndex;
+use super::node_set::{NodeIndex, NodeSet};
 use super::per_node::PerNode;
 use super::pod_info::PodInfo;
 use crate::api;
@@ -46,6 +49,7 @@ pub struct Groups {
     /// The pods that are counted in `primaries`, with their nodes.
     counted: FxHashMap<Str, NodeIndex>,
     peers: Peers,
+    sizes: Sizes,
     /// StatefulSets, and what each adds to the wanted sizes of groups.
     sets: BTreeMap<PodKey, Set>,
     /// Custom resources, which may say how large groups are to be.
@@ -155,6 +159,11 @@ impl Groups {
         self.peers.width(host)
     }
 
+    /// The sizes of the members on these nodes, each with the number of its members.
+    pub(crate) fn sizes_on(&self, nodes: &NodeSet) -> impl Iterator<Item = (MemberSize, u32)> {
+        self.sizes.on(nodes)
+    }
+
     pub(crate) fn catalogue(&self) -> Option<&Catalogue> {
         self.catalogue.as_ref()
     }
@@ -197,14 +206,17 @@ impl Groups {
             }
         }
         self.of_pod.insert(pod.uid.clone(), memberships.into());
+        self.sizes.add(pod, node);
         self.count_primary(&pod.uid);
         led_anew.iter().for_each(|key| self.count_primaries(key));
     }
 
-    pub(super) fn remove(&mut self, uid: &str, node: NodeIndex) {
+    pub(super) fn remove(&mut self, pod: &PodInfo, node: NodeIndex) {
+        let uid = &*pod.uid;
         let Some(memberships) = self.of_pod.remove(uid) else {
             return;
         };
+        self.sizes.remove(pod, node);
         self.count_primary(uid);
         for membership in memberships.iter() {
             let Some(group) = self.by_key.get_mut(&membership.key) else { continue };

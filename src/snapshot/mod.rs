@@ -142,6 +142,8 @@ struct TopologyCache {
     nowhere: Arc<TopologyColumn>,
     /// By driver, until a CSINode changes.
     without_driver: FxHashMap<Str, NodeSet>,
+    /// How many more volumes each node takes. It is corrected when it is read.
+    headroom: Vec<i64>,
 }
 
 impl Snapshot {

@@ -57,7 +57,7 @@ impl Snapshot {
     }
 
     fn leave_groups(&mut self, pod: &PodInfo, node: NodeIndex) {
-        self.groups.remove(&pod.uid, node);
+        self.groups.remove(pod, node);
         self.pod_groups.remove(pod);
     }
 

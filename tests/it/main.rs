@@ -78,6 +78,7 @@ mod operators;
 mod ordinary_day;
 mod package;
 mod page;
+mod placement;
 #[cfg(feature = "kubernetes")]
 mod pod_groups;
 #[cfg(feature = "kubernetes")]

@@ -41,13 +41,13 @@ fn fullest(report: &Value, level: &str, members: u64) -> u64 {
 
 /// The hash of all decisions in each simulation. A commit that changes a hash explains why.
 const DECISIONS: [(&str, &str); 7] = [
-    ("golden-databases", "7e83798854f15997"),
+    ("golden-databases", "1114c10f5bbb789a"),
     ("openb", "17fe090234bef1b0"),
     ("quickstart", "8113672afb239a3e"),
     ("sts-zonal-pv-corner", "e6bdafa23c020257"),
-    ("three-zones-skewed", "7e534bd6f266a8da"),
-    ("two-zones", "e7ec3373558c8caf"),
-    ("vitess-750", "06d35485f8d8c4fc"),
+    ("three-zones-skewed", "af15bdb27fa5d7ec"),
+    ("two-zones", "cbd5516aa2c8aa4e"),
+    ("vitess-750", "4374d6f59a1a002c"),
 ];
 
 #[test]
@@ -73,7 +73,7 @@ fn decisions_on_public_data_do_not_change_unnoticed() {
         let output = quorate(&["simulate", folder.to_str().unwrap(), "--output", "json"]);
         serde_json::from_slice::<Value>(&output.stdout).unwrap()["decisionsHash"].clone()
     });
-    assert_eq!(hashes, ["ea58e1a74c00f536", "40bc3a595a5e2d44"]);
+    assert_eq!(hashes, ["261c8068d97484f9", "40bc3a595a5e2d44"]);
 }
 
 #[test]

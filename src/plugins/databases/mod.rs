@@ -1,5 +1,12 @@
-//! What only Quorate does: plugins that know which pods form a database.
+//! What only Quorate does: plugins that know which pods form a database. Among the nodes that fit,
+//! they prefer, in this order:
+//!
+//! 1. Safety: `quorum_spread` and `declared_rack`, and `claims_fit` so that the member can start.
+//! 2. What the user has asked for. The plugins of kube-scheduler score that.
+//! 3. Room for the members to come: `room_reserve`, and the look-ahead filters for pending pods.
+//! 4. Few failovers and fatal pairs of hosts: `primary_balance` and `copyset_width`.
 
+mod claims_fit;
 mod copyset_width;
 mod declared_rack;
 mod domain_limits;
@@ -8,23 +15,31 @@ mod primary_balance;
 mod quorum_preemption;
 mod quorum_spread;
 mod reach;
-mod relaxing;
 mod room_look_ahead;
+mod room_reserve;
 mod safer_places;
-mod shrinking;
+mod storage;
 mod topology_memo;
 
 pub(crate) use self::domain_limits::{refused_above_hosts, refused_by_required_levels};
 pub(crate) use self::reach::{has_volume, reaching_claims_of};
 use crate::framework::Registration;
+use crate::snapshot::{ResourceId, View};
 
 /// In the order in which they run unless a profile says otherwise.
-pub(super) const PLUGINS: [Registration; 7] = [
+pub(super) const PLUGINS: [Registration; 9] = [
     room_look_ahead::REGISTRATION,
     declared_rack::REGISTRATION,
     quorum_spread::REGISTRATION,
     group_look_ahead::REGISTRATION,
+    claims_fit::REGISTRATION,
+    room_reserve::REGISTRATION,
     primary_balance::REGISTRATION,
     copyset_width::REGISTRATION,
     quorum_preemption::REGISTRATION,
 ];
+
+/// The size of each host, by its index. Databases mostly run out of memory, so that is the measure.
+fn host_sizes<'a>(view: &View<'a>) -> &'a [i64] {
+    view.columns().allocatable(ResourceId::MEMORY)
+}

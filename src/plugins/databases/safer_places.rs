@@ -65,7 +65,7 @@ pub(super) fn safer_places(
         // A zone that has nodes but no member is as good as one that is expected.
         if !zones.is_empty() {
             let is_free =
-                |at: &NodeIndex| !crowded.iter().any(|one| one.is_crowded_at(*at, &domains));
+                |at: &NodeIndex| !crowded.iter().any(|group| group.is_crowded_at(*at, &domains));
             let free: NodeSet = usable.iter().filter(is_free).collect();
             nodes.union_with(&free);
             gaining.union_with(&free);
@@ -152,7 +152,8 @@ impl Others<'_> {
             if depth(narrowest).is_some() && depth(&level.key) > depth(narrowest) {
                 continue;
             }
-            for there in units.by_domain(level).chunk_by(|(one, _), (other, _)| one == other) {
+            for there in units.by_domain(level).chunk_by(|(first, _), (second, _)| first == second)
+            {
                 if tips(&there.iter().map(|(_, unit)| *unit).collect::<Vec<_>>()) {
                     let mut hosts = NodeSet::default();
                     level.column.add_nodes(there[0].0, &mut hosts);

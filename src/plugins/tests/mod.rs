@@ -38,7 +38,9 @@ fn every_plugin_has_a_page_of_docs_and_a_name_of_its_own() {
     let root = concat!(env!("CARGO_MANIFEST_DIR"), "/src/plugins");
     let entries = ["upstream", "databases"].map(|part| std::fs::read_dir(format!("{root}/{part}")));
     let paths = entries.into_iter().flat_map(Result::unwrap).map(|entry| entry.unwrap().path());
-    let folders: Vec<_> = paths.filter(|path| path.is_dir()).collect();
+    // Two plugins share the code in `domain_limits`.
+    let folders = paths.filter(|path| path.is_dir() && !path.ends_with("domain_limits"));
+    let folders: Vec<_> = folders.collect();
     assert_eq!(folders.len(), plugins, "a folder for each line of the table");
     for folder in folders {
         let page = std::fs::read_to_string(folder.join("README.md"));

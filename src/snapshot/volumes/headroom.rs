@@ -1,9 +1,10 @@
 //! How many more volumes each node takes, so that only the nearly full ones need a closer look.
 
+use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::{NodeAttached, NodeDrivers};
 use crate::model::Str;
@@ -13,6 +14,8 @@ use crate::model::Str;
 pub(super) struct Headroom {
     of_node: FxHashMap<Str, (Arc<NodeDrivers>, i64)>,
     ascending: BTreeSet<(i64, Str)>,
+    /// The nodes that have changed since `take_changed`. None if any node may have.
+    changed: RefCell<Option<FxHashSet<Str>>>,
 }
 
 impl Headroom {
@@ -27,7 +30,14 @@ impl Headroom {
             self.ascending.remove(&(old, name));
         }
 
-        let Some(drivers) = drivers else { return };
+        let changed = self.changed.get_mut();
+        let Some(drivers) = drivers else {
+            *changed = None;
+            return;
+        };
+        if let Some(changed) = changed {
+            changed.insert(drivers.name.clone());
+        }
         let left = drivers.drivers.iter().filter_map(|(driver, limit)| {
             let used = attached.map_or(0, |attached| attached.len(driver));
             Some(i64::from((*limit)?).saturating_sub_unsigned(used as u64))
@@ -43,6 +53,15 @@ impl Headroom {
         if let Some((drivers, _)) = self.of_node.get(node) {
             self.set(node, Some(drivers.clone()), attached);
         }
+    }
+
+    /// None if the node has no limit.
+    pub(super) fn of(&self, node: &str) -> Option<i64> {
+        self.of_node.get(node).map(|(_, left)| *left)
+    }
+
+    pub(super) fn take_changed(&self) -> Option<FxHashSet<Str>> {
+        self.changed.replace(Some(FxHashSet::default()))
     }
 
     pub(super) fn below(&self, volumes: i64) -> impl Iterator<Item = &Str> {

@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use self::assumed::Assumed;
 use self::attached::Attached;
@@ -65,6 +65,8 @@ pub struct Volumes {
     claimed: FxHashMap<PodKey, BTreeSet<Str>>,
     /// The claims that name a volume.
     naming: FxHashMap<Str, BTreeSet<PodKey>>,
+    /// By class, the number of claims and the sum of their sizes.
+    claim_sizes: FxHashMap<Str, (i128, i128)>,
     attached: Attached,
     places: Places,
     disks: Disks,
@@ -109,6 +111,22 @@ impl Volumes {
         self.attached.headroom.below(volumes)
     }
 
+    /// How many more volumes a node takes; none if it has no limit.
+    pub(super) fn headroom(&self, node: &str) -> Option<i64> {
+        self.attached.headroom.of(node)
+    }
+
+    /// The nodes whose headroom has changed since the last call; none if that of any node may have.
+    pub(super) fn take_changed_headroom(&self) -> Option<FxHashSet<Str>> {
+        self.attached.headroom.take_changed()
+    }
+
+    /// The average size of the claims of a class, in bytes.
+    pub(crate) fn mean_claim_size(&self, class: &str) -> Option<i64> {
+        let (count, bytes) = self.claim_sizes.get(class)?;
+        i64::try_from(bytes / count).ok()
+    }
+
     pub fn class(&self, name: &str) -> Option<&Arc<ClassInfo>> {
         self.classes.get(name)
     }
@@ -134,7 +152,11 @@ impl Volumes {
             self.naming.entry(claim.volume.clone()).or_default().insert(key.clone());
         }
         let volume = claim.volume.clone();
+        self.count_claim_size(&claim, 1);
         let old = self.claims.insert(key.clone(), Arc::new(claim));
+        if let Some(old) = &old {
+            self.count_claim_size(old, -1);
+        }
         if let Some(old) = old.as_ref().filter(|old| old.volume != volume) {
             take_out(&mut self.naming, &old.volume, &key);
         }
@@ -145,8 +167,19 @@ impl Volumes {
     pub fn remove_claim(&mut self, key: &PodKey) -> Option<Arc<ClaimInfo>> {
         let old = self.claims.remove(key)?;
         take_out(&mut self.naming, &old.volume, key);
+        self.count_claim_size(&old, -1);
         self.resolve_claim(key);
         Some(old)
+    }
+
+    /// Adds a claim to the sizes of its class, or removes it if `change` is -1.
+    fn count_claim_size(&mut self, claim: &ClaimInfo, change: i128) {
+        let (count, bytes) = self.claim_sizes.entry(claim.class.clone()).or_default();
+        *count += change;
+        *bytes += change * i128::from(claim.size.as_ref().map_or(0, Quantity::value));
+        if *count == 0 {
+            self.claim_sizes.remove(&claim.class);
+        }
     }
 
     /// Takes in a volume; returns what it was before.

@@ -1,5 +1,5 @@
-//! CopysetWidth: members go to hosts that already share groups, so that fewer pairs of hosts take
-//! a quorum together. A host shares groups with no more others than the policy allows.
+//! CopysetWidth: members go to hosts that already share groups, so that the failure of two
+//! hosts is less likely to stop any database.
 
 #[cfg(test)]
 mod tests;
@@ -9,25 +9,27 @@ use std::collections::BTreeSet;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
+use super::host_sizes;
 use crate::config::{Base, Point};
 use crate::framework::{
-    ArgsError, Instance, Normalize, Prepared, Registration, Score, SetPlugin, decode_args,
+    ArgsError, Instance, Normalize, Prepared, Registration, Score, ScoreRole, SetPlugin,
+    decode_args,
 };
 use crate::groups::MEMBERS_MAX;
+use crate::plugins::eligibility::eligible_nodes;
 use crate::snapshot::groups::SHARING_MAX;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
 pub const NAME: &str = "CopysetWidth";
 
-/// With how many others a host shares groups where nobody says it. Fewer make losses rarer, and the
-/// load on the others greater when one is lost.
+/// A smaller width makes outages rarer, but puts more load on the peers of a failed host.
 const SCATTER_WIDTH_DEFAULT: u32 = 4;
 
 pub const REGISTRATION: Registration = Registration {
     name: NAME,
     summary: "prefers hosts that already share groups, so that few pairs of hosts stop a database",
     points: &[Point::Score],
-    weight: 3,
+    weight: 1,
     base: Base::Database,
     build: |args| Ok(Instance::of_set(CopysetWidth::new(&decode_args(args)?)?)),
 };
@@ -35,9 +37,9 @@ pub const REGISTRATION: Registration = Registration {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 struct CopysetWidthArgs {
-    /// With how many others a host shares groups, at most, where no policy says it.
+    /// With how many others a host of average size shares groups, unless a policy sets it.
     scatter_width: u32,
-    /// Given to all stages of databases; this one knows hosts only.
+    /// All plugins for databases get this argument. This plugin needs only hosts.
     infrastructure: IgnoredAny,
 }
 
@@ -66,12 +68,21 @@ impl CopysetWidth {
     }
 }
 
-/// What a node would add to the pairs of hosts that share groups.
+/// Counts the pairs of hosts that would newly share a group.
 struct NewPairs<'a> {
     view: &'a View<'a>,
+    /// The hosts of the other members.
     hosts: BTreeSet<NodeIndex>,
-    width: usize,
+    width: ScatterWidth<'a>,
     nodes: &'a [NodeIndex],
+}
+
+/// With how many others a host should share groups at most.
+enum ScatterWidth<'a> {
+    /// A policy sets the same number for all hosts.
+    Fixed(u32),
+    /// A host of twice the size has twice the members, so it gets twice the number.
+    BySize { per_size: f64, sizes: &'a [i64] },
 }
 
 impl SetPlugin for CopysetWidth {
@@ -88,35 +99,64 @@ impl SetPlugin for CopysetWidth {
         let group = view.group(&membership.key);
         let others = group.members.values().filter(|member| member.pod.uid != pod.uid);
         let hosts: BTreeSet<NodeIndex> = others.map(|member| member.node).collect();
-        // The pairs of large groups are not kept, as no host would add fewer than another.
+        // A large group shares hosts with nearly all others, so its pairs are not counted.
         if hosts.is_empty() || group.members.len() >= SHARING_MAX {
             return Prepared::Skip;
         }
-        let width = membership.definition.scatter_width.unwrap_or(self.scatter_width);
-        Prepared::score(NewPairs { view, hosts, width: width as usize, nodes })
+        let width = match membership.definition.scatter_width {
+            Some(width) => ScatterWidth::Fixed(width),
+            None => ScatterWidth::of_average_host(self.scatter_width, pod, view),
+        };
+        Prepared::score(NewPairs { view, hosts, width, nodes })
+    }
+
+    fn score_role(&self, _: &PodInfo) -> ScoreRole {
+        ScoreRole::AmongLeading
+    }
+}
+
+impl<'a> ScatterWidth<'a> {
+    fn of_average_host(width: u32, pod: &PodInfo, view: &View<'a>) -> Self {
+        let sizes = host_sizes(view);
+        let usable = eligible_nodes(pod, view);
+        let total = usable.iter().map(|node| sizes[node.index()]).fold(0, i64::saturating_add);
+        if total <= 0 {
+            return Self::Fixed(width);
+        }
+        Self::BySize { per_size: f64::from(width) * usable.len() as f64 / total as f64, sizes }
+    }
+
+    fn of(&self, host: NodeIndex) -> usize {
+        match self {
+            Self::Fixed(width) => *width as usize,
+            Self::BySize { per_size, sizes } => {
+                (per_size * sizes[host.index()] as f64 + 0.5) as usize
+            }
+        }
     }
 }
 
 impl Score for NewPairs<'_> {
+    /// One point for each new pair, and two for each host that the pairs take over its width.
     fn score(&self, scores: &mut [i64]) {
         let groups = self.view.snapshot().groups();
-        // A host that shares with as many as it may takes no new pair if that can be helped.
-        let too_wide = |host: NodeIndex, more: usize| {
-            usize::from(more > 0 && groups.scatter_width(host) + more > self.width)
+        let too_wide = |host: NodeIndex, new_pairs: usize| {
+            let width = groups.scatter_width(host) + new_pairs;
+            usize::from(new_pairs > 0 && width > self.width.of(host))
         };
-        let tally = |(pairs, wide): (usize, usize), host: &NodeIndex| {
+        let add_pair = |(pairs, wide): (usize, usize), host: &NodeIndex| {
             (pairs + 1, wide + too_wide(*host, 1))
         };
 
         // Most nodes share nothing with the hosts of the group, and would pair with each of them.
-        let with_all = self.hosts.iter().fold((0, 0), tally);
+        let with_all = self.hosts.iter().fold((0, 0), add_pair);
         let peers = self.hosts.iter().flat_map(|host| groups.peers(*host));
         let related: NodeSet = peers.chain(self.hosts.iter().copied()).collect();
 
         for (node, score) in self.nodes.iter().zip(scores) {
             let is_new = |other: &&NodeIndex| *other != node && !groups.share(*node, **other);
             let (pairs, wide) = match related.contains(*node) {
-                true => self.hosts.iter().filter(is_new).fold((0, 0), tally),
+                true => self.hosts.iter().filter(is_new).fold((0, 0), add_pair),
                 false => with_all,
             };
             *score = i64::try_from(pairs + 2 * (wide + too_wide(*node, pairs))).unwrap_or(i64::MAX);

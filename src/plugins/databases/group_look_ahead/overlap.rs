@@ -36,7 +36,7 @@ pub(super) fn dead_ends(
     view: &View<'_>,
     memo: &TopologyMemo,
 ) -> Option<DeadEnds> {
-    let own = memberships.iter().find(|one| one.definition.terms.subset.is_some())?;
+    let own = memberships.iter().find(|membership| membership.definition.terms.subset.is_some())?;
     let puzzle = Puzzle::of(pod, own, view);
     let number = *puzzle.numbers.get(&*pod.key.name)?;
     if puzzle.limits.len() < 2 || puzzle.nodes.len() > PODS_MAX {
@@ -67,7 +67,8 @@ impl Puzzle {
                 continue;
             }
 
-            let placed = group.voters().map(|one| (one.pod.key.name.to_string(), Some(one.node)));
+            let placed =
+                group.voters().map(|voter| (voter.pod.key.name.to_string(), Some(voter.node)));
             let waiting = group.waiting.values().map(|pod| (pod.key.name.to_string(), None));
             let wanted = groups.replicas_of(key).map(|replica| (replica.name, None));
             let mut pods: Vec<usize> =
@@ -143,7 +144,7 @@ impl Puzzle {
         steps: &mut u32,
     ) -> bool {
         let requirements =
-            |pod: &usize| self.limits.iter().filter(|one| one.0.contains(pod)).count();
+            |pod: &usize| self.limits.iter().filter(|(pods, _)| pods.contains(pod)).count();
         let open = (0..places.len()).filter(|pod| places[*pod].is_none());
         let Some(pod) = open.max_by_key(requirements).filter(|_| *steps > 0) else { return true };
         *steps -= 1;

@@ -52,7 +52,8 @@ impl VictimPlugin for QuorumPreemption {
         let domains = &self.memo.domains(view);
         for pod in pods.iter().rev() {
             let departure = Departure { view, domains, pod, away: &leaving };
-            let protecting = |one: &&Membership| one.definition.preemption == Preemption::Protect;
+            let protecting =
+                |group: &&Membership| group.definition.preemption == Preemption::Protect;
             let stopped = votes(view, pod).filter(protecting).find(|membership| {
                 let key = &membership.key;
                 let group =
@@ -102,7 +103,7 @@ impl VictimPlugin for QuorumPreemption {
             let Some(first) = votes(view, pod).next() else { continue };
             members += 1;
             groups.insert(&first.key);
-            let leads = |one: &Membership| view.group(&one.key).foresees(pod, one);
+            let leads = |group: &Membership| view.group(&group.key).foresees(pod, group);
             primaries += usize::from(votes(view, pod).any(leads));
         }
         vec![primaries, members - groups.len()]
@@ -132,8 +133,9 @@ impl VictimPlugin for QuorumPreemption {
 
 /// Whether only its controller suggests that a pod is a database: no preset, policy or image does.
 fn is_guessed(view: &View<'_>, pod: &PodInfo) -> bool {
-    let is_guess =
-        |it: &Membership| it.definition.source == Source::Owner && it.definition.rule_is_guess;
+    let is_guess = |group: &Membership| {
+        group.definition.source == Source::Owner && group.definition.rule_is_guess
+    };
     votes(view, pod).next().is_some()
         && votes(view, pod).all(is_guess)
         && pod.template.software.as_ref().is_none_or(|software| software.engine().is_none())

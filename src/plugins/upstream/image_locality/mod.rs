@@ -8,7 +8,7 @@ use std::borrow::Cow;
 use crate::api::PodSpec;
 use crate::config::{Base, Point};
 use crate::framework::{
-    Instance, Prepared, Registration, SCORE_MAX, Score, SetPlugin, decode_args,
+    Instance, Prepared, Registration, SCORE_MAX, Score, ScoreRole, SetPlugin, decode_args,
 };
 use crate::snapshot::{NodeIndex, PodInfo, View};
 
@@ -68,6 +68,10 @@ impl SetPlugin for ImageLocality {
             places: table.places(),
             nodes,
         })
+    }
+
+    fn score_role(&self, _: &PodInfo) -> ScoreRole {
+        ScoreRole::Background
     }
 }
 

@@ -11,7 +11,7 @@ use serde::Deserialize;
 use self::scoring::BalanceScore;
 use crate::config::{Base, Point};
 use crate::framework::{
-    ArgsError, Instance, Prepared, Registration, Score, SetPlugin, decode_args,
+    ArgsError, Instance, Prepared, Registration, Score, ScoreRole, SetPlugin, decode_args,
 };
 use crate::plugins::upstream::scored_resources::{
     ResourceArgs, ResourceSpec, Taken, scored, specs,
@@ -58,6 +58,10 @@ impl SetPlugin for NodeResourcesBalancedAllocation {
         }
         let resources = scored(&self.resources, requests, view, Taken::Requested);
         Prepared::score(BalanceScore { resources, nodes })
+    }
+
+    fn score_role(&self, _: &PodInfo) -> ScoreRole {
+        ScoreRole::Background
     }
 }
 

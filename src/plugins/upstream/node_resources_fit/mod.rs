@@ -9,11 +9,11 @@ mod tests;
 
 use self::args::NodeResourcesFitArgs;
 use self::filtering::{FitFilter, Ignored};
-use self::scoring::{AllocationScore, Strategy};
+use self::scoring::{AllocationScore, ScoringRule, Strategy};
 use crate::config::{Base, Point};
 use crate::framework::{
     Advice, BlockedPod, ClusterEvent, Hint, Instance, Prepared, Proposal, ReadyFilter,
-    Registration, Score, SetPlugin, decode_args,
+    Registration, Score, ScoreRole, SetPlugin, decode_args,
 };
 use crate::model::Resources;
 use crate::plugins::upstream::scored_resources::{Taken, scored};
@@ -60,6 +60,14 @@ impl SetPlugin for NodeResourcesFit {
         let requests = pod.template.scored_requests.as_ref().unwrap_or(&pod.template.requests);
         let resources = scored(&self.strategy.resources, requests, view, Taken::NonZero);
         Prepared::score(AllocationScore { rule: &self.strategy.rule, resources, nodes })
+    }
+
+    /// Only a user chooses another strategy.
+    fn score_role(&self, _: &PodInfo) -> ScoreRole {
+        match self.strategy.rule {
+            ScoringRule::LeastAllocated => ScoreRole::Background,
+            _ => ScoreRole::Deciding,
+        }
     }
 
     fn may_help(&self, event: &ClusterEvent<'_>) -> bool {

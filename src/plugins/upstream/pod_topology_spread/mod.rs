@@ -19,7 +19,7 @@ use crate::api::TopologySpreadConstraint;
 use crate::config::{Base, Point};
 use crate::framework::{
     Advice, ArgsError, BlockedPod, ClusterEvent, Hint, Instance, Prepared, ReadyFilter,
-    Registration, Score, SetPlugin, Status, Subject, decode_args,
+    Registration, Score, ScoreRole, SetPlugin, Status, Subject, decode_args,
 };
 use crate::snapshot::{NodeIndex, PodInfo, View};
 
@@ -99,6 +99,11 @@ impl SetPlugin for PodTopologySpread {
                 Prepared::score(score)
             }
         }
+    }
+
+    fn score_role(&self, pod: &PodInfo) -> ScoreRole {
+        let is_default = self.system_defaults && self.defaults_hold_for(pod);
+        if is_default { ScoreRole::Background } else { ScoreRole::Deciding }
     }
 
     fn hint(&self, pod: &PodInfo, event: &ClusterEvent<'_>) -> Hint {

@@ -28,9 +28,12 @@ impl VolumeBindingArgs {
             expected: "0 or more".to_owned(),
         })?;
         // An empty list is as good as none.
-        let shape = self.shape.filter(|points| !points.is_empty()).unwrap_or_else(default_shape);
+        let shape = self.shape.filter(|points| !points.is_empty());
+        let is_shape_set = shape.is_some();
+        let shape = shape.unwrap_or_else(default_shape);
         validate_shape(&shape, "shape")?;
-        Ok(VolumeBinding { timeout: Duration::from_secs(timeout), shape: Shape::new(&shape) })
+        let timeout = Duration::from_secs(timeout);
+        Ok(VolumeBinding { timeout, shape: Shape::new(&shape), is_shape_set })
     }
 }
 

@@ -28,8 +28,8 @@ use super::shape::Shape;
 use crate::config::{Base, Point};
 use crate::framework::{
     Advice, BlockedPod, ClusterEvent, Filter, Hint, Instance, PreBindPlugin, Prepared, Progress,
-    Proposal, ReadyFilter, Refusals, Registration, ReservePlugin, Score, SetPlugin, Status,
-    Subject, decode_args,
+    Proposal, ReadyFilter, Refusals, Registration, ReservePlugin, Score, ScoreRole, SetPlugin,
+    Status, Subject, decode_args,
 };
 use crate::model::Str;
 use crate::snapshot::{ClaimDecision, NodeIndex, NodeSet, PodInfo, Snapshot, View};
@@ -67,6 +67,8 @@ pub struct VolumeBinding {
     /// How long claims may take to be bound.
     timeout: Duration,
     shape: Shape,
+    /// Whether the configuration has chosen the shape.
+    is_shape_set: bool,
 }
 
 struct ClaimFilter<'a> {
@@ -109,6 +111,10 @@ impl SetPlugin for VolumeBinding {
             }),
             _ => Prepared::Skip,
         }
+    }
+
+    fn score_role(&self, _: &PodInfo) -> ScoreRole {
+        if self.is_shape_set { ScoreRole::Deciding } else { ScoreRole::Background }
     }
 
     fn hint(&self, pod: &PodInfo, event: &ClusterEvent<'_>) -> Hint {

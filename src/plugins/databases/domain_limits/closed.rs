@@ -1,0 +1,207 @@
+//! Finds the domains that one group closes to a pod, level by level.
+
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+use crate::groups::{Membership, Mode, Rule};
+use crate::model::Str;
+use crate::placement::{FailureDomains, LevelDomains, Quota, Unit, UnitKind, Units, levels_of};
+use crate::snapshot::{Domain, Group, NodeIndex, NodeSet, PodInfo, View};
+
+/// The domains of one level that may not take the pod, for one cause.
+pub(super) struct ClosedDomains {
+    pub position: Position,
+    /// Whether the pod stays pending if there is no other node.
+    pub is_required: bool,
+    pub nodes: NodeSet,
+    /// The label of the level.
+    pub level: Str,
+    pub names: Vec<Str>,
+    pub cause: Cause,
+    /// The most members, or racks, that a domain of the level may have.
+    pub limit: u32,
+    pub group: Rc<GroupOfPod>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Cause {
+    /// The domains have reached the limit.
+    Full,
+    /// The domains have reached the limit of the group after a scale-down to this size.
+    FullAfterShrinking(u32),
+    /// The domains are kept for racks that have no member yet.
+    Reserved,
+    /// The nodes lack the label of the level, so they could be in any domain.
+    Unlabelled,
+}
+
+/// The position of a level among those of its group, from the widest on. A declared domain comes
+/// before the first level whose domains are no wider.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Position {
+    pub level: usize,
+    pub is_level: bool,
+}
+
+/// A group of the pod, and its members without the pod.
+pub(super) struct GroupOfPod {
+    pub membership: Membership,
+    pub units: Units,
+    /// The nodes of the other voters.
+    pub hosts: NodeSet,
+    /// The level by which the database itself keeps copies apart, and the number of copies.
+    own_level: Option<(Str, u32)>,
+}
+
+impl GroupOfPod {
+    pub(super) fn new(pod: &PodInfo, membership: &Membership, group: &Group) -> Rc<Self> {
+        let units = Units::beside(&pod.uid, membership, group);
+        let label = group.apart_by(&membership.definition);
+        let own_level = match (label, group.rule(&membership.definition, units.size)) {
+            (Some(label), Rule::Copies { factor, .. }) if units.kind == UnitKind::Voters => {
+                Some((label.clone(), factor))
+            }
+            _ => None,
+        };
+        let others = group.voters().filter(|member| member.pod.uid != pod.uid);
+        let hosts = others.map(|member| member.node).collect();
+        Rc::new(Self { membership: membership.clone(), units, hosts, own_level })
+    }
+
+    /// The closed domains of all levels. `usable` are the nodes on which the pod could run at all.
+    pub(super) fn closed_domains(
+        self: &Rc<Self>,
+        view: &View<'_>,
+        domains: &FailureDomains,
+        usable: &NodeSet,
+        has_room: &dyn Fn(&NodeIndex) -> bool,
+    ) -> Vec<ClosedDomains> {
+        let units = &self.units;
+        let levels = levels_of(&self.membership.definition, domains);
+        let mut closed = self.full_declared_domains(domains, &levels);
+        for (number, (level, mode)) in levels.into_iter().enumerate() {
+            let limit = self.limit(level, mode, usable);
+            let close = |domains: &[Domain], cause: Cause| {
+                let mut nodes = NodeSet::default();
+                domains.iter().for_each(|domain| level.column.add_nodes(*domain, &mut nodes));
+                ClosedDomains {
+                    position: Position { level: number, is_level: true },
+                    is_required: mode == Mode::Required && cause != Cause::Reserved,
+                    nodes,
+                    level: level.key.clone(),
+                    names: domains.iter().map(|domain| level.name(*domain)).collect(),
+                    cause,
+                    limit,
+                    group: self.clone(),
+                }
+            };
+
+            let members = units.by_domain(level);
+            let full = self.full_at(limit, &members);
+            // If all domains are full, the best is one whose failure stops the group already. So
+            // the domains that the pod would make fatal are closed once more, and opened last.
+            let mut becoming_fatal = Vec::new();
+            if limit == units.tolerance {
+                let fatal = self.full_at(limit + 1, &members);
+                becoming_fatal.extend(full.iter().filter(|domain| !fatal.contains(domain)));
+            }
+            let all = [
+                close(
+                    &reserved_for_racks(units, level, &members, usable, has_room),
+                    Cause::Reserved,
+                ),
+                close(&full, Cause::Full),
+                close(&becoming_fatal, Cause::Full),
+            ];
+            closed.extend(all.into_iter().filter(|domains| !domains.nodes.is_empty()));
+
+            // With a single known domain, the labelled nodes are no safer than the others.
+            let mut unlabelled = view.nodes().present().clone();
+            unlabelled.difference_with(level.column.holders());
+            if !unlabelled.is_empty() && (level.column.len() > 1 || mode == Mode::Required) {
+                closed.push(ClosedDomains { nodes: unlabelled, ..close(&[], Cause::Unlabelled) });
+            }
+        }
+        closed
+    }
+
+    /// The domains that would have more than `limit` members with the pod.
+    fn full_at(&self, limit: u32, members: &[(Domain, Unit)]) -> Vec<Domain> {
+        members
+            .chunk_by(|(first, _), (second, _)| first == second)
+            .filter(|there| self.units.overfill(there.iter().map(|(_, unit)| *unit), limit))
+            .map(|there| there[0].0)
+            .collect()
+    }
+
+    /// How many members, or racks, a domain of the level may have.
+    fn limit(&self, level: &LevelDomains, mode: Mode, usable: &NodeSet) -> u32 {
+        let units = &self.units;
+        let count = level.count(usable);
+        let quota = Quota::new(units.size, units.tolerance, count);
+        let limit = match (&self.own_level, mode) {
+            // Once each copy has a domain, more members in one of them take no second copy.
+            (Some((key, copies)), _) if *key == level.key => {
+                let used = units.by_domain(level).chunk_by(|a, b| a.0 == b.0).count();
+                let wanted = if mode == Mode::Required { *copies } else { count.min(*copies) };
+                if used < wanted as usize { units.tolerance.max(1) } else { quota.members_max }
+            }
+            // A required limit holds even if the cluster has too few domains for it.
+            (_, Mode::Required) => units.tolerance.max(1),
+            (_, Mode::Preferred) => quota.members_max,
+        };
+        self.membership.definition.max_members.map_or(limit, |max| limit.min(max))
+    }
+
+    /// Declared domains can share hosts, so each one has its own entry.
+    fn full_declared_domains(
+        self: &Rc<Self>,
+        domains: &FailureDomains,
+        levels: &[(&LevelDomains, Mode)],
+    ) -> Vec<ClosedDomains> {
+        let units = &self.units;
+        let limit = units.tolerance.max(1);
+        let full = domains.declared.iter().filter(|domain| {
+            !domain.hosts.is_empty() && units.overfill(units.on(&domain.hosts).into_iter(), limit)
+        });
+        let full = full.map(|domain| ClosedDomains {
+            position: Position { level: first_no_wider(levels, &domain.hosts), is_level: false },
+            is_required: false,
+            nodes: domain.hosts.clone(),
+            level: "declared domain".into(),
+            names: vec![domain.name.clone()],
+            cause: Cause::Full,
+            limit,
+            group: self.clone(),
+        });
+        full.collect()
+    }
+}
+
+/// The domains without a rack, if the racks that have no member yet need all of them.
+fn reserved_for_racks(
+    units: &Units,
+    level: &LevelDomains,
+    members: &[(Domain, Unit)],
+    usable: &NodeSet,
+    has_room: &dyn Fn(&NodeIndex) -> bool,
+) -> Vec<Domain> {
+    let racks = units.racks_without(members);
+    if racks == 0 {
+        return Vec::new();
+    }
+    let is_free = |domain: &Domain| members.iter().all(|(taken, _)| taken != domain);
+    let open = usable.iter().filter(has_room).filter_map(|node| level.domain(node));
+    let free: BTreeSet<Domain> = open.filter(is_free).collect();
+    if free.len() > racks as usize { Vec::new() } else { free.into_iter().collect() }
+}
+
+/// The first level whose domains have no more hosts than these.
+fn first_no_wider(levels: &[(&LevelDomains, Mode)], hosts: &NodeSet) -> usize {
+    let widest = |level: &LevelDomains| {
+        let sizes = level.column.domains().map(|domain| level.column.nodes(domain).len());
+        sizes.max().unwrap_or(0)
+    };
+    let first = levels.iter().position(|(level, _)| widest(level) <= hosts.len());
+    first.unwrap_or(levels.len())
+}

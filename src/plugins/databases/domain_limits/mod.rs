@@ -1,0 +1,302 @@
+//! Limits how many members of a database a failure domain may have. QuorumSpread applies this rule
+//! to voters, and DeclaredRack to declared racks.
+//!
+//! If no node keeps all limits, those of the widest level that is not required are given up first.
+
+mod closed;
+mod reasons;
+mod relaxing;
+mod shrinking;
+
+use std::cell::LazyCell;
+
+use self::closed::{Cause, ClosedDomains, GroupOfPod};
+pub(super) use self::reasons::advice;
+use self::shrinking::{CrowdedAfterShrinking, crowded_after_shrinking};
+use super::reach::{has_volume, reaching_claims_of};
+use crate::framework::{
+    ClusterEvent, Filter, Hint, Prepared, ReadyFilter, Refusals, Status, StorageEvent,
+};
+use crate::groups::Membership;
+use crate::placement::{FailureDomains, HOST, TopologyMemo, UnitKind};
+use crate::plugins::demands::demands;
+use crate::plugins::drivers::Drivers;
+use crate::plugins::eligibility::eligible_nodes;
+use crate::snapshot::{NodeIndex, NodeInfo, NodeSet, PodInfo, View};
+
+const NO_DRIVER: &str = "node(s) without the CSI driver of the pod's volumes";
+
+/// The domains that may not take a pod.
+#[derive(Default)]
+pub struct DomainLimits {
+    /// The widest level comes first.
+    levels: Vec<ClosedDomains>,
+    /// Avoided only among the nodes that `levels` leave.
+    after_shrinking: Vec<CrowdedAfterShrinking>,
+    /// The pod would not start on these nodes, however safe they are.
+    without_driver: NodeSet,
+}
+
+/// The filter for the groups in which a pod votes and that count members of this kind.
+pub fn limit_domains<'a>(
+    pod: &PodInfo,
+    view: &View<'_>,
+    memo: &TopologyMemo,
+    kind: UnitKind,
+) -> Prepared<ReadyFilter<'a>> {
+    let limits = DomainLimits::of(pod, view, memo, kind);
+    if limits.levels.is_empty()
+        && limits.after_shrinking.is_empty()
+        && limits.without_driver.is_empty()
+    {
+        return Prepared::Skip;
+    }
+    Prepared::filter(limits)
+}
+
+/// The nodes that `Required` levels refuse to the pod.
+pub fn refused_by_required_levels(pod: &PodInfo, view: &View<'_>, memo: &TopologyMemo) -> NodeSet {
+    required_levels(pod, view, memo).flat_map(|level| level.nodes.to_vec()).collect()
+}
+
+/// The same without the level of hosts. A new node beside these would be refused too.
+pub fn refused_above_hosts(pod: &PodInfo, view: &View<'_>, memo: &TopologyMemo) -> NodeSet {
+    let wider = required_levels(pod, view, memo).filter(|level| level.level != HOST);
+    wider.flat_map(|level| level.nodes.to_vec()).collect()
+}
+
+fn required_levels(
+    pod: &PodInfo,
+    view: &View<'_>,
+    memo: &TopologyMemo,
+) -> impl Iterator<Item = ClosedDomains> {
+    let kinds = [UnitKind::Voters, UnitKind::Racks].into_iter();
+    let levels = kinds.flat_map(|kind| DomainLimits::of(pod, view, memo, kind).levels);
+    levels.filter(|level| level.is_required)
+}
+
+/// Those of the nodes that keep the most limits of the pod's groups.
+pub(super) fn safest_among(
+    nodes: &NodeSet,
+    pod: &PodInfo,
+    view: &View<'_>,
+    memo: &TopologyMemo,
+) -> NodeSet {
+    [UnitKind::Racks, UnitKind::Voters].into_iter().fold(nodes.clone(), |nodes, kind| {
+        open_nodes(&DomainLimits::of(pod, view, memo, kind).kept(&nodes), &nodes)
+    })
+}
+
+/// The groups of a pod in which it votes and that count members of this kind.
+pub fn voting<'a>(
+    memberships: &'a [Membership],
+    view: &'a View<'_>,
+    kind: UnitKind,
+) -> impl Iterator<Item = &'a Membership> {
+    memberships
+        .iter()
+        .filter(move |membership| membership.voter && kind_of(membership, view) == kind)
+}
+
+/// Whether a group of a pod counts voters or racks.
+pub fn kind_of(membership: &Membership, view: &View<'_>) -> UnitKind {
+    UnitKind::of(&view.group(&membership.key), membership)
+}
+
+/// Whether an event may change the limits of a group, or free room within them.
+pub fn may_help(event: &ClusterEvent<'_>) -> Hint {
+    match event {
+        ClusterEvent::NodeUpdated { old, new } => {
+            let is_available = |node: &NodeInfo| (node.unschedulable, node.unready);
+            Hint::queue_if(
+                old.labels != new.labels
+                    || old.taints != new.taints
+                    || old.allocatable != new.allocatable
+                    || is_available(old) != is_available(new),
+            )
+        }
+        ClusterEvent::Storage(StorageEvent::Claim(_))
+        | ClusterEvent::PodPlaced(_)
+        | ClusterEvent::NodeMoved { .. } => Hint::Skip,
+        _ => Hint::Queue,
+    }
+}
+
+impl DomainLimits {
+    fn of(pod: &PodInfo, view: &View<'_>, memo: &TopologyMemo, kind: UnitKind) -> Self {
+        Self::with(pod, view, memo, kind, &NodeSet::default())
+    }
+
+    /// The limits of all groups of the pod, once the nodes in `away` are back.
+    ///
+    /// Each group may leave a node although together they leave none. So their limits form one
+    /// list, from the widest level on, and within a level in the order of the groups.
+    pub fn with(
+        pod: &PodInfo,
+        view: &View<'_>,
+        memo: &TopologyMemo,
+        kind: UnitKind,
+        away: &NodeSet,
+    ) -> Self {
+        let memberships = view.memberships(pod);
+        let mut counted = voting(&memberships, view, kind).peekable();
+        if counted.peek().is_none() {
+            return Self::default();
+        }
+        let domains = memo.domains(view);
+        let mut usable = eligible_nodes(pod, view);
+        usable.union_with(away);
+        // Only groups with racks need the demands, which are slow to get in a view with an overlay.
+        let demands = LazyCell::new(|| demands(pod.template.requests.iter(), view));
+        let has_room =
+            |node: &NodeIndex| demands.iter().all(|demand| demand.left(*node) >= demand.request);
+
+        let mut levels = Vec::new();
+        let mut after_shrinking = Vec::new();
+        for membership in counted {
+            let group = view.group_to_join(pod, membership);
+            let others = GroupOfPod::new(pod, membership, &group);
+            let mut closed = others.closed_domains(view, &domains, &usable, &has_room);
+            if kind == UnitKind::Voters {
+                for crowded in
+                    crowded_after_shrinking(pod, &others, &group, view, (&domains, &usable))
+                {
+                    match crowded.required(&others, &closed) {
+                        Some(required) => closed.push(required),
+                        None => after_shrinking.push(crowded),
+                    }
+                }
+            }
+            levels.extend(closed);
+        }
+
+        let_return_to_volume(&mut levels, pod, view);
+        levels.sort_by_key(|level| level.position);
+        Self { levels, after_shrinking, without_driver: Drivers::of(pod, view).missing_on() }
+    }
+
+    /// Leaves out the levels with domains that are narrower than those of `key`.
+    pub fn leave_out_narrower_than(&mut self, key: &str, domains: &FailureDomains) {
+        let position = |key: &str| domains.levels.iter().position(|level| &*level.key == key);
+        let widest = position(key);
+        let stays = |level: &str| position(level) <= widest || widest.is_none();
+        self.levels.retain(|level| stays(&level.level));
+        self.after_shrinking.retain(|level| stays(&level.level));
+    }
+
+    /// Whether `node` keeps more limits than `other`, and all that `other` keeps.
+    pub fn prefer(&self, node: NodeIndex, other: NodeIndex) -> bool {
+        breaks_fewer(self.levels.iter().map(|level| &level.nodes), node, other)
+    }
+
+    /// Whether both nodes are equally safe now, and `node` is safer once the group shrinks.
+    pub fn prefer_for_shrinking(&self, node: NodeIndex, other: NodeIndex) -> bool {
+        self.levels.iter().all(|level| level.nodes.contains(node) == level.nodes.contains(other))
+            && breaks_fewer(self.after_shrinking.iter().map(|level| &level.nodes), node, other)
+    }
+
+    /// The limits that are kept if the pod has to go to one of these nodes.
+    fn kept(&self, nodes: &NodeSet) -> Vec<&ClosedDomains> {
+        let (unlabelled, mut kept): (Vec<_>, Vec<_>) = self
+            .levels
+            .iter()
+            .partition(|level| level.cause == Cause::Unlabelled && !level.is_required);
+        while open_nodes(&kept, nodes).is_empty() {
+            let Some(widest) = kept.iter().position(|level| !level.is_required) else { break };
+            kept.remove(widest);
+        }
+        unlabelled
+            .into_iter()
+            .fold(kept, |kept, level| avoiding(level, &kept, nodes).unwrap_or(kept))
+    }
+}
+
+impl Filter for DomainLimits {
+    fn filter(&self, nodes: &NodeSet, refusals: &mut Refusals) {
+        let mut open = nodes.clone();
+        let lacking: NodeSet = self.without_driver.intersection(nodes).collect();
+        if !lacking.is_empty() && !nodes.is_subset(&lacking) {
+            refusals.refuse_set(&lacking, Status::unresolvable(NO_DRIVER));
+            open.difference_with(&lacking);
+        }
+
+        for level in self.kept(&open) {
+            let mut refused = level.nodes.clone();
+            refused.intersect_with(&open);
+            if !refused.is_empty() {
+                refusals.refuse_set(&refused, Status::unschedulable(level.reason()));
+                open.difference_with(&refused);
+            }
+        }
+
+        for CrowdedAfterShrinking { nodes, size, .. } in &self.after_shrinking {
+            let refused: NodeSet = nodes.intersection(&open).collect();
+            if !refused.is_empty() && !open.is_subset(nodes) {
+                let reason = reasons::unsafe_after_shrinking(*size);
+                refusals.refuse_set(&refused, Status::unschedulable(reason));
+                open.difference_with(&refused);
+            }
+        }
+    }
+
+    fn compares_nodes(&self) -> bool {
+        true
+    }
+}
+
+/// Whether `node` is in fewer of these sets than `other`, and only in those that `other` is in too.
+fn breaks_fewer<'a>(
+    closed: impl Iterator<Item = &'a NodeSet> + Clone,
+    node: NodeIndex,
+    other: NodeIndex,
+) -> bool {
+    let mut breaks = closed.map(|nodes| (nodes.contains(node), nodes.contains(other)));
+    breaks.clone().all(|(own, others)| others || !own) && breaks.any(|(own, others)| others && !own)
+}
+
+/// A required level gives way if it refuses all nodes that reach the volumes of the pod. Keeping
+/// the member from its data would protect nothing.
+fn let_return_to_volume(levels: &mut [ClosedDomains], pod: &PodInfo, view: &View<'_>) {
+    if !levels.iter().any(|level| level.is_required) || !has_volume(pod, view) {
+        return;
+    }
+
+    let mut open = reaching_claims_of(pod, view.nodes().present().clone(), view);
+    for level in levels.iter_mut().filter(|level| level.is_required) {
+        level.is_required = !open.is_subset(&level.nodes);
+        if level.is_required {
+            open.difference_with(&level.nodes);
+        }
+    }
+}
+
+/// The kept limits together with the one that refuses nodes without a label. None if the pod would
+/// then have no node, or would have to share a host with another member.
+///
+/// Only limits of the same level are given up for it, so a missing rack label never crowds a zone.
+fn avoiding<'a>(
+    unlabelled: &'a ClosedDomains,
+    kept: &[&'a ClosedDomains],
+    nodes: &NodeSet,
+) -> Option<Vec<&'a ClosedDomains>> {
+    let yields = |limit: &&ClosedDomains| {
+        limit.level == unlabelled.level
+            && &*limit.level != HOST
+            && !limit.is_required
+            && limit.cause != Cause::Unlabelled
+    };
+    let mut limits = [kept, &[unlabelled]].concat();
+    while open_nodes(&limits, nodes).is_empty() {
+        limits.remove(limits.iter().position(yields)?);
+    }
+
+    let shares_host = |limits| open_nodes(limits, nodes).is_subset(&unlabelled.group.hosts);
+    (!shares_host(&limits) || shares_host(kept)).then(|| limits.clone())
+}
+
+/// Those of the nodes that none of the limits refuses.
+fn open_nodes(limits: &[&ClosedDomains], nodes: &NodeSet) -> NodeSet {
+    let mut open = nodes.clone();
+    limits.iter().for_each(|limit| open.difference_with(&limit.nodes));
+    open
+}

@@ -1,0 +1,128 @@
+//! Tells a user why domains are closed to a pod, and what would help.
+
+use super::closed::{Cause, ClosedDomains};
+use super::relaxing::requiring_policy;
+use super::{DomainLimits, open_nodes};
+use crate::framework::{Advice, BlockedPod, Effort, Proposal};
+use crate::placement::{HOST, TopologyMemo, UnitKind};
+
+/// The most domains that a refusal names.
+const NAMED_MAX: usize = 5;
+
+/// What helps a pod whose groups have too many members in the domains that have room.
+pub fn advice(blocked: &BlockedPod<'_>, memo: &TopologyMemo, kind: UnitKind) -> Vec<Proposal> {
+    let mut limits = DomainLimits::of(blocked.pod, blocked.view, memo, kind);
+    let kept = limits.kept(blocked.nodes);
+    let refuses = |level: &&ClosedDomains| level.nodes.intersection(blocked.nodes).next().is_some();
+    let Some(widest) = kept.into_iter().find(refuses) else {
+        return Vec::new();
+    };
+    let level = widest.level.clone();
+    let position = widest.position;
+    let policy = requiring_policy(&widest.group.membership, &level);
+    let warning = match widest.group.membership.definition.defaults_for(&level) {
+        Some(_) => {
+            "this weakens the rule for all databases. If the chart has created the policy, also \
+             clear its value requiredLevel"
+        }
+        None => "this weakens the rule for all databases of the policy",
+    };
+    let cause = match (blocked.volumes_at, &policy) {
+        (Some(place), Some((policy, _))) => {
+            format!("its volume is {place}, but under {policy} {}", widest.rule())
+        }
+        _ => widest.rule(),
+    };
+
+    // A node in another domain does not help a pod that has to stay with its volume.
+    let mut advice = Vec::new();
+    if blocked.volumes_at.is_none() {
+        let add = Advice::new(Effort::Node, widest.missing_node(), 1).because(&cause);
+        advice.push(add.adding(blocked.better_node(None)));
+    }
+    if let Some((policy, command)) = policy {
+        let text = format!("set mode: Preferred for level {level} in {policy}");
+        let same = limits.levels.iter_mut().filter(|closed| closed.position == position);
+        same.for_each(|closed| closed.is_required = false);
+        let nodes = open_nodes(&limits.kept(blocked.nodes), blocked.nodes).len();
+        let mut relaxed = Advice::new(Effort::Rule, text, nodes).because(cause).done_by(command);
+        relaxed.warning = Some(warning.to_owned());
+        advice.push(relaxed);
+    }
+    advice
+}
+
+pub(super) fn unsafe_after_shrinking(size: u32) -> String {
+    format!("node(s) that would be unsafe after scaling down to {size}")
+}
+
+impl ClosedDomains {
+    /// The reason of the filter, which follows a number of nodes.
+    pub(super) fn reason(&self) -> String {
+        let group = &self.group.membership.key;
+        let units = &self.group.units;
+        let level = self.level_name();
+        match self.cause {
+            Cause::Unlabelled => {
+                format!("node(s) without the label {}, by which {group} is spread", self.level)
+            }
+            Cause::Reserved => format!(
+                "node(s) in a {level} that is reserved for a rack of {group} without members: {}",
+                self.some_names()
+            ),
+            Cause::FullAfterShrinking(size) => unsafe_after_shrinking(size),
+            Cause::Full => format!(
+                "node(s) in a {level} that may have at most {} of the {} {} of {group}, which can \
+                 lose {}: {}",
+                self.limit,
+                units.size,
+                units.kind.name(),
+                units.tolerance,
+                self.some_names(),
+            ),
+        }
+    }
+
+    /// Why the nodes with room do not take the pod.
+    fn rule(&self) -> String {
+        let units = &self.group.units;
+        let members = match (self.cause, units.kind) {
+            (Cause::Unlabelled, _) => {
+                return format!("the nodes with room have no label {}", self.level);
+            }
+            (Cause::FullAfterShrinking(size), _) => format!("first {size} members"),
+            (_, UnitKind::Voters) => format!("{} members", units.size),
+            (_, kind) => format!("{} {}", units.size, kind.name()),
+        };
+        let group = &self.group.membership.key;
+        format!(
+            "no {} may have more than {} of the {members} of {group}",
+            self.level_name(),
+            self.limit
+        )
+    }
+
+    /// How to get a node that takes the pod.
+    fn missing_node(&self) -> String {
+        match (self.cause, &*self.level) {
+            (Cause::Unlabelled, label) => format!("give the nodes the label {label}"),
+            (_, HOST) => "add a node".to_owned(),
+            _ => format!("add a node in another {}", self.level_name()),
+        }
+    }
+
+    fn some_names(&self) -> String {
+        let shown: Vec<&str> = self.names.iter().take(NAMED_MAX).map(|name| &**name).collect();
+        match self.names.len() - shown.len() {
+            0 => shown.join(", "),
+            more => format!("{} and {more} more", shown.join(", ")),
+        }
+    }
+
+    fn level_name(&self) -> &str {
+        match &*self.level {
+            HOST => "host",
+            level => level.rsplit('/').next().unwrap_or(level),
+        }
+    }
+}

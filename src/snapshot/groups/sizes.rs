@@ -1,0 +1,53 @@
+//! The sizes of the placed members of all databases.
+
+use std::collections::BTreeMap;
+
+use crate::snapshot::{NodeIndex, NodeSet, PerNode, PodInfo};
+
+/// What a member takes from its node, besides one pod slot.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct MemberSize {
+    pub milli_cpu: i64,
+    pub memory: i64,
+    pub ephemeral_storage: i64,
+    pub volumes: usize,
+}
+
+/// For each size, how many members each node has.
+#[derive(Debug, Default)]
+pub(super) struct Sizes(BTreeMap<MemberSize, PerNode<u32>>);
+
+impl MemberSize {
+    pub(crate) fn of(pod: &PodInfo) -> Self {
+        let requested = &pod.template.usage.requested;
+        Self {
+            milli_cpu: requested.milli_cpu,
+            memory: requested.memory,
+            ephemeral_storage: requested.ephemeral_storage,
+            volumes: pod.volumes.len(),
+        }
+    }
+}
+
+impl Sizes {
+    pub(super) fn add(&mut self, pod: &PodInfo, node: NodeIndex) {
+        self.0.entry(MemberSize::of(pod)).or_default().change(node, |count| *count += 1);
+    }
+
+    pub(super) fn remove(&mut self, pod: &PodInfo, node: NodeIndex) {
+        let size = MemberSize::of(pod);
+        let Some(members) = self.0.get_mut(&size) else { return };
+        members.change(node, |count| *count = count.saturating_sub(1));
+        if members.is_empty() {
+            self.0.remove(&size);
+        }
+    }
+
+    pub(super) fn on(&self, nodes: &NodeSet) -> impl Iterator<Item = (MemberSize, u32)> {
+        self.0.iter().filter_map(|(size, members)| {
+            let there = members.as_slice().iter().filter(|(node, _)| nodes.contains(*node));
+            let count: u32 = there.map(|(_, count)| count).sum();
+            (count > 0).then_some((*size, count))
+        })
+    }
+}

@@ -1,0 +1,183 @@
+//! The order of preference in whole simulations: safety, the user's wishes, and room for the
+//! members to come.
+
+#[cfg(feature = "kubernetes")]
+mod live;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rand::rngs::ChaCha8Rng;
+use rand::{RngExt, SeedableRng};
+use serde_json::{Value, json};
+
+use crate::command::quorate;
+
+const HOST: &str = "kubernetes.io/hostname";
+const ZONE: &str = "topology.kubernetes.io/zone";
+
+fn case(name: &str) -> String {
+    format!("tests/data/placement/{name}")
+}
+
+fn written(name: &str, content: &Value) -> String {
+    let path = format!("{}/placement-{name}.json", env!("CARGO_TARGET_TMPDIR"));
+    std::fs::write(&path, content.to_string()).unwrap();
+    path
+}
+
+/// The node of each pod; empty for a pending one.
+fn simulate(arguments: &[&str]) -> BTreeMap<String, String> {
+    let output = quorate(&[&["simulate", "--output=json"], arguments].concat());
+    let report: Value =
+        serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"));
+    let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
+    let pods = report["pods"].as_array().unwrap().iter();
+    pods.map(|pod| (text(&pod["name"]), text(&pod["node"]))).collect()
+}
+
+/// The letter of a name is the zone.
+fn node(name: &str, cpus: u32) -> Value {
+    json!({
+        "apiVersion": "v1", "kind": "Node",
+        "metadata": {"name": name, "labels": {HOST: name, ZONE: &name[..1]}},
+        "status": {"allocatable": {"cpu": cpus, "memory": format!("{}Gi", 4 * cpus), "pods": 110}},
+    })
+}
+
+fn postgresql(name: &str, replicas: u32) -> Value {
+    let labels = json!({"application": "spilo", "cluster-name": name});
+    let container = json!({"name": "db", "image": "spilo-17:4.0",
+        "resources": {"requests": {"cpu": 1, "memory": "4Gi"}}});
+    json!({
+        "apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": name},
+        "spec": {
+            "replicas": replicas, "selector": {"matchLabels": labels},
+            "template": {"metadata": {"labels": labels}, "spec": {"containers": [container]}},
+        },
+    })
+}
+
+fn list(name: &str, items: impl IntoIterator<Item = Value>) -> String {
+    written(name, &json!({"apiVersion": "v1", "kind": "List", "items": Vec::from_iter(items)}))
+}
+
+fn configuration(name: &str, mut profile: Value) -> String {
+    profile["schedulerName"] = json!("quorate");
+    let kind = "SchedulerConfiguration";
+    let file = json!({"apiVersion": "quorate.dev/v1alpha1", "kind": kind, "profiles": [profile]});
+    format!("--config={}", written(name, &file))
+}
+
+#[test]
+fn early_members_leave_the_room_that_later_ones_need() {
+    for name in ["small-host.yaml", "small-zone.yaml", "four-hosts.yaml", "large-member.yaml"] {
+        let output = quorate(&["simulate", &case(name), "--fail-on=risk", "--output=json"]);
+        let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+        assert_eq!((output.status.code(), &report["pending"]), (Some(0), &json!(0)), "{name}");
+    }
+}
+
+#[test]
+fn preferred_nodes_and_soft_taints_come_before_primaries_and_pairs() {
+    for name in ["preferred-nodes.json", "soft-taint.json"] {
+        let placed = simulate(&[&case(name)]);
+        assert_eq!(placed.values().filter(|node| node.starts_with("fast-")).count(), 24, "{name}");
+    }
+}
+
+#[test]
+fn a_raised_weight_and_a_packing_strategy_are_wishes() {
+    let raised =
+        json!({"plugins": {"score": {"enabled": [{"name": "PrimaryBalance", "weight": 5}]}}});
+    let placed = simulate(&[&case("preferred-nodes.json"), &configuration("raised", raised)]);
+    assert!(placed.values().any(|node| node.starts_with("slow-")), "{placed:?}");
+
+    let nodes = ["a1", "a2", "a3", "b1", "b2", "b3"].map(|name| node(name, 16));
+    let pairs = (0..8).map(|number| postgresql(&format!("pg{number}"), 2));
+    let cluster = list("pairs", nodes.into_iter().chain(pairs));
+    let args = json!({"scoringStrategy": {"type": "MostAllocated"}});
+    let pack = json!({"pluginConfig": [{"name": "NodeResourcesFit", "args": args}]});
+    let used = |arguments: &[&str]| BTreeSet::from_iter(simulate(arguments).into_values()).len();
+    assert_eq!([used(&[&cluster]), used(&[&cluster, &configuration("pack", pack)])], [6, 2]);
+}
+
+#[test]
+fn a_member_goes_where_all_its_claims_fit() {
+    assert_eq!(Vec::from_iter(simulate(&[&case("two-claims.json")]).into_values()), ["n2"]);
+}
+
+#[test]
+fn a_required_level_keeps_the_first_three_of_five_members_apart() {
+    let placed = simulate(&[&case("five-then-three.yaml")]);
+    let first = ["ledger-0", "ledger-1", "ledger-2"].into_iter();
+    assert_eq!(first.filter(|name| !placed[*name].is_empty()).count(), 1, "{placed:?}");
+}
+
+#[test]
+fn a_missing_zone_label_is_no_reason_to_share_a_host() {
+    for labelled in [1, 2] {
+        let mut nodes = ["a1", "b1", "c1"].map(|name| node(name, 16));
+        for node in &mut nodes[labelled..] {
+            node["metadata"]["labels"].as_object_mut().unwrap().remove(ZONE);
+        }
+        let singles = (0..4).map(|number| postgresql(&format!("single{number}"), 1));
+        let items = nodes.into_iter().chain(singles).chain([postgresql("pg", 3)]);
+        let placed = simulate(&[&list("unlabelled", items)]);
+
+        let hosts = |prefix: &str| {
+            let members = placed.iter().filter(|(name, _)| name.starts_with(prefix));
+            members.map(|(_, node)| node).collect::<BTreeSet<_>>().len()
+        };
+        assert!(hosts("pg") == 3 && hosts("single") > 1, "{placed:?}");
+    }
+}
+
+/// A single instance prefers two labels. As in kube-scheduler, a soft taint weighs more than both.
+#[test]
+#[ignore = "needs an optimized build"]
+fn in_random_clusters_a_wish_loses_only_where_it_does_with_kube_scheduler() {
+    let parity = configuration("parity", json!({"base": "parity"}));
+    let mut had_choice = 0;
+    for seed in 0..200 {
+        let mut rng = ChaCha8Rng::seed_from_u64(seed);
+        let weights = [rng.random_range(1..=100), rng.random_range(1..=100)];
+        let mut items = Vec::new();
+        // For each node, whether it has no taint, and the weights of its labels.
+        let mut wishes = BTreeMap::new();
+        for name in ["a1", "a2", "a3", "b1", "b2", "c1"] {
+            let mut node = node(name, 4 << rng.random_range(0..3));
+            let has = [(); 3].map(|()| rng.random_bool(0.4));
+            node["metadata"]["labels"]["x"] = json!(has[0].to_string());
+            node["metadata"]["labels"]["y"] = json!(has[1].to_string());
+            let taint = json!({"key": "spot", "effect": "PreferNoSchedule"});
+            node["spec"] = json!({"taints": &[taint][..usize::from(has[2])]});
+            let weight = i32::from(has[0]) * weights[0] + i32::from(has[1]) * weights[1];
+            wishes.insert(name.to_owned(), (!has[2], weight));
+            items.push(node);
+            for number in 0..rng.random_range(0..4) {
+                let mut primary = postgresql("", 1)["spec"]["template"].take();
+                let database = format!("old-{name}-{number}");
+                primary["metadata"]["labels"]["cluster-name"] = json!(database);
+                primary["metadata"]["name"] = json!(format!("{database}-0"));
+                primary["spec"]["nodeName"] = json!(name);
+                primary["apiVersion"] = json!("v1");
+                primary["kind"] = json!("Pod");
+                items.push(primary);
+            }
+        }
+        let mut new = postgresql("new", 1);
+        let terms = ["x", "y"].into_iter().zip(weights).map(|(key, weight)| {
+            let rule = json!({"key": key, "operator": "In", "values": ["true"]});
+            json!({"weight": weight, "preference": {"matchExpressions": [rule]}})
+        });
+        new["spec"]["template"]["spec"]["affinity"] = json!({"nodeAffinity":
+            {"preferredDuringSchedulingIgnoredDuringExecution": Vec::from_iter(terms)}});
+        let cluster = list("wishes", items.into_iter().chain([new]));
+
+        let ours = wishes[&simulate(&[&cluster])["new-0"]];
+        let theirs = wishes[&simulate(&[&cluster, &parity])["new-0"]];
+        assert!(ours >= theirs, "seed {seed}: {ours:?} against {theirs:?}");
+        had_choice += usize::from(wishes.values().any(|other| *other < ours));
+    }
+    assert!(had_choice > 150, "{had_choice}");
+}
