@@ -43,19 +43,20 @@ BY_PATH = {
     "docs/reference/upgrading.md docs/runbooks/*": "chart",
     "docs/start.md docs/development/plugins.md": "live",
     "*.md docs/* LICENSE .github/* .gitignore Dockerfile .dockerignore": "",
-    "src/scheduler/* src/process/* src/waiting/* src/cache/* src/queue/*": (
+    "src/scheduler/* src/process/* src/waiting/* src/cache/* src/queue/* src/watch/* src/lease/*": (
         "unit long storage holds moves live timed busy"
     ),
-    "src/watch/* src/lease/* src/kubernetes/* src/metrics*": "lints long chart live timed busy",
+    "src/kubernetes/* src/metrics*": "lints long chart storage holds moves live timed busy",
     "src/plugin* src/framework/* src/snapshot/* src/config/* src/api/* src/model/*": (
         "unit long data storage holds moves live"
     ),
     "src/moves/* src/safety/* src/analysis/* src/steps/*": "unit long browser moves live",
     "src/groups/* src/placement/* config/presets/*": "unit long data chart moves live judge",
-    "src/sim/* src/offline/* src/faults/* src/planted.rs simulations/*": "unit long data",
+    "src/sim/* src/offline/* src/faults/* src/planted.rs simulations/*": "unit long data live",
     "src/report/*": "long browser",
     "src/cli/*": "lints long chart moves live",
-    "deploy/* config/* tests/promtool/* tests/compatibility/*": "chart holds",
+    "deploy/* config/*": "chart storage holds moves live timed busy drills",
+    "tests/promtool/* tests/compatibility/*": "chart",
     "tests/csi/*": "storage",
     "tests/judge/*": "long judge",
     "tests/nodes/*": "drills",
@@ -66,11 +67,14 @@ BY_PATH = {
     "benches/* examples/* tests/karpenter/*": "",
 }
 
-# Test files that tests of other modules use.
-SHARED_TESTS = (
-    "tests/it/control_plane/* tests/it/main.rs tests/it/command.rs tests/it/storage.rs "
-    "tests/it/chart/mod.rs tests/it/check/live.rs tests/it/repair/rig.rs tests/it/repair/quorums.rs"
-)
+# The files of each module of the integration tests.
+MODULES = {
+    path.stem: [path] * path.is_file() + [*ROOT.glob(f"tests/it/{path.stem}/**/*.rs")]
+    for path in sorted(ROOT.glob("tests/it/*"))
+} | {
+    "compatibility": [*ROOT.glob("tests/compatibility/*.rs")],
+    "scenarios": [*ROOT.glob("examples/chaos/scenarios/**/*.rs")],
+}
 
 IGNORED_TEST = re.compile(r'#\[ignore = "needs ([^"]+)"\]\s*(?:#\[.*\s*)*fn (\w+)')
 
@@ -102,18 +106,51 @@ def parts_for(path: str) -> set[str]:
     ['browser', 'long']
     >>> parts_for("tests/it/holds/mod.rs")
     {'holds'}
-    >>> parts_for("src/new_module/mod.rs") == parts_for("tests/it/storage.rs") == set(PARTS.split())
+    >>> "busy" in parts_for("tests/it/end_to_end.rs")
+    True
+    >>> parts_for("src/new_module/mod.rs") == set(PARTS.split())
     True
     """
     for patterns, parts in BY_PATH.items():
         if matches(path, patterns):
             return set(parts.split())
-    if not path.startswith("tests/it/") or matches(path, SHARED_TESTS):
+    if not path.startswith("tests/it/") or path == "tests/it/main.rs":
         return set(PARTS.split())
 
-    module = Path(path).parts[2].removesuffix(".rs")
-    files = [*ROOT.glob(f"tests/it/{module}.rs"), *ROOT.glob(f"tests/it/{module}/**/*.rs")]
-    return {part_of(module, need) for need in ignored_tests(files).values()}
+    modules = with_users(Path(path).parts[2].removesuffix(".rs"))
+    return {
+        part_of(name, need) for name in modules for need in ignored_tests(MODULES[name]).values()
+    }
+
+
+def with_users(module: str) -> set[str]:
+    """Returns a module of the integration tests, and all that use it, directly or not."""
+    found = {module}
+    while True:
+        used = re.compile(rf"crate::(\{{[^}}]*)?\b({'|'.join(map(re.escape, found))})\b")
+        users = {
+            name
+            for name, files in MODULES.items()
+            if any(used.search(file.read_text()) for file in files)
+        }
+        if users <= found:
+            return found & MODULES.keys()
+        found |= users
+
+
+def misplaced_tests() -> list[str]:
+    """Returns the ignored tests that no part would run, because it does not build their program.
+
+    >>> misplaced_tests()
+    []
+    """
+    unit = ignored_tests(ROOT.glob("src/**/*.rs"))
+    wrong = [test for test, need in unit.items() if BY_NEED.get(need) not in ("unit", "data")]
+    for module, files in MODULES.items():
+        for test, need in ignored_tests(files).items():
+            if part_of(module, need) in ("unit", "gate") and need != "Kubernetes":
+                wrong.append(test)
+    return wrong
 
 
 def tests_of(part: str, listed: Iterable[str]) -> list[str]:
@@ -121,7 +158,7 @@ def tests_of(part: str, listed: Iterable[str]) -> list[str]:
 
     def is_in_part(test: str) -> bool:
         names = test.split("::")
-        need = needs[names[-1]]
+        need = needs.get(names[-1], "")
         return need == "Kubernetes" if part == "gate" else part_of(names[0], need) == part
 
     tests = (line.removesuffix(": test") for line in listed if line.endswith(": test"))

@@ -181,7 +181,6 @@ fn objects_without_a_namespace_are_in_the_default_one() {
 }
 
 #[test]
-#[ignore = "needs an optimized build"]
 fn yaml_has_the_same_meaning_as_in_kubernetes() {
     let check = |value: &str, expected: serde_json::Value| {
         let text = format!("key: {value}\n");
