@@ -1,8 +1,7 @@
 //! How many more volumes each node takes, so that only the nearly full ones need a closer look.
 
-use std::cell::RefCell;
 use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -15,7 +14,7 @@ pub(super) struct Headroom {
     of_node: FxHashMap<Str, (Arc<NodeDrivers>, i64)>,
     ascending: BTreeSet<(i64, Str)>,
     /// The nodes that have changed since `take_changed`. None if any node may have.
-    changed: RefCell<Option<FxHashSet<Str>>>,
+    changed: Mutex<Option<FxHashSet<Str>>>,
 }
 
 impl Headroom {
@@ -30,7 +29,7 @@ impl Headroom {
             self.ascending.remove(&(old, name));
         }
 
-        let changed = self.changed.get_mut();
+        let changed = self.changed.get_mut().unwrap_or_else(PoisonError::into_inner);
         let Some(drivers) = drivers else {
             *changed = None;
             return;
@@ -61,7 +60,7 @@ impl Headroom {
     }
 
     pub(super) fn take_changed(&self) -> Option<FxHashSet<Str>> {
-        self.changed.replace(Some(FxHashSet::default()))
+        self.changed.lock().unwrap_or_else(PoisonError::into_inner).replace(FxHashSet::default())
     }
 
     pub(super) fn below(&self, volumes: i64) -> impl Iterator<Item = &Str> {
