@@ -1,9 +1,9 @@
-//! The nodes from which the volumes of members can be reached.
+//! The nodes that reach the volumes of a member.
 
 use crate::model::{NodeTerms, PodKey, Str};
 use crate::snapshot::{NodeSet, PodInfo, PodVolume, View};
 
-/// Of these nodes those that reach all volumes that the pod has already.
+/// Those of the nodes that reach all existing volumes of the pod.
 pub fn reaching_claims_of(pod: &PodInfo, nodes: NodeSet, view: &View<'_>) -> NodeSet {
     let claims = pod.volumes.iter().filter_map(PodVolume::claim);
     reaching(nodes, claims.map(|(name, _)| name.clone()), &pod.key.namespace, view)
@@ -32,7 +32,7 @@ fn names_one_node((key, values): (&Str, &[Str]), view: &View<'_>) -> bool {
     nodes.next().is_some_and(|first| nodes.all(|node| node == first))
 }
 
-/// The node affinities of the volumes that the pod has already.
+/// The node affinities of the pod's existing volumes.
 fn affinities<'a>(pod: &'a PodInfo, view: &'a View<'_>) -> impl Iterator<Item = &'a NodeTerms> {
     let volumes = view.volumes();
     pod.volumes.iter().filter_map(PodVolume::claim).filter_map(move |(name, _)| {
@@ -41,7 +41,7 @@ fn affinities<'a>(pod: &'a PodInfo, view: &'a View<'_>) -> impl Iterator<Item = 
     })
 }
 
-/// Of these nodes those that reach the volumes of these claims, as far as there are any.
+/// Those of the nodes that reach the volumes of the claims. A claim without a volume limits nothing.
 pub fn reaching(
     mut nodes: NodeSet,
     claims: impl Iterator<Item = Str>,

@@ -96,8 +96,8 @@ pub(super) fn safer_places(
     })
 }
 
-/// How many domains down to a level the pod would push over a limit on `node`, and those of `nodes`
-/// on which these are fewer. Only those are worth a wait.
+/// Counts the domains, down to a level, that the pod would push over a limit on `node`. Also returns
+/// those of `nodes` where it would push fewer. Only these are worth a wait.
 fn gains(
     groups: &[Others<'_>],
     (level, domains): (&Str, &FailureDomains),
@@ -111,8 +111,8 @@ fn gains(
 }
 
 impl Others<'_> {
-    /// Whether the node shares a domain with another member. No placement protects a group that
-    /// cannot lose a member, and a single zone may be joined by an expected one.
+    /// Whether the node shares a domain with another member. False for a group that cannot lose a
+    /// member, because no placement protects it. A single zone counts, because more may be coming.
     fn is_crowded_at(&self, node: NodeIndex, domains: &FailureDomains) -> bool {
         self.units.tolerance > 0 && self.exceeds(1, node, domains)
     }
@@ -166,7 +166,7 @@ impl Others<'_> {
         tipping
     }
 
-    /// Whether the zone of `node` would be closed to the pod if there were so many more zones.
+    /// Whether the zone of `node` would be closed to the pod if the cluster had `more` zones.
     fn gains_from(
         &self,
         more: usize,
@@ -199,8 +199,8 @@ fn pinning_level(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains) -> Op
         .max_by_key(|key| depth(key).unwrap_or(usize::MAX))
 }
 
-/// The label of the nodes that would reach the volume of a claim; none if all would. Other volumes
-/// of its class tell. Without one, the volume may be local.
+/// The label to which the new volume of a claim would be tied. None if all nodes would reach it.
+/// This is read from another volume of its class. Without one, the volume is assumed to be local.
 fn reach_of(claim: &ClaimInfo, view: &View<'_>) -> Option<Str> {
     let Some(example) = view.snapshot().volumes.example_of(&claim.class) else {
         return Some(HOST.into());

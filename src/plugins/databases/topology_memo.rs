@@ -1,4 +1,4 @@
-//! The failure domains that plugins are told of in their arguments.
+//! Reads the failure domains from the arguments of a plugin.
 
 use serde::Deserialize;
 use serde_json::Value;
@@ -10,7 +10,7 @@ use crate::placement::{Declaration, Topology, TopologyMemo};
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields, default)]
 struct FailureDomainArgs {
-    /// Put here from the configuration, where it stands once for all.
+    /// Copied from the top level of the configuration.
     infrastructure: Declaration,
 }
 

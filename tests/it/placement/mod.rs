@@ -114,6 +114,12 @@ fn a_required_level_keeps_the_first_three_of_five_members_apart() {
 }
 
 #[test]
+fn a_required_level_gives_way_if_higher_ordinals_have_filled_the_other_zones() {
+    let placed = simulate(&[&case("higher-ordinals-first.yaml")]);
+    assert!(placed["ledger-2"].starts_with(['a', 'c']), "{placed:?}");
+}
+
+#[test]
 fn a_missing_zone_label_is_no_reason_to_share_a_host() {
     for labelled in [1, 2] {
         let mut nodes = ["a1", "b1", "c1"].map(|name| node(name, 16));
@@ -132,52 +138,61 @@ fn a_missing_zone_label_is_no_reason_to_share_a_host() {
     }
 }
 
-/// A single instance prefers two labels. As in kube-scheduler, a soft taint weighs more than both.
+/// For each node, whether it has no soft taint, and the weights of its preferred labels.
+type Wishes = BTreeMap<String, (bool, i32)>;
+
+/// Seven unequal nodes with some primaries, and a new database that prefers two labels.
+fn cluster_with_wishes(seed: u64) -> (String, Wishes) {
+    let mut rng = ChaCha8Rng::seed_from_u64(seed);
+    // Closer weights could get the same score, which has only 100 steps.
+    let weights = [(); 2].map(|()| 5 * rng.random_range(1..=20));
+    let mut items = Vec::new();
+    let mut wishes = Wishes::new();
+    for name in ["a1", "a2", "a3", "b1", "b2", "c1", "c2"] {
+        let mut node = node(name, 4 << rng.random_range(0..3));
+        let has = [(); 3].map(|()| rng.random_bool(0.4));
+        node["metadata"]["labels"]["x"] = json!(has[0].to_string());
+        node["metadata"]["labels"]["y"] = json!(has[1].to_string());
+        let taint = json!({"key": "spot", "effect": "PreferNoSchedule"});
+        node["spec"] = json!({"taints": &[taint][..usize::from(has[2])]});
+        let weight = i32::from(has[0]) * weights[0] + i32::from(has[1]) * weights[1];
+        wishes.insert(name.to_owned(), (!has[2], weight));
+        items.push(node);
+        for number in 0..rng.random_range(0..4) {
+            let mut primary = postgresql("", 1)["spec"]["template"].take();
+            let database = format!("old-{name}-{number}");
+            primary["metadata"]["labels"]["cluster-name"] = json!(database);
+            primary["metadata"]["name"] = json!(format!("{database}-0"));
+            primary["spec"]["nodeName"] = json!(name);
+            primary["apiVersion"] = json!("v1");
+            primary["kind"] = json!("Pod");
+            items.push(primary);
+        }
+    }
+
+    let mut new = postgresql("new", rng.random_range(1..=3));
+    let terms = ["x", "y"].into_iter().zip(weights).map(|(key, weight)| {
+        let rule = json!({"key": key, "operator": "In", "values": ["true"]});
+        json!({"weight": weight, "preference": {"matchExpressions": [rule]}})
+    });
+    new["spec"]["template"]["spec"]["affinity"] = json!({"nodeAffinity":
+        {"preferredDuringSchedulingIgnoredDuringExecution": Vec::from_iter(terms)}});
+    (list("wishes", items.into_iter().chain([new])), wishes)
+}
+
+/// As in kube-scheduler, a soft taint weighs more than both labels.
 #[test]
 #[ignore = "needs an optimized build"]
-fn in_random_clusters_a_wish_loses_only_where_it_does_with_kube_scheduler() {
-    let parity = configuration("parity", json!({"base": "parity"}));
+fn in_random_clusters_each_member_gets_the_best_node_of_the_safe_zones() {
     let mut had_choice = 0;
     for seed in 0..200 {
-        let mut rng = ChaCha8Rng::seed_from_u64(seed);
-        let weights = [rng.random_range(1..=100), rng.random_range(1..=100)];
-        let mut items = Vec::new();
-        // For each node, whether it has no taint, and the weights of its labels.
-        let mut wishes = BTreeMap::new();
-        for name in ["a1", "a2", "a3", "b1", "b2", "c1"] {
-            let mut node = node(name, 4 << rng.random_range(0..3));
-            let has = [(); 3].map(|()| rng.random_bool(0.4));
-            node["metadata"]["labels"]["x"] = json!(has[0].to_string());
-            node["metadata"]["labels"]["y"] = json!(has[1].to_string());
-            let taint = json!({"key": "spot", "effect": "PreferNoSchedule"});
-            node["spec"] = json!({"taints": &[taint][..usize::from(has[2])]});
-            let weight = i32::from(has[0]) * weights[0] + i32::from(has[1]) * weights[1];
-            wishes.insert(name.to_owned(), (!has[2], weight));
-            items.push(node);
-            for number in 0..rng.random_range(0..4) {
-                let mut primary = postgresql("", 1)["spec"]["template"].take();
-                let database = format!("old-{name}-{number}");
-                primary["metadata"]["labels"]["cluster-name"] = json!(database);
-                primary["metadata"]["name"] = json!(format!("{database}-0"));
-                primary["spec"]["nodeName"] = json!(name);
-                primary["apiVersion"] = json!("v1");
-                primary["kind"] = json!("Pod");
-                items.push(primary);
-            }
+        let (cluster, mut safe) = cluster_with_wishes(seed);
+        let placed = simulate(&[&cluster]);
+        for (member, node) in placed.iter().filter(|(name, _)| name.starts_with("new-")) {
+            assert_eq!(safe.get(node), safe.values().max(), "seed {seed}: {member} on {node}");
+            had_choice += usize::from(safe.values().min() < safe.values().max());
+            safe.retain(|other, _| other[..1] != node[..1]);
         }
-        let mut new = postgresql("new", 1);
-        let terms = ["x", "y"].into_iter().zip(weights).map(|(key, weight)| {
-            let rule = json!({"key": key, "operator": "In", "values": ["true"]});
-            json!({"weight": weight, "preference": {"matchExpressions": [rule]}})
-        });
-        new["spec"]["template"]["spec"]["affinity"] = json!({"nodeAffinity":
-            {"preferredDuringSchedulingIgnoredDuringExecution": Vec::from_iter(terms)}});
-        let cluster = list("wishes", items.into_iter().chain([new]));
-
-        let ours = wishes[&simulate(&[&cluster])["new-0"]];
-        let theirs = wishes[&simulate(&[&cluster, &parity])["new-0"]];
-        assert!(ours >= theirs, "seed {seed}: {ours:?} against {theirs:?}");
-        had_choice += usize::from(wishes.values().any(|other| *other < ours));
     }
-    assert!(had_choice > 150, "{had_choice}");
+    assert!(had_choice > 300, "{had_choice}");
 }

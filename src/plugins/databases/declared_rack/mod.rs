@@ -1,5 +1,5 @@
-//! DeclaredRack: databases that were told racks lose nothing as long as no domain holds too many
-//! of those racks. Members of one rack may share a domain, those of different racks may not.
+//! DeclaredRack: Cassandra and ScyllaDB keep their copies in different racks. So members of one rack
+//! may share a failure domain, and members of different racks may not.
 
 #[cfg(test)]
 mod tests;
@@ -108,7 +108,7 @@ impl Score for RackScore<'_> {
         for (node, score) in self.nodes.iter().zip(scores) {
             let shared: i64 = self.rack.iter().map(|sums| i64::from(sums.at(*node) > 0)).sum();
             let beside = self.hosts.as_ref().map_or(0, |hosts| hosts.at(*node));
-            // To be with the rack counts twice as much as to have a host for itself.
+            // A domain that has the rack counts twice as much as a host without a member.
             *score = 4 * shared - 2 * beside.min(1);
         }
     }

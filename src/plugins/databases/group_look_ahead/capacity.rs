@@ -4,13 +4,12 @@ use crate::placement::{MEMBERS_MAX, Room};
 use crate::plugins::demands::demands;
 use crate::snapshot::{NodeSet, PodInfo, View};
 
-/// The room of each usable node, if all members ask for what this one does, as the members of a
-/// StatefulSet do.
+/// The room of each usable node, for members that request as much as the pod.
 pub fn capacity(pod: &PodInfo, usable: &NodeSet, view: &View<'_>) -> Room {
     let demands = demands(pod.template.requests.iter(), view);
     let left = usable.iter().map(|node| {
         let fitting = demands.iter().map(|demand| demand.left(node).max(0) / demand.request);
-        // More are never asked about.
+        // The look-ahead never places more members than this.
         let fitting = fitting.min().unwrap_or_default().min(MEMBERS_MAX as i64);
         (node.index(), u32::try_from(fitting).unwrap_or_default())
     });

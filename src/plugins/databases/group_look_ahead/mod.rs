@@ -1,4 +1,4 @@
-//! GroupLookAhead: a member goes nowhere from where the rest of its group could not follow.
+//! GroupLookAhead: a member does not take the node that another member of its group needs.
 
 mod capacity;
 mod overlap;
@@ -7,6 +7,8 @@ mod siblings;
 mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
+
+use rustc_hash::FxHashMap;
 
 use self::capacity::capacity;
 use self::siblings::siblings;
@@ -23,7 +25,6 @@ use crate::placement::{
 };
 use crate::plugins::eligibility::eligible_nodes;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
-use rustc_hash::FxHashMap;
 
 pub const NAME: &str = "GroupLookAhead";
 
@@ -43,23 +44,33 @@ pub struct GroupLookAhead {
     memo: TopologyMemo,
 }
 
-/// The rest of a group, and what it could use.
-struct Rest {
+/// The other members of a group that still need a node.
+struct Unplaced {
     completion: Completion,
-    /// The rest that cannot go anywhere, by the nodes that each can use.
+    /// The nodes of each member that can use only some.
     pinned: Vec<NodeSet>,
 }
 
-/// Tells which nodes are the same to the rest of a group.
+/// Sorts nodes into classes. Nodes of one class are interchangeable for the unplaced members.
 struct Classes<'a> {
-    /// Each level, and whether every node is a domain of its own there.
+    /// Each level, and whether each of its domains is a single node.
     levels: Vec<(&'a Room, bool)>,
     pinned: &'a [NodeSet],
 }
 
-/// For each level the domain of a node, or where it is alone in that how many more members that may
-/// have; and who of the rest could use the node.
-type Class = (Vec<(Option<usize>, Option<u32>)>, Vec<bool>);
+#[derive(PartialEq, Eq, Hash)]
+struct Class {
+    levels: Vec<ClassOnLevel>,
+    /// For each pinned member, whether it can use the node.
+    suits: Vec<bool>,
+}
+
+#[derive(PartialEq, Eq, Hash)]
+enum ClassOnLevel {
+    Domain(Option<usize>),
+    /// Where each domain is a single node, only the number of members that it still takes matters.
+    Left(Option<u32>),
+}
 
 impl SetPlugin for GroupLookAhead {
     fn prepare_filter<'a>(
@@ -72,9 +83,8 @@ impl SetPlugin for GroupLookAhead {
             return Prepared::filter(dead_ends);
         }
         let mut counted = voting(&memberships, view, UnitKind::Voters);
-        let rest = counted.next().and_then(|membership| self.rest(pod, membership, view));
-        match rest {
-            Some(rest) => Prepared::filter(rest),
+        match counted.next().and_then(|membership| self.unplaced(pod, membership, view)) {
+            Some(unplaced) => Prepared::filter(unplaced),
             None => Prepared::Skip,
         }
     }
@@ -88,8 +98,13 @@ impl SetPlugin for GroupLookAhead {
 }
 
 impl GroupLookAhead {
-    /// The rest of the pod's group; nothing where all of it could go anywhere.
-    fn rest(&self, pod: &PodInfo, membership: &Membership, view: &View<'_>) -> Option<Rest> {
+    /// None if no unplaced member is pinned, or if they cannot all be placed anyway.
+    fn unplaced(
+        &self,
+        pod: &PodInfo,
+        membership: &Membership,
+        view: &View<'_>,
+    ) -> Option<Unplaced> {
         let group = view.group(&membership.key);
         let usable = eligible_nodes(pod, view);
         let allowed = siblings(pod, &membership.key, &group, &usable, view);
@@ -110,20 +125,21 @@ impl GroupLookAhead {
         }
         levels.push((capacity(pod, &eligible, view), Mode::Required));
         levels.reverse();
-        let some = some_of_each_class(&levels, &pinned, &eligible, allowed.len() + 1);
+
+        let sample = sample_of_each_class(&levels, &pinned, &eligible, allowed.len() + 1);
         let rest = allowed.into_iter().map(|mut nodes| {
-            nodes.intersect_with(&some);
+            nodes.intersect_with(&sample);
             nodes
         });
         let completion = Completion { levels: Vec::new(), rest: rest.collect() };
-        // Where there is no room now, some may come: the caps of domains hold all the same.
-        let completion = keep_what_can_be_kept(completion.clone(), levels.clone())
-            .or_else(|| keep_what_can_be_kept(completion, levels.split_off(1)));
-        completion.map(|completion| Rest { completion, pinned })
+        // If the nodes are too full, room may come later. The limits of the domains still hold.
+        let completion = relax_until_placeable(completion.clone(), levels.clone())
+            .or_else(|| relax_until_placeable(completion, levels.split_off(1)));
+        completion.map(|completion| Unplaced { completion, pinned })
     }
 }
 
-/// What a level has left for the rest of the group.
+/// How many more members each domain of a level may have.
 fn level_capacity(level: &LevelDomains, limit: u32, units: &Units, eligible: &NodeSet) -> Room {
     let found = eligible.iter().filter_map(|node| Some((node, level.domain(node)?.index())));
     let domains = level.column.domains();
@@ -134,8 +150,8 @@ fn level_capacity(level: &LevelDomains, limit: u32, units: &Units, eligible: &No
     Room { domain: found.collect(), left }
 }
 
-/// As many nodes of each class as there are members will do for all of them.
-fn some_of_each_class(
+/// Keeps the flow small: the members cannot use more nodes of a class than there are members.
+fn sample_of_each_class(
     levels: &[(Room, Mode)],
     pinned: &[NodeSet],
     usable: &NodeSet,
@@ -161,20 +177,21 @@ impl<'a> Classes<'a> {
     }
 
     fn of(&self, node: NodeIndex) -> Class {
-        let levels = self.levels.iter().map(|(level, alone)| {
+        let levels = self.levels.iter().map(|(level, is_single_nodes)| {
             let domain = level.domain.get(&node).copied();
-            if *alone {
-                (None, domain.and_then(|d| level.left.get(&d).copied()))
+            if *is_single_nodes {
+                ClassOnLevel::Left(domain.and_then(|domain| level.left.get(&domain).copied()))
             } else {
-                (domain, None)
+                ClassOnLevel::Domain(domain)
             }
         });
-        (levels.collect(), self.pinned.iter().map(|nodes| nodes.contains(node)).collect())
+        let suits = self.pinned.iter().map(|nodes| nodes.contains(node));
+        Class { levels: levels.collect(), suits: suits.collect() }
     }
 }
 
-/// Gives up the widest levels, as far as it must, until the rest can be placed at all.
-fn keep_what_can_be_kept(
+/// Gives up preferred levels, the widest first, until all members can be placed.
+fn relax_until_placeable(
     mut completion: Completion,
     mut levels: Vec<(Room, Mode)>,
 ) -> Option<Completion> {
@@ -188,22 +205,18 @@ fn keep_what_can_be_kept(
     }
 }
 
-impl Filter for Rest {
+impl Filter for Unplaced {
     fn filter(&self, nodes: &NodeSet, refusals: &mut Refusals) {
         let classes = Classes::new(self.completion.levels.iter(), &self.pinned);
         let mut known: FxHashMap<Class, bool> = FxHashMap::default();
-        let mut dead = NodeSet::default();
-        for node in nodes.iter() {
-            let live = known
-                .entry(classes.of(node))
-                .or_insert_with(|| self.completion.exists_after(Some(node)));
-            if !*live {
-                dead.insert(node);
-            }
-        }
-        // Where no node leaves a way, this member has to go somewhere all the same.
-        if dead.len() < nodes.len() {
-            refusals.refuse_set(&dead, Status::unschedulable(REASON));
+        let is_dead_end = |node: &NodeIndex| {
+            let others_fit = || self.completion.exists_after(Some(*node));
+            !*known.entry(classes.of(*node)).or_insert_with(others_fit)
+        };
+        let dead_ends: NodeSet = nodes.iter().filter(is_dead_end).collect();
+        // The pod needs a node even if all are dead ends.
+        if dead_ends.len() < nodes.len() {
+            refusals.refuse_set(&dead_ends, Status::unschedulable(REASON));
         }
     }
 

@@ -17,7 +17,7 @@ const PODS_MAX: usize = 64;
 /// A search that takes longer counts as successful.
 const STEPS_MAX: u32 = 2_000;
 
-/// For each level, the widest first, the nodes from where the other pods could not follow.
+/// For each level, the widest first, the nodes that would leave another pod no safe domain.
 pub(super) struct DeadEnds(Vec<NodeSet>);
 
 /// The pods of a database, by number, and what its requirements allow.
@@ -161,7 +161,7 @@ impl Puzzle {
 impl Filter for DeadEnds {
     fn filter(&self, nodes: &NodeSet, refusals: &mut Refusals) {
         let mut left = nodes.clone();
-        // Where no node leaves a way, this member has to go somewhere all the same.
+        // The pod needs a node even if all are dead ends.
         for dead in &self.0 {
             let refused: NodeSet = dead.intersection(&left).collect();
             if !refused.is_empty() && !left.is_subset(dead) {

@@ -1,4 +1,4 @@
-//! Who of a group is still to be placed, and where each could go.
+//! The members of a group that still need a node, and the nodes that each could use.
 
 use std::collections::BTreeSet;
 
@@ -9,8 +9,8 @@ use crate::plugins::databases::reach::{reaching, reaching_claims_of};
 use crate::plugins::eligibility::eligible_nodes;
 use crate::snapshot::{Group, NodeSet, PodInfo, View};
 
-/// For each voter of the group that is still to be placed, beside the pod, the nodes that it could
-/// use. Whoever could use none at all is left out: nothing that the pod does would help.
+/// The nodes that each other unplaced voter could use. A voter without any node is left out,
+/// because the pod cannot help it.
 ///
 /// `usable` are the nodes that the pod itself could use.
 pub fn siblings(
@@ -20,12 +20,12 @@ pub fn siblings(
     usable: &NodeSet,
     view: &View<'_>,
 ) -> Vec<NodeSet> {
-    // So many members stand everywhere.
+    // A group of this size has members in every domain.
     if group.members.len() > groups::MEMBERS_MAX as usize {
         return Vec::new();
     }
-    let waiting = group.waiting.values().filter(|other| is_first(other, pod)).map(|other| {
-        let same = wants_the_same(&other.spec, &pod.spec);
+    let waiting = group.waiting.values().filter(|other| deserves_room(other, pod)).map(|other| {
+        let same = has_same_nodes(&other.spec, &pod.spec);
         let nodes = if same { usable.clone() } else { eligible_nodes(other, view) };
         reaching_claims_of(other, nodes, view)
     });
@@ -39,16 +39,16 @@ pub fn siblings(
     waiting.chain(absent).filter(|nodes| !nodes.is_empty()).take(MEMBERS_MAX).collect()
 }
 
-/// Whether a member that waits may ask the pod to leave it room. Those of a lower priority may not.
-fn is_first(other: &PodInfo, pod: &PodInfo) -> bool {
+/// Whether the pod has to leave room to another pending member.
+fn deserves_room(other: &PodInfo, pod: &PodInfo) -> bool {
     other.uid != pod.uid && other.template.priority >= pod.template.priority && !other.terminating
 }
 
-/// Whether two pods may run on the same nodes, as mostly all members of a group do.
-fn wants_the_same(one: &PodSpec, other: &PodSpec) -> bool {
+/// Whether two pods may run on the same nodes. The members of a group usually may.
+fn has_same_nodes(own: &PodSpec, other: &PodSpec) -> bool {
     let affinity =
         |spec: &PodSpec| spec.affinity.as_ref().and_then(|all| all.node_affinity.clone());
-    one.node_selector == other.node_selector
-        && one.tolerations == other.tolerations
-        && affinity(one) == affinity(other)
+    own.node_selector == other.node_selector
+        && own.tolerations == other.tolerations
+        && affinity(own) == affinity(other)
 }

@@ -94,7 +94,7 @@ impl VictimPlugin for QuorumPreemption {
         self.protected(view, &pods, leaving)
     }
 
-    /// The number of primaries, and of members that share their group with another one.
+    /// The primaries among the victims, and the victims that are not the first of their group.
     fn costs(&self, view: &View<'_>, pods: &[Arc<PodInfo>]) -> Vec<usize> {
         let mut primaries = 0;
         let mut members = 0;
@@ -109,8 +109,8 @@ impl VictimPlugin for QuorumPreemption {
         vec![primaries, members - groups.len()]
     }
 
-    /// The number of members that a volume ties to their node, of those that it ties to some nodes,
-    /// and of the pods of DaemonSets. A victim of higher priority might preempt these in turn.
+    /// Counts the victims that have few other nodes: members with a local volume, members with any
+    /// volume that some nodes do not reach, and pods of DaemonSets.
     fn minor_costs(&self, view: &View<'_>, pods: &[Arc<PodInfo>]) -> Vec<usize> {
         let staying = || pods.iter().filter(|pod| !pod.terminating && votes(view, pod).count() > 0);
         let local = staying().filter(|pod| has_local_volume(pod, view)).count();

@@ -97,9 +97,9 @@ impl SetPlugin for QuorumSpread {
     }
 }
 
-/// The nodes of the other shards of a Redis Cluster, but for that of the next master. So each
-/// replica prefers the zone of that master, and if all replicas take over, the masters are still
-/// spread. Only avoiding the other replicas could leave the last one the zone of its own master.
+/// A replica of a Redis Cluster avoids the nodes of all other shards, except that of the next
+/// master. So it prefers the zone of that master, and the masters stay spread if all replicas take
+/// over. If replicas only avoided each other, the last might be left with its own master's zone.
 fn avoided_by_replica(pod: &PodInfo, shard: &Membership, view: &View<'_>) -> Vec<NodeIndex> {
     let Some(next) = shard.definition.terms.next_master else { return Vec::new() };
     let mut nodes = Vec::new();

@@ -1,10 +1,10 @@
-//! RoomLookAhead: a pod leaves room to waiting pods that can go to few nodes.
+//! RoomLookAhead: a pod leaves room to pending pods that fit on few nodes.
 
-mod guests;
+mod pending;
 #[cfg(test)]
 mod tests;
 
-use self::guests::Guests;
+use self::pending::PendingPods;
 use super::domain_limits::{refused_by_required_levels, safest_among};
 use super::topology_memo;
 use crate::config::{Base, Point};
@@ -61,7 +61,7 @@ impl SetPlugin for RoomLookAhead {
         }
     }
 
-    /// The filter never refuses the last node, so that no pod waits because of it.
+    /// The filter never refuses the last node, so no pod waits because of it.
     fn hint(&self, _: &PodInfo, _: &ClusterEvent<'_>) -> Hint {
         Hint::Skip
     }
@@ -72,19 +72,19 @@ impl Filter for LeaveRoom<'_> {
         if nodes.len() < 2 {
             return;
         }
-        let mut guests = Guests::of(self.pod, nodes, self.view);
-        if guests.is_empty() {
+        let mut pending = PendingPods::of(self.pod, nodes, self.view);
+        if pending.is_empty() {
             return;
         }
-        // A filter that comes later may refuse some nodes for good. What is left must be others.
+        // A required level will refuse some nodes later, so these are no alternative.
         let mut open = nodes.clone();
         open.difference_with(&refused_by_required_levels(self.pod, self.view, self.memo));
 
-        let mut refused = self.needed_by(&guests, &open);
+        let mut refused = self.needed_by(&pending, &open);
         let safest = || safest_among(&open, self.pod, self.view, self.memo);
         if !refused.is_empty() && safest().is_subset(&refused) {
-            guests.leave_out_applications(self.view);
-            refused = self.needed_by(&guests, &open);
+            pending.leave_out_applications(self.view);
+            refused = self.needed_by(&pending, &open);
         }
         refusals.refuse_set(&refused, Status::unschedulable(REASON));
     }
@@ -95,14 +95,14 @@ impl Filter for LeaveRoom<'_> {
 }
 
 impl LeaveRoom<'_> {
-    /// Those of the `open` nodes on which the pod would leave fewer guests a node.
-    fn needed_by(&self, guests: &Guests<'_>, open: &NodeSet) -> NodeSet {
+    /// Those of the `open` nodes on which the pod would leave fewer pending pods a node.
+    fn needed_by(&self, pending: &PendingPods<'_>, open: &NodeSet) -> NodeSet {
         let is_held = |node| is_held_for(self.pod, self.view.nodes().name(node), self.view);
-        let plan = guests.plan(None);
+        let plan = pending.plan(None);
         let contested =
-            guests.contested(&plan).filter(|node| open.contains(*node) && !is_held(*node));
+            pending.contested(&plan).filter(|node| open.contains(*node) && !is_held(*node));
         let contested: Vec<(NodeIndex, usize)> =
-            contested.map(|node| (node, guests.plan(Some(node)).placed)).collect();
+            contested.map(|node| (node, pending.plan(Some(node)).placed)).collect();
         // On any other node the pod takes nobody's room.
         let most = match contested.len() < open.len() {
             true => plan.placed,
