@@ -79,6 +79,8 @@ pub(super) struct Role {
     pub seat: Option<Seat>,
     /// Only a pending member of etcd has one.
     pub vacancy: Option<Vacancy>,
+    /// Whether the manager of the database has been told to change nothing.
+    pub is_paused: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -189,6 +191,10 @@ impl Roles {
 
     pub fn vacancy(&self, pod: &PodKey) -> Option<&Vacancy> {
         self.of_pod.get(pod)?.iter().find_map(|role| role.vacancy.as_ref())
+    }
+
+    pub fn is_paused(&self, pod: &PodKey) -> bool {
+        self.of_pod.get(pod).is_some_and(|roles| roles.iter().any(|role| role.is_paused))
     }
 
     pub fn has(&self, pod: &PodKey) -> bool {

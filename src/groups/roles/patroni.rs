@@ -108,6 +108,7 @@ enum Standing {
 struct View {
     mode: Mode,
     is_strict: bool,
+    is_paused: bool,
     standbys: u32,
     members: BTreeMap<String, Standing>,
 }
@@ -135,6 +136,7 @@ impl View {
         Some(Self {
             mode,
             is_strict: mode != Mode::Asynchronous && is_on("synchronous_mode_strict"),
+            is_paused: is_on("pause"),
             standbys: setting("synchronous_node_count").map_or(Ok(1), |it| it.parse()).ok()?,
             members: members.collect(),
         })
@@ -207,6 +209,7 @@ fn read(all: &[Said<'_>], _pending: &[&str]) -> Result<Vec<Role>, String> {
         let counts = is_primary || candidates.contains(&said.pod);
         Role {
             is_primary,
+            is_paused: view.is_paused,
             amendment: Some(view.amendment()),
             needs: Vec::from_iter(counts.then(|| need.clone())),
             seat: (is_primary || caught_up.contains(&said.pod)).then_some(Seat {

@@ -56,6 +56,11 @@ impl Groups {
         self.catalogue().is_some_and(|catalogue| catalogue.roles().has(pod))
     }
 
+    /// Whether a pod has answered that its database is paused.
+    pub(crate) fn has_answered_paused(&self, pod: &PodKey) -> bool {
+        self.catalogue().is_some_and(|catalogue| catalogue.roles().is_paused(pod))
+    }
+
     /// The place that etcd has for a pending pod.
     pub(crate) fn vacancy(&self, pod: &PodKey) -> Option<&Vacancy> {
         self.catalogue()?.roles().vacancy(pod)
