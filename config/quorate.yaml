@@ -52,7 +52,9 @@ profiles:
 #          - {name: PodTopologySpread}
 #          - {name: InterPodAffinity}
 #          - {name: NodeDeclaredFeatures}
-          # The filters for databases. The first leaves room to pending pods that can go to few nodes.
+          # The filters for databases. The first avoids nodes with too little storage for all claims.
+#          - {name: ClaimsFit}
+          # Leaves room to pending pods that fit on few nodes.
 #          - {name: RoomLookAhead}
           # Keeps the racks that a database declares in different failure domains.
 #          - {name: DeclaredRack}
@@ -77,8 +79,6 @@ profiles:
           # The scores for databases. The first two prefer domains with few racks or members.
 #          - {name: DeclaredRack, weight: 10}
 #          - {name: QuorumSpread, weight: 10}
-          # Prefers nodes on which all new volumes of a pod fit together.
-#          - {name: ClaimsFit, weight: 10}
           # The last three only choose among the nodes that are best for safety and for your wishes,
           # unless you raise their weights. The first leaves scarce room to later members.
 #          - {name: RoomReserve, weight: 5}

@@ -28,11 +28,11 @@ use crate::snapshot::{ResourceId, View};
 
 /// In the order in which they run unless a profile says otherwise.
 pub(super) const PLUGINS: [Registration; 9] = [
+    claims_fit::REGISTRATION,
     room_look_ahead::REGISTRATION,
     declared_rack::REGISTRATION,
     quorum_spread::REGISTRATION,
     group_look_ahead::REGISTRATION,
-    claims_fit::REGISTRATION,
     room_reserve::REGISTRATION,
     primary_balance::REGISTRATION,
     copyset_width::REGISTRATION,

@@ -41,7 +41,7 @@ fn affinities<'a>(pod: &'a PodInfo, view: &'a View<'_>) -> impl Iterator<Item = 
     })
 }
 
-/// Those of the nodes that reach the volumes of the claims. A claim without a volume limits nothing.
+/// Those of the nodes that reach the volumes of the claims. Unbound claims limit nothing.
 pub fn reaching(
     mut nodes: NodeSet,
     claims: impl Iterator<Item = Str>,

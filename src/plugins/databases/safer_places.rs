@@ -96,8 +96,8 @@ pub(super) fn safer_places(
     })
 }
 
-/// Counts the domains, down to a level, that the pod would push over a limit on `node`. Also returns
-/// those of `nodes` where it would push fewer. Only these are worth a wait.
+/// Counts the domains, down to a level, that the pod would push over a limit on `node`. Also
+/// returns those of `nodes` where it would push fewer. Only these are worth a wait.
 fn gains(
     groups: &[Others<'_>],
     (level, domains): (&Str, &FailureDomains),

@@ -120,6 +120,38 @@ fn a_required_level_gives_way_if_higher_ordinals_have_filled_the_other_zones() {
 }
 
 #[test]
+fn a_full_fourth_zone_holds_back_no_member_of_five() {
+    let small = std::fs::read_to_string(case("five-then-three.yaml")).unwrap();
+    let roomy = small.replace(r#"cpu: "1""#, r#"cpu: "8""#);
+    let path = format!("{}/placement-roomy.yaml", env!("CARGO_TARGET_TMPDIR"));
+    std::fs::write(&path, format!("{roomy}- {}\n", node("d1", 1))).unwrap();
+    let placed = simulate(&[&path]);
+    assert_eq!(placed.values().filter(|node| !node.is_empty()).count(), 5, "{placed:?}");
+}
+
+#[test]
+fn a_common_region_does_not_let_a_wish_beat_the_spread() {
+    let mut nodes = ["a1", "a2", "b1", "b2", "c1"].map(|name| node(name, 16));
+    for node in &mut nodes {
+        node["metadata"]["labels"]["topology.kubernetes.io/region"] = json!("east");
+    }
+    nodes[4]["spec"] = json!({"taints": [{"key": "spot", "effect": "PreferNoSchedule"}]});
+    let placed = simulate(&[&list("region", nodes.into_iter().chain([postgresql("pg", 3)]))]);
+    assert_eq!(placed["pg-2"], "c1", "{placed:?}");
+}
+
+#[test]
+fn a_single_instance_takes_a_node_without_a_zone_before_a_tainted_one() {
+    let mut nodes = ["a1", "b1", "c1"].map(|name| node(name, 16));
+    for node in &mut nodes[..2] {
+        node["spec"] = json!({"taints": [{"key": "spot", "effect": "PreferNoSchedule"}]});
+    }
+    nodes[2]["metadata"]["labels"].as_object_mut().unwrap().remove(ZONE);
+    let placed = simulate(&[&list("single", nodes.into_iter().chain([postgresql("pg", 1)]))]);
+    assert_eq!(placed["pg-0"], "c1");
+}
+
+#[test]
 fn a_missing_zone_label_is_no_reason_to_share_a_host() {
     for labelled in [1, 2] {
         let mut nodes = ["a1", "b1", "c1"].map(|name| node(name, 16));

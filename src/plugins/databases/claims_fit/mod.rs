@@ -1,43 +1,52 @@
-//! ClaimsFit: prefers the nodes on which all new volumes of a pod fit together.
+//! ClaimsFit: a pod goes to a node on which all its new volumes fit together, if it has one.
 
 #[cfg(test)]
 mod tests;
 
+use super::domain_limits::refused_by_required_levels;
 use super::storage::{free_storage, new_volumes};
 use super::topology_memo;
 use crate::config::{Base, Point};
-use crate::framework::{Instance, Prepared, Registration, SCORE_MAX, Score, SetPlugin};
-use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
+use crate::framework::{
+    ClusterEvent, Filter, Hint, Instance, Prepared, ReadyFilter, Refusals, Registration, SetPlugin,
+    Status,
+};
+use crate::placement::TopologyMemo;
+use crate::snapshot::{NodeSet, PodInfo, View};
 
 pub const NAME: &str = "ClaimsFit";
 
+const REASON: &str = "node(s) with too little storage for all new volumes of the pod together";
+
 pub const REGISTRATION: Registration = Registration {
     name: NAME,
-    summary: "prefers nodes on which all new volumes of a pod fit together",
-    points: &[Point::Score],
-    weight: 10,
+    summary: "avoids nodes on which the new volumes of a pod do not fit together",
+    points: &[Point::Filter],
+    weight: 0,
     base: Base::Database,
-    build: |args| topology_memo::of_args(args).map(|_| Instance::of_set(ClaimsFit)),
+    build: |args| Ok(Instance::of_set(ClaimsFit { memo: topology_memo::of_args(args)? })),
 };
 
-#[derive(Debug)]
-pub struct ClaimsFit;
+#[derive(Debug, Default)]
+pub struct ClaimsFit {
+    memo: TopologyMemo,
+}
 
-struct EnoughStorage<'a> {
+struct EnoughStorage {
     /// The nodes with too little storage for the sum of the claims.
     short: NodeSet,
-    nodes: &'a [NodeIndex],
+    /// A required level will refuse these nodes later, so they are no alternative.
+    refused_later: NodeSet,
 }
 
 impl SetPlugin for ClaimsFit {
-    fn prepare_score<'a>(
+    fn prepare_filter<'a>(
         &'a self,
         pod: &'a PodInfo,
         view: &'a View<'a>,
-        nodes: &'a [NodeIndex],
-    ) -> Prepared<Box<dyn Score + 'a>> {
+    ) -> Prepared<ReadyFilter<'a>> {
         let mut short = NodeSet::default();
-        // The filter of VolumeBinding has checked each claim alone.
+        // VolumeBinding has checked each claim alone.
         for volumes in new_volumes(pod, view).iter().filter(|volumes| volumes.count > 1) {
             let mut too_little = NodeSet::default();
             let mut enough = NodeSet::default();
@@ -49,17 +58,30 @@ impl SetPlugin for ClaimsFit {
             short.union_with(&too_little);
         }
         if short.is_empty() {
-            Prepared::Skip
-        } else {
-            Prepared::score(EnoughStorage { short, nodes })
+            return Prepared::Skip;
         }
+        let refused_later = refused_by_required_levels(pod, view, &self.memo);
+        Prepared::filter(EnoughStorage { short, refused_later })
+    }
+
+    /// The filter never refuses the last node, so no pod waits because of it.
+    fn hint(&self, _: &PodInfo, _: &ClusterEvent<'_>) -> Hint {
+        Hint::Skip
     }
 }
 
-impl Score for EnoughStorage<'_> {
-    fn score(&self, scores: &mut [i64]) {
-        for (node, score) in self.nodes.iter().zip(scores) {
-            *score = if self.short.contains(*node) { 0 } else { SCORE_MAX };
+impl Filter for EnoughStorage {
+    fn filter(&self, nodes: &NodeSet, refusals: &mut Refusals) {
+        let mut open = nodes.clone();
+        open.difference_with(&self.refused_later);
+        // Some drivers publish only their largest disk, so a short node is still worth a try.
+        if !open.is_subset(&self.short) {
+            let refused: NodeSet = self.short.intersection(nodes).collect();
+            refusals.refuse_set(&refused, Status::unschedulable(REASON));
         }
+    }
+
+    fn compares_nodes(&self) -> bool {
+        true
     }
 }

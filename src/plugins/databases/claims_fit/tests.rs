@@ -3,13 +3,13 @@
 use super::*;
 use crate::api;
 use crate::placement::HOST;
-use crate::plugins::fixture::{Scored, cluster, score, store};
+use crate::plugins::fixture::{cluster, filter, store};
 use crate::snapshot::volumes::{CapacityInfo, DriverInfo};
 use crate::testing::storage::{capacity, claim, class};
 use crate::testing::{node, pod};
 
-/// The scores of nodes with this free storage, for a pod with these claims of 60Gi each.
-fn check(free: [Option<&str>; 2], claims: &[&str], expected: Option<[i64; 2]>) {
+/// Which of two nodes with this free storage are refused to a pod with these claims of 60Gi each.
+fn check(free: [Option<&str>; 2], claims: &[&str], expected: &[&str]) {
     let names = ["a", "b"];
     let mut snapshot = cluster(names.map(|name| node(name).labels(&[(HOST, name)])), []);
     let new = ["data", "wal"].map(|name| claim(name).class("local").size("60Gi"));
@@ -25,18 +25,21 @@ fn check(free: [Option<&str>; 2], claims: &[&str], expected: Option<[i64; 2]>) {
     }
 
     let pod = claims.iter().fold(pod("db-0"), |pod, name| pod.claim(name));
-    let expected = expected.map_or(Scored::Skipped, |scores| Scored::Scores {
-        raw: scores.to_vec(),
-        normalized: scores.to_vec(),
-    });
-    assert_eq!(score(&ClaimsFit, pod, &snapshot), expected, "{free:?} {claims:?}");
+    let refused = filter(&ClaimsFit::default(), pod, &snapshot).refused;
+    let refused: Vec<String> = refused.into_iter().map(|(node, _)| node).collect();
+    assert_eq!(refused, expected, "{free:?} {claims:?}");
 }
 
 #[test]
 fn only_the_sum_of_the_new_claims_counts() {
     let free = [Some("100Gi"), Some("120Gi")];
-    check(free, &["data", "wal"], Some([0, 100]));
-    check(free, &["data"], None);
-    check(free, &["data", "old"], None);
-    check([Some("100Gi"), None], &["data", "wal"], Some([0, 100]));
+    check(free, &["data", "wal"], &["a"]);
+    check(free, &["data"], &[]);
+    check(free, &["data", "old"], &[]);
+    check([Some("100Gi"), None], &["data", "wal"], &["a"]);
+}
+
+#[test]
+fn the_last_node_is_worth_a_try() {
+    check([Some("100Gi"), Some("110Gi")], &["data", "wal"], &[]);
 }

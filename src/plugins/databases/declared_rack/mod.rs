@@ -1,5 +1,5 @@
-//! DeclaredRack: Cassandra and ScyllaDB keep their copies in different racks. So members of one rack
-//! may share a failure domain, and members of different racks may not.
+//! DeclaredRack: Cassandra and ScyllaDB keep their copies in different racks. So members of one
+//! rack may share a failure domain, and members of different racks may not.
 
 #[cfg(test)]
 mod tests;

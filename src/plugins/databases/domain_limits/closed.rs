@@ -6,7 +6,7 @@ use std::rc::Rc;
 use crate::groups::{Membership, Mode, Rule};
 use crate::model::Str;
 use crate::placement::{FailureDomains, LevelDomains, Quota, Unit, UnitKind, Units, levels_of};
-use crate::snapshot::{Domain, Group, NodeIndex, NodeSet, PodInfo, View};
+use crate::snapshot::{Domain, Group, NodeIndex, NodeSet, PodInfo, SizeSource, View};
 
 /// The domains of one level that may not take the pod, for one cause.
 pub(super) struct ClosedDomains {
@@ -51,6 +51,8 @@ pub(super) struct GroupOfPod {
     pub hosts: NodeSet,
     /// The level by which the database itself keeps copies apart, and the number of copies.
     own_level: Option<(Str, u32)>,
+    /// Whether the group is declared to have one member.
+    is_single: bool,
 }
 
 impl GroupOfPod {
@@ -65,7 +67,9 @@ impl GroupOfPod {
         };
         let others = group.voters().filter(|member| member.pod.uid != pod.uid);
         let hosts = others.map(|member| member.node).collect();
-        Rc::new(Self { membership: membership.clone(), units, hosts, own_level })
+        let (size, source) = group.size(&membership.definition);
+        let is_single = size == 1 && source != SizeSource::Ordinals;
+        Rc::new(Self { membership: membership.clone(), units, hosts, own_level, is_single })
     }
 
     /// The closed domains of all levels. `usable` are the nodes on which the pod could run at all.
@@ -115,10 +119,11 @@ impl GroupOfPod {
             ];
             closed.extend(all.into_iter().filter(|domains| !domains.nodes.is_empty()));
 
-            // With a single known domain, the labelled nodes are no safer than the others.
+            // With a single known domain or member, the labelled nodes are no safer than others.
+            let is_safer = level.column.len() > 1 && !self.is_single;
             let mut unlabelled = view.nodes().present().clone();
             unlabelled.difference_with(level.column.holders());
-            if !unlabelled.is_empty() && (level.column.len() > 1 || mode == Mode::Required) {
+            if !unlabelled.is_empty() && (is_safer || mode == Mode::Required) {
                 closed.push(ClosedDomains { nodes: unlabelled, ..close(&[], Cause::Unlabelled) });
             }
         }

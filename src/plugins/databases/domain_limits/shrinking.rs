@@ -48,12 +48,14 @@ pub(super) fn crowded_after_shrinking(
     }
 
     let tolerance = |size: u32| group.rule(definition, size).tolerance(size);
+    // Four members of a quorum can lose no more than three, so nobody scales down to four.
+    let is_useful = |size: &u32| *size > 1 && tolerance(*size) > tolerance(size - 1);
     let levels = levels_of(definition, domains).into_iter().enumerate();
     let crowded = levels.filter_map(|(number, (level, mode))| {
         let mut alternatives = (mode == Mode::Required).then(|| eligible_once_ready(pod, view));
         let count = level.count(alternatives.as_ref().unwrap_or(usable));
-        let size =
-            (own + 1..size).find(|size| Quota::new(*size, tolerance(*size), count).feasible)?;
+        let mut smaller = (own + 1..size).filter(is_useful);
+        let size = smaller.find(|size| Quota::new(*size, tolerance(*size), count).feasible)?;
 
         let staying: Vec<NodeIndex> = group
             .voters()

@@ -140,7 +140,12 @@ impl Score for MembersNearby<'_> {
         }
     }
 
+    /// Members that all nodes have nearby, as in a common region, make no difference.
     fn normalize(&self, scores: &mut [i64]) {
+        let common = scores.iter().copied().min().unwrap_or(0);
+        if common > 0 {
+            scores.iter_mut().for_each(|score| *score -= common);
+        }
         Normalize::Reverse.apply(scores);
     }
 }

@@ -45,6 +45,10 @@ impl Demand {
 
 /// The sizes that take the largest share of the cluster's CPU, memory or ephemeral storage.
 fn largest(mut sizes: Vec<Amounts>, usable: &NodeSet, view: &View<'_>) -> Vec<Amounts> {
+    sizes.dedup();
+    if sizes.len() == 1 {
+        return sizes;
+    }
     let totals = [ResourceId::CPU, ResourceId::MEMORY, ResourceId::EPHEMERAL_STORAGE].map(|id| {
         let offered = view.columns().allocatable(id);
         let total = usable.iter().map(|node| offered[node.index()]).fold(0, i64::saturating_add);

@@ -74,7 +74,14 @@ impl FreeRoom {
         places
     }
 
-    /// The same without fractions.
+    /// How many members of a size fit on one node now, with fractions.
+    pub(super) fn places_on(&self, node: NodeIndex, size: &Amounts) -> f32 {
+        let needed = self.columns.iter().zip(size).filter(|(_, needed)| **needed > 0.0);
+        let places = needed.filter_map(|(column, needed)| Some(column.get(node.index())? / needed));
+        places.fold(PLACES_MAX, f32::min).max(0.0)
+    }
+
+    /// [`Self::places`] without fractions.
     pub(super) fn whole_places(&self, size: &Amounts, taken: &Amounts) -> Vec<f32> {
         /// An exact fit must not get lost in the rounding of floats.
         const SLACK: f32 = 1e-4;

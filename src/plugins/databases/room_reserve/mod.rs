@@ -33,6 +33,9 @@ pub const REGISTRATION: Registration = Registration {
 /// The least that a pod costs, and that a domain has, in places. This keeps all ratios finite.
 const PLACES_MIN: f32 = 0.01;
 
+/// With this many gaps in each domain, closing one changes no score.
+const GAPS_PLENTY: f32 = 256.0;
+
 #[derive(Debug, Default)]
 pub struct RoomReserve {
     memo: TopologyMemo,
@@ -54,7 +57,7 @@ struct Level<'a> {
     /// The number of domains that have a usable node.
     domains: f32,
     /// The nodes that members can use.
-    usable: &'a [NodeIndex],
+    usable: &'a NodeSet,
 }
 
 impl SetPlugin for RoomReserve {
@@ -73,17 +76,16 @@ impl SetPlugin for RoomReserve {
         let demand = Demand::of(pod, members, &usable, &room, view);
 
         let domains = self.memo.domains(view);
-        let listed = usable.to_vec();
         let wide = domains.levels.iter().filter(|level| level.key != HOST).map(|level| Level {
             column: Some(&level.column),
             domains: level.count(&usable) as f32,
-            usable: &listed,
+            usable: &usable,
         });
-        let hosts = Level { column: None, domains: listed.len() as f32, usable: &listed };
+        let hosts = Level { column: None, domains: usable.len() as f32, usable: &usable };
         let levels: Vec<_> = wide.filter(|level| level.domains > 1.0).chain([hosts]).collect();
 
         let mut costs = typical_costs(&demand, &room, &levels, nodes);
-        for size in &demand.large {
+        for size in demand.large.iter().filter(|size| !levels[0].has_plenty_of(size, &room)) {
             add_costs_of_gaps(&mut costs, (size, &demand.own), &room, &levels[0], nodes);
         }
         let domains = nodes.iter().map(|node| levels[0].domain(*node)).collect();
@@ -167,14 +169,29 @@ impl Level<'_> {
         }
     }
 
+    /// Whether each domain has plenty of gaps for a size. A few nodes often show that.
+    fn has_plenty_of(&self, size: &Amounts, room: &FreeRoom) -> bool {
+        let Some(column) = self.column else { return false };
+        let has_plenty = |domain| {
+            let mut usable =
+                column.nodes(domain).iter().filter(|node| self.usable.contains(**node));
+            let mut gaps = 0.0;
+            usable.any(|node| {
+                gaps += room.places_on(*node, size).floor();
+                gaps >= GAPS_PLENTY
+            })
+        };
+        self.usable.is_subset(column.holders()) && column.domains().all(has_plenty)
+    }
+
     /// The places of each domain, from those of its usable nodes.
     fn sums(&self, places: &[f32]) -> Vec<f32> {
         /// Sums of integers do not depend on the order of the nodes.
         const UNIT: f32 = 1024.0;
         let Some(column) = self.column else { return places.to_vec() };
         let mut sums = vec![0_i64; column.len() + 1];
-        for node in self.usable {
-            sums[self.domain(*node)] += i64::from((places[node.index()] * UNIT) as i32);
+        for node in self.usable.iter() {
+            sums[self.domain(node)] += i64::from((places[node.index()] * UNIT) as i32);
         }
         sums.into_iter().map(|sum| sum as f32 / UNIT).collect()
     }
