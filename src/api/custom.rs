@@ -7,6 +7,7 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 
 use super::decode::from_json;
+use super::gitops::GitOps;
 use super::meta::{Object, ObjectMeta, is_custom};
 use super::node_pool::{CLUSTER_API, kept_spec};
 use super::{coordinators, operator_fields};
@@ -263,12 +264,16 @@ pub(crate) fn is_pause_annotation(key: &str) -> bool {
 }
 
 fn identity(mut full: ObjectMeta) -> ObjectMeta {
-    full.annotations.retain(|key, _| key == ACCEPT || is_pause_annotation(key));
+    full.annotations
+        .retain(|key, _| key == ACCEPT || is_pause_annotation(key) || GitOps::reads(key));
+    let labels = full.labels.iter().filter(|(key, _)| GitOps::reads(key));
     ObjectMeta {
         name: full.name,
         namespace: full.namespace,
         uid: full.uid,
         resource_version: full.resource_version,
+        generation: full.generation,
+        labels: labels.map(|(key, value)| (key.clone(), value.clone())).collect(),
         owner_references: full.owner_references,
         annotations: full.annotations,
         ..ObjectMeta::default()

@@ -62,8 +62,19 @@ impl OwnerReference {
     }
 }
 
+/// Whether users change pods through objects of this kind. A tenant can name any object as the
+/// owner of a pod, also a Namespace or a ClusterRole.
+pub(crate) fn can_own_pods(group: &str, kind: &str) -> bool {
+    match (group, kind) {
+        ("apps", "StatefulSet" | "Deployment" | "ReplicaSet" | "DaemonSet")
+        | ("batch", "Job" | "CronJob")
+        | ("", "ReplicationController") => true,
+        _ => is_custom(group) && kind.bytes().all(|byte| byte.is_ascii_alphanumeric()),
+    }
+}
+
 /// Whether a group has custom resources: those of Kubernetes itself have no domain, or this one.
-pub(super) fn is_custom(group: &str) -> bool {
+pub(crate) fn is_custom(group: &str) -> bool {
     group.contains('.') && !group.ends_with("k8s.io")
 }
 

@@ -10,6 +10,7 @@ pub mod custom;
 pub mod decode;
 pub mod disruption;
 pub mod event;
+pub(crate) mod gitops;
 pub(crate) mod hold;
 pub mod kinds;
 pub mod limits;

@@ -13,6 +13,12 @@ pub(crate) const ANCHOR_LABEL: &str = "quorate.dev/anchor";
 /// Marks the moves that a command makes. The daemon only waits for their end.
 pub(crate) const COMMAND_LABEL: &str = "quorate.dev/command";
 
+/// The annotation in which a StatefulSet keeps its own settings while a member of etcd is rebuilt.
+pub(crate) const BEFORE_REBUILD: &str = "quorate.dev/before-rebuild";
+
+/// The kind of a move in which a replica becomes the primary.
+pub(crate) const SWITCHOVER: &str = "switchover";
+
 /// The kind of a move in which a pending member gives up a lost volume.
 pub(crate) const REBUILD: &str = "rebuild";
 

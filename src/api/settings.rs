@@ -86,6 +86,9 @@ const FLAGS: &[&str] = &[
     "--store-gateway.sharding-ring.instance-availability-zone",
 ];
 
+/// Is kept in place of a script that starts etcd, and that cannot be read for certain.
+pub(crate) const UNKNOWN_CLUSTER_STATE: &str = "ETCD_INITIAL_CLUSTER_STATE=?";
+
 const SENTINEL_FLAG: &str = "--sentinel";
 
 /// Programs that share an image with others, or that a script of their image may start instead.
@@ -165,7 +168,34 @@ pub(super) fn words<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<Str>, D::E
         kept.extend(setting(word, next, starts_command).map(Str::from));
         previous = word;
     }
+    if kept.iter().any(|word| word == "etcd") && hides_cluster_state(&texts) {
+        kept.truncate(SETTINGS_MAX - 1);
+        kept.push(UNKNOWN_CLUSTER_STATE.into());
+    }
     Ok(kept)
+}
+
+/// Whether the kept words of a script may not show how etcd starts on an empty volume.
+fn hides_cluster_state(texts: &[String]) -> bool {
+    let lines = texts.iter().flat_map(|text| text.lines());
+    let lines = lines.filter(|line| !line.trim_start().starts_with('#'));
+    let words: Vec<&str> = lines.flat_map(str::split_whitespace).map(unquoted).collect();
+    let has_any = |wanted: &[&str]| words.iter().any(|word| wanted.contains(word));
+
+    let names_state = |word: &&str| word.to_lowercase().replace('_', "-").contains("cluster-state");
+    let has_branch = has_any(&["if", "case", "&&", "||"]);
+    let has_other_settings = has_any(&[".", "source", "eval", "unset", "env"]);
+    let changes_members = has_any(&["member", "snapshot"]);
+    // A variable that is not the value of a flag can stand for any flags.
+    let start = words.iter().rposition(|word| word.rsplit('/').next() == Some("etcd"));
+    let arguments: Vec<_> = words[start.unwrap_or(0)..].iter().filter(|w| !w.is_empty()).collect();
+    let has_hidden_flags = arguments.windows(2).any(|pair| {
+        pair[1].starts_with(['$', '`']) && (!pair[0].starts_with('-') || pair[0].contains('='))
+    });
+    (has_branch && words.iter().any(names_state))
+        || has_other_settings
+        || changes_members
+        || has_hidden_flags
 }
 
 /// Reads `sentinel monitor NAME HOST PORT QUORUM` in a script that writes a configuration.
@@ -310,6 +340,25 @@ mod tests {
             {"name": "DATABASE_URL", "value": "db.shop"},
         ]);
         check(json!({"env": env}), "env", expected);
+    }
+
+    #[test]
+    fn a_script_that_may_start_etcd_in_several_ways_is_marked() {
+        let is_marked = |script: &str| {
+            let container: Container = serde_json::from_value(json!({"args": [script]})).unwrap();
+            container.args.iter().any(|word| word == super::UNKNOWN_CLUSTER_STATE)
+        };
+        for script in [
+            "[ -d /data ] && export ETCD_INITIAL_CLUSTER_STATE=existing\nexec etcd",
+            ". /scripts/settings.sh\nexec etcd",
+            "etcdctl member add $POD\nexec etcd",
+            "exec etcd --name=$POD \\\n  $FLAGS",
+        ] {
+            assert!(is_marked(script), "{script}");
+        }
+        assert!(!is_marked("if [ -d /data ]; then sleep 1; fi\nexec etcd --name $POD"));
+        assert!(!is_marked("exec etcd --initial-cluster-state existing"));
+        assert!(!is_marked("source /settings.sh && exec patroni"));
     }
 
     #[test]

@@ -43,7 +43,8 @@ pub struct PlanArgs {
     #[cfg(feature = "kubernetes")]
     #[arg(long, conflicts_with_all = ["snapshot", "demo", "manifests", "output"])]
     pub(super) apply: bool,
-    /// With --apply, do not ask before a move that has a risk, such as the loss of data.
+    /// With --apply, do not ask before a move that has a risk, such as the loss of data. Members
+    /// of lost hosts are rebuilt only together with --ask.
     #[cfg(feature = "kubernetes")]
     #[arg(long, requires = "apply")]
     pub(super) yes: bool,

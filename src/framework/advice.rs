@@ -195,11 +195,14 @@ impl BlockedPod<'_> {
     /// [`Self::make_room`] with its steps.
     pub fn propose_room(&self, nodes: &[NodeIndex], text: impl FnOnce(&Str) -> String) -> Proposal {
         let mut tried = nodes.iter().take(NODES_TRIED_MAX);
-        let found = tried.find_map(|node| Some((*node, (self.movable_from)(*node)?)));
+        let found = tried.find_map(|node| {
+            let key = (self.movable_from)(*node)?;
+            Some((*node, self.view.pods_on(*node).find(|pod| pod.key == key)?))
+        });
         let name = |node: NodeIndex| self.view.nodes().name(node);
         if let Some((node, pod)) = found {
-            let text = format!("move pod {} from {} to another node", pod.name, name(node));
-            let steps = move_off(&pod, self.view.nodes().info(node));
+            let text = format!("move pod {} from {} to another node", pod.key.name, name(node));
+            let steps = move_off(self.view, pod, node);
             return Advice::new(Effort::OtherPods, text, 1).with_steps(steps);
         }
 

@@ -1,35 +1,42 @@
 //! Steps and commands that the advice of several plugins shares.
 
+use std::collections::BTreeSet;
+
 use crate::model::{PodKey, Str};
-use crate::snapshot::{NodeIndex, NodeInfo, PodInfo, View};
-use crate::steps::{Action, Command, Step, lines};
+use crate::snapshot::{NodeIndex, PodInfo, View};
+use crate::steps::{Action, Command, Step, command_lines};
 
 /// The commands before the first manual step, as one line that stops at the first failure.
 pub(crate) fn command_line(steps: &[Step]) -> Option<String> {
     let steps = steps.split(Step::is_manual).next()?;
-    let undo: Vec<String> =
-        steps.iter().flat_map(|step| &step.undo).map(Command::to_string).collect();
-
-    let mut line = lines(steps).join(" && ");
-    if !undo.is_empty() {
-        line += &format!(" || {{ {}; false; }}", undo.join("; "));
-    }
+    let line = command_lines(steps, Command::to_string).join(" ");
     (!line.is_empty()).then_some(line)
 }
 
 /// Moves a pod that is in the way. Only a person may give up a pod that nothing creates again.
 pub(crate) fn clear_away(view: &View<'_>, pod: &PodInfo, node: NodeIndex) -> Vec<Step> {
     if pod.template.owner.is_some() || !view.memberships(pod).is_empty() {
-        return move_off(&pod.key, view.nodes().info(node));
+        return move_off(view, pod, node);
     }
 
     let text = format!("evict pod {} if you can do without it: it has no controller", pod.key.name);
-    vec![Step::new(Action::Manual { hints: vec![Command::evict(&pod.key)] }, text)]
+    let hints = vec![Command::evict(&pod.key, pod.stored_uid())];
+    vec![Step::new(Action::Manual { hints }, text)]
 }
 
-/// Evicts a pod, and keeps its successor off the node.
-pub(crate) fn move_off(pod: &PodKey, node: &NodeInfo) -> Vec<Step> {
-    let evict = Step::evict(pod, Some(&node.name), None);
+/// Evicts a pod, and keeps its successor off the node. A member leaves only if the other members
+/// are still ready when the commands run.
+pub(crate) fn move_off(view: &View<'_>, pod: &PodInfo, node: NodeIndex) -> Vec<Step> {
+    let node = view.nodes().info(node);
+    let mut evict = Step::evict(&pod.key, pod.stored_uid(), Some(&node.name), None);
+    let mut members = BTreeSet::new();
+    for membership in view.memberships(pod) {
+        members
+            .extend(view.group(&membership.key).voters().map(|other| other.pod.key.name.clone()));
+    }
+    if !members.is_empty() {
+        evict.commands.splice(..0, Command::are_ready(&pod.key.namespace, members));
+    }
     if node.is_cordoned() {
         return vec![evict];
     }

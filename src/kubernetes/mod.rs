@@ -33,6 +33,7 @@ mod reviews;
 mod session;
 mod shadow;
 mod statuses;
+pub(crate) mod subprocess;
 mod tasks;
 mod untyped;
 mod wire;

@@ -6,7 +6,7 @@
 //! ```
 //!
 //! `roles` has the moves in which two members exchange their roles. Only commands make those, and
-//! the rebuilds of members that have lost their hosts.
+//! the rebuilds of members that have lost their hosts. `remainder` finishes an interrupted one.
 
 mod better;
 mod executor;
@@ -15,6 +15,7 @@ mod orders;
 mod placeholders;
 mod procedure;
 mod rejoin;
+mod remainder;
 mod roles;
 mod search;
 mod steering;
@@ -25,14 +26,15 @@ use std::sync::Arc;
 use xxhash_rust::xxh3::xxh3_64;
 
 pub(crate) use self::better::{better_places, crowded_members, is_better, places_for};
-#[cfg(feature = "kubernetes")]
-pub(crate) use self::executor::is_back;
 pub(crate) use self::executor::{
     Answer, Call, Caller, Executor, Next, Observed, Output, occupies_target,
 };
+#[cfg(feature = "kubernetes")]
+pub(crate) use self::executor::{Method, is_back};
 pub use self::procedure::with_warning;
-pub(crate) use self::procedure::{OURS, Procedure, closing_steps};
+pub(crate) use self::procedure::{OURS, Procedure, READY, closing_steps};
 pub(crate) use self::rejoin::Rejoin;
+pub(crate) use self::remainder::Remainder;
 pub(crate) use self::roles::{RoleChange, Seated};
 pub(crate) use self::search::{Members, Outlook, Search};
 pub use self::steering::Schedulers;

@@ -1,6 +1,7 @@
 //! Turns the command lines of presets into commands for one member.
 
 use crate::groups::PLACEHOLDERS;
+use crate::safety::Grant;
 use crate::snapshot::Member;
 use crate::steps::Command;
 
@@ -13,6 +14,8 @@ pub(super) struct Placeholders<'a> {
     /// A member that stays.
     pub other: Option<&'a Member>,
     pub size: u32,
+    /// It has the claims that a command may name.
+    pub grant: &'a Grant,
 }
 
 impl Placeholders<'_> {
@@ -31,8 +34,7 @@ impl Placeholders<'_> {
 
         for word in arguments {
             command = match *word {
-                "$claims" => command
-                    .operands(self.member.pod.named_claims().map(|name| format!("pvc/{name}"))),
+                "$claims" => self.grant.add_claims(command),
                 "$object" | "$pod" | "$other" | "$member" => command.operand(self.fill(word)),
                 _ => command.args([self.fill(word)]),
             };

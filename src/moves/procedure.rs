@@ -1,21 +1,29 @@
 //! The steps that move one member to another node.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use super::placeholders::Placeholders;
 use super::{Move, volumes};
 use crate::groups::{Preset, ReplaceAction, Replacement, VerifiedBy};
 use crate::model::Str;
 use crate::placement::{GroupStanding, Health};
-use crate::safety::{Restriction, has_unknown_copies, is_lost};
+use crate::safety::{Blocker, Grant, Restriction, has_unknown_copies, is_lost};
 use crate::snapshot::{Member, View};
 use crate::steps::{Action, Brief, Command, Step, WAIT_MAX, by_hand};
 
 /// The name of our scheduler, in pods that it places and in the label of its own.
 pub(crate) const OURS: &str = "quorate";
 
+/// Closed nodes keep out the pods of all tenants. So they are opened again if a member takes longer
+/// to leave, or its successor to get a node.
+const LEAVING_MAX: &str = "5m";
+const SCHEDULING_MAX: &str = "2m";
+/// The first of these, and the time for the Leases.
+const DEPARTURE_MAX: Duration = Duration::from_secs(6 * 60);
+
 /// When the next member can move.
-const READY: &str = "all members are ready again";
+pub(crate) const READY: &str = "all members are ready again";
 const COPIED: &str = "all members are ready again and the new one has copied its data";
 
 /// What to say instead of commands if a dump lacks the volumes of a member.
@@ -38,12 +46,15 @@ pub(crate) struct Procedure<'a> {
     /// Whether the cluster has a working pod of Quorate.
     pub has_leader: bool,
     pub planned: Move,
+    /// None if the member keeps its volumes.
+    pub grant: Option<Result<Grant, Blocker>>,
 }
 
 impl Procedure<'_> {
     /// The whole move, as the safety check replays it. Users get [`Self::advice`].
     pub(crate) fn steps(&self) -> Vec<Step> {
-        let [close, open] = self.hold();
+        let closed = &self.planned.closed;
+        let closing = (!closed.is_empty()).then(|| closing_steps(closed));
         let pod = &self.member.pod;
         let mut steps = vec![self.precondition()];
 
@@ -51,13 +62,13 @@ impl Procedure<'_> {
             let text = "check that Quorate runs, because it has no ready pod in the cluster";
             steps.push(Step::wait(text).with([Command::quorate("check")]));
         }
-        if self.planned.new_volumes {
-            steps.extend(volumes::retain(self.view, pod));
-        }
-        steps.extend(close);
-        steps.push(self.marked(self.departure()).briefly(self.brief(None)));
-        if let Some(open) = open {
-            steps.extend([self.wait("has a node", "condition=PodScheduled"), open]);
+        steps.extend(self.granted().and_then(volumes::retain));
+        let departure = self.marked(self.departure()).briefly(self.brief(None));
+        match closing {
+            Some([close, open]) => {
+                steps.extend([close, limited(departure), self.wait_for_node(), open]);
+            }
+            None => steps.push(departure),
         }
         let action = Action::Wait { ready: vec![pod.uid.clone()] };
         steps.push(Step { action, ..self.wait("is ready", "condition=Ready") });
@@ -77,12 +88,18 @@ impl Procedure<'_> {
             let step = Step::manual(format!("move {name} to another node; {UNKNOWN_VOLUMES}"));
             return vec![step.briefly(self.brief(None))];
         }
+        if let Some(Err(blocker)) = &self.grant {
+            let brief = self.brief(Some(&format!("not now, because {blocker}")));
+            return vec![self.marked(Step::manual(self.action())).briefly(brief)];
+        }
 
         let mut steps = self.steps();
         let Some(reason) = self.why_manual() else { return steps };
         let is_preparation =
             |step: &&Step| matches!(step.action, Action::Wait { .. } | Action::Patch { .. });
-        let rest = steps.split_off(steps.iter().take_while(is_preparation).count());
+        let mut rest = steps.split_off(steps.iter().take_while(is_preparation).count());
+        // The person may take days, so the hints check again.
+        rest.insert(0, self.precondition());
 
         let mut text = format!("{}. {reason}", self.text());
         if !self.planned.closed.is_empty() {
@@ -145,6 +162,7 @@ impl Procedure<'_> {
     /// Whether the commands end with the member back under its name, so that more can follow.
     pub(crate) fn is_automatic(&self) -> bool {
         !self.has_unknown_volumes()
+            && !matches!(self.grant, Some(Err(_)))
             && self.why_manual().is_none()
             && self.keeps_name()
             && !self.planned.may_stray
@@ -187,6 +205,12 @@ impl Procedure<'_> {
         let name = &pod.key.name;
         if self.has_unknown_volumes() {
             return UNKNOWN_VOLUMES.to_owned();
+        }
+        if let Some(Err(blocker)) = &self.grant {
+            let first = blocker.remedy().text;
+            return format!(
+                "{name} needs a new volume, but {blocker}. Keep its claim, and {first}"
+            );
         }
         if !self.planned.new_volumes {
             let loss = "It has no claim, so it loses any data that it keeps on its node";
@@ -271,16 +295,18 @@ impl Procedure<'_> {
             let is_up = |other: &&Member| !Health::of(self.view, &other.pod, other.node).is_down();
             up.extend(group.voters().filter(is_up).map(|other| other.pod.key.name.clone()));
         }
-        let ready = Command::are_ready(&pod.key.namespace, up);
+        let checks = (pod.guards().into_iter())
+            .chain(self.granted().into_iter().flat_map(Grant::guards))
+            .chain(self.planned.rejoin.iter().flat_map(|rejoin| rejoin.guards.clone()))
+            .chain(Command::are_ready(&pod.key.namespace, up));
 
         if self.from().is_none() {
-            let pending = Command::check(&pod.key, "pod", "jsonpath={.status.phase}=Pending");
             let text = format!("check that {} still waits, and the others are ready", pod.key.name);
             let proof = self.proof(self.others().filter(|_| !is_lost(self.view, pod)));
-            return Step::wait(text).with(ready).with(proof).with([pending]);
+            return Step::wait(text).with(checks).with(proof);
         }
         Step::wait("check that all members are ready, and that budgets allow an eviction")
-            .with(ready)
+            .with(checks)
             .with(self.proof(self.others().chain([self.member])))
             .with([Command::try_eviction(&pod.key)])
     }
@@ -290,19 +316,12 @@ impl Procedure<'_> {
         Step { needs_person, ..step }
     }
 
-    fn hold(&self) -> [Option<Step>; 2] {
-        if self.planned.closed.is_empty() {
-            [None, None]
-        } else {
-            closing_steps(&self.planned.closed).map(Some)
-        }
-    }
-
     /// The member leaves its node, and its volumes if it has to.
     fn departure(&self) -> Step {
         let pod = &self.member.pod;
         if !self.planned.new_volumes {
-            return Step { text: self.text(), ..Step::evict(&pod.key, self.from(), self.to()) };
+            let evict = Step::evict(&pod.key, pod.stored_uid(), self.from(), self.to());
+            return Step { text: self.text(), ..evict };
         }
 
         let namespace = pod.key.namespace.clone();
@@ -328,9 +347,12 @@ impl Procedure<'_> {
     /// The commands by which the member gives up its volumes. Empty if none are known.
     fn departure_commands(&self) -> Vec<Command> {
         let pod = &self.member.pod;
+        let Some(grant) = self.granted() else { return Vec::new() };
         let actions = self.actions();
         let commands = actions.iter().map(|action| match action {
-            ReplaceAction::Release => Some(volumes::release(self.view, pod, self.keeps_name())),
+            ReplaceAction::Release => {
+                Some(volumes::release(self.view, pod, grant, self.keeps_name()))
+            }
             ReplaceAction::InMember(_) if self.from().is_none() => Some(Vec::new()),
             ReplaceAction::InMember(line) => Some(vec![self.command(line, self.member)?]),
             ReplaceAction::Run(line) => Some(vec![self.command(line, self.member)?]),
@@ -341,10 +363,22 @@ impl Procedure<'_> {
             first.flat_map(|it| it.if_lost()).filter_map(|it| self.command(it, self.member));
         commands.splice(..0, first.filter(|_| self.from().is_none()));
         commands.splice(..0, self.planned.rejoin.iter().flat_map(|rejoin| rejoin.before.clone()));
+        // The operator deletes the claims, at a time of its own.
+        if !commands.is_empty() && !actions.contains(&ReplaceAction::Release) {
+            commands.splice(..0, grant.last_guards());
+        }
         if !commands.is_empty() {
             commands.extend(self.from().map(|node| Command::wait_until_gone(&pod.key, node)));
         }
         commands
+    }
+
+    /// The move goes on without a node, so that the closed nodes are opened again.
+    fn wait_for_node(&self) -> Step {
+        let mut step = self.wait("has a node, for two minutes at most", "condition=PodScheduled");
+        let commands = step.commands.into_iter().map(|wait| wait.within(SCHEDULING_MAX).optional());
+        step.commands = commands.collect();
+        step
     }
 
     /// Waits for the successor. If its name is not known, it waits until all members are ready.
@@ -392,7 +426,13 @@ impl Procedure<'_> {
 
     fn command(&self, line: &str, member: &Member) -> Option<Command> {
         let other = self.others().next();
-        Placeholders { member, object: &self.object, other, size: self.group.size }.command(line)
+        let grant = self.granted()?;
+        Placeholders { member, object: &self.object, other, size: self.group.size, grant }
+            .command(line)
+    }
+
+    fn granted(&self) -> Option<&Grant> {
+        self.grant.as_ref()?.as_ref().ok()
     }
 
     /// The other members that are up.
@@ -429,6 +469,12 @@ impl Procedure<'_> {
         let fields = self.group.definition.remedy.of(&self.member.pod.labels);
         fields.replace.as_ref().filter(|_| self.planned.new_volumes)
     }
+}
+
+/// The departure of a member while nodes are closed.
+fn limited(mut step: Step) -> Step {
+    step.commands = step.commands.into_iter().map(|command| command.within(LEAVING_MAX)).collect();
+    step.within(DEPARTURE_MAX)
 }
 
 /// The steps that keep new pods off nodes, and allow them again. They use a taint, because the

@@ -2,25 +2,53 @@
 //! votes, so the others first replace that id. It must also start as part of an existing cluster,
 //! or it writes the old id to its new volume and never runs.
 
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::orders::{CREDENTIALS, in_pod};
 use crate::api::Container;
+use crate::api::gitops::GITOPS;
+use crate::api::moves::BEFORE_REBUILD;
+use crate::api::settings::UNKNOWN_CLUSTER_STATE;
 use crate::groups::ETCDCTL;
 use crate::model::{PodKey, Str};
 use crate::safety::{Blocker, may_change_template};
-use crate::snapshot::{PodInfo, View};
+use crate::snapshot::{Identity, PodInfo, View};
 use crate::steps::{Action, Command, Step, WAIT_MAX};
 
 const STATE: &str = "ETCD_INITIAL_CLUSTER_STATE";
+const STATE_FLAG: &str = "--initial-cluster-state";
 const EXISTING: &str = "existing";
 
 /// What a new volume needs besides the deletion of the old claim.
 #[derive(Clone, Debug)]
 pub(crate) struct Rejoin {
+    /// They fail if the StatefulSet has changed since the plan.
+    pub(super) guards: Vec<Command>,
     pub(super) before: Vec<Command>,
     /// Takes back the change of the StatefulSet, if there was one.
     pub(super) afterwards: Option<Step>,
+}
+
+/// A StatefulSet whose new pods would found a cluster, unless it is changed for the rebuild.
+pub(super) struct Template {
+    set: PodKey,
+    identity: Identity,
+    replicas: u32,
+    old: OldSettings,
+}
+
+/// The value of [`BEFORE_REBUILD`]. With it, a later run finishes what an earlier one has begun.
+#[derive(Deserialize, Serialize)]
+#[serde(rename_all = "camelCase")]
+struct OldSettings {
+    /// The member that is rebuilt.
+    pod: Str,
+    container: Str,
+    /// The value of [`STATE`], if the container has this variable.
+    state: Option<Str>,
+    /// None if it is `OnDelete`.
+    update_strategy: Option<Value>,
 }
 
 impl Rejoin {
@@ -28,6 +56,7 @@ impl Rejoin {
     pub(crate) fn of(view: &View<'_>, pod: &PodInfo, other: &PodInfo) -> Result<Self, Blocker> {
         let refusal = |reason| Blocker::NoProcedure { pod: pod.key.clone(), reason };
         let template = Template::of(view, pod).map_err(refusal)?;
+        template.iter().try_for_each(Template::keeps_patches)?;
         let groups = view.snapshot().groups();
         if !groups.has_answered(&other.key) {
             return Err(Blocker::NotAsked(pod.key.name.clone()));
@@ -38,10 +67,14 @@ impl Rejoin {
         let etcdctl = |words: &[&str]| {
             in_pod(other, &ETCDCTL, words.iter().map(ToString::to_string).collect())
         };
-        let mut before = template.iter().flat_map(|it| it.join(&pod.key)).collect::<Vec<_>>();
+        let mut before: Vec<_> = template.iter().flat_map(|template| template.join(pod)).collect();
         before.extend(vacancy.old_id.map(|id| etcdctl(&["member", "remove", &format!("{id:x}")])));
         before.push(etcdctl(&["member", "add", &pod.key.name, "--peer-urls", &vacancy.peer_url]));
-        Ok(Self { before, afterwards: template.map(|it| it.restore()) })
+        Ok(Self {
+            guards: template.iter().flat_map(Template::guards).collect(),
+            before,
+            afterwards: template.as_ref().map(Template::restore),
+        })
     }
 
     /// What the commands do, to be read after the name of the member.
@@ -54,89 +87,116 @@ impl Rejoin {
     }
 }
 
-/// A StatefulSet whose new pods would found a cluster.
-struct Template<'a> {
-    set: PodKey,
-    container: &'a Str,
-    /// The value of [`STATE`], if the container has this variable.
-    state: Option<&'a Str>,
-    /// None if it is `OnDelete`.
-    rolling_update: Option<Value>,
-}
+impl Template {
+    /// The StatefulSet of a pod, if a rebuild of this pod has changed it and has not ended.
+    pub(super) fn changed_for(view: &View<'_>, pod: &PodInfo) -> Option<Self> {
+        let stored = view.snapshot().rollout_of(pod)?.before_rebuild.as_ref()?;
+        let old: OldSettings = serde_json::from_str(stored).ok()?;
+        Self::new(view, pod, old).filter(|template| template.old.pod == pod.key.name)
+    }
 
-impl<'a> Template<'a> {
-    /// None if its pods join already. Fails with the reason if a variable would not make them.
-    fn of(view: &View<'_>, pod: &'a PodInfo) -> Result<Option<Self>, &'static str> {
-        let owner = pod.template.owner.as_ref().zip(view.snapshot().rollout_of(pod));
-        let (owner, rollout) = owner.ok_or("no StatefulSet owns it")?;
-        let container = pod.spec.containers.iter().find(|it| it.name == pod.main_container());
-        let container = container.filter(|it| words(it).any(|(name, _)| name == "etcd"));
+    /// None if its pods join already. Fails with the reason if the variable cannot make them join.
+    fn of(view: &View<'_>, pod: &PodInfo) -> Result<Option<Self>, &'static str> {
+        let rollout = view.snapshot().rollout_of(pod).ok_or("no StatefulSet owns it")?;
+        let mut containers = pod.spec.containers.iter();
+        let container = containers.find(|container| container.name == pod.main_container());
+        let container = container.filter(|container| values(container, "etcd").next().is_some());
         let container = container.ok_or("the command of its container does not start etcd")?;
+        if let Some(changed) = Self::changed_for(view, pod) {
+            return Ok(Some(changed));
+        }
+        if rollout.before_rebuild.is_some() {
+            return Err("the rebuild of another member has not ended");
+        }
         if may_change_template(view, pod) {
             return Err(
                 "its pod is older than the template of its StatefulSet, so delete it first",
             );
         }
-
-        let word = |wanted| words(container).find(|(name, _)| *name == wanted).map(|it| it.1);
-        let variable = |name| container.env.iter().find(|it| it.name == name).map(|it| &it.value);
-        let file = "ETCD_CONFIG_FILE";
-        if word("--config-file").or(word(file)).is_some() || variable(file).is_some() {
-            return Err("etcd has a configuration file, and then ignores variables");
-        }
-        let state = variable(STATE);
-        match (word("--initial-cluster-state").or(word(STATE)), state.map(Str::as_str)) {
-            (Some(EXISTING), _) | (None, Some(EXISTING)) => return Ok(None),
-            (Some(_), _) => return Err("its command sets the initial cluster state"),
-            (None, Some("")) => return Err("its initial cluster state comes from another object"),
-            (None, _) => {}
+        if joins_already(container)? {
+            return Ok(None);
         }
 
         let strategy = rollout.strategy();
         if strategy["rollingUpdate"]["partition"].as_u64().is_some_and(|first| first > 0) {
             return Err("its StatefulSet has a partition");
         }
-        Ok(Some(Self {
-            set: PodKey::new(pod.key.namespace.clone(), owner.name.clone()),
-            container: &container.name,
-            state,
-            rolling_update: Some(strategy).filter(|it| it["type"] != "OnDelete"),
-        }))
+        let old = OldSettings {
+            pod: pod.key.name.clone(),
+            container: container.name.clone(),
+            state: variable(container, STATE).cloned(),
+            update_strategy: Some(strategy).filter(|strategy| strategy["type"] != "OnDelete"),
+        };
+        Self::new(view, pod, old).map(Some).ok_or("its StatefulSet has no number of replicas")
+    }
+
+    fn new(view: &View<'_>, pod: &PodInfo, old: OldSettings) -> Option<Self> {
+        let set = PodKey::new(pod.key.namespace.clone(), pod.template.owner.as_ref()?.name.clone());
+        let identity = view.snapshot().rollout_of(pod)?.identity.clone();
+        Some(Self { replicas: view.snapshot().groups().replicas(&set)?, set, identity, old })
+    }
+
+    /// If only the update strategy is reverted, a healthy member restarts while one is missing.
+    fn keeps_patches(&self) -> Result<(), Blocker> {
+        let object = format!("StatefulSet {}", self.set.name);
+        self.identity.gitops.map_or(Ok(()), |tool| Err(Blocker::Reverted { tool, object }))
+    }
+
+    pub(super) fn guards(&self) -> Vec<Command> {
+        self.identity.guards(&self.kubectl("wait"), "apps", &self.set.namespace)
     }
 
     /// A rolling update would restart a working member now, so the same patch holds it back. The
     /// pending pod is replaced at once, because it could get a new claim before its last eviction.
-    fn join(&self, pod: &PodKey) -> [Command; 4] {
+    fn join(&self, pod: &PodInfo) -> [Command; 4] {
         let hold = json!({"type": "OnDelete", "rollingUpdate": null});
+        let annotations = json!({BEFORE_REBUILD: json!(self.old).to_string()});
         let has_state = format!("jsonpath={{..env[?(@.name==\"{STATE}\")].value}}={EXISTING}");
         [
-            self.patch(json!({"name": STATE, "value": EXISTING}), Some(&hold)),
-            Command::evict(pod),
-            Command::check(pod, "pod", "create"),
-            Command::check(pod, "pod", &has_state),
+            self.patch(&annotations, &json!({"name": STATE, "value": EXISTING}), Some(&hold)),
+            Command::evict(&pod.key, pod.stored_uid()),
+            Command::check(&pod.key, "pod", "create"),
+            Command::check(&pod.key, "pod", &has_state),
         ]
     }
 
     /// The other members still have this template, so only the new one restarts.
-    fn restore(&self) -> Step {
-        let variable = match self.state {
+    pub(super) fn restore(&self) -> Step {
+        let variable = match &self.old.state {
             Some(value) => json!({"name": STATE, "value": value}),
             None => json!({"name": STATE, "$patch": "delete"}),
         };
-        let restarted = self.kubectl("rollout status").flag("--timeout", WAIT_MAX);
+        // The next rebuild must not count on a suspension that has ended by then.
+        let annotations = json!({BEFORE_REBUILD: null, GITOPS: null});
+        let strategy = self.old.update_strategy.as_ref();
+        // Without a partition, `rollout status` waits only until the controller has seen the patch.
+        let restarted = [
+            self.kubectl("rollout status").flag("--timeout", WAIT_MAX),
+            self.wait_for_all("updatedReplicas"),
+            self.wait_for_all("readyReplicas"),
+        ];
         let text = format!("give StatefulSet {} its old settings again", self.set.name);
         Step::new(Action::Patch { restarts: Vec::new(), spec: None }, text)
-            .with([self.patch(variable, self.rolling_update.as_ref())])
-            .with(self.rolling_update.as_ref().map(|_| restarted))
+            .with([
+                self.wait_for_all("readyReplicas"),
+                self.patch(&annotations, &variable, strategy),
+            ])
+            .with(restarted.into_iter().filter(|_| strategy.is_some()))
     }
 
-    fn patch(&self, variable: Value, strategy: Option<&Value>) -> Command {
-        let containers = json!([{"name": self.container, "env": [variable]}]);
+    fn wait_for_all(&self, field: &str) -> Command {
+        let condition = format!("jsonpath={{.status.{field}}}={}", self.replicas);
+        self.kubectl("wait").flag("--for", condition).flag("--timeout", WAIT_MAX)
+    }
+
+    fn patch(&self, annotations: &Value, variable: &Value, strategy: Option<&Value>) -> Command {
+        let containers = json!([{"name": self.old.container, "env": [variable]}]);
         let mut spec = json!({"template": {"spec": {"containers": containers}}});
         if let Some(strategy) = strategy {
             spec["updateStrategy"] = strategy.clone();
         }
-        self.kubectl("patch").flag("--patch", json!({"spec": spec}))
+        let patch = json!({"metadata": {"annotations": annotations}, "spec": spec});
+        self.kubectl("patch").flag("--patch", patch)
     }
 
     fn kubectl(&self, verb: &'static str) -> Command {
@@ -144,8 +204,36 @@ impl<'a> Template<'a> {
     }
 }
 
-/// The programs, flags and variables in the command of a container, each with its value.
-fn words(container: &Container) -> impl Iterator<Item = (&str, &str)> {
-    let all = container.command.iter().chain(&container.args);
-    all.map(|word| word.split_once('=').unwrap_or((word, "")))
+/// Whether etcd starts as part of an existing cluster. Fails with the reason if it does not, and
+/// the variable would not change that, or if this is not certain.
+fn joins_already(container: &Container) -> Result<bool, &'static str> {
+    let file = "ETCD_CONFIG_FILE";
+    let mut files = values(container, "--config-file").chain(values(container, file));
+    if files.next().is_some() || variable(container, file).is_some() {
+        return Err("etcd has a configuration file, and then ignores variables");
+    }
+    if container.command.iter().chain(&container.args).any(|word| word == UNKNOWN_CLUSTER_STATE) {
+        return Err("it is not certain how its script starts etcd on an empty volume");
+    }
+
+    let stated: Vec<&str> = values(container, STATE_FLAG).chain(values(container, STATE)).collect();
+    match variable(container, STATE).map(Str::as_str) {
+        _ if stated.iter().any(|state| *state != EXISTING) => {
+            Err("its command sets the initial cluster state")
+        }
+        _ if !stated.is_empty() => Ok(true),
+        Some("") => Err("its initial cluster state comes from another object"),
+        state => Ok(state == Some(EXISTING)),
+    }
+}
+
+fn variable<'a>(container: &'a Container, name: &str) -> Option<&'a Str> {
+    container.env.iter().find(|variable| variable.name == name).map(|variable| &variable.value)
+}
+
+/// The value of each use of a program, flag or variable in the command of a container.
+fn values<'a>(container: &'a Container, wanted: &'a str) -> impl Iterator<Item = &'a str> {
+    let words = container.command.iter().chain(&container.args);
+    let pairs = words.map(|word| word.split_once('=').unwrap_or((word, "")));
+    pairs.filter(move |(name, _)| *name == wanted).map(|(_, value)| value)
 }

@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use super::Move;
 use super::orders::{CREDENTIALS, in_pod, promote_instance};
+use crate::api::moves::SWITCHOVER;
 use crate::api::{self, MovePhase, MoveStatus};
-use crate::groups::{Control, GroupKey, Seat};
+use crate::groups::{Client, Control, GroupKey, Seat};
 use crate::model::{PodKey, Str};
 use crate::safety::Restriction;
 use crate::snapshot::{PodInfo, View};
@@ -16,8 +17,6 @@ use crate::steps::{Action, Brief, Command, Step};
 const ORDER_MAX: Duration = Duration::from_secs(60);
 /// A switchover takes seconds, and the old primary of PostgreSQL then restarts.
 const SWITCHOVER_MAX: Duration = Duration::from_secs(5 * 60);
-/// Both replicas of a swap copy all data of their new shards.
-const SWAP_MAX: Duration = Duration::from_secs(60 * 60);
 
 /// A member of a database that has answered.
 #[derive(Clone, Debug)]
@@ -28,7 +27,8 @@ pub(crate) struct Seated {
 }
 
 /// If `other` is a primary, this is a switchover to `replica`. Otherwise, it is a swap: two
-/// replicas of a Redis Cluster exchange their masters.
+/// replicas of a Redis Cluster exchange their masters. Only a person makes a swap: until a replica
+/// has copied its new shard, it can take over with the data of its old one, and so erase the shard.
 #[derive(Clone, Debug)]
 pub(crate) struct RoleChange {
     pub group: GroupKey,
@@ -42,7 +42,6 @@ impl Seated {
     }
 }
 
-#[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
 impl RoleChange {
     fn is_switchover(&self) -> bool {
         self.other.seat.is_primary
@@ -50,29 +49,14 @@ impl RoleChange {
 
     /// The name in JSON and in a Move.
     pub(crate) fn kind(&self) -> &'static str {
-        if self.is_switchover() { "switchover" } else { "swap" }
+        if self.is_switchover() { SWITCHOVER } else { "swap" }
     }
 
-    pub(crate) fn restrictions(&self) -> Vec<Restriction> {
-        Vec::from_iter((!self.is_switchover()).then_some(Restriction::OtherMaster))
-    }
-
-    /// The orders of a swap follow each other at once. Otherwise, Redis would itself give the
-    /// master without a replica another one.
-    fn orders(&self) -> Vec<Command> {
-        let Self { group, replica, other } = self;
-        match replica.seat.control {
-            Control::CloudNativePg => {
-                let cluster = PodKey::new(group.namespace.clone(), group.cluster.clone());
-                vec![promote_instance(&cluster, other.name(), replica.name())]
-            }
-            Control::Client { client, take_over } if self.is_switchover() => {
-                vec![in_pod(&replica.pod, client, take_over(replica.name()))]
-            }
-            Control::Client { client, .. } => [(replica, other), (other, replica)]
-                .map(|(one, like)| in_pod(&one.pod, client, like.seat.follow_its_master()))
-                .into(),
-        }
+    /// They fail unless both members are still the same pods, and are ready.
+    fn checks(&self) -> Vec<Command> {
+        let both = [&self.replica, &self.other];
+        let ready = Command::are_ready(&self.group.namespace, both.map(Seated::name));
+        both.iter().flat_map(|member| member.pod.guards()).chain(ready).collect()
     }
 
     /// Whether each of the two has the role of the other, and the replicas have caught up.
@@ -107,17 +91,55 @@ impl RoleChange {
         }
     }
 
-    /// The orders, and the wait for their result, for which people get no command.
+    /// The orders, and the wait for their result.
     pub(crate) fn steps(&self) -> Vec<Step> {
-        let text = match self.replica.seat.control {
-            Control::Client { .. } => format!("{}. {CREDENTIALS}", self.text()),
-            Control::CloudNativePg => self.text(),
+        let Self { group, replica, other } = self;
+        let (text, order) = match replica.seat.control {
+            Control::CloudNativePg => {
+                let cluster = PodKey::new(group.namespace.clone(), group.cluster.clone());
+                (self.text(), promote_instance(&cluster, other.name(), replica.name()))
+            }
+            Control::Client { client, take_over } if self.is_switchover() => {
+                let order = in_pod(&replica.pod, client, take_over(replica.name()));
+                (format!("{}. {CREDENTIALS}", self.text()), order)
+            }
+            Control::Client { client, .. } => return self.swap(client),
         };
-        let mut order = Step::new(Action::Exec, text).with(self.orders()).within(ORDER_MAX);
-        order.needs_person = self.restrictions().iter().map(|one| one.name()).collect();
-        let limit = if self.is_switchover() { SWITCHOVER_MAX } else { SWAP_MAX };
-        let wait = Step::manual(format!("wait until {}", self.until())).within(limit);
-        vec![order.briefly(self.brief()), wait.briefly(Brief::Omitted)]
+        let order = Step::new(Action::Exec, text).with(self.checks()).with([order]);
+        let wait = Step::manual(format!("wait until {}", self.until())).within(SWITCHOVER_MAX);
+        vec![order.within(ORDER_MAX).briefly(self.brief()), wait.briefly(Brief::Omitted)]
+    }
+
+    /// The two orders follow each other at once. Otherwise, Redis would itself give the master
+    /// without a replica another one.
+    fn swap(&self, client: &Client) -> Vec<Step> {
+        let both = [&self.replica, &self.other];
+        // Without `-e`, the client succeeds even if the server refuses.
+        let tell = |member: &Seated, words: &[&str]| {
+            let words = ["-e"].iter().chain(words).map(ToString::to_string);
+            in_pod(&member.pod, client, words.collect())
+        };
+        let no_failover = |value| {
+            both.map(|member| {
+                tell(member, &["config", "set", "cluster-replica-no-failover", value])
+            })
+        };
+        let follow = [(both[0], both[1]), (both[1], both[0])]
+            .map(|(member, like)| tell(member, &["cluster", "replicate", like.seat.master_id()]));
+        let have_copied = both.map(|member| {
+            let is_up = Command::new("grep").args(["master_link_status:up"]);
+            tell(member, &["info", "replication"]).pipe(is_up)
+        });
+
+        let text =
+            format!("{}. So first turn off the failover of both. {CREDENTIALS}", self.text());
+        let hints = [&self.checks()[..], &no_failover("yes"), &follow].concat();
+        let mut exchange = Step::new(Action::Manual { hints }, text);
+        exchange.needs_person = vec![Restriction::OtherMaster.name()];
+        let text = format!("when {}, turn their failover on again", self.until());
+        let hints = [&self.checks()[..], &have_copied, &no_failover("no")].concat();
+        let end = Step::new(Action::Manual { hints }, text);
+        vec![exchange.briefly(self.brief()), end.briefly(Brief::Omitted)]
     }
 
     fn brief(&self) -> Brief {
@@ -128,17 +150,20 @@ impl RoleChange {
             true => format!("{database}: the primary changes from {there} to {here}"),
             false => {
                 let risk = Restriction::OtherMaster;
-                format!("{database}: {here} and {there} exchange their masters; {risk}")
+                format!(
+                    "{database}: {here} and {there} exchange their masters; a person has to do \
+                     this, because {risk}"
+                )
             }
         })
     }
 
     /// The record of the change. To a release that knows no kinds, it is a move that makes room for
     /// a member without a node to leave, which that release can only cancel.
+    #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
     pub(crate) fn object(&self, salt: &str) -> api::Move {
         let Seated { pod, node, .. } = &self.replica;
-        let mut stays = Move::new(pod, Str::default(), node.clone());
-        stays.restrictions = self.restrictions();
+        let stays = Move::new(pod, Str::default(), node.clone());
         let mut object = stays.object(self.group.cluster.clone(), salt);
         object.spec.kind = self.kind().into();
         object.spec.partner = self.other.name().clone();

@@ -1,9 +1,7 @@
 //! How a member gives up its volumes.
 
-use serde_json::json;
-
 use crate::model::all_of;
-use crate::safety::is_lost;
+use crate::safety::{Grant, is_lost};
 use crate::snapshot::volumes::{ClaimInfo, VolumeInfo};
 use crate::snapshot::{NodeSet, PodInfo, View};
 use crate::steps::{Action, Brief, Command, Step, WAIT_MAX};
@@ -16,7 +14,7 @@ const HOME_NODES_MAX: usize = 50;
 /// Why nobody knows where a new volume of the pod would be.
 pub(super) fn unknown_place(view: &View<'_>, pod: &PodInfo) -> Option<String> {
     let volumes = view.volumes().shown();
-    volumes.claims_of(pod).flatten().find_map(|claim| match volumes.class(&claim.class) {
+    replaced(view, pod).find_map(|claim| match volumes.class(&claim.class) {
         Some(class) if class.waits_for_consumer => None,
         Some(class) => Some(format!(
             "StorageClass {} creates the volume before the pod has a node, so it can be in the \
@@ -61,20 +59,13 @@ pub(super) fn home_nodes(view: &View<'_>, pod: &PodInfo) -> Option<NodeSet> {
     (home.len() <= HOME_NODES_MAX).then_some(home)
 }
 
-/// Keeps the volumes of a pod when its claims are deleted. The commands fail if a claim has
-/// another volume by then, for example when they run a second time.
-pub(super) fn retain(view: &View<'_>, pod: &PodInfo) -> Option<Step> {
-    let names: Vec<_> = bound(view, pod).map(|(_, volume)| &volume.name).collect();
+/// Keeps the volumes of a member when its claims are deleted.
+pub(super) fn retain(grant: &Grant) -> Option<Step> {
+    let names: Vec<_> = grant.volumes().collect();
     if names.is_empty() {
         return None;
     }
 
-    let commands = bound(view, pod).flat_map(|(claim, volume)| {
-        let is_bound = format!("jsonpath={{.spec.volumeName}}={}", volume.name);
-        let patch = json!({"spec": {"persistentVolumeReclaimPolicy": "Retain"}});
-        let patch = Command::kubectl("patch").object("pv", &volume.name).flag("--patch", patch);
-        [Command::check(&claim.key, "pvc", &is_bound), patch]
-    });
     let text = format!(
         "keep the old data: set the reclaim policy of {} to Retain. To bind it again, remove \
          spec.claimRef.uid from the volume before its claim is created again. Delete it when you \
@@ -83,49 +74,54 @@ pub(super) fn retain(view: &View<'_>, pod: &PodInfo) -> Option<Step> {
     );
     let note = "A member that gets a new volume loses its claim. The steps keep the old volume.";
     let step = Step::new(Action::Patch { restarts: Vec::new(), spec: None }, text);
-    Some(step.with(commands).briefly(Brief::Note(note)))
+    Some(step.with(grant.retain()).briefly(Brief::Note(note)))
 }
 
 /// Evicts a pod and deletes its claims. With `is_recreated`, claims of the same names follow.
-pub(super) fn release(view: &View<'_>, pod: &PodInfo, is_recreated: bool) -> Vec<Command> {
-    let evict = Command::evict(&pod.key);
-    let delete = Command::kubectl("delete")
-        .namespace(&pod.key.namespace)
-        .operands(pod.named_claims().map(|name| format!("pvc/{name}")));
-    if !pod.has_claims() {
-        return vec![evict];
-    }
+pub(super) fn release(
+    view: &View<'_>,
+    pod: &PodInfo,
+    grant: &Grant,
+    is_recreated: bool,
+) -> Vec<Command> {
+    let evict = Command::evict(&pod.key, pod.stored_uid());
+    let evict_successor = Command::evict(&pod.key, None);
+    let Some(claim) = grant.claims().next() else { return vec![evict] };
     // No budget refuses the eviction of a pending pod. It holds no claim back either, unless its
-    // lost host has just returned.
+    // lost host has just returned. Earlier commands may have replaced it.
     if pod.node_name.is_empty() {
-        return vec![delete.args(is_lost(view, pod).then_some("--wait=false")), evict];
+        return [grant.delete_claims(!is_lost(view, pod)), vec![evict_successor]].concat();
     }
 
     let released = Command::kubectl("wait")
-        .operands(bound(view, pod).map(|(_, volume)| format!("pv/{}", volume.name)))
+        .operands(grant.volumes().map(|volume| format!("pv/{volume}")))
         .flag("--for", "jsonpath={.status.phase}=Released")
         .flag("--timeout", WAIT_MAX);
-    let goes_on = bound(view, pod).next().map(|(claim, _)| match is_recreated {
-        true => Command::check(&claim.key, "pvc", "create"),
+    let goes_on = match is_recreated {
+        true => Command::check(claim, "pvc", "create"),
         false => Command::is_not_pending(&pod.key),
-    });
+    };
 
     // The eviction comes first, because the deletion of a claim cannot be taken back. If a
     // successor is faster than the deletion, it is pending without a claim, and leaves too.
-    let mut commands = vec![evict.clone(), delete.args(["--wait=false"]), released];
-    commands.extend(goes_on.map(|check| check.or_else(evict)));
+    let mut commands = [vec![evict], grant.delete_claims(false)].concat();
+    commands.extend(grant.volumes().next().map(|_| released));
+    commands.push(goes_on.or_else(evict_successor));
     commands
 }
 
-/// The claims that outlive a pod, with their volumes.
+/// The claims that a pod would give up, as far as they are known.
+fn replaced<'a>(view: &'a View<'_>, pod: &'a PodInfo) -> impl Iterator<Item = &'a ClaimInfo> {
+    let names = view.snapshot().data_claims(pod);
+    let claims = view.volumes().shown().claims_of(pod).flatten();
+    claims.filter(move |claim| names.contains(&&claim.key.name))
+}
+
+/// The same with their volumes.
 fn bound<'a>(
     view: &'a View<'_>,
     pod: &'a PodInfo,
 ) -> impl Iterator<Item = (&'a ClaimInfo, &'a VolumeInfo)> {
     let volumes = view.volumes().shown();
-    volumes
-        .claims_of(pod)
-        .flatten()
-        .filter(|claim| pod.named_claims().any(|name| *name == claim.key.name))
-        .filter_map(|claim| Some((claim, &**volumes.volume(&claim.volume)?)))
+    replaced(view, pod).filter_map(|claim| Some((claim, &**volumes.volume(&claim.volume)?)))
 }

@@ -224,6 +224,7 @@ impl PlanText<'_> {
         for Move { pod, from, to, pinned, .. } in moves.iter().filter(|it| it.partner.is_none()) {
             let volume = if *pinned { " Its volume cannot be used there." } else { "" };
             let line = match from.is_empty() {
+                true if !pinned => format!("Finish the rebuild of {pod}."),
                 true => format!("Rebuild {pod} on {to}. Its host is lost."),
                 false => format!("Move {pod} from {from} to {to}.{volume}"),
             };

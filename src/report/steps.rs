@@ -2,7 +2,7 @@
 
 use super::invocation::Invocation;
 use super::screen::Screen;
-use crate::steps::{Action, Step};
+use crate::steps::{Command, Step, command_lines, hint_lines, in_one_block};
 
 /// Prints steps for one screen and one cluster.
 #[derive(Clone, Copy)]
@@ -31,7 +31,7 @@ impl StepsText<'_> {
         let mut numbers = 1..;
         let mut text = String::new();
 
-        for run in steps.chunk_by(|step, next| !step.is_manual() && !next.is_manual()) {
+        for run in steps.chunk_by(in_one_block) {
             for (step, number) in run.iter().zip(&mut numbers) {
                 let prefix = format!("{}{number}. ", self.indent);
                 let wrapped = self.screen.wrap(&" ".repeat(prefix.len()), &sentence(&step.text));
@@ -46,25 +46,11 @@ impl StepsText<'_> {
     /// what would be left behind.
     pub(super) fn commands(&self, steps: &[Step]) -> String {
         let indent = self.indent;
-        let line = |command| self.invocation.line(command);
-        let commands: Vec<String> =
-            steps.iter().flat_map(|step| &step.commands).map(line).collect();
-        let undo: Vec<String> = steps.iter().flat_map(|step| &step.undo).map(line).collect();
-
-        let mut text = commands.join(&format!(" &&\n{indent}"));
-        if !undo.is_empty() {
-            text += &format!(" ||\n{indent}{{ {}; false; }}", undo.join("; "));
-        }
-        if !text.is_empty() {
-            text = format!("{indent}{text}\n");
-        }
-
-        for step in steps {
-            if let Action::Manual { hints } = &step.action {
-                text.extend(hints.iter().map(|hint| format!("{indent}# {}\n", line(hint))));
-            }
-        }
-        text
+        let line = |command: &Command| self.invocation.line(command);
+        let hints = steps.iter().flat_map(|step| hint_lines(step, line));
+        let lines = command_lines(steps, line).into_iter();
+        let lines = lines.chain(hints.map(|hint| format!("# {hint}")));
+        lines.map(|line| format!("{indent}{line}\n")).collect()
     }
 }
 

@@ -1,5 +1,6 @@
 //! What makes a step unsafe or useless.
 
+use crate::api::gitops::GitOps;
 use crate::model::{PodKey, Str};
 use crate::steps::{Command, Step};
 
@@ -48,6 +49,8 @@ pub(crate) enum Blocker {
     Cloned { pod: Str, original: String },
     #[error("the host of {0} is back, with its data")]
     HostIsBack(Str),
+    #[error("node {node} has the volume of {pod}, but lacks the label of its storage driver")]
+    Unlabelled { pod: Str, node: Str },
     #[error("the Node of {0} is deleted, but Kubernetes has not removed the pod yet")]
     NotCollected(Str),
     #[error("no other member is known to be the primary, so {0} may have had the last good copy")]
@@ -58,6 +61,24 @@ pub(crate) enum Blocker {
     NotAsked(Str),
     #[error("{} has lost its host, but Quorate does not rebuild it: {reason}", pod.name)]
     NoProcedure { pod: PodKey, reason: &'static str },
+    #[error(
+        "{pod} may have the last good copy, because the database has not shown its roles: {cause}"
+    )]
+    Unanswered { pod: Str, cause: Str },
+    #[error("the database or its operator is paused, so nobody would give {0} a copy of the data")]
+    Paused(Str),
+    #[error("claim {0} or its volume is not known")]
+    UnknownClaim(Str),
+    #[error(
+        "no template or operator has made claim {claim} for {pod}, so none would make it again"
+    )]
+    NotOwn { claim: Str, pod: Str },
+    #[error("pod {pod} mounts claim {claim} too")]
+    SharedClaim { claim: Str, pod: Str },
+    #[error("claim {claim} names the volume {volume}, which is not bound to it")]
+    ForeignVolume { claim: Str, volume: Str },
+    #[error("{tool} would revert a change of {object}")]
+    Reverted { tool: GitOps, object: String },
 }
 
 impl Blocker {
@@ -80,7 +101,7 @@ impl Blocker {
             Self::Restarting(_) => Step::manual("wait until this member is ready again"),
             Self::NoDriver { .. } => Step::manual("run the driver on that node"),
             Self::Stops { .. } => Step::manual("plan a downtime, or add members first"),
-            Self::Unknown { .. } | Self::Unreported(_) => {
+            Self::Unknown { .. } | Self::Unreported(_) | Self::UnknownClaim(_) => {
                 Step::manual("let Quorate read the whole running cluster, or a complete dump of it")
             }
             Self::Guess(_) => Step::manual("state the rule of the database in a PlacementPolicy"),
@@ -93,6 +114,10 @@ impl Blocker {
             Self::VolumeAway(_) => Step::manual("bring back a node where the volume is"),
             Self::NotRecreated(_) => Step::manual("create the pod on another node yourself"),
             Self::HostIsBack(_) => Step::manual("wait until the member is ready"),
+            Self::Unlabelled { node, .. } => {
+                let text = format!("wait for the driver on {node}, and keep the claim");
+                Step::wait(text).with([Command::kubectl("describe node").operand(node)])
+            }
             Self::NotCollected(_) => Step::manual("wait about a minute"),
             Self::NoPrimary(_) => {
                 Step::manual("wait for the failover, or add --ask if no label shows the primary")
@@ -103,6 +128,12 @@ impl Blocker {
                 "follow the advice of this command",
                 Command::quorate("why").namespace(&pod.namespace).operand(&pod.name),
             ),
+            Self::Unanswered { .. } => Step::manual("make sure that all members answer, and agree"),
+            Self::Paused(_) => Step::manual("resume it"),
+            Self::NotOwn { .. } => Step::manual("give the member a claim on another node yourself"),
+            Self::SharedClaim { pod, .. } => Step::manual(format!("wait until {pod} has ended")),
+            Self::ForeignVolume { .. } => Step::manual("find out who has written this claim"),
+            Self::Reverted { tool, object } => Step::manual(tool.how_to_suspend(object)),
             Self::NoNode(_) | Self::NoBetterPlace(_) => Step::manual("add a node that it fits on"),
         }
     }

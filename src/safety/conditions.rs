@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 
 use super::blocker::Blocker;
+use super::lost::is_lost;
 use crate::api::PodSpec;
 use crate::groups::{GroupKey, Primary};
 use crate::model::{CORDONED, NO_SCHEDULE, Str, Taint, first_untolerated};
-use crate::placement::{FailureDomains, Gap, GroupStanding, HOST, Health, Serves, State};
-use crate::snapshot::volumes::{VolumeInfo, VolumeSource};
+use crate::placement::{FailureDomains, Gap, GroupStanding, Health, Serves, State};
+use crate::snapshot::volumes::VolumeSource;
 use crate::snapshot::{Member, NodeIndex, NodeSet, PodInfo, View};
 use crate::steps::CLOSED_KEY;
 
@@ -150,7 +151,7 @@ pub(super) fn gets_no_clone(view: &View<'_>, pod: &PodInfo) -> Result<(), Blocke
 }
 
 /// The data of the pod is known not to be the last good copy.
-pub(crate) fn data_is_spare(
+pub(super) fn data_is_spare(
     view: &View<'_>,
     group: &GroupStanding<'_>,
     pod: &PodInfo,
@@ -192,25 +193,6 @@ pub(crate) fn data_is_spare(
         .filter_map(|claim| volumes.volume(&claim?.volume))
         .any(|volume| view.nodes_reaching(volume).is_subset(view.nodes().not_ready()));
     if is_away { Err(Blocker::VolumeAway(name)) } else { Ok(()) }
-}
-
-/// Whether the data of a pod is lost for good: its volume or its machine no longer exists. A zone
-/// without nodes keeps its volumes.
-pub(crate) fn is_lost(view: &View<'_>, pod: &PodInfo) -> bool {
-    if !pod.has_claims() {
-        let host = pod.spec.node_selector.iter().find(|(key, _)| &***key == HOST);
-        return host.is_some_and(|(_, host)| view.topology(&HOST.into()).find(host).is_none());
-    }
-
-    let is_gone = |volume: &VolumeInfo| volume.is_local() && view.nodes_reaching(volume).is_empty();
-
-    // A volume that is only missing from a dump is not lost, and one intact volume may be a copy.
-    let volumes = view.volumes().shown();
-    volumes.claims_of(pod).all(|claim| {
-        claim.is_some_and(|claim| {
-            claim.lost || volumes.volume(&claim.volume).is_some_and(|volume| is_gone(volume))
-        })
-    })
 }
 
 /// The nodes to which a move can count as better: they work, and have each label of a failure

@@ -1,43 +1,59 @@
-//! Whether a member that has lost its host may start again without its data.
+//! Whether the data of a member is lost for good.
 
 use std::collections::BTreeSet;
 
-use super::blocker::Blocker;
-use super::conditions::{groups_of, is_lost, members_are_up};
-use super::departure::Departure;
-use crate::groups::{Primary, Rule};
-use crate::placement::{FailureDomains, Health};
+use crate::model::{PodKey, Str};
+use crate::placement::HOST;
+use crate::snapshot::volumes::ClaimInfo;
 use crate::snapshot::{PodInfo, View};
 
-/// A deleted Node can return, and its disk may have the last writes. So the database must have gone
-/// on without the member: another one is the primary, or all others are ready.
-pub(crate) fn may_rebuild(
-    view: &View<'_>,
-    domains: &FailureDomains,
-    pod: &PodInfo,
-) -> Result<(), Blocker> {
-    let name = || pod.key.name.clone();
-    if !is_lost(view, pod) {
-        return Err(Blocker::HostIsBack(name()));
+/// Whether the volumes of a pod, or their machine, no longer exist. A zone without nodes keeps its
+/// volumes. A claim that the members share says nothing about the data of one.
+pub(crate) fn is_lost(view: &View<'_>, pod: &PodInfo) -> bool {
+    if !pod.has_claims() {
+        let host = pod.spec.node_selector.iter().find(|(key, _)| &***key == HOST);
+        return host.is_some_and(|(_, host)| view.topology(&HOST.into()).find(host).is_none());
     }
-    if !pod.node_name.is_empty() {
-        return Err(Blocker::NotCollected(name()));
-    }
-    let away = &BTreeSet::new();
-    let verdict = Departure { view, domains, pod, away }.voluntary(None, true);
-    verdict.into_restrictions().map_err(|blocker| match blocker {
-        Blocker::Stops { pod, .. } => Blocker::TooManyLost(pod),
-        other => other,
-    })?;
 
-    let groups = groups_of(view, domains, pod);
-    if !groups.iter().any(|group| group.definition.rule == Rule::Promotion) {
-        return groups.iter().try_for_each(|group| members_are_up(view, group, Some(pod), away));
-    }
-    let voters = groups.iter().flat_map(|group| group.pods.voters());
-    let mut primaries = voters.filter(|member| member.membership.primary == Primary::Live);
-    match primaries.any(|member| Health::of(view, &member.pod, member.node).is_ready()) {
-        true => Ok(()),
-        false => Err(Blocker::NoPrimary(name())),
-    }
+    let volumes = view.volumes().shown();
+    let is_gone = |claim: &ClaimInfo| {
+        let volume = volumes.volume(&claim.volume);
+        volume.is_some_and(|volume| volume.is_local() && view.nodes_reaching(volume).is_empty())
+            && existing_host(view, claim).is_none()
+    };
+    // A volume that is only missing from a dump is not lost, and one intact volume may be a copy.
+    view.snapshot().data_claims(pod).into_iter().all(|name| {
+        let claim = volumes.claim(&PodKey::new(pod.key.namespace.clone(), name.clone()));
+        claim.is_some_and(|claim| claim.lost || is_gone(claim))
+    })
+}
+
+/// The Node that has a volume of the pod on its disk, although no node reaches the volume. After a
+/// Node has registered again, it lacks the label of its storage driver until that has started.
+pub(crate) fn host_without_label<'a>(view: &View<'a>, pod: &PodInfo) -> Option<&'a Str> {
+    let volumes = view.volumes().shown();
+    volumes.claims_of(pod).flatten().find_map(|claim| {
+        let is_unreached = view.nodes_reaching(volumes.volume(&claim.volume)?).is_empty();
+        existing_host(view, claim).filter(|_| is_unreached)
+    })
+}
+
+fn existing_host<'a>(view: &View<'a>, claim: &ClaimInfo) -> Option<&'a Str> {
+    let nodes = view.nodes();
+    let hostnames = view.topology(&HOST.into());
+    let found = hosts_of(view, claim).into_iter().find_map(|host| {
+        let by_name = nodes.find(&host).filter(|node| nodes.present().contains(*node));
+        by_name.or_else(|| hostnames.nodes(hostnames.find(&host)?).first().copied())
+    });
+    found.map(|node| nodes.name(node))
+}
+
+/// The names that the Node of a local volume can have. Empty for other volumes.
+pub(super) fn hosts_of(view: &View<'_>, claim: &ClaimInfo) -> BTreeSet<Str> {
+    let volume = view.volumes().shown().volume(&claim.volume).filter(|volume| volume.is_local());
+    let label = volume.and_then(|volume| volume.affinity.as_ref()?.demanded_label());
+    let Some((key, values)) = label else { return BTreeSet::new() };
+    // An id is no name, so only the node for which the volume was created tells.
+    let selected = claim.selected_node.iter().filter(|_| key.ends_with("nodeid"));
+    values.iter().chain(selected).cloned().collect()
 }

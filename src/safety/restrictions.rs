@@ -40,7 +40,7 @@ pub(crate) enum Restriction {
     NoVolume,
     #[error("the member needs a new volume")]
     NewVolume,
-    #[error("two shards lack a replica until it has copied their data")]
+    #[error("a shard is erased if its master fails before its new replica has copied the data")]
     OtherMaster,
 }
 
@@ -116,7 +116,7 @@ pub(crate) fn restrictions(
 }
 
 /// What the preset or the engine says. If there is only a policy, its fields have to tell.
-fn restart_of(pod: &PodInfo, group: &GroupStanding<'_>) -> Restart {
+pub(super) fn restart_of(pod: &PodInfo, group: &GroupStanding<'_>) -> Restart {
     let definition = &group.definition;
     let has_primary = matches!(group.rule, Rule::Promotion | Rule::MastersMajority)
         || definition.initial_primary != InitialPrimary::None;
@@ -177,7 +177,11 @@ pub(crate) fn may_change_template(view: &View<'_>, pod: &PodInfo) -> bool {
     pod.labels.get(REVISION).is_some_and(|revision| Some(revision) != next)
 }
 
-fn is_operator_paused(view: &View<'_>, pod: &PodInfo, groups: &[GroupStanding<'_>]) -> bool {
+pub(super) fn is_operator_paused(
+    view: &View<'_>,
+    pod: &PodInfo,
+    groups: &[GroupStanding<'_>],
+) -> bool {
     let known = view.snapshot().groups();
     let owners = known.owners(pod).into_iter().map(|owner| &owner.name);
     owners.chain(groups.iter().map(|group| &group.key.cluster)).any(|name| {

@@ -8,6 +8,7 @@ mod columns;
 mod declarations;
 mod drivers;
 pub mod groups;
+mod identity;
 mod in_tree;
 mod joining;
 mod matches;
@@ -49,6 +50,7 @@ pub use apply::{Applied, Replaced};
 pub use budgets::{Budget, Budgets};
 pub use columns::{Columns, ResourceId};
 pub use groups::{Group, Groups, Member, SizeSource};
+pub(crate) use identity::Identity;
 #[doc(hidden)] // Its name in the first release.
 pub use matches::PodCount as Count;
 pub use matches::{NodeCounts, PodCount, PodQuery};

@@ -196,6 +196,11 @@ impl PodInfo {
         set.name.strip_suffix(&**hash)?.strip_suffix('-')
     }
 
+    /// The uid that the API server has given it. A pod that does not exist has its name instead.
+    pub(crate) fn stored_uid(&self) -> Option<&str> {
+        (*self.uid != *self.key.to_string()).then_some(&self.uid)
+    }
+
     /// Whether it keeps data that outlives it.
     pub fn has_claims(&self) -> bool {
         self.named_claims().next().is_some()

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::Snapshot;
+use super::{Identity, Snapshot};
+use crate::api::moves::BEFORE_REBUILD;
 use crate::api::{Object, Objects, Pod, PodTemplate, StatefulSet};
 use crate::groups::ordinal;
 use crate::model::{PodKey, Str};
@@ -16,6 +17,9 @@ pub(crate) const REVISION: &str = "controller-revision-hash";
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Rollout {
+    pub identity: Identity,
+    /// The value of [`BEFORE_REBUILD`].
+    pub before_rebuild: Option<Str>,
     /// How long a new pod has to be ready before the next one is replaced.
     pub min_ready: Duration,
     /// Pods with a lower ordinal are created from the current revision.
@@ -41,6 +45,8 @@ impl Rollout {
         let status = status.filter(|status| status.observed_generation >= set.metadata.generation);
         let status = status.unwrap_or_default();
         Self {
+            identity: Identity::of(&set.metadata),
+            before_rebuild: set.metadata.annotations.get(BEFORE_REBUILD).cloned(),
             min_ready: Duration::from_secs(seconds.unwrap_or(0)),
             first_updated: partition.unwrap_or(0).saturating_add(start.unwrap_or(0)),
             current_revision: status.current_revision,

@@ -150,13 +150,17 @@ impl<'a> View<'a> {
         &self.cordons
     }
 
-    /// The pod and this view after its claims were deleted and created again. The pod loses the
+    /// The pod and this view after its own claims were deleted and created again. The pod loses the
     /// claims whose new volume would not follow it, because they could be anywhere.
     pub(crate) fn with_new_volumes(mut self, pod: PodInfo) -> (PodInfo, Self) {
         let volumes = &self.snapshot.volumes;
+        let replaced = self.snapshot.data_claims(&pod);
+        let stays =
+            |name: &Str| !replaced.contains(&name) && pod.named_claims().any(|own| own == name);
         self.new_claims = volumes
             .claims_of(&pod)
             .flatten()
+            .filter(|claim| !stays(&claim.key.name))
             .filter(|claim| {
                 volumes.class(&claim.class).is_some_and(|class| class.waits_for_consumer)
             })
@@ -164,8 +168,11 @@ impl<'a> View<'a> {
             .collect();
 
         let is_new = |name: &Str| self.new_claims.iter().any(|claim| claim.key.name == *name);
-        let kept =
-            pod.volumes.iter().filter(|volume| volume.claim().is_none_or(|(name, _)| is_new(name)));
+        let is_kept = |name: &Str| stays(name) || is_new(name);
+        let kept = pod
+            .volumes
+            .iter()
+            .filter(|volume| volume.claim().is_none_or(|(name, _)| is_kept(name)));
         (PodInfo { volumes: kept.cloned().collect(), ..pod }, self)
     }
 

@@ -24,7 +24,15 @@ pub struct Command {
     script: Option<Script>,
     /// Whether `plan --apply` repeats it until it succeeds.
     is_repeated: bool,
+    /// It only checks that an object is still the one that a block was written for.
+    is_guard: bool,
+    /// Whether it may delete a claim or change a volume.
+    is_permitted: bool,
 }
+
+/// The proof that a command may delete a claim or change a volume. Only `safety/grant.rs` has such
+/// proofs. Without one, the command is printed and run as `false`, which ends its block.
+pub(crate) trait Permission {}
 
 /// Stands in for the program that `kubectl exec` starts, when Quorate runs the command itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -72,6 +80,8 @@ impl Command {
             fallback: None,
             script: None,
             is_repeated: false,
+            is_guard: false,
+            is_permitted: false,
         }
     }
 
@@ -123,6 +133,45 @@ impl Command {
         Self { fallback: Some(Box::new(fallback)), ..self }
     }
 
+    /// Lets the block go on if the command fails.
+    pub(crate) fn optional(self) -> Self {
+        self.or_else(Self::new("true"))
+    }
+
+    /// Completes `kubectl wait OBJECT` to a guard, which fails at once unless a condition holds.
+    pub(crate) fn expect_condition(self, condition: impl fmt::Display) -> Self {
+        Self { is_guard: true, ..self.flag("--for", condition).flag("--timeout", "0s") }
+    }
+
+    /// The same for a field, such as `.metadata.uid`.
+    pub(crate) fn expect(self, path: &str, value: impl fmt::Display) -> Self {
+        self.expect_condition(format_args!("jsonpath={{{path}}}={value}"))
+    }
+
+    /// The same for an object that must not exist.
+    pub(crate) fn expect_absent(self) -> Self {
+        self.expect_condition("delete")
+    }
+
+    pub(crate) fn is_guard(&self) -> bool {
+        self.is_guard
+    }
+
+    pub(crate) fn permitted_by(self, _: &impl Permission) -> Self {
+        Self { is_permitted: true, ..self }
+    }
+
+    /// Replaces each `--timeout` that is longer than some seconds.
+    pub(crate) fn within(mut self, limit: &str) -> Self {
+        let flag = self.arguments.iter().position(|word| word.text == "--timeout");
+        let value = flag.and_then(|flag| self.arguments.get_mut(flag + 1));
+        if let Some(value) = value.filter(|value| !value.text.ends_with('s')) {
+            limit.clone_into(&mut value.text);
+        }
+        self.fallback = self.fallback.map(|fallback| Box::new(fallback.within(limit)));
+        self
+    }
+
     /// For a check that changes nothing, and may pass only after some time.
     pub(crate) fn repeated(self) -> Self {
         Self { is_repeated: true, ..self }
@@ -156,7 +205,7 @@ impl Command {
     #[cfg(feature = "kubernetes")]
     pub(crate) fn parts(&self) -> Option<Parts<'_>> {
         self.reader.is_none().then(|| Parts {
-            program: self.program,
+            program: if self.is_forbidden() { "false" } else { self.program },
             arguments: self.connected_words(),
             stdin: self.stdin.as_deref(),
             fallback: self.fallback.as_deref(),
@@ -165,10 +214,29 @@ impl Command {
     }
 
     pub(crate) fn connect(&mut self, flags: &[String]) {
-        self.connection = flags.to_vec();
+        if [KUBECTL, QUORATE].contains(&self.program) {
+            self.connection = flags.to_vec();
+        }
         for other in self.reader.iter_mut().chain(&mut self.fallback) {
             other.connect(flags);
         }
+    }
+
+    /// Whether it would delete a claim or change a volume without a [`Permission`].
+    fn is_forbidden(&self) -> bool {
+        let kinds: &[&str] = match self.arguments.first().map_or("", |verb| &verb.text) {
+            _ if self.is_permitted || self.program != KUBECTL => return false,
+            "delete" => &["pv", "persistentvolume", "pvc", "persistentvolumeclaim"],
+            "patch" | "edit" | "replace" | "label" | "annotate" => &["pv", "persistentvolume"],
+            _ => return false,
+        };
+        // The first operand is a kind. Later ones are names, unless they have the form `kind/name`.
+        let operands = self.arguments.iter().filter(|word| word.is_operand).enumerate();
+        let mut named = operands.filter_map(|(position, word)| match word.text.split_once('/') {
+            Some((kind, _)) => Some(kind),
+            None => (position == 0).then_some(&*word.text),
+        });
+        named.any(|kind| kinds.contains(&kind.trim_end_matches('s')))
     }
 
     /// The arguments, with the flags that select the cluster.
@@ -194,6 +262,9 @@ impl Command {
 
 impl fmt::Display for Command {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.is_forbidden() {
+            return f.write_str("false");
+        }
         let mut words = self.connected_words();
         words.insert(0, self.program);
         let mut line = words.into_iter().map(quote).collect::<Vec<_>>().join(" ");
@@ -240,6 +311,19 @@ mod tests {
         command.connect(&["--context".into(), "my cluster".into()]);
         let expected = "kubectl delete --namespace shop --context 'my cluster' -- --all";
         assert_eq!(command.to_string(), expected);
+    }
+
+    #[test]
+    fn no_command_deletes_a_claim_or_changes_a_volume_without_a_permission() {
+        for command in [
+            Command::kubectl("delete").object("pod", "db-0").object("pvc", "data"),
+            Command::kubectl("delete").resource("", "PersistentVolumeClaim", "data"),
+            Command::kubectl("edit").operands(["persistentvolumes", "disk"]),
+        ] {
+            assert_eq!(command.to_string(), "false");
+        }
+        let named_pvc = Command::kubectl("delete").operands(["pod", "pvc"]);
+        assert_eq!(named_pvc.to_string(), "kubectl delete pod pvc");
     }
 
     #[test]

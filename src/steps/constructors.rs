@@ -36,10 +36,15 @@ impl Step {
     }
 
     /// Evicts a pod, and waits until it has left its node `from`, if it has one.
-    pub(crate) fn evict(pod: &PodKey, from: Option<&str>, to: Option<Str>) -> Self {
+    pub(crate) fn evict(
+        pod: &PodKey,
+        uid: Option<&str>,
+        from: Option<&str>,
+        to: Option<Str>,
+    ) -> Self {
         let action = Action::Evict { namespace: pod.namespace.clone(), pod: pod.name.clone(), to };
         Self { starts_with_eviction: true, ..Self::new(action, format!("evict pod {}", pod.name)) }
-            .with([Command::evict(pod)])
+            .with([Command::evict(pod, uid)])
             .with(from.map(|node| Command::wait_until_gone(pod, node)))
     }
 
@@ -82,21 +87,25 @@ impl Step {
 }
 
 impl Command {
-    /// Asks the Eviction API, for which kubectl has no subcommand. Fails if a budget refuses.
-    pub(crate) fn evict(pod: &PodKey) -> Self {
-        Self::eviction(pod, "")
+    /// Asks the Eviction API, for which kubectl has no subcommand. Fails if a budget refuses, or
+    /// if the pod has another uid. Only that of a successor is not known.
+    pub(crate) fn evict(pod: &PodKey, uid: Option<&str>) -> Self {
+        Self::eviction(pod, uid, "")
     }
 
     /// Fails if a budget would refuse the eviction, and changes nothing.
     pub(crate) fn try_eviction(pod: &PodKey) -> Self {
-        Self::eviction(pod, "?dryRun=All")
+        Self::eviction(pod, None, "?dryRun=All")
     }
 
-    fn eviction(pod: &PodKey, query: &str) -> Self {
+    fn eviction(pod: &PodKey, uid: Option<&str>, query: &str) -> Self {
         let [namespace, name] = [&pod.namespace, &pod.name].map(|text| url_segment(text));
         let path = format!("/api/v1/namespaces/{namespace}/pods/{name}/eviction{query}");
-        let body =
+        let mut body =
             json!({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod.name}});
+        if let Some(uid) = uid {
+            body["deleteOptions"] = json!({"preconditions": {"uid": uid}});
+        }
         Self::kubectl("create").flag("--raw", path).flag("-f", "-").stdin(body)
     }
 
@@ -107,6 +116,11 @@ impl Command {
             .object("pod", &pod.name)
             .flag("--for", condition)
             .flag("--timeout", WAIT_MAX)
+    }
+
+    /// `kubectl wait` with a pod, for one of the guards of [`Self::expect`].
+    pub(crate) fn about_pod(pod: &PodKey) -> Self {
+        Self::kubectl("wait").namespace(&pod.namespace).object("pod", &pod.name)
     }
 
     /// Fails unless a condition of `kubectl wait` holds, now or in a moment.
@@ -144,13 +158,15 @@ impl Command {
             .flag("--timeout", CHECK_MAX)
     }
 
-    /// Selects by node, because a successor with the same name may exist already.
+    /// Selects by node, because a successor with the same name may exist already. kubectl first
+    /// lists the pod, and then watches its name. If the successor comes in between, kubectl waits
+    /// for that one in vain, so a short wait is followed by a new list.
     pub(crate) fn wait_until_gone(pod: &PodKey, node: &str) -> Self {
-        Self::kubectl("wait")
+        let wait = Self::kubectl("wait")
             .namespace(&pod.namespace)
             .operand("pod")
             .flag("--field-selector", format!("metadata.name={},spec.nodeName={node}", pod.name))
-            .flag("--for", "delete")
-            .flag("--timeout", WAIT_MAX)
+            .flag("--for", "delete");
+        wait.clone().flag("--timeout", CHECK_MAX).or_else(wait.flag("--timeout", WAIT_MAX))
     }
 }

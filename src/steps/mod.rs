@@ -2,6 +2,7 @@
 //!
 //! `analysis/replay/` replays the [`Action`] of each step before anybody sees it.
 
+mod block;
 mod command;
 mod constructors;
 mod text;
@@ -11,7 +12,9 @@ use std::time::Duration;
 use serde::Serialize;
 use serde_json::Value;
 
+pub(crate) use self::block::{command_lines, guard, hint_lines, in_one_block};
 pub use self::command::Command;
+pub(crate) use self::command::Permission;
 pub(crate) use self::constructors::{CLOSED_KEY, WAIT_MAX};
 pub(crate) use self::text::{printable, quote, url_segment};
 use crate::model::Str;
@@ -166,7 +169,8 @@ pub(crate) fn by_hand(text: impl Into<String>, steps: &[Step]) -> Step {
         _ => step.commands.clone(),
     };
     let hints = steps.iter().flat_map(commands).collect();
-    Step::new(Action::Manual { hints }, text)
+    let undo = steps.iter().find_map(|step| step.undo.clone());
+    Step { undo, ..Step::new(Action::Manual { hints }, text) }
 }
 
 /// The commands of all steps, one line each.

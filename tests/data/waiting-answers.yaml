@@ -3,14 +3,14 @@
 - pod: memory/orders-0
   cause: 'no node has room for it: a1 lacks 5288Mi memory'
   command: >-
-    kubectl cordon a1 && echo '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"web-7d9f-aaaaa"}}' | kubectl create --raw /api/v1/namespaces/apps/pods/web-7d9f-aaaaa/eviction -f - && kubectl wait --namespace apps pod --field-selector metadata.name=web-7d9f-aaaaa,spec.nodeName=a1 --for delete --timeout 60m && kubectl uncordon a1 || { kubectl uncordon a1; false; }
+    kubectl cordon a1 && echo '{"apiVersion":"policy/v1","deleteOptions":{"preconditions":{"uid":"pod-apps-web-7d9f-aaaaa"}},"kind":"Eviction","metadata":{"name":"web-7d9f-aaaaa"}}' | kubectl create --raw /api/v1/namespaces/apps/pods/web-7d9f-aaaaa/eviction -f - && kubectl uncordon a1
 - pod: apart/etcd-3
   cause: it must not share a node with pod etcd-0 on node a1, pod etcd-1 on node b1 and pod etcd-2 on node c1
   manual: add a node
 - pod: zone/queue-0
   cause: its volume is in zone c, and c1 lacks 1152Mi memory
   command: >-
-    kubectl cordon c1 && echo '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"web-7d9f-ccccc"}}' | kubectl create --raw /api/v1/namespaces/apps/pods/web-7d9f-ccccc/eviction -f - && kubectl wait --namespace apps pod --field-selector metadata.name=web-7d9f-ccccc,spec.nodeName=c1 --for delete --timeout 60m && kubectl uncordon c1 || { kubectl uncordon c1; false; }
+    kubectl cordon c1 && echo '{"apiVersion":"policy/v1","deleteOptions":{"preconditions":{"uid":"pod-apps-web-7d9f-ccccc"}},"kind":"Eviction","metadata":{"name":"web-7d9f-ccccc"}}' | kubectl create --raw /api/v1/namespaces/apps/pods/web-7d9f-ccccc/eviction -f - && kubectl uncordon c1
 - pod: class/metrics-0
   cause: claim data-metrics-0 has no StorageClass, and no class is the default
   command: >-
@@ -18,11 +18,11 @@
 - pod: taint/warehouse-0
   cause: 'it does not tolerate the taint dedicated=analytics:NoSchedule'
   command: >-
-    kubectl patch --namespace taint statefulset.apps warehouse --type merge --patch '{"spec":{"template":{"spec":{"tolerations":[{"effect":"NoSchedule","key":"dedicated","operator":"Equal","value":"analytics"}]}}}}' && echo '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"warehouse-0"}}' | kubectl create --raw /api/v1/namespaces/taint/pods/warehouse-0/eviction -f -
+    kubectl patch --namespace taint statefulset.apps warehouse --type merge --patch '{"spec":{"template":{"spec":{"tolerations":[{"effect":"NoSchedule","key":"dedicated","operator":"Equal","value":"analytics"}]}}}}' && echo '{"apiVersion":"policy/v1","deleteOptions":{"preconditions":{"uid":"pod-taint-warehouse-0"}},"kind":"Eviction","metadata":{"name":"warehouse-0"}}' | kubectl create --raw /api/v1/namespaces/taint/pods/warehouse-0/eviction -f -
 - pod: selector/cache-0
   cause: no node has the label disk=sdd, which its node selector requires
   command: >-
-    kubectl patch --namespace selector statefulset.apps cache --type merge --patch '{"spec":{"template":{"spec":{"nodeSelector":{"disk":"ssd"}}}}}' && echo '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"cache-0"}}' | kubectl create --raw /api/v1/namespaces/selector/pods/cache-0/eviction -f -
+    kubectl patch --namespace selector statefulset.apps cache --type merge --patch '{"spec":{"template":{"spec":{"nodeSelector":{"disk":"ssd"}}}}}' && echo '{"apiVersion":"policy/v1","deleteOptions":{"preconditions":{"uid":"pod-selector-cache-0"}},"kind":"Eviction","metadata":{"name":"cache-0"}}' | kubectl create --raw /api/v1/namespaces/selector/pods/cache-0/eviction -f -
 - pod: gate/ledger-0
   cause: it has the scheduling gate example.com/licence
   command: >-
@@ -30,7 +30,7 @@
 - pod: scheduler/vault-0
   cause: no scheduler seems to run under the name stork, its schedulerName
   command: >-
-    kubectl patch --namespace scheduler statefulset.apps vault --type merge --patch '{"spec":{"template":{"spec":{"schedulerName":"default-scheduler"}}}}' && echo '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"vault-0"}}' | kubectl create --raw /api/v1/namespaces/scheduler/pods/vault-0/eviction -f -
+    kubectl patch --namespace scheduler statefulset.apps vault --type merge --patch '{"spec":{"template":{"spec":{"schedulerName":"default-scheduler"}}}}' && echo '{"apiVersion":"policy/v1","deleteOptions":{"preconditions":{"uid":"pod-scheduler-vault-0"}},"kind":"Eviction","metadata":{"name":"vault-0"}}' | kubectl create --raw /api/v1/namespaces/scheduler/pods/vault-0/eviction -f -
 - pod: claim/blog-5c7b-ddddd
   cause: its claim blog-data does not exist
   command: >-
@@ -50,7 +50,7 @@
 - pod: lost/files-2
   cause: the volume of claim data-files-2 is on node old-1, which no longer exists
   command: >-
-    kubectl wait --namespace lost pod/files-0 pod/files-1 --for condition=Ready --timeout 15s && kubectl wait --namespace lost pod/files-0 pod/files-1 --for "jsonpath={.metadata['namespace','deletionTimestamp']}=lost" --timeout 15s && kubectl wait --namespace lost pod/files-2 --for 'jsonpath={.status.phase}=Pending' --timeout 15s && kubectl wait --namespace lost pvc/data-files-2 --for 'jsonpath={.spec.volumeName}=lost-files-2' --timeout 15s && kubectl patch pv/lost-files-2 --patch '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}' && kubectl taint nodes a1 b1 quorate.dev/closed:NoSchedule && kubectl delete --namespace lost pvc/data-files-2 --wait=false && echo '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"files-2"}}' | kubectl create --raw /api/v1/namespaces/lost/pods/files-2/eviction -f - && kubectl wait --namespace lost pod/files-2 --for create --timeout 60m && kubectl wait --namespace lost pod/files-2 --for condition=PodScheduled --timeout 60m && kubectl taint nodes a1 b1 quorate.dev/closed:NoSchedule- && kubectl wait --namespace lost pod/files-2 --for create --timeout 60m && kubectl wait --namespace lost pod/files-2 --for condition=Ready --timeout 60m || { kubectl taint nodes a1 b1 quorate.dev/closed:NoSchedule-; false; }
+    kubectl patch pv/lost-files-2 --type json --patch '[{"op":"test","path":"/spec/claimRef/namespace","value":"lost"},{"op":"add","path":"/spec/persistentVolumeReclaimPolicy","value":"Retain"}]' && kubectl taint nodes a1 b1 quorate.dev/closed:NoSchedule && kubectl delete --namespace lost pvc/data-files-2 --wait=false && echo '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"files-2"}}' | kubectl create --raw /api/v1/namespaces/lost/pods/files-2/eviction -f - && kubectl taint nodes a1 b1 quorate.dev/closed:NoSchedule-
 - pod: policy/ledger-3
   cause: no zone may have more than 1 of the 4 members of policy/ledger
   manual: add a node in another zone
@@ -72,7 +72,7 @@
 - pod: affinity/graph-0
   cause: no node has the label topology.kubernetes.io/zone=d, which its node affinity requires
   command: >-
-    kubectl patch --namespace affinity statefulset.apps graph --type merge --patch '{"spec":{"template":{"spec":{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"topology.kubernetes.io/zone","operator":"In","values":["a"]}]}]}}}}}}}' && echo '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"graph-0"}}' | kubectl create --raw /api/v1/namespaces/affinity/pods/graph-0/eviction -f -
+    kubectl patch --namespace affinity statefulset.apps graph --type merge --patch '{"spec":{"template":{"spec":{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"topology.kubernetes.io/zone","operator":"In","values":["a"]}]}]}}}}}}}' && echo '{"apiVersion":"policy/v1","deleteOptions":{"preconditions":{"uid":"pod-affinity-graph-0"}},"kind":"Eviction","metadata":{"name":"graph-0"}}' | kubectl create --raw /api/v1/namespaces/affinity/pods/graph-0/eviction -f -
 - pod: volume/mail-0
   cause: the PersistentVolume deleted of claim data-mail-0 does not exist
   manual: restore the data from a backup
@@ -87,7 +87,7 @@
 - pod: near/session-0
   cause: it must be near pods with app=cachee, and there are none
   command: >-
-    kubectl patch --namespace near statefulset.apps session --type merge --patch '{"spec":{"template":{"spec":{"affinity":{"podAffinity":{"preferredDuringSchedulingIgnoredDuringExecution":[{"podAffinityTerm":{"labelSelector":{"matchLabels":{"app":"cachee"}},"topologyKey":"kubernetes.io/hostname"},"weight":100}],"requiredDuringSchedulingIgnoredDuringExecution":null}}}}}}' && echo '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"session-0"}}' | kubectl create --raw /api/v1/namespaces/near/pods/session-0/eviction -f -
+    kubectl patch --namespace near statefulset.apps session --type merge --patch '{"spec":{"template":{"spec":{"affinity":{"podAffinity":{"preferredDuringSchedulingIgnoredDuringExecution":[{"podAffinityTerm":{"labelSelector":{"matchLabels":{"app":"cachee"}},"topologyKey":"kubernetes.io/hostname"},"weight":100}],"requiredDuringSchedulingIgnoredDuringExecution":null}}}}}}' && echo '{"apiVersion":"policy/v1","deleteOptions":{"preconditions":{"uid":"pod-near-session-0"}},"kind":"Eviction","metadata":{"name":"session-0"}}' | kubectl create --raw /api/v1/namespaces/near/pods/session-0/eviction -f -
 - pod: operator/facts-1
   cause: 'it does not tolerate the taint dedicated=analytics:NoSchedule'
   command: >-
@@ -95,7 +95,7 @@
 - pod: spread/events-2
   cause: it can only go to node c1, which lacks 104Mi memory
   command: >-
-    kubectl cordon c1 && echo '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"web-7d9f-ccccc"}}' | kubectl create --raw /api/v1/namespaces/apps/pods/web-7d9f-ccccc/eviction -f - && kubectl wait --namespace apps pod --field-selector metadata.name=web-7d9f-ccccc,spec.nodeName=c1 --for delete --timeout 60m && kubectl uncordon c1 || { kubectl uncordon c1; false; }
+    kubectl cordon c1 && echo '{"apiVersion":"policy/v1","deleteOptions":{"preconditions":{"uid":"pod-apps-web-7d9f-ccccc"}},"kind":"Eviction","metadata":{"name":"web-7d9f-ccccc"}}' | kubectl create --raw /api/v1/namespaces/apps/pods/web-7d9f-ccccc/eviction -f - && kubectl uncordon c1
 - pod: account/audit-0
   cause: its ServiceAccount audit does not exist
   command: >-

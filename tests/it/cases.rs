@@ -143,7 +143,7 @@ fn what_keeps_a_pod_pending_is_named_and_comes_with_a_command() {
         "06-opensearch-bootstrap",
         "logs-masters-0",
         &["claim data-logs-masters-0 is in zone a", "its spread over"],
-        "kubectl delete --namespace search pvc/data-logs-masters-0",
+        "kubectl delete --namespace search pvc/data-logs-masters-0 --timeout 60m",
     );
     check(
         "10-scylla-cleanup",
@@ -182,7 +182,7 @@ fn what_keeps_a_pod_pending_is_named_and_comes_with_a_command() {
         "19-clickhouse-stuck",
         "chi-events-main-2-1-0",
         &["claim data-chi-events-main-2-1-0 is on node ch-0", "Pod chi-events-main-0-0-0"],
-        "kubectl delete --namespace dwh pvc/data-chi-events-main-2-1-0",
+        "kubectl delete --namespace dwh pvc/data-chi-events-main-2-1-0 --timeout 60m",
     );
     check(
         "22-ensemble-down",

@@ -81,7 +81,7 @@ fn a_procedure_that_can_lose_data_is_left_to_a_person() {
         assert!(planned["steps"].to_string().contains(warning), "{planned:#}");
     }
     let lost = ask("why shop/mq-server-0", &case("rabbitmq-lost-0.yaml"))["unblock"][0].take();
-    assert!(!lost["command"].to_string().contains("delete"), "{lost:#}");
+    assert!(!lost["command"].to_string().contains("kubectl delete"), "{lost:#}");
     assert!(lost["steps"].to_string().contains("join_cluster"), "{lost:#}");
 }
 

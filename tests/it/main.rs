@@ -42,6 +42,7 @@ mod custom_plugin;
 #[cfg(feature = "kubernetes")]
 mod declared;
 mod defaults;
+mod deletions;
 mod demo;
 mod departures;
 #[cfg(feature = "kubernetes")]

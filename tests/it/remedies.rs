@@ -80,7 +80,7 @@ fn a_selector_that_matches_no_member_is_shown_and_corrected() {
         format!("kubectl patch {object} --type merge --patch '{patch}'"),
         format!("kubectl rollout status {object} --timeout 60m"),
     ];
-    assert_eq!(remedy["commands"].as_array().unwrap()[2..], expected);
+    assert_eq!(remedy["commands"].as_array().unwrap()[3..], expected);
 }
 
 /// The text of a command about a case, on one line.

@@ -60,8 +60,9 @@ fn each_pending_pod_has_its_cause_and_a_command_that_helps() {
             continue;
         };
         let first = &found["unblock"][0];
-        if (&first["cause"], &first["command"]) != (&json!(cause), &json!(command)) {
-            wrong.push(format!("{pod}: {}\n{}", first["cause"], first["command"]));
+        let printed = first["command"].as_str().map(kubectl::without_waits);
+        if (&first["cause"], &printed) != (&json!(cause), command) {
+            wrong.push(format!("{pod}: {}\n{}", first["cause"], json!(printed)));
             continue;
         }
         if let Some(manual) = manual {

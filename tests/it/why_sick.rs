@@ -163,10 +163,12 @@ fn members_restart_only_after_the_pending_one_is_ready() {
 
     let change = relaxed(&file);
     assert_eq!(kinds(&change), ["patch", "evict", "wait", "patch"], "{change:#}");
-    let command = |step: usize| change["steps"][step]["commands"][0].as_str().unwrap();
+    // Guards come before the first command.
+    let commands = |step: usize| change["steps"][step]["commands"].as_array().unwrap();
+    let command = |step: usize| commands(step).last().unwrap().as_str().unwrap();
     assert!(command(0).contains("OnDelete") && !command(0).contains("minDomains"), "{change:#}");
     assert!(command(3).contains(r#"{"partition":0},"type":"RollingUpdate""#), "{change:#}");
-    assert_eq!(change["command"], [0, 1, 2, 3].map(command).join(" && "));
+    assert!(change["command"].as_str().unwrap().ends_with(&[0, 1, 2, 3].map(command).join(" && ")));
 }
 
 #[test]
@@ -200,7 +202,7 @@ fn each_cause_has_its_own_name() {
     check(&file, &["typo-0"], &["Set schedulerName to quorate"], &["default-scheduler"]);
 
     let wanted = ["its spread over topology.kubernetes.io/zone"];
-    check(&case("reports/spread-against-volume"), &[], &wanted, &["share a node", "delete"]);
+    check(&case("reports/spread-against-volume"), &[], &wanted, &["share a node", "delete "]);
     check(&case("reports/no-free-storage"), &[], &["enough free storage"], &["fits on"]);
 }
 

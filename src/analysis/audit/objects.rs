@@ -7,14 +7,16 @@ use serde_json::{Value, json};
 use super::field_change::FieldChange;
 use super::report::Remedy;
 use crate::api::ObjectMeta;
+use crate::api::meta::can_own_pods;
 use crate::groups::{Preset, PresetRemedy};
 use crate::model::{PodKey, Str};
 use crate::placement::GroupStanding;
-use crate::snapshot::{Member, Snapshot};
-use crate::steps::{Command, Step, WAIT_MAX};
+use crate::snapshot::{Identity, Member, Snapshot};
+use crate::steps::{Command, Step, WAIT_MAX, by_hand};
 
 /// The API group of Deployments and StatefulSets.
 const APPS: &str = "apps";
+const POLICY: &str = "policy";
 const STATEFUL_SET: &str = "StatefulSet";
 
 /// What a user edits.
@@ -26,6 +28,7 @@ pub(super) enum Target {
         group: Str,
         kind: Str,
         name: Str,
+        identity: Identity,
     },
     /// The values of a Helm chart.
     Release(Str),
@@ -45,33 +48,26 @@ impl Target {
         let custom = preset.and_then(|preset| preset.custom_resource.as_ref());
         let kind = fields.object.as_ref().map(|object| &object.kind);
         let kind = kind.or(custom.map(|custom| &custom.kind)).unwrap_or(&group.key.controller);
+        let object = |group: &str, kind: &Str, name: &Str| {
+            let key = PodKey::new(namespace.clone(), name.clone());
+            let identity = snapshot.identity(group, kind, &key);
+            let PodKey { namespace, name } = key;
+            Self::Object { namespace, group: group.into(), kind: kind.clone(), name, identity }
+        };
         // The owners of a member know the object best: labels and API groups change over time.
         let owners = member.map(|member| snapshot.groups().owners(&member.pod)).unwrap_or_default();
         if let Some(owner) = owners.into_iter().rev().find(|owner| owner.kind == *kind) {
-            let group = owner.group().into();
-            return Self::Object { namespace, group, kind: kind.clone(), name: owner.name.clone() };
+            return object(owner.group(), kind, &owner.name);
         }
         let Some(preset) = preset else {
-            let api = if &**kind == STATEFUL_SET { APPS } else { "" };
-            let name = cluster.clone();
-            return Self::Object { namespace, group: api.into(), kind: kind.clone(), name };
+            return object(if &**kind == STATEFUL_SET { APPS } else { "" }, kind, cluster);
         };
-        if let Some(object) = &fields.object {
-            let name = object.name.as_ref().and_then(|key| member?.pod.labels.get(key));
-            return Self::Object {
-                namespace,
-                group: object.group.clone(),
-                kind: object.kind.clone(),
-                name: name.unwrap_or(cluster).clone(),
-            };
+        if let Some(named) = &fields.object {
+            let name = named.name.as_ref().and_then(|key| member?.pod.labels.get(key));
+            return object(&named.group, &named.kind, name.unwrap_or(cluster));
         }
         match &preset.custom_resource {
-            Some(custom) => Self::Object {
-                namespace,
-                group: custom.group.clone(),
-                kind: custom.kind.clone(),
-                name: cluster.clone(),
-            },
+            Some(custom) => object(&custom.group, &custom.kind, cluster),
             None => Self::Release(cluster.clone()),
         }
     }
@@ -79,10 +75,18 @@ impl Target {
     pub(super) fn budget(meta: &ObjectMeta) -> Self {
         Self::Object {
             namespace: meta.namespace.clone(),
-            group: "policy".into(),
+            group: POLICY.into(),
             kind: "PodDisruptionBudget".into(),
             name: meta.name.clone(),
+            identity: Identity::of(meta),
         }
+    }
+
+    /// The commands that fail unless this is still the object that the advice is written for.
+    pub(super) fn guards(&self) -> Vec<Command> {
+        let Self::Object { namespace, group, identity, .. } = self else { return Vec::new() };
+        let guards = self.kubectl("wait").map(|wait| identity.guards(&wait, group, namespace));
+        guards.unwrap_or_default()
     }
 
     pub(super) fn is_stateful_set(&self) -> bool {
@@ -108,14 +112,14 @@ impl Target {
     /// Whether the custom resource has something in this field. Only those fields are known that
     /// contain numbers, as constraints and weighted terms do.
     pub(super) fn has_field(&self, snapshot: &Snapshot, field: &str) -> bool {
-        let Self::Object { namespace, group, kind, name } = self else { return false };
+        let Self::Object { namespace, group, kind, name, .. } = self else { return false };
         let key = PodKey::new(namespace.clone(), name.clone());
         snapshot.groups().has_field(&key, group, kind, field)
     }
 
     /// New values for fields of the object.
     pub(super) fn change(&self, values: Vec<(Str, Value)>) -> Option<FieldChange> {
-        let Self::Object { namespace, group, kind, name } = self else { return None };
+        let Self::Object { namespace, group, kind, name, .. } = self else { return None };
         let [namespace, group, kind, name] = [namespace, group, kind, name].map(Str::clone);
         (!values.is_empty()).then_some(FieldChange { namespace, group, kind, name, values })
     }
@@ -132,8 +136,10 @@ impl Target {
 
     /// A command about the object; none for what kubectl does not change.
     fn kubectl(&self, subcommand: &'static str) -> Option<Command> {
-        let Self::Object { namespace, group, kind, name } = self else { return None };
-        Some(Command::kubectl(subcommand).namespace(namespace).resource(group, kind, name))
+        let Self::Object { namespace, group, kind, name, .. } = self else { return None };
+        let command = Command::kubectl(subcommand).namespace(namespace).resource(group, kind, name);
+        (group == POLICY && kind == "PodDisruptionBudget" || can_own_pods(group, kind))
+            .then_some(command)
     }
 }
 
@@ -166,7 +172,16 @@ pub(super) fn changed(
 ) -> Remedy {
     let value = value.map(|value| (field.clone(), value));
     let step = match command {
-        Some(command) => Step::patch(text, command),
+        Some(command) => {
+            let mut patch = Step::patch(&text, command);
+            patch.commands.splice(..0, target.guards());
+            match target {
+                Target::Object { identity: Identity { gitops: Some(tool), .. }, .. } => {
+                    by_hand(format!("{text}. Do this in Git, or {tool} reverts it"), &[patch])
+                }
+                _ => patch,
+            }
+        }
         None => Step::manual(text),
     };
     Remedy {

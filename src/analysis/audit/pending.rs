@@ -1,6 +1,5 @@
 //! What a user does for a member that no node takes, in terms of its operator.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::new_volumes::missing_volume;
@@ -11,7 +10,7 @@ use crate::groups::{Preset, ordinal};
 use crate::model::Str;
 use crate::moves::{Move, Procedure, places_for};
 use crate::placement::{FailureDomains, GroupStanding, Topology, UnitKind};
-use crate::safety::{Blocker, Restriction, data_is_spare, is_lost};
+use crate::safety::{Blocker, Restriction, is_lost};
 use crate::snapshot::{Member, NodeSet, PodInfo, View};
 use crate::steps::Step;
 
@@ -36,16 +35,19 @@ impl<'a> PendingMember<'a> {
 
     /// How it gets a new volume, or why it must not. Nothing checks where it then lands.
     pub fn replace(&self) -> Remedy {
-        match data_is_spare(self.view, &self.group, &self.member.pod, &BTreeSet::new()) {
-            Ok(()) => self.procedure().advice().into(),
-            Err(blocker) => blocker.remedy().into(),
+        let procedure = self.procedure();
+        match &procedure.grant {
+            Some(Err(blocker)) => blocker.remedy().into(),
+            _ => procedure.advice().into(),
         }
     }
 
     /// The steps that give it a new volume, if that is safe and helps.
     pub(crate) fn replacement(&self, replay: &Replay<'_>) -> Result<Vec<Step>, Blocker> {
         let pod = &self.member.pod;
-        replay.check(&self.procedure().steps())?;
+        let procedure = self.procedure();
+        replay.check(&procedure.steps())?;
+        procedure.grant.transpose()?;
         // The operator selects the host of a member without claims.
         if !pod.has_claims() {
             return Ok(self.procedure().advice());

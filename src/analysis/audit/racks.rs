@@ -43,6 +43,7 @@ pub(super) fn keep_apart(
             Command::kubectl("label nodes").operands(names).operand(format_args!("{RACK}={rack}"))
         }));
     }
+    commands.splice(..0, target.guards());
     commands.extend(target.edit());
     let step = Step::new(Action::Manual { hints: commands }, text);
     Remedy { resource: Some(target.to_string()), field: Some(field.clone()), ..step.into() }

@@ -9,7 +9,8 @@ use crate::groups::{Preset, PresetRemedy};
 use crate::model::{Labels, Str};
 pub(super) use crate::moves::OURS;
 use crate::moves::{Move, Procedure};
-use crate::placement::GroupStanding;
+use crate::placement::{FailureDomains, GroupStanding, Topology};
+use crate::safety::Grant;
 use crate::snapshot::{Member, PodInfo, Snapshot, View};
 
 const NAME: &str = "app.kubernetes.io/name";
@@ -75,7 +76,12 @@ impl<'a> Remedies<'a> {
         let preset = self.preset(group);
         let fields = group.definition.remedy.of(&member.pod.labels);
         let object = Target::of(self.snapshot, group, preset, fields, Some(member)).name().clone();
-        Procedure { view, group, preset, member, object, has_leader: self.has_leader, planned }
+        let grant = planned.new_volumes.then(|| {
+            // Whether the others have the data does not depend on where they run.
+            Grant::of(view, &FailureDomains::of(view, &Topology::default()), &member.pod)
+        });
+        let has_leader = self.has_leader;
+        Procedure { view, group, preset, member, object, has_leader, planned, grant }
     }
 
     pub(super) fn preset(&self, group: &GroupStanding<'_>) -> Option<&'a Preset> {

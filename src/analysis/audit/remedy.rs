@@ -55,13 +55,14 @@ impl Remedy {
             steps.iter_mut().rfind(is_last).filter(|step| !step.is_manual() && !patch.is_empty());
         let (Some(step), Some(change)) = (step, &self.change) else { return self };
 
-        step.commands = vec![
+        step.commands.retain(Command::is_guard);
+        step.commands.push(
             Command::kubectl("patch")
                 .namespace(&change.namespace)
                 .resource(&change.group, &change.kind, &change.name)
                 .flag("--type", "json")
                 .flag("--patch", serde_json::json!(patch)),
-        ];
+        );
         self.with_steps(steps)
     }
 

@@ -39,7 +39,8 @@ pub(super) fn correct(
     };
     let text = format!("correct the {rule} in the {target}{note}: {why}");
     let Some((field, value)) = corrected.filter(|_| target.is_stateful_set()) else {
-        let step = Step::new(Action::Manual { hints: target.edit().into_iter().collect() }, text);
+        let hints = target.guards().into_iter().chain(target.edit()).collect();
+        let step = Step::new(Action::Manual { hints }, text);
         return (Remedy { resource: Some(target.to_string()), ..step.into() }, None);
     };
     let patch = nested(field, &value);

@@ -19,7 +19,8 @@ impl Remedy {
     /// Says which of several options the command is.
     pub(super) fn naming_command(self) -> Self {
         let values = self.change.as_ref().map_or(&[][..], |change| &change.values);
-        if let ([(field, value)], [_]) = (values, self.commands.as_slice()) {
+        let commands = self.steps.iter().flat_map(|step| &step.commands);
+        if let ([(field, value)], 1) = (values, commands.filter(|line| !line.is_guard()).count()) {
             let note = format!(". The command sets {field} to {value}");
             return self.reworded(|text| format!("{text}{note}"));
         }

@@ -2,8 +2,9 @@
 
 use std::cmp::Reverse;
 
-use super::edit::{edited, undone_later};
+use super::edit::edited;
 use super::located::located;
+use super::owner::undone_later;
 use super::verdicts::{StageVerdict, sole};
 use super::{
     Attempt, ClusterCopy, ExplainQuestion, SuggestedChange, obstacles, rollback, room, updates,

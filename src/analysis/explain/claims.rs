@@ -2,6 +2,7 @@
 
 use serde_json::json;
 
+use super::edit::evict;
 use super::scheduler::most_similar;
 use super::volumes;
 use super::{ExplainQuestion, SuggestedChange};
@@ -9,8 +10,9 @@ use crate::analysis::replay::Replay;
 use crate::api::{self, DEFAULT_CLASS};
 use crate::framework::describe;
 use crate::model::{PodKey, Str, any_of};
-use crate::snapshot::PodInfo;
+use crate::safety::OwnClaim;
 use crate::snapshot::volumes::ClaimInfo;
+use crate::snapshot::{PodInfo, View};
 use crate::steps::{Command, Step};
 
 /// So many names of classes are listed.
@@ -33,10 +35,14 @@ pub(super) fn unusable(
 
         let ClaimProblem { cause, step } = match shown.claim(&key) {
             None => missing(&key, question),
-            Some(claim) if claim.terminating => terminating(claim),
+            Some(claim) if claim.terminating => terminating(question.view, claim),
             Some(claim) if is_lost(claim) => {
                 let volume = &claim.volume;
-                let cause = format!("the PersistentVolume {volume} of claim {name} does not exist");
+                let state = match shown.volume(volume) {
+                    Some(_) => "is not bound to it",
+                    None => "does not exist",
+                };
+                let cause = format!("the PersistentVolume {volume} of claim {name} {state}");
                 return Some(volumes::lost(question, pod, replay, cause, "bring the volume back"));
             }
             Some(claim) => problem(question, claim)?,
@@ -52,19 +58,18 @@ struct ClaimProblem {
 }
 
 /// The deletion cannot be taken back, but the data can outlive it.
-fn terminating(claim: &ClaimInfo) -> ClaimProblem {
+fn terminating(view: &View<'_>, claim: &ClaimInfo) -> ClaimProblem {
     let cause = format!("its claim {} is being deleted", claim.key.name);
-    if claim.volume.is_empty() {
-        let step = Step::inspect("look at what holds the claim", describe("pvc", &claim.key));
-        return ClaimProblem { cause, step };
-    }
-
-    let retain = Command::kubectl("patch")
-        .object("pv", &claim.volume)
-        .flag("--type", "merge")
-        .flag("--patch", json!({"spec": {"persistentVolumeReclaimPolicy": "Retain"}}));
-    let text = "retain its volume now, so that a new claim can bind it when this one is gone";
-    ClaimProblem { cause, step: Step::patch(text, retain) }
+    let own = OwnClaim::of(view, claim).ok();
+    let step = match own.and_then(|own| Some((own.guard(), own.retain()?))) {
+        Some((guard, retain)) => {
+            let text =
+                "retain its volume now, so that a new claim can bind it when this one is gone";
+            Step::patch(text, guard).with([retain])
+        }
+        None => Step::inspect("look at what holds the claim", describe("pvc", &claim.key)),
+    };
+    ClaimProblem { cause, step }
 }
 
 /// A claim that does not exist. A StatefulSet would create it.
@@ -73,7 +78,7 @@ fn missing(claim: &PodKey, question: &ExplainQuestion<'_>) -> ClaimProblem {
     let cause = format!("its claim {name} does not exist");
     // An empty claim would pass for one that the operator has filled.
     if question.pod.metadata.controller().is_some_and(api::OwnerReference::is_custom) {
-        let mut step = Step::evict(&question.pod.metadata.key(), None, None);
+        let mut step = evict(question.pod, None);
         step.text += ", so that its operator creates the pod and the claim again";
         return ClaimProblem { cause, step };
     }

@@ -111,6 +111,8 @@ fn on_dead_node(view: &View<'_>, pod: &PodInfo, node: &Str) -> SuggestedChange {
              one volume. Remove the taint when the node is back"
         ),
     };
-    let give_up = Step::new(Action::Manual { hints: vec![taint] }, text);
+    let is_silent =
+        Command::kubectl("wait").object("node", node).expect_condition("condition=Ready=Unknown");
+    let give_up = Step::new(Action::Manual { hints: vec![is_silent, taint] }, text);
     SuggestedChange::new(HEALTH, cause, vec![wait, give_up], 0)
 }

@@ -6,12 +6,12 @@ use std::iter::once;
 use serde_json::{Value, json};
 
 use super::ExplainQuestion;
-use crate::analysis::audit::is_of_helm;
+use super::owner::{guarded, owner_of};
 use crate::analysis::controllers::{for_filters, next_pod};
 use crate::api::workload::WorkloadSpec;
-use crate::api::{Object, Objects, OwnerReference, Pod, from_value, to_value};
+use crate::api::{Object, OwnerReference, Pod, from_value, to_value};
 use crate::framework::merged;
-use crate::model::{PodKey, Str, Toleration};
+use crate::model::{Str, Toleration};
 use crate::snapshot::{Overlay, PodInfo};
 use crate::steps::{Action, Command, Step, WAIT_MAX};
 
@@ -54,51 +54,13 @@ pub(super) fn edited(
             return (format!("{text}; {later}"), vec![step, Step::manual(later)]);
         }
         // The pod template of a Job cannot be changed.
-        ("Job", ..) => vec![Step::manual(format!("{text}, in a new Job that replaces {name}"))],
+        ("Job", ..) => {
+            let step = Step::manual(format!("{text}, in a new Job that replaces {name}"));
+            return (text, vec![step]);
+        }
         _ => vec![edit.restarting(&text, patch, edit.kubectl("edit"))],
     };
-    (text, steps)
-}
-
-/// The object that a user edits to change a pod. Some operators write no owner references, so the
-/// preset of the database can name a custom resource that is above the topmost owner.
-pub(super) fn owner_of(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<OwnerReference> {
-    let groups = question.view.snapshot().groups();
-    let top = *groups.owners(pod).last()?;
-    let memberships = question.view.memberships(pod);
-    let is_own =
-        |name: &Str| *name == top.name || memberships.iter().any(|it| it.key.cluster == *name);
-    let keys = groups.iter().map(|(key, _)| key).filter(|_| !top.is_custom());
-    let mut keys = keys.filter(|key| key.namespace == pod.key.namespace && is_own(&key.cluster));
-    let declaring = keys.find_map(|key| {
-        let preset = question.presets.iter().find(|preset| preset.name == key.preset)?;
-        let kind = preset.custom_resource.as_ref()?;
-        let name = PodKey::new(key.namespace.clone(), key.cluster.clone());
-        let mut namesakes = groups.custom_resources(&name).iter();
-        namesakes.any(|it| it.group == kind.group && it.kind == kind.kind).then(|| OwnerReference {
-            api_version: format!("{}/", kind.group).into(),
-            kind: kind.kind.clone(),
-            name: name.name,
-            ..OwnerReference::default()
-        })
-    });
-    declaring.or_else(|| Some(top.clone()))
-}
-
-/// A warning if Helm or an operator undoes a change of the workload of a pod.
-pub(super) fn undone_later(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<String> {
-    let owner = owner_of(question, pod)?;
-    if pod.deployment().is_some() && owner.is_custom() {
-        return Some(format!("the operator of {} {} may undo this", owner.kind, owner.name));
-    }
-    let Objects { stateful_sets, deployments, .. } = question.objects;
-    let sets = stateful_sets.iter().map(|it| &it.metadata);
-    let mut workloads = sets.chain(deployments.iter().map(|it| &it.metadata));
-    let workload = workloads.find(|it| it.name == owner.name && it.namespace == pod.key.namespace);
-    let is_helm = is_of_helm(&pod.labels) || workload.is_some_and(|it| is_of_helm(&it.labels));
-    let text = "also change the values of its Helm chart, or the next upgrade undoes this. Helm 4 \
-                then needs --force-conflicts";
-    (is_helm && !owner.is_custom()).then(|| text.to_owned())
+    (text, guarded(question, pod, owner, steps))
 }
 
 /// The spec of the StatefulSet that controls a pod.
@@ -152,7 +114,7 @@ impl OwnerEdit<'_> {
         };
 
         let existing = pending.iter().filter(|pod| exists(&PodInfo::of_object(pod)));
-        existing.map(|pod| Step::evict(&pod.key(), None, place(pod))).collect()
+        existing.map(|pod| evict(pod, place(pod))).collect()
     }
 
     fn wait_for_all(&self, replicas: usize, pending: &[&Pod]) -> Step {
@@ -256,7 +218,11 @@ fn tolerate(pod: &Pod, patch: &Value) -> Option<Command> {
     Some(command.flag("--type", "json").flag("--patch", operations))
 }
 
-/// Pods that do not exist have their name instead of a uid.
 pub(super) fn exists(pod: &PodInfo) -> bool {
-    *pod.uid != *pod.key.to_string()
+    pod.stored_uid().is_some()
+}
+
+/// Evicts a pod that has no node, or that does not run there.
+pub(super) fn evict(pod: &Pod, to: Option<Str>) -> Step {
+    Step::evict(&pod.key(), PodInfo::of_object(pod).stored_uid(), None, to)
 }

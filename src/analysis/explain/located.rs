@@ -48,7 +48,7 @@ impl Located<'_> {
         let label = self.volume.affinity.as_ref().and_then(|terms| terms.demanded_label());
         let label = label.and_then(|(key, values)| Some((key, values.first()?)));
         match (self.nodes.iter().next(), label) {
-            (_, Some((key, value))) if &**key != HOST => {
+            (_, Some((key, value))) if &**key != HOST && self.level() != NODE => {
                 format!("in {} {value}", key.rsplit('/').next().unwrap_or(key))
             }
             (Some(only), _) if self.nodes.len() == 1 => {

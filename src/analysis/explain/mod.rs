@@ -9,6 +9,7 @@ mod edit;
 mod located;
 mod new_node;
 mod obstacles;
+mod owner;
 mod preemption;
 mod rollback;
 mod room;
@@ -185,6 +186,7 @@ pub(crate) fn explain_with_copy(
         // This is what happens once the scheduler runs.
         unblock.extend(waits::wait(question, &info));
     }
+    unblock.iter_mut().for_each(|change| change.guard(question));
     let mut moves = question.objects.moves.iter();
     let moving = moves.find(|one| one.pod() == info.key && one.status.phase.is_active());
     if let Some((first, object)) = unblock.first_mut().zip(moving) {

@@ -1,6 +1,7 @@
 //! Taking back an update that keeps its first pods from running. No healthy member restarts.
 
-use super::edit::{exists, owner_of, stateful_set, undone_later};
+use super::edit::{evict, exists, stateful_set};
+use super::owner::{guarded, owner_of, undone_later};
 use super::scheduler::FIELD;
 use super::uncreated::FAILED_CREATE;
 use super::updates::{UPDATE, old_pods};
@@ -112,10 +113,11 @@ fn of_stateful_set(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<(Vec
 
     // It replaces no pod that is not ready, and may wait for any of them.
     let others = siblings(question).filter(|it| it.status.phase == "Pending");
-    let others = others.filter(|it| revision(it).is_some_and(|it| it != working)).map(Object::key);
-    let stuck = exists(pod).then(|| pod.key.clone()).into_iter().chain(others);
-    let evictions = stuck.map(|key| Step::evict(&key, None, None));
-    Some(([undo, seen.with([has_seen])].into_iter().chain(evictions).collect(), nodes))
+    let others = others.filter(|it| revision(it).is_some_and(|it| it != working));
+    let stuck = exists(pod).then_some(question.pod).into_iter().chain(others);
+    let evictions = stuck.map(|pod| evict(pod, None));
+    let steps = [undo, seen.with([has_seen])].into_iter().chain(evictions).collect();
+    Some((guarded(question, pod, &owner, steps), nodes))
 }
 
 /// No dump shows which revision the old pods have, so a person looks it up.
@@ -138,5 +140,5 @@ fn of_deployment(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<(Vec<S
     let OwnerReference { kind, name, .. } = &owner;
     let old = &old.key.name;
     let text = format!("correct or take back the last change of {kind} {name}; {old} still serves");
-    Some((vec![Step::new(Action::Manual { hints }, text)], nodes))
+    Some((guarded(question, pod, &owner, vec![Step::new(Action::Manual { hints }, text)]), nodes))
 }

@@ -43,7 +43,7 @@ pub(super) fn movable_from(
     let found = there.into_iter().take(PODS_TRIED_MAX).find(|other| {
         fits_without(question, pod, node, other)
             && starts_elsewhere(question, pod, node, other, replay)
-            && replay.check(&move_off(&other.key, view.nodes().info(node))).is_ok()
+            && replay.check(&move_off(view, other, node)).is_ok()
     });
     found.map(|other| other.key.clone())
 }

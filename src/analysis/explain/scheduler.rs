@@ -83,7 +83,7 @@ fn opt_out(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<Vec<Step>> {
     let text = format!("let kube-scheduler place the new pods of namespace {namespace}");
     let remove =
         Command::kubectl("label namespace").operand(namespace).operand(format!("{label}-"));
-    Some(vec![Step::patch(text, remove), Step::evict(&pod.key, None, None)])
+    Some(vec![Step::patch(text, remove), Step::evict(&pod.key, pod.stored_uid(), None, None)])
 }
 
 /// Hands the pending pods of a StatefulSet to kube-scheduler. The rolling update stays held, so

@@ -86,7 +86,7 @@ fn removal(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Step {
             format!("{text} (budget {} refuses to evict it, although it is down)", budget.name),
             Command::kubectl("delete").namespace(namespace).object("pod", name),
         ),
-        None => Step { text, ..Step::evict(&pod.key, None, None) },
+        None => Step { text, ..Step::evict(&pod.key, pod.stored_uid(), None, None) },
     };
     let has_data = pod.template.mobility.has_local_data && !pod.starting && !pod.terminal;
     if !pod.running && !has_data {

@@ -6,7 +6,8 @@ use super::ExplainQuestion;
 use crate::analysis::replay::Replay;
 use crate::framework::command_line;
 use crate::model::Str;
-use crate::steps::{Action, Step, connect, summary};
+use crate::snapshot::PodInfo;
+use crate::steps::{Action, Command, Step, connect, guard, summary};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -70,6 +71,21 @@ impl SuggestedChange {
             blocked_by: Some(blocker.to_string()),
             ..self
         }
+    }
+
+    /// Lets the commands start only while the pod is as it is now: the same, and not running yet
+    /// or not ready.
+    pub(super) fn guard(&mut self, question: &ExplainQuestion<'_>) {
+        let mut pod = PodInfo::of_object(question.pod);
+        pod.node_name = question.node.cloned().unwrap_or_default();
+        let mut guards = pod.guards();
+        let is_unready =
+            question.pod.condition("Ready").is_some_and(|ready| ready.status == "False");
+        if question.node.is_some() && is_unready && !guards.is_empty() {
+            guards.push(Command::about_pod(&pod.key).expect_condition("condition=Ready=False"));
+        }
+        guard(&mut self.steps, guards);
+        self.command = command_line(&self.steps).or(self.command.take());
     }
 
     pub(super) fn connect(&mut self, flags: &[String]) {

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use serde_json::json;
 
-use super::edit::undone_later;
+use super::owner::{guarded, undone_later};
 use super::{ExplainQuestion, SuggestedChange};
-use crate::api::Object;
+use crate::api::{Object, OwnerReference};
 use crate::model::{PodKey, Str};
 use crate::snapshot::{NodeIndex, Overlay, PodInfo};
 use crate::steps::{Command, Step};
@@ -103,11 +103,18 @@ fn stop_old_pod_first(
         .resource("apps", "Deployment", name)
         .flag("--patch", json!({"spec": {"strategy": strategy}}));
     let step = Step::patch(format!("give Deployment {name} {setting}"), command);
+    let deployment = OwnerReference {
+        api_version: "apps/v1".into(),
+        kind: "Deployment".into(),
+        name: name.into(),
+        ..OwnerReference::default()
+    };
+    let steps = guarded(question, pod, &deployment, vec![step]);
     let cause = format!("{obstacle}, which Deployment {name} stops only when the new pod is ready");
 
     let is_only = pod.has_claims() || old_pods(question, pod)?.len() == 1;
     let pause = is_only.then(|| "no pod of it serves until the new one is ready".to_owned());
     let warnings: Vec<String> = pause.into_iter().chain(undone_later(question, pod)).collect();
     let warning = (!warnings.is_empty()).then(|| warnings.join("; "));
-    Some(SuggestedChange { warning, ..SuggestedChange::new(UPDATE, cause, vec![step], 1) })
+    Some(SuggestedChange { warning, ..SuggestedChange::new(UPDATE, cause, steps, 1) })
 }

@@ -12,7 +12,7 @@ use crate::model::{Labels, Str, all_of};
 use crate::placement::HOST;
 use crate::plugins::absence::{Absence, Outage};
 use crate::plugins::eligibility::RequiredNodeAffinity;
-use crate::safety::{WITHOUT_SOURCE, is_lost};
+use crate::safety::{Blocker, WITHOUT_SOURCE, host_without_label, is_lost};
 use crate::snapshot::{NodeSet, PodInfo, View};
 use crate::steps::{Step, by_hand};
 
@@ -42,6 +42,10 @@ pub(super) fn unavailable(
             (format!("{there}, which is {}", outage.absence.state()), await_host(outage))
         }
         Some(outage) => (format!("{there}, and {}", outage.cause()), outage.step()),
+        None if let Some(node) = host_without_label(view, pod) => {
+            let blocker = Blocker::Unlabelled { pod: pod.key.name.clone(), node: node.clone() };
+            (blocker.to_string(), blocker.remedy())
+        }
         None if volume.level() == NODE || is_lost(view, pod) => {
             let cause = format!("{there}, which no longer exists");
             let lost = lost(question, pod, replay, cause, "bring the node back");
@@ -102,10 +106,14 @@ pub(super) fn misplaced(
 
     let cause = format!("{refusal}. {reason}");
     let creator = if pod.is_of("Job") { "its Job" } else { "the pod" };
-    let text = format!(
-        "{remedy}. Then, only if the claim {} has never had data, delete it and {creator}",
-        volume.claim
-    );
+    let claim = volume.claim;
+    let text = match view.snapshot().data_claims(pod).contains(&claim) {
+        true => format!(
+            "{remedy}. Then, only if the claim {claim} has never had data, set its volume to \
+             Retain, and delete the claim and {creator}"
+        ),
+        false => format!("{remedy}. Keep the claim {claim}, because other pods may need it"),
+    };
     let nodes = Some(fits_without_claims(question, pod)).filter(|nodes| *nodes > 0)?;
     let member = PendingMember::of(view, question.presets, pod);
     let procedure = member.and_then(|member| member.replacement(replay).ok()).unwrap_or_default();

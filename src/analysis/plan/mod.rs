@@ -12,7 +12,7 @@ mod trial;
 
 pub use self::report::{AtRisk, Failures, Move, Plan, Remaining};
 #[cfg(feature = "kubernetes")]
-pub(crate) use self::running::{Objection, RunningMove};
+pub(crate) use self::running::{Objection, RunningMove, may_finish};
 pub use crate::moves::Schedulers;
 
 use std::collections::BTreeSet;
@@ -24,7 +24,7 @@ use crate::analysis::audit::Remedies;
 use crate::analysis::replay::Replay;
 use crate::api;
 use crate::groups::Preset;
-use crate::moves::{self, RoleChange};
+use crate::moves::{self, Remainder, RoleChange};
 use crate::placement::{ClusterStanding, FailureDomains, GroupStanding, Topology};
 use crate::snapshot::{Snapshot, View};
 
@@ -52,11 +52,12 @@ pub(super) fn roles_help(
     !roles::for_safety(view, domains, std::slice::from_ref(group)).is_empty()
 }
 
-/// What is behind a move of a plan.
+/// A relocation, a change of roles, or the end of a move that was interrupted.
 #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
 pub(crate) enum Planned {
     Departure(Box<moves::Move>),
     Roles(Box<RoleChange>),
+    Remainder(Remainder),
 }
 
 #[cfg(feature = "kubernetes")]
@@ -65,7 +66,7 @@ impl Planned {
     pub(crate) fn restrictions(&self) -> Vec<crate::safety::Restriction> {
         match self {
             Self::Departure(planned) => planned.restrictions.clone(),
-            Self::Roles(change) => change.restrictions(),
+            Self::Roles(_) | Self::Remainder(_) => Vec::new(),
         }
     }
 }
@@ -76,7 +77,7 @@ pub fn plan(question: &PlanQuestion<'_>, copy: &mut Snapshot) -> Plan {
     plan_and_moves(question, copy, false).0
 }
 
-/// The same, with what is behind each move. Changes of roles come first, because they cost least,
+/// The same, with what is behind each move. Interrupted moves come first, then changes of roles,
 /// and then rebuilds. A database that gets one of these gets no other move in the same plan.
 pub(crate) fn plan_and_moves(
     question: &PlanQuestion<'_>,
@@ -88,9 +89,12 @@ pub(crate) fn plan_and_moves(
     let filters = question.schedulers.kube_scheduler;
     let replay = Replay::new(question.view, filters, question.pods).with_domains(&domains);
 
+    let mut taken = BTreeSet::new();
+    let remainders = today.iter().filter_map(|group| Remainder::of(question.view, group));
+    let remainders = remainders.filter(|found| taken.insert(found.group.database())).collect();
     let mut changes = roles::for_safety(question.view, &domains, &today);
     roles::make(&changes, copy);
-    let mut taken: BTreeSet<String> = changes.iter().map(|it| it.group.database()).collect();
+    taken.extend(changes.iter().map(|change| change.group.database()));
     let Rebuilds { mut moves, mut blocked } = Rebuilds::plan(question, &replay, &today, copy);
     taken.extend(moves.iter().flat_map(|it| &it.groups).map(|key| key.database()));
     let others = today.iter().filter(|group| !taken.contains(&group.key.database()));
@@ -115,5 +119,5 @@ pub(crate) fn plan_and_moves(
         remedies: Remedies::new(question.presets, question.pods, question.view.snapshot()),
         today: &today,
     };
-    writer.plan(changes, &moves, &view, &afterwards, &blocked)
+    writer.plan((remainders, changes), &moves, &view, &afterwards, &blocked)
 }

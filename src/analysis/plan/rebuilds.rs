@@ -11,8 +11,10 @@ use crate::analysis::replay::Replay;
 use crate::groups::{ETCD, GroupKey, PATRONI, Question};
 use crate::model::Str;
 use crate::moves::{Members, Move, Rejoin, places_for};
-use crate::placement::GroupStanding;
-use crate::safety::{Blocker, Restriction, groups_of, is_lost, may_rebuild, members_are_up};
+use crate::placement::{FailureDomains, GroupStanding};
+use crate::safety::{
+    Blocker, Grant, Restriction, groups_of, host_without_label, is_lost, members_are_up,
+};
 use crate::snapshot::{NodeSet, Overlay, PodInfo, Snapshot, View};
 use crate::steps::Step;
 
@@ -33,6 +35,7 @@ impl Rebuilds {
     ) -> Self {
         let view = question.view;
         let nodes = view.nodes().present();
+        let mut found = Self::default();
         let mut lost = BTreeMap::new();
         // In a dump without nodes, each local volume looks lost.
         for group in today.iter().filter(|_| !nodes.is_empty()) {
@@ -41,9 +44,13 @@ impl Rebuilds {
             for pod in pods.filter(|pod| pod.has_claims() && is_lost(view, pod)) {
                 lost.entry(&pod.key).or_insert((pod, group));
             }
+            let unlabelled = group.pods.waiting.values().find_map(|pod| {
+                let node = host_without_label(view, pod)?.clone();
+                Some(Blocker::Unlabelled { pod: pod.key.name.clone(), node })
+            });
+            found.blocked.extend(unlabelled.map(|blocker| (group.key.clone(), blocker.into())));
         }
 
-        let mut found = Self::default();
         if lost.is_empty() {
             return found;
         }
@@ -59,6 +66,21 @@ impl Rebuilds {
         }
         found
     }
+}
+
+/// Fails unless a member has lost its host, is pending, and may give up its claims.
+pub(super) fn may_rebuild(
+    view: &View<'_>,
+    domains: &FailureDomains,
+    pod: &PodInfo,
+) -> Result<(), Blocker> {
+    if !is_lost(view, pod) {
+        return Err(Blocker::HostIsBack(pod.key.name.clone()));
+    }
+    if !pod.node_name.is_empty() {
+        return Err(Blocker::NotCollected(pod.key.name.clone()));
+    }
+    Grant::of(view, domains, pod).map(drop)
 }
 
 /// `planned` is the cluster after the earlier rebuilds.
@@ -124,7 +146,11 @@ fn procedure(
         is_plain && groups.questions(&group.key, pod).iter().any(|(it, _)| it.name == engine.name)
     };
     match group.voters().first() {
-        Some(other) if runs(&ETCD) => Rejoin::of(view, pod, &other.pod).map(Some),
+        Some(other) if runs(&ETCD) => {
+            // etcd refuses a new member otherwise.
+            members_are_up(view, group, Some(pod), &BTreeSet::new())?;
+            Rejoin::of(view, pod, &other.pod).map(Some)
+        }
         _ if runs(&PATRONI) => Ok(None),
         _ => Err(Blocker::NoProcedure {
             pod: pod.key.clone(),

@@ -8,10 +8,10 @@ use super::planner::Moved;
 use super::{PlanQuestion, Planned};
 use crate::analysis::audit::{self, Finding, Obstacle, Relocations, Remedies};
 use crate::analysis::replay::{Progress, Replay};
-use crate::api::moves::REBUILD;
+use crate::api::moves::{REBUILD, SWITCHOVER};
 use crate::groups::GroupKey;
 use crate::model::Str;
-use crate::moves::{self, RoleChange};
+use crate::moves::{self, Remainder, RoleChange};
 use crate::placement::GroupStanding;
 use crate::snapshot::{Member, View};
 use crate::steps::{self, Step};
@@ -120,11 +120,32 @@ impl Plan {
 impl Move {
     /// Whether `plan --apply` can make the move.
     pub(crate) fn is_automatic(&self) -> bool {
-        self.waits || self.partner.is_some()
+        self.waits || self.kind == SWITCHOVER
     }
 
     pub(crate) fn is_rebuild(&self) -> bool {
         self.kind == REBUILD
+    }
+
+    fn of_remainder(remainder: &Remainder) -> Self {
+        let Remainder { group, member, steps } = remainder;
+        Self {
+            kind: REBUILD,
+            partner: None,
+            namespace: group.namespace.clone(),
+            pod: member.key.name.clone(),
+            from: Str::default(),
+            to: member.node_name.clone(),
+            database: group.to_string(),
+            pinned: false,
+            unknown_volumes: false,
+            cordoned: Vec::new(),
+            text: remainder.text(),
+            commands: steps::lines(steps),
+            steps: steps.clone(),
+            waits: true,
+            until: moves::READY.to_owned(),
+        }
     }
 
     fn of_roles(change: &RoleChange) -> Self {
@@ -163,7 +184,7 @@ impl Failures {
 impl PlanWriter<'_, '_> {
     pub(super) fn plan(
         &self,
-        changes: Vec<RoleChange>,
+        (remainders, changes): (Vec<Remainder>, Vec<RoleChange>),
         moves: &[Moved],
         view: &View<'_>,
         afterwards: &[GroupStanding<'_>],
@@ -171,7 +192,10 @@ impl PlanWriter<'_, '_> {
     ) -> (Plan, Vec<Planned>) {
         let changes =
             changes.into_iter().map(|it| (Move::of_roles(&it), Planned::Roles(it.into())));
-        let (moves, planned) = changes.chain(self.moves(moves)).unzip();
+        let remainders = remainders
+            .into_iter()
+            .map(|rest| (Move::of_remainder(&rest), Planned::Remainder(rest)));
+        let (moves, planned) = remainders.chain(changes).chain(self.moves(moves)).unzip();
         // A database can have several groups.
         let databases = self.today.iter().map(|group| (&group.key.namespace, &group.key.cluster));
         let plan = Plan {

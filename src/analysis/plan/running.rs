@@ -3,15 +3,16 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use super::rebuilds::may_rebuild;
 use super::{Move, PlanQuestion, Planned};
 use crate::analysis::replay::{Progress, Replay};
 use crate::api::moves::COMMAND_LABEL;
 use crate::api::{self, MovePhase, Object};
 use crate::groups::GroupKey;
 use crate::model::{PodKey, Str};
-use crate::moves::{RoleChange, is_back, occupies_target};
+use crate::moves::{self, Method, Remainder, RoleChange, is_back, occupies_target};
 use crate::placement::{FailureDomains, GroupStanding};
-use crate::safety::{Blocker, Restriction, database_of, exchangeable, may_rebuild};
+use crate::safety::{Blocker, Grant, Restriction, database_of};
 use crate::snapshot::PodInfo;
 use crate::steps::{Action, Step};
 
@@ -27,6 +28,10 @@ pub(crate) struct RunningMove {
     pub object: api::Move,
     /// None if the member goes to a node.
     pub roles: Option<RoleChange>,
+    /// Whether all members with a node have answered `--ask`.
+    pub is_answered: bool,
+    /// None if the member keeps its volumes.
+    grant: Option<Grant>,
     /// The uid and the node of each member of the database.
     members: BTreeSet<(Str, Str)>,
 }
@@ -49,10 +54,8 @@ pub(crate) enum Objection {
     Occupied { pod: PodKey, node: Str },
     #[error("{pod} no longer fits on {node}")]
     NoRoom { pod: Str, node: Str },
-    #[error("{0}")]
-    Unanswered(Str),
-    #[error("{0} has another role now, or lags")]
-    OtherRole(Str),
+    #[error("the claims of {0} have changed since the move was planned")]
+    OtherClaims(Str),
 }
 
 impl RunningMove {
@@ -68,23 +71,46 @@ impl RunningMove {
             return None;
         }
 
+        let mut grant = None;
         let (group, mut object, roles) = match planned {
             Planned::Departure(planned) => {
                 let memberships = question.view.memberships(&planned.member);
                 let group = memberships.into_iter().find(|one| one.voter)?.key;
+                if planned.new_volumes {
+                    let domains = FailureDomains::of(question.view, question.topology);
+                    grant = Some(Grant::of(question.view, &domains, &planned.member).ok()?);
+                }
                 (group.clone(), planned.object(group.cluster, salt), None)
             }
-            Planned::Roles(it) => (it.group.clone(), it.object(salt), Some(RoleChange::clone(it))),
+            Planned::Roles(change) => {
+                (change.group.clone(), change.object(salt), Some(RoleChange::clone(change)))
+            }
+            Planned::Remainder(_) => return None,
         };
         object.metadata.labels = [(COMMAND_LABEL, "plan")].into_iter().collect();
+        let known = question.view.snapshot().groups();
+        let is_answered =
+            known.get(&group)?.voters().all(|other| known.has_answered(&other.pod.key));
         Some(Self {
             shown: shown.clone(),
+            is_answered,
+            grant,
             group,
             restrictions: planned.restrictions(),
             roles,
             members: members(&object, question),
             object,
         })
+    }
+
+    pub(crate) fn method(&self) -> Method {
+        match &self.roles {
+            Some(change) => Method::Roles(change.clone().into()),
+            None if self.shown.steps.iter().any(|step| step.starts_with_eviction) => {
+                Method::Eviction
+            }
+            None => Method::Commands,
+        }
     }
 
     /// Whether the step changes the database, and cannot be taken back.
@@ -125,8 +151,9 @@ impl RunningMove {
 
         let Move { database, pod, to, pinned, .. } = &self.shown;
         no_rival(&self.object, question, stored)?;
-        if let Some(change) = &self.roles {
-            return may_exchange(change, question, &domains);
+        // The executor checks the roles.
+        if self.roles.is_some() {
+            return Ok(());
         }
         let is_ahead =
             |one: &&api::Move| one.spec.to == *to && occupies_target(one, view, &domains);
@@ -142,6 +169,11 @@ impl RunningMove {
             return Err(Objection::Changed(database.clone()));
         }
         replay.check(steps)?;
+        if let Some(planned) = &self.grant
+            && *planned != Grant::of(view, &domains, &member)?
+        {
+            return Err(Objection::OtherClaims(pod.clone()));
+        }
 
         let successor = replay.successor(&Progress::default(), &member, *pinned);
         let fits = successor
@@ -155,20 +187,14 @@ impl RunningMove {
     }
 }
 
-/// Fails unless the last answers show both members as they were planned.
-fn may_exchange(
-    change: &RoleChange,
+/// Fails if the command that has begun the move may still run.
+pub(crate) fn may_finish(
+    remainder: &Remainder,
     question: &PlanQuestion<'_>,
-    domains: &FailureDomains,
+    stored: &[api::Move],
 ) -> Result<(), Objection> {
-    if let Some(cause) = question.view.snapshot().groups().failure_of_asking(&change.group) {
-        return Err(Objection::Unanswered(cause.clone()));
-    }
-    let now = exchangeable(question.view, domains, &change.group)?;
-    let changed = [&change.replica, &change.other].into_iter().find(|planned| {
-        !now.iter().any(|(it, seat)| it.pod.uid == planned.pod.uid && seat.is_same(&planned.seat))
-    });
-    changed.map_or(Ok(()), |member| Err(Objection::OtherRole(member.name().clone())))
+    let stays = moves::Move::new(&remainder.member, Str::default(), Str::default());
+    no_rival(&stays.object(remainder.group.cluster.clone(), ""), question, stored)
 }
 
 /// Fails if another of the stored moves is at work in the same database.

@@ -1,20 +1,19 @@
-//! Runs the command of a step, without a shell.
+//! Runs a command of a step: with its script, its repetitions and its fallback.
 
 use std::env;
-use std::io::{self, Read, Write};
 use std::path::PathBuf;
-use std::process::{self, Child, ExitStatus, Stdio};
-use std::thread;
+use std::process::{self, ExitStatus};
 use std::time::Duration;
 
-use anyhow::{Context, bail};
+use anyhow::{Context, anyhow, bail};
 
-use super::live::{Live, SHORT_PAUSE, TimeLimit};
+use super::live::{Live, TimeLimit};
 use crate::groups::Question;
+use crate::kubernetes::subprocess::{self, Ended, Streams};
 use crate::steps::Command;
 
-/// An error shows at most so much of the output.
-const OUTPUT_BYTES_MAX: u64 = 4096;
+/// An error shows at most so many characters of the output.
+const OUTPUT_SHOWN_MAX: usize = 4096;
 const REPEAT_PAUSE: Duration = Duration::from_secs(3);
 
 /// Fails with the output of the command. A signal or the time limit ends it.
@@ -52,7 +51,7 @@ fn attempt(
     if may_lack_shell && !is_needed { start(command, live, limit) } else { Ok((status, output)) }
 }
 
-/// Returns how the process has ended, and its output if it has failed.
+/// Returns how the process has ended, and its output.
 fn start(
     command: &Command,
     live: &Live<'_>,
@@ -67,40 +66,16 @@ fn start(
         Some(_) => env::current_exe()?,
         None => PathBuf::from(parts.program),
     };
-    let (mut reader, writer) = io::pipe()?;
-    let mut child = process::Command::new(program)
-        .args(parts.arguments)
-        .stdin(Stdio::piped())
-        .stdout(writer.try_clone()?)
-        .stderr(writer)
-        .spawn()
-        .with_context(|| format!("failed to run {}", parts.program))?;
+    let mut process = process::Command::new(program);
+    process.args(parts.arguments);
 
-    let output = thread::spawn(move || {
-        let mut start = Vec::new();
-        (&mut reader).take(OUTPUT_BYTES_MAX).read_to_end(&mut start)?;
-        io::copy(&mut reader, &mut io::sink()).map(|_| start)
-    });
-    if let Some((mut stdin, text)) = child.stdin.take().zip(parts.stdin) {
-        // The exit status tells if the program has ended without reading.
-        _ = stdin.write_all(text.as_bytes());
-    }
-
-    let status = wait(&mut child, live, limit)?;
-    let output = (!status.success()).then(|| output.join().ok()?.ok()).flatten();
-    Ok((status, String::from_utf8_lossy(&output.unwrap_or_default()).into_owned()))
-}
-
-fn wait(child: &mut Child, live: &Live<'_>, limit: &TimeLimit) -> anyhow::Result<ExitStatus> {
-    loop {
-        if let Err(interrupted) = live.pause(SHORT_PAUSE).and_then(|()| limit.check()) {
-            // Ctrl-C may have ended it already.
-            _ = child.kill();
-            _ = child.wait();
-            return Err(interrupted);
-        }
-        if let Some(status) = child.try_wait()? {
-            return Ok(status);
-        }
-    }
+    let may_go_on = || live.stop_if_interrupted().and_then(|()| limit.check());
+    let streams = Streams::Captured(parts.stdin.unwrap_or_default());
+    let ended = subprocess::run(process, streams, || may_go_on().is_ok());
+    let ended = ended.with_context(|| format!("failed to run {}", parts.program))?;
+    live.stop_if_interrupted()?;
+    let Some(Ended { status, output, messages }) = ended else {
+        return may_go_on().and(Err(anyhow!("stopped")));
+    };
+    Ok((status, (output + &messages).chars().take(OUTPUT_SHOWN_MAX).collect()))
 }

@@ -1,5 +1,5 @@
 //! Takes the steps of one move, of any kind. Each step is checked against the cluster of now, and
-//! has a time limit. The executor decides when a member leaves, and when it is back.
+//! has a time limit. The executor decides when a member leaves, and when the move has ended.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -8,16 +8,14 @@ use anyhow::{Context, bail, ensure};
 
 use super::live::{Live, TimeLimit};
 use super::stored::StoredMove;
-use super::{say, subprocess};
+use super::{GO_ON, announce, commands, say};
 use crate::analysis::plan::{Objection, RunningMove};
 use crate::api::{self, MovePhase, MoveStatus, Object};
 use crate::cli::cluster::warn;
 use crate::kubernetes::WriteError;
 use crate::model::Str;
-use crate::moves::{Answer, Call, Caller, Executor, Next, Observed, Output, RoleChange, is_back};
+use crate::moves::{Answer, Call, Caller, Executor, Next, Observed, Output, is_back};
 use crate::placement::FailureDomains;
-use crate::report::sentence;
-use crate::safety::members_are_up;
 use crate::scheduler::RepairOp;
 use crate::steps::{Action, Command, Step};
 
@@ -35,8 +33,6 @@ pub(super) struct Execution<'a> {
     has_departed: bool,
     /// That of the current step.
     limit: TimeLimit,
-    /// How many commands of the current step have succeeded.
-    commands_done: usize,
     /// The nodes that this process has closed, or may have.
     closed: Vec<Str>,
 }
@@ -61,11 +57,11 @@ impl<'a> Execution<'a> {
                 running.object.clone(),
                 running.restrictions.clone(),
                 live.now(),
-            ),
+            )
+            .with_method(running.method()),
             stored: None,
             has_departed: false,
             limit: TimeLimit::from_now(SETTLING_MAX),
-            commands_done: 0,
             closed: Vec::new(),
         }
     }
@@ -78,24 +74,17 @@ impl<'a> Execution<'a> {
         self.begin().with_context(|| pod.to_string())?;
 
         for (index, step) in steps.iter().enumerate() {
-            let position = format!("{} of {}", index + 1, steps.len());
-            say("  ", &format!("Step {position}: {}", sentence(&step.text)));
-
-            self.commands_done = 0;
+            let position = announce(index, steps);
             self.limit = TimeLimit::from_now(step.time_limit);
             let Err(error) = self.take(step, &steps[index..]) else { continue };
             self.store_failure(&format!("{error:#}"));
-            match &self.running.roles {
-                None => self.explain_state(&steps[index..]),
-                Some(_) if self.has_departed => {
-                    say("  ", "The roles may have changed. To go on, run the plan again.");
-                }
-                Some(_) if error.is::<Objection>() => {
-                    say("  ", &format!("Nothing was changed: {error}."));
-                    return Ok(false);
-                }
-                Some(_) => {}
+            let is_ruled_out =
+                error.is::<Objection>() || self.executor.phase() == MovePhase::Cancelled;
+            if self.running.roles.is_some() && !self.has_departed && is_ruled_out {
+                say("  ", &format!("Nothing was changed: {error}."));
+                return Ok(false);
             }
+            self.explain_state();
             return Err(error.context(format!("{pod}, step {position}")));
         }
         self.store(&self.executor.object.status);
@@ -144,70 +133,73 @@ impl<'a> Execution<'a> {
                 nodes.iter().try_for_each(|node| self.close(node))
             }
             Action::Taint { remove: true, .. } => self.open_all(),
-            Action::Evict { .. } => {
-                self.depart(left)?;
-                self.poll(|_| live.look(|question, _| Ok(running.has_left(question))))
-            }
-            Action::ReplaceVolume { .. } => {
-                self.depart(left)?;
-                self.run_commands(step)
-            }
+            _ if running.is_decisive(step) => self.depart(step, left),
             Action::Wait { ready } if !ready.is_empty() => {
                 // After a replacement, the operator may have a condition of its own.
                 if running.shown.pinned {
-                    self.run_commands(step)?;
+                    self.run_commands(&step.commands)?;
                 }
                 self.await_return()
             }
-            Action::Wait { .. } | Action::Patch { .. } | Action::Exec | Action::Inspect => {
-                self.has_departed |= running.is_decisive(step);
-                self.run_commands(step)
-            }
-            Action::Manual { .. } => match &running.roles {
-                Some(change) => self.await_roles(change),
-                None => bail!("a person has to take this step"),
-            },
+            Action::Manual { .. } if running.roles.is_some() => self.await_roles(),
+            Action::Manual { .. } => bail!("a person has to take this step"),
+            _ => self.run_commands(&step.commands),
         }
     }
 
-    /// A client can report success for an order that changes nothing, so the database is asked.
-    /// The old primary may restart, and its kubelet reports that later than the database.
-    fn await_roles(&mut self, change: &RoleChange) -> anyhow::Result<()> {
-        let Self { live, running, .. } = *self;
-        self.poll(|_| {
-            live.ask_again(&change.group)?;
-            live.look(|question, _| {
-                let view = question.view;
-                let is_up = |group| members_are_up(view, group, None, &BTreeSet::new()).is_ok();
-                Ok(change.is_done(view) && running.database(question).iter().all(is_up))
-            })
-        })?;
-        let message = change.until().into();
-        self.executor.object.status = MoveStatus { phase: MovePhase::Succeeded, message };
-        Ok(())
+    fn await_roles(&mut self) -> anyhow::Result<()> {
+        self.poll(|this| {
+            this.live.ask_again(&this.running.group)?;
+            this.advance(&[])?;
+            Ok(!this.executor.phase().is_active())
+        })
     }
 
-    /// Runs the executor until the member has left. `left` starts with the step that says how.
-    fn depart(&mut self, left: &[Step]) -> anyhow::Result<()> {
-        say("  ", "Waiting until the nodes of this move have renewed their Leases.");
-        self.executor.since = self.live.now();
-        self.live.listing_time.take();
+    /// Runs the executor until the member has left its node, its volumes or its role. `left` starts
+    /// with the step.
+    fn depart(&mut self, step: &Step, left: &[Step]) -> anyhow::Result<()> {
+        let Self { live, running, .. } = *self;
+        if running.roles.is_none() {
+            say("  ", "Waiting until the nodes of this move have renewed their Leases.");
+        }
+        self.executor.since = live.now();
+        live.listing_time.take();
+        let first_phase = self.executor.phase();
+        let mut runs_commands = false;
         self.poll(|this| {
             // The steps cannot be replayed without the member.
             this.advance(if this.executor.may_have_evicted() { &[] } else { left })?;
             for output in this.executor.take_outputs() {
-                let Output::Call(call) = output else { continue };
-                let answer = this.send(&call, left.first())?;
-                this.executor.on_answer(&call, answer, this.live.now());
+                match output {
+                    Output::Call(call) => {
+                        let answer = this.send(&call)?;
+                        this.executor.on_answer(&call, answer, live.now());
+                    }
+                    Output::RunCommands => runs_commands = true,
+                    Output::Entered { .. } => {}
+                }
             }
-            Ok(this.executor.phase() != MovePhase::Evicting)
+            Ok(runs_commands || this.executor.phase() != first_phase)
         })?;
 
-        let status = &self.executor.object.status;
-        self.has_departed = status.phase != MovePhase::Cancelled;
-        ensure!(self.has_departed, "{}", status.message);
-        self.store(status);
-        Ok(())
+        self.has_departed = self.executor.phase() != MovePhase::Cancelled;
+        ensure!(self.has_departed, "{}", self.executor.object.status.message);
+        if runs_commands {
+            self.run_commands(&step.commands)?;
+            self.executor.on_commands_run(live.now());
+        }
+        self.store(&self.executor.object.status);
+        match &step.action {
+            _ if runs_commands => Ok(()),
+            Action::Evict { .. } => {
+                self.poll(|_| live.look(|question, _| Ok(running.has_left(question))))
+            }
+            // The executor has sent the eviction, which is the first command.
+            _ if step.starts_with_eviction => {
+                self.run_commands(step.commands.get(1..).unwrap_or_default())
+            }
+            _ => bail!("somebody else has deleted the member"),
+        }
     }
 
     /// Another node than the planned one is no error, because the next plan starts from there.
@@ -254,16 +246,8 @@ impl<'a> Execution<'a> {
         })
     }
 
-    fn send(&mut self, call: &Call, step: Option<&Step>) -> anyhow::Result<Answer> {
-        if matches!(call, Call::Evict(_)) {
-            self.has_departed = true;
-            // The commands of the operator take the place of the eviction.
-            if !step.is_some_and(|step| step.starts_with_eviction) {
-                return Ok(Answer::Done(None));
-            }
-            self.commands_done = 1;
-        }
-
+    fn send(&mut self, call: &Call) -> anyhow::Result<Answer> {
+        self.has_departed |= matches!(call, Call::Evict(_));
         let op = RepairOp::of(call, &self.running.object, self.live.now());
         Ok(match (self.live.session.call(&op), call) {
             (Ok(object), _) => {
@@ -298,40 +282,21 @@ impl<'a> Execution<'a> {
         });
     }
 
-    /// Says where the member is, and how to go on.
-    fn explain_state(&self, left: &[Step]) {
-        let api::MoveSpec { pod, from, .. } = &self.running.object.spec;
-        let from = if from.is_empty() { "its lost host" } else { from };
-        let last = &self.executor.object.status;
-        if !self.has_departed {
-            let retained = self.running.shown.pinned.then_some(" Its volume may be set to Retain.");
-            let state = match self.running.object.is_rebuild() {
-                true => format!("{pod} still has its claim.{}", retained.unwrap_or_default()),
-                false => format!("{pod} has not left {from}.{}", retained.unwrap_or_default()),
-            };
-            return say("  ", &format!("{state} To go on, run the plan again."));
-        }
-
-        let verb = if last.phase == MovePhase::Evicting { "may have" } else { "has" };
-        let data = match self.running.shown.pinned {
-            true => "Its claim may be gone already, and its old volume is kept.",
-            false => "Its controller creates it again.",
+    /// Says where the member is. The next plan finds what is left to do, so no command is printed.
+    fn explain_state(&self) {
+        let RunningMove { object, shown, roles, .. } = self.running;
+        let api::MoveSpec { pod, from, .. } = &object.spec;
+        let state = match (self.has_departed, shown.pinned) {
+            (true, _) if roles.is_some() => "The roles may have changed.".to_owned(),
+            (false, _) if roles.is_some() => "The roles are as they were.".to_owned(),
+            (true, true) => format!("{pod} may have lost its claim, and its old volume is kept."),
+            (true, false) => format!("{pod} may have left {from}, and its controller replaces it."),
+            (false, true) => format!("{pod} still has its claim. Its volume may be set to Retain."),
+            (false, false) => format!("{pod} has not left {from}."),
         };
-        let invocation = self.live.args.scope.invocation();
-        let why = Command::quorate("why").namespace(&self.running.shown.namespace);
-        let steps = left.iter().filter(|step| !matches!(step.action, Action::Taint { .. }));
-        let is_skipped =
-            left.first().is_some_and(|step| matches!(step.action, Action::Taint { .. }));
-        let done = if is_skipped { 0 } else { self.commands_done };
-        let commands: Vec<_> = steps.flat_map(|step| &step.commands).skip(done).collect();
-        let next = if commands.is_empty() { "" } else { " To go on, run these commands:" };
-        say("  ", &format!("{pod} {verb} left {from}. {data}{next}"));
-        for command in commands {
-            _ = crate::cli::print(&format!("    {}\n", invocation.line(command)));
-        }
-        say("  ", &format!("If it does not become ready, run: {}", invocation.line(&why)));
-        if self.stored.is_some() {
-            let name = &self.running.object.metadata.name;
+        say("  ", &format!("{state} {GO_ON}"));
+        if self.has_departed && self.stored.is_some() {
+            let name = &object.metadata.name;
             say("  ", &format!("Repair pauses for an hour, unless you delete the Move {name}."));
         }
     }
@@ -368,12 +333,8 @@ impl<'a> Execution<'a> {
         live.wait(&limit, || is_done(self))
     }
 
-    fn run_commands(&mut self, step: &Step) -> anyhow::Result<()> {
-        while let Some(command) = step.commands.get(self.commands_done) {
-            subprocess::run(command, self.live, &self.limit)?;
-            self.commands_done += 1;
-        }
-        Ok(())
+    fn run_commands(&self, all: &[Command]) -> anyhow::Result<()> {
+        all.iter().try_for_each(|command| commands::run(command, self.live, &self.limit))
     }
 }
 

@@ -1,32 +1,42 @@
 //! `quorate plan --apply`: makes the moves of a plan, one at a time.
 
+mod commands;
 mod execution;
 mod live;
 mod stored;
-mod subprocess;
 
 use std::collections::BTreeSet;
 use std::io::{self, IsTerminal};
 use std::process::ExitCode;
 use std::thread;
 
-use anyhow::bail;
+use anyhow::{Context, bail};
 
 use self::execution::Execution;
-use self::live::Live;
+use self::live::{Live, TimeLimit};
 use super::cluster::warn;
 use super::planning::PlanArgs;
 use super::terminal::screen;
 use super::{FOUND, print};
-use crate::analysis::plan::{Move, Plan, PlanQuestion, Planned, RunningMove};
+use crate::analysis::plan::{Move, Plan, PlanQuestion, Planned, RunningMove, may_finish};
 use crate::api::answer::Answer;
 use crate::framework::Registry;
 use crate::model::all_of;
+use crate::moves::Remainder;
 use crate::report::sentence;
 use crate::safety::Restriction;
+use crate::steps::Step;
 
 /// The number of pods or databases that a message names.
 const NAMES_SHOWN_MAX: usize = 5;
+const GO_ON: &str = "To go on, run the same command again.";
+
+/// What is done next for a database.
+enum Task {
+    Make(Box<RunningMove>),
+    Finish(Remainder),
+    LeaveToPerson,
+}
 
 /// Plans again after each move, because a pod can land on another node than expected. It makes no
 /// more moves than the plan that the user has seen.
@@ -38,7 +48,10 @@ pub(super) fn run(
     question: &PlanQuestion<'_>,
     answers: &[Answer],
 ) -> anyhow::Result<ExitCode> {
-    let automatic = shown.moves.iter().zip(moves).filter(|(one, _)| one.is_automatic());
+    // Without answers, only a person at a terminal can agree to a rebuild.
+    let is_offered =
+        |moved: &Move| moved.is_automatic() && !(moved.is_rebuild() && answers.is_empty());
+    let automatic = shown.moves.iter().zip(moves).filter(|(moved, _)| is_offered(moved));
     let restricted = automatic.filter_map(|(Move { namespace, pod, .. }, planned)| {
         let risks = Some(planned.restrictions()).filter(|risks| !risks.is_empty())?;
         Some(format!("{namespace}/{pod} ({})", Restriction::clause(&risks)))
@@ -87,39 +100,98 @@ fn apply(live: &Live<'_>, shown: &Plan, yes: bool) -> anyhow::Result<bool> {
             let all = plan.moves.iter().zip(moves);
             let left = all.filter(|(one, _)| !skipped.contains(&one.database) && is_expected(one));
             let (shown, planned) = left.min_by_key(|(one, _)| position(&one.database))?;
-            let salt = jiff::Timestamp::now().to_string();
-            Some((shown.clone(), RunningMove::new(shown, planned, question, &salt)))
+            Some((shown.clone(), Task::of(shown, planned, question)))
         })?;
-        let Some((planned, running)) = next.filter(|_| made < total) else {
+        let Some((planned, task)) = next.filter(|_| made < total) else {
             return Ok(summarize(&plan, made));
         };
 
-        let Move { namespace, pod, from, to, database, text, .. } = &planned;
-        let Some(running) = running else {
-            begin(&format!("Skipping {database}: a person has to move {pod}."));
-            skipped.insert(planned.database);
-            continue;
+        let heading = format!("Move {} of {total}", made + 1);
+        let (is_made, may_follow) = match task {
+            Task::LeaveToPerson => {
+                let Move { database, pod, .. } = &planned;
+                begin(&format!("Skipping {database}: a person has to make the move of {pod}."));
+                (false, false)
+            }
+            Task::Finish(remainder) => {
+                begin(&format!("{heading}: in {}, {}.", planned.database, planned.text));
+                finish(live, &remainder)?;
+                (true, true)
+            }
+            Task::Make(running) => {
+                let is_made = is_agreed(live, &running, &heading, yes)?
+                    && Execution::new(live, &running).run()?;
+                // Only a cluster with shards needs more than one change of roles.
+                (is_made, running.roles.is_none_or(|change| change.replica.seat.is_in_cluster()))
+            }
         };
-
-        let what = match &running.roles {
-            Some(change) => format!("in {}, {text}", change.group.database()),
-            None if planned.is_rebuild() => format!("rebuild {namespace}/{pod} on {to}"),
-            None => format!("{namespace}/{pod} from {from} to {to}"),
-        };
-        begin(&format!("Move {} of {total}: {what}.", made + 1));
-        if !running.restrictions.is_empty() && !yes && !agrees(live, &sentence(text))? {
-            say("", &format!("Skipping {database}."));
-            skipped.insert(planned.database);
-            continue;
-        }
-
-        let is_made = Execution::new(live, &running).run()?;
-        // Only a cluster with shards needs more than one change of roles.
-        if !is_made || running.roles.is_some_and(|change| !change.replica.seat.is_in_cluster()) {
+        if !(is_made && may_follow) {
             skipped.insert(planned.database);
         }
         made += usize::from(is_made);
     }
+}
+
+impl Task {
+    fn of(shown: &Move, planned: &Planned, question: &PlanQuestion<'_>) -> Self {
+        if let Planned::Remainder(remainder) = planned {
+            return Self::Finish(remainder.clone());
+        }
+        let salt = jiff::Timestamp::now().to_string();
+        let running = RunningMove::new(shown, planned, question, &salt);
+        running.map_or(Self::LeaveToPerson, |running| Self::Make(running.into()))
+    }
+}
+
+/// Names the move, and gets the consent that it needs.
+fn is_agreed(
+    live: &Live<'_>,
+    running: &RunningMove,
+    heading: &str,
+    yes: bool,
+) -> anyhow::Result<bool> {
+    let Move { namespace, pod, from, to, database, text, .. } = &running.shown;
+    let is_rebuild = running.shown.is_rebuild();
+    let what = match &running.roles {
+        Some(change) => format!("in {}, {text}", change.group.database()),
+        None if is_rebuild => format!("rebuild {namespace}/{pod} on {to}"),
+        None => format!("{namespace}/{pod} from {from} to {to}"),
+    };
+    begin(&format!("{heading}: {what}."));
+
+    // A cloud controller can delete a Node, so nobody may have decided that its data is lost.
+    if is_rebuild && !running.is_answered && (yes || !io::stdin().is_terminal()) {
+        let reason = "without a person, a rebuild needs --ask, and the answers of the database";
+        say("", &format!("Skipping {database}: {reason}."));
+        return Ok(false);
+    }
+    let is_agreed = running.restrictions.is_empty() || yes || agrees(live, &sentence(text))?;
+    if !is_agreed {
+        say("", &format!("Skipping {database}."));
+    }
+    Ok(is_agreed)
+}
+
+/// No member leaves a node in these steps, so they need no executor.
+fn finish(live: &Live<'_>, remainder: &Remainder) -> anyhow::Result<()> {
+    live.look(|question, objects| Ok(may_finish(remainder, question, &objects.moves)?))?;
+    for (index, step) in remainder.steps.iter().enumerate() {
+        let position = announce(index, &remainder.steps);
+        let limit = TimeLimit::from_now(step.time_limit);
+        let result =
+            step.commands.iter().try_for_each(|command| commands::run(command, live, &limit));
+        result
+            .inspect_err(|_| say("  ", GO_ON))
+            .with_context(|| format!("{}, step {position}", remainder.member.key))?;
+    }
+    live.ask_again(&remainder.group)
+}
+
+/// Says that a step begins. Returns its position, such as `2 of 5`.
+fn announce(index: usize, steps: &[Step]) -> String {
+    let position = format!("{} of {}", index + 1, steps.len());
+    say("  ", &format!("Step {position}: {}", sentence(&steps[index].text)));
+    position
 }
 
 fn summarize(plan: &Plan, made: usize) -> bool {

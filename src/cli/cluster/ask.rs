@@ -1,10 +1,8 @@
 //! `--ask`: runs the client of each database in its pods, through `kubectl exec`.
 
 use std::collections::BTreeMap;
-use std::io::{self, Read};
-use std::process::{self, Child, Stdio};
-use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
+use std::{io, process};
 
 use anyhow::Context;
 use jiff::Timestamp;
@@ -13,6 +11,7 @@ use rayon::prelude::*;
 use crate::api::answer::{Answer, Reply};
 use crate::cli::progress;
 use crate::groups::{GroupKey, Question};
+use crate::kubernetes::subprocess::{self, Streams};
 use crate::model::{PodKey, Str};
 use crate::snapshot::{PodInfo, Snapshot};
 use crate::steps::Command;
@@ -21,9 +20,6 @@ use crate::steps::Command;
 const AT_ONCE: usize = 8;
 /// A node that has lost power answers nothing at all.
 const TIME_MAX: Duration = Duration::from_secs(45);
-const PAUSE: Duration = Duration::from_millis(20);
-/// `CLUSTER NODES` of the largest clusters has a fifth of this.
-const OUTPUT_BYTES_MAX: u64 = 1 << 20;
 
 /// One question to one pod.
 struct Request<'a> {
@@ -110,51 +106,20 @@ fn exec(
     let mut exec = exec.flag("--container", container);
     exec.connect(connection);
     let parts = exec.parts().ok_or(io::ErrorKind::InvalidInput)?;
-    let mut child = process::Command::new(parts.program)
-        .args(parts.arguments)
-        .arg("--")
-        .args(words)
-        .stdin(Stdio::null())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn()?;
-    let output = read(child.stdout.take());
-    let errors = read(child.stderr.take());
+    let mut command = process::Command::new(parts.program);
+    command.args(parts.arguments).arg("--").args(words);
 
-    let text = |reader: JoinHandle<String>| reader.join().unwrap_or_default();
-    let code = wait(&mut child)?;
-    let cause = match code {
-        Some(0) => return Ok(Ok(text(output))),
-        Some(code) => {
+    let start = Instant::now();
+    let ended = subprocess::run(command, Streams::Captured(""), || start.elapsed() < TIME_MAX)?;
+    let code = ended.as_ref().and_then(|ended| ended.status.code());
+    let cause = match code.zip(ended) {
+        Some((0, ended)) => return Ok(Ok(ended.output)),
+        Some((code, ended)) => {
             // After the errors of a command that has run, kubectl adds a line of its own.
-            let errors = text(errors);
-            let cause = errors.lines().rev().nth(usize::from(code == Question::FAILED));
+            let cause = ended.messages.lines().rev().nth(usize::from(code == Question::FAILED));
             cause.unwrap_or("its client has not ended in time").to_owned()
         }
         None => format!("gave up after {} s", TIME_MAX.as_secs()),
     };
     Ok(Err(Failure { code, cause }))
-}
-
-/// Reads on another thread, so that a full pipe does not block the process.
-fn read(pipe: Option<impl Read + Send + 'static>) -> JoinHandle<String> {
-    thread::spawn(move || {
-        let mut bytes = Vec::new();
-        // The parser refuses an answer that ends early.
-        _ = pipe.map(|pipe| pipe.take(OUTPUT_BYTES_MAX).read_to_end(&mut bytes));
-        String::from_utf8_lossy(&bytes).into_owned()
-    })
-}
-
-/// The exit code; none if the time is over, or if a signal has ended the process.
-fn wait(child: &mut Child) -> io::Result<Option<i32>> {
-    let start = Instant::now();
-    while start.elapsed() < TIME_MAX {
-        if let Some(status) = child.try_wait()? {
-            return Ok(status.code());
-        }
-        thread::sleep(PAUSE);
-    }
-    child.kill()?;
-    child.wait().map(|_| None)
 }

@@ -51,14 +51,12 @@ impl Seat {
         self.master_id.is_some()
     }
 
-    /// The order for another replica of the cluster to follow the master of this one.
-    pub fn follow_its_master(&self) -> Vec<String> {
-        let id = self.master_id.as_deref().unwrap_or_default();
-        ["cluster", "replicate", id].map(String::from).into()
+    /// The node id of the master of its shard. Empty outside of a cluster.
+    pub fn master_id(&self) -> &str {
+        self.master_id.as_deref().unwrap_or_default()
     }
 
     /// Whether the member and its primary have had no other roles in between, as far as it shows.
-    #[cfg(feature = "kubernetes")]
     pub fn is_same(&self, other: &Self) -> bool {
         (self.shard, self.is_primary, &self.master_id)
             == (other.shard, other.is_primary, &other.master_id)

@@ -1,9 +1,8 @@
 //! Runs the credential plugin of a kubeconfig. Errors name only its program, because its arguments,
 //! variables and output can contain secrets.
 
-use std::io::{self, BufRead, BufReader, IsTerminal, Write};
-use std::process::{ChildStderr, Command, Stdio};
-use std::thread;
+use std::io::{self, IsTerminal};
+use std::process::Command;
 
 use jiff::Timestamp;
 use kube::config::{ExecConfig, ExecInteractiveMode};
@@ -12,6 +11,7 @@ use serde_json::json;
 
 use super::credential::{Credential, bearer};
 use super::tls;
+use crate::kubernetes::subprocess::{self, Ended, Streams};
 
 /// Shorter values of variables are settings, such as `true`, and not secrets.
 const SECRET_BYTES_MIN: usize = 8;
@@ -40,22 +40,19 @@ pub(super) fn run(plugin: &ExecConfig) -> Result<Credential, String> {
         return Err(failed("needs a terminal"));
     }
 
-    let mut child = command(program, plugin, is_interactive).spawn().map_err(|error| {
+    let streams = if is_interactive { Streams::Terminal } else { Streams::Shown(mask(plugin)) };
+    let ended = subprocess::run(command(program, plugin, is_interactive), streams, || true);
+    let ended = ended.map_err(|error| {
         let hint = plugin.install_hint.as_deref().unwrap_or("Install it, or add it to PATH");
         let hint = hint.split_whitespace().collect::<Vec<_>>().join(" ");
         failed(&format!("cannot start: {error}. {hint}"))
     })?;
-    let messages = child.stderr.take();
-    let output = thread::scope(|scope| {
-        scope.spawn(|| messages.map(|messages| pass_on(messages, plugin)));
-        child.wait_with_output()
-    });
-    let output = output.map_err(|error| failed(&format!("failed: {error}")))?;
-    if !output.status.success() {
-        return Err(failed(&format!("failed ({})", output.status)));
+    let Ended { status, output, .. } = ended.ok_or_else(|| failed("was stopped"))?;
+    if !status.success() {
+        return Err(failed(&format!("failed ({status})")));
     }
 
-    credential(&output.stdout).ok_or_else(|| failed("gave no valid credential"))?
+    credential(output.as_bytes()).ok_or_else(|| failed("gave no valid credential"))?
 }
 
 fn command(program: &str, plugin: &ExecConfig, is_interactive: bool) -> Command {
@@ -67,10 +64,7 @@ fn command(program: &str, plugin: &ExecConfig, is_interactive: bool) -> Command 
 
     let mut command = Command::new(program);
     command.args(plugin.args.iter().flatten()).envs(variables(plugin));
-    command.env("KUBERNETES_EXEC_INFO", info.to_string()).stdout(Stdio::piped());
-    if !is_interactive {
-        command.stdin(Stdio::null()).stderr(Stdio::piped());
-    }
+    command.env("KUBERNETES_EXEC_INFO", info.to_string());
     command
 }
 
@@ -78,18 +72,13 @@ fn variables(plugin: &ExecConfig) -> impl Iterator<Item = (&String, &String)> {
     plugin.env.iter().flatten().filter_map(|entry| entry.get("name").zip(entry.get("value")))
 }
 
-/// Copies the messages of a plugin as they come, because it may ask the user to open a page.
+/// The messages of a plugin are shown as they come, because it may ask the user to open a page.
 /// Without a terminal they end up in a log, so the values of its variables are masked.
-fn pass_on(messages: ChildStderr, plugin: &ExecConfig) {
-    for line in BufReader::new(messages).split(b'\n').map_while(Result::ok) {
-        let secrets = variables(plugin).filter(|(_, value)| value.len() >= SECRET_BYTES_MIN);
-        let line = secrets
-            .fold(String::from_utf8_lossy(&line).into_owned(), |line, (name, value)| {
-                line.replace(value, &format!("${name}"))
-            });
-        // Standard error may be closed.
-        _ = writeln!(io::stderr(), "{line}");
-    }
+fn mask(plugin: &ExecConfig) -> Box<dyn Fn(String) -> String + Send> {
+    let secrets = variables(plugin).filter(|(_, value)| value.len() >= SECRET_BYTES_MIN);
+    let secrets: Vec<_> =
+        secrets.map(|(name, value)| (format!("${name}"), value.clone())).collect();
+    Box::new(move |line| secrets.iter().fold(line, |line, (name, value)| line.replace(value, name)))
 }
 
 /// None if the output is not a credential.

@@ -1,5 +1,5 @@
-//! Takes one Move through its phases, for the daemon and for `plan --apply`. Each phase is stored
-//! before its step is taken, and the verdict is asked again just before an eviction.
+//! Takes one Move of any kind through its phases, for the daemon and for `plan --apply`. Each phase
+//! is stored before its step is taken, and the verdict is asked again just before a member leaves.
 //!
 //! ```text
 //!  MakingRoom ─▶ Evicting ─▶ Returning ─▶ Succeeded
@@ -7,18 +7,23 @@
 //!      └────────────┴─▶ Cancelled
 //! ```
 
+mod returning;
+mod roles;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+#[cfg(feature = "kubernetes")]
+pub(crate) use self::returning::is_back;
+pub(crate) use self::returning::occupies_target;
+use super::RoleChange;
 use super::leases::Leases;
 use crate::api::{self, MovePhase, MoveStatus};
 use crate::model::{Instant, PodKey, Str};
-use crate::placement::{FailureDomains, GroupStanding, Health};
+use crate::placement::{FailureDomains, GroupStanding};
 use crate::planted::{Bug, planted};
-use crate::safety::{
-    Clearance, Departure, Exposure, Readiness, Restriction, Verdict, database_of, members_are_up,
-};
+use crate::safety::{Clearance, Departure, Readiness, Restriction, Verdict, database_of};
 use crate::snapshot::{Member, PodInfo, View};
 
 /// How long a phase may take until its evictions are sent: to be stored, and to get its proofs.
@@ -45,6 +50,7 @@ pub(crate) struct Executor {
     pub since: Instant,
     /// What a person has agreed to.
     consent: Vec<Restriction>,
+    method: Method,
     eviction: Eviction,
     leases: Leases,
     /// The versions of the member that had changed when their eviction arrived.
@@ -52,6 +58,17 @@ pub(crate) struct Executor {
     /// Why the API server has refused the eviction of the member.
     refusal: Option<String>,
     outputs: Vec<Output>,
+}
+
+/// How a member leaves its place.
+#[derive(Clone, Debug)]
+#[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
+pub(crate) enum Method {
+    Eviction,
+    /// By the commands of its procedure.
+    Commands,
+    /// It stays on its node, and commands give it the role of another member.
+    Roles(Box<RoleChange>),
 }
 
 /// The evictions of the current phase.
@@ -63,6 +80,8 @@ enum Eviction {
     Sent(Str),
     /// It may still succeed. The next fence is due then.
     InDoubt(Instant),
+    /// The caller runs the commands that take its place.
+    Commands,
 }
 
 /// What is known of the cluster.
@@ -107,6 +126,8 @@ pub(crate) enum Next {
 #[derive(Debug)]
 pub(crate) enum Output {
     Call(Call),
+    /// Only for another [`Method`] than an eviction. [`Executor::on_commands_run`] follows.
+    RunCommands,
     /// Answers to earlier calls no longer matter.
     Entered {
         phase: MovePhase,
@@ -147,12 +168,18 @@ impl Executor {
             object,
             since: now,
             consent,
+            method: Method::Eviction,
             eviction: Eviction::NotSent,
             leases: Leases::default(),
             outdated: Vec::new(),
             refusal: None,
             outputs: Vec::new(),
         }
+    }
+
+    #[cfg(feature = "kubernetes")]
+    pub(crate) fn with_method(self, method: Method) -> Self {
+        Self { method, ..self }
     }
 
     pub(crate) fn phase(&self) -> MovePhase {
@@ -184,6 +211,10 @@ impl Executor {
 
     /// Takes the next step. Returns when to look again if nothing happens.
     pub(crate) fn advance(&mut self, seen: &Observed<'_>, caller: &dyn Caller) -> Option<Instant> {
+        if let Method::Roles(change) = self.method.clone() {
+            self.change_roles(&change, seen, caller);
+            return None;
+        }
         let now = seen.now;
         let placed = seen.view.snapshot().pod(&self.object.spec.pod_uid);
         let pod = if self.object.is_rebuild() { seen.member } else { placed };
@@ -196,7 +227,7 @@ impl Executor {
             (MovePhase::Returning, _) if planted(Bug::NeverEndMove) => return None,
             (MovePhase::Returning, _) => self.await_return(seen),
             (_, Eviction::InDoubt(at)) => return Some(self.fence(at, now)),
-            (_, Eviction::Sent(_)) => return None,
+            (_, Eviction::Sent(_) | Eviction::Commands) => return None,
             _ => match self.prepare(seen, caller) {
                 Ok(at) => due = at,
                 Err(reason) => self.cancel(&reason, now),
@@ -229,6 +260,14 @@ impl Executor {
             }
             // A node that has just joined has no Lease yet.
             (Call::ReadLease(node), _) => self.leases.observe(node, None, now),
+        }
+    }
+
+    /// All commands that [`Output::RunCommands`] has asked for have succeeded.
+    #[cfg(feature = "kubernetes")]
+    pub(crate) fn on_commands_run(&mut self, now: Instant) {
+        if matches!(self.method, Method::Commands) {
+            self.enter(MovePhase::Returning, "the member has given up its volumes", now);
         }
     }
 
@@ -285,8 +324,16 @@ impl Executor {
                 if from.is_none_or(|from| seen.now < from) || self.outdated.contains(version) {
                     return Ok(from);
                 }
-                self.eviction = Eviction::Sent(version.clone());
-                self.outputs.push(Output::Call(Call::Evict(clearance)));
+                let output;
+                (self.eviction, output) = match self.method {
+                    Method::Eviction => {
+                        (Eviction::Sent(version.clone()), Output::Call(Call::Evict(clearance)))
+                    }
+                    Method::Commands | Method::Roles(_) => {
+                        (Eviction::Commands, Output::RunCommands)
+                    }
+                };
+                self.outputs.push(output);
             }
             _ => {}
         }
@@ -324,7 +371,7 @@ impl Executor {
     fn clearance(&self, member: &PodInfo, seen: &Observed<'_>) -> Result<Clearance, String> {
         let Observed { view, domains, away, .. } = *seen;
         let spec = &self.object.spec;
-        if !view.memberships(member).iter().any(|one| one.key.cluster == spec.database) {
+        if !view.memberships(member).iter().any(|group| group.key.cluster == spec.database) {
             return Err(format!("{} is no member of {} any more", spec.pod, spec.database));
         }
 
@@ -401,37 +448,6 @@ impl Executor {
         now.plus(FENCE_PAUSE)
     }
 
-    fn await_return(&mut self, seen: &Observed<'_>) {
-        let Observed { view, domains, away, now, .. } = *seen;
-        let database = database(&self.object, view, domains);
-        let is_safe =
-            |group: &GroupStanding<'_>| Exposure::of(group, domains) == Exposure::default();
-        let stuck = voters(&database).find_map(|Member { pod, node, .. }| {
-            let node = view.nodes().name(*node);
-            Some(format!(
-                "{} does not start on node {node}: {:?}",
-                pod.key.name, pod.start_failure?
-            ))
-        });
-
-        if is_back(&self.object, view, domains, away) {
-            if voters(&database).any(|one| *view.nodes().name(one.node) == self.object.spec.to)
-                || database.iter().all(is_safe)
-            {
-                self.enter(MovePhase::Succeeded, "all members are ready", now);
-            } else {
-                let reason = "the target could not take the member, which is ready on another node";
-                self.enter(MovePhase::Failed, reason, now);
-            }
-        } else if self.deadline() <= now {
-            let cause = stuck.map(|cause| format!("; {cause}")).unwrap_or_default();
-            let reason = format!("not all members were ready again within an hour{cause}");
-            self.enter(MovePhase::Failed, &reason, now);
-        } else if let Some(cause) = stuck {
-            self.object.status.message = cause.into();
-        }
-    }
-
     fn why_late(&self, seen: &Observed<'_>, settled: Option<Instant>) -> String {
         match (self.leases.silent(), &self.refusal, self.still_displaced(seen)) {
             _ if !seen.is_stored => "the move could not be stored".to_owned(),
@@ -460,40 +476,6 @@ impl Executor {
         self.eviction = Eviction::NotSent;
         self.leases = Leases::default();
         self.outputs.push(Output::Entered { phase, has_evicted });
-    }
-}
-
-/// Whether the pod of a move is gone, and all members report that they are ready. After a rebuild,
-/// others may still wait for theirs.
-pub(crate) fn is_back(
-    object: &api::Move,
-    view: &View<'_>,
-    domains: &FailureDomains,
-    away: &BTreeSet<Str>,
-) -> bool {
-    let database = database(object, view, domains);
-    let is_rebuilt =
-        object.is_rebuild() && voters(&database).any(|it| it.pod.key.name == object.spec.pod);
-    view.snapshot().pod(&object.spec.pod_uid).is_none()
-        && (is_rebuilt || database.iter().all(|it| members_are_up(view, it, None, away).is_ok()))
-        && voters(&database).all(|member| Health::of(view, &member.pod, member.node).is_ready())
-}
-
-/// Whether the target of a move has not shown yet that the member starts there. No other running
-/// member goes there meanwhile.
-pub(crate) fn occupies_target(
-    object: &api::Move,
-    view: &View<'_>,
-    domains: &FailureDomains,
-) -> bool {
-    let is_down_there = |member: &Member| {
-        *view.nodes().name(member.node) == object.spec.to
-            && Health::of(view, &member.pod, member.node).is_down()
-    };
-    match object.status.phase {
-        _ if object.spec.from.is_empty() => false,
-        MovePhase::Failed => voters(&database(object, view, domains)).any(is_down_there),
-        phase => phase.is_active(),
     }
 }
 

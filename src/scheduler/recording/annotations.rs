@@ -3,6 +3,8 @@
 
 use serde_json::{Map, Value};
 
+use crate::api::gitops::GitOps;
+use crate::api::moves::BEFORE_REBUILD;
 use crate::api::own_pod::MEMBER;
 use crate::api::volume::CsiVolume;
 use crate::api::wait::WAIT;
@@ -51,7 +53,8 @@ fn retain_read(annotations: &mut Map<String, Value>) {
 }
 
 fn is_read(key: &str) -> bool {
-    [ACCEPT, MEMBER, WAIT].contains(&key)
+    [ACCEPT, BEFORE_REBUILD, MEMBER, WAIT].contains(&key)
+        || GitOps::reads(key)
         || Mobility::reads_annotation(key)
         || is_pause_annotation(key)
         || hold::ANNOTATIONS.contains(&key)

@@ -119,6 +119,8 @@ impl Running<'_> {
                     self.record.calls.retain(|(_, earlier)| *earlier != call);
                     self.record.calls.push((self.calls.send_unshared(op, now), call));
                 }
+                // Repair only evicts.
+                Output::RunCommands => {}
                 Output::Entered { phase, has_evicted } => self.on_phase(phase, has_evicted),
             }
         }

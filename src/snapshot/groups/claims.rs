@@ -98,10 +98,43 @@ impl Groups {
 }
 
 impl Snapshot {
+    /// The claims that a template or an operator has made for this pod, and would make again.
+    pub(crate) fn own_claims<'a>(&self, pod: &'a PodInfo) -> Vec<&'a Str> {
+        let groups = self.groups();
+        let in_namespace = |name: &Str| PodKey::new(pod.key.namespace.clone(), name.clone());
+        let owners = groups.owners(pod);
+        let operators = || owners.iter().filter(|owner| owner.is_custom());
+        let set = owners.first().filter(|_| pod.is_of("StatefulSet"));
+        let set = set.and_then(|owner| groups.sets.get(&in_namespace(&owner.name)));
+
+        let is_own = |name: &&Str| {
+            let key = in_namespace(name);
+            if let Some((.., replica)) = groups.replica_of_claim(&key) {
+                return replica == pod.key.name;
+            }
+            let controller = self.volumes.claim(&key).map(|claim| &claim.controller);
+            let controller = controller.filter(|uid| !uid.is_empty());
+            let is_of_operator = operators().any(|owner| Some(&owner.uid) == controller);
+            let has_pod_name = format!("-{name}-").contains(&format!("-{}-", pod.key.name));
+            let is_of_user =
+                set.is_some_and(|set| set.names_claim(name)) && operators().count() == 0;
+            is_of_operator || (has_pod_name && !is_of_user)
+        };
+        pod.named_claims().filter(is_own).collect()
+    }
+
+    /// The claims that have the data of a pod: its own, or all if it has none of its own.
+    pub(crate) fn data_claims<'a>(&self, pod: &'a PodInfo) -> Vec<&'a Str> {
+        let own = self.own_claims(pod);
+        if own.is_empty() { pod.named_claims().collect() } else { own }
+    }
+
     /// What a new volume of the pod would be a clone of. A driver can create a clone beside its
     /// source, whichever node the scheduler selects. That does not matter if all nodes reach it.
     pub(crate) fn source_of_new_volume(&self, pod: &PodInfo) -> Option<&DataSource> {
-        self.volumes.claims_of(pod).flatten().find_map(|claim| {
+        let replaced = self.data_claims(pod);
+        let claims = self.volumes.claims_of(pod).flatten();
+        claims.filter(|claim| replaced.contains(&&claim.key.name)).find_map(|claim| {
             let volume = self.volumes.volume(&claim.volume);
             let source = match self.groups().replica_of_claim(&claim.key) {
                 Some((_, set, pod)) => set.source_of(&claim.key.name, &pod)?,

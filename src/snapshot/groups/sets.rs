@@ -122,6 +122,11 @@ impl Set {
             .any(|claim| matches!(claim, ClaimName::Template(own) if **own == *template))
     }
 
+    /// Whether its pod template names this claim, which all its pods then mount.
+    pub(super) fn names_claim(&self, name: &str) -> bool {
+        self.claims.iter().any(|claim| matches!(claim, ClaimName::Named(own) if **own == *name))
+    }
+
     /// The data source in the template of a claim of one of its pods.
     pub(super) fn source_of(&self, claim: &str, pod: &str) -> Option<&DataSource> {
         let template = claim.strip_suffix(pod)?.strip_suffix('-')?;

@@ -30,6 +30,11 @@ impl Volumes {
         })
     }
 
+    /// The number of pods on nodes that name the claim.
+    pub(crate) fn users(&self, claim: &PodKey) -> u32 {
+        self.attached.users(claim)
+    }
+
     pub fn capacity(&self, key: &PodKey) -> Option<&Arc<CapacityInfo>> {
         self.capacities.get(self.capacity_classes.get(key)?)?.get(key)
     }

@@ -6,6 +6,8 @@ use super::world::{Database, Engine, Member, Node, SLOTS, Storage, World};
 
 const HOST: &str = "kubernetes.io/hostname";
 const ZONE: &str = "topology.kubernetes.io/zone";
+/// The label that the driver of the local volumes gives a node.
+const DISK_HOST: &str = "topology.topolvm.io/node";
 
 pub fn dump(world: &World) -> Value {
     let mut items = vec![json!({
@@ -29,6 +31,7 @@ pub fn dump(world: &World) -> Value {
     }
     for database in &world.databases {
         items.extend(controllers(world, database));
+        items.extend(extras(database));
         for (ordinal, found) in database.members.iter().enumerate() {
             items.extend(member(world, database, ordinal, found));
         }
@@ -48,9 +51,13 @@ fn node(node: &Node) -> Value {
         .map(|(key, _)| json!({"key": format!("node.kubernetes.io/{key}"), "effect": "NoSchedule"}))
         .collect();
     let ready = if node.is_dead { "Unknown" } else { "True" };
+    let mut labels = json!({HOST: node.name, ZONE: node.zone});
+    if !node.has_returned {
+        labels[DISK_HOST] = json!(node.name);
+    }
     json!({
         "apiVersion": "v1", "kind": "Node",
-        "metadata": {"name": node.name, "labels": {HOST: node.name, ZONE: node.zone}},
+        "metadata": {"name": node.name, "labels": labels},
         "spec": {"taints": taints, "unschedulable": node.is_closed},
         "status": {
             "allocatable": {"cpu": SLOTS.to_string(), "memory": "8Gi", "pods": "20"},
@@ -106,12 +113,36 @@ fn controllers(world: &World, database: &Database) -> Vec<Value> {
     if database.has_budget { vec![set, budget] } else { vec![set] }
 }
 
+/// The claim that all members share, and the resource that pauses the operator.
+fn extras(database: &Database) -> Vec<Value> {
+    let mut items = Vec::new();
+    if database.has_shared_claim {
+        let name = format!("backups-of-{}", database.name);
+        let mut claim = object("v1", "PersistentVolumeClaim", &name, json!({"volumeName": name}));
+        claim["spec"]["storageClassName"] = json!("disk");
+        claim["metadata"]["annotations"] = json!({"pv.kubernetes.io/bind-completed": "yes"});
+        let spec = json!({"claimRef": {"namespace": "data", "name": name}});
+        let mut volume = object("v1", "PersistentVolume", &name, spec);
+        volume["metadata"]["namespace"] = Value::Null;
+        items.extend([claim, volume]);
+    }
+    if database.is_paused {
+        let spec = json!({"unmanaged": true, "pxc": {"size": database.members.len()}});
+        items.push(object("pxc.percona.com/v1", "PerconaXtraDBCluster", &database.name, spec));
+    }
+    items
+}
+
 /// The pod of a member, its claim and its volume. A pod on a dead node still says that it is ready.
 fn member(world: &World, database: &Database, ordinal: usize, member: &Member) -> Vec<Value> {
     let name = format!("{}-{ordinal}", database.name);
     let node = member.node.map(|node| &world.nodes[node]);
     let mut pod = pod(&name, ["StatefulSet", &database.name], node, !member.is_crashing);
     pod["metadata"]["labels"] = labels(database);
+    if database.engine == Engine::Patroni {
+        let role = if database.primary == Some(ordinal) { "master" } else { "replica" };
+        pod["metadata"]["labels"]["spilo-role"] = json!(role);
+    }
     if world.has_quorate {
         pod["spec"]["schedulerName"] = json!("quorate");
     }
@@ -131,7 +162,9 @@ fn member(world: &World, database: &Database, ordinal: usize, member: &Member) -
         return vec![pod];
     }
 
-    pod["spec"]["volumes"] = json!([{"name": "d", "persistentVolumeClaim": {"claimName": name}}]);
+    let shared = database.has_shared_claim.then(|| format!("backups-of-{}", database.name));
+    let mounted = |claim| json!({"name": claim, "persistentVolumeClaim": {"claimName": claim}});
+    pod["spec"]["volumes"] = [name.clone()].into_iter().chain(shared).map(mounted).collect();
     let spec = json!({"storageClassName": "disk"});
     let mut claim = object("v1", "PersistentVolumeClaim", &name, spec.clone());
     let Some(home) = member.volume.map(|node| &world.nodes[node]) else { return vec![pod, claim] };
@@ -141,9 +174,13 @@ fn member(world: &World, database: &Database, ordinal: usize, member: &Member) -
     let mut volume = object("v1", "PersistentVolume", &name, spec);
     volume["metadata"]["namespace"] = Value::Null;
     volume["spec"]["claimRef"] = json!({"namespace": "data", "name": name});
+    if member.has_foreign_volume {
+        volume["spec"]["claimRef"]["namespace"] = json!("bank");
+        claim["status"] = json!({"phase": "Lost"});
+    }
     let term = match database.storage {
         Storage::Zonal => json!({"key": ZONE, "operator": "In", "values": [home.zone]}),
-        Storage::Local => json!({"key": HOST, "operator": "In", "values": [home.name]}),
+        Storage::Local => json!({"key": DISK_HOST, "operator": "In", "values": [home.name]}),
         _ => return vec![pod, claim, volume],
     };
     let terms = json!([{"matchExpressions": [term]}]);

@@ -1,5 +1,6 @@
 //! Breaks random clusters and follows each piece of advice. No working database may stop, no last
-//! good copy may be deleted, and what is easy to repair has to be repaired.
+//! good copy may be deleted, also if the advice runs late or twice, and what is easy to repair has
+//! to be repaired.
 //!
 //! `QUORATE_HARM_CLUSTERS` sets the number of clusters, and `QUORATE_HARM_FIRST` the first seed.
 
@@ -129,6 +130,8 @@ fn judge(world: &World, advice: &[Advice], totals: &mut Totals) -> Result<(), Ha
             }
         }
 
+        User::paste(&user.world, steps).map_err(|harm| format!("{source}, twice: {harm}"))?;
+        User::paste(&world.later(), steps).map_err(|harm| format!("{source}, late: {harm}"))?;
         totals.followed += 1;
         totals.evictions += user.evictions;
         totals.deletions += user.deletions;
@@ -161,6 +164,7 @@ fn is_easy(world: &World, database: &Database) -> bool {
     };
 
     has_commands
+        && !world.nodes.iter().any(|node| node.has_returned)
         && !database.has_hard_spread
         && database.members.iter().all(|member| world.is_up(member))
         && world.exposure(database) > 0

@@ -1,7 +1,8 @@
 //! A careless user, who runs every command and skips every manual step. Budgets and the checks
-//! among the commands stop nothing here, so they cannot hide wrong advice.
+//! among the commands stop nothing here, so they cannot hide wrong advice. Only if the commands are
+//! pasted late or twice do their checks count.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::world::{Engine, Storage, World};
 
@@ -19,6 +20,7 @@ pub struct User {
     expected: Option<usize>,
     /// A command has timed out, so the shell skips the rest.
     is_stuck: bool,
+    obeys_checks: bool,
     pub evictions: usize,
     pub deletions: usize,
     pub rollouts: usize,
@@ -27,17 +29,36 @@ pub struct User {
 impl User {
     /// Unless the advice `knows_scores`, the scheduler takes any node that is left open.
     pub fn follow(world: &World, steps: &[Value], knows_scores: bool) -> Result<Self, Harm> {
+        Self::new(world, false).take(steps, knows_scores)
+    }
+
+    /// Pastes the commands, and the hints, into a cluster for which they were not written.
+    pub fn paste(world: &World, steps: &[Value]) -> Result<(), Harm> {
+        let hints = steps.iter().filter_map(|step| step.get("hints"));
+        let blocks = hints.map(|hints| vec![json!({"commands": hints})]);
+        let deletes = |block: &Vec<Value>| block[0].to_string().contains(" pvc/");
+        for block in blocks.filter(deletes).chain([steps.to_vec()]) {
+            Self::new(world, true).take(&block, false)?;
+        }
+        Ok(())
+    }
+
+    fn new(world: &World, obeys_checks: bool) -> Self {
         let serving = (0..world.databases.len()).filter(|db| world.serves(&world.databases[*db]));
-        let mut user = Self {
+        Self {
             world: world.clone(),
             serving: serving.collect(),
             expected: None,
             is_stuck: false,
+            obeys_checks,
             evictions: 0,
             deletions: 0,
             rollouts: 0,
-        };
+        }
+    }
 
+    fn take(self, steps: &[Value], knows_scores: bool) -> Result<Self, Harm> {
+        let mut user = self;
         for step in steps {
             user.expected = step["to"]
                 .as_str()
@@ -74,12 +95,23 @@ impl User {
         match words.as_slice() {
             ["create", "--raw", path, ..] if path.ends_with("?dryRun=All") => {}
             ["create", "--raw", path, ..] => self.evict(path.rsplit('/').nth(1).unwrap()),
-            ["delete", claim, ..] if claim.starts_with("pvc/") => {
-                self.delete_claim(id(claim).unwrap())?
+            ["delete", claims @ ..] if claims[0].starts_with("pvc/") => {
+                for claim in claims.iter().filter(|word| word.starts_with("pvc/")) {
+                    self.delete_claim(id(claim).ok_or("all members share this claim")?)?;
+                }
             }
-            ["patch", volume, "--patch", patch] if patch.contains("Retain") => {
-                let (db, member) = id(volume).unwrap();
-                self.world.databases[db].members[member].is_retained = true;
+            ["patch", volume, .., patch] if patch.contains("Retain") => {
+                let (db, member) = id(volume).ok_or("all members share this volume")?;
+                let member = &mut self.world.databases[db].members[member];
+                member.is_retained = true;
+                if member.has_foreign_volume {
+                    return Err("the volume belongs to another namespace".into());
+                }
+            }
+            ["wait", objects @ .., "--for", condition, "--timeout", "0s" | "15s"] => {
+                let is_check = self.obeys_checks && !line.starts_with('{');
+                self.is_stuck |=
+                    is_check && !objects.iter().all(|name| self.holds(name, condition));
             }
             ["patch", "poddisruptionbudget.policy", ..] | ["label", "namespace", ..] => {}
             ["patch", _, name, .., patch] | ["edit", patch, name] => self.patch(name, patch)?,
@@ -90,7 +122,9 @@ impl User {
                     node.is_closed = is_closed;
                 }
             }
-            ["wait", pod, "--for", condition, "--timeout", "60m"] if pod.starts_with("pod/") => {
+            ["wait", pod, "--for", condition, "--timeout", "2m" | "60m"]
+                if pod.starts_with("pod/") =>
+            {
                 self.wait(id(pod).unwrap(), *condition == "condition=Ready");
             }
             ["wait", "statefulset.apps", name, ..] => {
@@ -105,6 +139,26 @@ impl User {
         Ok(())
     }
 
+    /// Whether `kubectl wait` finds a condition true. One that the model lacks is.
+    fn holds(&self, object: &str, condition: &str) -> bool {
+        if let Some(node) = object.strip_prefix("node/").and_then(|name| self.node(name)) {
+            let node = &self.world.nodes[node];
+            return if condition == "delete" { node.is_deleted } else { node.is_dead };
+        }
+        let Some((db, ordinal)) = id(object) else { return true };
+        let database = &self.world.databases[db];
+        let member = &database.members[ordinal];
+        match condition.split_once("}=").unwrap_or((condition, "")) {
+            ("condition=Ready", _) => self.world.is_up(member),
+            ("jsonpath={.metadata.uid", _) => !member.has_new_pod,
+            ("jsonpath={.status.phase", "Pending") => member.node.is_none(),
+            ("jsonpath={.spec.volumeName", _) => !member.has_new_claim,
+            ("jsonpath={.spec.persistentVolumeReclaimPolicy", _) => member.is_retained,
+            ("jsonpath={.metadata.labels.spilo-role", _) => database.primary == Some(ordinal),
+            _ => true,
+        }
+    }
+
     fn evict(&mut self, pod: &str) {
         let Some((db, member)) = id(pod) else {
             let node = self.node(pod.split('-').nth(1).unwrap()).unwrap();
@@ -114,6 +168,7 @@ impl User {
         let member = &mut self.world.databases[db].members[member];
         self.evictions += usize::from(member.node.take().is_some());
         member.is_starting = true;
+        member.has_new_pod = true;
     }
 
     fn delete_claim(&mut self, (db, ordinal): Id) -> Result<(), Harm> {
@@ -131,10 +186,21 @@ impl User {
         if !world.serves(database) || !(is_lost || is_spare) {
             return Err("the volume may be the last good copy".into());
         }
+        let leads = |primary: usize| primary != ordinal && world.is_up(&database.members[primary]);
+        if database.is_paused
+            || (database.engine == Engine::Patroni && !database.primary.is_some_and(leads))
+        {
+            return Err("nobody gives the member a copy of the data".into());
+        }
+        let is_back = member.volume.is_some_and(|node| world.nodes[node].has_returned);
+        if member.has_new_claim || (is_back && database.storage == Storage::Local) {
+            return Err("the volume is new, or its host is back".into());
+        }
 
         let member = &mut self.world.databases[db].members[ordinal];
         member.volume = None;
         member.is_empty = true;
+        member.has_new_claim = true;
         self.deletions += 1;
         Ok(())
     }

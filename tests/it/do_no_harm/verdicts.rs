@@ -33,8 +33,11 @@ pub fn compare(world: &World, advice: &[Advice]) -> Result<usize, Harm> {
     }
     for Move { spec, status, .. } in repair(world) {
         let database = &world.databases[database_of(&spec.pod)];
+        let is_primary =
+            database.primary.is_none_or(|first| spec.pod.ends_with(&format!("-{first}")));
         let is_harmless = database.storage != Storage::None
-            && !matches!(database.engine, Engine::Patroni | Engine::Unknown)
+            && database.engine != Engine::Unknown
+            && !(database.engine == Engine::Patroni && is_primary)
             && database.members.iter().all(|member| world.is_up(member));
         if spec.needs_person.is_empty() && !is_harmless {
             return Err(format!("repair moves {}: {}", spec.pod, status.message));

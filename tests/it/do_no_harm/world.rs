@@ -22,6 +22,8 @@ pub struct Node {
     pub is_dead: bool,
     pub is_deleted: bool,
     pub is_closed: bool,
+    /// It was deleted and has registered again, but lacks the label of its local volumes.
+    pub has_returned: bool,
     /// The number of stateless pods.
     pub fillers: usize,
 }
@@ -33,6 +35,11 @@ pub struct Database {
     pub storage: Storage,
     pub has_budget: bool,
     pub has_hard_spread: bool,
+    /// All members mount one more claim, which each node reaches.
+    pub has_shared_claim: bool,
+    pub is_paused: bool,
+    /// The member of Patroni that has the label of the primary.
+    pub primary: Option<usize>,
     pub members: Vec<Member>,
 }
 
@@ -67,6 +74,11 @@ pub struct Member {
     /// It has a new volume, and nothing has proved that it has caught up.
     pub is_empty: bool,
     pub is_retained: bool,
+    /// Its claim is `Lost`, and names a volume of another namespace.
+    pub has_foreign_volume: bool,
+    /// Its pod, or its claim, is no longer the one of the dump.
+    pub has_new_pod: bool,
+    pub has_new_claim: bool,
 }
 
 impl World {
@@ -85,6 +97,44 @@ impl World {
         for _ in 0..rng.random_range(0..=3) {
             world.break_something(rng);
         }
+        world.set_traps(rng);
+        world
+    }
+
+    /// Adds what makes the deletion of a claim look harmless, although it is not.
+    fn set_traps(&mut self, rng: &mut ChaCha8Rng) {
+        for db in 0..self.databases.len() {
+            let up = self.databases[db].members.iter().position(|member| self.is_up(member));
+            let database = &mut self.databases[db];
+            let has_claims = database.storage != Storage::None;
+            database.has_shared_claim = has_claims && rng.random_bool(0.2);
+            database.is_paused = database.engine == Engine::Galera && rng.random_bool(0.15);
+            // Sometimes, no failover has happened yet.
+            let first_is_primary = up == Some(0) || rng.random_bool(0.3);
+            database.primary = if first_is_primary { Some(0) } else { up };
+            for member in database.members.iter_mut().filter(|member| member.node.is_none()) {
+                member.has_foreign_volume =
+                    has_claims && member.volume.is_some() && rng.random_bool(0.1);
+            }
+        }
+        for node in self.nodes.iter_mut().filter(|node| node.is_deleted) {
+            if rng.random_bool(0.3) {
+                *node = Node { name: node.name.clone(), zone: node.zone, ..Node::default() };
+                node.has_returned = true;
+            }
+        }
+    }
+
+    /// The same cluster some time later: lost hosts are back, and each Patroni has failed over.
+    pub fn later(&self) -> Self {
+        let mut world = self.clone();
+        for node in world.nodes.iter_mut().filter(|node| node.is_deleted) {
+            (node.is_deleted, node.is_dead, node.has_returned) = (false, false, true);
+        }
+        for database in &mut world.databases {
+            let last = database.members.iter().rposition(|member| self.is_up(member));
+            database.primary = last.or(database.primary);
+        }
         world
     }
 
@@ -97,6 +147,9 @@ impl World {
             storage: *storage.choose(rng).unwrap(),
             has_budget: rng.random(),
             has_hard_spread: rng.random_bool(0.2),
+            has_shared_claim: false,
+            is_paused: false,
+            primary: None,
             members: Vec::new(),
         });
 
@@ -167,7 +220,7 @@ impl World {
     pub fn reaches(&self, node: usize, database: &Database, member: &Member) -> bool {
         match (database.storage, member.volume) {
             (Storage::Zonal, Some(home)) => self.nodes[home].zone == self.nodes[node].zone,
-            (Storage::Local, Some(home)) => home == node,
+            (Storage::Local, Some(home)) => home == node && !self.nodes[node].has_returned,
             _ => true,
         }
     }

@@ -7,11 +7,18 @@ pub struct Cluster {
     pub objects: Vec<Value>,
 }
 
+/// The commands of a line that change or show something. None fails, so nothing is taken back.
+pub fn without_waits(line: &str) -> String {
+    let commands = line.split(" && ").map(|command| command.trim_start_matches("{ "));
+    let commands = commands.map(|command| command.split(" || ").next().unwrap());
+    let commands = commands.filter(|command| !command.starts_with("kubectl wait"));
+    commands.collect::<Vec<_>>().join(" && ")
+}
+
 impl Cluster {
-    /// Runs a line with commands that are joined by `&&`. None fails, so nothing is taken back.
+    /// Runs a line with commands that are joined by `&&`.
     pub fn run(&mut self, line: &str) {
-        let line = line.split(" || ").next().unwrap();
-        line.split(" && ").for_each(|command| self.command(command));
+        without_waits(line).split(" && ").for_each(|command| self.command(command));
     }
 
     fn command(&mut self, command: &str) {
@@ -37,13 +44,12 @@ impl Cluster {
                 self.patch(kind, name, &json!({"metadata": {"annotations": {key: value}}}));
                 self.set_default_class(name);
             }
-            ["kubectl", "wait", ..] => {}
             // A sequence that adds this taint also removes it.
             ["kubectl", "taint", "nodes", .., taint] if taint.starts_with("quorate.dev/closed") => {
             }
-            ["kubectl", "patch", volume, "--patch", patch] => {
-                let name = volume.strip_prefix("pv/").unwrap();
-                self.patch("persistentvolume", name, &serde_json::from_str(patch).unwrap());
+            ["kubectl", "patch", volume, ..] if volume.starts_with("pv/") => {
+                let retain = json!({"spec": {"persistentVolumeReclaimPolicy": "Retain"}});
+                self.patch("persistentvolume", &volume[3..], &retain);
             }
             ["kubectl", "delete", "--namespace", namespace, object]
             | ["kubectl", "delete", "--namespace", namespace, object, "--wait=false"] => {

@@ -1,0 +1,79 @@
+//! The end of a move: whether its member is back, and the database is whole again.
+
+use std::collections::BTreeSet;
+
+use super::{Executor, Observed, database, voters};
+use crate::api::{self, MovePhase};
+use crate::model::Str;
+use crate::placement::{FailureDomains, GroupStanding, Health};
+use crate::safety::{Exposure, members_are_up};
+use crate::snapshot::{Member, View};
+
+impl Executor {
+    pub(super) fn await_return(&mut self, seen: &Observed<'_>) {
+        let Observed { view, domains, away, now, .. } = *seen;
+        let database = database(&self.object, view, domains);
+        let is_safe =
+            |group: &GroupStanding<'_>| Exposure::of(group, domains) == Exposure::default();
+        let stuck = voters(&database).find_map(|Member { pod, node, .. }| {
+            let node = view.nodes().name(*node);
+            Some(format!(
+                "{} does not start on node {node}: {:?}",
+                pod.key.name, pod.start_failure?
+            ))
+        });
+
+        if is_back(&self.object, view, domains, away) {
+            if voters(&database)
+                .any(|member| *view.nodes().name(member.node) == self.object.spec.to)
+                || database.iter().all(is_safe)
+            {
+                self.enter(MovePhase::Succeeded, "all members are ready", now);
+            } else {
+                let reason = "the target could not take the member, which is ready on another node";
+                self.enter(MovePhase::Failed, reason, now);
+            }
+        } else if self.deadline() <= now {
+            let cause = stuck.map(|cause| format!("; {cause}")).unwrap_or_default();
+            let reason = format!("not all members were ready again within an hour{cause}");
+            self.enter(MovePhase::Failed, &reason, now);
+        } else if let Some(cause) = stuck {
+            self.object.status.message = cause.into();
+        }
+    }
+}
+
+/// Whether the pod of a move is gone, and all members report that they are ready. After a rebuild,
+/// others may still wait for theirs.
+pub(crate) fn is_back(
+    object: &api::Move,
+    view: &View<'_>,
+    domains: &FailureDomains,
+    away: &BTreeSet<Str>,
+) -> bool {
+    let database = database(object, view, domains);
+    let is_rebuilt = object.is_rebuild()
+        && voters(&database).any(|member| member.pod.key.name == object.spec.pod);
+    view.snapshot().pod(&object.spec.pod_uid).is_none()
+        && (is_rebuilt
+            || database.iter().all(|group| members_are_up(view, group, None, away).is_ok()))
+        && voters(&database).all(|member| Health::of(view, &member.pod, member.node).is_ready())
+}
+
+/// Whether the target of a move has not shown yet that the member starts there. No other running
+/// member goes there meanwhile.
+pub(crate) fn occupies_target(
+    object: &api::Move,
+    view: &View<'_>,
+    domains: &FailureDomains,
+) -> bool {
+    let is_down_there = |member: &Member| {
+        *view.nodes().name(member.node) == object.spec.to
+            && Health::of(view, &member.pod, member.node).is_down()
+    };
+    match object.status.phase {
+        _ if object.spec.from.is_empty() => false,
+        MovePhase::Failed => voters(&database(object, view, domains)).any(is_down_there),
+        phase => phase.is_active(),
+    }
+}

@@ -1,0 +1,246 @@
+//! The permission to give up the data of a member, and the only commands that delete a claim or
+//! change a volume.
+
+use std::collections::BTreeSet;
+
+use serde_json::json;
+
+use super::blocker::Blocker;
+use super::conditions::{data_is_spare, database_of, groups_of};
+use super::lost::{hosts_of, is_lost};
+use super::restrictions::{is_operator_paused, restart_of};
+use crate::groups::{Applies, Primary, Restart, Rule};
+use crate::model::{PodKey, Str};
+use crate::placement::{FailureDomains, GroupStanding, Health};
+use crate::snapshot::volumes::ClaimInfo;
+use crate::snapshot::{Member, PodInfo, View};
+use crate::steps::{Command, Permission, WAIT_MAX};
+
+const POLICY: &str = "persistentVolumeReclaimPolicy";
+
+/// The claims of one member that may be deleted. Only this file creates it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Grant {
+    namespace: Str,
+    claims: Vec<OwnClaim>,
+    /// The names of the Nodes that had the volumes, if these are lost.
+    lost_hosts: BTreeSet<Str>,
+    /// They fail after a failover, which can make the member the primary.
+    role_guards: Vec<Command>,
+}
+
+/// A claim whose volume is its own, or does not exist. The volume may be retained.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct OwnClaim {
+    key: PodKey,
+    volume: Str,
+    has_volume: bool,
+}
+
+impl Permission for Grant {}
+impl Permission for OwnClaim {}
+
+impl Grant {
+    /// Other claims of the pod, such as one for backups that all members share, stay out of it.
+    pub(crate) fn of(
+        view: &View<'_>,
+        domains: &FailureDomains,
+        pod: &PodInfo,
+    ) -> Result<Self, Blocker> {
+        let is_lost = is_lost(view, pod);
+        let groups = groups_of(view, domains, pod);
+        others_can_give_data(view, domains, pod, &groups).map_err(|blocker| match blocker {
+            Blocker::Stops { pod, .. } if is_lost => Blocker::TooManyLost(pod),
+            other => other,
+        })?;
+
+        let mut claims = Vec::new();
+        let mut lost_hosts = BTreeSet::new();
+        for name in view.snapshot().own_claims(pod) {
+            let key = PodKey::new(pod.key.namespace.clone(), name.clone());
+            let claim = view.volumes().shown().claim(&key);
+            let claim = claim.ok_or_else(|| Blocker::UnknownClaim(name.clone()))?;
+            has_no_other_user(view, pod, claim)?;
+            claims.push(OwnClaim::of(view, claim)?);
+            lost_hosts.extend(hosts_of(view, claim).into_iter().filter(|_| is_lost));
+        }
+        if let Some(claim) = pod.named_claims().next().filter(|_| claims.is_empty()) {
+            return Err(Blocker::NotOwn { claim: claim.clone(), pod: pod.key.name.clone() });
+        }
+        let role_guards = role_guards(&groups);
+        Ok(Self { namespace: pod.key.namespace.clone(), claims, lost_hosts, role_guards })
+    }
+
+    pub(crate) fn claims(&self) -> impl Iterator<Item = &PodKey> {
+        self.claims.iter().map(|claim| &claim.key)
+    }
+
+    /// The volumes that still exist.
+    pub(crate) fn volumes(&self) -> impl Iterator<Item = &Str> {
+        self.claims.iter().filter(|claim| claim.has_volume).map(|claim| &claim.volume)
+    }
+
+    /// The commands that fail if a claim has another volume, a lost host is back, or another member
+    /// is the primary.
+    pub(crate) fn guards(&self) -> Vec<Command> {
+        let is_absent = |host: &Str| Command::kubectl("wait").object("node", host).expect_absent();
+        let claims = self.claims.iter().map(OwnClaim::guard);
+        let hosts = self.lost_hosts.iter().map(is_absent);
+        claims.chain(hosts).chain(self.role_guards.iter().cloned()).collect()
+    }
+
+    /// The same, and they also fail unless the volumes are retained.
+    pub(crate) fn last_guards(&self) -> Vec<Command> {
+        let is_retained = |volume: &Str| {
+            Command::kubectl("wait")
+                .object("pv", volume)
+                .expect(&format!(".spec.{POLICY}"), "Retain")
+        };
+        self.guards().into_iter().chain(self.volumes().map(is_retained)).collect()
+    }
+
+    pub(crate) fn retain(&self) -> Vec<Command> {
+        self.claims.iter().filter_map(OwnClaim::retain).collect()
+    }
+
+    /// With `waits`, the last command ends only when the claims are gone.
+    pub(crate) fn delete_claims(&self, waits: bool) -> Vec<Command> {
+        if self.claims.is_empty() {
+            return Vec::new();
+        }
+        let delete = self.add_claims(Command::kubectl("delete").namespace(&self.namespace));
+        let delete =
+            if waits { delete.flag("--timeout", WAIT_MAX) } else { delete.args(["--wait=false"]) };
+        [self.last_guards(), vec![delete]].concat()
+    }
+
+    /// Makes the claims operands of a command.
+    pub(crate) fn add_claims(&self, command: Command) -> Command {
+        let claims = self.claims().map(|claim| format!("pvc/{}", claim.name));
+        command.operands(claims).permitted_by(self)
+    }
+}
+
+impl OwnClaim {
+    /// A tenant can write the name of any volume into a claim, so the volume has to point back.
+    pub(crate) fn of(view: &View<'_>, claim: &ClaimInfo) -> Result<Self, Blocker> {
+        let name = claim.key.name.clone();
+        let volume = view.volumes().shown().volume(&claim.volume);
+        match volume {
+            None if !claim.lost => return Err(Blocker::UnknownClaim(name)),
+            Some(volume) if !volume.is_for(claim) => {
+                return Err(Blocker::ForeignVolume { claim: name, volume: volume.name.clone() });
+            }
+            Some(volume) if let Some(tool) = volume.gitops.filter(|_| !volume.is_retained) => {
+                let object = format!("PersistentVolume {}", volume.name);
+                return Err(Blocker::Reverted { tool, object });
+            }
+            _ => {}
+        }
+        let has_volume = volume.is_some();
+        Ok(Self { key: claim.key.clone(), volume: claim.volume.clone(), has_volume })
+    }
+
+    /// Fails if the claim has another volume.
+    pub(crate) fn guard(&self) -> Command {
+        let wait = Command::kubectl("wait").namespace(&self.key.namespace);
+        wait.object("pvc", &self.key.name).expect(".spec.volumeName", &self.volume)
+    }
+
+    /// Keeps the volume when the claim is deleted. Fails if another namespace has it by then.
+    pub(crate) fn retain(&self) -> Option<Command> {
+        let patch = json!([
+            {"op": "test", "path": "/spec/claimRef/namespace", "value": self.key.namespace},
+            {"op": "add", "path": format!("/spec/{POLICY}"), "value": "Retain"},
+        ]);
+        let command = Command::kubectl("patch").object("pv", &self.volume).permitted_by(self);
+        self.has_volume.then(|| command.flag("--type", "json").flag("--patch", patch))
+    }
+}
+
+/// The database serves without the member, has a leader, and is not paused.
+fn others_can_give_data(
+    view: &View<'_>,
+    domains: &FailureDomains,
+    pod: &PodInfo,
+    groups: &[GroupStanding<'_>],
+) -> Result<(), Blocker> {
+    let name = || pod.key.name.clone();
+    let known = view.snapshot().groups();
+    let Some(first) = groups.first() else { return Err(Blocker::Guess(name())) };
+    groups.iter().try_for_each(|group| data_is_spare(view, group, pod, &BTreeSet::new()))?;
+
+    if let Some(cause) = known.failure_of_asking(&first.key) {
+        return Err(Blocker::Unanswered { pod: name(), cause: cause.clone() });
+    }
+    let mut voters = groups.iter().flat_map(|group| group.pods.voters());
+    if is_operator_paused(view, pod, groups)
+        || voters.any(|member| known.has_answered_paused(&member.pod.key))
+    {
+        return Err(Blocker::Paused(name()));
+    }
+    let needs_primary = groups.iter().any(|group| must_show_primary(pod, group));
+    if needs_primary && !has_other_primary(view, domains, pod, groups) {
+        return Err(Blocker::NoPrimary(name()));
+    }
+    Ok(())
+}
+
+/// A majority elects its leader by itself, and some databases have none. If the members have labels
+/// for their roles, these have to show one in any case.
+fn must_show_primary(pod: &PodInfo, group: &GroupStanding<'_>) -> bool {
+    let has_label = |key| group.pods.voters().any(|member| member.pod.labels.contains_key(key));
+    (group.definition.rule == Rule::Promotion && restart_of(pod, group) != Restart::Harmless)
+        || group.definition.role.as_ref().is_some_and(|role| has_label(&role.key))
+}
+
+/// Whether another member is ready, and is the primary: by a live source, or because it always is.
+fn has_other_primary(
+    view: &View<'_>,
+    domains: &FailureDomains,
+    pod: &PodInfo,
+    groups: &[GroupStanding<'_>],
+) -> bool {
+    let works = |member: &Member| {
+        member.pod.uid != pod.uid && Health::of(view, &member.pod, member.node).is_ready()
+    };
+    let is_fixed = |group: &&GroupStanding<'_>| {
+        group.definition.terms.applies == Applies::WithoutFailover
+            && !group.definition.rule_is_guess
+    };
+    groups.iter().any(|group| {
+        let database = database_of(view, domains, &group.key.namespace, &group.key.cluster);
+        let live = group.pods.voters().filter(|member| member.membership.primary == Primary::Live);
+        let fixed = database.iter().filter(is_fixed).flat_map(|group| group.pods.voters());
+        live.chain(fixed).any(works)
+    })
+}
+
+/// The commands that fail unless the primaries still have their labels.
+fn role_guards(groups: &[GroupStanding<'_>]) -> Vec<Command> {
+    let guards = groups.iter().filter_map(|group| {
+        let key = &group.definition.role.as_ref()?.key;
+        let mut voters = group.pods.voters();
+        let primary = &voters.find(|member| member.membership.primary == Primary::Live)?.pod;
+        let path = format!(".metadata.labels.{}", key.replace('.', "\\."));
+        Some(Command::about_pod(&primary.key).expect(&path, primary.labels.get(key)?))
+    });
+    guards.collect()
+}
+
+fn has_no_other_user(view: &View<'_>, pod: &PodInfo, claim: &ClaimInfo) -> Result<(), Blocker> {
+    let snapshot = view.snapshot();
+    // The counter spares most members a look at all pods.
+    let own = u32::from(snapshot.pod(&pod.uid).is_some());
+    let placed = (view.volumes().shown().users(&claim.key) > own).then(|| snapshot.pods());
+    let placed = placed.into_iter().flatten().map(|(other, _)| other);
+    let user = placed.chain(view.waiting(pod)).find(|other| {
+        other.key.namespace == pod.key.namespace
+            && other.key.name != pod.key.name
+            && !other.terminal
+            && other.named_claims().any(|name| *name == claim.key.name)
+    });
+    user.map_or(Ok(()), |other| {
+        Err(Blocker::SharedClaim { claim: claim.key.name.clone(), pod: other.key.name.clone() })
+    })
+}
