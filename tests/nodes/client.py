@@ -30,6 +30,10 @@ class Client:
     def has_written_since(self, moment: float) -> bool:
         return any(sent > moment for sent in list(self._acknowledged.values()))
 
+    def has_kept_first_write(self) -> bool:
+        stored = wait_until(f"{self.database.name} returns its keys", self._read)
+        return next(iter(self._acknowledged)) in stored
+
     def finish(self) -> tuple[float, int]:
         """Waits for one more write. Returns the longest pause and the number of lost writes."""
         name, now = self.database.name, time.monotonic()

@@ -12,10 +12,11 @@ MILLICORES = 2000
 SWITCH = Path(__file__).parent / "cluster/switch.sh"
 
 
-def start(*names: str, volumes_in_zone: int = 12) -> None:
+def start(*names: str, volumes_in_zone: int = 12, volumes_on_node: int = 4) -> None:
     """Adds nodes, with free volumes of all classes."""
     on(*names)
-    kube.apply(manifest("v1", "Namespace", kube.NAMESPACE), *_storage(names, volumes_in_zone))
+    storage = _storage(names, volumes_in_zone, volumes_on_node)
+    kube.apply(manifest("v1", "Namespace", kube.NAMESPACE), *storage)
 
     accounts = f"/api/v1/namespaces/{kube.NAMESPACE}/serviceaccounts"
     wait_until("the namespace takes pods", lambda: kube.get(accounts)["items"])
@@ -98,10 +99,10 @@ def _is_ready(node: Json) -> bool:
     return kube.has_condition(node, "Ready") and not taints & {"not-ready", "unreachable"}
 
 
-def _storage(names: tuple[str, ...], volumes_in_zone: int) -> Iterator[Json]:
+def _storage(names: tuple[str, ...], volumes_in_zone: int, volumes_on_node: int) -> Iterator[Json]:
     """A volume of the class node, zone or region is a folder that all nodes of its domain mount."""
     classes = [
-        ("node", HOST, set(names), 4),
+        ("node", HOST, set(names), volumes_on_node),
         ("zone", ZONE, {name[0] for name in names}, volumes_in_zone),
         ("region", "topology.kubernetes.io/region", {"test"}, 12),
     ]

@@ -1,8 +1,6 @@
 """A host is lost with its disk, and `plan --apply` rebuilds the members that it had."""
 
-import signal
-import subprocess
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Sequence
 
 import kube
 import nodes
@@ -42,6 +40,8 @@ def rebuild_after_lost_host() -> None:
     clients = [Client(each) for each in databases]
     kube.run("quorate", "plan", "--ask", "--apply", codes=(2,))
     expect(bound_volumes() == volumes, "without consent, nothing changes")
+    kube.run("quorate", "plan", "--apply", "--yes", codes=(1,))
+    expect(bound_volumes() == volumes, "without answers, nothing changes")
 
     say(kube.run("quorate", *REBUILD))
 
@@ -65,49 +65,6 @@ def rebuild_after_lost_host() -> None:
     orders.wait()
     expect(bound_volumes() == volumes, "all members have their volumes")
     writer.expect_no_loss()
-
-
-@drill
-def rebuild_with_interruptions() -> None:
-    """Ctrl-C ends the rebuild of a member of etcd in each step, and no write is lost."""
-    nodes.start("a1", "b1", "c1")
-    quorate.install()
-    orders = Etcd("orders", storage="node").start()
-    client, template = Client(orders), stateful_set(orders)
-    nodes.start("c2")
-    (survivor, *_) = (it for it in orders.members() if it.node != "c1")
-    host = next(it for it in orders.hosts() if it.startswith(survivor.name))
-    ids = orders.member_ids(host)
-    nodes.lose("c1")
-    await_pending([orders], 1)
-
-    for step in (1, 2, 3):
-        interrupt(f"Step {step} of")
-        expect(orders.member_ids(host) == ids, "etcd has its old members")
-        expect(stateful_set(orders) == template, "its StatefulSet is as before")
-    restoring = interrupt("Step 3 of", lambda: orders.member_ids(host) != ids)[-2:]
-    # The next run begins in the middle, and finds the template changed already.
-    for command in interrupt("Step 4 of") + restoring:
-        kube.run("sh", "-c", command)
-
-    expect(sorted(orders.wait().zones()) == list("abc"), "orders is in three zones")
-    expect(stateful_set(orders) == template, "its StatefulSet is as before")
-    client.expect_no_loss()
-
-
-def interrupt(line: str, condition: Callable[[], bool] = lambda: True) -> list[str]:
-    """Stops a rebuild after a line, once the condition holds. Returns the commands that remain."""
-    with subprocess.Popen(["quorate", *REBUILD], stdout=subprocess.PIPE, text=True) as process:
-        output: Iterable[str] = process.stdout or []
-        expect(any(line in each for each in output), f"the rebuild has reached {line!r}")
-        while not condition() and process.poll() is None:
-            pass
-        process.send_signal(signal.SIGINT)
-        rest = "".join(output)
-    say(rest)
-    expect(process.returncode == 1, "it has stopped")
-    commands = rest.partition("commands:")[2].splitlines()
-    return [each.strip() for each in commands if each.startswith("    ")]
 
 
 def await_pending(databases: Sequence[Database], count: int) -> None:

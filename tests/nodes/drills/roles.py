@@ -1,6 +1,8 @@
 """Roles change while no pod moves. Quorate asks the databases for them, and changes them back."""
 
+import subprocess
 from collections import Counter
+from functools import partial
 
 import kube
 import nodes
@@ -42,19 +44,21 @@ def roles_before_outages() -> None:
 
 @drill
 def roles_of_redis_cluster() -> None:
-    """`plan --ask --apply` makes drifted Redis Clusters safe, with no restart and no lost write."""
+    """`plan --ask` makes drifted Redis Clusters safe, with no restart and no lost write."""
     clusters = drifted_clusters()
     clients = [Client(cluster) for cluster in clusters]
     history = History()
     at_risk = {name for zone in "abc" for name in quorate.would_stop(zone, "--ask")[0]}
     expect(at_risk == {"failed-over", "two-over", "paired"}, "three clusters are at risk")
-    kube.run("quorate", "plan", "--ask", "--apply", codes=(2,))
-    expect(not quorate.moves("Succeeded"), "without consent to new pairs, nothing changes")
 
-    say(kube.run("quorate", "plan", "--ask", "--apply", "--yes"))
-
+    say(kube.run("quorate", "plan", "--ask", "--apply", "--yes", codes=(1,)))
     kinds = {move["spec"]["kind"] for move in quorate.moves("Succeeded")}
-    expect(kinds == {"switchover", "swap"}, "the Moves have their kinds")
+    expect(kinds == {"switchover"}, "only a person makes a swap")
+    for move in quorate.ask("plan", "--ask")["moves"]:
+        for step in move["steps"]:
+            wait_until(step["text"], partial(succeeds, " && ".join(step["hints"])))
+    wait_until("the members agree", lambda: not quorate.would_stop("a", "--ask")[1])
+
     expect(not any(history.removed(cluster.name) for cluster in clusters), "no pod has restarted")
     for client in clients:
         client.expect_no_harm()
@@ -105,6 +109,40 @@ def roles_of_patroni() -> None:
         client.expect_no_loss()
 
 
+@drill
+def swap_with_crash() -> None:
+    """A master crashes during the printed swap, and returns. Its shard keeps its keys."""
+    nodes.start("a1", "b1", "c1")
+    quorate.install()
+    paired = RedisCluster("paired").start()
+    pair_within_zones(paired)
+    client = Client(paired.wait())
+    moves = wait_until("there is a plan", lambda: quorate.ask("plan", "--ask")["moves"])
+    exchange, end = (" && ".join(step["hints"]) for step in moves[0]["steps"])
+    (master,) = (pod for pod in paired.members()[:3] if pod.node == moves[0]["from"])
+
+    kube.run("sh", "-c", exchange)
+    nodes.off(master.node)
+    expect(stopped([client], OUTAGE_SECONDS / 2), "no replica takes over with another shard")
+    nodes.on(master.node)
+    wait_until("the cluster replicates", paired.reconnect, seconds=240)
+
+    wait_until("the replicas have copied", partial(succeeds, end), seconds=240)
+    client.finish()
+    expect(client.has_kept_first_write(), "all shards have their data")
+
+
+def succeeds(commands: str) -> bool:
+    return subprocess.run(["sh", "-c", commands], capture_output=True).returncode == 0
+
+
+def pair_within_zones(cluster: RedisCluster) -> None:
+    zones, hosts = cluster.zones(), cluster.hosts()
+    for zone, replica in zip(zones[3:], hosts[3:], strict=True):
+        master = redis.call(hosts[zones.index(zone)], "CLUSTER MYID")
+        redis.call(replica, f"CLUSTER REPLICATE {master}")
+
+
 def restart_hung_members() -> None:
     """On a busy machine, Patroni 3.0 sometimes hangs when it starts."""
 
@@ -140,10 +178,7 @@ def drifted_clusters() -> list[RedisCluster]:
     _, once, twice, paired = clusters
     for host in once.hosts()[3:4] + twice.hosts()[3:5]:
         redis.promote(host)
-    zones, hosts = paired.zones(), paired.hosts()
-    for zone, replica in zip(zones[3:], hosts[3:], strict=True):
-        master = redis.call(hosts[zones.index(zone)], "CLUSTER MYID")
-        redis.call(replica, f"CLUSTER REPLICATE {master}")
+    pair_within_zones(paired)
     for cluster in clusters:
         cluster.wait()
     wait_until("the members agree", lambda: "disagree" not in str(quorate.ask("audit", "--ask")))
