@@ -28,6 +28,13 @@ fn read(all: &[Said<'_>], _pending: &[&str]) -> Result<Vec<Role>, String> {
         }
     };
 
+    // The operator promotes the most advanced replica, however old its data is. Nor can such a
+    // replica confirm the writes that the rule may count on.
+    let is_cut_off = |said: &&Said<'_>| said.field("streams").is_some_and(|value| value != "true");
+    if let Some(said) = all.iter().find(is_cut_off) {
+        return Err(format!("{} does not stream from the primary {}", said.pod, primary.pod));
+    }
+
     let replicas = caught_up(primary);
     let roles = all.iter().map(|said| {
         let is_primary = said.pod == primary.pod;

@@ -40,11 +40,19 @@ password=${password:-${ETCD_ROOT_PASSWORD:-}}
 [ -z "$password" ] || export ETCDCTL_USER="${ETCDCTL_USER:-root:$password}"
 "#;
 
-/// A login is slow, and most versions list their members without one.
+/// A login is slow, and most versions answer without one. The status has the alarms. A learner
+/// refuses to list the members, so it answers only with its status.
 const SCRIPT: &str = r#"
-(unset ETCDCTL_USER ETCDCTL_PASSWORD; $limit etcdctl member list --write-out=json 2>/dev/null) ||
-  $limit etcdctl member list --write-out=json 2>/dev/null ||
+ask() {
+  answer=$(unset ETCDCTL_USER ETCDCTL_PASSWORD; $limit etcdctl "$@" --write-out=json 2>/dev/null) ||
+    answer=$($limit etcdctl "$@" --write-out=json) || return
+  printf '%s\n' "$answer"
+}
+if ask member list 2>/dev/null; then
+  ask endpoint status 2>/dev/null || true
+else
   $limit etcdctl endpoint status --write-out=json || failed
+fi
 "#;
 
 /// `member add` takes its time limit only from the flag, which must not shadow a variable.
@@ -74,16 +82,25 @@ pub(crate) struct Vacancy {
     pub peer_url: String,
 }
 
-/// A learner refuses to list the members, so it answers with its own status.
+/// What one member has printed. Older dumps have a list or a status, and not both.
+struct Output {
+    header: Header,
+    members: Option<Vec<Member>>,
+    /// Its alarms, and whether it lacks a leader. Each of these stops writes.
+    errors: Vec<String>,
+}
+
 #[derive(Deserialize)]
 #[serde(untagged)]
-enum Output {
+enum Document {
     List { header: Header, members: Vec<Member> },
     Status([Endpoint; 1]),
 }
 
 #[derive(Deserialize)]
 struct Header {
+    #[serde(default)]
+    cluster_id: u64,
     /// The member that answers.
     member_id: u64,
 }
@@ -109,25 +126,54 @@ struct Endpoint {
 #[derive(Deserialize)]
 struct Status {
     header: Header,
+    #[serde(default)]
+    errors: Vec<String>,
 }
 
 impl Output {
-    fn id(&self) -> u64 {
-        match self {
-            Self::List { header, .. } => header.member_id,
-            Self::Status([endpoint]) => endpoint.status.header.member_id,
+    fn parse(said: &Said<'_>) -> Option<Self> {
+        let documents = serde_json::Deserializer::from_str(said.text).into_iter();
+        let mut first_header = None;
+        let mut list = None;
+        let mut errors = Vec::new();
+        for document in documents {
+            match document.ok()? {
+                Document::List { header, members } => {
+                    first_header.get_or_insert(header);
+                    list = Some(members);
+                }
+                Document::Status([Endpoint { status }]) => {
+                    first_header.get_or_insert(status.header);
+                    errors.extend(status.errors);
+                }
+            }
         }
+        Some(Self { header: first_header?, members: list, errors })
     }
 
     fn members(&self) -> Option<BTreeMap<u64, &Member>> {
-        let Self::List { members, .. } = self else { return None };
-        Some(members.iter().map(|member| (member.id, member)).collect())
+        Some(self.members.as_ref()?.iter().map(|member| (member.id, member)).collect())
     }
 }
 
+/// Fails if a member reports an error, or belongs to another cluster than the others.
+fn check(all: &[Said<'_>], outputs: &[Output]) -> Result<(), String> {
+    for (said, output) in all.iter().zip(outputs) {
+        if let Some(error) = output.errors.first() {
+            return Err(format!("{} reports an error: {}", said.pod, quoted(error)));
+        }
+    }
+    let ids = outputs.iter().map(|output| output.header.cluster_id);
+    agreed(all, ids.collect())
+        .map(drop)
+        .map_err(|cause| format!("{cause} on the id of the cluster"))
+}
+
 fn read(all: &[Said<'_>], pending: &[&str]) -> Result<Vec<Role>, String> {
-    let outputs: Vec<Output> = each(all, |said| serde_json::from_str(said.text).ok())?;
-    let lists = all.iter().zip(&outputs).filter_map(|(said, it)| Some((*said, it.members()?)));
+    let outputs = each(all, Output::parse)?;
+    check(all, &outputs)?;
+    let lists =
+        all.iter().zip(&outputs).filter_map(|(said, output)| Some((*said, output.members()?)));
     let (listing, lists): (Vec<_>, Vec<_>) = lists.unzip();
     let mut others = agreed(&listing, lists)?;
 
@@ -135,7 +181,14 @@ fn read(all: &[Said<'_>], pending: &[&str]) -> Result<Vec<Role>, String> {
     let amendment = Amendment::new(Counting::ByRule, format!("{voters} of its members vote"));
     let answered = all.iter().zip(&outputs).map(|(said, output)| {
         let unlisted = || format!("{} has not answered as a member of its own", said.pod);
-        Ok((said.pod, others.remove(&output.id()).ok_or_else(unlisted)?))
+        let member = others.remove(&output.header.member_id).ok_or_else(unlisted)?;
+        if !member.is_learner && output.members.is_none() {
+            return Err(format!("{} votes, but cannot list the members", said.pod));
+        }
+        if !member.is_learner && member.name.is_empty() {
+            return Err(format!("{} votes, but has not joined the others yet", said.pod));
+        }
+        Ok((said.pod, member))
     });
     let answered = answered.collect::<Result<Vec<_>, String>>()?;
     let role = |votes, vacancy| {
