@@ -1,8 +1,12 @@
 //! The roles that databases have reported. Each engine has a file with its questions and their
 //! parsers. A database has roles only if all its members with a node have answered, and agree.
+//!
+//! A check mark needs answers which show that a failover would work. So the parsers list the flags,
+//! states and roles that are harmless. Any other rules the member out, or makes the roles unknown.
 
 mod cloudnative_pg;
 mod etcd;
+mod failover;
 mod patroni;
 mod redis;
 mod seat;
@@ -17,9 +21,9 @@ pub(crate) use self::patroni::PATRONI;
 pub(crate) use self::redis::REDIS_CLUSTER;
 pub(super) use self::redis::{REDIS_REPLICATION, SENTINEL};
 pub(crate) use self::seat::{Client, Control, Seat};
+use super::Restart;
 use super::need::Need;
 use super::terms::{Counting, Fact};
-use super::{Restart, Rule};
 use crate::api::answer::{Answer, Reply};
 use crate::model::{PodKey, Str, plain};
 
@@ -160,18 +164,29 @@ impl Roles {
         }
 
         let mut roles = Self::default();
-        for ((database, name), answers) in asked {
-            let Some(question) = QUESTIONS.iter().find(|it| it.name == name) else { continue };
-            let mut answers: Vec<&Answer> = answers.into_values().collect();
+        for ((database, name), answers) in &asked {
+            let Some(question) = QUESTIONS.iter().find(|known| known.name == *name) else {
+                continue;
+            };
+            let mut answers: Vec<&Answer> = answers.values().copied().collect();
             answers.sort_by_key(|answer| matches!(answer.reply, Reply::Pending {}));
-            match question.roles(&answers) {
+            let found = question.roles(&answers).and_then(|found| {
+                let servers = asked.get(&(database.clone(), REDIS_REPLICATION.name));
+                if let Some(servers) = servers.filter(|_| *name == SENTINEL.name) {
+                    redis::watch_these_servers(&outputs(&answers), &outputs(servers.values()))?;
+                }
+                Ok(found)
+            });
+            match found {
                 Ok(found) => {
                     for (answer, role) in answers.iter().zip(found) {
                         let pod = PodKey::new(answer.namespace.clone(), answer.pod.clone());
                         roles.of_pod.entry(pod).or_default().push(role);
                     }
                 }
-                Err(cause) => _ = roles.failures.entry(database).or_insert(plain(&cause).into()),
+                Err(cause) => {
+                    roles.failures.entry(database.clone()).or_insert(plain(&cause).into());
+                }
             }
         }
         roles
@@ -219,7 +234,7 @@ impl Amendment {
     }
 }
 
-impl Said<'_> {
+impl<'a> Said<'a> {
     /// The cause if the text is not the answer to the question. Clients print refusals too.
     fn unexpected(&self) -> String {
         match self.text.lines().find(|line| !line.trim().is_empty()) {
@@ -229,9 +244,18 @@ impl Said<'_> {
     }
 
     /// The value of a line `key:value`.
-    fn field(&self, key: &str) -> Option<&str> {
+    fn field(&self, key: &str) -> Option<&'a str> {
         self.text.lines().find_map(|line| Some(line.strip_prefix(key)?.strip_prefix(':')?.trim()))
     }
+}
+
+/// What the pods have printed whose clients have succeeded.
+fn outputs<'a>(answers: impl IntoIterator<Item = &'a &'a Answer>) -> Vec<Said<'a>> {
+    let said = answers.into_iter().filter_map(|answer| match &answer.reply {
+        Reply::Output(text) => Some(Said { pod: &answer.pod, text }),
+        Reply::Error(_) | Reply::Pending {} => None,
+    });
+    said.collect()
 }
 
 /// Fails if a pod is pending.
@@ -252,18 +276,6 @@ fn agreed<T: PartialEq>(all: &[Said<'_>], views: Vec<T>) -> Result<T, String> {
         Some((other, _)) => Err(format!("{} and {} disagree", first.pod, other.pod)),
         None => Ok(view),
     }
-}
-
-/// The requirement that the primary or a replica that can be promoted is left.
-fn failover(primary: &str, replicas: &[&str]) -> Need {
-    let why = "Writes need the primary, or a replica that can be promoted.";
-    let text = match replicas {
-        [] => format!("{primary} is the primary, and no replica can take over"),
-        _ => format!("{primary} is the primary, and {} can take over", replicas.join(" or ")),
-    };
-    let mut need = Need::further("failover", Rule::Promotion, why).with(Fact::read(text, ""));
-    need.terms.subset = u32::try_from(replicas.len() + 1).ok();
-    need
 }
 
 fn quoted(text: &str) -> String {

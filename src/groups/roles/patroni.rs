@@ -1,14 +1,16 @@
 //! Asks Patroni for its leader, its standbys and its replication mode.
 
+mod member;
+mod settings;
+
 use std::collections::BTreeMap;
 
-use serde::Deserialize;
-use serde_json::Value;
-
+use self::member::Member;
+use self::settings::{Mode, Settings};
+use super::failover::{Replica, any_can_take_over, confirmation, failover};
 use super::seat::{Client, Control};
-use super::{Amendment, Question, Role, Said, Seat, agreed, each, failover};
+use super::{Question, Role, Said, Seat, agreed, each, quoted};
 use crate::groups::engines::ASYNCHRONOUS;
-use crate::groups::terms::Counting;
 
 /// patronictl gets the configuration of the running Patroni. That configuration has passwords, and
 /// errors can quote it, so they stay in the pod.
@@ -29,6 +31,7 @@ configuration=$($limit patronictl show-config 2>/dev/null) || fail show-config
 while IFS= read -r line; do
   case ${line%%:*} in
   pause | synchronous_mode | synchronous_mode_strict | synchronous_node_count) echo "$line" ;;
+  check_timeline | maximum_lag_on_failover) echo "$line" ;;
   esac
 done <<END
 $configuration
@@ -39,7 +42,8 @@ $limit patronictl list --format json 2>/dev/null || fail list
 
 /// Patroni's own figure for the lag is rounded to megabytes and seconds old, and an older Patroni
 /// shows a replica without a connection as running. So the primary names the replicas that replay
-/// within a second what it has written. If psql fails, none is known to have caught up.
+/// within a second what it has written, and those that at least receive it. If psql fails, none is
+/// known to have caught up.
 pub(super) const REPLICATION: &str = r#"
 export PGPASSWORD="${PATRONI_SUPERUSER_PASSWORD:-${PGPASSWORD_SUPERUSER:-${PGPASSWORD:-}}}"
 $limit psql -XAtqw -v ON_ERROR_STOP=1 -d postgres 2>/dev/null \
@@ -47,10 +51,13 @@ $limit psql -XAtqw -v ON_ERROR_STOP=1 -d postgres 2>/dev/null \
 select 'primary:' || (not pg_is_in_recovery());
 select 'streams:' || (not pg_is_in_recovery()
   or exists (select from pg_stat_wal_receiver where status = 'streaming'));
-select pg_current_wal_flush_lsn() as written \gset
+select case when pg_is_in_recovery() then pg_last_wal_replay_lsn()
+  else pg_current_wal_flush_lsn() end as written \gset
 select pg_sleep(1);
 select 'caught-up:' || application_name from pg_stat_replication
-  where state = 'streaming' and replay_lsn >= :'written';
+  where state = 'streaming' and replay_lsn >= :'written' and not pg_is_in_recovery();
+select 'received:' || application_name from pg_stat_replication
+  where state = 'streaming' and flush_lsn >= :'written';
 END
 "#;
 
@@ -75,150 +82,199 @@ pub(crate) const PATRONI: Question = Question {
     read,
 };
 
-/// An entry of `patronictl list`.
-#[derive(Deserialize)]
-#[serde(rename_all = "PascalCase")]
-struct Member {
-    member: String,
-    role: String,
-    #[serde(default)]
-    state: String,
-    #[serde(default)]
-    tags: Value,
+/// The answers of all pods, which agree on the settings and the roles.
+struct Cluster<'a> {
+    all: &'a [Said<'a>],
+    /// The entries of all lists. States and lags change while the pods answer, so the worst counts.
+    entries: &'a [Member],
+    settings: Settings,
+    leader: &'a Said<'a>,
+    leader_entry: &'a Member,
 }
 
-#[derive(Clone, Copy, PartialEq)]
-enum Mode {
-    Asynchronous,
-    /// Only the standbys that Patroni has chosen can be promoted.
-    Synchronous,
-    /// Any standby confirms writes.
-    Quorum,
-}
+impl<'a> Cluster<'a> {
+    fn of(all: &'a [Said<'a>], entries: &'a [Member], settings: Settings) -> Result<Self, String> {
+        let is_listed = |said: &Said<'_>| entries.iter().any(|entry| entry.name == said.pod);
+        if let Some(said) = all.iter().find(|said| !is_listed(said)) {
+            return Err(format!("Patroni has no member {}", said.pod));
+        }
+        if let Some(Member { name, role, .. }) =
+            entries.iter().find(|entry| !entry.has_known_role())
+        {
+            return Err(format!("{} has the unknown role {}", quoted(name), quoted(role)));
+        }
 
-#[derive(Clone, Copy, PartialEq)]
-enum Standing {
-    Leader,
-    /// It can be promoted.
-    Candidate,
-    Other,
-}
+        let no_leader = "none of its pods is the leader";
+        let mut leaders = entries.iter().filter(|entry| entry.is_leader());
+        let leader_entry = leaders.clone().next().ok_or(no_leader)?;
+        if leaders.clone().any(|other| other.group != leader_entry.group) {
+            return Err("it has several groups of Citus, each with its own leader".to_owned());
+        }
+        if leaders.clone().any(|other| other.name != leader_entry.name) {
+            return Err("Patroni has several leaders".to_owned());
+        }
+        let leader = all.iter().find(|said| said.pod == leader_entry.name).ok_or(no_leader)?;
+        if let Some(Member { state, .. }) = leaders.find(|entry| !entry.is_running()) {
+            return Err(format!("the leader {} is in the state {}", leader.pod, quoted(state)));
+        }
 
-#[derive(PartialEq)]
-struct View {
-    mode: Mode,
-    is_strict: bool,
-    is_paused: bool,
-    standbys: u32,
-    members: BTreeMap<String, Standing>,
-}
+        let is_standby = leader_entry.is_standby_leader();
+        for said in all {
+            let expected = if said.pod == leader.pod && !is_standby { "true" } else { "false" };
+            if said.field("primary").is_some_and(|is_primary| is_primary != expected) {
+                return Err(format!("Patroni and PostgreSQL disagree on the role of {}", said.pod));
+            }
+        }
+        let settings = if is_standby { settings.of_standby_cluster() } else { settings };
+        Ok(Self { all, entries, settings, leader, leader_entry })
+    }
 
-impl View {
-    fn parse(said: &Said<'_>) -> Option<Self> {
-        let setting = |key| said.field(key).map(|it| it.trim_matches(['\'', '"']).to_lowercase());
-        let is_on = |key| setting(key).is_some_and(|it| ["true", "on", "yes", "1"].contains(&&*it));
-        let mode = match setting("synchronous_mode").as_deref() {
-            Some("quorum") => Mode::Quorum,
-            _ if is_on("synchronous_mode") => Mode::Synchronous,
-            _ => Mode::Asynchronous,
+    fn entries_of(&self, pod: &str) -> impl Iterator<Item = &Member> {
+        self.entries.iter().filter(move |entry| entry.name == pod)
+    }
+
+    fn replicas(&self) -> impl Iterator<Item = &Said<'a>> {
+        self.all.iter().filter(|said| said.pod != self.leader.pod)
+    }
+
+    /// Why a replica does not get the writes of the leader.
+    fn link_obstacle(&self, said: &Said<'_>) -> Option<String> {
+        if let Some(entry) = self.entries_of(said.pod).find(|entry| !entry.is_running()) {
+            return Some(format!("is in the state \"{}\"", quoted(&entry.state)));
+        }
+        // Patroni shows a server that hangs as running. Where pg_isready does not even reach the
+        // leader, it shows nothing.
+        if said.field("accepts").is_none() && self.leader.field("accepts").is_some() {
+            return Some("accepts no connections".to_owned());
+        }
+        // It shows the same for a standby that has diverged, and cannot follow the leader.
+        let is_cut_off = match said.field("streams") {
+            Some(streams) => streams != "true",
+            // Without psql, the only sign is that a newer Patroni calls other members streaming.
+            None => {
+                self.entries.iter().any(|entry| entry.state == "streaming")
+                    && self.entries_of(said.pod).any(|entry| entry.state != "streaming")
+            }
         };
+        is_cut_off.then(|| "does not stream from the leader".to_owned())
+    }
 
-        let list = said.text.lines().find(|line| line.starts_with('['))?;
-        let members = serde_json::from_str::<Vec<Member>>(list).ok()?.into_iter().map(|member| {
-            // In maintenance mode, Patroni promotes nobody.
-            let standing = match &*member.role {
-                "Leader" | "Standby Leader" => Standing::Leader,
-                _ if !is_on("pause") && member.is_candidate(mode) => Standing::Candidate,
-                _ => Standing::Other,
-            };
-            (member.member, standing)
+    /// Why Patroni would find the data of a replica too old.
+    fn position_obstacle(&self, entry: &Member) -> Option<String> {
+        let Settings { checks_timeline, lag_bytes_max, .. } = self.settings;
+        if lag_bytes_max < 0 {
+            return Some("is ruled out by a negative maximum_lag_on_failover".to_owned());
+        }
+        // Patroni's figures are seconds old, so a busy replica seems to lag. The leader knows best.
+        let keeps_up = ["caught-up:", "received:"]
+            .into_iter()
+            .any(|prefix| named(self.leader, prefix).contains(&entry.name.as_str()));
+        let is_on_other_timeline = match (entry.timeline(), self.leader_entry.timeline()) {
+            (Some(own), Some(leaders)) => own != leaders && (checks_timeline || !keeps_up),
+            _ => checks_timeline,
+        };
+        if is_on_other_timeline {
+            return Some("is not on the timeline of the leader".to_owned());
+        }
+        if keeps_up { None } else { entry.lag_obstacle(lag_bytes_max) }
+    }
+
+    /// Why Patroni would not promote a replica.
+    fn obstacle(&self, said: &Said<'_>) -> Option<String> {
+        if self.settings.is_paused {
+            return Some("is not promoted while Patroni is paused".to_owned());
+        }
+        let of_entry = |entry: &Member| {
+            let is_chosen = self.settings.mode == Mode::Asynchronous || entry.is_synchronous();
+            let not_chosen = || (!is_chosen).then(|| "is no synchronous standby".to_owned());
+            entry.tag_obstacle().or_else(|| self.position_obstacle(entry)).or_else(not_chosen)
+        };
+        self.link_obstacle(said).or_else(|| self.entries_of(said.pod).find_map(of_entry))
+    }
+
+    /// In quorum mode, a standby needs the votes of the others. One that is down, or that a tag
+    /// rules out, does not vote.
+    fn check_quorum(&self) -> Result<(), String> {
+        let voters = self.replicas().filter(|said| {
+            self.settings.mode == Mode::Quorum
+                && self.entries_of(said.pod).any(Member::is_synchronous)
         });
-        Some(Self {
-            mode,
-            is_strict: mode != Mode::Asynchronous && is_on("synchronous_mode_strict"),
-            is_paused: is_on("pause"),
-            standbys: setting("synchronous_node_count").map_or(Ok(1), |it| it.parse()).ok()?,
-            members: members.collect(),
-        })
+        for said in voters {
+            let tag = || self.entries_of(said.pod).find_map(Member::tag_obstacle);
+            if let Some(obstacle) = self.link_obstacle(said).or_else(tag) {
+                return Err(format!(
+                    "a failover may need the vote of {}, which {obstacle}",
+                    said.pod
+                ));
+            }
+        }
+        Ok(())
     }
 
-    fn with(&self, wanted: Standing) -> Vec<&str> {
-        self.members.iter().filter(|it| *it.1 == wanted).map(|(name, _)| &**name).collect()
-    }
-
-    fn amendment(&self) -> Amendment {
-        let Self { mode, is_strict, standbys: count, .. } = *self;
-        let (counting, fact) = match mode {
-            Mode::Asynchronous => (Counting::ByRule, ASYNCHRONOUS.to_owned()),
-            Mode::Synchronous if is_strict => {
-                let fact = format!("a write waits for {count} of the replicas");
-                (Counting::AtLeast(count.saturating_add(1)), fact)
-            }
-            Mode::Synchronous => (Counting::ByRule, "replication is synchronous".to_owned()),
-            Mode::Quorum => {
-                let fact = format!("any {count} of the replicas confirm a write");
-                (Counting::Standbys { count, is_strict }, fact)
-            }
-        };
-        Amendment::new(counting, fact)
+    /// The leader, and the replicas that can confirm its writes.
+    fn confirming(&self) -> Vec<&'a str> {
+        let replicas = self.replicas().filter(|said| {
+            self.link_obstacle(said).is_none() && self.entries_of(said.pod).all(Member::may_confirm)
+        });
+        [self.leader].into_iter().chain(replicas).map(|said| said.pod).collect()
     }
 }
 
-impl Member {
-    fn is_candidate(&self, mode: Mode) -> bool {
-        let tag = |key: &str| self.tags[key].to_string().trim_matches('"').to_lowercase();
-        let is_excluded = !["null", "false"].contains(&&*tag("nofailover"))
-            || tag("failover_priority").parse::<i64>().is_ok_and(|priority| priority <= 0);
-        let is_chosen = ["Sync Standby", "Quorum Standby"].contains(&&*self.role);
-        ["running", "streaming"].contains(&&*self.state)
-            && !is_excluded
-            && (is_chosen || mode == Mode::Asynchronous)
-    }
-}
-
-/// The replicas that a primary names in its answer to [`REPLICATION`].
+/// The replicas that a primary names as caught up in its answer to [`REPLICATION`].
 pub(super) fn caught_up<'a>(primary: &Said<'a>) -> Vec<&'a str> {
-    primary.text.lines().filter_map(|line| line.strip_prefix("caught-up:")).collect()
+    named(primary, "caught-up:")
 }
 
-fn read(all: &[Said<'_>], _pending: &[&str]) -> Result<Vec<Role>, String> {
-    let view = agreed(all, each(all, View::parse)?)?;
-    if let Some(said) = all.iter().find(|said| !view.members.contains_key(said.pod)) {
-        return Err(format!("Patroni has no member {}", said.pod));
-    }
-    let is_pod = |name: &&str| all.iter().any(|said| said.pod == *name);
-    let leaders = view.with(Standing::Leader);
-    let leader = match leaders.as_slice() {
-        [only] if is_pod(only) => *only,
-        [_, _, ..] => return Err("Patroni has several leaders".to_owned()),
-        _ => return Err("none of its pods is the leader".to_owned()),
-    };
+fn named<'a>(primary: &Said<'a>, prefix: &str) -> Vec<&'a str> {
+    primary.text.lines().filter_map(|line| line.strip_prefix(prefix)).collect()
+}
 
-    let mut candidates = view.with(Standing::Candidate);
-    // Patroni shows a server that hangs as running. Where pg_isready does not even reach the
-    // leader, it shows nothing.
-    let accepts = |pod: &str| all.iter().any(|it| it.pod == pod && it.field("accepts").is_some());
-    candidates.retain(|pod| is_pod(pod) && (accepts(pod) || !accepts(leader)));
-    // It shows the same for a standby that has diverged, and cannot follow the leader.
-    let cut_off = all.iter().filter(|said| said.field("streams") == Some("false"));
-    candidates.retain(|pod| cut_off.clone().all(|said| said.pod != *pod));
-    let need = failover(leader, &candidates);
-    let caught_up = all.iter().find(|said| said.pod == leader).map(caught_up).unwrap_or_default();
+fn list(said: &Said<'_>) -> Option<Vec<Member>> {
+    serde_json::from_str(said.text.lines().find(|line| line.starts_with('['))?).ok()
+}
+
+fn read(all: &[Said<'_>], pending: &[&str]) -> Result<Vec<Role>, String> {
+    let lists = each(all, list)?;
+    let settings = agreed(all, all.iter().map(Settings::parse).collect::<Result<_, _>>()?)?;
+    let views = lists.iter().map(|list| {
+        let members = list.iter().map(|entry| (&entry.name, (&entry.cluster, entry.is_leader())));
+        members.collect::<BTreeMap<_, _>>()
+    });
+    agreed(all, views.collect())?;
+    let entries: Vec<Member> = lists.into_iter().flatten().collect();
+    let cluster = Cluster::of(all, &entries, settings)?;
+    let Cluster { settings, leader, .. } = cluster;
+
+    let replicas =
+        cluster.replicas().map(|said| Replica { pod: said.pod, obstacle: cluster.obstacle(said) });
+    let replicas: Vec<Replica<'_>> = replicas.collect();
+    // Plans need the roles to see a pause, and to rebuild a lost member. The requirement for a
+    // failover then shows that no replica can take over.
+    if !settings.is_paused {
+        cluster.check_quorum()?;
+        if pending.is_empty() {
+            any_can_take_over(&replicas)?;
+        }
+    }
+
+    let failover = failover(leader.pod, &replicas);
+    let confirming = cluster.confirming();
+    let writes = (settings.is_strict && confirming.len() < all.len())
+        .then(|| confirmation(confirming.len(), settings.standbys));
+    let caught_up = caught_up(leader);
     let roles = all.iter().map(|said| {
-        let is_primary = said.pod == leader;
-        let counts = is_primary || candidates.contains(&said.pod);
+        let is_primary = said.pod == leader.pod;
+        let may_lead = is_primary
+            || replicas.iter().any(|replica| replica.pod == said.pod && replica.can_take_over());
+        let mut needs = Vec::from_iter(may_lead.then(|| failover.clone()));
+        needs.extend(writes.clone().filter(|_| confirming.contains(&said.pod)));
+        let seat = Seat { control: &CONTROL, shard: 0, is_primary, may_lead, master_id: None };
         Role {
             is_primary,
-            is_paused: view.is_paused,
-            amendment: Some(view.amendment()),
-            needs: Vec::from_iter(counts.then(|| need.clone())),
-            seat: (is_primary || caught_up.contains(&said.pod)).then_some(Seat {
-                control: &CONTROL,
-                shard: 0,
-                is_primary,
-                may_lead: counts,
-                master_id: None,
-            }),
+            is_paused: settings.is_paused,
+            amendment: Some(settings.amendment()),
+            needs,
+            seat: (is_primary || caught_up.contains(&said.pod)).then_some(seat),
             ..Role::default()
         }
     });

@@ -1,0 +1,63 @@
+//! The requirements of a primary and its replicas, which several engines share.
+
+use crate::groups::Rule;
+use crate::groups::need::Need;
+use crate::groups::terms::{Counting, Fact};
+
+/// A cause names the obstacles of so many replicas.
+const NAMED_MAX: usize = 3;
+
+pub(super) struct Replica<'a> {
+    pub pod: &'a str,
+    /// Why it cannot be promoted, to be read after its name. None if it can.
+    pub obstacle: Option<String>,
+}
+
+impl Replica<'_> {
+    pub fn can_take_over(&self) -> bool {
+        self.obstacle.is_none()
+    }
+}
+
+/// The requirement that the primary or a replica that can be promoted is left.
+pub(super) fn failover(primary: &str, replicas: &[Replica<'_>]) -> Need {
+    let why = "Writes need the primary, or a replica that can be promoted.";
+    let candidates = replicas.iter().filter(|replica| replica.can_take_over());
+    let candidates: Vec<&str> = candidates.map(|replica| replica.pod).collect();
+    let text = match candidates.as_slice() {
+        [] => format!("{primary} is the primary, and no replica can take over"),
+        _ => format!("{primary} is the primary, and {} can take over", candidates.join(" or ")),
+    };
+    let mut need = Need::further("failover", Rule::Promotion, why).with(Fact::read(text, ""));
+    need.terms.subset = u32::try_from(candidates.len() + 1).ok();
+    need.terms.facts.extend(replicas.iter().filter_map(|Replica { pod, obstacle }| {
+        Some(Fact::read(format!("{pod} cannot take over: it {}", obstacle.as_ref()?), ""))
+    }));
+    need
+}
+
+/// Fails if there are replicas, and each has an obstacle. The other requirements of such a database
+/// count on a failover, so none of them may get a check mark.
+pub(super) fn any_can_take_over(replicas: &[Replica<'_>]) -> Result<(), String> {
+    if replicas.is_empty() || replicas.iter().any(Replica::can_take_over) {
+        return Ok(());
+    }
+    let causes = replicas.iter().take(NAMED_MAX);
+    let causes = causes
+        .filter_map(|Replica { pod, obstacle }| Some(format!("{pod} {}", obstacle.as_ref()?)));
+    Err(format!("no replica can take over: {}", causes.collect::<Vec<_>>().join("; ")))
+}
+
+/// The requirement that a primary and `count` replicas are left, of `size` members that can confirm
+/// a write.
+pub(super) fn confirmation(size: usize, count: u32) -> Need {
+    let why = "Writes need a primary, and the replicas that have to confirm them.";
+    let mut need = Need::further("writes", Rule::Promotion, why);
+    need.terms.subset = u32::try_from(size).ok();
+    with_confirming(need, count)
+}
+
+pub(super) fn with_confirming(mut need: Need, count: u32) -> Need {
+    need.terms.counting = Counting::AtLeast(count.saturating_add(1));
+    need.with(Fact::read(format!("a write needs {count} of the replicas"), ""))
+}
