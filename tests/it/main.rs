@@ -57,6 +57,7 @@ mod engines;
 mod evictions;
 #[cfg(feature = "kubernetes")]
 mod extension;
+mod failover_answers;
 mod faults;
 mod first_consumers;
 mod gitops;

@@ -1,5 +1,7 @@
 //! Tests of the parsers, with the answers in the corpus of their fuzz target.
 
+mod failovers;
+
 use super::*;
 
 const CLUSTER: &str = include_str!("../../../fuzz/corpus/answers/redis-cluster");
