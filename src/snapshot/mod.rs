@@ -337,14 +337,19 @@ impl Snapshot {
     pub fn set_waiting(&mut self, pod: &Arc<PodInfo>) {
         let siblings = self.waiting.entry(manager(pod)).or_default();
         siblings.insert(pod.uid.clone(), pod.clone());
-        self.waiting_by_uid.insert(pod.uid.clone(), pod.clone());
+        if let Some(old) = self.waiting_by_uid.insert(pod.uid.clone(), pod.clone()) {
+            self.volumes.count_pending(&old, false);
+        }
+        self.volumes.count_pending(pod, true);
         self.pod_groups.set_waiting(pod);
         self.groups.set_waiting(pod, &labels_of(&self.namespaces, &pod.key.namespace));
     }
 
     /// A pod does not wait any more.
     pub fn unset_waiting(&mut self, pod: &PodInfo) {
-        self.waiting_by_uid.remove(&pod.uid);
+        if let Some(old) = self.waiting_by_uid.remove(&pod.uid) {
+            self.volumes.count_pending(&old, false);
+        }
         self.groups.unset_waiting(&pod.uid);
         self.pod_groups.unset_waiting(pod);
         let manager = manager(pod);

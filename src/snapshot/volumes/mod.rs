@@ -8,6 +8,7 @@ mod decision;
 mod disks;
 mod headroom;
 mod known;
+mod pending;
 mod places;
 mod storage;
 #[cfg(test)]
@@ -71,6 +72,7 @@ pub struct Volumes {
     places: Places,
     disks: Disks,
     assumed: Assumed,
+    pending: pending::PendingClaims,
 }
 
 impl Volumes {
@@ -161,6 +163,7 @@ impl Volumes {
             take_out(&mut self.naming, &old.volume, &key);
         }
         self.resolve_claim(&key);
+        self.update_pending(&key);
         old
     }
 
@@ -169,6 +172,7 @@ impl Volumes {
         take_out(&mut self.naming, &old.volume, key);
         self.count_claim_size(&old, -1);
         self.resolve_claim(key);
+        self.update_pending(key);
         Some(old)
     }
 

@@ -118,7 +118,7 @@ impl SetPlugin for CopysetWidth {
 impl<'a> ScatterWidth<'a> {
     fn of_average_host(width: u32, pod: &PodInfo, view: &View<'a>) -> Self {
         let sizes = host_sizes(view);
-        let usable = eligible_nodes(pod, view);
+        let usable = eligible_nodes(pod, view).to_vec();
         let total = usable.iter().map(|node| sizes[node.index()]).fold(0, i64::saturating_add);
         if total <= 0 {
             return Self::Fixed(width);

@@ -113,7 +113,8 @@ impl<'a> PendingPods<'a> {
 /// Up to this many pending pods. If there are more, those with a local volume come first.
 fn first_waiting<'a>(pod: &'a PodInfo, count: usize, view: &'a View<'a>) -> Vec<&'a PodInfo> {
     let waiting = || view.waiting(pod).map(|other| &**other);
-    if waiting().nth(count).is_none() || !has_local_volumes(view) {
+    let has_volumes = view.volumes().shown().has_pending_volumes();
+    if !has_volumes || waiting().nth(count).is_none() || !has_local_volumes(view) {
         return waiting().take(count).collect();
     }
 

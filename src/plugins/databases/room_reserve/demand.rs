@@ -18,21 +18,29 @@ pub(super) struct Demand {
     pub large: Vec<Amounts>,
 }
 
+/// The sizes of the members on the `usable` nodes, and of the `unplaced` ones of the pod's
+/// database, each with their number.
+pub(super) fn sizes(
+    pod: &PodInfo,
+    unplaced: usize,
+    usable: &NodeSet,
+    view: &View<'_>,
+) -> Vec<(MemberSize, f32)> {
+    let placed = view.snapshot().groups().sizes_on(usable);
+    let placed = placed.map(|(size, count)| (size, count as f32));
+    placed.chain([(MemberSize::of(pod), unplaced as f32)]).collect()
+}
+
 impl Demand {
-    /// Counts the members on the `usable` nodes, and the `unplaced` ones of the pod's database.
     pub(super) fn of(
         pod: &PodInfo,
-        unplaced: usize,
+        sizes: &[(MemberSize, f32)],
         usable: &NodeSet,
         room: &FreeRoom,
         view: &View<'_>,
     ) -> Self {
-        let placed = view.snapshot().groups().sizes_on(usable);
-        let sizes: Vec<(Amounts, f32)> = placed
-            .map(|(size, count)| (size, count as f32))
-            .chain([(MemberSize::of(pod), unplaced as f32)])
-            .map(|(size, count)| (room.of_size(size), count))
-            .collect();
+        let sizes: Vec<(Amounts, f32)> =
+            sizes.iter().map(|(size, count)| (room.of_size(*size), *count)).collect();
 
         let members: f32 = sizes.iter().map(|(_, count)| count).sum();
         let typical = std::array::from_fn(|resource| {
@@ -49,6 +57,7 @@ fn largest(mut sizes: Vec<Amounts>, usable: &NodeSet, view: &View<'_>) -> Vec<Am
     if sizes.len() == 1 {
         return sizes;
     }
+    let usable = usable.to_vec();
     let totals = [ResourceId::CPU, ResourceId::MEMORY, ResourceId::EPHEMERAL_STORAGE].map(|id| {
         let offered = view.columns().allocatable(id);
         let total = usable.iter().map(|node| offered[node.index()]).fold(0, i64::saturating_add);

@@ -24,7 +24,12 @@ pub(super) struct FreeRoom {
 
 impl FreeRoom {
     /// The pod's volumes tell which attachments and which storage count.
-    pub(super) fn of(pod: &PodInfo, candidates: &[NodeIndex], view: &View<'_>) -> Self {
+    pub(super) fn of(
+        pod: &PodInfo,
+        candidates: &[NodeIndex],
+        sizes: &[(MemberSize, f32)],
+        view: &View<'_>,
+    ) -> Self {
         let columns = view.columns();
         let left = |offered: &[i64], taken: &[i64]| -> Vec<f32> {
             offered
@@ -33,9 +38,10 @@ impl FreeRoom {
                 .map(|(all, taken)| all.saturating_sub(*taken) as f32)
                 .collect()
         };
-        let [cpu, memory, ephemeral] =
-            [ResourceId::CPU, ResourceId::MEMORY, ResourceId::EPHEMERAL_STORAGE]
-                .map(|resource| left(columns.allocatable(resource), &view.requested(resource)));
+        let free = |resource| left(columns.allocatable(resource), &view.requested(resource));
+        let [cpu, memory] = [ResourceId::CPU, ResourceId::MEMORY].map(free);
+        let needs_disk = sizes.iter().any(|(size, _)| size.ephemeral_storage > 0);
+        let ephemeral = if needs_disk { free(ResourceId::EPHEMERAL_STORAGE) } else { Vec::new() };
         let slots = left(columns.pods_allocatable(), &view.pods());
         let attachments = attachments(pod, candidates, view);
 

@@ -8,7 +8,7 @@ mod free_room;
 #[cfg(test)]
 mod tests;
 
-use self::demand::Demand;
+use self::demand::{Demand, sizes};
 use self::free_room::{Amounts, FreeRoom};
 use super::topology_memo;
 use crate::config::{Base, Point};
@@ -72,8 +72,9 @@ impl SetPlugin for RoomReserve {
             return Prepared::Skip;
         };
         let usable = usable_now(pod, nodes, view);
-        let room = FreeRoom::of(pod, nodes, view);
-        let demand = Demand::of(pod, members, &usable, &room, view);
+        let sizes = sizes(pod, members, &usable, view);
+        let room = FreeRoom::of(pod, nodes, &sizes, view);
+        let demand = Demand::of(pod, &sizes, &usable, &room, view);
 
         let domains = self.memo.domains(view);
         let wide = domains.levels.iter().filter(|level| level.key != HOST).map(|level| Level {
@@ -111,7 +112,9 @@ fn usable_now(pod: &PodInfo, candidates: &[NodeIndex], view: &View<'_>) -> NodeS
     usable.difference_with(view.nodes().unschedulable());
     usable.difference_with(view.nodes().not_ready());
     usable.difference_with(&Drivers::of(pod, view).missing_on());
-    candidates.iter().for_each(|node| usable.insert(*node));
+    if usable.len() < view.nodes().present().len() {
+        candidates.iter().for_each(|node| usable.insert(*node));
+    }
     usable
 }
 
@@ -128,10 +131,11 @@ fn typical_costs(
 
     let mut costs = vec![0.0; nodes.len()];
     for level in levels {
-        let places = level.sums(&before);
         let scale = levels[0].domains / (level.domains * levels.len() as f32);
+        let mut shares = level.sums(&before);
+        shares.iter_mut().for_each(|places| *places = scale / places.max(PLACES_MIN));
         for (node, cost) in nodes.iter().zip(&mut costs) {
-            *cost += scale / places[level.domain(*node)].max(PLACES_MIN);
+            *cost += shares[level.domain(*node)];
         }
     }
     for (node, cost) in nodes.iter().zip(&mut costs) {
@@ -189,11 +193,15 @@ impl Level<'_> {
         /// Sums of integers do not depend on the order of the nodes.
         const UNIT: f32 = 1024.0;
         let Some(column) = self.column else { return places.to_vec() };
-        let mut sums = vec![0_i64; column.len() + 1];
-        for node in self.usable.iter() {
-            sums[self.domain(node)] += i64::from((places[node.index()] * UNIT) as i32);
-        }
-        sums.into_iter().map(|sum| sum as f32 / UNIT).collect()
+        let sum = |nodes: &[NodeIndex]| {
+            let usable = nodes.iter().filter(|node| self.usable.contains(**node));
+            let units = usable.map(|node| i64::from((places[node.index()] * UNIT) as i32));
+            units.sum::<i64>() as f32 / UNIT
+        };
+        let mut unlabelled = self.usable.clone();
+        unlabelled.difference_with(column.holders());
+        let sums = column.domains().map(|domain| sum(column.nodes(domain)));
+        sums.chain([sum(&unlabelled.to_vec())]).collect()
     }
 }
 
