@@ -6,16 +6,15 @@ import shutil
 import signal
 import subprocess
 import tempfile
-from collections.abc import Callable, Iterable
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
 import kube
 import nodes
-from checks import expect, say, wait_until, within
+from checks import Failure, expect, say, wait_until, within
 from client import Client
 from databases import Database
-from kube import Json, Pod
 
 # Stands in for kubectl. After the change, it says so and waits until the trial has acted.
 SHIM = """#!/bin/sh
@@ -42,10 +41,14 @@ class Trial:
     kind: str
     change: str = ""
 
+    def __str__(self) -> str:
+        return f"{self.kind} {self.change}"
+
 
 def trials(*changes: str) -> list[Trial]:
     disturbed = [Trial(kind, change) for change in changes for kind in ("ctrl-c", "crash")]
-    return [*disturbed, Trial("paste")]
+    wanted = re.compile(os.environ.get("TRIALS", ""))
+    return [each for each in (*disturbed, Trial("paste")) if wanted.search(str(each))]
 
 
 @dataclass
@@ -53,8 +56,8 @@ class Procedure:
     database: Database
     # The arguments of `quorate` that plan it.
     plan: tuple[str, ...]
-    # The member that crashes.
-    victim: Callable[[], Pod]
+    # The member that moves. It crashes, or while it does not run, one that it copies from.
+    member: str
     # Asynchronous replicas can lack the last writes of a primary that crashes.
     is_synchronous: bool = False
 
@@ -78,7 +81,7 @@ class Procedure:
         expect(client.has_kept_first_write(), f"{name} has its data")
         if self.is_synchronous or trial.kind != "crash":
             expect(lost == 0, f"{name} has lost no write")
-        say(f"TRIAL {name}: {trial.kind} {trial.change}: {lost} writes lost")
+        say(f"TRIAL {name}: {trial}: {lost} writes lost")
 
     def _disturb(self, trial: Trial) -> None:
         with tempfile.TemporaryDirectory() as folder:
@@ -104,11 +107,17 @@ class Procedure:
                 process.send_signal(signal.SIGINT)
                 process.wait(60)
             else:
-                nodes.kill(self.victim())
+                self._crash()
             passed.touch()
             process.wait(600)
             say(output.read_text())
             expect("\n    kubectl" not in output.read_text(), "no command is left to the user")
+
+    def _crash(self) -> None:
+        for pod in sorted(self.database.members(), key=lambda pod: pod.name != self.member):
+            with suppress(Failure, KeyError):
+                return nodes.kill(pod)
+        raise Failure("no member runs")
 
     def _paste_twice(self) -> None:
         lines = kube.run("quorate", *self.plan, "--commands", codes=(0, 1)).splitlines()
@@ -134,15 +143,6 @@ class Procedure:
 
     def _state(self) -> tuple[set[str], set[str]]:
         return {pod.uid for pod in self.database.members()}, _volumes(self.database.name)
-
-
-def running(pods: Iterable[Pod]) -> list[Pod]:
-    """Those whose first container can be killed."""
-
-    def runs(status: Json) -> bool:
-        return "running" in status.get("containerStatuses", [{"state": {}}])[0]["state"]
-
-    return [pod for pod in pods if runs(pod.json["status"])]
 
 
 def _volumes(database: str) -> set[str]:

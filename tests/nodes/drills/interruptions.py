@@ -17,8 +17,7 @@ from databases.postgresql import Patroni
 from databases.redis import RedisCluster
 from drills import drill
 from drills.rebuilds import await_pending, stateful_set
-from kube import Pod
-from trials import Procedure, Trial, running
+from trials import Procedure, Trial
 
 KUBE = "default-scheduler"
 NEW_VOLUME = (
@@ -45,8 +44,7 @@ def interrupted_restarts() -> None:
             wait_until("it has another node", partial(kube.successor, pod))
         orders.wait()
         moving = quorate.ask("plan")["moves"][0]["pod"]
-        victim = partial(member_or_other, orders, moving)
-        Procedure(orders, ("plan",), victim, is_synchronous=True).run(trial)
+        Procedure(orders, ("plan",), moving, is_synchronous=True).run(trial)
 
 
 @drill
@@ -90,7 +88,7 @@ def interrupted_switchovers() -> None:
         wait_until("a zone has two masters", partial(crowd_masters, cluster))
         plan = ("plan", "cache", "--ask")
         replica = wait_until("there is a plan", partial(partner, plan))
-        Procedure(cluster, plan, partial(member_or_other, cluster, replica)).run(trial)
+        Procedure(cluster, plan, replica).run(trial)
     kube.kubectl("delete", "statefulset", "cache")
 
     pairs = [Patroni(name, size=2, only_on=("a1", "b1")).create() for name in ("one", "two")]
@@ -142,7 +140,7 @@ def move_to_new_volumes(new: Callable[[str], Database], changes: Sequence[str]) 
         database = start(number).wait()
         plan = ("plan", database.name)
         moving = wait_until("there is a plan", partial(first_move, plan, "pod"))
-        Procedure(database, plan, partial(member_or_other, database, moving)).run(trial)
+        Procedure(database, plan, moving).run(trial)
         objects = json.dumps({"apiVersion": "v1", "kind": "List", "items": database.objects()})
         kube.kubectl("delete", "--filename=-", "--wait=false", stdin=objects)
 
@@ -153,15 +151,14 @@ def rebuild(databases: Sequence[Database], all_trials: list[Trial], **options: b
         nodes.lose(f"c{number}")
         # Kubernetes would take a minute to do this.
         selector = f"--field-selector=spec.nodeName=c{number}"
-        kube.kubectl("delete", "pods", "--all-namespaces", selector, "--force", "--wait=false")
+        kube.kubectl("delete", "pods", selector, "--force", "--wait=false")
         nodes.start(f"c{number + 1}", volumes_on_node=len(databases))
         await_pending(databases, len(databases))
 
         def run(database: Database, trial: Trial) -> None:
             plan = ("plan", database.name, "--ask")
             lost = wait_until("there is a plan", partial(first_move, plan, "pod"), seconds=300)
-            victim = partial(member_or_other, database, lost)
-            Procedure(database, plan, victim, **options).run(trial)
+            Procedure(database, plan, lost, **options).run(trial)
 
         with ThreadPoolExecutor(len(databases)) as pool:
             list(pool.map(run, databases, all_trials[first:]))
@@ -171,13 +168,7 @@ def switch_primary(databases: Sequence[Database], trial: Trial) -> None:
     plan = ("plan", "--ask", "--spread-primaries")
     replica = wait_until("there is a plan", partial(partner, plan))
     (database,) = (each for each in databases if replica.startswith(f"{each.name}-"))
-    Procedure(database.wait(), plan, partial(member_or_other, database, replica)).run(trial)
-
-
-def member_or_other(database: Database, name: str) -> Pod:
-    """The member that moves, or while it does not run, the one that it copies from."""
-    pods = running(database.members())
-    return next((pod for pod in pods if pod.name == name), pods[0])
+    Procedure(database.wait(), plan, replica).run(trial)
 
 
 def first_move(plan: Sequence[str], field: str) -> str:
