@@ -273,6 +273,7 @@ fn identity(mut full: ObjectMeta) -> ObjectMeta {
         uid: full.uid,
         resource_version: full.resource_version,
         generation: full.generation,
+        deletion_timestamp: full.deletion_timestamp,
         labels: labels.map(|(key, value)| (key.clone(), value.clone())).collect(),
         owner_references: full.owner_references,
         annotations: full.annotations,

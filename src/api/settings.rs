@@ -16,7 +16,7 @@ const VARIABLES: &[&str] = &[
     "CASSANDRA_DATACENTER", "CASSANDRA_DC", "CASSANDRA_RACK",
     "DATABASES_HOST", "DB_HOST",
     "ELASTICSEARCH_NODE_ROLES",
-    "ETCD_CONFIG_FILE", "ETCD_INITIAL_CLUSTER_STATE",
+    "ETCD_CONFIG_FILE", "ETCD_FORCE_NEW_CLUSTER", "ETCD_INITIAL_CLUSTER_STATE",
     "KAFKA_BROKER_RACK", "KAFKA_CFG_BROKER_RACK", "KAFKA_CFG_DEFAULT_REPLICATION_FACTOR",
     "KAFKA_CFG_MIN_INSYNC_REPLICAS", "KAFKA_CFG_PROCESS_ROLES", "KAFKA_CFG_ZOOKEEPER_CONNECT",
     "KAFKA_DEFAULT_REPLICATION_FACTOR", "KAFKA_MIN_INSYNC_REPLICAS", "KAFKA_PROCESS_ROLES",
@@ -184,8 +184,12 @@ fn hides_cluster_state(texts: &[String]) -> bool {
 
     let names_state = |word: &&str| word.to_lowercase().replace('_', "-").contains("cluster-state");
     let has_branch = has_any(&["if", "case", "&&", "||"]);
-    let has_other_settings = has_any(&[".", "source", "eval", "unset", "env"]);
-    let changes_members = has_any(&["member", "snapshot"]);
+    let exports_output = |pair: &[&str]| pair[0] == "export" && pair[1].starts_with(['$', '`']);
+    let has_other_settings = has_any(&[".", "source", "eval", "unset", "env"])
+        || words.windows(2).any(exports_output)
+        || words.iter().any(|word| word.rsplit('.').next() == Some("sh") && word.contains('.'));
+    let founds_cluster = |word: &&str| word.to_lowercase().replace('_', "-").contains("force-new");
+    let changes_members = has_any(&["member", "snapshot"]) || words.iter().any(founds_cluster);
     // A variable that is not the value of a flag can stand for any flags.
     let start = words.iter().rposition(|word| word.rsplit('/').next() == Some("etcd"));
     let arguments: Vec<_> = words[start.unwrap_or(0)..].iter().filter(|w| !w.is_empty()).collect();
@@ -351,6 +355,9 @@ mod tests {
         for script in [
             "[ -d /data ] && export ETCD_INITIAL_CLUSTER_STATE=existing\nexec etcd",
             ". /scripts/settings.sh\nexec etcd",
+            "export $(cat /settings); exec etcd",
+            "/scripts/prepare.sh && exec etcd",
+            "etcd --force-new-cluster",
             "etcdctl member add $POD\nexec etcd",
             "exec etcd --name=$POD \\\n  $FLAGS",
         ] {

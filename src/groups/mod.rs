@@ -55,7 +55,8 @@ pub use remedy::{
 };
 pub use restart::Restart;
 pub(crate) use roles::{
-    Client, Control, ETCD, ETCDCTL, PATRONI, Question, REDIS_CLUSTER, Roles, Seat, Vacancy,
+    Client, Control, ETCD, ETCDCTL, IS_NOT_PAUSED, PATRONI, PATRONI_SHELL, Question, REDIS_CLUSTER,
+    Roles, Seat, Vacancy,
 };
 pub use rule::{Rule, RuleError};
 pub(crate) use siblings::{Family, Tie};

@@ -2,9 +2,10 @@
 
 use serde_json::json;
 
-use crate::groups::Client;
+use crate::groups::{Client, IS_NOT_PAUSED, PATRONI, PATRONI_SHELL};
 use crate::model::PodKey;
-use crate::snapshot::PodInfo;
+use crate::placement::GroupStanding;
+use crate::snapshot::{PodInfo, View};
 use crate::steps::Command;
 
 /// What a person has to add to a command of [`in_pod`].
@@ -19,6 +20,17 @@ pub(super) fn in_pod(pod: &PodInfo, client: &Client, words: Vec<String>) -> Comm
         .args(["--", client.program])
         .args(words)
         .through_script(client.script(), client.needs_script)
+}
+
+/// The command that fails if the Patroni in a pod is paused. None for other databases.
+pub(super) fn is_not_paused(
+    view: &View<'_>,
+    group: &GroupStanding<'_>,
+    pod: &PodInfo,
+) -> Option<Command> {
+    let questions = view.snapshot().groups().questions(&group.key, pod);
+    let is_patroni = questions.iter().any(|(question, _)| question.name == PATRONI.name);
+    is_patroni.then(|| in_pod(pod, &PATRONI_SHELL, vec!["-c".into(), IS_NOT_PAUSED.into()]))
 }
 
 /// Asks CloudNativePG for a switchover. It fails if the operator is busy with the cluster, or if

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use super::orders::is_not_paused;
 use super::placeholders::Placeholders;
 use super::{Move, volumes};
 use crate::groups::{Preset, ReplaceAction, Replacement, VerifiedBy};
@@ -298,7 +299,8 @@ impl Procedure<'_> {
         let checks = (pod.guards().into_iter())
             .chain(self.granted().into_iter().flat_map(Grant::guards))
             .chain(self.planned.rejoin.iter().flat_map(|rejoin| rejoin.guards.clone()))
-            .chain(Command::are_ready(&pod.key.namespace, up));
+            .chain(Command::are_ready(&pod.key.namespace, up))
+            .chain(self.pause_check());
 
         if self.from().is_none() {
             let text = format!("check that {} still waits, and the others are ready", pod.key.name);
@@ -309,6 +311,14 @@ impl Procedure<'_> {
             .with(checks)
             .with(self.proof(self.others().chain([self.member])))
             .with([Command::try_eviction(&pod.key)])
+    }
+
+    /// A paused Patroni clones no replica. Just before a rebuild, `--apply --ask` asks it anyway.
+    fn pause_check(&self) -> Option<Command> {
+        let other = &self.granted().and(self.others().next())?.pod;
+        let is_asked = self.view.snapshot().groups().has_answered(&other.key);
+        is_not_paused(self.view, self.group, other)
+            .filter(|_| !(is_asked && is_lost(self.view, &self.member.pod)))
     }
 
     fn marked(&self, step: Step) -> Step {

@@ -113,6 +113,9 @@ impl Template {
                 "its pod is older than the template of its StatefulSet, so delete it first",
             );
         }
+        if pod.spec.init_containers.iter().any(|init| init.image == container.image) {
+            return Err("an init container with the image of etcd may fill the empty volume");
+        }
         if joins_already(container)? {
             return Ok(None);
         }
@@ -211,6 +214,9 @@ fn joins_already(container: &Container) -> Result<bool, &'static str> {
     let mut files = values(container, "--config-file").chain(values(container, file));
     if files.next().is_some() || variable(container, file).is_some() {
         return Err("etcd has a configuration file, and then ignores variables");
+    }
+    if variable(container, "ETCD_FORCE_NEW_CLUSTER").is_some_and(|value| value != "false") {
+        return Err("it may start with ETCD_FORCE_NEW_CLUSTER");
     }
     if container.command.iter().chain(&container.args).any(|word| word == UNKNOWN_CLUSTER_STATE) {
         return Err("it is not certain how its script starts etcd on an empty volume");

@@ -77,6 +77,12 @@ pub(crate) enum Blocker {
     SharedClaim { claim: Str, pod: Str },
     #[error("claim {claim} names the volume {volume}, which is not bound to it")]
     ForeignVolume { claim: Str, volume: Str },
+    #[error("the volume {0} is being deleted, and would go with its claim")]
+    VolumeDeleted(Str),
+    #[error("{pod} would get no new volume: {reason}")]
+    NoNewVolume { pod: Str, reason: String },
+    #[error("{pod} has lost the volume of claim {claim}, but its other claims still have data")]
+    PartlyLost { pod: Str, claim: Str },
     #[error("{tool} would revert a change of {object}")]
     Reverted { tool: GitOps, object: String },
 }
@@ -131,7 +137,12 @@ impl Blocker {
             Self::Unanswered { .. } => Step::manual("make sure that all members answer, and agree"),
             Self::Paused(_) => Step::manual("resume it"),
             Self::NotOwn { .. } => Step::manual("give the member a claim on another node yourself"),
-            Self::SharedClaim { pod, .. } => Step::manual(format!("wait until {pod} has ended")),
+            Self::SharedClaim { pod, .. } => Step::manual(format!("end or delete pod {pod}")),
+            Self::VolumeDeleted(_) => Step::manual("back up the data of this volume"),
+            Self::NoNewVolume { .. } => Step::manual("correct the claim template or the class"),
+            Self::PartlyLost { .. } => {
+                Step::manual("bring the host back, or replace all its claims yourself")
+            }
             Self::ForeignVolume { .. } => Step::manual("find out who has written this claim"),
             Self::Reverted { tool, object } => Step::manual(tool.how_to_suspend(object)),
             Self::NoNode(_) | Self::NoBetterPlace(_) => Step::manual("add a node that it fits on"),

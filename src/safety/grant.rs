@@ -1,19 +1,20 @@
 //! The permission to give up the data of a member, and the only commands that delete a claim or
 //! change a volume.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::json;
 
 use super::blocker::Blocker;
 use super::conditions::{data_is_spare, database_of, groups_of};
-use super::lost::{hosts_of, is_lost};
+use super::lost::{absence_guards, is_gone, is_lost};
 use super::restrictions::{is_operator_paused, restart_of};
+use crate::api::OwnerReference;
 use crate::groups::{Applies, Primary, Restart, Rule};
 use crate::model::{PodKey, Str};
 use crate::placement::{FailureDomains, GroupStanding, Health};
 use crate::snapshot::volumes::ClaimInfo;
-use crate::snapshot::{Member, PodInfo, View};
+use crate::snapshot::{Member, NewVolume, PodInfo, View};
 use crate::steps::{Command, Permission, WAIT_MAX};
 
 const POLICY: &str = "persistentVolumeReclaimPolicy";
@@ -23,10 +24,8 @@ const POLICY: &str = "persistentVolumeReclaimPolicy";
 pub(crate) struct Grant {
     namespace: Str,
     claims: Vec<OwnClaim>,
-    /// The names of the Nodes that had the volumes, if these are lost.
-    lost_hosts: BTreeSet<Str>,
-    /// They fail after a failover, which can make the member the primary.
-    role_guards: Vec<Command>,
+    /// They fail if a lost host is back, or after a failover, which may have promoted the member.
+    guards: Vec<Command>,
 }
 
 /// A claim whose volume is its own, or does not exist. The volume may be retained.
@@ -55,20 +54,32 @@ impl Grant {
         })?;
 
         let mut claims = Vec::new();
-        let mut lost_hosts = BTreeSet::new();
-        for name in view.snapshot().own_claims(pod) {
-            let key = PodKey::new(pod.key.namespace.clone(), name.clone());
-            let claim = view.volumes().shown().claim(&key);
+        let mut guards = BTreeMap::new();
+        let volumes = view.volumes().shown();
+        let own = view.snapshot().own_claims(pod);
+        for name in pod.named_claims() {
+            let claim = volumes.claim(&PodKey::new(pod.key.namespace.clone(), name.clone()));
             let claim = claim.ok_or_else(|| Blocker::UnknownClaim(name.clone()))?;
+            if !own.contains(&name) {
+                // The member could not start with this claim, or has no other.
+                if own.is_empty() || is_gone(view, claim) {
+                    return Err(Blocker::NotOwn { claim: name.clone(), pod: pod.key.name.clone() });
+                }
+                continue;
+            }
             has_no_other_user(view, pod, claim)?;
             claims.push(OwnClaim::of(view, claim)?);
-            lost_hosts.extend(hosts_of(view, claim).into_iter().filter(|_| is_lost));
+            if let Some(volume) = volumes.volume(&claim.volume).filter(|volume| volume.terminating)
+            {
+                return Err(Blocker::VolumeDeleted(volume.name.clone()));
+            }
+            let hosts = absence_guards(view, claim).into_iter().filter(|_| is_lost);
+            guards.extend(hosts.map(|guard| (guard.to_string(), guard)));
         }
-        if let Some(claim) = pod.named_claims().next().filter(|_| claims.is_empty()) {
-            return Err(Blocker::NotOwn { claim: claim.clone(), pod: pod.key.name.clone() });
-        }
-        let role_guards = role_guards(&groups);
-        Ok(Self { namespace: pod.key.namespace.clone(), claims, lost_hosts, role_guards })
+        has_successor(view, pod)?;
+
+        let guards = guards.into_values().chain(role_guards(&groups)).collect();
+        Ok(Self { namespace: pod.key.namespace.clone(), claims, guards })
     }
 
     pub(crate) fn claims(&self) -> impl Iterator<Item = &PodKey> {
@@ -83,20 +94,19 @@ impl Grant {
     /// The commands that fail if a claim has another volume, a lost host is back, or another member
     /// is the primary.
     pub(crate) fn guards(&self) -> Vec<Command> {
-        let is_absent = |host: &Str| Command::kubectl("wait").object("node", host).expect_absent();
-        let claims = self.claims.iter().map(OwnClaim::guard);
-        let hosts = self.lost_hosts.iter().map(is_absent);
-        claims.chain(hosts).chain(self.role_guards.iter().cloned()).collect()
+        self.claims.iter().map(OwnClaim::guard).chain(self.guards.iter().cloned()).collect()
     }
 
-    /// The same, and they also fail unless the volumes are retained.
+    /// The same, and they also fail unless the volumes are retained, and not being deleted.
     pub(crate) fn last_guards(&self) -> Vec<Command> {
-        let is_retained = |volume: &Str| {
-            Command::kubectl("wait")
-                .object("pv", volume)
-                .expect(&format!(".spec.{POLICY}"), "Retain")
+        let stays = |volume: &Str| {
+            let wait = Command::kubectl("wait").object("pv", volume);
+            // kubectl fails if a path matches two fields.
+            let is_not_deleted =
+                wait.clone().expect(".metadata['name','deletionTimestamp']", volume);
+            [is_not_deleted, wait.expect(&format!(".spec.{POLICY}"), "Retain")]
         };
-        self.guards().into_iter().chain(self.volumes().map(is_retained)).collect()
+        self.guards().into_iter().chain(self.volumes().flat_map(stays)).collect()
     }
 
     pub(crate) fn retain(&self) -> Vec<Command> {
@@ -179,11 +189,46 @@ fn others_can_give_data(
     {
         return Err(Blocker::Paused(name()));
     }
+    if let Some((group, doubt)) =
+        groups.iter().find_map(|group| Some((group, group.pods.doubt_about_rule()?)))
+    {
+        let database = group.key.to_string();
+        return Err(Blocker::Unknown { database, pod: name(), reason: doubt.to_string() });
+    }
     let needs_primary = groups.iter().any(|group| must_show_primary(pod, group));
     if needs_primary && !has_other_primary(view, domains, pod, groups) {
         return Err(Blocker::NoPrimary(name()));
     }
     Ok(())
+}
+
+/// A controller would create the pod again, and could give it new volumes.
+fn has_successor(view: &View<'_>, pod: &PodInfo) -> Result<(), Blocker> {
+    let snapshot = view.snapshot();
+    let is_deleted = |owner: &OwnerReference| {
+        let key = PodKey::new(pod.key.namespace.clone(), owner.name.clone());
+        snapshot.identity(owner.group(), &owner.kind, &key).is_deleted
+    };
+    if snapshot.groups().is_wanted_by_set(&pod.key) == Some(false)
+        || snapshot.groups().owners(pod).into_iter().any(is_deleted)
+    {
+        return Err(Blocker::NotRecreated(pod.key.name.clone()));
+    }
+
+    // Volumes that a person creates can have a class that no object describes.
+    let volumes = view.volumes().shown();
+    let is_known = |class: &Str| {
+        volumes.class(class).is_some()
+            || volumes.claims_of(pod).flatten().any(|claim| claim.class == *class)
+    };
+    let mut templates = snapshot.rollout_of(pod).into_iter().flat_map(|set| &set.new_volumes);
+    let reason = templates.find_map(|volume| match volume {
+        NewVolume::Named(name) => Some(format!("its claim template names the volume {name}")),
+        NewVolume::OfClass(class) => {
+            (!is_known(class)).then(|| format!("the StorageClass {class} does not exist"))
+        }
+    });
+    reason.map_or(Ok(()), |reason| Err(Blocker::NoNewVolume { pod: pod.key.name.clone(), reason }))
 }
 
 /// A majority elects its leader by itself, and some databases have none. If the members have labels
@@ -211,8 +256,11 @@ fn has_other_primary(
     groups.iter().any(|group| {
         let database = database_of(view, domains, &group.key.namespace, &group.key.cluster);
         let live = group.pods.voters().filter(|member| member.membership.primary == Primary::Live);
-        let fixed = database.iter().filter(is_fixed).flat_map(|group| group.pods.voters());
-        live.chain(fixed).any(works)
+        let mut fixed = database.iter().filter(is_fixed).flat_map(|group| group.pods.voters());
+        let live: Vec<&Member> = live.filter(|member| works(member)).collect();
+        // Of two primaries, one has a label that is out of date.
+        let is_ambiguous = group.definition.rule == Rule::Promotion && live.len() > 1;
+        !is_ambiguous && (!live.is_empty() || fixed.any(works))
     })
 }
 

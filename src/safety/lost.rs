@@ -6,6 +6,7 @@ use crate::model::{PodKey, Str};
 use crate::placement::HOST;
 use crate::snapshot::volumes::ClaimInfo;
 use crate::snapshot::{PodInfo, View};
+use crate::steps::Command;
 
 /// Whether the volumes of a pod, or their machine, no longer exist. A zone without nodes keeps its
 /// volumes. A claim that the members share says nothing about the data of one.
@@ -16,16 +17,32 @@ pub(crate) fn is_lost(view: &View<'_>, pod: &PodInfo) -> bool {
     }
 
     let volumes = view.volumes().shown();
-    let is_gone = |claim: &ClaimInfo| {
-        let volume = volumes.volume(&claim.volume);
-        volume.is_some_and(|volume| volume.is_local() && view.nodes_reaching(volume).is_empty())
-            && existing_host(view, claim).is_none()
-    };
     // A volume that is only missing from a dump is not lost, and one intact volume may be a copy.
     view.snapshot().data_claims(pod).into_iter().all(|name| {
         let claim = volumes.claim(&PodKey::new(pod.key.namespace.clone(), name.clone()));
-        claim.is_some_and(|claim| claim.lost || is_gone(claim))
+        claim.is_some_and(|claim| is_gone(view, claim))
     })
+}
+
+/// Whether the volume of a claim, or the machine with its disk, no longer exists.
+pub(crate) fn is_gone(view: &View<'_>, claim: &ClaimInfo) -> bool {
+    let volume = view.volumes().shown().volume(&claim.volume);
+    let is_unreached =
+        volume.is_some_and(|volume| volume.is_local() && view.nodes_reaching(volume).is_empty());
+    claim.lost || (is_unreached && existing_host(view, claim).is_none())
+}
+
+/// The commands that fail once the Node of a local volume exists again.
+pub(super) fn absence_guards(view: &View<'_>, claim: &ClaimInfo) -> Vec<Command> {
+    let volume = view.volumes().shown().volume(&claim.volume);
+    let label = volume.and_then(|volume| volume.affinity.as_ref()?.demanded_label());
+    // The name of a Node can be longer than its hostname.
+    let is_hostname = label.is_some_and(|(key, _)| key == HOST);
+    let guards = hosts_of(view, claim).into_iter().map(|host| match is_hostname {
+        true => Command::kubectl("wait node").flag("--selector", format!("{HOST}={host}")),
+        false => Command::kubectl("wait").object("node", &host),
+    });
+    guards.map(Command::expect_absent).collect()
 }
 
 /// The Node that has a volume of the pod on its disk, although no node reaches the volume. After a
@@ -49,7 +66,7 @@ fn existing_host<'a>(view: &View<'a>, claim: &ClaimInfo) -> Option<&'a Str> {
 }
 
 /// The names that the Node of a local volume can have. Empty for other volumes.
-pub(super) fn hosts_of(view: &View<'_>, claim: &ClaimInfo) -> BTreeSet<Str> {
+fn hosts_of(view: &View<'_>, claim: &ClaimInfo) -> BTreeSet<Str> {
     let volume = view.volumes().shown().volume(&claim.volume).filter(|volume| volume.is_local());
     let label = volume.and_then(|volume| volume.affinity.as_ref()?.demanded_label());
     let Some((key, values)) = label else { return BTreeSet::new() };

@@ -29,7 +29,7 @@ pub(crate) use self::grant::{Grant, OwnClaim};
 pub(crate) use self::guard::needed_members;
 pub(crate) use self::guard::{EvictionRequest, GUARD_LABEL, is_guarded, rule_on_eviction};
 pub(crate) use self::ledger::{Ledger, Limit, Outcome, Ruling};
-pub(crate) use self::lost::{host_without_label, is_lost};
+pub(crate) use self::lost::{host_without_label, is_gone, is_lost};
 pub(crate) use self::restrictions::{Restriction, may_change_template, restrictions};
 pub(crate) use self::roles::exchangeable;
 pub(crate) use self::settling::Readiness;

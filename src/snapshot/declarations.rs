@@ -86,8 +86,15 @@ impl Declarations {
     /// Takes in an object. Returns whether it says anything new: most changes are of a status.
     pub(super) fn set(&mut self, resource: &CustomResource) -> bool {
         let CustomResource { group, kind, metadata, spec } = resource.clone();
-        let ObjectMeta { uid, generation, labels, annotations, .. } = metadata;
-        let metadata = ObjectMeta { uid, generation, labels, annotations, ..ObjectMeta::default() };
+        let ObjectMeta { uid, generation, labels, annotations, deletion_timestamp, .. } = metadata;
+        let metadata = ObjectMeta {
+            uid,
+            generation,
+            labels,
+            annotations,
+            deletion_timestamp,
+            ..ObjectMeta::default()
+        };
         let new = CustomResource { group, kind, metadata, spec };
         let namesakes = self.0.entry(resource.key()).or_default();
         let is_of_kind = |old: &CustomResource| old.group == new.group && old.kind == new.kind;

@@ -17,11 +17,17 @@ pub(crate) struct Identity {
     /// Changes with the spec. 0 in a manifest.
     pub generation: i64,
     pub gitops: Option<GitOps>,
+    pub is_deleted: bool,
 }
 
 impl Identity {
     pub(crate) fn of(object: &ObjectMeta) -> Self {
-        Self { uid: object.uid.clone(), generation: object.generation, gitops: GitOps::of(object) }
+        Self {
+            uid: object.uid.clone(),
+            generation: object.generation,
+            gitops: GitOps::of(object),
+            is_deleted: object.deletion_timestamp.is_some(),
+        }
     }
 
     /// The commands that fail if the object has changed, or was created again. `wait` is

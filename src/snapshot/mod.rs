@@ -65,7 +65,7 @@ pub use per_node::PerNode;
 pub use pod_groups::{GANG_PODS_MAX, Gang, PodGroups};
 pub use pod_info::{DISRUPTION_TARGET, HostPort, PREEMPTION_BY_SCHEDULER, PodInfo, Template};
 pub use policies::Policies;
-pub(crate) use rollout::REVISION;
+pub(crate) use rollout::{NewVolume, REVISION};
 pub use start_failure::StartFailure;
 pub use term_index::{Carriers, TermKind};
 pub use terms::{AffinityTerm, NamespaceScope, Namespaces, PodTerms, WeightedTerm};

@@ -20,6 +20,8 @@ pub(crate) struct Rollout {
     pub identity: Identity,
     /// The value of [`BEFORE_REBUILD`].
     pub before_rebuild: Option<Str>,
+    /// What the claim templates ask for, as far as they say it.
+    pub new_volumes: Box<[NewVolume]>,
     /// How long a new pod has to be ready before the next one is replaced.
     pub min_ready: Duration,
     /// Pods with a lower ordinal are created from the current revision.
@@ -33,6 +35,12 @@ pub(crate) struct Rollout {
     template: Option<Arc<PodTemplate>>,
 }
 
+#[derive(Clone, Debug)]
+pub(crate) enum NewVolume {
+    Named(Str),
+    OfClass(Str),
+}
+
 impl Rollout {
     pub(super) fn of(set: &StatefulSet) -> Self {
         let spec = &set.spec;
@@ -41,12 +49,21 @@ impl Rollout {
         let start = spec.ordinals.as_ref().and_then(|ordinals| ordinals.start.try_into().ok());
         let seconds = spec.min_ready_seconds.and_then(|seconds| seconds.try_into().ok());
 
+        let new_volumes = spec.volume_claim_templates.iter().filter_map(|claim| {
+            let class = claim.spec.storage_class_name.clone().filter(|class| !class.is_empty());
+            match claim.spec.volume_name.clone() {
+                name if name.is_empty() => class.map(NewVolume::OfClass),
+                name => Some(NewVolume::Named(name)),
+            }
+        });
+
         let status = set.status.clone();
         let status = status.filter(|status| status.observed_generation >= set.metadata.generation);
         let status = status.unwrap_or_default();
         Self {
             identity: Identity::of(&set.metadata),
             before_rebuild: set.metadata.annotations.get(BEFORE_REBUILD).cloned(),
+            new_volumes: new_volumes.collect(),
             min_ready: Duration::from_secs(seconds.unwrap_or(0)),
             first_updated: partition.unwrap_or(0).saturating_add(start.unwrap_or(0)),
             current_revision: status.current_revision,

@@ -43,6 +43,9 @@ pub struct Step {
     pub(crate) starts_with_eviction: bool,
     #[serde(skip)]
     pub(crate) brief: Brief,
+    /// Why Argo CD or Flux would undo the step, and what to do about that.
+    #[serde(skip)]
+    pub(crate) revert: Option<String>,
     /// When `plan --apply` gives up.
     #[serde(skip)]
     pub(crate) time_limit: Duration,
@@ -127,6 +130,7 @@ impl Step {
             needs_person: Vec::new(),
             starts_with_eviction: false,
             brief: Brief::Text,
+            revert: None,
             time_limit: TIME_MAX,
         }
     }
@@ -170,7 +174,8 @@ pub(crate) fn by_hand(text: impl Into<String>, steps: &[Step]) -> Step {
     };
     let hints = steps.iter().flat_map(commands).collect();
     let undo = steps.iter().find_map(|step| step.undo.clone());
-    Step { undo, ..Step::new(Action::Manual { hints }, text) }
+    let revert = steps.iter().find_map(|step| step.revert.clone());
+    Step { undo, revert, ..Step::new(Action::Manual { hints }, text) }
 }
 
 /// The commands of all steps, one line each.

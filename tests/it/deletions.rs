@@ -88,11 +88,40 @@ fn plan_and_why_refuse_the_same_deletions() {
 }
 
 #[test]
+fn no_claim_is_deleted_without_a_way_back_and_a_successor() {
+    let check = |kind, name, pointer: &str, value: Value, reason| {
+        let mut dump = case("lost-host");
+        let (parent, field) = pointer.rsplit_once('/').unwrap();
+        object(&mut dump, kind, name).pointer_mut(parent).unwrap()[field] = value;
+        check_refusal(&dump, reason);
+    };
+    let now = || json!("2026-12-01T11:00:00Z");
+    let deleted = "/metadata/deletionTimestamp";
+    check("PersistentVolume", "pv-data-users-2", deleted, now(), "is being deleted");
+    check("StatefulSet", "users", deleted, now(), "no controller would create");
+    let class = "/spec/volumeClaimTemplates/0/spec/storageClassName";
+    check("StatefulSet", "users", class, json!("gone"), "storageclass gone does not exist");
+    let owner = json!([{"apiVersion": "example.com/v1", "kind": "Backup", "name": "nightly",
+        "uid": "nightly", "controller": true}]);
+    let owners = "/metadata/ownerReferences";
+    check("PersistentVolumeClaim", "data-users-2", owners, owner, "no template or operator");
+}
+
+#[test]
+fn without_answers_the_commands_ask_whether_patroni_is_paused() {
+    let commands = commands(&case("shared-claim"));
+    let position = |word| commands.iter().position(|line| line.contains(word)).unwrap();
+    assert!(position("patronictl show-config") < position("kubectl patch"));
+}
+
+#[test]
 fn a_rebuild_first_checks_its_pod_claim_host_and_primary() {
     let commands = commands(&case("lost-host"));
     let guards: Vec<_> =
         commands.iter().take_while(|line| line.ends_with("--timeout 0s")).collect();
-    for expected in ["{.metadata.uid}", "=Pending", "=pv-data-users-2", "node/c1", "spilo-role}"] {
+    for expected in
+        ["{.metadata.uid}", "=Pending", "=pv-data-users-2", "hostname=c1", "spilo-role}"]
+    {
         assert!(guards.iter().any(|guard| guard.contains(expected)), "{expected}: {guards:#?}");
     }
 }

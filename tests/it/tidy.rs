@@ -196,6 +196,15 @@ fn no_let_builds_a_tuple_to_save_a_line() {
 }
 
 #[test]
+fn only_the_grant_permits_a_command_to_delete_a_claim() {
+    let permits =
+        |source: &Source| source.lines.iter().any(|line| line.contains("Permission for "));
+    let sources = sources().into_iter().filter(permits).map(|source| source.path);
+    let sources: Vec<_> = sources.filter(|path| path.starts_with("src")).collect();
+    assert_eq!(sources, [Path::new("src/safety/grant.rs")]);
+}
+
+#[test]
 fn broken_rules_are_found() {
     assert!(is_tuple_let("    let (a, b) = (x, y);"));
     assert!(!is_tuple_let("    let (a, b) = split(x, y);"));

@@ -6,7 +6,7 @@ use crate::api::meta::can_own_pods;
 use crate::api::{ObjectMeta, Objects, OwnerReference};
 use crate::model::{PodKey, Str};
 use crate::snapshot::{Identity, PodInfo};
-use crate::steps::{Command, Step, guard, summary};
+use crate::steps::{Command, Step, guard};
 
 /// The object that a user edits to change a pod. Some operators write no owner references, so the
 /// preset of the database can name a custom resource that is above the topmost owner.
@@ -51,10 +51,9 @@ pub(super) fn guarded(
         Some(object) => Identity::of(object),
         None => question.view.snapshot().identity(owner.group(), kind, &key),
     };
-    if let Some(tool) = identity.gitops {
+    if let Some((tool, step)) = identity.gitops.zip(steps.first_mut()) {
         let suspend = tool.how_to_suspend(&format!("{kind} {name}"));
-        let text = format!("{}. {tool} would revert this, so first {suspend}", summary(&steps));
-        return vec![Step::manual(text)];
+        step.revert = Some(format!("{tool} would revert this, so first {suspend}"));
     }
 
     let wait = Command::kubectl("wait").namespace(namespace).resource(owner.group(), kind, name);

@@ -74,8 +74,13 @@ impl SuggestedChange {
     }
 
     /// Lets the commands start only while the pod is as it is now: the same, and not running yet
-    /// or not ready.
+    /// or not ready. A change that a tool would revert gets no commands.
     pub(super) fn guard(&mut self, question: &ExplainQuestion<'_>) {
+        if let Some(revert) = self.steps.iter().find_map(|step| step.revert.as_ref()) {
+            self.change = format!("{}. {revert}", self.change);
+            self.steps = vec![Step::manual(&self.change)];
+            self.command = None;
+        }
         let mut pod = PodInfo::of_object(question.pod);
         pod.node_name = question.node.cloned().unwrap_or_default();
         let mut guards = pod.guards();

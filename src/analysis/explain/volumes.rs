@@ -202,7 +202,10 @@ pub(super) fn replacement(
     Some(match member.replacement(replay) {
         Ok(steps) => change(question, cause.to_owned(), steps),
         Err(blocker) => {
-            let text = format!("{instead}. Do not replace the volume, because {blocker}");
+            let mut text = format!("{instead}. Do not replace the volume, because {blocker}");
+            if matches!(blocker, Blocker::Reverted { .. } | Blocker::Paused(_)) {
+                text += &format!(". To replace it, first {}", blocker.remedy().text);
+            }
             let change = change(question, cause.to_owned(), vec![Step::manual(text)]);
             SuggestedChange { blocked_by: Some(blocker.to_string()), ..change }
         }

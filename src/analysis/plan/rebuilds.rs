@@ -13,7 +13,7 @@ use crate::model::Str;
 use crate::moves::{Members, Move, Rejoin, places_for};
 use crate::placement::{FailureDomains, GroupStanding};
 use crate::safety::{
-    Blocker, Grant, Restriction, groups_of, host_without_label, is_lost, members_are_up,
+    Blocker, Grant, Restriction, groups_of, host_without_label, is_gone, is_lost, members_are_up,
 };
 use crate::snapshot::{NodeSet, Overlay, PodInfo, Snapshot, View};
 use crate::steps::Step;
@@ -44,11 +44,8 @@ impl Rebuilds {
             for pod in pods.filter(|pod| pod.has_claims() && is_lost(view, pod)) {
                 lost.entry(&pod.key).or_insert((pod, group));
             }
-            let unlabelled = group.pods.waiting.values().find_map(|pod| {
-                let node = host_without_label(view, pod)?.clone();
-                Some(Blocker::Unlabelled { pod: pod.key.name.clone(), node })
-            });
-            found.blocked.extend(unlabelled.map(|blocker| (group.key.clone(), blocker.into())));
+            let stuck = group.pods.waiting.values().find_map(|pod| why_not_lost(view, pod));
+            found.blocked.extend(stuck.map(|blocker| (group.key.clone(), blocker.into())));
         }
 
         if lost.is_empty() {
@@ -66,6 +63,17 @@ impl Rebuilds {
         }
         found
     }
+}
+
+/// Why a pending member that cannot reach a local volume does not count as lost.
+fn why_not_lost(view: &View<'_>, pod: &PodInfo) -> Option<Blocker> {
+    let name = pod.key.name.clone();
+    if let Some(node) = host_without_label(view, pod) {
+        return Some(Blocker::Unlabelled { pod: name, node: node.clone() });
+    }
+    let gone =
+        view.volumes().shown().claims_of(pod).flatten().find(|claim| is_gone(view, claim))?;
+    (!is_lost(view, pod)).then(|| Blocker::PartlyLost { pod: name, claim: gone.key.name.clone() })
 }
 
 /// Fails unless a member has lost its host, is pending, and may give up its claims.

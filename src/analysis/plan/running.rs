@@ -54,7 +54,7 @@ pub(crate) enum Objection {
     Occupied { pod: PodKey, node: Str },
     #[error("{pod} no longer fits on {node}")]
     NoRoom { pod: Str, node: Str },
-    #[error("the claims of {0} have changed since the move was planned")]
+    #[error("the claims of {0}, or the primary, have changed since the move was planned")]
     OtherClaims(Str),
 }
 

@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 
 pub(super) use self::cloudnative_pg::CLOUDNATIVE_PG;
 pub(crate) use self::etcd::{ETCD, ETCDCTL, Vacancy};
-pub(crate) use self::patroni::PATRONI;
+pub(crate) use self::patroni::{IS_NOT_PAUSED, PATRONI, PATRONI_SHELL};
 pub(crate) use self::redis::REDIS_CLUSTER;
 pub(super) use self::redis::{REDIS_REPLICATION, SENTINEL};
 pub(crate) use self::seat::{Client, Control, Seat};

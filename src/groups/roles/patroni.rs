@@ -72,6 +72,16 @@ const CONTROL: Control = Control::Client {
 };
 const GIVE_ORDER: &str = "$limit patronictl $order >/dev/null 2>&1 || fail switchover";
 
+/// Fails if Patroni is paused, which no object of Kubernetes shows. It prints no configuration.
+pub(crate) const IS_NOT_PAUSED: &str =
+    r#"c=$(patronictl show-config) && ! echo "$c" | grep -iE "^pause: .?(true|on|yes|1)""#;
+
+/// A shell in which patronictl has the configuration of the running Patroni.
+pub(crate) const PATRONI_SHELL: Client =
+    Client { program: "sh", script: &["check=$2", CLIENT, RUN_CHECK], needs_script: true };
+const RUN_CHECK: &str = r#"$limit sh -c "$check" 2>/dev/null ||
+  { echo "Patroni is paused, or does not answer" >&2; exit 9; }"#;
+
 pub(crate) const PATRONI: Question = Question {
     name: "patroni",
     title: "patronictl",

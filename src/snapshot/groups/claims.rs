@@ -109,11 +109,13 @@ impl Snapshot {
 
         let is_own = |name: &&Str| {
             let key = in_namespace(name);
-            if let Some((.., replica)) = groups.replica_of_claim(&key) {
-                return replica == pod.key.name;
-            }
             let controller = self.volumes.claim(&key).map(|claim| &claim.controller);
             let controller = controller.filter(|uid| !uid.is_empty());
+            if let Some((.., replica)) = groups.replica_of_claim(&key) {
+                let is_related =
+                    |uid: &Str| *uid == pod.uid || owners.iter().any(|own| own.uid == *uid);
+                return replica == pod.key.name && controller.is_none_or(is_related);
+            }
             let is_of_operator = operators().any(|owner| Some(&owner.uid) == controller);
             let has_pod_name = format!("-{name}-").contains(&format!("-{}-", pod.key.name));
             let is_of_user =

@@ -125,9 +125,8 @@ def swap_with_crash() -> None:
     nodes.off(master.node)
     expect(stopped([client], OUTAGE_SECONDS / 2), "no replica takes over with another shard")
     nodes.on(master.node)
-    wait_until("the cluster replicates", paired.reconnect, seconds=240)
 
-    wait_until("the replicas have copied", partial(succeeds, end), seconds=240)
+    wait_until("the swap has ended", lambda: paired.reconnect() or succeeds(end), seconds=240)
     client.finish()
     expect(client.has_kept_first_write(), "all shards have their data")
 
