@@ -67,6 +67,8 @@ pub(crate) enum Blocker {
     Unanswered { pod: Str, cause: Str },
     #[error("the database or its operator is paused, so nobody would give {0} a copy of the data")]
     Paused(Str),
+    #[error("it is not known whether the others can give {pod} a copy of the data: {doubt}")]
+    Doubt { pod: Str, doubt: Str },
     #[error("claim {0} or its volume is not known")]
     UnknownClaim(Str),
     #[error(
@@ -135,6 +137,7 @@ impl Blocker {
                 Command::quorate("why").namespace(&pod.namespace).operand(&pod.name),
             ),
             Self::Unanswered { .. } => Step::manual("make sure that all members answer, and agree"),
+            Self::Doubt { .. } => Step::manual("change this setting"),
             Self::Paused(_) => Step::manual("resume it"),
             Self::NotOwn { .. } => Step::manual("give the member a claim on another node yourself"),
             Self::SharedClaim { pod, .. } => Step::manual(format!("end or delete pod {pod}")),

@@ -189,11 +189,8 @@ fn others_can_give_data(
     {
         return Err(Blocker::Paused(name()));
     }
-    if let Some((group, doubt)) =
-        groups.iter().find_map(|group| Some((group, group.pods.doubt_about_rule()?)))
-    {
-        let database = group.key.to_string();
-        return Err(Blocker::Unknown { database, pod: name(), reason: doubt.to_string() });
+    if let Some(doubt) = groups.iter().find_map(|group| group.pods.doubt_about_rule()) {
+        return Err(Blocker::Doubt { pod: name(), doubt: doubt.clone() });
     }
     let needs_primary = groups.iter().any(|group| must_show_primary(pod, group));
     if needs_primary && !has_other_primary(view, domains, pod, groups) {

@@ -151,9 +151,11 @@ fn no_claim_stays_half_deleted_if_the_new_pod_is_faster_than_the_commands() {
     let script = rig.scripts("plan").join("\n");
     let (eviction, rest) = script.split_once("kubectl delete").unwrap();
 
-    rig.run(&format!("{eviction} true")).unwrap();
+    // The brace before a taint is closed in the last line.
+    let brace = if eviction.contains("{ kubectl taint") { "{ " } else { "" };
+    rig.run(&format!("{} true", eviction.replace("{ kubectl taint", "kubectl taint"))).unwrap();
     rig.wait_until_settled(3);
-    let output = rig.run(&format!("{LATE_BUDGET} && kubectl delete{rest}"));
+    let output = rig.run(&format!("{LATE_BUDGET} && {brace}kubectl delete{rest}"));
 
     assert_nothing_is_left_behind(&rig);
     output.unwrap();

@@ -102,7 +102,7 @@ fn apply_removes_only_its_own_taints_after_a_signal() {
         assert_eq!(apply.wait_for_exit(TIMEOUT).code(), Some(1));
         println!("{}", apply.lines().join("\n"));
         assert!(apply.lines().last().unwrap().ends_with("interrupted"));
-        assert!(apply.lines().iter().any(|line| line.contains(" has left ")));
+        assert!(apply.lines().iter().any(|line| line.contains(" may have left ")));
         assert_eq!(closed(&rig), ["b2"]);
         let check = rig.run(&format!("{}; test $? = 1", rig.quorate_line("check"))).unwrap();
         assert!(check.contains("a move keeps new pods off b2"), "{check}");

@@ -113,17 +113,24 @@ def cloudnative_pg_interrupted_day_two() -> None:
     quorate.install()
     install_operator()
     pairs = [CloudNativePg(f"pg{number}", size=2, storage="node").create() for number in range(3)]
-    for trial in trials.trials("--subresource status"):
-        kube.kubectl("cordon", "c1")
-        for database in pairs:
-            wait_until("the primary is on a1", partial(database.wait().has_primary_on, "a1"), 300)
-        kube.kubectl("uncordon", "c1")
+    for trial in trials.trials("patch .*--subresource status"):
+        leave_c1(pairs)
         switch_primary(pairs, trial)
 
+    leave_c1(pairs)
+    rebuild(pairs, trials.trials(*REBUILD, "delete jobs"))
+
+
+def leave_c1(databases: Sequence[CloudNativePg]) -> None:
+    """The operator moves the primaries away from a cordoned node."""
+    for database in databases:
+        database.wait()
     kube.kubectl("cordon", "c1")
-    for database in pairs:
-        wait_until("the primary is on a1", partial(database.has_primary_on, "a1"), 300)
-    rebuild([database.wait() for database in pairs], trials.trials(*REBUILD, "delete jobs"))
+    for database in databases:
+        wait_until("the primary is on a1", partial(database.has_primary_on, "a1"), seconds=300)
+    kube.kubectl("uncordon", "c1")
+    for database in databases:
+        database.wait()
 
 
 def move_to_new_volumes(new: Callable[[str], Database], changes: Sequence[str]) -> None:

@@ -312,7 +312,7 @@ fn every_plugin_that_can_refuse_a_pod_has_advice_that_helps() {
     }
     let refuses = |point: &Point| matches!(point, Point::Filter | Point::PreEnqueue);
     // These choose among nodes and always leave one.
-    let choosing = ["GroupLookAhead", "RoomLookAhead"];
+    let choosing = ["ClaimsFit", "GroupLookAhead", "RoomLookAhead"];
     let registry = registry();
     let refusing = registry.iter().filter(|plugin| plugin.points.iter().any(refuses));
     for plugin in refusing.filter(|plugin| !choosing.contains(&plugin.name)) {

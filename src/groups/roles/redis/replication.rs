@@ -2,7 +2,7 @@
 //!
 //! Fields that are not named here are counters, offsets and sizes, on which no failover depends.
 
-use std::net::IpAddr;
+use core::net::IpAddr;
 
 use crate::groups::roles::failover::{Replica, any_can_take_over, confirmation, failover};
 use crate::groups::roles::{Role, Said, all_have_answered, each, quoted};
