@@ -136,12 +136,13 @@ impl OwnClaim {
     pub(crate) fn of(view: &View<'_>, claim: &ClaimInfo) -> Result<Self, Blocker> {
         let name = claim.key.name.clone();
         let volume = view.volumes().shown().volume(&claim.volume);
+        let gitops = view.snapshot().gitops_volumes.get(&claim.volume).copied();
         match volume {
             None if !claim.lost => return Err(Blocker::UnknownClaim(name)),
             Some(volume) if !volume.is_for(claim) => {
                 return Err(Blocker::ForeignVolume { claim: name, volume: volume.name.clone() });
             }
-            Some(volume) if let Some(tool) = volume.gitops.filter(|_| !volume.is_retained) => {
+            Some(volume) if let Some(tool) = gitops.filter(|_| !volume.is_retained) => {
                 let object = format!("PersistentVolume {}", volume.name);
                 return Err(Blocker::Reverted { tool, object });
             }

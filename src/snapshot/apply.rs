@@ -62,6 +62,7 @@ impl Snapshot {
         objects.deployments.iter().for_each(|one| snapshot.set_controller(&one.metadata));
         objects.changes().for_each(|change| _ = snapshot.apply(change));
         snapshot.keep_newer_templates(objects);
+        snapshot.keep_gitops_volumes(objects);
         snapshot.set_presets(presets.map(|it| it.with_roles(Roles::of(&objects.answers))));
         snapshot
     }

@@ -3,9 +3,9 @@
 use std::fmt::Display;
 
 use super::{PodInfo, Snapshot};
-use crate::api::ObjectMeta;
 use crate::api::gitops::GitOps;
 use crate::api::meta::is_custom;
+use crate::api::{ObjectMeta, Objects};
 use crate::model::{PodKey, Str};
 use crate::steps::Command;
 
@@ -58,6 +58,12 @@ impl PodInfo {
 }
 
 impl Snapshot {
+    pub(super) fn keep_gitops_volumes(&mut self, objects: &Objects) {
+        let volumes = objects.persistent_volumes.iter().map(|volume| &volume.metadata);
+        let owned = volumes.filter_map(|volume| Some((volume.name.clone(), GitOps::of(volume)?)));
+        self.gitops_volumes = owned.collect();
+    }
+
     /// Only StatefulSets and custom resources are known.
     pub(crate) fn identity(&self, group: &str, kind: &str, key: &PodKey) -> Identity {
         let found = if (group, kind) == ("apps", "StatefulSet") {

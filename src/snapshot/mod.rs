@@ -127,6 +127,8 @@ pub struct Snapshot {
     /// The pods that wait for a node, by their controller.
     waiting: BTreeMap<Manager, BTreeMap<Str, Arc<PodInfo>>>,
     waiting_by_uid: FxHashMap<Str, Arc<PodInfo>>,
+    /// The volumes whose changes a tool would revert. Only commands know them.
+    pub(crate) gitops_volumes: BTreeMap<Str, api::gitops::GitOps>,
     /// For each protocol and port that is taken: on which nodes, under which address.
     ports: FxHashMap<(Str, i32), Vec<(NodeIndex, Str)>>,
 }

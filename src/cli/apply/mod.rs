@@ -109,8 +109,9 @@ fn apply(live: &Live<'_>, shown: &Plan, yes: bool) -> anyhow::Result<bool> {
         let heading = format!("Move {} of {total}", made + 1);
         let (is_made, may_follow) = match task {
             Task::LeaveToPerson => {
-                let Move { database, pod, .. } = &planned;
-                begin(&format!("Skipping {database}: a person has to make the move of {pod}."));
+                let Move { database, pod, partner, .. } = &planned;
+                let verb = if partner.is_some() { "swap" } else { "move" };
+                begin(&format!("Skipping {database}: a person has to {verb} {pod}."));
                 (false, false)
             }
             Task::Finish(remainder) => {

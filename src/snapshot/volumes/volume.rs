@@ -2,7 +2,6 @@
 
 use super::claim::{ClaimInfo, class_of, mode_or_default, storage_of};
 use crate::api;
-use crate::api::gitops::GitOps;
 use crate::api::storage::ClaimRef;
 use crate::model::{Labels, NodeTerms, PodKey, Quantity, Str};
 use crate::snapshot::in_tree::InTree;
@@ -41,7 +40,6 @@ pub struct VolumeInfo {
     pub is_host_path: bool,
     /// The number of copies with which Longhorn has created it.
     pub longhorn_copies: Option<u32>,
-    pub(crate) gitops: Option<GitOps>,
 }
 
 /// Who serves a volume.
@@ -81,7 +79,6 @@ impl VolumeInfo {
             source: VolumeSource::of(volume),
             is_host_path: spec.host_path.is_some(),
             longhorn_copies: spec.csi.as_ref().and_then(|csi| csi.longhorn_copies()),
-            gitops: GitOps::of(meta),
         }
     }
 
