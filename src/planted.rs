@@ -142,6 +142,8 @@ pub enum Bug {
     ForgetLostDeletion,
     /// Preemption counts a member as up that has a node, but has not started yet.
     TrustStartingMember,
+    /// Claims are written and pods are bound before their room is held.
+    ClaimBeforeHold,
 }
 
 impl Bug {
@@ -200,7 +202,7 @@ impl Bug {
     ];
 
     /// The bugs that only a run with repair finds.
-    pub(crate) const IN_REPAIR: [Self; 13] = [
+    pub(crate) const IN_REPAIR: [Self; 14] = [
         Self::MoveWhileDown,
         Self::SkipEvictionFence,
         Self::EvictBeforeStored,
@@ -214,6 +216,7 @@ impl Bug {
         Self::NeverEndMove,
         Self::PreemptQuorum,
         Self::TrustStartingMember,
+        Self::ClaimBeforeHold,
     ];
 
     /// Bugs that need a rare order of events. A scenario in `sim/tests/` finds each of them.

@@ -28,6 +28,8 @@ pub(crate) const RENEWED: &str = "quorate.dev/renewed";
 
 /// The namespace of holds if no flag names another one.
 pub(crate) const DEFAULT_HOLD_NAMESPACE: &str = "quorate-holds";
+/// The PriorityClass of raised holds if no flag names another one. The chart creates it.
+pub(crate) const DEFAULT_HOLD_PRIORITY_CLASS: &str = "quorate";
 
 /// No hold lasts longer, even if a pod never ends.
 pub(crate) const LIFETIME_MAX: Duration = Duration::from_secs(60 * 60);
@@ -37,8 +39,12 @@ pub(crate) const LIFETIME_MAX: Duration = Duration::from_secs(60 * 60);
 pub(crate) enum Purpose {
     /// Pods of lower priority are leaving the node for the member.
     Preemption,
-    /// The member waits for its new volume.
+    /// The member is about to get a new volume, or waits for it.
     Volume,
+    /// The member is about to be bound to room that pending pods of another scheduler could take.
+    Binding,
+    /// The member waits for this node, which is starting.
+    Start,
     /// The member is created again, and a volume ties it to the node or its zone.
     Restart,
     /// The node is the target or the old place of a move.
@@ -62,13 +68,28 @@ pub(crate) struct HeldRoom {
 }
 
 impl Purpose {
-    pub(crate) const ALL: [Self; 6] =
-        [Self::Preemption, Self::Volume, Self::Restart, Self::Move, Self::Wait, Self::Overlap];
+    pub(crate) const ALL: [Self; 8] = [
+        Self::Preemption,
+        Self::Volume,
+        Self::Binding,
+        Self::Start,
+        Self::Restart,
+        Self::Move,
+        Self::Wait,
+        Self::Overlap,
+    ];
+
+    /// Whether the hold begins when the member's node is chosen.
+    pub(crate) fn is_for_binding(self) -> bool {
+        matches!(self, Self::Volume | Self::Binding)
+    }
 
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Preemption => "Preemption",
             Self::Volume => "Volume",
+            Self::Binding => "Binding",
+            Self::Start => "Start",
             Self::Restart => "Restart",
             Self::Move => "Move",
             Self::Wait => "Wait",
@@ -78,6 +99,17 @@ impl Purpose {
 }
 
 impl HeldRoom {
+    /// Room for a member whose pod exists already.
+    pub(crate) fn for_pending(member: &PodKey, node: &Str, purpose: Purpose) -> Self {
+        Self {
+            member: member.clone(),
+            node: node.clone(),
+            purpose,
+            predecessor: Str::default(),
+            is_for_set: false,
+        }
+    }
+
     /// None if the pod lacks the annotations of a hold.
     pub(crate) fn of(pod: &Pod) -> Option<Self> {
         let annotation = |key: &str| pod.metadata.annotations.get(key);

@@ -49,6 +49,8 @@ pub struct Cache {
     /// Nodes that Quorate has nominated and the API server does not show yet, by the uid of the
     /// pod.
     new_nominations: FxHashMap<Str, Str>,
+    /// The nodes on which pending pods of other schedulers count, by the uid of the pod.
+    promised: FxHashMap<Str, Str>,
     sharing: Sharing,
 }
 
@@ -118,7 +120,9 @@ impl Cache {
         self.requests.add(&new);
         self.requests.remove(&old);
         self.snapshot.unset_waiting(&old);
-        let node = if new.node_name.is_empty() { entry.state.node() } else { Some(&new.node_name) };
+        let expected_on = entry.state.node().or(self.promised.get(&new.uid));
+        let is_expected = expected_on.is_some();
+        let node = if new.node_name.is_empty() { expected_on } else { Some(&new.node_name) };
         if let Some(node) = node {
             self.snapshot.place(new.clone(), node);
         }
@@ -126,6 +130,7 @@ impl Cache {
             let assumed = entry.state.node().cloned();
             entry.state = PodState::Bound;
             entry.is_bound_by_us = assumed.as_ref() == Some(&new.node_name);
+            self.promised.remove(&new.uid);
             self.snapshot.withdraw_nomination(&new.uid);
             self.snapshot.settle_claims(&new.uid);
             return PodChange::Landed { pod: new, waited: Some(old), assumed };
@@ -133,7 +138,7 @@ impl Cache {
         if entry.state == PodState::Bound {
             return PodChange::Updated { old, new };
         }
-        if entry.state == PodState::Pending {
+        if !is_expected {
             self.snapshot.set_waiting(&new);
             self.update_nomination(&old, &new);
         }
@@ -165,6 +170,7 @@ impl Cache {
         self.names.remove(key);
         self.ended_nominations.remove(&uid);
         self.new_nominations.remove(&uid);
+        self.promised.remove(&uid);
         let Some(entry) = self.pods.remove(&uid) else {
             return PodChange::Nothing;
         };
@@ -234,6 +240,24 @@ impl Cache {
             self.snapshot.place(entry.info.clone(), node);
             self.snapshot.assume_claims(uid, claims);
             self.snapshot.unset_waiting(&entry.info);
+        }
+    }
+
+    /// Counts a pending pod on the node that another scheduler has chosen for it.
+    pub(crate) fn promise(&mut self, uid: &Str, node: &Str) {
+        if let Some(entry) = self.pods.get(uid).filter(|entry| entry.state == PodState::Pending) {
+            self.promised.insert(uid.clone(), node.clone());
+            self.snapshot.withdraw_nomination(uid);
+            self.snapshot.place(entry.info.clone(), node);
+            self.snapshot.unset_waiting(&entry.info);
+        }
+    }
+
+    /// The other scheduler has not bound the pod.
+    pub(crate) fn end_promise(&mut self, uid: &str) {
+        if let Some(entry) = self.promised.remove(uid).and_then(|_| self.pods.get(uid)) {
+            self.snapshot.remove_pod(uid);
+            self.snapshot.set_waiting(&entry.info);
         }
     }
 

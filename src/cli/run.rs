@@ -13,7 +13,7 @@ use super::https::HttpsFlags;
 use super::leader::{LeaderFlags, candidacy, duration};
 use super::own_pods::OwnPodFlags;
 use super::repair::{RepairFlags, namespace};
-use crate::api::hold::DEFAULT_HOLD_NAMESPACE;
+use crate::api::hold::{DEFAULT_HOLD_NAMESPACE, DEFAULT_HOLD_PRIORITY_CLASS};
 use crate::config::{
     self, ConfigError, EffectiveConfiguration, EffectiveProfile, GoDuration, SchedulerConfiguration,
 };
@@ -69,6 +69,11 @@ pub struct RunArgs {
     #[arg(long, value_name = "NAMESPACE", value_parser = hold_namespace,
         default_value = DEFAULT_HOLD_NAMESPACE)]
     hold_namespace: Str,
+    /// The PriorityClass with which a hold also keeps out higher priorities while a volume is
+    /// created. Its value should be 1000000000. With an empty name, a hold has the class of its member.
+    #[arg(long, value_name = "NAME", value_parser = hold_priority_class,
+        default_value = DEFAULT_HOLD_PRIORITY_CLASS)]
+    hold_priority_class: Str,
     /// Ask autoscalers for the nodes that members wait for, also without repair, with pending pods
     /// of this PriorityClass in the namespace of holds. It should never preempt.
     #[arg(long, value_name = "NAME", value_parser = super::repair::name)]
@@ -109,8 +114,12 @@ pub fn run(args: RunArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let repair = args.repair.settings();
     let of_repair = repair.as_ref().and_then(|repair| repair.placeholders.as_ref());
     let own_pods = args.own_pods.template(of_repair.or(placeholders.as_ref()));
-    let holds = (!args.hold_namespace.is_empty() && args.shadow.is_none())
-        .then_some(HoldSettings { namespace: args.hold_namespace, placeholders });
+    let holds =
+        (!args.hold_namespace.is_empty() && args.shadow.is_none()).then_some(HoldSettings {
+            namespace: args.hold_namespace,
+            priority_class: args.hold_priority_class,
+            placeholders,
+        });
     let scheduler =
         Setup { seed: args.seed, start: jiff::Timestamp::now(), holds, repair, own_pods }
             .scheduler(&configuration, registry)?
@@ -178,6 +187,10 @@ fn names(configuration: &EffectiveConfiguration) -> Vec<Str> {
 
 fn hold_namespace(text: &str) -> Result<Str, &'static str> {
     if text.is_empty() { Ok(Str::default()) } else { namespace(text) }
+}
+
+fn hold_priority_class(text: &str) -> Result<Str, &'static str> {
+    if text.is_empty() { Ok(Str::default()) } else { super::repair::name(text) }
 }
 
 fn audit_interval(text: &str) -> Result<GoDuration, String> {

@@ -310,6 +310,17 @@ impl Queue {
         self.activate(uid);
     }
 
+    /// Tries a pod next among those of its priority, unless it waits for more than an event.
+    pub(crate) fn put_first(&mut self, uid: &str) {
+        let Some(queued) = self.pods.get(uid) else { return };
+        if matches!(
+            queued.section,
+            Section::Active(_) | Section::Backoff(_) | Section::Unschedulable(_)
+        ) {
+            self.move_to(uid, Section::Active((self.sort.key(&queued.pod, Instant::default()), 0)));
+        }
+    }
+
     /// Tries a pod again at once that waits for an event.
     pub fn retry(&mut self, uid: &str) {
         if let Some(Section::Unschedulable(_)) = self.pods.get(uid).map(|queued| &queued.section) {

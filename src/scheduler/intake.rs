@@ -31,6 +31,16 @@ impl Scheduler {
                 if let Applied::Node { old: Some(old), new } = &applied {
                     self.wake_after_move(old, new.as_ref(), now);
                 }
+                match &applied {
+                    Applied::Claim(claim) => self.note_claim_of_rivals(&claim.new.key, now),
+                    Applied::Node { old: Some(old), new: None } => self.retry_nominated(&old.name),
+                    Applied::Node { old, new: Some(new) }
+                        if old.as_ref().is_none_or(|old| old.labels != new.labels) =>
+                    {
+                        self.note_joined_node(new);
+                    }
+                    _ => {}
+                }
             }
         }
     }
@@ -88,13 +98,16 @@ impl Scheduler {
             Change::Upsert(pod) if self.cache.is_told_gone(&key, &pod.metadata.uid) => return,
             _ => self.cache.forget_gone(&key),
         }
-        self.change_pod(change, now);
+        self.change_pod(&change, now);
+        if let Change::Upsert(pod) = &change {
+            self.keeper.note_watched(&key, pod);
+        }
     }
 
     /// Takes in a pod from wherever it is told of.
-    pub(super) fn change_pod(&mut self, change: Change<api::Pod>, now: Instant) {
+    pub(super) fn change_pod(&mut self, change: &Change<api::Pod>, now: Instant) {
         self.audits.touch(Kind::Pod, &change.key());
-        match &change {
+        match change {
             Change::Upsert(pod) => {
                 let key = pod.key();
                 self.note_kubelet(pod, now);
@@ -105,6 +118,7 @@ impl Scheduler {
                 }
                 let is_new = self.cache.pod(&pod.metadata.uid).is_none();
                 let change = self.cache.set_pod(pod);
+                self.note_readiness(&change, now);
                 self.on_pod_change(change, now);
                 if is_new && !pod.spec.node_name.is_empty() {
                     self.report_excess(pod, now);
@@ -115,7 +129,7 @@ impl Scheduler {
                 self.on_pod_change(change, now);
             }
         }
-        if self.keeper.observe(&change).is_some_and(|kind| kind != OwnPodKind::Hold) {
+        if self.keeper.observe(change).is_some_and(|kind| kind != OwnPodKind::Hold) {
             self.review_placeholders(now);
         }
     }
@@ -127,6 +141,7 @@ impl Scheduler {
                 self.enqueue(&pod, now);
                 self.note_nomination(&pod, now);
                 self.note_member(&pod, now);
+                self.note_rival(&pod, now);
             }
             PodChange::Changed { old, new } => {
                 if new.terminating {
@@ -138,6 +153,7 @@ impl Scheduler {
                 self.on_waiting_pod(&old, &new, now);
                 self.note_nomination(&new, now);
                 self.on_nomination(&old, &new.nominated_node, now);
+                self.note_rival(&new, now);
             }
             PodChange::Landed { pod, waited, assumed } => {
                 self.on_landed(&pod, assumed.as_ref(), now);
@@ -147,6 +163,7 @@ impl Scheduler {
                     self.reconsider_group(&group, now);
                 }
                 if let Some(waited) = waited {
+                    self.rejections.note_binding(&pod, assumed.is_some(), now);
                     self.on_nomination(&waited, &pod.node_name, now);
                 }
             }
@@ -165,6 +182,8 @@ impl Scheduler {
             }
             PodChange::Gone { pod, held } => {
                 self.note_departure(&pod);
+                self.forget_rival(&pod, now);
+                self.holds.readiness.forget(&pod.uid);
                 self.waste.forget(&pod.uid);
                 let ended = self.evictions.forget(&pod.uid);
                 self.end_rounds(ended, now);
@@ -241,8 +260,8 @@ impl Scheduler {
         if pod.terminating {
             self.note_departure(pod);
         }
-        if assumed.is_none() && self.binder.len() > 0 {
-            self.hold_for_volumes(&pod.node_name, now);
+        if let Some(first_seen) = self.forget_rival(pod, now) {
+            self.note_arrival(first_seen, now);
         }
         let ours = self.binder.land(pod, now);
         let waited = self.queue.remove(&pod.uid);

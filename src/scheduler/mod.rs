@@ -25,6 +25,7 @@ pub mod recording;
 mod rejections;
 mod repair;
 mod report;
+mod rivals;
 mod setup;
 mod storage;
 #[cfg(test)]
@@ -65,6 +66,7 @@ use self::rejections::Rejections;
 use self::repair::Repair;
 pub use self::repair::RepairSettings;
 pub use self::report::{Refusal, SCHEDULED};
+use self::rivals::Rivals;
 pub(crate) use self::setup::Setup;
 use self::waste::Waste;
 pub(crate) use self::waste::reported_stop;
@@ -101,6 +103,7 @@ pub struct Scheduler {
     promises_end: Option<Instant>,
     rejections: Rejections,
     nominations: Nominations,
+    rivals: Rivals,
     evictions: Evictions,
     waste: Waste,
     holds: Holds,
@@ -159,6 +162,7 @@ impl Scheduler {
             promises_end: None,
             rejections: Rejections::default(),
             nominations: Nominations::default(),
+            rivals: Rivals::default(),
             evictions: Evictions::default(),
             waste: Waste::default(),
             holds: Holds::default(),
@@ -198,10 +202,12 @@ impl Scheduler {
         self.find_groups(now);
         self.end_nominations(now);
         self.expire_promises(now);
+        let promise = self.count_promises(now).filter(|_| !self.queue.is_empty());
         let may_write = self.binder.calls.may_write(now);
         let mut load = if may_write { self.binder.load(credit, now) } else { Load::default() };
         self.update_holds(now);
         if may_write {
+            self.release_bindings(now);
             self.continue_bindings(&mut load, now);
             self.count_holds();
             self.release_evictions(now);
@@ -235,7 +241,8 @@ impl Scheduler {
         self.patience.report(self.cache.snapshot.time);
         self.binder.calls.hand_out(out);
         // The next renewal of the lease is what moves a standby on.
-        let wakes = may_write.then(|| [self.next_wake(now, &load), repair, placeholders, own_pods]);
+        let wakes = may_write
+            .then(|| [self.next_wake(now, &load), promise, repair, placeholders, own_pods]);
         wakes.into_iter().flatten().flatten().min()
     }
 
@@ -317,7 +324,7 @@ impl Scheduler {
         let attempt = metrics::time_attempt();
         let view = self.cache.snapshot.view();
         let why = self.reasoning.as_ref();
-        let steered = self.steered(queued);
+        let steered = self.steered(queued).or_else(|| self.steered_to_new_node(queued));
         match cycle::schedule(&framework, steered.as_ref().unwrap_or(queued), &view, self.seed, why)
         {
             Verdict::Node(decision) => {
@@ -342,7 +349,8 @@ impl Scheduler {
         1
     }
 
-    /// Reserves the node and starts the binding, at once if there is room for its call.
+    /// Reserves the node and starts the binding: at once, unless its room has to be secured first
+    /// or there is no room for its call.
     fn bind(
         &mut self,
         queued: &QueuedPod,
@@ -368,8 +376,12 @@ impl Scheduler {
             self.wake_after_removal(pod, now);
         }
         self.count_holds();
-        self.hold_for_volumes(&decision.node, now);
+        let must_secure = self.must_secure(pod, &decision);
         let binding = OpenBinding::new(pod.clone(), framework, decision, queued.no_answer, now);
+        if must_secure {
+            self.binder.start_once_secured(binding);
+            return self.begin_securing(pod, now);
+        }
         if load.room == 0 || load.full_of(pod).is_some() {
             return self.binder.start_later(binding);
         }
@@ -380,9 +392,10 @@ impl Scheduler {
 
     /// Sends the calls for holds, placeholders and anchors. Returns when to call again.
     fn keep_own_pods(&mut self, now: Instant) -> Option<Instant> {
+        self.hold_for_bindings(now);
         let holds = self.order_holds(now);
         let calls = self.keeper.reconcile(&self.cache, &mut self.binder.calls, now);
-        holds.into_iter().chain(calls).min()
+        [holds, calls, self.next_release(now)].into_iter().flatten().min()
     }
 
     fn next_wake(&self, now: Instant, load: &Load) -> Option<Instant> {

@@ -6,7 +6,7 @@
 //! Another scheduler nominates a node for a pod when it evicts others there, and binds the pod once
 //! they have ended. Until then the room is not for our pods. A nomination that nobody takes back
 //! must not keep the room for ever, so it counts only while pods are leaving the node, and for a
-//! moment before and after.
+//! moment before and after. `rivals/promises.rs` has the nominations of pods that wait for volumes.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -70,6 +70,15 @@ impl Scheduler {
     pub(super) fn take_back_nomination(&mut self, pod: &PodInfo, node: &Str, now: Instant) -> bool {
         self.binder.calls.nominate(pod, &Str::default(), now);
         self.cache.end_nomination(&pod.uid, node)
+    }
+
+    /// A node is deleted. The pods that were waiting for room there look for another one, or lose
+    /// their nominations.
+    pub(super) fn retry_nominated(&mut self, node: &str) {
+        for pod in self.cache.snapshot.nominated_for(node) {
+            self.evictions.cancel(&pod.uid);
+            self.queue.retry(&pod.uid);
+        }
     }
 
     /// Ends the nominations that nobody needs any more.

@@ -125,7 +125,8 @@ impl Scheduler {
             wait.room.describe(&view),
             how_to_end(pod, &view),
         );
-        let mut nodes = framework.safest(pod, &view, &wait.room.all_nodes());
+        let safer = wait.room.all_nodes();
+        let mut nodes = framework.safest(pod, &view, &safer);
         let would_wait_at = |nodes: &NodeSet| {
             nodes.iter().next().and_then(|node| self.wait_despite(pod, framework, node)).is_some()
         };
@@ -140,6 +141,7 @@ impl Scheduler {
         self.binder.calls.report_wait(pod, &message, Some(&wait.record), now);
         self.queue.wait_until(&pod.uid, plugin, self.instant_of(wait.next_look), now);
         self.ask_for_node(pod, (&nodes, &wait.room.zones), now);
+        self.hold_for_start(pod, framework, Some(&safer), now);
         self.hold_for_wait(pod, framework, &wait, now);
         self.patience.waits.insert(pod.uid.clone(), wait);
     }

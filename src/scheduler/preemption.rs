@@ -72,6 +72,10 @@ impl Scheduler {
                 if !help.waits {
                     self.give_up_nomination(pod, now);
                 }
+                // No node helps a pod that is rejected on all, for example for a missing claim.
+                let nowhere = NodeSet::default();
+                let is_hopeless = help.waits || diagnosis.rejected.is_some();
+                self.hold_for_start(pod, framework, is_hopeless.then_some(&nowhere), now);
                 self.put_off(pod, help.is_early, rejectors, now);
                 help.retry_at.into_iter().for_each(|at| self.queue.retry_at(&pod.uid, at));
             }
@@ -181,7 +185,7 @@ impl Scheduler {
             }
             return Help { message: stop.message, retry_at: stop.next_probe, ..Help::default() };
         }
-        if self.holds.is_busy_for(&pod.key) {
+        if self.holds.is_busy_for(pod, now) {
             return Help { message: BUSY.to_owned(), is_early: true, ..Help::default() };
         }
         help
@@ -239,12 +243,10 @@ impl Scheduler {
     }
 
     /// The pod does not fit on the node that was nominated for it either, so others may have the
-    /// room. A node that does not exist yet was promised by an autoscaler.
+    /// room.
     pub(super) fn give_up_nomination(&mut self, pod: &Arc<PodInfo>, now: Instant) {
         let node = self.cache.nominated_node(pod).clone();
-        let was_kept =
-            self.cache.snapshot.node(&node).is_some() && self.take_back_nomination(pod, &node, now);
-        if was_kept {
+        if !node.is_empty() && self.take_back_nomination(pod, &node, now) {
             // This pod is not yet back in the queue, so that it does not wake itself.
             self.wake_after_removal(pod, now);
         }

@@ -5,8 +5,11 @@
 //! because somebody else binds there, too. It concerns the next pods of the same controller, and
 //! all pods only if pods of several namespaces are rejected there. No pod waits for it: a node that
 //! is the only one is used.
+//!
+//! If both schedulers send a pod to the same room, the kubelet may reject that of the other one.
+//! That is reported too, because its owner would not look for the cause in Quorate.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use super::Scheduler;
@@ -18,11 +21,27 @@ use crate::snapshot::PodInfo;
 
 /// How long a rejection counts. Watches lag by less, and a node that is full is seen to be by then.
 pub const COUNTS_FOR: Duration = Duration::from_secs(10);
+/// Two bindings to a node can have raced if the kubelet rejects one within this time of both. It
+/// reports within seconds, unless it is overloaded.
+const RACED_WITHIN: Duration = Duration::from_secs(60);
+/// The most recent bindings that are remembered: a minute at the rate limit of kube-scheduler, and
+/// as many of Quorate.
+const BINDINGS_MAX: usize = 6000;
 
 /// What kubelets rejected a moment ago, by node.
 #[derive(Debug, Default)]
 pub(super) struct Rejections {
     of_node: BTreeMap<Str, Vec<Rejection>>,
+    /// The oldest first.
+    bindings: VecDeque<RecentBinding>,
+}
+
+#[derive(Debug)]
+struct RecentBinding {
+    at: Instant,
+    uid: Str,
+    node: Str,
+    is_ours: bool,
 }
 
 #[derive(Debug)]
@@ -34,6 +53,22 @@ struct Rejection {
 }
 
 impl Rejections {
+    /// A pending pod has got its node, from Quorate or from another scheduler.
+    pub(super) fn note_binding(&mut self, pod: &PodInfo, is_ours: bool, now: Instant) {
+        let old = self.bindings.partition_point(|binding| binding.at.plus(RACED_WITHIN) <= now);
+        self.bindings.drain(..old.max((self.bindings.len() + 1).saturating_sub(BINDINGS_MAX)));
+        let node = pod.node_name.clone();
+        self.bindings.push_back(RecentBinding { at: now, uid: pod.uid.clone(), node, is_ours });
+    }
+
+    /// Whether a scheduler has just bound this pod to a node to which Quorate has just bound one.
+    fn has_raced(&self, uid: &str, node: &str, now: Instant) -> bool {
+        let recent = self.bindings.iter().filter(|binding| now < binding.at.plus(RACED_WITHIN));
+        let mut on_node = recent.filter(|binding| *binding.node == *node);
+        on_node.clone().any(|binding| binding.is_ours)
+            && on_node.any(|binding| *binding.uid == *uid)
+    }
+
     fn add(&mut self, node: &Str, pod: &PodInfo, now: Instant) {
         let rejections = self.of_node.entry(node.clone()).or_default();
         let namespace = pod.key.namespace.clone();
@@ -65,28 +100,36 @@ impl Rejections {
 }
 
 impl Scheduler {
-    /// Looks whether a pod that we have bound has failed because its kubelet did not admit it.
+    /// Looks whether a pod that we have bound, or one beside it, has failed because its kubelet did
+    /// not admit it.
     /// A pod that names its node in its own spec says nothing about our picture of the node.
     pub(super) fn note_kubelet(&mut self, pod: &api::Pod, now: Instant) {
         let uid = &pod.metadata.uid;
         let node = &pod.spec.node_name;
-        if !is_rejection(pod) || !self.cache.is_bound_by_us(uid, node) {
-            return;
-        }
-        let Some(info) = self.cache.pod(uid).cloned() else {
+        let Some(info) = is_rejection(pod).then(|| self.cache.pod(uid).cloned()).flatten() else {
             return;
         };
         let reason = &pod.status.reason;
+        let is_ours = self.cache.is_bound_by_us(uid, node);
+        if !is_ours && !(reason.starts_with("OutOf") && self.rejections.has_raced(uid, node, now)) {
+            return;
+        }
+
         let message = &pod.status.message;
         metrics::kubelet_rejection(reason);
         tracing::warn!(pod = %info.key, %node, %reason, %message, "A kubelet rejected a pod.");
-        let text = format!(
-            "the kubelet of {node} rejected the pod: {reason}: {message}; \
-             for {} s pods of the same controller try other nodes first",
-            COUNTS_FOR.as_secs()
-        );
+        let sequel = match is_ours {
+            true => format!(
+                "for {} s pods of the same controller try other nodes first",
+                COUNTS_FOR.as_secs()
+            ),
+            false => "Quorate had just bound another pod to this node".to_owned(),
+        };
+        let text = format!("the kubelet of {node} rejected the pod: {reason}: {message}; {sequel}");
         self.binder.calls.record(&info, "Warning", "RejectedByKubelet", "Binding", &text, now);
-        self.rejections.add(node, &info, now);
+        if is_ours {
+            self.rejections.add(node, &info, now);
+        }
     }
 }
 

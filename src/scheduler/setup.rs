@@ -5,7 +5,7 @@ use jiff::Timestamp;
 use super::{
     HoldSettings, OwnPodTemplate, PAUSE_IMAGE, PlaceholderSettings, RepairSettings, Scheduler,
 };
-use crate::api::hold::DEFAULT_HOLD_NAMESPACE;
+use crate::api::hold::{DEFAULT_HOLD_NAMESPACE, DEFAULT_HOLD_PRIORITY_CLASS};
 use crate::config::EffectiveConfiguration;
 use crate::framework::{ProfileError, Registry};
 
@@ -29,7 +29,11 @@ impl Setup {
             image: PAUSE_IMAGE.into(),
             priority_class: "quorate-placeholder".into(),
         });
-        let holds = HoldSettings { namespace: DEFAULT_HOLD_NAMESPACE.into(), placeholders };
+        let holds = HoldSettings {
+            namespace: DEFAULT_HOLD_NAMESPACE.into(),
+            priority_class: DEFAULT_HOLD_PRIORITY_CLASS.into(),
+            placeholders,
+        };
         Self { seed, start, holds: Some(holds), repair: None, own_pods: OwnPodTemplate::default() }
     }
 

@@ -50,9 +50,9 @@ impl Scheduler {
         }
         if is_other {
             // The name has a new owner, which the watch will show.
-            self.change_pod(Change::Delete { key, uid: uid.clone() }, now);
+            self.change_pod(&Change::Delete { key, uid: uid.clone() }, now);
         } else {
-            self.change_pod(Change::Upsert(pod), now);
+            self.change_pod(&Change::Upsert(pod), now);
         }
     }
 

@@ -10,7 +10,10 @@ mod one_answer;
 mod placeholders;
 mod proofs;
 mod repair;
+mod securing;
 mod site;
+mod starting;
+mod turns;
 mod wait_reasons;
 mod waiting;
 

@@ -16,7 +16,9 @@ use jiff::Timestamp;
 
 pub(crate) use self::landing::Landing;
 pub(crate) use self::need::is_needed;
-pub(crate) use self::room::{Obstacle, Room, closed_nodes, required_room};
+pub(crate) use self::room::{
+    Obstacle, Room, closed_nodes, is_starting, required_room, without_new_claims,
+};
 use self::rule::Facts;
 pub(crate) use self::rule::LONG_WAIT;
 use self::start::Start;

@@ -8,7 +8,7 @@ use super::Question;
 use super::rule::LONG_WAIT;
 use super::start::Start;
 use crate::framework::SaferPlaces;
-use crate::model::{CORDONED, Str, Taint, later};
+use crate::model::{CORDONED, Quantity, Str, Taint, later};
 use crate::placement::{TopologyMemo, ZONE};
 use crate::plugins::demands::demands;
 use crate::plugins::drivers::Drivers;
@@ -99,7 +99,8 @@ impl Room {
         let mut recorded = pod.template.wait.iter().flat_map(|record| &record.zones);
         let has_lost_node =
             recorded.any(|zone| safer.zones.contains(zone)) || !room.lost_hosts.is_empty();
-        if start.is_promised || has_pool || has_lost_node || room.is_being_freed(question) {
+        let is_coming = start.is_promised || has_pool || has_lost_node;
+        if is_coming || room.is_being_freed(question) || room.may_have_storage(pod, view) {
             room.expected_until = Some(Timestamp::MAX);
         }
         room
@@ -146,10 +147,7 @@ impl Room {
     /// Adds nodes that take pods, if the member lacks only room or storage there.
     fn add_open_nodes(&mut self, question: &Question<'_>, nodes: &NodeSet) {
         let Question { framework, pod, view, .. } = *question;
-        let is_new = |name: &Str| new_claims(pod, view).any(|claim| claim.key.name == *name);
-        let is_kept = |volume: &&PodVolume| volume.claim().is_none_or(|(name, _)| !is_new(name));
-        let volumes = pod.volumes.iter().filter(is_kept).cloned().collect();
-        let diskless = PodInfo { volumes, ..pod.clone() };
+        let diskless = without_new_claims(pod, view);
 
         let mut full = framework.full_nodes(&diskless, view, nodes);
         let fitting = framework.filter_among(&diskless, view, &full).unwrap_or_default().feasible;
@@ -157,6 +155,23 @@ impl Room {
         full.difference_with(&fitting);
         let found = [(Obstacle::Storage, fitting), (Obstacle::Full, full)];
         self.nodes.extend(found.into_iter().filter(|(_, nodes)| !nodes.is_empty()));
+    }
+
+    /// Whether a driver has published enough free storage, and only Quorate's own count of recent
+    /// volumes stands against it. In a thin pool, those volumes take nothing.
+    fn may_have_storage(&self, pod: &PodInfo, view: &View<'_>) -> bool {
+        let volumes = view.volumes();
+        self.with(Obstacle::Storage).iter().any(|node| {
+            let labels = &view.nodes().info(node).labels;
+            new_claims(pod, view).any(|claim| {
+                let size = claim.size.as_ref().map_or(0, Quantity::value);
+                volumes.capacities(&claim.class).any(|capacity| {
+                    volumes.shown().is_promised(&capacity.key)
+                        && capacity.limit().is_some_and(|limit| size <= limit)
+                        && capacity.serves(labels)
+                })
+            })
+        })
     }
 
     /// Whether the member fits on a full node once the pods have left that are ending there.
@@ -196,6 +211,22 @@ pub(crate) fn closed_nodes(view: &View<'_>) -> NodeSet {
     closed.union_with(table.unschedulable());
     tainted.for_each(|group| closed.union_with(&group.nodes));
     closed
+}
+
+/// Whether a new node does not take a pod with these drivers yet, but is about to.
+pub(crate) fn is_starting(node: NodeIndex, view: &View<'_>, drivers: &Drivers<'_>) -> bool {
+    let info = view.nodes().info(node);
+    view.snapshot().is_new_node(&info.name)
+        && !info.is_cordoned()
+        && !info.taints.iter().any(Taint::is_leaving)
+        && closure(node, view, drivers).is_some()
+}
+
+/// The pod without the claims that have no volume yet.
+pub(crate) fn without_new_claims(pod: &PodInfo, view: &View<'_>) -> PodInfo {
+    let is_new = |name: &Str| new_claims(pod, view).any(|claim| claim.key.name == *name);
+    let is_kept = |volume: &&PodVolume| volume.claim().is_none_or(|(name, _)| !is_new(name));
+    PodInfo { volumes: pod.volumes.iter().filter(is_kept).cloned().collect(), ..pod.clone() }
 }
 
 /// Why a node takes no pods, and since when if its object says so.

@@ -1,11 +1,12 @@
 //! Quorate's main job, installed with Helm beside the released kube-scheduler and
 //! kube-controller-manager. The tests act as the kubelets and the provisioner, so they need no Go.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::time::Duration;
 
 use k8s_openapi::api::apps::v1::Deployment;
-use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod};
+use k8s_openapi::api::core::v1::{ConfigMap, Node, PersistentVolumeClaim, Pod};
 use kube::ResourceExt;
 use serde_json::json;
 
@@ -124,6 +125,44 @@ fn a_stateful_set_waits_for_its_third_zone_and_gets_a_volume_in_each() {
     for member in rig.cluster.list::<Pod>(DATABASES) {
         assert_reached(&rig.cluster, &member);
     }
+    assert_sound(&rig.plane);
+}
+
+#[test]
+#[ignore = "needs Kubernetes"]
+fn each_member_gets_its_room_on_nodes_that_open_under_pending_pods() {
+    let rig = Rig::start(&[]);
+    let nodes = ["a1", "b1", "c1"];
+    let starting = json!([{"key": "node.kubernetes.io/not-ready", "effect": "NoSchedule"}]);
+    for name in nodes {
+        let node = node(name).label(ZONE, &name[..1]).spec("taints", starting.clone());
+        rig.cluster.create(&node.build());
+    }
+    for number in 0..9 {
+        assert_eq!(rig.start_application(&format!("web-{number}"), "2"), None);
+    }
+    let mut set = database("zk", DISK, "Parallel");
+    set["spec"]["template"]["spec"]["containers"][0]["resources"]["requests"]["cpu"] = json!("2");
+    rig.cluster.post(&format!("/apis/apps/v1/namespaces/{DATABASES}/statefulsets"), &set).unwrap();
+    wait_for("a hold on each node", SOON, || {
+        let holds = rig.cluster.list::<Pod>(HOLDS).into_iter();
+        let held: BTreeSet<_> = holds.filter_map(|hold| hold.status?.nominated_node_name).collect();
+        (held.len() == nodes.len()).then_some(())
+    });
+
+    // No volume exists until kube-scheduler has taken all the room that it can get.
+    let running =
+        || rig.cluster.list::<Pod>(APPLICATIONS).into_iter().filter_map(decided).flatten();
+    for (opened, name) in nodes.into_iter().rev().enumerate() {
+        rig.cluster.patch::<Node>("", name, &json!({"spec": {"taints": null}}));
+        wait_for("an application", SOON, || (running().count() > opened).then_some(()));
+    }
+    assert_eq!(rig.start_application("late", "2"), None);
+
+    let members = ["zk-0", "zk-1", "zk-2"];
+    let mut placed = members.map(|name| wait_for(name, SOON, || rig.decision(name)));
+    placed.sort();
+    assert_eq!((placed, running().count()), (nodes.map(String::from), 3));
     assert_sound(&rig.plane);
 }
 

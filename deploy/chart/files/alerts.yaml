@@ -90,7 +90,7 @@ groups:
         expr: sum by (reason) (increase(quorate_kubelet_rejections_total[30m])) > 3
         labels: { severity: warning }
         annotations:
-          summary: Kubelets reject pods that Quorate has placed ({{ $labels.reason }}).
+          summary: Kubelets reject pods on nodes that Quorate binds to ({{ $labels.reason }}).
           runbook_url: docs/runbooks/QuoratePodsRejected.md
       - alert: QuorateOtherScheduler
         expr: sum(increase(quorate_bind_conflicts_total[30m])) > 0

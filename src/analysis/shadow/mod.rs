@@ -142,10 +142,19 @@ impl Shadow {
         self.members.risk(cache, &self.domains.domains(&cache.snapshot.view()))
     }
 
+    /// The name under which pods with this `schedulerName` are shadowed. kube-scheduler has several.
+    fn profile_for(&self, scheduler_name: &str) -> Option<&Str> {
+        let is_alias = |name: &&Str| {
+            api::is_default_scheduler(name) && api::is_default_scheduler(scheduler_name)
+        };
+        let own = self.names.iter().find(|name| ***name == *scheduler_name);
+        own.or_else(|| self.names.iter().find(is_alias))
+    }
+
     fn observe_pod(&mut self, pod: &api::Pod, known: Option<&Cache>) {
         let uid = &pod.metadata.uid;
         let node = &pod.spec.node_name;
-        if pod.is_terminal() || !self.names.contains(&pod.spec.scheduler_name) {
+        if pod.is_terminal() || self.profile_for(&pod.spec.scheduler_name).is_none() {
             self.pending.remove(uid);
             return;
         }
@@ -174,7 +183,8 @@ impl Shadow {
         let BoundPod { pod, node } = bound;
         let cache = scheduler.cache();
         let snapshot = &cache.snapshot;
-        let framework = scheduler.framework(&pod.template.scheduler_name);
+        let profile = self.profile_for(&pod.template.scheduler_name);
+        let framework = profile.and_then(|name| scheduler.framework(name));
         let Some(framework) = framework.filter(|_| snapshot.pod(&pod.uid).is_some()) else {
             return bound.with(Outcome::Undecided);
         };

@@ -115,6 +115,19 @@ fn a_pod_is_compared_once_also_if_it_was_never_seen_pending() {
 }
 
 #[test]
+fn the_default_scheduler_is_shadowed_under_its_name_on_gke_too() {
+    let mut cluster = Cluster::new();
+    for (name, scheduler) in [("gke", "gke.io/optimize-utilization-scheduler"), ("job", "volcano")]
+    {
+        let pod = pod(name).scheduler_name(scheduler);
+        cluster.see(Event::upsert(pod.clone().build()));
+        cluster.see(Event::upsert(pod.on("a1").build()));
+    }
+    let compared = cluster.compared(0).into_iter().map(|found| (found.pod.name, found.outcome));
+    assert_eq!(compared.collect::<Vec<_>>(), [("gke".into(), Outcome::Agreed)]);
+}
+
+#[test]
 fn a_refusal_counts_only_if_it_outlasts_the_lag_of_other_watches() {
     let mut cluster = Cluster::new();
     for (name, zone) in [("late", "d"), ("wrong", "e")] {

@@ -1,10 +1,10 @@
 //! A binding: the state machine that brings one pod to the node that was chosen for it.
 //!
 //! ```text
-//!  decided ─▶ Preparing ─ claims ready ─▶ Posting (at once for a pod without claims)
-//!               │ claims cannot be made ready
-//!               ▼
-//!          rolled back
+//!  decided ─▶ Securing ─ room held ─▶ Preparing ─ claims ready ─▶ Posting
+//!               │ the room is taken     │ claims cannot be made ready
+//!               ▼                       │
+//!          rolled back ◀────────────────┘      (a pod that needs neither is posted at once)
 //!
 //!             Posting ────── done ──────▶ Confirming ──── the watch shows it ──▶ bound
 //!             │ ▲   │ refused, 409          │ not shown for long
@@ -36,6 +36,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::api::hold::LIFETIME_MAX;
 use crate::cache::Cache;
 use crate::framework::{CycleError, Framework};
 use crate::model::{Instant, Str};
@@ -96,12 +97,16 @@ pub struct OpenBinding {
     /// Why the last POST failed, in the words of the API server.
     pub failure: Str,
     pub decided_at: Instant,
+    /// When its room was secured. The timeout for its claims counts from then.
+    pub(super) began_at: Instant,
     /// An event reports that the pod is bound.
     pub is_reported: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BindingState {
+    /// Nothing is sent until a hold keeps the room: see `holds/securing.rs`.
+    Securing,
     /// Nothing has been sent yet. It may wait for room.
     Reserved,
     /// The pod's claims are being made ready. They are checked again then at the latest.
@@ -166,7 +171,8 @@ impl BindingState {
         match self {
             Self::Fencing(_) | Self::Checking(_) => true,
             Self::Waiting { then, .. } => matches!(then, Again::Fence | Again::Check),
-            Self::Reserved
+            Self::Securing
+            | Self::Reserved
             | Self::Preparing { .. }
             | Self::Posting(_)
             | Self::Confirming { .. } => false,
@@ -221,6 +227,7 @@ impl OpenBinding {
             failures: 0,
             failure: Str::default(),
             decided_at,
+            began_at: decided_at,
             is_reported: false,
         }
     }
@@ -230,7 +237,8 @@ impl OpenBinding {
         match self.state {
             BindingState::Fencing(fence) => fence == id && !planted(Bug::LoseFenceReply),
             BindingState::Posting(call) | BindingState::Checking(call) => call == id,
-            BindingState::Reserved
+            BindingState::Securing
+            | BindingState::Reserved
             | BindingState::Preparing { .. }
             | BindingState::Confirming { .. }
             | BindingState::Waiting { .. } => false,
@@ -253,8 +261,13 @@ impl OpenBinding {
 
     /// Until when it has nothing to do unless its claims change. None if it waits for more.
     pub(super) fn sleeps_until(&self, now: Instant) -> Option<Instant> {
-        let BindingState::Preparing { until } = self.state else { return None };
-        (now < until && !self.claims_changed && self.writes.is_empty()).then_some(until)
+        match self.state {
+            BindingState::Securing => Some(now.plus(LIFETIME_MAX)),
+            BindingState::Preparing { until } => {
+                (now < until && !self.claims_changed && self.writes.is_empty()).then_some(until)
+            }
+            _ => None,
+        }
     }
 
     /// The step for which it is time now, except for a POST, which has to wait for room.
@@ -269,7 +282,8 @@ impl OpenBinding {
             }
             BindingState::Waiting { then: Again::Post, .. } => None,
             BindingState::Waiting { until, then } => (until <= now).then(|| then.step()),
-            BindingState::Reserved
+            BindingState::Securing
+            | BindingState::Reserved
             | BindingState::Posting(_)
             | BindingState::Fencing(_)
             | BindingState::Checking(_) => None,
@@ -291,7 +305,8 @@ impl OpenBinding {
             BindingState::Posting(_) => (self.after_post(outcome), false),
             BindingState::Fencing(_) => self.after_fence(outcome),
             BindingState::Checking(_) => self.after_check(outcome, pod),
-            BindingState::Reserved
+            BindingState::Securing
+            | BindingState::Reserved
             | BindingState::Preparing { .. }
             | BindingState::Confirming { .. }
             | BindingState::Waiting { .. } => (BindingStep::Confirm, false),

@@ -69,7 +69,7 @@ impl OpenBinding {
     ) -> Option<Requeue> {
         self.claims_changed = false;
         let pod = self.pod_now(cache).clone();
-        let waited = now.since(self.decided_at);
+        let waited = now.since(self.began_at);
         let snapshot = &cache.snapshot;
         self.claims.iter_mut().for_each(|decision| note_shown(decision, &snapshot.volumes));
         let progress = self.framework.pre_bind(&pod, &self.node, &self.claims, snapshot, waited);

@@ -68,6 +68,25 @@ impl Binder {
         self.bindings.insert(binding);
     }
 
+    /// Keeps a binding until [`Self::begin`] says that its room is secured.
+    pub fn start_once_secured(&mut self, mut binding: OpenBinding) {
+        binding.state = BindingState::Securing;
+        self.bindings.insert(binding);
+    }
+
+    /// The binding of a pod, if it waits until its room is secured.
+    pub fn securing(&self, uid: &str) -> Option<&OpenBinding> {
+        self.bindings.get(uid).filter(|binding| binding.state == BindingState::Securing)
+    }
+
+    /// Lets such a binding check its node again and start, as soon as there is room for its call.
+    pub fn begin(&mut self, uid: &str, now: Instant) {
+        if let Some(binding) = self.bindings.get_mut(uid) {
+            binding.state = BindingState::Reserved;
+            binding.began_at = now;
+        }
+    }
+
     /// Takes in the answer to a call. `pod` is the pod that the answer carried, as the cache has it
     /// now.
     pub fn on_reply(
@@ -175,11 +194,14 @@ impl Binder {
         Some(binding)
     }
 
-    /// Gives up a binding whose claims are not ready yet, so that another pod can have the room.
+    /// Gives up a binding that has not been posted yet, so that another pod can have the room.
     pub fn give_way(&mut self, uid: &Str, cache: &Cache, now: Instant) -> Option<Update> {
         let binding = self.bindings.get(uid)?;
-        let is_preparing = matches!(binding.state, BindingState::Preparing { .. });
-        is_preparing.then(|| self.give_up(uid, Requeue::AfterBackoff, cache, now))?
+        let is_unposted = matches!(
+            binding.state,
+            BindingState::Securing | BindingState::Reserved | BindingState::Preparing { .. }
+        );
+        is_unposted.then(|| self.give_up(uid, Requeue::AfterBackoff, cache, now))?
     }
 
     /// Ends the binding of a pod that was deleted.

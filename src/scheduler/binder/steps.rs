@@ -9,6 +9,7 @@ use crate::cache::Cache;
 use crate::framework::Progress;
 use crate::model::Instant;
 use crate::planted::{Bug, planted};
+use crate::plugins::usable::new_claims;
 use crate::scheduler::effect::{CALL_DEADLINE, Op};
 use crate::scheduler::reasons::OTHER_ANNOTATIONS_MAX;
 use crate::snapshot::{Overlay, PodInfo};
@@ -107,6 +108,10 @@ impl OpenBinding {
         }
         let removed = [pod.uid.clone()].into_iter().collect();
         let view = cache.snapshot.view_with(Overlay { removed, ..Overlay::default() });
+        // After a timeout, a claim still names the node on which its volume has failed.
+        let has_old_node = new_claims(pod, &view)
+            .any(|claim| claim.selected_node.as_ref().is_some_and(|node| *node != self.node));
+        let view = if has_old_node { view.without_selected_nodes(pod) } else { view };
         let node = view.nodes().find(&self.node);
         let fits = node.is_some_and(|node| self.framework.fits(pod, &view, node));
         (!fits).then_some(Requeue::AtOnce)

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use super::HoldState;
 use super::overlap::{Barrier, Overlap};
-use super::successors::waits_for_its_turn;
+use super::raising::Raise;
+use super::successors::Readiness;
 use crate::api::hold::{HeldRoom, Purpose};
 use crate::cache::Cache;
 use crate::framework::Framework;
@@ -27,8 +28,14 @@ pub(super) struct Hold {
     /// The pod whose requests and priority the hold has.
     pub model: Arc<PodInfo>,
     /// The name of the pod that gets the room. A ReplicaSet gives each successor another one.
-    heir_name: PodKey,
+    pub heir_name: PodKey,
     pub since: Instant,
+    /// When the hold got its present purpose.
+    pub changed: Instant,
+    /// Since when the watch shows kube-scheduler a pod that keeps all of the room.
+    pub kept_since: Option<Instant>,
+    /// None if the hold cannot be raised.
+    pub raise: Option<Raise>,
     /// When the predecessor was first found to be gone.
     pub vacant_since: Option<Instant>,
     /// Since when the controller could have created a successor, and has not.
@@ -65,6 +72,9 @@ impl Hold {
             room,
             model,
             since: now,
+            changed: now,
+            kept_since: None,
+            raise: None,
             vacant_since: None,
             proven_quota: None,
             stand_in: None,
@@ -86,15 +96,39 @@ impl Hold {
         self.heir(cache).or_else(|| cache.pod(&self.room.predecessor)).unwrap_or(&self.model)
     }
 
+    /// Whether the hold began for a pod that existed already.
+    pub(super) fn is_for_pending(&self) -> bool {
+        !matches!(self.room.purpose, Purpose::Restart | Purpose::Move)
+    }
+
+    /// Whether the hold keeps its room, or has failed to.
+    pub(super) fn is_settled(&self) -> bool {
+        match self.state {
+            HoldState::Pending => false,
+            HoldState::Set { .. } => self.kept_since.is_some(),
+            // If a raised hold is refused, an ordinary one comes next.
+            HoldState::Failed(_) => !self.is_raised(),
+        }
+    }
+
+    pub(super) fn is_raised(&self) -> bool {
+        self.raise.is_some_and(|raise| raise.is_raised)
+    }
+
     /// Notes that the predecessor is gone, and whether it has a successor. `claimed` is what the
     /// namespace requests, in pods and in holds without a pod.
-    fn follow(&mut self, cache: &Cache, claimed: &Resources, now: Instant) {
+    fn follow(
+        &mut self,
+        (cache, readiness): (&Cache, &Readiness),
+        claimed: &Resources,
+        now: Instant,
+    ) {
         let quota = self.proven_quota.get_or_insert_with(|| claimed.clone());
         let is_within_quota = claimed.iter().all(|(name, amount)| amount <= quota.get(name));
         if cache.pod(&self.room.predecessor).is_none() {
             self.vacant_since.get_or_insert(now);
             let is_claimed = self.heir(cache).is_some()
-                || (is_within_quota && waits_for_its_turn(&self.heir_name, cache));
+                || (is_within_quota && readiness.delays(&self.heir_name, cache, now));
             self.unclaimed_since = (!is_claimed).then(|| self.unclaimed_since.unwrap_or(now));
         }
     }
@@ -233,7 +267,11 @@ impl Hold {
 }
 
 /// Brings each hold up to date with the old and the new pod of its member.
-pub(super) fn follow<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &Cache, now: Instant) {
+pub(super) fn follow<'a>(
+    holds: impl Iterator<Item = &'a mut Hold>,
+    (cache, readiness): (&Cache, &Readiness),
+    now: Instant,
+) {
     let mut by_namespace: BTreeMap<Str, Vec<&mut Hold>> = BTreeMap::new();
     for hold in holds {
         hold.find_renamed_heir(cache);
@@ -246,7 +284,7 @@ pub(super) fn follow<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &Cach
                 claimed.add(&hold.model.template.usage.requested);
             }
         }
-        holds.into_iter().for_each(|hold| hold.follow(cache, &claimed, now));
+        holds.into_iter().for_each(|hold| hold.follow((cache, readiness), &claimed, now));
     }
 }
 
@@ -262,7 +300,9 @@ pub(super) fn count<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &mut C
     let mut restarting: BTreeMap<Str, Vec<Arc<PodInfo>>> = BTreeMap::new();
     for hold in holds {
         let mut is_counted = !hold.is_covered(cache);
-        if is_counted && matches!(hold.room.purpose, Purpose::Restart | Purpose::Wait) {
+        if is_counted
+            && matches!(hold.room.purpose, Purpose::Restart | Purpose::Wait | Purpose::Start)
+        {
             let others = restarting.entry(hold.room.node.clone()).or_default();
             is_counted = hold.fits_beside(others, cache);
             others.extend(is_counted.then(|| hold.model.clone()));
@@ -274,8 +314,10 @@ pub(super) fn count<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &mut C
 
 /// Whether a hold like `pod` keeps enough room for `member`, against the same pods.
 pub(super) fn covers(pod: &PodInfo, member: &PodInfo) -> bool {
+    pod.template.priority == member.template.priority && is_as_large(pod, member)
+}
+
+pub(super) fn is_as_large(pod: &PodInfo, member: &PodInfo) -> bool {
     let held = &pod.template.usage.requested;
-    let mut needed = member.template.usage.requested.iter();
-    pod.template.priority == member.template.priority
-        && needed.all(|(name, amount)| amount <= held.get(name))
+    member.template.usage.requested.iter().all(|(name, amount)| amount <= held.get(name))
 }

@@ -6,9 +6,14 @@
 //! has to release one.
 
 mod hold;
+mod limits;
+mod line;
 mod orders;
 mod overlap;
 mod purposes;
+mod raising;
+mod securing;
+mod starting;
 mod successors;
 
 use std::collections::BTreeMap;
@@ -18,7 +23,9 @@ use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 
 use self::hold::{Hold, covers};
-use self::successors::NextScheduler;
+use self::limits::Slot;
+use self::securing::Securing;
+use self::successors::{NextScheduler, Readiness};
 use super::Scheduler;
 pub(super) use super::own_pods::OrderState as HoldState;
 use super::own_pods::report_failure;
@@ -28,22 +35,16 @@ use crate::api::own_pod::OwnPodKind;
 use crate::model::{Instant, PodKey, Str};
 use crate::snapshot::PodInfo;
 
-/// The most holds for restarts and volumes. With the spare ones for preemption, and two for each of
-/// 16 moves, there are at most 256.
-const HOLDS_MAX: usize = 208;
-/// The most for the members of one namespace.
-const OF_NAMESPACE_MAX: usize = 64;
-/// With so many holds in the cluster, the rest is left to the namespaces that have only a few.
-const CROWDED_FROM: usize = 128;
-const OF_NAMESPACE_IF_CROWDED_MAX: usize = 8;
-/// Preemption may exceed each limit by so many, because it evicts pods in vain without a hold.
-const SPARE_FOR_PREEMPTION: usize = 16;
 const AT_LIMIT: &str = "the limit on holds is reached";
 
 /// The settings of `quorate run --hold-namespace`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub(crate) struct HoldSettings {
     pub namespace: Str,
+    /// The PriorityClass of raised holds. Empty if no hold is raised.
+    #[serde(default, skip_serializing_if = "str::is_empty")]
+    pub priority_class: Str,
     /// Placeholders beside the holds. Those of repair replace them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub placeholders: Option<PlaceholderSettings>,
@@ -52,7 +53,7 @@ pub(crate) struct HoldSettings {
 /// All holds.
 #[derive(Debug, Default)]
 pub(super) struct Holds {
-    table: Table,
+    table: BTreeMap<HoldKey, Hold>,
     /// None if holds get no pods. Moves then keep their room only from Quorate's own pods.
     settings: Option<HoldSettings>,
     /// The pods that have left their nodes since the last turn.
@@ -63,10 +64,14 @@ pub(super) struct Holds {
     changes: u64,
     /// Whether the keeper and the metric know of any hold.
     has_orders: bool,
+    securing: Securing,
+    /// No hold is raised before, because the API server has refused one.
+    raises_from: Instant,
+    pub readiness: Readiness,
 }
 
-/// The holds by member and node.
-type Table = BTreeMap<(PodKey, Str), Hold>;
+/// The member and the node of a hold.
+type HoldKey = (PodKey, Str);
 
 impl Holds {
     pub(super) fn note_change(&mut self) {
@@ -91,14 +96,6 @@ impl Holds {
         }
     }
 
-    /// Whether preemption for a pod should wait until earlier ones of its namespace free a hold.
-    pub(super) fn is_busy_for(&self, member: &PodKey) -> bool {
-        let mut beside = self.of_namespace(&member.namespace);
-        !self.has_slot(&member.namespace, Purpose::Preemption)
-            && beside.clone().all(|hold| hold.room.member != *member)
-            && beside.any(|hold| hold.room.purpose == Purpose::Preemption)
-    }
-
     fn get(&self, member: &PodKey, node: &Str) -> Option<&Hold> {
         self.table.get(&(member.clone(), node.clone()))
     }
@@ -114,24 +111,6 @@ impl Holds {
         let holds = self.table.range(first..).map(|(_, hold)| hold);
         holds.take_while(move |hold| hold.room.member.namespace == *namespace)
     }
-
-    fn has_slot(&self, namespace: &Str, purpose: Purpose) -> bool {
-        let spare = match purpose {
-            Purpose::Move => return true,
-            Purpose::Preemption => SPARE_FOR_PREEMPTION,
-            Purpose::Volume | Purpose::Restart | Purpose::Wait | Purpose::Overlap => 0,
-        };
-        let is_crowded = self.table.len() >= CROWDED_FROM;
-        let own_max = if is_crowded { OF_NAMESPACE_IF_CROWDED_MAX } else { OF_NAMESPACE_MAX };
-
-        self.table.len() < HOLDS_MAX + spare
-            && self.of_namespace(namespace).count() < own_max + spare
-    }
-
-    fn is_half_free(&self, namespace: &Str) -> bool {
-        self.table.len() < CROWDED_FROM / 2
-            && self.of_namespace(namespace).count() < OF_NAMESPACE_MAX / 2
-    }
 }
 
 impl Scheduler {
@@ -142,7 +121,8 @@ impl Scheduler {
         }
         settings.placeholders.iter().for_each(|it| self.keeper.add_namespace(&it.namespace));
         self.keeper.add_namespace(&settings.namespace);
-        self.holds.settings = Some(settings);
+        // Holds keep kube-scheduler out, which does not run if Quorate has its name.
+        self.holds.settings = Some(settings).filter(|_| !self.serves_default_scheduler());
     }
 
     /// None if holds get no pods.
@@ -160,14 +140,14 @@ impl Scheduler {
         if is_off || old.is_some_and(|old| old.room == room && covers(&old.model, model)) {
             return;
         }
-        if old.is_none() && !self.holds.has_slot(&room.member.namespace, room.purpose) {
-            return report_failure(
-                OwnPodKind::Hold,
-                Some(model),
-                AT_LIMIT,
-                &mut self.binder.calls,
-                now,
-            );
+        if old.is_none() {
+            match self.holds.slot_for(model, room.purpose, now) {
+                Slot::Free => {}
+                Slot::InPlaceOf(other) => self.displace_hold(&other, now),
+                Slot::NamespaceIsFull | Slot::ClusterIsFull => {
+                    return self.report_limit(model, now);
+                }
+            }
         }
 
         let identity = format!("{} {} {}", model.uid, room.node, now.0);
@@ -178,6 +158,7 @@ impl Scheduler {
             if covers(&old.model, model) {
                 hold.since = old.since;
                 hold.pod_name = old.pod_name;
+                hold.kept_since = old.kept_since;
             }
         }
         self.holds.table.insert(key, hold);
@@ -199,7 +180,7 @@ impl Scheduler {
             self.holds.adopt(&mut self.keeper, &self.cache, now);
         }
 
-        hold::follow(self.holds.table.values_mut(), &self.cache, now);
+        hold::follow(self.holds.table.values_mut(), (&self.cache, &self.holds.readiness), now);
         self.count_holds();
         let ends = self.holds.table.values().map(|hold| self.end_of(hold).filter(|end| *end > now));
         let ends: Vec<Option<Instant>> = ends.collect();
@@ -211,6 +192,7 @@ impl Scheduler {
         }
 
         self.note_unknown_heirs();
+        self.call_members_of_open_nodes();
         if may_write {
             self.hold_for_moves(now);
         }
@@ -242,12 +224,26 @@ impl Scheduler {
     /// Tells the keeper which pods the holds need. Returns when to call again.
     pub(super) fn order_holds(&mut self, now: Instant) -> Option<Instant> {
         self.count_holds();
+        self.decide_raises(now);
         let framework = self.frameworks.values().next()?;
         let due = self.holds.order_pods(&mut self.keeper, (&self.cache, framework), now);
         due.into_iter().chain(self.holds.next_end).min()
     }
 
-    fn end_hold(&mut self, key: &(PodKey, Str), now: Instant) {
+    /// Ends a hold for the sake of another one. Its member is told, unless it only waits longer.
+    fn displace_hold(&mut self, key: &HoldKey, now: Instant) {
+        let member = self.holds.table.get(key).and_then(|hold| hold.heir(&self.cache));
+        if let Some(pod) = member.filter(|pod| self.binder.securing(&pod.uid).is_none()).cloned() {
+            self.report_limit(&pod, now);
+        }
+        self.end_hold(key, now);
+    }
+
+    fn report_limit(&mut self, pod: &Arc<PodInfo>, now: Instant) {
+        report_failure(OwnPodKind::Hold, Some(pod), AT_LIMIT, &mut self.binder.calls, now);
+    }
+
+    fn end_hold(&mut self, key: &HoldKey, now: Instant) {
         let hold = self.holds.table.remove(key);
         if let Some(pod) = hold.and_then(|mut hold| hold.uncount(&mut self.cache.snapshot)) {
             self.wake_after_removal(&pod, now);
@@ -255,6 +251,6 @@ impl Scheduler {
     }
 }
 
-fn key_of(room: &HeldRoom) -> (PodKey, Str) {
+fn key_of(room: &HeldRoom) -> HoldKey {
     (room.member.clone(), room.node.clone())
 }

@@ -4,9 +4,11 @@ use std::sync::Arc;
 
 use rustc_hash::FxHashSet;
 
-use super::hold::{Hold, covers};
+use super::hold::{Hold, covers, is_as_large};
+use super::limits::PODS_MAX;
 use super::overlap::Barrier;
-use super::{HoldState, Holds, key_of};
+use super::raising::{RAISED_PRIORITY, RAISED_SUFFIX};
+use super::{HoldSettings, HoldState, Holds, key_of};
 use crate::api::hold::{HeldRoom, Purpose};
 use crate::api::own_pod::OwnPodKind;
 use crate::cache::Cache;
@@ -17,15 +19,14 @@ use crate::scheduler::RepairOp;
 use crate::scheduler::own_pods::{Keeper, Order, OwnPodTemplate};
 use crate::snapshot::PodInfo;
 
-/// The most pods, including the second ones of holds that overlap with a leaving pod.
-const PODS_MAX: usize = 256;
 const HARMFUL: &str = "a hold could make kube-scheduler preempt other pods";
 
 impl Holds {
     /// Takes over the pods of an earlier leader. The next check ends those without a purpose.
     pub(super) fn adopt(&mut self, keeper: &mut Keeper, cache: &Cache, now: Instant) {
+        let left = keeper.adopt(OwnPodKind::Hold);
         let Some(settings) = &self.settings else { return };
-        for shown in keeper.adopt(OwnPodKind::Hold) {
+        for shown in left {
             let room = shown.room.filter(|room| room.purpose != Purpose::Overlap);
             let (Some(room), Some(pod)) = (room, cache.pod(&shown.uid)) else { continue };
             let lacks_pod = |hold: &Hold| {
@@ -38,8 +39,19 @@ impl Holds {
                 }
                 Some(_) => {}
                 None => {
-                    let model = Arc::new(pod.held_member(room.member.clone()));
-                    self.table.insert(key_of(&room), Hold::new(room, model, shown.key.name, now));
+                    let (name, model) = match shown.key.name.strip_suffix(RAISED_SUFFIX) {
+                        // A raised hold does not show the priority of its member.
+                        Some(name) => {
+                            let member = cache.pod_named(&room.member);
+                            (name.into(), member.filter(|member| is_as_large(pod, member)).cloned())
+                        }
+                        None => {
+                            (shown.key.name, Some(Arc::new(pod.held_member(room.member.clone()))))
+                        }
+                    };
+                    if let Some(model) = model {
+                        self.table.insert(key_of(&room), Hold::new(room, model, name, now));
+                    }
                 }
             }
         }
@@ -52,7 +64,7 @@ impl Holds {
         (cache, framework): (&Cache, &Framework),
         now: Instant,
     ) -> Option<Instant> {
-        let namespace = &self.settings.as_ref()?.namespace;
+        let HoldSettings { namespace, priority_class, .. } = self.settings.as_ref()?;
         if self.table.is_empty() && !self.has_orders {
             return None;
         }
@@ -75,13 +87,24 @@ impl Holds {
                     spare -= 1;
                     let name = format!("{pod_name}-{:x}", rival.template.priority).into();
                     let room = HeldRoom { purpose: Purpose::Overlap, ..room.clone() };
-                    Some(orders.add(&name, &room, (model, rival), true))
+                    Some(orders.add(&name, &room, (model, rank_of(rival)), true))
                 }
             };
 
             let hands_over = second == Some(HoldState::Pending) && orders.keeps_room(pod_name);
             let is_nominated = hands_over || matches!(barrier, Barrier::Full);
-            let first = orders.add(pod_name, room, (model, model), is_nominated);
+            let raised_name: Str = format!("{pod_name}{RAISED_SUFFIX}").into();
+            let first = match hold.is_raised() {
+                true => {
+                    let rank = (&**priority_class, RAISED_PRIORITY);
+                    orders.add(&raised_name, room, (model, rank), is_nominated)
+                }
+                false => orders.add(pod_name, room, (model, rank_of(model)), is_nominated),
+            };
+
+            // While a hold is raised or lowered, its earlier pod still keeps the room.
+            let is_kept = [pod_name, &raised_name].iter().any(|name| orders.is_watched(name));
+            hold.kept_since = is_kept.then(|| hold.kept_since.unwrap_or(now));
             hold.state = second.unwrap_or(first);
         }
 
@@ -89,7 +112,11 @@ impl Holds {
         for purpose in Purpose::ALL {
             metrics::holds(purpose, orders.set.iter().filter(|set| **set == purpose).count());
         }
-        self.table.values().filter_map(|hold| hold.next_look(self.changes)).min()
+        let looks = self.table.values().flat_map(|hold| {
+            let raise = hold.raise.and_then(|raise| raise.next_look(self.changes));
+            [hold.next_look(self.changes), raise]
+        });
+        looks.flatten().min()
     }
 }
 
@@ -109,21 +136,29 @@ impl Orders<'_> {
         pod.is_some_and(|pod| !pod.nominated_node.is_empty())
     }
 
-    /// Orders a pod with the requests of `sized_like` and the priority of `ranked_like`.
+    /// Whether the watch has shown the pod with its node.
+    fn is_watched(&self, name: &str) -> bool {
+        let pod = self.keeper.get(&PodKey::new(self.namespace.clone(), name));
+        pod.is_some_and(|pod| {
+            !pod.watched_node.is_empty() && pod.watched_node == pod.nominated_node
+        })
+    }
+
+    /// Orders a pod with the requests of `sized_like`, and with this PriorityClass and its value.
     fn add(
         &mut self,
         name: &Str,
         room: &HeldRoom,
-        (sized_like, ranked_like): (&PodInfo, &PodInfo),
+        (sized_like, (class, priority)): (&PodInfo, (&str, i32)),
         is_nominated: bool,
     ) -> HoldState {
         let key = PodKey::new(self.namespace.clone(), name.clone());
         let label = self.keeper.hold_label();
-        let shape = (&sized_like.template.usage.requested, &*ranked_like.template.priority_class);
+        let shape = (&sized_like.template.usage.requested, class);
         let creation = |template: &OwnPodTemplate| RepairOp::CreateHold {
             pod: key.clone(),
             manifest: template.hold(&key, &label, room, shape),
-            priority: ranked_like.template.priority,
+            priority,
         };
         let order = Order {
             kind: OwnPodKind::Hold,
@@ -139,4 +174,8 @@ impl Orders<'_> {
         self.names.insert(key.name);
         state
     }
+}
+
+fn rank_of(pod: &PodInfo) -> (&str, i32) {
+    (&pod.template.priority_class, pod.template.priority)
 }

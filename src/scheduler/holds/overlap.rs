@@ -6,8 +6,8 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-use crate::api::DEFAULT_SCHEDULER;
 use crate::api::hold::{HeldRoom, Purpose};
+use crate::api::is_default_scheduler;
 use crate::framework::Framework;
 use crate::model::{CPU, MEMORY};
 use crate::plugins::demands::{Demand, demands};
@@ -80,7 +80,7 @@ impl Overlap<'_> {
     /// A rival is a pending pod that lacks room on the node now, and could get it afterwards.
     fn highest_rival(&self, framework: &Framework, at_most: i32) -> Option<&Arc<PodInfo>> {
         let pending = self.view.waiting(self.member).filter(|pod| {
-            pod.template.scheduler_name == DEFAULT_SCHEDULER
+            is_default_scheduler(&pod.template.scheduler_name)
                 && pod.spec.scheduling_gates.is_empty()
                 && pod.template.priority <= at_most
                 && pod.nominated_node != self.room.node

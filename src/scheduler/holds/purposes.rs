@@ -9,12 +9,11 @@ use crate::api::hold::{HeldRoom, LIFETIME_MAX, Purpose};
 use crate::cache::PodState;
 use crate::framework::Framework;
 use crate::model::{Instant, PodKey, Str, later};
-use crate::plugins::demands::demands;
 use crate::plugins::usable::new_claims;
 use crate::plugins::{has_volume, reaching_claims_of};
 use crate::safety::is_recreated;
 use crate::scheduler::Scheduler;
-use crate::snapshot::{NodeIndex, PodInfo, View};
+use crate::snapshot::{NodeIndex, PodInfo};
 use crate::waiting::{LONG_WAIT, Wait, closed_nodes};
 
 /// How long the place of a member is held after its old pod is gone. It waits as long for its node.
@@ -23,8 +22,6 @@ const RESTART_MAX: Duration = LONG_WAIT;
 const UNCONFIRMED_RESTART_MAX: Duration = Duration::from_secs(60);
 /// A successor has this long to take its place. For example, its ephemeral claims come after it.
 const TAKEN_WITHIN: Duration = Duration::from_secs(10);
-/// A node is nearly full if less than one part in so many is left.
-const NEARLY_FULL_PARTS: i64 = 4;
 
 impl Scheduler {
     /// Holds the room that preemption makes for a pending pod.
@@ -34,26 +31,7 @@ impl Scheduler {
         node: &Str,
         now: Instant,
     ) {
-        self.keep_room(pending(pod, node, Purpose::Preemption), pod, now);
-    }
-
-    /// If a node is nearly full, holds the room of the pods that wait for their volumes there.
-    pub(in crate::scheduler) fn hold_for_volumes(&mut self, name: &Str, now: Instant) {
-        if self.holds.settings.is_none() {
-            return;
-        }
-        let view = self.cache.snapshot.view();
-        let Some(node) = view.nodes().find(name) else { return };
-
-        let waiting = view.pods_on(node).filter(|pod| {
-            pod.node_name.is_empty()
-                && new_claims(pod, &view).next().is_some()
-                && is_nearly_full(node, pod, &view)
-                && !self.holds.has(&pod.key, name)
-        });
-        for pod in waiting.cloned().collect::<Vec<_>>() {
-            self.keep_room(pending(&pod, name, Purpose::Volume), &pod, now);
-        }
+        self.keep_room(HeldRoom::for_pending(&pod.key, node, Purpose::Preemption), pod, now);
     }
 
     /// Holds the unsafe room that a member takes if its wait is in vain. Whoever sets a longer
@@ -82,7 +60,8 @@ impl Scheduler {
             && self.holds.is_half_free(&pod.key.namespace)
             && !self.holds.has(&pod.key, &node)
         {
-            self.keep_room(pending(pod, &node, Purpose::Wait), &Arc::new(pod.room_only()), now);
+            let room = HeldRoom::for_pending(&pod.key, &node, Purpose::Wait);
+            self.keep_room(room, &Arc::new(pod.room_only()), now);
             self.count_holds();
         }
         if let Some(node) = held {
@@ -112,7 +91,7 @@ impl Scheduler {
                 let room = HeldRoom {
                     predecessor: pod.uid.clone(),
                     is_for_set: pod.is_of("StatefulSet"),
-                    ..pending(&pod, &pod.node_name, Purpose::Restart)
+                    ..HeldRoom::for_pending(&pod.key, &pod.node_name, Purpose::Restart)
                 };
                 self.keep_room(room, &pod, now);
             }
@@ -130,17 +109,27 @@ impl Scheduler {
             self.cache.state(&pod.uid) == Some(&PodState::Bound)
                 || !self.frameworks.contains_key(&pod.template.scheduler_name)
         });
-        if is_over || self.is_lost_to_quorate(hold.latest_pod(&self.cache)) {
+        let chosen = heir.and_then(|pod| snapshot.node_of(&pod.uid));
+        // Whoever places the next pod, Quorate is binding this one.
+        let is_being_bound = chosen == Some(index) && purpose.is_for_binding();
+        if is_over || (!is_being_bound && self.is_lost_to_quorate(hold.latest_pod(&self.cache))) {
             return None;
         }
 
         let latest = hold.since.plus(LIFETIME_MAX);
         match purpose {
-            Purpose::Preemption | Purpose::Volume => {
+            Purpose::Preemption => {
                 let uid = &heir?.uid;
-                let is_expected =
-                    snapshot.is_nominated(uid, node) || snapshot.node_of(uid) == Some(index);
+                let is_expected = snapshot.is_nominated(uid, node) || chosen == Some(index);
                 is_expected.then_some(latest).or_else(|| self.waste.end_of_probe(uid))
+            }
+            Purpose::Volume | Purpose::Binding | Purpose::Start => {
+                let is_needed = match chosen {
+                    Some(chosen) => chosen == index,
+                    None if *purpose == Purpose::Start => self.awaits_start(hold, heir?, index),
+                    None => self.will_try_again(heir?, node),
+                };
+                is_needed.then_some(latest)
             }
             Purpose::Restart => {
                 let is_adopted = hold.model.template.owner.is_none();
@@ -161,7 +150,7 @@ impl Scheduler {
                 // A new leader has not tried the pod yet.
                 let waits = self.patience.wait_of(&heir.uid).is_some()
                     || !self.refusals.contains_key(&heir.uid);
-                let is_needed = match snapshot.node_of(&heir.uid) {
+                let is_needed = match chosen {
                     Some(chosen) => chosen == index,
                     None => waits && self.cache.nominated_node(heir).is_empty(),
                 };
@@ -170,6 +159,22 @@ impl Scheduler {
             Purpose::Move => self.is_place_of_move(member, node).then_some(latest),
             Purpose::Overlap => None,
         }
+    }
+
+    /// Whether a pod is between two attempts to bind it to a node: a new leader has not tried it
+    /// yet, or the last binding has failed although its volume is there or has been ordered.
+    fn will_try_again(&self, pod: &PodInfo, node: &Str) -> bool {
+        let view = self.cache.snapshot.view();
+        let Some(queued) = self.queue.get(&pod.uid).filter(|queued| !queued.is_gated()) else {
+            return false;
+        };
+        let has_volume_there = || match new_claims(pod, &view).next() {
+            Some(_) => {
+                new_claims(pod, &view).any(|claim| claim.selected_node.as_ref() == Some(node))
+            }
+            None => has_volume(pod, &view),
+        };
+        queued.attempts == 0 || (!self.refusals.contains_key(&pod.uid) && has_volume_there())
     }
 
     /// Whether the member will get no other pod that Quorate places.
@@ -249,21 +254,4 @@ impl Scheduler {
             None => Some(UNCONFIRMED_RESTART_MAX),
         }
     }
-}
-
-fn pending(pod: &PodInfo, node: &Str, purpose: Purpose) -> HeldRoom {
-    HeldRoom {
-        member: pod.key.clone(),
-        node: node.clone(),
-        purpose,
-        predecessor: Str::default(),
-        is_for_set: false,
-    }
-}
-
-/// Whether little is left of something that the pod needs. The pod counts on the node already.
-fn is_nearly_full(node: NodeIndex, pod: &PodInfo, view: &View<'_>) -> bool {
-    demands(pod.template.requests.iter(), view).iter().any(|demand| {
-        demand.left(node) < demand.request.max(demand.offer(node) / NEARLY_FULL_PARTS)
-    })
 }

@@ -3,10 +3,12 @@
 
 use std::time::Duration;
 
-use crate::cache::Cache;
+use rustc_hash::FxHashMap;
+
+use crate::cache::{Cache, PodChange};
 use crate::groups::admission::NAMESPACE_LABEL;
 use crate::groups::ordinal;
-use crate::model::PodKey;
+use crate::model::{Instant, PodKey, Str};
 use crate::scheduler::Scheduler;
 use crate::snapshot::{PodInfo, REVISION};
 
@@ -27,6 +29,18 @@ pub(super) enum NextScheduler {
 }
 
 impl Scheduler {
+    /// Notes when a pod becomes ready that has to stay so for a while before the next one starts.
+    pub(in crate::scheduler) fn note_readiness(&mut self, change: &PodChange, now: Instant) {
+        let pod = match change {
+            PodChange::Landed { pod, .. } => pod,
+            PodChange::Updated { old, new } if !old.ready => new,
+            _ => return,
+        };
+        if pod.ready && !min_ready(pod, &self.cache).is_zero() {
+            self.holds.readiness.0.insert(pod.uid.clone(), now);
+        }
+    }
+
     /// Only the template of a StatefulSet shows this. A pod whose template has not changed since
     /// its creation has got its `schedulerName` from admission.
     pub(super) fn next_scheduler(&self, pod: &PodInfo) -> NextScheduler {
@@ -67,18 +81,38 @@ pub(super) fn replaced_within(pod: &PodInfo) -> Duration {
     if pod.is_of("StatefulSet") { OF_STATEFUL_SET_WITHIN } else { OF_OPERATOR_WITHIN }
 }
 
-/// Whether a StatefulSet starts its pods in order, and is waiting for a lower ordinal that has its
-/// node. One that is pending may need the held room itself.
-pub(super) fn waits_for_its_turn(member: &PodKey, cache: &Cache) -> bool {
-    let (Some((set, _)), Some(own)) = (member.name.rsplit_once('-'), ordinal(&member.name)) else {
-        return false;
-    };
-    if !cache.snapshot.groups().starts_in_order(&PodKey::new(member.namespace.clone(), set)) {
-        return false;
+/// When pods became ready, by uid, if their StatefulSet has `minReadySeconds`. One that has been
+/// ready since before this process started counts as ready from that start.
+#[derive(Debug, Default)]
+pub(in crate::scheduler) struct Readiness(FxHashMap<Str, Instant>);
+
+impl Readiness {
+    pub(in crate::scheduler) fn forget(&mut self, uid: &str) {
+        self.0.remove(uid);
     }
-    let lower = (0..own).rev().take(LOWER_ORDINALS_MAX).filter_map(|ordinal| {
-        cache.pod_named(&PodKey::new(member.namespace.clone(), format!("{set}-{ordinal}")))
-    });
-    let mut unready = lower.filter(|pod| !pod.ready || pod.terminating).peekable();
-    unready.peek().is_some() && unready.all(|pod| !pod.node_name.is_empty())
+
+    /// Whether a StatefulSet starts its pods in order, and waits until a lower ordinal that has its
+    /// node is available. One that is pending may need the held room itself.
+    pub(super) fn delays(&self, member: &PodKey, cache: &Cache, now: Instant) -> bool {
+        let (Some((set, _)), Some(own)) = (member.name.rsplit_once('-'), ordinal(&member.name))
+        else {
+            return false;
+        };
+        if !cache.snapshot.groups().starts_in_order(&PodKey::new(member.namespace.clone(), set)) {
+            return false;
+        }
+        let lower = (0..own).rev().take(LOWER_ORDINALS_MAX).filter_map(|ordinal| {
+            cache.pod_named(&PodKey::new(member.namespace.clone(), format!("{set}-{ordinal}")))
+        });
+        let is_available = |pod: &PodInfo| {
+            let ready_since = self.0.get(&pod.uid).copied().unwrap_or_default();
+            pod.ready && !pod.terminating && ready_since.plus(min_ready(pod, cache)) <= now
+        };
+        let mut awaited = lower.filter(|pod| !is_available(pod)).peekable();
+        awaited.peek().is_some() && awaited.all(|pod| !pod.node_name.is_empty())
+    }
+}
+
+fn min_ready(pod: &PodInfo, cache: &Cache) -> Duration {
+    cache.snapshot.rollout_of(pod).map(|rollout| rollout.min_ready).unwrap_or_default()
 }

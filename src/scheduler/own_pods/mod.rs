@@ -89,6 +89,13 @@ impl Keeper {
         self.shown.remove(&key).map(|pod| pod.kind)
     }
 
+    /// The watch has shown a pod, after all changes of pods that came before.
+    pub(super) fn note_watched(&mut self, key: &PodKey, pod: &api::Pod) {
+        if let Some(shown) = self.shown.get_mut(key).filter(|shown| shown.uid == pod.metadata.uid) {
+            shown.watched_node = pod.status.nominated_node_name.clone();
+        }
+    }
+
     pub(super) fn get(&self, key: &PodKey) -> Option<&ShownPod> {
         self.shown.get(key)
     }

@@ -18,6 +18,8 @@ pub(in crate::scheduler) struct ShownPod {
     pub node: Str,
     pub node_uid: Str,
     pub nominated_node: Str,
+    /// The nominated node according to the watch. An answer can show it sooner.
+    pub watched_node: Str,
     pub(super) version: Str,
     pub(super) is_unschedulable: bool,
     pub(super) is_terminating: bool,
@@ -47,6 +49,7 @@ impl ShownPod {
             node_uid: meta.controller().map(|owner| owner.uid.clone()).unwrap_or_default(),
             version: meta.resource_version.clone(),
             nominated_node: pod.status.nominated_node_name.clone(),
+            watched_node: earlier.map(|pod| pod.watched_node.clone()).unwrap_or_default(),
             is_unschedulable: pod.condition("PodScheduled").is_some_and(|it| it.status == "False"),
             is_terminating: meta.deletion_timestamp.is_some(),
             is_spent: pod.is_terminal() || (kind == OwnPodKind::Placeholder && !node.is_empty()),

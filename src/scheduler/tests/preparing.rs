@@ -241,8 +241,7 @@ fn a_pod_that_fits_nowhere_loses_the_node_that_was_promised_to_it() {
     };
     check("n1", true);
     check("", false);
-    // An autoscaler may have promised a node that is still to come.
-    check("n3", false);
+    check("deleted", true);
 }
 
 #[test]

@@ -26,7 +26,7 @@ impl Site {
     }
 
     /// The priorities of the holds that kube-scheduler counts.
-    fn barriers(&self) -> Vec<i32> {
+    pub(super) fn barriers(&self) -> Vec<i32> {
         let pods = self.api.pods().filter(|pod| pod.metadata.namespace == HOLDS);
         let nominated = pods.filter(|pod| !pod.status.nominated_node_name.is_empty());
         nominated.map(|pod| pod.priority()).collect()
@@ -183,6 +183,28 @@ fn a_hold_waits_for_an_ordered_start_unless_the_tenant_has_used_its_quota_otherw
     check(2, "OrderedReady", "other", 0);
     check(0, "Parallel", "other", 0);
     check(0, "OrderedReady", "default", 0);
+}
+
+#[test]
+fn a_hold_waits_until_the_lower_ordinal_has_been_ready_for_min_ready_seconds() {
+    for (ready_for, held_for) in [(0, 130), (80, 50), (200, 30)] {
+        let mut site = Site::new(None);
+        let spec = json!({"replicas": 3, "template": member(0).build(), "minReadySeconds": 100});
+        let metadata = json!({"name": "db", "namespace": "default", "uid": "db"});
+        site.see_json(Some(Kind::StatefulSet), json!({"metadata": metadata, "spec": spec}));
+        site.add_local_disk(1, "b1");
+        site.set(important().on("b1"));
+        site.set(ready(member(0).on("a1"), false));
+        site.pass(10 * MINUTE);
+        site.set(ready(member(0).on("a1"), true));
+        site.pass(ready_for * SECOND);
+
+        site.remove("db-1");
+        site.pass((held_for - 1) * SECOND);
+        assert_eq!(holds(&site).len(), 1, "{ready_for}");
+        site.pass(7 * SECOND);
+        assert_eq!(holds(&site).len(), 0, "{ready_for}");
+    }
 }
 
 #[test]

@@ -80,7 +80,7 @@ fn bound(site: &Site) -> usize {
     (0..3).filter(|ordinal| !site.node_of(&format!("db-{ordinal}")).is_empty()).count()
 }
 
-fn is_creation(op: &Op) -> bool {
+pub fn is_creation(op: &Op) -> bool {
     matches!(op, Op::Repair(RepairOp::CreateHold { .. }))
 }
 
@@ -322,19 +322,16 @@ fn a_successor_with_another_name_gets_the_place() {
 }
 
 #[test]
-fn a_member_that_waits_for_its_volume_has_a_hold_once_its_node_is_nearly_full() {
-    let mut site = two_members(None, true);
-    site.add_node(host("c1", "8"));
-    site.set(third());
+fn a_restart_keeps_its_place_from_the_pods_of_gkes_scheduler() {
+    let mut site = Site::with_one_node("2");
+    site.add_volume(0, &["a"]);
+    site.set(ready(with_disk(0).on("a1"), true));
+    site.set(web("web", "").scheduler_name("gke.io/optimize-utilization-scheduler"));
+    site.delete("db-0");
+    site.pass(10 * SECOND);
+    site.set(with_disk(0).uid("successor"));
     site.pass(SECOND);
-    assert_eq!((&*site.node_of("db-2"), holds(&site)), ("c1", vec![]));
-
-    for number in 0..8 {
-        site.set(web(&format!("web-{number}"), "").node_selector(&[(ZONE, "c")]));
-        site.pass(SECOND);
-    }
-    assert_eq!(holds(&site), ["db-2 c1 Volume"]);
-    assert_eq!(site.api.pods().filter(|pod| pod.spec.node_name == "c1").count(), 6);
+    assert_eq!(site.node_of("db-0"), "a1");
 }
 
 #[test]

@@ -19,8 +19,12 @@ pub struct Neighbours {
 
 impl Neighbours {
     pub fn observe(&mut self, event: &Event) {
-        if let Event::Object(ObjectChange::Node(Change::Upsert(node))) = event {
-            self.nodes.insert(node.metadata.name.clone(), api::Node::clone(node));
+        match event {
+            Event::Object(ObjectChange::Node(Change::Upsert(node))) => {
+                self.nodes.insert(node.metadata.name.clone(), api::Node::clone(node));
+            }
+            Event::Object(ObjectChange::Node(gone)) => _ = self.nodes.remove(&gone.key().name),
+            _ => {}
         }
     }
 
@@ -62,9 +66,14 @@ impl Site {
         for mut pod in pending.cloned().collect::<Vec<_>>() {
             if let Some(node) = self.neighbours.nodes.values().find(|node| self.takes(node, &pod)) {
                 pod.spec.node_name = node.metadata.name.clone();
-                let event = self.api.update(pod);
-                self.see(event);
+                pod.status.conditions.retain(|condition| condition.type_ != "PodScheduled");
+            } else if pod.condition("PodScheduled").is_none() {
+                pod.status.conditions.push(unschedulable());
+            } else {
+                continue;
             }
+            let event = self.api.update(pod);
+            self.see(event);
         }
     }
 
@@ -88,6 +97,16 @@ impl Site {
     }
 }
 
+/// What kube-scheduler writes to a pod for which it finds no node.
+pub fn unschedulable() -> api::PodCondition {
+    api::PodCondition {
+        type_: "PodScheduled".into(),
+        status: "False".into(),
+        reason: "Unschedulable".into(),
+        ..Default::default()
+    }
+}
+
 fn is_pending_by_default(pod: &api::Pod) -> bool {
-    pod.spec.node_name.is_empty() && pod.spec.scheduler_name == api::DEFAULT_SCHEDULER
+    pod.spec.node_name.is_empty() && api::DEFAULT_SCHEDULERS.contains(&&*pod.spec.scheduler_name)
 }

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::neighbours::Neighbours;
 use crate::api::{self, Change, Kind, Move, MovePhase, Object, ObjectChange, Objects};
-use crate::config::resolve;
+use crate::config::{EffectiveConfiguration, resolve};
 use crate::model::{CORDONED, Instant, PodKey, Str, later};
 use crate::placement::{HOST, ZONE};
 use crate::plugins::registry;
@@ -40,6 +40,8 @@ pub struct Site {
     pub calls: Vec<Op>,
     pub moves: BTreeMap<PodKey, Move>,
     scheduler: Scheduler,
+    /// For the next leader.
+    pub configuration: EffectiveConfiguration,
     repair: Option<RepairSettings>,
     /// Placeholders without repair, for the next leader.
     pub placeholders: Option<PlaceholderSettings>,
@@ -87,6 +89,7 @@ pub fn ready(pod: PodBuilder, is_ready: bool) -> PodBuilder {
 impl Site {
     /// The nodes `a1`, `a2` and `b1` have 8 CPUs. The StatefulSet `db` wants three members.
     pub fn new(repair: Option<RepairSettings>) -> Self {
+        let configuration = resolve(&Default::default(), &registry().catalog()).unwrap();
         let mut site = Self {
             api: ApiServer::default(),
             loses: |_| false,
@@ -96,7 +99,8 @@ impl Site {
             neighbours: Neighbours::default(),
             calls: Vec::new(),
             moves: BTreeMap::new(),
-            scheduler: scheduler(repair.clone(), None),
+            scheduler: scheduler(&configuration, repair.clone(), None),
+            configuration,
             placeholders: None,
             repair,
             promises_nodes: false,
@@ -173,7 +177,8 @@ impl Site {
 
     /// Another replica takes over, and knows only the objects that exist now.
     pub fn change_leader(&mut self) {
-        self.scheduler = scheduler(self.repair.clone(), self.placeholders.clone());
+        self.scheduler =
+            scheduler(&self.configuration, self.repair.clone(), self.placeholders.clone());
         let listed = self.stored.values().cloned().map(Event::Object);
         listed.chain([Event::Synced]).for_each(|event| self.scheduler.observe(self.now, event));
     }
@@ -297,15 +302,13 @@ impl Site {
 }
 
 fn scheduler(
+    configuration: &EffectiveConfiguration,
     repair: Option<RepairSettings>,
     placeholders: Option<PlaceholderSettings>,
 ) -> Scheduler {
-    let registry = registry();
-    let configuration = resolve(&Default::default(), &registry.catalog()).unwrap();
-    let holds = Some(HoldSettings { namespace: HOLDS.into(), placeholders });
-    Setup { holds, repair, ..Setup::of_chart(7, start()) }
-        .scheduler(&configuration, &registry)
-        .unwrap()
+    let chart = Setup::of_chart(7, start());
+    let holds = chart.holds.clone().map(|holds| HoldSettings { placeholders, ..holds });
+    Setup { holds, repair, ..chart }.scheduler(configuration, &registry()).unwrap()
 }
 
 fn start() -> Timestamp {

@@ -2,12 +2,13 @@
 
 use serde_json::json;
 
+use super::holds::SECOND;
 use super::site::{MINUTE, Site, host, member, ready, web};
 use crate::api::Kind;
 use crate::placement::ZONE;
-use crate::scheduler::{Event, Op, RepairSettings};
-use crate::testing::PodBuilder;
-use crate::testing::storage::{claim, class};
+use crate::scheduler::{Event, Op, Outcome, RepairSettings, Reply};
+use crate::testing::storage::{capacity, claim, class};
+use crate::testing::{PodBuilder, pod};
 
 /// Members run on `a1` and `b1`, with zonal disks or with disks that all zones reach.
 pub fn two_members(repair: Option<RepairSettings>, is_zonal: bool) -> Site {
@@ -270,4 +271,39 @@ fn events_say_what_a_member_waits_for_and_that_it_ends_up_unsafe() {
     ] {
         assert!(events.contains(wanted), "{wanted}: {events}");
     }
+}
+
+#[test]
+fn storage_that_only_quorates_own_count_blocks_is_on_its_way() {
+    let mut site = two_members(None, true);
+    site.add_node(host("c1", "8"));
+    let driver = json!({"metadata": {"name": "example.com"}, "spec": {"storageCapacity": true}});
+    site.see_json(Some(Kind::CsiDriver), driver);
+    for (zone, free) in [("a", "9Gi"), ("b", "9Gi"), ("c", "1500Mi")] {
+        site.see(Event::upsert(capacity(zone, "disks", (ZONE, zone), Some(free))));
+    }
+    let order = |site: &mut Site, name: &str| {
+        site.see(Event::upsert(claim(name).class("disks").build()));
+        site.set(pod(name).scheduler_name("quorate").claim(name).node_selector(&[(ZONE, "c")]));
+        site.pass(SECOND);
+    };
+    let provision = |site: &mut Site, ordinal: u32| {
+        let write = site.lost.remove(0);
+        site.answer(Reply::new(write.id, Outcome::Applied(None)));
+        site.add_volume(ordinal, &["c"]);
+        site.pass(SECOND);
+    };
+
+    // The pool of zone c is thin, so its driver publishes no other figure after a new volume.
+    order(&mut site, "data-7");
+    order(&mut site, "data-8");
+    site.set(third());
+    site.pass(2 * MINUTE);
+    provision(&mut site, 7);
+    site.pass(2 * MINUTE);
+    assert_eq!(site.ordered_volumes(), ["data-7 c1", "data-8 c1"]);
+
+    // Quorate has seen that now, and does not count the next volume for as long.
+    provision(&mut site, 8);
+    assert_eq!(site.node_of("db-2"), "c1");
 }

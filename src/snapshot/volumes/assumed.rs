@@ -18,6 +18,9 @@ pub(super) struct Assumed {
     by_volume: FxHashMap<Str, BTreeSet<Str>>,
     /// What is taken of each capacity object.
     ledger: FxHashMap<PodKey, Vec<AssumedCapacity>>,
+    /// The versions of capacity objects that a new volume has not lowered, as in a thin pool. Until
+    /// such an object changes, further volumes count against it only until they are made.
+    unmoved: FxHashMap<PodKey, Str>,
 }
 
 /// Room that a volume takes which is not made yet, or not yet seen to be made.
@@ -137,6 +140,7 @@ impl Assumed {
 
     /// A capacity object has changed: forgets what it knows of by now.
     pub(super) fn on_capacity(&mut self, capacity: &PodKey, has_volume: impl Fn(&PodKey) -> bool) {
+        self.unmoved.remove(capacity);
         let decisions = &self.decisions;
         if let Some(entries) = self.ledger.get_mut(capacity) {
             entries.retain(|entry| decisions.contains_key(&entry.pod) && !has_volume(&entry.claim));
@@ -162,14 +166,16 @@ impl Assumed {
         let decisions = &self.decisions;
         let mut freed = false;
         let mut next = None::<Instant>;
-        self.ledger.retain(|_, entries| {
+        let unmoved = &mut self.unmoved;
+        self.ledger.retain(|capacity, entries| {
             entries.retain_mut(|entry| {
                 // The pod may be on its way for long after that.
                 if decisions.contains_key(&entry.pod) && !has_volume(&entry.claim) {
                     return true;
                 }
                 let until = *entry.until.get_or_insert(now.plus(time));
-                if until <= now {
+                if until <= now || unmoved.get(capacity) == Some(&entry.resource_version) {
+                    unmoved.insert(capacity.clone(), entry.resource_version.clone());
                     freed = true;
                     return false;
                 }

@@ -1,0 +1,132 @@
+//! When a hold for a new volume also keeps out pods of a higher priority than its member's.
+//!
+//! Such a pod ignores an ordinary hold, and strands the member although it may fit elsewhere. But
+//! kube-scheduler cannot preempt a hold. A pod that a raised hold keeps out, and that fits nowhere
+//! else, would preempt a bystander. The pod does not exist yet when Quorate has to decide, so a hold
+//! is raised only while another node has the room that such a pod would lack.
+
+use std::time::Duration;
+
+use super::HoldState;
+use crate::api::hold::Purpose;
+use crate::api::own_pod::OwnPodKind;
+use crate::model::Instant;
+use crate::plugins::demands::{Demand, demands};
+use crate::plugins::eligibility::RequiredNodeAffinity;
+use crate::scheduler::Scheduler;
+use crate::scheduler::own_pods::report_failure;
+use crate::scheduler::rivals::Rivals;
+use crate::snapshot::{NodeIndex, PodInfo, View};
+
+/// The value of the PriorityClass of raised holds: the highest below the classes of the system.
+pub(super) const RAISED_PRIORITY: i32 = 1_000_000_000;
+/// The priority of a pod cannot change, so a raised hold is another pod. Its name ends in this.
+pub(super) const RAISED_SUFFIX: &str = "-high";
+/// After the API server has refused a raised hold, the next ones are not raised for so long. Mostly
+/// the class does not exist, and each member would lose a call to it.
+const REFUSAL_PAUSE: Duration = Duration::from_secs(60);
+/// The search for another node can read all nodes, so it is not repeated any sooner.
+const LOOK_PAUSE: Duration = Duration::from_millis(250);
+
+/// The last decision whether a hold is raised.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Raise {
+    pub is_raised: bool,
+    at: Instant,
+    /// How many changes the cluster had had by then.
+    changes: u64,
+}
+
+impl Raise {
+    /// When to decide again. None if the answer would be the same.
+    pub(super) fn next_look(&self, changes: u64) -> Option<Instant> {
+        (self.changes != changes).then(|| self.at.plus(LOOK_PAUSE))
+    }
+}
+
+impl Scheduler {
+    /// Decides which holds for volumes keep out higher priorities too.
+    pub(super) fn decide_raises(&mut self, now: Instant) {
+        let holds = &mut self.holds;
+        let refusal = holds.table.values().find_map(|hold| match &hold.state {
+            HoldState::Failed(cause) if hold.is_raised() => Some((hold.heir(&self.cache), cause)),
+            _ => None,
+        });
+        if let Some((member, cause)) = refusal {
+            let cause = format!("no hold keeps out higher priorities: {cause}");
+            report_failure(OwnPodKind::Hold, member, &cause, &mut self.binder.calls, now);
+            holds.raises_from = now.plus(REFUSAL_PAUSE);
+        }
+        let has_class = holds.settings.as_ref().is_some_and(|set| !set.priority_class.is_empty());
+        let changes = holds.changes;
+        let view = &self.cache.snapshot.view();
+
+        for hold in holds.table.values_mut().filter(|hold| hold.room.purpose == Purpose::Volume) {
+            let is_due = |raise: Raise| raise.next_look(changes).is_some_and(|due| due <= now);
+            let has_failed = matches!(hold.state, HoldState::Failed(_));
+            let is_paused = !has_class || (now < holds.raises_from && !hold.is_raised());
+            if has_failed || is_paused {
+                hold.raise = None;
+            } else if hold.raise.is_none_or(is_due) {
+                let member = hold.latest_pod(&self.cache);
+                let node = view.nodes().find(&hold.room.node);
+                let is_raised =
+                    node.is_some_and(|node| can_raise(member, node, view, &self.rivals));
+                hold.raise = Some(Raise { is_raised, at: now, changes });
+            }
+        }
+    }
+}
+
+/// Whether pods of a higher priority can do without the room of a member on a node.
+fn can_raise(member: &PodInfo, node: NodeIndex, view: &View<'_>, rivals: &Rivals) -> bool {
+    let priority = member.template.priority;
+    let demands = demands(member.template.usage.requested.iter(), view);
+    let is_kept_out = |pod: &PodInfo| {
+        pod.template.priority > priority
+            && pod.unscheduled.is_some()
+            && demands.iter().any(|demand| demand.of(pod) > left(demand, node, view))
+    };
+    priority < RAISED_PRIORITY
+        && !rivals.fitting_on(node, &demands, view).any(|rival| is_kept_out(&rival.pod))
+        && has_other_node(member, node, &demands, view)
+}
+
+/// Whether a node that takes the same pods has room for the member, and more room than the member
+/// leaves on its own node. The resource decides of which the member leaves the smallest share.
+fn has_other_node(
+    member: &PodInfo,
+    own: NodeIndex,
+    demands: &[Demand<'_>],
+    view: &View<'_>,
+) -> bool {
+    let permille = |demand: &&Demand<'_>| {
+        i128::from(left(demand, own, view)) * 1000 / i128::from(demand.offer(own).max(1))
+    };
+    let Some(scarcest) = demands.iter().min_by_key(permille) else { return false };
+    let left_beside_member = left(scarcest, own, view);
+
+    let table = view.nodes();
+    let affinity = RequiredNodeAffinity::of(&member.spec);
+    let takes_same_pods = |node: NodeIndex| {
+        let info = table.info(node);
+        let mut taints = info.taints.iter().filter(|taint| taint.repels());
+        !info.is_not_ready()
+            && !info.is_cordoned()
+            && taints.all(|taint| table.info(own).taints.contains(taint))
+            && affinity.matches(&info.name, &info.labels).unwrap_or(false)
+    };
+    // The columns rule out most nodes, before their nominations are looked up.
+    let others = table.present().iter().filter(|node| *node != own);
+    others.filter(|node| scarcest.left(*node) > left_beside_member).any(|node| {
+        demands.iter().all(|demand| left(demand, node, view) >= demand.request)
+            && left(scarcest, node, view) > left_beside_member
+            && takes_same_pods(node)
+    })
+}
+
+/// What a node has left beside its pods, and those that are expected there.
+fn left(demand: &Demand<'_>, node: NodeIndex, view: &View<'_>) -> i64 {
+    let expected = view.snapshot().nominated_for(view.nodes().name(node));
+    expected.map(|pod| demand.of(pod)).fold(demand.left(node), i64::saturating_sub)
+}

@@ -1,0 +1,148 @@
+//! Holds room on a starting node for a member that waits for it.
+//!
+//! When a node opens, kube-scheduler fills it with its pending pods within milliseconds. A hold that
+//! begins then comes too late, and the member would lose the node that may have been added for it.
+
+use std::sync::Arc;
+
+use super::hold::Hold;
+use crate::api::PodSpec;
+use crate::api::hold::{HeldRoom, Purpose};
+use crate::framework::choice::best;
+use crate::framework::{Framework, Keep};
+use crate::model::{Instant, Str, Toleration};
+use crate::plugins::demands::demands;
+use crate::plugins::drivers::Drivers;
+use crate::plugins::usable::usable_nodes;
+use crate::queue::QueuedPod;
+use crate::scheduler::Scheduler;
+use crate::snapshot::{NodeIndex, NodeInfo, NodeSet, PodInfo, View};
+use crate::waiting::{is_starting, without_new_claims};
+
+impl Scheduler {
+    /// Holds the starting node that a pending member would take. `safer` are the nodes that it waits
+    /// for, or None if it fits nowhere.
+    pub(in crate::scheduler) fn hold_for_start(
+        &mut self,
+        pod: &Arc<PodInfo>,
+        framework: &Framework,
+        safer: Option<&NodeSet>,
+        now: Instant,
+    ) {
+        let held = self.holds.node_of(&pod.key, Purpose::Start).cloned();
+        let may_hold = held.is_some() || self.may_hold_start(pod);
+        let node = may_hold.then(|| self.starting_node(pod, framework, safer, held.as_ref()));
+        let node = node.flatten();
+        if node == held {
+            return;
+        }
+
+        if let Some(node) = held {
+            self.end_hold(&(pod.key.clone(), node), now);
+        }
+        if let Some(node) = node.filter(|node| !self.holds.has(&pod.key, node)) {
+            self.keep_room(HeldRoom::for_pending(&pod.key, &node, Purpose::Start), pod, now);
+            self.count_holds();
+        }
+    }
+
+    /// No filter wakes a pod for a node that takes no pods yet, so pending members are told here.
+    pub(in crate::scheduler) fn note_joined_node(&mut self, node: &NodeInfo) {
+        let is_closed = node.is_not_ready() || node.taints.iter().any(|taint| taint.is_passing());
+        if !is_closed || !self.cache.snapshot.is_new_node(&node.name) {
+            return;
+        }
+        let pods = self.refusals.keys().filter_map(|uid| self.cache.pod(uid));
+        let members = pods.filter(|pod| self.may_hold_start(pod)).map(|pod| pod.uid.clone());
+        for uid in members.collect::<Vec<_>>() {
+            self.queue.retry(&uid);
+        }
+    }
+
+    /// Puts the members first whose held node has opened. A sibling that came before would take the
+    /// same zone, and both would have to compete for room again.
+    pub(super) fn call_members_of_open_nodes(&mut self) {
+        let view = self.cache.snapshot.view();
+        for hold in self.holds.table.values().filter(|hold| hold.room.purpose == Purpose::Start) {
+            if let Some((pod, node)) =
+                hold.heir(&self.cache).zip(view.nodes().find(&hold.room.node))
+                && !is_starting(node, &view, &Drivers::of(pod, &view))
+            {
+                self.queue.put_first(&pod.uid);
+            }
+        }
+    }
+
+    /// The pod as the cycle should see it, if room on a new node is held for it.
+    pub(in crate::scheduler) fn steered_to_new_node(
+        &self,
+        queued: &QueuedPod,
+    ) -> Option<QueuedPod> {
+        let nominated_node = self.holds.node_of(&queued.pod.key, Purpose::Start)?.clone();
+        let mut steered = queued.clone();
+        steered.pod = Arc::new(PodInfo { nominated_node, ..PodInfo::clone(&queued.pod) });
+        Some(steered)
+    }
+
+    /// Whether a pending member still waits for the node of its hold.
+    pub(super) fn awaits_start(&self, hold: &Hold, pod: &PodInfo, node: NodeIndex) -> bool {
+        self.queue.get(&pod.uid).is_some_and(|queued| !queued.is_gated())
+            && self.cache.nominated_node(pod).is_empty()
+            && self.cache.snapshot.is_new_node(&hold.room.node)
+            && self.leaves_room_for_daemons(pod, node, &self.cache.snapshot.view())
+    }
+
+    fn may_hold_start(&self, pod: &PodInfo) -> bool {
+        self.holds.settings.is_some()
+            && (pod.has_claims() || !self.cache.snapshot.groups().of_known(&pod.uid).is_empty())
+            && pod.pod_group().is_none()
+            && self.holds.is_half_free(&pod.key.namespace)
+    }
+
+    /// The best starting node if all were open. The `held` one wins among equally safe ones.
+    fn starting_node(
+        &self,
+        pod: &PodInfo,
+        framework: &Framework,
+        safer: Option<&NodeSet>,
+        held: Option<&Str>,
+    ) -> Option<Str> {
+        let view = &self.cache.snapshot.view();
+        let drivers = Drivers::of(pod, view);
+        let nodes = safer.unwrap_or(view.nodes().present()).iter();
+        let mut nodes: NodeSet = nodes.filter(|node| is_starting(*node, view, &drivers)).collect();
+        if nodes.is_empty() || !self.cache.nominated_node(pod).is_empty() {
+            return None;
+        }
+        nodes.intersect_with(&usable_nodes(pod, view));
+        let nodes = nodes.iter().filter(|node| self.leaves_room_for_daemons(pod, *node, view));
+
+        let tolerations = vec![Toleration { operator: "Exists".into(), ..Toleration::default() }];
+        let spec = Arc::new(PodSpec { tolerations, ..PodSpec::clone(&pod.spec) });
+        let patient = &PodInfo { spec, ..without_new_claims(pod, view) };
+        let fitting = framework.filter_among(patient, view, &nodes.collect()).ok()?.feasible;
+        let safest = framework.safest(patient, view, &fitting.into_iter().collect()).to_vec();
+        if let Some(held) =
+            held.filter(|name| safest.iter().any(|n| view.nodes().name(*n) == *name))
+        {
+            return Some(held.clone());
+        }
+
+        safest.first()?;
+        let totals = framework.score(patient, &view.with_nominated(pod), &safest, Keep::Nothing);
+        Some(view.nodes().name(best(&safest, &totals.ok()?, view, pod, self.seed)).clone())
+    }
+
+    /// A node may not open before the pods of its DaemonSets run, so no hold keeps them out.
+    fn leaves_room_for_daemons(&self, pod: &PodInfo, node: NodeIndex, view: &View<'_>) -> bool {
+        let info = view.nodes().info(node);
+        let daemons: Vec<_> = self.rivals.daemons_for(info).collect();
+        daemons.is_empty()
+            || demands(pod.template.usage.requested.iter(), view).iter().all(|demand| {
+                let expected = view.snapshot().nominated_for(&info.name);
+                let others = expected.filter(|other| other.key != pod.key);
+                let taken = others.chain(daemons.iter().copied()).map(|other| demand.of(other));
+                taken.fold(demand.request, i64::saturating_add) <= demand.left(node)
+            })
+    }
+}

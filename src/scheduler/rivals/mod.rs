@@ -1,0 +1,127 @@
+//! The pending pods of other schedulers, and the room that they could take.
+//!
+//! A scheduler counts its pod on a node from the decision on, but others see the pod there only
+//! when the binding arrives. So the room on a node is certain only as far as no pending pod could
+//! be on its way there. [`promises`] has the pods whose node is known already.
+
+mod promises;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use self::promises::Promise;
+use super::Scheduler;
+use crate::api::DEFAULT_SCHEDULER;
+use crate::api::moves::PLACEHOLDER_LABEL;
+use crate::model::{Instant, PodKey, Taint};
+use crate::plugins::demands::{Demand, demands};
+use crate::plugins::eligibility::{RequiredNodeAffinity, has_untolerated_taint};
+use crate::snapshot::{NodeIndex, NodeInfo, PodInfo, View};
+
+#[derive(Debug, Default)]
+pub(super) struct Rivals {
+    pending: BTreeMap<PodKey, Rival>,
+    promises: BTreeMap<PodKey, Promise>,
+}
+
+/// A pod that another scheduler may bind at any moment.
+#[derive(Debug)]
+pub(super) struct Rival {
+    pub pod: Arc<PodInfo>,
+    pub first_seen: Instant,
+}
+
+impl Rivals {
+    /// The rivals that could leave a pod without room on the node where it counts. Empty if the
+    /// node has room for the pod and for all of them.
+    pub(super) fn contesting(
+        &self,
+        pod: &PodInfo,
+        node: NodeIndex,
+        view: &View<'_>,
+    ) -> Vec<&Rival> {
+        if self.pending.is_empty() {
+            return Vec::new();
+        }
+        let demands = demands(pod.template.usage.requested.iter(), view);
+        let rivals: Vec<&Rival> = self.fitting_on(node, &demands, view).collect();
+        let runs_out = |demand: &Demand<'_>| {
+            let wanted = rivals.iter().map(|rival| demand.of(&rival.pod));
+            wanted.fold(0, i64::saturating_add) > demand.left(node)
+        };
+        if demands.iter().any(runs_out) { rivals } else { Vec::new() }
+    }
+
+    /// The rivals that their scheduler could send to a node, as far as these resources decide.
+    /// That scheduler does not see the pods which Quorate has yet to bind there.
+    pub(super) fn fitting_on<'a>(
+        &'a self,
+        node: NodeIndex,
+        demands: &[Demand<'_>],
+        view: &View<'_>,
+    ) -> impl Iterator<Item = &'a Rival> {
+        let shown_left = |demand: &Demand<'_>| {
+            let unbound = view.pods_on(node).filter(|pod| pod.node_name.is_empty());
+            unbound.map(|pod| demand.of(pod)).fold(demand.left(node), i64::saturating_add)
+        };
+        let left: Vec<i64> = demands.iter().map(shown_left).collect();
+        self.pending.values().filter(move |Rival { pod, .. }| {
+            demands.iter().zip(&left).all(|(demand, left)| demand.of(pod) <= *left)
+                && view.snapshot().node_of(&pod.uid).is_none()
+                && may_use(pod, view.nodes().info(node))
+        })
+    }
+
+    /// The pending pods of DaemonSets that are meant for a node.
+    pub(super) fn daemons_for<'a>(
+        &'a self,
+        node: &'a NodeInfo,
+    ) -> impl Iterator<Item = &'a Arc<PodInfo>> {
+        let pods = self.pending.values().map(|rival| &rival.pod);
+        pods.filter(|pod| pod.is_of("DaemonSet") && may_use(pod, node))
+    }
+}
+
+impl Scheduler {
+    /// Takes in a pod without a node.
+    pub(super) fn note_rival(&mut self, pod: &Arc<PodInfo>, now: Instant) {
+        // Without kube-scheduler, Quorate decides as kube-scheduler would, which sees no rivals.
+        let is_rival = !self.frameworks.contains_key(&pod.template.scheduler_name)
+            && !self.serves_default_scheduler()
+            && pod.spec.scheduling_gates.is_empty()
+            && !pod.labels.contains_key(PLACEHOLDER_LABEL)
+            && !pod.terminating;
+        if !is_rival {
+            self.forget_rival(pod, now);
+            return;
+        }
+
+        let rival = self.rivals.pending.entry(pod.key.clone());
+        rival.or_insert_with(|| Rival { pod: pod.clone(), first_seen: now }).pod = pod.clone();
+        self.look_for_promise(&pod.key, now);
+    }
+
+    /// A pod has a node, or will get none. Returns since when it was a rival.
+    pub(super) fn forget_rival(&mut self, pod: &PodInfo, now: Instant) -> Option<Instant> {
+        let rival = self.rivals.pending.remove(&pod.key)?;
+        let promise = self.rivals.promises.remove(&pod.key);
+        if let Some(promise) = promise.filter(|promise| promise.node != pod.node_name) {
+            self.release_promised_room(&rival.pod, &promise, now);
+        }
+        Some(rival.first_seen)
+    }
+
+    pub(super) fn serves_default_scheduler(&self) -> bool {
+        self.frameworks.contains_key(DEFAULT_SCHEDULER)
+    }
+}
+
+/// Whether a pod's selector and tolerations allow a node. Taints that pass do not count, because
+/// the other scheduler may have seen them go already.
+fn may_use(pod: &PodInfo, node: &NodeInfo) -> bool {
+    let repels = |taint: &Taint| {
+        !taint.is_passing() && has_untolerated_taint(std::slice::from_ref(taint), &pod.spec)
+    };
+    !node.taints.iter().any(repels)
+        && RequiredNodeAffinity::of(&pod.spec).matches(&node.name, &node.labels).unwrap_or(false)
+}

@@ -1,0 +1,133 @@
+//! Room that another scheduler has promised to a pod which waits for its volumes.
+//!
+//! kube-scheduler binds such a pod minutes after its decision, and does not check the node again.
+//! If Quorate took the room meanwhile, the kubelet would reject the pod, whatever its priority. So
+//! the pod counts on its node like one that runs there, and leaves it only by preemption.
+//!
+//! Since Kubernetes 1.35, the pod's nomination shows the node. In all versions, the selected node
+//! of a new claim does.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use crate::model::{Instant, PodKey, Str};
+use crate::plugins::demands::demands;
+use crate::plugins::usable::new_claims;
+use crate::scheduler::Scheduler;
+use crate::snapshot::{PodInfo, View};
+
+/// How long kube-scheduler waits for a volume: the default of `bindTimeoutSeconds`.
+const VOLUME_WAIT_MAX: Duration = Duration::from_secs(600);
+/// How long a promise counts while no volume is being created. kube-scheduler writes to the claims
+/// right after the nomination, and looks for bound claims once a second.
+const NEXT_STEP_WITHIN: Duration = Duration::from_secs(5);
+
+#[derive(Debug)]
+pub(super) struct Promise {
+    pub node: Str,
+    /// Whether a volume is being created or bound for the pod.
+    has_ordered_volume: bool,
+    until: Instant,
+    /// Whether the snapshot has the pod on the node.
+    is_counted: bool,
+}
+
+impl Promise {
+    fn new(node: Str, has_ordered_volume: bool, now: Instant) -> Self {
+        let lasts = if has_ordered_volume { VOLUME_WAIT_MAX } else { NEXT_STEP_WITHIN };
+        Self { node, has_ordered_volume, until: now.plus(lasts), is_counted: false }
+    }
+}
+
+impl Scheduler {
+    /// A claim has changed, which may show or end a promise.
+    pub(in crate::scheduler) fn note_claim_of_rivals(&mut self, claim: &PodKey, now: Instant) {
+        let first = PodKey::new(claim.namespace.clone(), "");
+        let pods = self.rivals.pending.range(first..).map(|(_, rival)| &rival.pod);
+        let users = pods.take_while(|pod| pod.key.namespace == claim.namespace).filter(|pod| {
+            let mut names = pod.volumes.iter().filter_map(|volume| volume.claim());
+            names.any(|(name, _)| *name == claim.name)
+        });
+        for key in users.map(|pod| pod.key.clone()).collect::<Vec<_>>() {
+            self.look_for_promise(&key, now);
+        }
+    }
+
+    /// Reads from a rival and its claims whether it has been promised a node.
+    pub(super) fn look_for_promise(&mut self, key: &PodKey, now: Instant) {
+        let Some(pod) = self.rivals.pending.get(key).map(|rival| rival.pod.clone()) else { return };
+        let known = self.rivals.promises.get(key);
+        let (node, has_ordered_volume) = match (shown(&pod, &self.cache.snapshot.view()), known) {
+            (Some(shown), _) => shown,
+            // The claims are bound, and the pod comes next. Or the provisioner has given up.
+            (None, Some(known)) => (known.node.clone(), false),
+            (None, None) => return,
+        };
+        if known.is_some_and(|old| old.node == node && old.has_ordered_volume == has_ordered_volume)
+        {
+            return;
+        }
+
+        let mut promise = Promise::new(node, has_ordered_volume, now);
+        match self.rivals.promises.remove(key) {
+            Some(old) if old.node == promise.node => promise.is_counted = old.is_counted,
+            Some(old) => self.release_promised_room(&pod, &old, now),
+            None => {}
+        }
+        self.rivals.promises.insert(key.clone(), promise);
+    }
+
+    /// Lets the snapshot count the promises that hold now. Returns when the next one ends.
+    pub(in crate::scheduler) fn count_promises(&mut self, now: Instant) -> Option<Instant> {
+        let mut freed = Vec::new();
+        for (key, promise) in &mut self.rivals.promises {
+            let Some(pod) = self.rivals.pending.get(key).map(|rival| &rival.pod) else { continue };
+            if promise.until <= now {
+                if std::mem::take(&mut promise.is_counted) {
+                    self.cache.end_promise(&pod.uid);
+                    freed.push(pod.clone());
+                }
+            } else if !promise.is_counted && fits(pod, &promise.node, &self.cache.snapshot.view()) {
+                self.cache.promise(&pod.uid, &promise.node);
+                promise.is_counted = true;
+            }
+        }
+        freed.iter().for_each(|pod| self.wake_after_removal(pod, now));
+
+        let counted = self.rivals.promises.values().filter(|promise| promise.is_counted);
+        counted.map(|promise| promise.until).min()
+    }
+
+    pub(super) fn release_promised_room(
+        &mut self,
+        pod: &Arc<PodInfo>,
+        promise: &Promise,
+        now: Instant,
+    ) {
+        if promise.is_counted {
+            self.cache.end_promise(&pod.uid);
+            self.wake_after_removal(pod, now);
+        }
+    }
+}
+
+/// The node for which a pod's volumes are made ready, and whether one has been ordered yet.
+fn shown(pod: &PodInfo, view: &View<'_>) -> Option<(Str, bool)> {
+    if let Some(node) = new_claims(pod, view).find_map(|claim| claim.selected_node.clone()) {
+        return Some((node, true));
+    }
+    let mut claims = new_claims(pod, view).peekable();
+    claims.peek().filter(|_| !pod.nominated_node.is_empty())?;
+    let has_static_volume = claims.any(|claim| !view.volumes().set_aside_for(claim).is_empty());
+    Some((pod.nominated_node.clone(), has_static_volume))
+}
+
+/// No scheduler promises room that bound pods have. Anybody can write a node into a claim.
+fn fits(pod: &PodInfo, node: &str, view: &View<'_>) -> bool {
+    let Some(node) = view.snapshot().node(node).and(view.nodes().find(node)) else { return false };
+    demands(pod.template.usage.requested.iter(), view).iter().all(|demand| {
+        let bound = view.pods_on(node).filter(|other| !other.node_name.is_empty());
+        let taken = bound.map(|other| demand.of(other)).fold(demand.request, i64::saturating_add);
+        taken <= demand.offer(node)
+    })
+}

@@ -1,0 +1,102 @@
+//! Members get room on starting nodes, which kube-scheduler fills as soon as they open.
+
+use super::holds::{SECOND, holds, with_disk};
+use super::site::{MINUTE, Site, host, web};
+use super::waiting::{third, two_members};
+use crate::api::DEFAULT_SCHEDULER;
+use crate::model::CORDONED;
+use crate::placement::HOST;
+use crate::scheduler::Event;
+use crate::testing::storage::csi_node;
+use crate::testing::{NodeBuilder, pod};
+
+const NOT_READY: &str = "node.kubernetes.io/not-ready";
+
+fn new_node(site: &Site, name: &str) -> NodeBuilder {
+    let created = site.ago(0);
+    host(name, "4").with(|node| node.metadata.creation_timestamp = created)
+}
+
+fn join(site: &mut Site, name: &str, taint: &str) {
+    site.add_node(new_node(site, name).taint(taint, "", "NoSchedule"));
+    site.pass(SECOND);
+}
+
+fn open(site: &mut Site, name: &str) {
+    site.add_node(new_node(site, name));
+    site.pass(SECOND / 2);
+}
+
+fn add_backlog(site: &mut Site) {
+    (0..40).for_each(|number| site.set(web(&format!("web-{number}"), "")));
+    site.pass(SECOND);
+}
+
+#[test]
+fn each_member_gets_a_new_node_in_whatever_order_they_open() {
+    for order in [["a1", "b1", "c1"], ["c1", "b1", "a1"], ["b1", "c1", "a1"]] {
+        let mut site = Site::with_one_node("0");
+        site.remove_node("a1");
+        (0..3).for_each(|ordinal| site.set(with_disk(ordinal)));
+        add_backlog(&mut site);
+        ["a1", "b1", "c1"].into_iter().for_each(|name| join(&mut site, name, NOT_READY));
+        order.into_iter().for_each(|name| open(&mut site, name));
+        site.pass(MINUTE);
+
+        let mut nodes: Vec<_> =
+            site.ordered_volumes().iter().map(|order| order[7..].to_owned()).collect();
+        nodes.sort();
+        assert_eq!(nodes, ["a1", "b1", "c1"], "{order:?}");
+        let running = site.api.pods().filter(|pod| !pod.spec.node_name.is_empty());
+        assert_eq!(running.count(), 6, "the holds keep no more than the members need");
+    }
+}
+
+#[test]
+fn a_member_that_waits_for_a_safer_node_holds_it_until_its_driver_runs() {
+    let mut site = two_members(None, true);
+    let install = |site: &mut Site, name| {
+        site.see(Event::upsert(csi_node(name, &[("example.com", None)])));
+    };
+    ["a1", "a2", "b1"].into_iter().for_each(|name| install(&mut site, name));
+    join(&mut site, "c1", "node.cilium.io/agent-not-ready");
+    site.set(third());
+    site.pass(SECOND);
+    add_backlog(&mut site);
+    open(&mut site, "c1");
+    site.pass(MINUTE);
+    install(&mut site, "c1");
+    site.pass(5 * SECOND);
+    assert_eq!(site.ordered_volumes(), ["data-2 c1"]);
+}
+
+#[test]
+fn a_starting_node_is_held_only_while_the_member_can_use_it() {
+    let check = |case: &str, change: fn(&mut Site), expected: &[&str]| {
+        let mut site = Site::with_one_node("0");
+        site.set(with_disk(0));
+        site.pass(SECOND);
+        join(&mut site, "b1", NOT_READY);
+        assert_eq!(holds(&site), ["db-0 b1 Start"], "{case}");
+
+        change(&mut site);
+        site.pass(10 * SECOND);
+        assert_eq!(holds(&site), expected, "{case}");
+    };
+    check("new leader", Site::change_leader, &["db-0 b1 Start"]);
+    check("other room", |site| site.add_node(host("a1", "2")), &["db-0 a1 Volume"]);
+    check("never opens", |site| site.pass(15 * MINUTE), &[]);
+    check("deleted", |site| site.remove_node("b1"), &[]);
+    check("cordoned", |site| site.close("b1", CORDONED, 0), &[]);
+    check(
+        "a DaemonSet needs the room",
+        |site| {
+            let agent = pod("agent")
+                .scheduler_name(DEFAULT_SCHEDULER)
+                .owner("DaemonSet", "agent")
+                .requests(&[("cpu", "3")]);
+            site.set(agent.node_selector(&[(HOST, "b1")]));
+        },
+        &[],
+    );
+}
