@@ -205,11 +205,13 @@ impl Scheduler {
         let promise = self.count_promises(now).filter(|_| !self.queue.is_empty());
         let may_write = self.binder.calls.may_write(now);
         let mut load = if may_write { self.binder.load(credit, now) } else { Load::default() };
-        self.update_holds(now);
-        if may_write {
+        let pause = self.holds.paused_until(now);
+        if pause.is_none() {
+            self.update_holds(now);
             self.release_bindings(now);
+        }
+        if may_write {
             self.continue_bindings(&mut load, now);
-            self.count_holds();
             self.release_evictions(now);
             if self.evictions.next_due().is_some_and(|due| due <= now) {
                 self.end_needless_rounds(now);
@@ -232,11 +234,12 @@ impl Scheduler {
             };
         }
         self.attempts = self.attempts.wrapping_add(decisions);
+        let may_hold = may_write && self.synced && pause.is_none();
         // Without credit, the API server is busy or the cache may be out of date.
-        let may_repair = may_write && self.synced && credit.binds > 0;
+        let may_repair = may_hold && credit.binds > 0;
         let repair = may_repair.then(|| self.advance_repair(now)).flatten();
         let placeholders = may_repair.then(|| self.order_placeholders(now)).flatten();
-        let own_pods = (may_write && self.synced).then(|| self.keep_own_pods(now)).flatten();
+        let own_pods = may_hold.then(|| self.keep_own_pods(now)).flatten().or(pause);
         self.report_lengths(&load);
         self.patience.report(self.cache.snapshot.time);
         self.binder.calls.hand_out(out);
@@ -283,6 +286,11 @@ impl Scheduler {
     /// Whether a pod waits a while for a better node.
     pub fn is_patient(&self) -> bool {
         self.queue.is_patient()
+    }
+
+    /// Whether holds may have ended that no turn has looked at yet.
+    pub(crate) fn has_unchecked_holds(&self, now: Instant) -> bool {
+        self.holds.paused_until(now).is_some()
     }
 
     /// How many pods have a node and are not yet shown there.

@@ -86,6 +86,7 @@ impl Scheduler {
     fn requeue(&mut self, binding: &OpenBinding, requeue: Requeue, now: Instant) {
         let uid = &binding.pod.uid;
         self.cache.forget(uid);
+        self.count_holds();
         // The pod would keep others away from its nominated node. This can be another node than
         // that of the binding, and the watch may not show it yet.
         let pod = self.cache.pod(uid).cloned();

@@ -212,6 +212,7 @@ impl SimulatedCluster {
     fn is_quiet(&self) -> bool {
         let queue = self.scheduler.queue_lengths();
         let may_change = self.scheduler.is_patient()
+            || self.scheduler.has_unchecked_holds(self.now)
             || queue.active > 0
             || queue.backoff > 0 && self.fruitless_tries < FRUITLESS_TRIES_MAX;
         self.under_way.is_empty() && self.scheduler.in_flight() == 0 && !may_change

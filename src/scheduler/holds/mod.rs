@@ -18,6 +18,7 @@ mod successors;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
@@ -35,6 +36,11 @@ use crate::api::own_pod::OwnPodKind;
 use crate::model::{Instant, PodKey, Str};
 use crate::snapshot::PodInfo;
 
+/// A check reads all holds, and a burst of new members brings hundreds of events a second. So each
+/// hold for a binding, beyond the first few, adds this much to a pause between two checks. A check
+/// takes about 10 µs for a hold, and the longest pause is 60 ms.
+const PAUSE_FOR_HOLD: Duration = Duration::from_micros(500);
+const WITHOUT_PAUSE_MAX: usize = 8;
 const AT_LIMIT: &str = "the limit on holds is reached";
 
 /// The settings of `quorate run --hold-namespace`.
@@ -65,6 +71,8 @@ pub(super) struct Holds {
     /// Whether the keeper and the metric know of any hold.
     has_orders: bool,
     securing: Securing,
+    /// When the next check may run.
+    next_check: Instant,
     /// No hold is raised before, because the API server has refused one.
     raises_from: Instant,
     pub readiness: Readiness,
@@ -76,6 +84,12 @@ type HoldKey = (PodKey, Str);
 impl Holds {
     pub(super) fn note_change(&mut self) {
         self.changes += 1;
+    }
+
+    /// The end of the pause, if this turn leaves the holds alone. A member that has left its node
+    /// cannot wait.
+    pub(super) fn paused_until(&self, now: Instant) -> Option<Instant> {
+        Some(self.next_check).filter(|next| now < *next && self.departures.is_empty())
     }
 
     pub(super) fn has(&self, member: &PodKey, node: &Str) -> bool {
@@ -190,6 +204,12 @@ impl Scheduler {
         for key in ended.map(|(key, _)| key.clone()).collect::<Vec<_>>() {
             self.end_hold(&key, now);
         }
+
+        let for_bindings =
+            self.holds.table.values().filter(|hold| hold.room.purpose.is_for_binding());
+        let many = for_bindings.count().saturating_sub(WITHOUT_PAUSE_MAX);
+        self.holds.next_check =
+            now.plus(PAUSE_FOR_HOLD.saturating_mul(many.try_into().unwrap_or(u32::MAX)));
 
         self.note_unknown_heirs();
         self.call_members_of_open_nodes();
