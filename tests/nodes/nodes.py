@@ -9,10 +9,14 @@ from kube import HOST, ZONE, Json, manifest
 
 SIX = ("a1", "a2", "b1", "b2", "c1", "c2")
 MILLICORES = 2000
+VOLUMES_IN_ZONE = 12
+VOLUMES_ON_NODE = 4
 SWITCH = Path(__file__).parent / "cluster/switch.sh"
 
 
-def start(*names: str, volumes_in_zone: int = 12, volumes_on_node: int = 4) -> None:
+def start(
+    *names: str, volumes_in_zone: int = VOLUMES_IN_ZONE, volumes_on_node: int = VOLUMES_ON_NODE
+) -> None:
     """Adds nodes, with free volumes of all classes."""
     on(*names)
     storage = _storage(names, volumes_in_zone, volumes_on_node)
@@ -20,6 +24,11 @@ def start(*names: str, volumes_in_zone: int = 12, volumes_on_node: int = 4) -> N
 
     accounts = f"/api/v1/namespaces/{kube.NAMESPACE}/serviceaccounts"
     wait_until("the namespace takes pods", lambda: kube.get(accounts)["items"])
+
+
+def add_volumes(*names: str) -> None:
+    """Adds the free volumes of nodes that have not booted yet."""
+    kube.apply(*_storage(names, VOLUMES_IN_ZONE, VOLUMES_ON_NODE))
 
 
 def on(*names: str) -> None:
@@ -119,7 +128,7 @@ def _storage(names: tuple[str, ...], volumes_in_zone: int, volumes_on_node: int)
 
 
 def _volume(storage_class: str, label: str, domain: str, number: int) -> Json:
-    (kube.STATE / "disks" / domain / str(number)).mkdir(exist_ok=True)
+    (kube.STATE / "disks" / domain / str(number)).mkdir(parents=True, exist_ok=True)
     reach = {"matchExpressions": [{"key": label, "operator": "In", "values": [domain]}]}
     spec = {
         "storageClassName": storage_class,
