@@ -1,6 +1,7 @@
 //! What others do in a run, and what strikes.
 
 use super::fault::Fault;
+use super::rival::RivalBinding;
 use crate::api;
 use crate::model::{Instant, PodKey, Str};
 use crate::sim::volumes::Order;
@@ -23,6 +24,9 @@ pub enum Act {
     Finish(PodKey),
     /// The other scheduler looks for a node for one of its pods.
     RivalBinds(PodKey),
+    /// It gets a pod that needs the room of this member on this node.
+    RivalCovets(PodKey, Str),
+    RivalLands(Box<RivalBinding>),
     /// Somebody changes a pod in nothing that matters, and again until then.
     Edit(PodKey, Instant),
     /// The node's kubelet rejects a pod, whatever it asks for.

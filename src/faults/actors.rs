@@ -1,4 +1,4 @@
-//! Everybody else in the cluster: users, controllers, kubelets, and the other scheduler.
+//! Everybody else in the cluster: users, controllers and kubelets.
 
 use std::sync::Arc;
 
@@ -8,7 +8,6 @@ use super::events::WorldEvent;
 use super::fault::Fault;
 use super::history::{StoredObject, StoredWrite, Writer};
 use super::pods::{self, FOREIGN};
-use super::scene::ResourceSum;
 use super::strains::Strain;
 use super::world::World;
 use crate::api::Kind;
@@ -22,8 +21,6 @@ const KUBELET_MS: (u64, u64) = (300, 2_000);
 const GRACE_MS: (u64, u64) = (200, 10_000);
 /// How long a node stays away, in milliseconds.
 const AWAY_MS: (u64, u64) = (500, 60_000);
-/// How far the other scheduler's picture lags behind, in writes.
-const RIVAL_LAG: u64 = 30;
 
 impl World<'_> {
     /// Writes what is there from the start, and plans what comes.
@@ -69,7 +66,9 @@ impl World<'_> {
             }
             Act::Admit(key, uid) => self.admit(&key, &uid),
             Act::Finish(key) => self.finish(&key),
-            Act::RivalBinds(key) => self.rival_binds(&key),
+            Act::RivalBinds(key) => self.rival_binds(&key, None),
+            Act::RivalCovets(member, node) => self.rival_covets(&member, &node),
+            Act::RivalLands(binding) => self.rival_lands(&binding),
             Act::Edit(key, until) => self.edit(key, until),
             Act::Reject(key) => self.reject(&key),
             Act::Flap(key) => self.flap(&key),
@@ -232,49 +231,6 @@ impl World<'_> {
     fn finish(&mut self, key: &PodKey) {
         if self.pod(key).is_some_and(|pod| &*pod.status.phase == "Running") {
             self.change(key, |pod| pod.status.phase = "Succeeded".into());
-        }
-    }
-
-    /// The other scheduler goes by a picture that is somewhat old, and knows nothing of what we
-    /// are about to bind. It respects only the nominations of its own pods.
-    fn rival_binds(&mut self, key: &PodKey) {
-        let Some(pod) = self.pod(key).filter(|pod| pod.spec.node_name.is_empty()).cloned() else {
-            return;
-        };
-        let lag = self.dice.others.range(0, RIVAL_LAG);
-        let then = self.history.revision().saturating_sub(lag);
-        let seen = self.history.shown_at(Kind::Pod, then);
-        let taken = |node: &str| {
-            let on = seen.iter().filter_map(|object| match object {
-                StoredObject::Pod(other) if *other.spec.node_name == *node => {
-                    Some(ResourceSum::of_pod(other))
-                }
-                StoredObject::Pod(other)
-                    if other.status.nominated_node_name == node
-                        && other.spec.scheduler_name == FOREIGN
-                        && other.priority() >= pod.priority() =>
-                {
-                    Some(ResourceSum::of_pod(other))
-                }
-                _ => None,
-            });
-            on.fold(ResourceSum::of_pod(&pod), ResourceSum::plus)
-        };
-        let nodes = self.history.nodes.values().filter(|node| {
-            let open = !node.spec.unschedulable && node.spec.taints.is_empty();
-            open && taken(&node.metadata.name).fits(ResourceSum::of_node(node))
-        });
-        let nodes: Vec<_> = nodes.map(|node| node.metadata.name.clone()).collect();
-        match self.dice.others.pick(&nodes).cloned() {
-            Some(node) => {
-                self.inject(Fault::Rival, || format!("{key} to {node}"));
-                self.bind_by_other(key, &node);
-            }
-            None if !self.healed => {
-                let again = self.now.plus(self.dice.others.millis(2_000, 20_000));
-                self.push(again, WorldEvent::Act(Act::RivalBinds(key.clone())));
-            }
-            None => {}
         }
     }
 

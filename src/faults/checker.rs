@@ -26,6 +26,7 @@
 //! | S22 | the eviction guard lets no member go that a database needs |
 //! | S23 | a hold keeps only room that its member can use, and counts twice only for a rival |
 //! | S24 | no placeholder can run, and an anchor keeps only a node that its member asked for |
+//! | S25 | the other scheduler strands no member on a volume that Quorate has ordered |
 //! | T1 | a tenant whose pods make trouble delays nobody else |
 //! | L1 | once faults end, every pod that fits somewhere is bound, if need be after evictions |
 //! | L2 | no pod is lost: what waits in the API waits in the queue |
@@ -44,6 +45,7 @@ mod holds;
 mod own_pods;
 mod repair;
 mod selection;
+mod stranded;
 mod succession;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -55,6 +57,7 @@ pub use self::easy_repairs::unfinished_repair;
 use self::holds::PreemptionRecord;
 use self::own_pods::OwnPodRecord;
 use self::repair::RepairRecord;
+use self::stranded::OrderRecord;
 use super::history::{History, StoredObject, StoredWrite, Writer};
 use super::lease::RENEW_DEADLINE;
 use super::mirror::Mirror;
@@ -90,6 +93,7 @@ pub struct Checker {
     pub mirrors: BTreeMap<usize, Mirror>,
     pub delays: BindingDelays,
     pub repair: RepairRecord,
+    pub orders: OrderRecord,
     preemption: PreemptionRecord,
     own_pods: OwnPodRecord,
     posts: Vec<Post>,
@@ -191,7 +195,10 @@ impl Checker {
             Op::Fence { pod, uid, .. } | Op::PatchCondition { pod, uid, .. } => {
                 return self.check_scope(sent.process, pod, uid, false);
             }
-            Op::Write { write } => return self.check_selection(sent, write, history),
+            Op::Write { write } => {
+                self.note_order(sent.process, write, history);
+                return self.check_selection(sent, write, history);
+            }
             Op::MarkVictim { pod, uid, .. } | Op::DeletePod { pod, uid } => {
                 if matches!(sent.effect.op, Op::DeletePod { .. }) {
                     self.check_preemption(sent.process, pod);
@@ -302,6 +309,7 @@ impl Checker {
         self.note_repair(write);
         self.check_hold(write, history);
         self.check_node_request(write, history);
+        self.check_stranded(write, history);
         if let Some((text, about)) = history.stores().broken_by(write) {
             self.report("S10", text, &[&about]);
         }

@@ -2,13 +2,20 @@
 
 use std::time::Duration;
 
+use super::admission::DENIED;
+use super::claims;
 use super::dice::Dice;
 use super::pods::is_hold;
-use super::world::World;
+use super::world::{ProcessEnd, World};
+use crate::api::hold::{HeldRoom, Purpose};
 use crate::framework::ProfileError;
+use crate::scheduler::{Op, RepairOp};
+use crate::sim::rules::new_pod;
 
 /// So many clusters in a thousand refuse all holds until the faults end.
 const REFUSING_PERMILLE: u64 = 200;
+/// So many in a thousand nominations before a new volume are the last call of their process.
+const LAST_NOMINATION_PERMILLE: u64 = 30;
 /// How long a hold may stay after the last change of a member: its place is kept for 15 minutes.
 const ENDED_WITHIN: Duration = Duration::from_secs(16 * 60);
 const NEXT_LOOK: Duration = Duration::from_secs(20);
@@ -21,6 +28,27 @@ impl World<'_> {
     /// Whether Quorate lacks the right to create holds.
     pub(super) fn refuses_holds(&self) -> bool {
         !self.healed && Dice::new(self.plan.seed, "holds").permille(REFUSING_PERMILLE)
+    }
+
+    /// Notes whose hold is refused, and returns the code of the answer.
+    pub(super) fn refuse_hold(&mut self, op: &RepairOp) -> u16 {
+        let hold = new_pod(op).and_then(Result::ok);
+        if let Some(room) = hold.as_ref().and_then(HeldRoom::of) {
+            self.checker.orders.note_refused_hold(room.member);
+        }
+        DENIED
+    }
+
+    /// How the process ends, if this call lies between a hold and the write to a claim: it
+    /// nominates the hold, or the member.
+    pub(super) fn end_before_claim(&mut self, op: &Op) -> Option<ProcessEnd> {
+        let Op::Nominate { pod, node, .. } = op else { return None };
+        let pod = self.pod(pod).filter(|_| !node.is_empty())?;
+        let is_for_volume = HeldRoom::of(pod).is_some_and(|room| room.purpose == Purpose::Volume);
+        if !is_for_volume && claims::names(pod).next().is_none() {
+            return None;
+        }
+        self.maybe_end(LAST_NOMINATION_PERMILLE)
     }
 
     /// Runs until no hold and no wait is left. L9 is broken if a hold stays.

@@ -33,6 +33,7 @@ mod pods;
 mod quiet;
 mod repair;
 mod replica;
+mod rival;
 mod run;
 mod scene;
 mod shrink;

@@ -58,6 +58,7 @@ impl World<'_> {
         }
         let admission = Admission::NotAsked;
         let end = self.end_due(who.seat).or_else(|| self.end_during_move(&op));
+        let end = end.or_else(|| self.end_before_claim(&op));
         let fate = match end {
             Some(ProcessEnd::AskedToStop) if self.loses_connection() => CallFate::AnsweredEarly,
             _ => CallFate::Answered,

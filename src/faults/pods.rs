@@ -79,6 +79,12 @@ pub fn placed(number: usize, node: &api::Node, dice: &mut Dice) -> api::Pod {
     pod.on(&node.metadata.name).phase("Running").build()
 }
 
+/// A pod of another scheduler that asks for little else than so much CPU.
+pub fn greedy(number: u64, milli_cpu: u64, priority: i32) -> api::Pod {
+    let pod = new_pod(&format!("greedy-{number}"), Size { milli_cpu, mebibytes: 1 });
+    pod.scheduler_name(FOREIGN).priority(priority).build()
+}
+
 /// The next state of a node to which something happens, or none if it is deleted.
 pub fn flapped(node: &api::Node, dice: &mut Dice) -> Option<api::Node> {
     let mut node = node.clone();

@@ -80,11 +80,7 @@ impl World<'_> {
             Op::Repair(_) => LAST_CALL_PERMILLE,
             _ => return None,
         };
-        if !self.strikes_at(Fault::Crash, permille) {
-            return None;
-        }
-        let is_killed = self.fault_dice(Fault::Crash).permille(500);
-        Some(if is_killed { ProcessEnd::Killed } else { ProcessEnd::AskedToStop })
+        self.maybe_end(permille)
     }
 
     /// Just after a step of a move, another member crashes, or an urgent pod needs its node.
@@ -155,7 +151,7 @@ impl World<'_> {
                 let scales = self.plan.workloads.as_ref().is_some_and(|all| all.has_autoscaler);
                 return Ok(if scales { "TriggeredScaleUp" } else { "" }.into());
             }
-            RepairOp::CreateHold { .. } if self.refuses_holds() => return Err(403),
+            RepairOp::CreateHold { .. } if self.refuses_holds() => return Err(self.refuse_hold(op)),
             RepairOp::CreatePlaceholder { pod, .. } | RepairOp::CreateHold { pod, .. } => {
                 let mut pod = self.pod(pod).map_or(new_pod(op).ok_or(404_u16)?, |_| Err(409))?;
                 pod.metadata.uid = format!("{}.{}", pod.metadata.name, self.uids).into();

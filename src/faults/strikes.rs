@@ -178,6 +178,15 @@ impl World<'_> {
         }
     }
 
+    /// How the process ends, if it does: after so many in a thousand calls like this one.
+    pub(super) fn maybe_end(&mut self, permille: u64) -> Option<ProcessEnd> {
+        if !self.strikes_at(Fault::Crash, permille) {
+            return None;
+        }
+        let is_killed = self.fault_dice(Fault::Crash).permille(500);
+        Some(if is_killed { ProcessEnd::Killed } else { ProcessEnd::AskedToStop })
+    }
+
     pub(super) fn stop(&mut self, seat: usize) {
         let now = self.now;
         let Some(host) = self.seats.get_mut(seat).and_then(|place| place.host.as_mut()) else {
@@ -256,6 +265,9 @@ impl World<'_> {
             return;
         };
         host.clock.set(now, permille, jump);
+        if jumps {
+            self.rival.clock_jumped = Some(now);
+        }
         self.inject(Fault::Clock, || format!("process {seat} at {permille} ‰, jump {jump:?}"));
         self.seats[seat].turn_at = None;
         self.turn_by(seat, now);

@@ -19,6 +19,7 @@ use super::host::{ProcessHost, Turn};
 use super::lease::{LeaseObject, candidacy};
 use super::plan::RunPlan;
 use super::replica::ServerReplica;
+use super::rival::Rival;
 use super::scene::is_ready;
 use crate::api;
 use crate::api::Kind;
@@ -73,6 +74,7 @@ pub struct World<'a> {
     pub(super) lease: LeaseObject,
     /// The controller of volumes and the driver.
     pub(super) storage: Storage,
+    pub(super) rival: Rival,
     /// Until then, pods may wait although they fit: see `let_pods_wait`.
     pub(super) may_wait_until: Instant,
     /// For the uid of each member of a move: when the phase Evicting was stored, and the target.
@@ -151,6 +153,7 @@ impl<'a> World<'a> {
             verdicts: FxHashMap::default(),
             lease: LeaseObject::default(),
             storage: Storage::default(),
+            rival: Rival::new(seed),
             evicting: BTreeMap::new(),
             may_wait_until: Instant::default(),
             under_way: Agenda::default(),
@@ -158,6 +161,7 @@ impl<'a> World<'a> {
             trace: traced.then(Vec::new),
         };
         world.checker.repair.workloads = world.plan.workloads.clone();
+        world.checker.orders.is_without_holds = !world.plan.has_holds;
         world.populate();
         for seat in 0..seats {
             world.start(seat)?;
@@ -256,6 +260,7 @@ impl<'a> World<'a> {
             let lag = self.dice.network.micros(100, self.plan.lag_ms * 1000);
             self.push(self.now.plus(lag), WorldEvent::Apply(replica, write.revision));
         }
+        self.rival_sees(write);
         self.kubelet_sees(write);
         self.controllers_see(write);
         self.workloads_see(write);

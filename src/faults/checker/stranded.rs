@@ -1,0 +1,173 @@
+//! S25: the other scheduler does not strand a member on a volume that Quorate has ordered.
+//!
+//! That a pod with a new volume finds no room is not enough: its node may have shrunk, or a more
+//! important pod may have come. So each order remembers what its process counted on the node.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::Checker;
+use crate::api::{self, Object as _};
+use crate::faults::claims;
+use crate::faults::history::{History, StoredObject, StoredWrite};
+use crate::faults::pods::FOREIGN;
+use crate::faults::scene::{PodOnNode, ResourceSum, Scene};
+use crate::framework::Write;
+use crate::model::{PodKey, Str};
+
+/// The volumes that Quorate has ordered for pods that are still pending.
+#[derive(Debug, Default)]
+pub struct OrderRecord {
+    /// Whether Quorate runs with `--hold-namespace=`.
+    pub is_without_holds: bool,
+    /// By the name of the claim.
+    open: BTreeMap<PodKey, VolumeOrder>,
+    /// The members for which the API server has refused a hold.
+    refused: BTreeSet<PodKey>,
+    /// The uids of the other scheduler's pods whose bindings took longer than Quorate waits.
+    late: BTreeSet<Str>,
+}
+
+#[derive(Debug)]
+struct VolumeOrder {
+    pod: PodKey,
+    uid: Str,
+    node: Str,
+    /// The uids of the pods that the process knew to be on the node, or on their way to it.
+    known: BTreeSet<Str>,
+    /// What it knew the node to offer.
+    offered: ResourceSum,
+    /// Whether it knew that the room was gone.
+    was_full: bool,
+}
+
+impl OrderRecord {
+    pub fn note_refused_hold(&mut self, member: PodKey) {
+        self.refused.insert(member);
+    }
+
+    pub fn note_late_binding(&mut self, uid: &Str) {
+        self.late.insert(uid.clone());
+    }
+
+    /// Whether Quorate could have kept a pod of the other scheduler out, or have seen it in time.
+    fn is_avoidable(&self, order: &VolumeOrder, member: &api::Pod, rival: &api::Pod) -> bool {
+        let uid = &rival.metadata.uid;
+        if order.known.contains(uid) {
+            return order.was_full;
+        }
+        let can_hold = !self.is_without_holds && !self.refused.contains(&order.pod);
+        can_hold && rival.priority() <= member.priority() && !self.late.contains(uid)
+    }
+
+    /// The pods of the other scheduler that strand the member, and that Quorate has to answer for.
+    fn takers(
+        &self,
+        order: &VolumeOrder,
+        member: &api::Pod,
+        history: &History,
+    ) -> Option<Vec<Str>> {
+        let node = history.nodes.get(&PodKey::new("", order.node.clone()))?;
+        let scene = history.scene();
+        let is_rival = |placed: &PodOnNode<'_>| placed.pod.spec.scheduler_name == FOREIGN;
+        let there = || scene.placed.iter().filter(|placed| *placed.node == order.node);
+        let planned = there()
+            .filter(|placed| is_rival(placed) || order.known.contains(&placed.pod.metadata.uid))
+            .map(|placed| ResourceSum::of_pod(placed.pod))
+            .fold(ResourceSum::of_pod(member), ResourceSum::plus);
+        if planned.fits(order.offered.max(ResourceSum::of_node(node))) {
+            return None;
+        }
+
+        let takes = |scene: &Scene<'_>, node: &api::Node| {
+            scene.refuses(member, &node.metadata.name).is_none()
+                && history.stores().hopeless(member, node).is_none()
+        };
+        let (takers, others): (Vec<PodOnNode<'_>>, _) = scene.placed.iter().partition(|placed| {
+            *placed.node == order.node
+                && is_rival(placed)
+                && self.is_avoidable(order, member, placed.pod)
+        });
+        let is_stranded = !history.nodes.values().any(|node| takes(&scene, node));
+        let without = Scene { nodes: scene.nodes, placed: others };
+        let names = takers.iter().map(|placed| placed.pod.metadata.name.clone());
+        (is_stranded && takes(&without, node)).then(|| names.collect())
+    }
+}
+
+impl Checker {
+    /// A process decides to select a node for a claim, or to give it a volume.
+    pub(super) fn note_order(&mut self, process: usize, write: &Write, history: &History) {
+        let (Write::SelectNode { claim, .. } | Write::BindVolume { claim, .. }) = write;
+        if may_land(write, history)
+            && let Some(order) = self.order_for(process, claim, history)
+        {
+            self.orders.open.insert(claim.clone(), order);
+        }
+    }
+
+    /// A pod can become stranded when its claim is bound, or when another pod gets a node.
+    pub(super) fn check_stranded(&mut self, write: &StoredWrite, history: &History) {
+        match (&write.old, &write.new) {
+            (_, Some(StoredObject::Claim(_))) => {}
+            (Some(StoredObject::Pod(old)), Some(StoredObject::Pod(new)))
+                if old.spec.node_name != new.spec.node_name => {}
+            _ => return,
+        }
+        self.orders.open.retain(|_, order| order.pending_pod(history).is_some());
+
+        let found = self.orders.open.iter().find_map(|(claim, order)| {
+            history.claims.get(claim).filter(|claim| !claim.spec.volume_name.is_empty())?;
+            let takers = self.orders.takers(order, order.pending_pod(history)?, history)?;
+            Some((order.pod.clone(), order.node.clone(), takers))
+        });
+        if let Some((pod, node, takers)) = found {
+            let mut about: Vec<&str> = takers.iter().map(|name| &**name).collect();
+            let text = format!(
+                "{pod} is stranded on its new volume: its room on {node} went to {}",
+                about.join(", ")
+            );
+            about.extend([&*pod.name, &*node]);
+            self.report("S25", text, &about);
+        }
+    }
+
+    fn order_for(&self, process: usize, claim: &PodKey, history: &History) -> Option<VolumeOrder> {
+        let mirror = self.mirrors.get(&process)?;
+        let pod = mirror.pods.values().find(|pod| claims::names(pod).any(|name| name == *claim))?;
+        let uid = pod.metadata.uid.clone();
+        let node = self.expected.get(&(process, uid.clone()));
+        let node = node.unwrap_or(&pod.status.nominated_node_name).clone();
+        let offered = ResourceSum::of_node(mirror.nodes.get(&PodKey::new("", node.clone()))?);
+
+        let placed = self.placed(process, &uid, mirror, history);
+        let there = placed.iter().filter(|placed| *placed.node == node);
+        let known = there.map(|placed| placed.pod.metadata.uid.clone()).collect();
+        let taken = Scene { nodes: &mirror.nodes, placed }.taken(&node);
+        let was_full = !taken.plus(ResourceSum::of_pod(pod)).fits(offered);
+        Some(VolumeOrder { pod: pod.key(), uid, node, known, offered, was_full })
+    }
+}
+
+impl VolumeOrder {
+    fn pending_pod<'a>(&self, history: &'a History) -> Option<&'a api::Pod> {
+        history.pods.get(&self.pod).map(|pod| &**pod).filter(|pod| {
+            pod.metadata.uid == self.uid
+                && pod.spec.node_name.is_empty()
+                && pod.metadata.deletion_timestamp.is_none()
+        })
+    }
+}
+
+/// Whether the object still has the version that the write demands. A repeated write has not.
+fn may_land(write: &Write, history: &History) -> bool {
+    let (meta, version) = match write {
+        Write::SelectNode { claim, resource_version, .. } => {
+            (history.claims.get(claim).map(|claim| &claim.metadata), resource_version)
+        }
+        Write::BindVolume { volume, resource_version, .. } => {
+            let volume = history.volumes.get(&PodKey::new("", volume.clone()));
+            (volume.map(|volume| &volume.metadata), resource_version)
+        }
+    };
+    meta.is_some_and(|meta| meta.resource_version == *version)
+}

@@ -1,0 +1,200 @@
+//! The other scheduler (F22). Like kube-scheduler, it decides on a picture that is somewhat old,
+//! and its bindings take a moment. Random pods hardly ever need the very room that a member is
+//! about to get, so some are made to measure.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::act::Act;
+use super::claims;
+use super::clock::RIGHT;
+use super::dice::Dice;
+use super::events::WorldEvent;
+use super::fault::Fault;
+use super::history::{StoredObject, StoredWrite, Writer};
+use super::pods::{self, FOREIGN};
+use super::scene::{ResourceSum, holds};
+use super::world::World;
+use crate::api::hold::{HeldRoom, Purpose};
+use crate::api::{self, Kind, Object as _};
+use crate::model::{Instant, PodKey, Str};
+
+/// How far its picture lags behind, in writes. In a quiet cluster, that can be minutes.
+const LAG_MAX: u64 = 30;
+/// The picture for a greedy pod is no older, and most bindings land within so many milliseconds.
+/// Together they stay just below `EXPECTED_WITHIN`.
+const GREEDY_LAG_MAX: Duration = Duration::from_millis(200);
+const LANDING_MS: (u64, u64) = (1, 750);
+/// So many bindings in a thousand take up to so many milliseconds instead.
+const SLOW_PERMILLE: u64 = 100;
+const SLOW_LANDING_MS: (u64, u64) = (750, 5_000);
+/// For how long after a hold Quorate promises to expect bindings that do not respect it.
+const EXPECTED_WITHIN: Duration = Duration::from_secs(1);
+/// So many in a thousand signs that Quorate has chosen a node bring a greedy pod.
+const GREEDY_PERMILLE: u64 = 400;
+/// Half of these come at once, and the others while the volume is created, in milliseconds.
+const GREEDY_LATE_MS: (u64, u64) = (0, 10_000);
+/// So many greedy pods in a thousand have a higher priority than the member.
+const HIGHER_PERMILLE: u64 = 150;
+/// A greedy pod outlasts the creation of a volume, but does not fill the cluster for good.
+const GREEDY_STAYS_MS: (u64, u64) = (20_000, 40_000);
+
+/// What the other scheduler remembers.
+pub(super) struct Rival {
+    dice: Dice,
+    /// When each revision was written.
+    written: Vec<Instant>,
+    /// The node of each pod that it has decided on, by uid. It counts them before it sees them.
+    assumed: BTreeMap<Str, Str>,
+    /// When the clock of a process last jumped.
+    pub clock_jumped: Option<Instant>,
+}
+
+/// A binding of the other scheduler on its way.
+#[derive(Clone, Debug)]
+pub struct RivalBinding {
+    pod: PodKey,
+    uid: Str,
+    node: Str,
+    /// Until when the picture behind it was current.
+    seen_at: Instant,
+}
+
+impl Rival {
+    pub(super) fn new(seed: u64) -> Self {
+        let dice = Dice::new(seed, "other scheduler");
+        Self { dice, written: Vec::new(), assumed: BTreeMap::new(), clock_jumped: None }
+    }
+
+    /// The revision that it has seen, and until when that was the newest one.
+    fn picture(&mut self, is_greedy: bool, now: Instant) -> (u64, Instant) {
+        let lag = usize::try_from(self.dice.range(0, LAG_MAX)).unwrap_or(0);
+        let mut seen = self.written.len().saturating_sub(lag);
+        if is_greedy {
+            seen = seen.max(self.written.partition_point(|at| now.since(*at) > GREEDY_LAG_MAX));
+        }
+        (seen as u64, self.written.get(seen).copied().unwrap_or(now))
+    }
+}
+
+impl World<'_> {
+    /// If a write shows that Quorate has chosen a node for a new volume, a greedy pod may come.
+    pub(super) fn rival_sees(&mut self, write: &StoredWrite) {
+        self.rival.written.push(self.now);
+        if self.healed || !self.plan.faults.contains(Fault::Rival) {
+            return;
+        }
+        let dice = &mut self.rival.dice;
+        if let Some((member, node)) = choice_in(write).filter(|_| dice.permille(GREEDY_PERMILLE)) {
+            let (least, most) = if dice.permille(500) { GREEDY_LATE_MS } else { (0, 0) };
+            let at = self.now.plus(dice.millis(least, most));
+            self.push(at, WorldEvent::Act(Act::RivalCovets(member, node)));
+        }
+    }
+
+    /// A pod comes that fits on the node, but not together with the member.
+    pub(super) fn rival_covets(&mut self, member: &PodKey, node: &Str) {
+        let member = self.pod(member).filter(|pod| pod.spec.node_name.is_empty() && !self.healed);
+        let offered = self.history.nodes.get(&PodKey::new("", node.clone()));
+        let (Some(member), Some(offered)) = (member, offered) else { return };
+        let taken = self.history.scene().taken(node).plus(ResourceSum::of_pod(member));
+        let Ok(spare) = u64::try_from(ResourceSum::of_node(offered).cpu - taken.cpu) else {
+            return;
+        };
+
+        let priority = member.priority() + i32::from(self.rival.dice.permille(HIGHER_PERMILLE));
+        self.uids += 1;
+        let pod = pods::greedy(self.uids, spare + 1, priority);
+        let key = pod.key();
+        self.create(pod);
+        self.rival_binds(&key, Some(node));
+        let end = self.now.plus(self.rival.dice.millis(GREEDY_STAYS_MS.0, GREEDY_STAYS_MS.1));
+        self.push(end, WorldEvent::Act(Act::Delete(key)));
+    }
+
+    /// Chooses any node with room for a pod, and the coveted one if it can.
+    pub(super) fn rival_binds(&mut self, key: &PodKey, coveted: Option<&Str>) {
+        let is_open = |pod: &&api::Pod| {
+            pod.spec.node_name.is_empty() && !self.rival.assumed.contains_key(&pod.metadata.uid)
+        };
+        let Some(pod) = self.pod(key).filter(is_open).cloned() else { return };
+        let (revision, seen_at) = self.rival.picture(coveted.is_some(), self.now);
+        let nodes = self.nodes_for_rival(&pod, revision);
+
+        let dice = &mut self.rival.dice;
+        match coveted.filter(|node| nodes.contains(node)).or_else(|| dice.pick(&nodes)).cloned() {
+            Some(node) => {
+                let is_slow = dice.permille(SLOW_PERMILLE);
+                let (least, most) = if is_slow { SLOW_LANDING_MS } else { LANDING_MS };
+                let at = self.now.plus(dice.millis(least, most));
+                self.inject(Fault::Rival, || format!("{key} to {node}, as of @{revision}"));
+                let uid = pod.metadata.uid;
+                self.rival.assumed.insert(uid.clone(), node.clone());
+                let binding = RivalBinding { pod: key.clone(), uid, node, seen_at };
+                self.push(at, WorldEvent::Act(Act::RivalLands(Box::new(binding))));
+            }
+            None if !self.healed => {
+                let again = self.now.plus(dice.millis(2_000, 20_000));
+                self.push(again, WorldEvent::Act(Act::RivalBinds(key.clone())));
+            }
+            None => {}
+        }
+    }
+
+    pub(super) fn rival_lands(&mut self, binding: &RivalBinding) {
+        let RivalBinding { pod, uid, node, seen_at } = binding;
+        if self.pod(pod).is_none_or(|pod| pod.metadata.uid != *uid) {
+            return;
+        }
+        // A process can wait only by its own clock.
+        let has_fast_clocks = self.plan.faults.contains(Fault::Clock);
+        let rate = if has_fast_clocks { self.plan.clock_rates().1 } else { RIGHT };
+        let took = self.now.since(*seen_at).as_micros() * u128::from(rate) / u128::from(RIGHT);
+        if took > EXPECTED_WITHIN.as_micros() || self.rival.clock_jumped >= Some(*seen_at) {
+            self.checker.orders.note_late_binding(uid);
+        }
+        self.bind_by_other(pod, node);
+    }
+
+    /// The nodes with room at a revision. Of all nominations, it respects only those of its own
+    /// pods with the same or a higher priority. Holds are such pods.
+    fn nodes_for_rival(&self, pod: &api::Pod, revision: u64) -> Vec<Str> {
+        let seen = self.history.shown_at(Kind::Pod, revision);
+        let seen = seen.iter().filter_map(StoredObject::pod).filter(|other| holds(other));
+        let mut places: BTreeMap<&Str, (&Str, &api::Pod)> = BTreeMap::new();
+        for other in seen {
+            let is_respected =
+                other.spec.scheduler_name == FOREIGN && other.priority() >= pod.priority();
+            if !other.spec.node_name.is_empty() {
+                places.insert(&other.metadata.uid, (&other.spec.node_name, other));
+            } else if is_respected {
+                places.insert(&other.metadata.uid, (&other.status.nominated_node_name, other));
+            }
+        }
+        for own in self.history.pods.values().filter(|own| holds(own)) {
+            let node = self.rival.assumed.get(&own.metadata.uid);
+            places.extend(node.map(|node| (&own.metadata.uid, (node, &**own))));
+        }
+
+        let nodes = self.history.nodes.values().filter(|node| {
+            let there = places.values().filter(|(name, _)| **name == node.metadata.name);
+            let there = there.map(|(_, other)| ResourceSum::of_pod(other));
+            let needed = there.fold(ResourceSum::of_pod(pod), ResourceSum::plus);
+            let is_open = !node.spec.unschedulable && node.spec.taints.is_empty();
+            is_open && needed.fits(ResourceSum::of_node(node))
+        });
+        nodes.map(|node| node.metadata.name.clone()).collect()
+    }
+}
+
+/// The member and the node, if Quorate creates a hold for a volume or nominates a pod with claims.
+fn choice_in(write: &StoredWrite) -> Option<(PodKey, Str)> {
+    let new = write.new.as_ref().filter(|_| write.by != Writer::Other)?.pod()?;
+    let Some(old) = write.old.as_ref().and_then(StoredObject::pod) else {
+        let room = HeldRoom::of(new).filter(|room| room.purpose == Purpose::Volume)?;
+        return Some((room.member, room.node));
+    };
+    let node = &new.status.nominated_node_name;
+    let is_chosen = !node.is_empty() && *node != old.status.nominated_node_name;
+    (is_chosen && claims::names(new).next().is_some()).then(|| (write.key.clone(), node.clone()))
+}
