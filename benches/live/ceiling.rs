@@ -12,9 +12,10 @@ use kube::{Client, ResourceExt};
 use serde_json::{Value, json};
 
 use crate::databases::claim_name;
-use crate::load::{Load, NAMESPACE, Shape, node_name};
+use crate::load::{CPU, Load, MEMORY, NAMESPACE, Shape, node_name};
 use crate::provisioner::{SELECTED_NODE, changed_claims, is_bound};
 
+pub const HOLD_NAMESPACE: &str = "quorate-holds";
 /// The same number of connections as in the daemon.
 const WORKERS: usize = 2;
 
@@ -64,6 +65,10 @@ async fn write(client: &Client, arguments: &Arguments) {
     let bind = async |(pod, node): (String, String)| {
         let path = format!("/api/v1/namespaces/{NAMESPACE}/pods/{pod}/binding");
         send(client, Method::POST, &path, &binding(&pod, &node)).await;
+        if shape == Shape::Member {
+            let path = format!("/api/v1/namespaces/{HOLD_NAMESPACE}/pods/hold-{pod}");
+            send(client, Method::DELETE, &path, &json!({})).await;
+        }
         let path = format!("/apis/events.k8s.io/v1/namespaces/{NAMESPACE}/events");
         send(client, Method::POST, &path, &event(&pod, &node)).await;
     };
@@ -83,9 +88,15 @@ async fn write(client: &Client, arguments: &Arguments) {
     .await;
 }
 
+/// Unlike Quorate, it does not wait between the hold and the claim.
 async fn order_volume(client: &Client, pod: String, node: String) {
+    let holds = format!("/api/v1/namespaces/{HOLD_NAMESPACE}/pods");
+    send(client, Method::POST, &holds, &hold(&pod, &node)).await;
+
+    let nominated = json!({"status": {"nominatedNodeName": node}});
+    send(client, Method::PATCH, &format!("{holds}/hold-{pod}/status"), &nominated).await;
     let path = format!("/api/v1/namespaces/{NAMESPACE}/pods/{pod}/status");
-    send(client, Method::PATCH, &path, &json!({"status": {"nominatedNodeName": node}})).await;
+    send(client, Method::PATCH, &path, &nominated).await;
 
     let claim = claim_name(&pod);
     let path = format!("/api/v1/namespaces/{NAMESPACE}/persistentvolumeclaims/{claim}");
@@ -99,6 +110,36 @@ async fn send(client: &Client, method: Method, path: &str, body: &Value) {
     let request = Request::builder().method(method).uri(path).header(header::CONTENT_TYPE, content);
     let request = request.body(serde_json::to_vec(body).unwrap()).unwrap();
     client.request_text(request).await.unwrap_or_else(|e| panic!("{path}: {e}"));
+}
+
+/// A hold like those of Quorate, for this member.
+pub fn hold(pod: &str, node: &str) -> Value {
+    let amounts = json!({"cpu": CPU, "memory": MEMORY, "ephemeral-storage": "0"});
+    json!({
+        "apiVersion": "v1", "kind": "Pod",
+        "metadata": {
+            "name": format!("hold-{pod}"), "namespace": HOLD_NAMESPACE,
+            "labels": {"quorate.dev/hold": "ceiling"},
+            "annotations": {
+                "quorate.dev/held-for": format!("{NAMESPACE}/{pod}"),
+                "quorate.dev/held-node": node, "quorate.dev/held-because": "Volume",
+            },
+        },
+        "spec": {
+            "schedulingGates": [{"name": "quorate.dev/hold"}], "priorityClassName": "quorate",
+            "automountServiceAccountToken": false, "enableServiceLinks": false,
+            "terminationGracePeriodSeconds": 0,
+            "securityContext": {"runAsNonRoot": true, "seccompProfile": {"type": "RuntimeDefault"}},
+            "containers": [{
+                "name": "hold", "image": "registry.k8s.io/pause:3.10",
+                "resources": {"requests": amounts, "limits": amounts},
+                "securityContext": {
+                    "allowPrivilegeEscalation": false, "readOnlyRootFilesystem": true,
+                    "capabilities": {"drop": ["ALL"]},
+                },
+            }],
+        },
+    })
 }
 
 fn binding(pod: &str, node: &str) -> Value {

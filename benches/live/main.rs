@@ -21,14 +21,15 @@ mod table;
 mod usage;
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 
 use clap::builder::PossibleValuesParser;
 use clap::{Parser, Subcommand, ValueEnum};
 
-use control_plane::{ControlPlane, Options};
+use control_plane::{ControlPlane, Options, free_port};
 use load::{GROUP_SIZE, Load, Shape};
 use measurement::{Measurement, measure};
-use rival::Rival;
+use rival::{Rival, Settings};
 
 /// The shape whose result is not a speed.
 const PREEMPTING: &str = "preempting";
@@ -66,6 +67,9 @@ struct Arguments {
     /// The programs to measure.
     #[arg(long, value_enum, value_delimiter = ',', default_values_t = Rival::DEFAULT)]
     rivals: Vec<Rival>,
+    /// Another build of Quorate, such as an older one. It is measured beside the other programs.
+    #[arg(long, value_name = "PROGRAM", required_if_eq("rivals", "other-quorate"))]
+    other_quorate: Option<PathBuf>,
     /// How many pods the ceiling binds at the same time.
     #[arg(long, default_value_t = 32, value_parser = clap::value_parser!(u32).range(1..))]
     connections: u32,
@@ -95,8 +99,17 @@ impl Arguments {
     /// Each round starts with another program.
     fn rivals_of(&self, round: u32) -> Vec<Rival> {
         let mut rivals = self.rivals.clone();
-        rivals.rotate_left(round as usize % self.rivals.len());
+        if self.other_quorate.is_some() && !rivals.contains(&Rival::OtherQuorate) {
+            rivals.push(Rival::OtherQuorate);
+        }
+        let first = round as usize % rivals.len();
+        rivals.rotate_left(first);
         rivals
+    }
+
+    fn settings(&self) -> Settings {
+        let other_quorate = self.other_quorate.clone();
+        Settings { connections: self.connections, other_quorate, http_port: free_port() }
     }
 }
 
@@ -132,7 +145,7 @@ fn run(plane: &mut ControlPlane, arguments: &Arguments) -> Results {
     for round in 0..arguments.rounds {
         for load in loads(arguments) {
             for rival in arguments.rivals_of(round) {
-                let measured = measure(plane, &load, rival, arguments.connections);
+                let measured = measure(plane, &load, rival, &arguments.settings());
                 let shape = load.shape.label();
                 let rival_name = rival.label();
                 eprintln!("round {}, {shape}, {rival_name}: {measured}", round + 1);
@@ -152,7 +165,7 @@ fn run_preempting(
     let mut results: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for round in 0..arguments.rounds {
         for rival in arguments.rivals_of(round).into_iter().filter(|one| *one != Rival::Ceiling) {
-            let outcome = preempting::measure(plane, databases, rival);
+            let outcome = preempting::measure(plane, databases, rival, &arguments.settings());
             eprintln!("round {}, {PREEMPTING}, {}: {outcome:?}", round + 1, rival.label());
             results.entry(rival).or_default().push(outcome);
         }

@@ -8,9 +8,9 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 
 use crate::control_plane::{ADMIN, Cluster, ControlPlane, Process};
-use crate::load::{Load, NAMESPACE};
+use crate::load::{Load, NAMESPACE, Shape};
 use crate::observer::Observer;
-use crate::rival::Rival;
+use crate::rival::{Rival, Settings};
 use crate::usage::Usage;
 
 /// How long the API server has to recover after the pods were created.
@@ -41,7 +41,7 @@ pub fn measure(
     plane: &mut ControlPlane,
     load: &Load,
     rival: Rival,
-    connections: u32,
+    settings: &Settings,
 ) -> Measurement {
     plane.reset();
     plane.compact();
@@ -54,7 +54,7 @@ pub fn measure(
     thread::sleep(SETTLE);
 
     let started = Instant::now();
-    let mut process = rival.start(plane, load, connections);
+    let mut process = rival.start(plane, load, settings);
     let binds = observer.binds(load.pods, &mut process);
     let events = observer.events(load.pods);
     let usage = Usage::of(process.id());
@@ -66,6 +66,10 @@ pub fn measure(
         let rank = (latencies.len() * percent).div_ceil(100).saturating_sub(1);
         latencies.get(rank).map_or(f64::NAN, |time| time.as_secs_f64() * 1e3)
     };
+    rival.check_holds(settings);
+    let needs_holds =
+        load.shape == Shape::Member && matches!(rival, Rival::Quorate | Rival::Ceiling);
+    assert!(observer.has_seen_hold() || !needs_holds, "{} has set no hold", rival.label());
     drop(process);
     load.check(&cluster);
 

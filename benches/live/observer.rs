@@ -11,11 +11,11 @@ use http::{HeaderValue, header};
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::{ListParams, WatchParams};
 use kube::core::{PartialObjectMeta, Request, WatchEvent};
-use kube::{Client, ResourceExt};
+use kube::{Api, Client, ResourceExt};
 use serde::Deserialize;
 use tokio::runtime::Runtime;
 
-use crate::ceiling::connect;
+use crate::ceiling::{HOLD_NAMESPACE, connect};
 use crate::control_plane::Process;
 use crate::load::NAMESPACE;
 use crate::provisioner;
@@ -38,9 +38,11 @@ pub struct Observer {
     binds: Receiver<(String, Instant)>,
     /// When the first claim got a node.
     first_order: Arc<OnceLock<Instant>>,
+    /// When the first hold was created.
+    first_hold: Arc<OnceLock<Instant>>,
 }
 
-/// When the first claim or pod got a node, and when each pod was bound.
+/// When the first hold was created or the first claim or pod got a node, and when each pod was bound.
 #[derive(Clone, Debug)]
 pub struct Binds {
     pub first: Instant,
@@ -80,9 +82,15 @@ impl Observer {
         let client = runtime.block_on(connect(kubeconfig));
         let (seen, binds) = channel();
         let first_order = Arc::default();
+        let first_hold = Arc::default();
+        runtime.spawn(await_hold(client.clone(), version.clone(), Arc::clone(&first_hold)));
         runtime.spawn(watch(client.clone(), version, seen));
         runtime.spawn(provisioner::run(client.clone(), Arc::clone(&first_order)));
-        Self { runtime, client, binds, first_order }
+        Self { runtime, client, binds, first_order, first_hold }
+    }
+
+    pub fn has_seen_hold(&self) -> bool {
+        self.first_hold.get().is_some()
     }
 
     /// Waits until this many pods are bound.
@@ -98,7 +106,9 @@ impl Observer {
                 ),
             }
         }
-        let first = self.first_order.get().copied().unwrap_or(seen[0].1);
+        let first =
+            [&self.first_hold, &self.first_order].into_iter().filter_map(|first| first.get());
+        let first = first.copied().fold(seen[0].1, Instant::min);
         Binds { first, last: seen[seen.len() - 1].1, of_pod: seen.into_iter().collect() }
     }
 
@@ -131,6 +141,19 @@ async fn watch(client: Client, version: String, seen: Sender<(String, Instant)>)
         if let WatchEvent::Added(pod) = event
             && seen.send((pod.name_any(), Instant::now())).is_err()
         {
+            return;
+        }
+    }
+}
+
+/// Notes when the first hold is created. The watch then ends, so it costs the API server nothing.
+async fn await_hold(client: Client, version: String, first: Arc<OnceLock<Instant>>) {
+    let holds = Api::<Pod>::namespaced(client, HOLD_NAMESPACE);
+    let events = holds.watch(&WatchParams::default(), &version).await.unwrap();
+    let mut events = std::pin::pin!(events);
+    while let Some(event) = events.try_next().await.unwrap() {
+        if matches!(event, WatchEvent::Added(_)) {
+            first.get_or_init(Instant::now);
             return;
         }
     }

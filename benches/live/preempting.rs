@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use crate::control_plane::{Application, Cluster, ControlPlane};
 use crate::load::{GROUP, GROUP_SIZE, NAMESPACE, ZONE, node_of};
-use crate::rival::Rival;
+use crate::rival::{Rival, Settings};
 use crate::table::median;
 
 const APPLICATION: &str = "web";
@@ -33,7 +33,12 @@ pub struct Outcome {
 }
 
 /// There are as many nodes as members.
-pub fn measure(plane: &mut ControlPlane, databases: u32, rival: Rival) -> Outcome {
+pub fn measure(
+    plane: &mut ControlPlane,
+    databases: u32,
+    rival: Rival,
+    settings: &Settings,
+) -> Outcome {
     plane.reset();
     let cluster = plane.cluster();
     let members = databases * GROUP_SIZE;
@@ -43,7 +48,7 @@ pub fn measure(plane: &mut ControlPlane, databases: u32, rival: Rival) -> Outcom
     rival.prepare(plane);
 
     let _others = [plane.start_controllers(), plane.start_scheduler()];
-    let _quorate = (rival != Rival::KubeScheduler).then(|| rival.start_quorate(plane));
+    let _quorate = (rival != Rival::KubeScheduler).then(|| rival.start_quorate(plane, settings));
     let running = members as usize * APPLICATIONS_PER_NODE;
     Application::new(APPLICATION, "1").start(&cluster, running, PENDING_APPLICATIONS);
 
