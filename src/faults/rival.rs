@@ -21,13 +21,11 @@ use crate::model::{Instant, PodKey, Str};
 
 /// How far its picture lags behind, in writes. In a quiet cluster, that can be minutes.
 const LAG_MAX: u64 = 30;
-/// The picture for a greedy pod is no older, and most bindings land within so many milliseconds.
-/// Together they stay just below `EXPECTED_WITHIN`.
-const GREEDY_LAG_MAX: Duration = Duration::from_millis(200);
-const LANDING_MS: (u64, u64) = (1, 750);
+/// Most bindings land within so many milliseconds, just below `EXPECTED_WITHIN`.
+const LANDING_MS: (u64, u64) = (1, 950);
 /// So many bindings in a thousand take up to so many milliseconds instead.
 const SLOW_PERMILLE: u64 = 100;
-const SLOW_LANDING_MS: (u64, u64) = (750, 5_000);
+const SLOW_LANDING_MS: (u64, u64) = (950, 5_000);
 /// For how long after a hold Quorate promises to expect bindings that do not respect it.
 const EXPECTED_WITHIN: Duration = Duration::from_secs(1);
 /// So many in a thousand signs that Quorate has chosen a node bring a greedy pod.
@@ -66,13 +64,12 @@ impl Rival {
         Self { dice, written: Vec::new(), assumed: BTreeMap::new(), clock_jumped: None }
     }
 
-    /// The revision that it has seen, and until when that was the newest one.
-    fn picture(&mut self, is_greedy: bool, now: Instant) -> (u64, Instant) {
+    /// The revision that it has seen, and until when that was the newest one. One watch shows it
+    /// all pods in order, so it knows what was written before the pod that it places.
+    fn picture(&mut self, pod: &api::Pod, now: Instant) -> (u64, Instant) {
         let lag = usize::try_from(self.dice.range(0, LAG_MAX)).unwrap_or(0);
-        let mut seen = self.written.len().saturating_sub(lag);
-        if is_greedy {
-            seen = seen.max(self.written.partition_point(|at| now.since(*at) > GREEDY_LAG_MAX));
-        }
+        let own = pod.metadata.resource_version.parse().unwrap_or(0);
+        let seen = self.written.len().saturating_sub(lag).max(own);
         (seen as u64, self.written.get(seen).copied().unwrap_or(now))
     }
 }
@@ -118,7 +115,7 @@ impl World<'_> {
             pod.spec.node_name.is_empty() && !self.rival.assumed.contains_key(&pod.metadata.uid)
         };
         let Some(pod) = self.pod(key).filter(is_open).cloned() else { return };
-        let (revision, seen_at) = self.rival.picture(coveted.is_some(), self.now);
+        let (revision, seen_at) = self.rival.picture(&pod, self.now);
         let nodes = self.nodes_for_rival(&pod, revision);
 
         let dice = &mut self.rival.dice;

@@ -68,6 +68,7 @@ const SEARCHED: &[(Bug, &str, u64)] = &[
     (Bug::NeverEndMove, "L7", 0),
     (Bug::PreemptQuorum, "S15", 5),
     (Bug::TrustStartingMember, "S15", 51),
+    (Bug::ClaimBeforeHold, "S25", 0),
 ];
 
 /// The first seed from `start` on with which the bug breaks this promise.
