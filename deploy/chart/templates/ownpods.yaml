@@ -48,10 +48,15 @@ spec:
     - messageExpression: >-
         'the image ' + object.spec.containers[0].image + ' is not allowed; if a webhook rewrites images, set ownPods.image'
       expression: object.spec.containers[0].image in variables.images
-    - message: the container must have no command, arguments, working directory, probes, hooks or ports
+    - message: the container must have no command, arguments, working directory, hooks or ports
       expression: >-
         !object.spec.containers.exists(c, has(c.command) || has(c.args) || has(c.workingDir) || has(c.lifecycle)
-        || has(c.livenessProbe) || has(c.readinessProbe) || has(c.startupProbe) || has(c.ports))
+        || has(c.ports))
+    # Some clusters demand probes. One over the network could make the kubelet call any host.
+    - message: the only probes may be a liveness and a readiness probe that run /pause -v
+      expression: >-
+        object.spec.containers.all(c, !has(c.startupProbe) && [c.?livenessProbe, c.?readinessProbe].all(probe,
+        !probe.hasValue() || probe.value().?exec.?command.orValue([]) == ['/pause', '-v']))
     - message: environment variables must have plain values
       expression: >-
         !object.spec.containers.exists(c, has(c.envFrom) || (has(c.env) && c.env.exists(e, has(e.valueFrom))))

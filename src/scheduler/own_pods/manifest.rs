@@ -17,8 +17,11 @@ use crate::scheduler::PlaceholderSettings;
 
 /// Does nothing, and runs without privileges.
 pub(crate) const PAUSE_IMAGE: &str = "registry.k8s.io/pause:3.10";
-/// A label that no node has.
-const NO_NODE: &str = "quorate.dev/no-node";
+/// Prints the version of the pause program. A probe over the network would fail, because the
+/// program opens no port.
+const PROBE: [&str; 2] = ["/pause", "-v"];
+/// Nothing depends on the readiness of an anchor, so the kubelet rarely has to start the probe.
+const PROBE_PERIOD_SECONDS: u32 = 300;
 /// The name of a scheduler that does not exist.
 const NO_SCHEDULER: &str = "quorate-placeholder";
 
@@ -35,7 +38,8 @@ pub(crate) struct OwnPodTemplate {
 
 impl OwnPodTemplate {
     /// kube-scheduler keeps room for its own nominated pods, even for gated ones. If somebody
-    /// removes the gate, the node selector still matches no node.
+    /// removes the gate, the node affinity still matches no node: it contradicts itself. It has a
+    /// standard key, because GKE Autopilot refuses others.
     pub(crate) fn hold(
         &self,
         key: &PodKey,
@@ -57,7 +61,10 @@ impl OwnPodTemplate {
         pod["spec"]["containers"][0]["name"] = json!("hold");
         pod["spec"]["schedulerName"] = json!(DEFAULT_SCHEDULER);
         pod["spec"]["schedulingGates"] = json!([{"name": HOLD}]);
-        pod["spec"]["nodeSelector"] = json!({NO_NODE: "true"});
+        let contradiction = ["Exists", "DoesNotExist"]
+            .map(|operator| json!({"key": "kubernetes.io/os", "operator": operator}));
+        pod["spec"]["affinity"]["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"] =
+            json!({"nodeSelectorTerms": [{"matchExpressions": contradiction}]});
         pod
     }
 
@@ -101,8 +108,15 @@ impl OwnPodTemplate {
         pod
     }
 
-    /// A pod with one container that has no token and no privileges.
-    fn idle_pod(&self, key: &PodKey, image: &str, class: &str, requests: &Resources) -> Value {
+    /// A pod with one container that has no token and no privileges. It has probes only because
+    /// some clusters demand them.
+    pub(crate) fn idle_pod(
+        &self,
+        key: &PodKey,
+        image: &str,
+        class: &str,
+        requests: &Resources,
+    ) -> Value {
         let secrets: Vec<_> = self.pull_secrets.iter().map(|name| json!({"name": name})).collect();
         json!({
             "apiVersion": "v1",
@@ -122,6 +136,11 @@ impl OwnPodTemplate {
                     "name": "pause",
                     "image": self.image.as_deref().unwrap_or(image),
                     "resources": self.resources(requests),
+                    "readinessProbe": {
+                        "exec": {"command": PROBE}, "periodSeconds": PROBE_PERIOD_SECONDS,
+                    },
+                    // It never starts, so it cannot restart an image that lacks the program.
+                    "livenessProbe": {"exec": {"command": PROBE}, "initialDelaySeconds": i32::MAX},
                     "securityContext": {
                         "allowPrivilegeEscalation": false,
                         "readOnlyRootFilesystem": true,
@@ -153,6 +172,29 @@ impl OwnPodTemplate {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::api::Pod;
+    use crate::api::hold::Purpose;
+    use crate::plugins::eligibility::RequiredNodeAffinity;
+
+    #[test]
+    fn a_hold_without_its_gate_matches_no_node() {
+        let key = PodKey::new("db", "db-0");
+        let room = HeldRoom {
+            member: key.clone(),
+            node: "n1".into(),
+            purpose: Purpose::Restart,
+            predecessor: Str::default(),
+            is_for_set: false,
+        };
+        let requests = Resources::default();
+        let hold = OwnPodTemplate::default().hold(&key, "quorate", &room, (&requests, ""));
+        let hold: Pod = serde_json::from_str(&hold.to_string()).unwrap();
+        for label in [("kubernetes.io/os", "linux"), ("other", "")] {
+            let labels = [label].into_iter().collect();
+            let matches = RequiredNodeAffinity::of(&hold.spec).matches("n1", &labels);
+            assert!(!matches.unwrap(), "{label:?}");
+        }
+    }
 
     #[test]
     fn no_request_is_left_to_the_defaults_of_a_limit_range() {

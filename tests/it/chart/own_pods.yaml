@@ -15,7 +15,7 @@ idle:
 kinds:
   hold:
     metadata: { labels: { quorate.dev/hold: quorate } }
-    spec: { priorityClassName: "", schedulingGates: [{ name: quorate.dev/hold }], nodeSelector: { quorate.dev/no-node: "true" } }
+    spec: { priorityClassName: "", schedulingGates: [{ name: quorate.dev/hold }] }
   placeholder:
     metadata: { labels: { quorate.dev/placeholder: "true" } }
     spec: { schedulerName: quorate-placeholder, activeDeadlineSeconds: 600 }
@@ -30,6 +30,7 @@ cases:
   - { kind: hold, spec: { priorityClassName: system-node-critical } }
   - { kind: anchor, spec: { imagePullSecrets: [{ name: mirror }] }, container: { resources: { limits: { cpu: 10m } } } }
   - { kind: anchor, container: { env: [{ name: HTTP_PROXY, value: proxy.example }] } }
+  - { kind: anchor, container: { livenessProbe: { exec: { command: [/pause, -v] } }, readinessProbe: { exec: { command: [/pause, -v] } } } }
   # From the leader of the previous release.
   - { kind: hold, container: { image: "registry.k8s.io/pause:3.10" } }
   - { kind: placeholder, spec: { schedulerName: default-scheduler }, container: { image: "registry.k8s.io/pause:3.10" } }
@@ -43,7 +44,11 @@ cases:
   - { refused: arguments, kind: anchor, container: { args: [version] } }
   - { refused: probes, kind: anchor, container: { livenessProbe: { exec: { command: [sh] } } } }
   - { refused: probes, kind: anchor, container: { readinessProbe: { exec: { command: [sh] } } } }
-  - { refused: probes, kind: anchor, container: { startupProbe: { exec: { command: [sh] } } } }
+  - { refused: probes, kind: anchor, container: { readinessProbe: { exec: { command: [/pause] } } } }
+  - { refused: probes, kind: anchor, container: { startupProbe: { exec: { command: [/pause, -v] } } } }
+  - { refused: probes, kind: anchor, container: { readinessProbe: { httpGet: { host: other.invalid, port: 80 } } } }
+  - { refused: probes, kind: anchor, container: { livenessProbe: { tcpSocket: { host: other.invalid, port: 80 } } } }
+  - { refused: probes, kind: anchor, container: { livenessProbe: { grpc: { port: 80 } } } }
   - { refused: hooks, kind: anchor, container: { lifecycle: { postStart: { exec: { command: [sh] } } } } }
   - { refused: ports, kind: anchor, container: { ports: [{ containerPort: 80 }] } }
   - { refused: plain values, kind: anchor, container: { envFrom: [{ secretRef: { name: a } }] } }
