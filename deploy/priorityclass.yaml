@@ -6,7 +6,7 @@ metadata:
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: quorate
-description: The replicas of Quorate. They get free room first, and never evict a pod.
+description: The replicas of Quorate, and its holds for new volumes. They get free room first, and never evict a pod.
 # The highest value that is not reserved for the system.
 value: 1000000000
 preemptionPolicy: Never

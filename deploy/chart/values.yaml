@@ -89,6 +89,7 @@ extraArgs: []
 # The PriorityClass of the replicas. By default, the chart creates one with the name of the release,
 # which gets free room first and never preempts. A class that preempts, such as system-cluster-critical,
 # can evict a member of a database. With "", the pods have the default class of the cluster.
+# Holds for new volumes have the class of the release in any case.
 priorityClassName: null
 # Some clusters, such as those of GKE, allow critical pods only in namespaces with a ResourceQuota
 # for them. This creates one for priorityClassName and one for holds, with limits that are never reached.

@@ -88,6 +88,7 @@ user, so that OpenShift can choose another one. */}}
 {{- if (.Values.shadow).enabled }}, {{ printf "--shadow=%s" (dig "schedulers" (list "default-scheduler") .Values.shadow | join ",") | quote }}
 {{- else if ne $namespace "quorate-holds" }}, --hold-namespace={{ $namespace }}
 {{- end }}
+{{- if and $namespace (ne .Release.Name "quorate") }}, --hold-priority-class={{ .Release.Name }}{{ end }}
 {{- end }}
 
 {{/* The namespace of placeholder pods; empty if there are none. */}}

@@ -1,11 +1,13 @@
-{{- if kindIs "invalid" .Values.priorityClassName }}
+{{- /* If priorityClassName is the name of the release, the user has created this class. */}}
+{{- $isForHolds := and (include "quorate.holdNamespace" .) (ne (toString .Values.priorityClassName) .Release.Name) }}
+{{- if or (kindIs "invalid" .Values.priorityClassName) $isForHolds }}
 apiVersion: scheduling.k8s.io/v1
 kind: PriorityClass
 metadata:
   name: {{ .Release.Name }}
   labels:
     {{- include "quorate.labels" . | nindent 4 }}
-description: The replicas of Quorate. They get free room first, and never evict a pod.
+description: The replicas of Quorate, and its holds for new volumes. They get free room first, and never evict a pod.
 # The highest value that is not reserved for the system.
 value: 1000000000
 preemptionPolicy: Never

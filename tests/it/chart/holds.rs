@@ -3,7 +3,7 @@
 use k8s_openapi::api::core::v1::Pod;
 use serde_json::{Value, json};
 
-use super::{added_flags, create_replica, objects};
+use super::{CHART, IMAGE, added_flags, create_replica, helm, objects};
 use crate::check::live::{SOON, follow, problems, shell};
 use crate::command::quorate;
 use crate::control_plane::cluster::from_json;
@@ -58,6 +58,28 @@ fn pods_can_be_created_only_in_the_namespace_of_holds() {
     check(&["holds=null", "shadow=null", "affinity=null", "extraArgs=null"], &[], &[HOLDS]);
     check(&["holds.namespace=\"123\""], &["--hold-namespace=123"], &["123"]);
     check(&["holds.enabled=false"], &["--hold-namespace="], &[]);
+}
+
+#[test]
+#[ignore = "needs Kubernetes"]
+fn holds_have_the_class_of_the_release_whichever_the_replicas_have() {
+    let check = |release: &str, values: &str, has_class: bool, has_flag: bool| {
+        let arguments = ["template", release, CHART, "--set", IMAGE, "--set", values];
+        let text = String::from_utf8(helm(&arguments).output().unwrap().stdout).unwrap();
+        let objects: Vec<Value> = serde_saphyr::from_multiple(&text).unwrap();
+        let mut classes = objects.iter().filter(|object| object["kind"] == "PriorityClass");
+        assert_eq!(
+            classes.any(|class| class["metadata"]["name"] == release),
+            has_class,
+            "{values}"
+        );
+        let flag = json!(format!("--hold-priority-class={release}"));
+        assert_eq!(added_flags(&objects).contains(&flag), has_flag, "{values}");
+    };
+    check("quorate", "priorityClassName=other", true, false);
+    check("second", "priorityClassName=other", true, true);
+    check("second", "priorityClassName=second", false, true);
+    check("second", "priorityClassName=other,holds.enabled=false", false, false);
 }
 
 #[test]
