@@ -12,6 +12,8 @@ mod holds;
 mod installed;
 mod profiles;
 mod schedulers;
+#[cfg(feature = "kubernetes")]
+mod trials;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -84,7 +86,7 @@ pub fn run(args: &CheckArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
             #[cfg(feature = "kubernetes")]
             if !args.scope.cluster.is_dump() {
                 let installed =
-                    installed::Installed::read(args.scope.cluster.connection()?, question.pods)?;
+                    installed::Installed::read(args.scope.cluster.connection()?, question)?;
                 let mut checks = installed.checks();
                 checks.extend(installed.extensions(question));
                 checks.extend(installed.orphaned(&moves));

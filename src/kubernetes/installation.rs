@@ -1,4 +1,4 @@
-//! Finds out how Quorate is installed in a cluster. Only reads.
+//! Finds out how Quorate is installed in a cluster. Only reads, and sends dry runs.
 
 mod extensions;
 mod flags;
@@ -6,6 +6,7 @@ mod holds;
 mod objects;
 mod repair;
 mod samples;
+mod trials;
 
 use std::collections::BTreeSet;
 
@@ -20,6 +21,8 @@ use self::flags::Flags;
 pub(crate) use self::holds::{ExistingHold, InstalledHolds, OwnPodSetup, PodCreation};
 pub(crate) use self::objects::{InstalledObjects, SchedulerDeployment};
 use self::repair::InstalledRepair;
+pub(crate) use self::samples::LargestMember;
+pub(crate) use self::trials::{DryRun, Trial};
 use super::connection::Connection;
 use super::lease::SCHEDULER_NAMES;
 use super::listing::{Access, ListError, with_client};
@@ -86,12 +89,14 @@ struct Permission {
 }
 
 pub fn read_installation(access: &Access<'_>) -> Result<Installation, ListError> {
-    inspect_installation(&access.connect()?).map(|(installation, _)| installation)
+    let inspected = inspect_installation(&access.connect()?, &LargestMember::default());
+    inspected.map(|(installation, _)| installation)
 }
 
 /// What runs, and the objects that say what should run.
 pub(crate) fn inspect_installation(
     connection: &Connection,
+    largest: &LargestMember,
 ) -> Result<(Installation, InstalledObjects), ListError> {
     with_client(connection, async |client| {
         let failed = |what: &'static str| move |source| ListError::of(what, source);
@@ -104,10 +109,10 @@ pub(crate) fn inspect_installation(
         let repair = current(&pods).find_map(InstalledRepair::of);
         let scheduling = current(&pods).find(|pod| !Flags::of(pod).has("--shadow"));
         let mut objects = InstalledObjects::read(client).await?;
-        objects.holds = InstalledHolds::read(client, scheduling).await?;
+        objects.holds = InstalledHolds::read(client, scheduling, &largest.requests).await?;
         objects.only_shadows = scheduling.is_none() && !pods.is_empty();
         let account = scheduling.or(pods.first()).map(SchedulerPod::of);
-        let pods: Vec<SchedulerPod> = pods.iter().map(SchedulerPod::of).collect();
+        let replicas: Vec<SchedulerPod> = pods.iter().map(SchedulerPod::of).collect();
 
         let leases = list_if_allowed(client, LEASES).await?;
         objects.may_list_leases = leases.is_some();
@@ -117,10 +122,20 @@ pub(crate) fn inspect_installation(
         let leader = leases
             .iter()
             .flatten()
-            .filter_map(|lease| leader(lease, &pods))
+            .filter_map(|lease| leader(lease, &replicas))
             .max_by_key(|leader| leader.is_active);
 
+        let has_deployment = objects.deployments.as_ref().is_some_and(|all| !all.is_empty());
+        let has_leader = leader.as_ref().is_some_and(|leader| leader.is_active);
+        let is_installed =
+            scheduling.is_some() || has_leader || (has_deployment && !objects.only_shadows);
+        let flags = scheduling.map(Flags::of).unwrap_or_default();
+        let trials = trials::run(client, largest, &flags, is_installed).await;
+        objects.trials = trials.map_err(failed("a dry run of a pod"))?;
+
         let mut needed = permissions(ROLES, CLUSTER_ROLE);
+        // Values can limit these to a namespace. Without them, the Lease has no holder.
+        needed.retain(|permission| permission.resource != "leases");
         needed.extend(repair.iter().flat_map(InstalledRepair::needed));
         if objects.only_shadows {
             needed.retain(|permission| ["get", "list", "watch"].contains(&&*permission.verb));
@@ -131,7 +146,7 @@ pub(crate) fn inspect_installation(
             }
             None => None,
         };
-        Ok((Installation { version, pods, leader, missing_permissions }, objects))
+        Ok((Installation { version, pods: replicas, leader, missing_permissions }, objects))
     })
 }
 
@@ -255,6 +270,15 @@ fn permissions(manifests: &str, kind: &str) -> Vec<Permission> {
 }
 
 impl Permission {
+    fn to_create_pods(namespace: &str) -> Self {
+        Self {
+            group: String::new(),
+            resource: "pods".into(),
+            verb: "create".into(),
+            namespace: Some(namespace.into()),
+        }
+    }
+
     /// The `ResourceAttributes` of a review.
     fn attributes(&self) -> Value {
         let Self { group, resource, verb, namespace } = self;

@@ -47,7 +47,8 @@ pub(crate) use dry_run::try_change_on;
 pub use dry_run::{Tried, try_change};
 pub(crate) use extension::{ExtensionSettings, GuardSettings, WebhookSettings};
 pub(crate) use installation::{
-    ExistingHold, ExtensionPart, OwnPodSetup, PodCreation, Probe, Registration,
+    DryRun, ExistingHold, ExtensionPart, LargestMember, OwnPodSetup, PodCreation, Probe,
+    Registration, Trial,
 };
 pub use installation::{Installation, Leader, SchedulerPod, read_installation};
 pub(crate) use installation::{InstalledObjects, SchedulerDeployment, inspect_installation};

@@ -16,11 +16,7 @@ const LEFTOVERS: &str = "leftover holds";
 
 /// None for placeholders and anchors that are turned off, as a cluster may have no autoscaler.
 pub(super) fn check_setup((kind, setup): &(OwnPodKind, OwnPodSetup)) -> Option<AdvisedCheck> {
-    let (name, effect) = match kind {
-        OwnPodKind::Hold => ("holds", "kube-scheduler can take the room of members"),
-        OwnPodKind::Placeholder => ("placeholders", "no autoscaler is asked for safe nodes"),
-        OwnPodKind::Anchor => ("anchors", "an autoscaler can remove the new nodes of members"),
-    };
+    let (name, effect) = name_and_effect(*kind);
     let OwnPodSetup::On(namespace, creation) = setup else {
         let text = format!("turned off, so {effect}");
         return (*kind == OwnPodKind::Hold).then(|| AdvisedCheck::unknown(name, text));
@@ -50,14 +46,25 @@ pub(super) fn check_setup((kind, setup): &(OwnPodKind, OwnPodSetup)) -> Option<A
         }
         PodCreation::Refused(message) => {
             let limits = kubectl("describe resourcequotas,limitranges");
-            let exempt = format!(
-                "set the values ownPods of the chart, or exempt the namespace {namespace} from \
-                 what refuses the pod"
-            );
             problem(message.clone(), Step::inspect("look at the limits", limits))
-                .then(Step::manual(exempt))
+                .then(exempt(&format!("the namespace {namespace}")))
         }
     })
+}
+
+/// The name of the check, and what happens without these pods.
+pub(super) fn name_and_effect(kind: OwnPodKind) -> (&'static str, &'static str) {
+    match kind {
+        OwnPodKind::Hold => ("holds", "kube-scheduler can take the room of members"),
+        OwnPodKind::Placeholder => ("placeholders", "no autoscaler is asked for safe nodes"),
+        OwnPodKind::Anchor => ("anchors", "an autoscaler can remove the new nodes of members"),
+    }
+}
+
+pub(super) fn exempt(namespaces: &str) -> Step {
+    Step::manual(format!(
+        "set the values ownPods of the chart, or exempt {namespaces} from what refuses the pod"
+    ))
 }
 
 /// One problem for each namespace with holds that nobody ends. `expired_before` is none if Quorate

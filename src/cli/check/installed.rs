@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::{SignedDuration, Timestamp};
 
 use super::profiles::Server;
-use super::{NAMES_SHOWN_MAX, definitions, extensions, holds, start_scheduler};
+use super::{NAMES_SHOWN_MAX, definitions, extensions, holds, start_scheduler, trials};
 use crate::analysis::audit::AuditQuestion;
 use crate::api::{Move, Object, Pod};
 use crate::config::SCHEDULER_NAME;
@@ -31,8 +31,13 @@ pub(super) struct Installed<'a> {
 }
 
 impl<'a> Installed<'a> {
-    pub(super) fn read(connection: &Connection, pods: &'a [Pod]) -> Result<Self, ListError> {
-        let (running, objects) = inspect_installation(connection)?;
+    pub(super) fn read(
+        connection: &Connection,
+        question: &AuditQuestion<'a>,
+    ) -> Result<Self, ListError> {
+        let pods = question.pods;
+        let (running, objects) =
+            inspect_installation(connection, &trials::largest_member(question))?;
         let assigned = objects.admission.iter().flatten().map(|policy| &*policy.scheduler_name);
         let names: BTreeSet<&str> = assigned.chain([SCHEDULER_NAME]).collect();
         let users = pods
@@ -59,6 +64,7 @@ impl<'a> Installed<'a> {
         checks.insert(0, AdvisedCheck::good("API server", &*self.running.version));
         checks
             .extend(definitions::check(self.objects.definitions.as_deref(), self.objects.repairs));
+        checks.extend(self.objects.trials.iter().map(trials::check));
         checks.extend(self.objects.holds.setup.iter().filter_map(holds::check_setup));
         let expired_before = self.may_run().then(|| Timestamp::now() - REACTION_MAX);
         checks.extend(holds::check_leftovers(&self.objects.holds.existing, expired_before));

@@ -5,6 +5,7 @@ use serde_json::Value;
 use crate::kubernetes::untyped::items;
 
 /// The words of a command line. `--flag=value` is two words.
+#[derive(Default)]
 pub(super) struct Flags<'a>(Vec<&'a str>);
 
 impl<'a> Flags<'a> {

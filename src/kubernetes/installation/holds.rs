@@ -1,20 +1,19 @@
 //! The holds in a cluster, and whether the installed scheduler can create its own pods.
 
-use http::Method;
 use jiff::Timestamp;
 use kube::{Client, Error};
 use serde_json::Value;
 
 use super::flags::Flags;
 use super::samples::sample;
+use super::trials::{DryRun, dry_run};
 use super::{FORBIDDEN, NOT_FOUND, Permission, SchedulerPod, list_if_allowed, missing, text};
 use crate::api::hold::{HELD_UNTIL, HOLD};
 use crate::api::own_pod::OwnPodKind;
 use crate::kubernetes::listing::ListError;
-use crate::kubernetes::requests::{self, JSON};
-use crate::kubernetes::reviews;
+use crate::kubernetes::requests;
 use crate::kubernetes::untyped::{ask_json, items};
-use crate::model::{PodKey, Str, is_dns_subdomain};
+use crate::model::{PodKey, Resources, Str, is_dns_subdomain};
 
 const HOLDS: &str = "/api/v1/pods?labelSelector=quorate.dev%2Fhold";
 
@@ -55,6 +54,7 @@ impl InstalledHolds {
     pub(super) async fn read(
         client: &Client,
         scheduler: Option<&Value>,
+        requests: &Resources,
     ) -> Result<Self, ListError> {
         let pods = list_if_allowed(client, HOLDS).await?.unwrap_or_default();
         let existing = pods.iter().filter_map(ExistingHold::of).collect();
@@ -62,7 +62,7 @@ impl InstalledHolds {
         let Some(scheduler) = scheduler else { return Ok(Self { existing, setup }) };
 
         for kind in OwnPodKind::ALL {
-            let Some((namespace, pod)) = sample(kind, &Flags::of(scheduler)) else {
+            let Some((namespace, pod)) = sample(kind, &Flags::of(scheduler), requests) else {
                 setup.push((kind, OwnPodSetup::Off));
                 continue;
             };
@@ -107,26 +107,13 @@ async fn try_creation(
         Err(error) => return Err(error),
     }
 
-    let creation = Permission {
-        group: String::new(),
-        resource: "pods".into(),
-        verb: "create".into(),
-        namespace: Some(namespace.into()),
-    };
-    let attributes = creation.attributes();
-    let lacking = missing(client, scheduler, vec![creation]).await?;
+    let lacking = missing(client, scheduler, vec![Permission::to_create_pods(namespace)]).await?;
     if lacking.as_ref().is_some_and(|lacking| !lacking.is_empty()) {
         return Ok(PodCreation::NoPermission);
     }
-    if !reviews::we_may(client, attributes).await? {
-        return Ok(PodCreation::Unknown);
-    }
-
-    let path = format!("{path}/pods?dryRun=All");
-    match ask_json(client, requests::write(Method::POST, &path, JSON, pod)).await {
-        Ok(_) if lacking.is_none() => Ok(PodCreation::Unknown),
-        Ok(_) => Ok(PodCreation::Possible),
-        Err(Error::Api(status)) => Ok(PodCreation::Refused(status.message)),
-        Err(error) => Err(error),
-    }
+    Ok(match dry_run(client, namespace, pod).await? {
+        DryRun::Accepted if lacking.is_some() => PodCreation::Possible,
+        DryRun::Accepted | DryRun::Unknown(_) => PodCreation::Unknown,
+        DryRun::Refused(message) => PodCreation::Refused(message),
+    })
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use kube::Client;
 use serde_json::Value;
 
-use super::{InstalledHolds, Registration, extensions, list_if_allowed, text};
+use super::{InstalledHolds, Registration, Trial, extensions, list_if_allowed, text};
 use crate::api::DEFAULT_SCHEDULER;
 use crate::config::SCHEDULER_NAME;
 use crate::kubernetes::listing::ListError;
@@ -33,6 +33,7 @@ pub(crate) struct InstalledObjects {
     /// Whether the scheduler has pods, and all of them run with `--shadow`.
     pub(crate) only_shadows: bool,
     pub(crate) holds: InstalledHolds,
+    pub(crate) trials: Vec<Trial>,
 }
 
 #[derive(Debug)]
@@ -65,6 +66,7 @@ impl InstalledObjects {
             repairs: false,
             only_shadows: false,
             holds: InstalledHolds::default(),
+            trials: Vec::new(),
         })
     }
 }

@@ -1,17 +1,47 @@
-//! A hold, a placeholder and an anchor, as an installed scheduler would create them.
+//! Pods for dry runs: a member, and a hold, a placeholder and an anchor as Quorate creates them.
 
 use serde_json::Value;
 
 use super::flags::Flags;
-use crate::api::hold::{DEFAULT_HOLD_NAMESPACE, HeldRoom, Purpose};
+use crate::api::hold::{DEFAULT_HOLD_NAMESPACE, DEFAULT_HOLD_PRIORITY_CLASS, HeldRoom, Purpose};
 use crate::api::own_pod::OwnPodKind;
 use crate::config::SCHEDULER_NAME;
 use crate::model::{PodKey, Quantity, Resources, Str};
 use crate::scheduler::{OwnPodTemplate, PAUSE_IMAGE, PlaceholderSettings};
 
-/// The namespace and the manifest of a pod for a member of 1 CPU and 1 GiB. None if the scheduler
+/// Quotas and LimitRanges accept a small hold, and then refuse the one that matters.
+#[derive(Debug)]
+pub(crate) struct LargestMember {
+    pub(crate) namespace: Str,
+    /// The highest request of any member, for each resource.
+    pub(crate) requests: Resources,
+}
+
+impl Default for LargestMember {
+    /// For a cluster without databases.
+    fn default() -> Self {
+        let requests = Resources { milli_cpu: 1000, memory: 1 << 30, ..Resources::default() };
+        Self { namespace: "default".into(), requests }
+    }
+}
+
+/// A pod of this scheduler. It is small, so that it fits into the quota of a tenant.
+pub(super) fn member(namespace: &Str, scheduler: &str, flags: &Flags<'_>) -> Value {
+    let template = template(flags, placeholder_settings(flags).as_ref());
+    let key = PodKey::new(namespace.clone(), "quorate-check");
+    let requests = Resources { milli_cpu: 100, memory: 128 << 20, ..Resources::default() };
+    let mut pod = template.idle_pod(&key, PAUSE_IMAGE, "", &requests);
+    pod["spec"]["schedulerName"] = scheduler.into();
+    pod
+}
+
+/// The namespace and the manifest of a pod for a member with these requests. None if the scheduler
 /// creates no pods of this kind.
-pub(super) fn sample(kind: OwnPodKind, flags: &Flags<'_>) -> Option<(Str, Value)> {
+pub(super) fn sample(
+    kind: OwnPodKind,
+    flags: &Flags<'_>,
+    requests: &Resources,
+) -> Option<(Str, Value)> {
     let settings = placeholder_settings(flags);
     let template = template(flags, settings.as_ref());
     let namespace: Str = match kind {
@@ -20,11 +50,10 @@ pub(super) fn sample(kind: OwnPodKind, flags: &Flags<'_>) -> Option<(Str, Value)
     };
     let key = PodKey::new(namespace, format!("{}-check", kind.name()));
     let member = PodKey::new("default", "member");
-    let requests = Resources { milli_cpu: 1000, memory: 1 << 30, ..Resources::default() };
 
     let manifest = match kind {
         OwnPodKind::Hold => {
-            let purpose = Purpose::Restart;
+            let purpose = Purpose::Volume;
             let room = HeldRoom {
                 member,
                 node: "node".into(),
@@ -32,9 +61,10 @@ pub(super) fn sample(kind: OwnPodKind, flags: &Flags<'_>) -> Option<(Str, Value)
                 predecessor: "".into(),
                 is_for_set: false,
             };
-            template.hold(&key, SCHEDULER_NAME, &room, (&requests, ""))
+            let class = flags.value("--hold-priority-class").unwrap_or(DEFAULT_HOLD_PRIORITY_CLASS);
+            template.hold(&key, SCHEDULER_NAME, &room, (requests, class))
         }
-        OwnPodKind::Placeholder => template.placeholder(&key, &settings?, &member, &requests),
+        OwnPodKind::Placeholder => template.placeholder(&key, &settings?, &member, requests),
         OwnPodKind::Anchor => template.anchor(&key, &settings?, Some(&member), ("node", "uid")),
     };
     Some((key.namespace, manifest))

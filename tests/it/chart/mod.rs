@@ -8,6 +8,7 @@ mod install;
 mod krew;
 mod kustomize;
 mod own_pods;
+mod platforms;
 mod presets;
 pub mod prometheus;
 mod repair;

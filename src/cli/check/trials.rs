@@ -1,0 +1,78 @@
+//! Whether the rules of a cluster allow pods that name Quorate, and the pods that it would create.
+
+use super::holds::{exempt, name_and_effect};
+use crate::analysis::audit::AuditQuestion;
+use crate::api::Pod;
+use crate::api::own_pod::OwnPodKind;
+use crate::config::SCHEDULER_NAME;
+use crate::kubernetes::{DryRun, LargestMember, Trial};
+use crate::model::Resources;
+use crate::report::AdvisedCheck;
+use crate::snapshot::PodInfo;
+use crate::steps::Step;
+
+const MEMBERS: &str = "members";
+
+/// Among the members that name Quorate, or among all if none does yet.
+pub(super) fn largest_member(question: &AuditQuestion<'_>) -> LargestMember {
+    let is_asked = |pod: &&Pod| {
+        !pod.is_terminal() && question.namespace.is_none_or(|name| pod.metadata.namespace == name)
+    };
+    let pods = question.pods.iter().filter(is_asked).map(PodInfo::of_object);
+    let mut members: Vec<_> =
+        pods.filter(|pod| !question.view.memberships(pod).is_empty()).collect();
+    let names_quorate = |pod: &PodInfo| pod.template.scheduler_name == SCHEDULER_NAME;
+    if members.iter().any(names_quorate) {
+        members.retain(names_quorate);
+    }
+
+    let Some(largest) = members.iter().max_by_key(|pod| pod.template.requests.memory) else {
+        return LargestMember::default();
+    };
+    let mut requests = Resources::default();
+    members.iter().for_each(|pod| requests.max(&pod.template.requests));
+    LargestMember { namespace: largest.key.namespace.clone(), requests }
+}
+
+pub(super) fn check(trial: &Trial) -> AdvisedCheck {
+    trial.kind.map_or_else(|| of_member(trial), |kind| of_own_pod(trial, kind))
+}
+
+fn of_member(Trial { namespace, result, .. }: &Trial) -> AdvisedCheck {
+    match result {
+        DryRun::Accepted => {
+            AdvisedCheck::good(MEMBERS, format!("a pod in namespace {namespace} may name Quorate"))
+        }
+        DryRun::Unknown(reason) => AdvisedCheck::unknown(
+            MEMBERS,
+            format!(
+                "cannot tell whether a pod in namespace {namespace} may name Quorate: {reason}"
+            ),
+        ),
+        DryRun::Refused(message) => AdvisedCheck::problem(
+            MEMBERS,
+            format!("no pod in namespace {namespace} may name Quorate: {message}"),
+            Step::manual(
+                "exempt the namespaces of databases from this rule. If the platform does not allow \
+                 that, Quorate cannot schedule here, but its commands work",
+            ),
+        ),
+    }
+}
+
+/// A refusal is no problem yet, because the values of the chart or its namespaces can avoid it.
+fn of_own_pod(Trial { namespace, result, .. }: &Trial, kind: OwnPodKind) -> AdvisedCheck {
+    let (name, effect) = name_and_effect(kind);
+    let tried = format!("a dry run in namespace {namespace}");
+    match result {
+        DryRun::Accepted => AdvisedCheck::good(name, format!("accepted in {tried}")),
+        DryRun::Unknown(reason) => {
+            AdvisedCheck::unknown(name, format!("cannot make {tried}: {reason}"))
+        }
+        DryRun::Refused(message) => AdvisedCheck::obstacle(
+            name,
+            format!("refused in {tried}. Without them, {effect}: {message}"),
+            exempt("Quorate's namespaces"),
+        ),
+    }
+}
