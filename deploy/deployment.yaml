@@ -47,7 +47,7 @@ spec:
         - name: quorate
           image: quorate:0.1.0
           imagePullPolicy: IfNotPresent
-          args: [run, --config=/etc/quorate/quorate.yaml, --log-format=json, --log-level=info, --placeholder-priority-class=quorate-placeholder]
+          args: [run, --config=/etc/quorate/quorate.yaml, --log-format=json, --log-level=info, --leader-elect-own-namespace=quorate-system, --placeholder-priority-class=quorate-placeholder]
           ports:
             - { name: http, containerPort: 10261 }
           livenessProbe:
@@ -71,4 +71,4 @@ spec:
             - { name: config, mountPath: /etc/quorate, readOnly: true }
       volumes:
         - name: config
-          configMap: { name: quorate }
+          configMap: { name: quorate-config }

@@ -1,5 +1,5 @@
 # The same objects as in the Helm chart, for `kubectl apply -k`. docs/install.md compares both.
-# `namespace:` cannot move these objects, which are in three namespaces. Set it in config/overlays/namespace.
+# `namespace:` cannot move these objects, which are in two namespaces. Set it in config/overlays/namespace.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
@@ -17,7 +17,8 @@ resources:
   - resourcequota.yaml
   - deployment.yaml
 configMapGenerator:
-  - name: quorate
+  # With the name of the Lease, Kustomize would add its hash to the resourceNames of the role too.
+  - name: quorate-config
     namespace: quorate-system
     files: [quorate.yaml]
 # Where your nodes can pull the image. docs/install.md shows how to build one.

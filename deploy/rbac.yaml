@@ -65,6 +65,24 @@ rules:
     resources: [events]
     verbs: [create, patch]
 ---
+# For leader election. A role cannot limit `create` to a name.
+# The Lease of an earlier release is in kube-system, where some clusters allow no Role.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: quorate-lease
+  labels:
+    app.kubernetes.io/name: quorate
+    app.kubernetes.io/instance: quorate
+rules:
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [create]
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [quorate]
+    verbs: [get, update]
+---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
@@ -81,36 +99,17 @@ subjects:
     name: quorate
     namespace: quorate-system
 ---
-# For leader election. A role cannot limit `create` to a name.
 apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
+kind: ClusterRoleBinding
 metadata:
-  name: quorate
-  namespace: kube-system
-  labels:
-    app.kubernetes.io/name: quorate
-    app.kubernetes.io/instance: quorate
-rules:
-  - apiGroups: [coordination.k8s.io]
-    resources: [leases]
-    verbs: [create]
-  - apiGroups: [coordination.k8s.io]
-    resources: [leases]
-    resourceNames: [quorate]
-    verbs: [get, update]
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  name: quorate
-  namespace: kube-system
+  name: quorate-lease
   labels:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: quorate
 roleRef:
   apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: quorate
+  kind: ClusterRole
+  name: quorate-lease
 subjects:
   - kind: ServiceAccount
     name: quorate

@@ -66,7 +66,8 @@ config:
   leaderElection:
     # Only the replica that holds this Lease schedules. Do not change it without need: two releases
     # with different Leases would both schedule the same pods.
-    resourceNamespace: kube-system
+    # By default the namespace of the release, unless an earlier release has left the Lease in kube-system.
+    resourceNamespace: ""
     resourceName: quorate
   profiles:
     # The name that pods have in `spec.schedulerName`.

@@ -4,6 +4,7 @@ use clap::builder::BoolishValueParser;
 
 use crate::config::{EffectiveElection, GoDuration, LeaderElection};
 use crate::kubernetes::Candidacy;
+use crate::model::Str;
 
 #[derive(Debug, Default, clap::Args)]
 #[command(next_help_heading = "Leader election (overrides the configuration file)")]
@@ -31,6 +32,9 @@ pub struct LeaderFlags {
     /// The namespace of the Lease [default: kube-system].
     #[arg(long, value_name = "NAMESPACE")]
     leader_elect_resource_namespace: Option<String>,
+    /// Keep the Lease in this namespace instead, as long as none exists in the configured one.
+    #[arg(long, value_name = "NAMESPACE", value_parser = super::repair::namespace)]
+    pub(super) leader_elect_own_namespace: Option<Str>,
 }
 
 impl LeaderFlags {
@@ -57,9 +61,10 @@ impl LeaderFlags {
 }
 
 /// The settings that the daemon needs.
-pub fn candidacy(election: &EffectiveElection) -> Candidacy {
+pub fn candidacy(election: &EffectiveElection, own_namespace: Option<Str>) -> Candidacy {
     Candidacy {
         namespace: election.namespace.clone(),
+        own_namespace: own_namespace.filter(|own| *own != election.namespace),
         name: election.name.clone(),
         lease_duration: election.lease_duration,
         renew_deadline: election.renew_deadline,

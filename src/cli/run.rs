@@ -101,6 +101,7 @@ pub fn run(args: RunArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let name = file.clone().unwrap_or_default();
     let text = text.with_context(|| name.clone())?;
     let header = RecordingHeader::new(env!("CARGO_PKG_VERSION"), args.seed, text);
+    let own_namespace = args.leader.leader_elect_own_namespace.clone();
     let mut configuration = configuration(&header, args.leader, registry).context(name)?;
     match &args.shadow {
         Some(names) => take_names(&mut configuration, names),
@@ -131,6 +132,7 @@ pub fn run(args: RunArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
 
     let https = args.https.read();
     let http_port = if https.is_some() { 0 } else { HTTP_PORT };
+    let election = configuration.leader_election.as_ref();
     let options = Options {
         kubeconfig: args.kubeconfig,
         http_port: args.http_port.unwrap_or(http_port),
@@ -138,7 +140,7 @@ pub fn run(args: RunArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
         audit_every: args.cache_audit_interval.get().filter(|every| !every.is_zero()),
         shadow: args.shadow.map(|_| names(&configuration)),
         record: args.record.map(|path| RecordingOptions { path, header }),
-        candidacy: configuration.leader_election.as_ref().map(candidacy),
+        candidacy: election.map(|election| candidacy(election, own_namespace)),
         topology: topology(&configuration)?,
     };
     let first_name = names(&configuration).into_iter().next().unwrap_or_default();

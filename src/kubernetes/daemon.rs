@@ -93,6 +93,8 @@ pub struct Https {
 #[derive(Clone, Debug)]
 pub struct Candidacy {
     pub namespace: Str,
+    /// Where the Lease is as long as none exists in `namespace`.
+    pub(crate) own_namespace: Option<Str>,
     pub name: Str,
     pub lease_duration: Duration,
     pub renew_deadline: Duration,
@@ -255,10 +257,11 @@ impl ElectionHandle {
         let scheduler_names = scheduler.profile_names().collect::<Vec<_>>().join(",");
         let place =
             LeaseName { namespace: candidacy.namespace, name: candidacy.name, scheduler_names };
-        let lease = format!("{}/{}", place.namespace, place.name);
+        let own = candidacy.own_namespace.map(|namespace| LeaseName { namespace, ..place.clone() });
+        let lease = own.as_ref().unwrap_or(&place).to_string();
         let identity = &*settings.identity;
         tracing::info!(lease, identity, "Taking part in leader election.");
-        let elector = Elector::new(settings, place, client, clock, tenure.clone());
+        let elector = Elector::new(settings, (place, own), client, clock, tenure.clone());
         let standings = Some(elector.standings());
         let leader = elector.sign();
         let (resign, asked) = oneshot::channel();

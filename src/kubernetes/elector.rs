@@ -1,4 +1,8 @@
 //! Runs leader election: sends its calls, and tells the other tasks whether this process leads.
+//!
+//! Earlier releases have their Lease in `kube-system`, where managed clusters allow no write. A
+//! Lease that simply moved would give an upgrade two leaders. So a candidate uses a Lease in its
+//! own namespace only while the configured one does not exist, and checks this before each call.
 
 use std::future::pending;
 use std::pin::Pin;
@@ -11,7 +15,7 @@ use k8s_openapi::api::coordination::v1::Lease as Object;
 use kube::Client;
 use tokio::sync::{oneshot, watch};
 
-use super::answer::ask;
+use super::answer::{HttpAnswer, ask};
 use super::clock::Clock;
 use super::lease::{self, LeaseName};
 use super::permit::{Permit, Tenure};
@@ -29,6 +33,8 @@ pub(super) type Standings = Option<watch::Receiver<Standing>>;
 pub(super) struct Elector {
     election: Election,
     place: LeaseName,
+    /// Stands in for `place`, until a Lease is seen there.
+    own: Option<LeaseName>,
     client: Client,
     clock: Clock,
     /// The last known Lease object.
@@ -56,6 +62,8 @@ struct Answered {
     number: u64,
     answer: LeaseAnswer,
     object: Option<Object>,
+    /// The call was for the own Lease, and was not sent because the configured one exists.
+    is_redirected: bool,
 }
 
 impl LeaderSign {
@@ -73,7 +81,7 @@ impl LeaderSign {
 impl Elector {
     pub(super) fn new(
         settings: ElectionSettings,
-        place: LeaseName,
+        (place, own): (LeaseName, Option<LeaseName>),
         client: Client,
         clock: Clock,
         tenure: Arc<Tenure>,
@@ -85,6 +93,7 @@ impl Elector {
             version: Str::default(),
             election: Election::new(settings),
             place,
+            own,
             client,
             clock,
             object: None,
@@ -133,34 +142,52 @@ impl Elector {
         if request == LeaseRequest::Get && self.election.term().is_some() {
             metrics::leader_slowpath(&self.place.name);
         }
-        let written = lease::write(&self.place, &request, self.object.as_ref(), Timestamp::now());
-        let written = match written {
-            Ok(written) => written,
+        let now = Timestamp::now();
+        let place = self.own.as_ref().unwrap_or(&self.place);
+        let written = lease::write(place, &request, self.object.as_ref(), now);
+        let look =
+            self.own.is_some().then(|| lease::write(&self.place, &LeaseRequest::Get, None, now));
+        let failed =
+            Answered { number, answer: LeaseAnswer::Failed, object: None, is_redirected: false };
+        let (written, look) = match written.and_then(|written| Ok((written, look.transpose()?))) {
+            Ok(requests) => requests,
             Err(error) => {
                 tracing::error!(%error, "The lease could not be encoded.");
-                return self.take(Answered { number, answer: LeaseAnswer::Failed, object: None });
+                return self.take(failed);
             }
         };
         let client = self.client.clone();
         let clock = self.clock;
         self.open = Some(Box::pin(async move {
+            let is_read = request == LeaseRequest::Get;
+            if let Some(look) = look {
+                match read(&ask(&client, look, None, clock.point(deadline)).await) {
+                    (LeaseAnswer::Missing, _) => {}
+                    (answer @ LeaseAnswer::Found(_), object) => {
+                        let answer = if is_read { answer } else { LeaseAnswer::Failed };
+                        return Answered { number, answer, object, is_redirected: true };
+                    }
+                    _ => return failed,
+                }
+            }
             // The election ignores late answers to lease calls.
             let unlimited = Arc::new(Tenure::unlimited());
             let permit = Permit::in_any_term(clock, &unlimited, deadline);
-            let permit = (request != LeaseRequest::Get).then_some(&permit);
-            let reply = ask(&client, written, permit, clock.point(deadline)).await;
-            let (answer, object) = lease::read(&reply);
-            if answer == LeaseAnswer::Failed {
-                let outcome = reply.outcome();
-                tracing::warn!(?outcome, "Failed to read or write the lease.");
-            }
-            Answered { number, answer, object }
+            let permit = (!is_read).then_some(&permit);
+            let (answer, object) =
+                read(&ask(&client, written, permit, clock.point(deadline)).await);
+            Answered { number, answer, object, is_redirected: false }
         }));
     }
 
     fn take(&mut self, answered: Answered) {
         self.open = None;
-        let Answered { number, answer, object } = answered;
+        let Answered { number, answer, object, is_redirected } = answered;
+        // A leader then sees another holder, and ends.
+        if is_redirected {
+            self.own = None;
+            tracing::info!(lease = %self.place, "This Lease exists, so it is used instead.");
+        }
         self.object = object.or(self.object.take());
         let is_renewed = match &answer {
             LeaseAnswer::Found(lease) => {
@@ -223,6 +250,16 @@ pub(super) async fn changed(standings: &mut Standings) {
         return;
     }
     pending().await
+}
+
+/// Translates an answer, and logs a failure.
+fn read(reply: &HttpAnswer) -> (LeaseAnswer, Option<Object>) {
+    let (answer, object) = lease::read(reply);
+    if answer == LeaseAnswer::Failed {
+        let outcome = reply.outcome();
+        tracing::warn!(?outcome, "Failed to read or write the lease.");
+    }
+    (answer, object)
 }
 
 async fn next(open: &mut Option<Pin<Box<dyn Future<Output = Answered> + Send>>>) -> Answered {

@@ -23,6 +23,12 @@ pub(super) struct LeaseName {
     pub(super) scheduler_names: String,
 }
 
+impl std::fmt::Display for LeaseName {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}/{}", self.namespace, self.name)
+    }
+}
+
 /// Encodes a request at the time `now`. An update keeps the rest of the object in `last`, such as
 /// labels and annotations.
 pub(super) fn write(

@@ -30,7 +30,7 @@ struct Manifests {
     /// The files of the kustomization, in order.
     resources: Vec<String>,
     deployment: Value,
-    /// The ClusterRole, and the Roles for the lease and for holds.
+    /// The main role, and those for the lease and for holds.
     roles: [Value; 3],
     /// The name of the ConfigMap, and its files.
     config_map: (String, Vec<String>),
@@ -56,7 +56,11 @@ impl Manifests {
         let name = generator["name"].as_str().unwrap().to_owned();
         Self {
             deployment: of_kind("Deployment"),
-            roles: [of_kind("ClusterRole"), of_kind("Role"), find("Role", "quorate-holds")],
+            roles: [
+                of_kind("ClusterRole"),
+                find("ClusterRole", "quorate-lease"),
+                find("Role", "quorate-holds"),
+            ],
             config_map: (name, strings(&generator["files"])),
             resources,
         }

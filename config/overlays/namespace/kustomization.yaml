@@ -1,5 +1,5 @@
-# Installs Quorate in another namespace (docs/reference/installation.md). The Lease stays in kube-system, and
-# holds and placeholders keep their own namespaces.
+# Installs Quorate in another namespace (docs/reference/installation.md). Holds and placeholders keep their own
+# namespaces.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: quorate-system
@@ -20,3 +20,7 @@ replacements:
       - select: { kind: ValidatingAdmissionPolicy, name: quorate-own-pods }
         fieldPaths: [spec.matchConditions.0.expression]
         options: { delimiter: ":", index: 2 }
+      # The value of --leader-elect-own-namespace.
+      - select: { kind: Deployment, name: quorate }
+        fieldPaths: [spec.template.spec.containers.0.args.4]
+        options: { delimiter: "=", index: 1 }

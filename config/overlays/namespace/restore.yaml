@@ -9,13 +9,6 @@ patch: |
 ---
 apiVersion: builtin
 kind: PatchTransformer
-metadata: { name: kube-system }
-target: { namespace: kube-system }
-patch: |
-  - { op: replace, path: /metadata/namespace, value: kube-system }
----
-apiVersion: builtin
-kind: PatchTransformer
 metadata: { name: quorate-holds }
 target: { namespace: quorate-holds }
 patch: |

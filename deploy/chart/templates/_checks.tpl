@@ -20,7 +20,7 @@
 {{- end }}
 {{- end }}
 {{- $holds := include "quorate.holdNamespace" . }}
-{{- $taken := list "default" .Release.Namespace (include "quorate.leaseNamespace" .) (printf "%s-placeholders" .Release.Name) }}
+{{- $taken := list "default" .Release.Namespace (include "quorate.leaseNamespace" . | default "kube-system") (printf "%s-placeholders" .Release.Name) }}
 {{- if or (has $holds $taken) (hasPrefix "kube-" ((.Values.holds).namespace | default "")) }}
 {{- fail (printf "holds.namespace: %s has another use. Holds need a namespace of their own, which the chart creates and deletes" $holds) }}
 {{- end }}

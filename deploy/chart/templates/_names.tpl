@@ -16,12 +16,18 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{ .Values.existingConfigMap | default .Release.Name }}
 {{- end }}
 
-{{/* The name and the namespace of the Lease. */}}
+{{/* The name of the Lease, and its namespace if the values fix one. */}}
 {{- define "quorate.lease" -}}
 {{ dig "leaderElection" "resourceName" "quorate" .Values.config }}
 {{- end }}
 {{- define "quorate.leaseNamespace" -}}
-{{ dig "leaderElection" "resourceNamespace" "kube-system" .Values.config }}
+{{ dig "leaderElection" "resourceNamespace" "" .Values.config }}
+{{- end }}
+
+{{/* The flag, after a comma, that lets the replicas find their Lease. A template cannot do this: `helm template`
+does not see whether it installs or upgrades, and earlier releases have their Lease in kube-system. */}}
+{{- define "quorate.leaseFlags" -}}
+{{- if not (or (include "quorate.leaseNamespace" .) (.Values.shadow).enabled) }}, --leader-elect-own-namespace={{ .Release.Namespace }}{{ end }}
 {{- end }}
 
 {{/* The `spec.schedulerName` of the first profile. */}}

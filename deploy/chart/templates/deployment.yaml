@@ -95,6 +95,7 @@ spec:
           {{- $protocol := include "quorate.protocol" . }}
           {{- $scheme := ternary ", scheme: HTTPS" "" .Values.https.enabled }}
           args: [run, --config=/etc/quorate/quorate.yaml, --log-format=json, --log-level={{ .Values.logLevel }}
+            {{- include "quorate.leaseFlags" . }}
             {{- include "quorate.modeFlags" . }}
             {{- include "quorate.repairFlags" . }}
             {{- include "quorate.ownPodFlags" . }}

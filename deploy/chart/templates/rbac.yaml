@@ -86,13 +86,21 @@ subjects:
     name: {{ include "quorate.serviceAccount" $ }}
     namespace: {{ .Release.Namespace }}
 {{- if $writes }}
+{{- $namespace := include "quorate.leaseNamespace" . }}
+{{- $kind := ternary "ClusterRole" "Role" (empty $namespace) }}
+{{- $name := ternary (printf "%s-lease" .Release.Name) .Release.Name (empty $namespace) }}
 ---
 # For leader election. A role cannot limit `create` to a name.
+{{- if not $namespace }}
+# The Lease of an earlier release is in kube-system, where some clusters allow no Role.
+{{- end }}
 apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
+kind: {{ $kind }}
 metadata:
-  name: {{ .Release.Name }}
-  namespace: {{ include "quorate.leaseNamespace" . }}
+  name: {{ $name }}
+  {{- with $namespace }}
+  namespace: {{ . }}
+  {{- end }}
   labels:
     {{- include "quorate.labels" . | nindent 4 }}
 rules:
@@ -105,16 +113,18 @@ rules:
     verbs: [get, update]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
+kind: {{ $kind }}Binding
 metadata:
-  name: {{ .Release.Name }}
-  namespace: {{ include "quorate.leaseNamespace" . }}
+  name: {{ $name }}
+  {{- with $namespace }}
+  namespace: {{ . }}
+  {{- end }}
   labels:
     {{- include "quorate.labels" . | nindent 4 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: {{ .Release.Name }}
+  kind: {{ $kind }}
+  name: {{ $name }}
 subjects:
   - kind: ServiceAccount
     name: {{ include "quorate.serviceAccount" $ }}

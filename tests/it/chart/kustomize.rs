@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::{check_generated, render};
 
 /// Kustomize creates the ConfigMap itself, and has no hooks.
-const VALUES: [&str; 2] = ["image.repository=\"quorate\"", "existingConfigMap=\"quorate\""];
+const VALUES: [&str; 2] = ["image.repository=\"quorate\"", "existingConfigMap=\"quorate-config\""];
 const HOOKS: [&str; 2] = ["lease.yaml", "tests/configuration.yaml"];
 
 #[test]

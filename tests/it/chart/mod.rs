@@ -7,6 +7,7 @@ mod https;
 mod install;
 mod krew;
 mod kustomize;
+mod lease;
 mod own_pods;
 mod platforms;
 mod presets;
@@ -85,6 +86,9 @@ fn pod_spec(objects: &[Value]) -> &Value {
 /// The flags of the scheduler after those that it always has.
 fn added_flags(objects: &[Value]) -> &[Value] {
     let flags = &pod_spec(objects)["containers"][0]["args"].as_array().unwrap()[4..];
+    let flags = flags
+        .strip_prefix(&[json!("--leader-elect-own-namespace=quorate-system")])
+        .unwrap_or(flags);
     flags
         .strip_prefix(&[json!("--placeholder-priority-class=quorate-placeholder")])
         .unwrap_or(flags)

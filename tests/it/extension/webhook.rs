@@ -86,7 +86,7 @@ fn quorate_binds_the_pods_of_an_operator_and_kube_scheduler_does_while_it_is_dow
 
     // The API server needs a new connection, and so has to trust the new certificate.
     rig.endpoints.lock().unwrap().clear();
-    rig.cluster.delete::<Lease>("kube-system", "quorate");
+    rig.cluster.delete::<Lease>("quorate-system", "quorate");
     let _replicas = rig.replicas::<1>();
     wait_for_scheduler(&rig, Some("quorate"));
     let check = rig.quorate("check");
@@ -101,7 +101,7 @@ fn without_a_leader_pods_go_to_kube_scheduler_unless_the_webhook_fails_closed() 
     let check = rig.quorate("check");
     assert!(check.contains("no pod can be created in the labelled namespaces"), "{check}");
 
-    assert!(rig.kubectl("delete rolebinding quorate -n kube-system").0);
+    assert!(rig.kubectl("delete clusterrolebinding quorate-lease").0);
     let closed = rig.replicas::<1>();
     wait_for_scheduler(&rig, Some("quorate"));
     drop(closed);

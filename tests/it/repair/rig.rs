@@ -279,6 +279,7 @@ fn install(cluster: &Cluster, values: &[&str]) -> Vec<String> {
     let deployment = objects.iter().find(|object| object["kind"] == "Deployment").unwrap();
     let arguments = deployment["spec"]["template"]["spec"]["containers"][0]["args"].clone();
     let mut arguments: Vec<String> = serde_json::from_value(arguments).unwrap();
-    arguments.retain(|argument| !argument.starts_with("--config="));
+    // These name objects of the namespace that was left out.
+    arguments.retain(|flag| !flag.starts_with("--config=") && !flag.ends_with("=quorate-system"));
     arguments
 }
