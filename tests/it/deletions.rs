@@ -107,6 +107,73 @@ fn no_claim_is_deleted_without_a_way_back_and_a_successor() {
     check("PersistentVolumeClaim", "data-users-2", owners, owner, "no template or operator");
 }
 
+/// `users-2` has its new volume on a full node, and another node of that zone has room.
+fn stranded() -> Value {
+    let mut dump = case("lost-host");
+    let mut full = object(&mut dump, "Node", "c2").clone();
+    full["metadata"]["name"] = json!("c1");
+    full["metadata"]["uid"] = json!("c1");
+    full["metadata"]["labels"]["kubernetes.io/hostname"] = json!("c1");
+    let main = json!({"name": "main", "resources": {"requests": {"cpu": "8"}}});
+    let batch = json!({
+        "apiVersion": "v1", "kind": "Pod",
+        "metadata": {"name": "batch", "namespace": "shop", "uid": "batch"},
+        "spec": {"nodeName": "c1", "containers": [main]}, "status": {"phase": "Running"},
+    });
+    dump["items"].as_array_mut().unwrap().extend([full, batch]);
+
+    let claim = object(&mut dump, "PersistentVolumeClaim", "data-users-2");
+    claim["metadata"]["annotations"]["volume.kubernetes.io/selected-node"] = json!("c1");
+    serde_json::from_str(&dump.to_string().replace("pv-data-users-2", NEW_VOLUME)).unwrap()
+}
+
+/// The name that a provisioner gives to the volume of `data-users-2`.
+const NEW_VOLUME: &str = "pvc-8707df9f-cb9a-56ab-800f-adc6dd793ab3";
+const NEVER_USED: &str = "The volume was never used";
+
+#[test]
+fn a_stranded_member_is_led_to_a_new_volume_and_only_the_grant_gives_commands() {
+    let mut dump = stranded();
+    let text = run(&dump, &["why"]);
+    assert!(text.contains(NEVER_USED) && text.contains("pvc/data-users-2"), "{text}");
+
+    object(&mut dump, "Pod", "users-1")["status"]["conditions"] =
+        json!([{"type": "Ready", "status": "False"}]);
+    let text = run(&dump, &["why"]);
+    assert!(text.contains(NEVER_USED) && text.contains("give it a new volume"), "{text}");
+    assert!(!text.contains(" pvc/") && !text.contains(" pv/"), "{text}");
+
+    let mut dump = stranded();
+    for node in ["a1", "a2", "b1", "b2", "c2"] {
+        object(&mut dump, "Node", node)["spec"]["unschedulable"] = json!(true);
+    }
+    let text = run(&dump, &["why"]);
+    assert!(text.contains(NEVER_USED) && text.contains("add a node with room"), "{text}");
+}
+
+#[test]
+fn a_volume_counts_as_never_used_only_on_evidence() {
+    let check = |dump: &Value| {
+        let text = run(dump, &["why"]);
+        assert!(text.contains("c1 lacks 100m cpu") && !text.contains(NEVER_USED), "{text}");
+    };
+    let with = |kind, name, pointer: &str, value: Value| {
+        let mut dump = stranded();
+        let (parent, field) = pointer.rsplit_once('/').unwrap();
+        object(&mut dump, kind, name).pointer_mut(parent).unwrap()[field] = value;
+        dump
+    };
+    let created = "/metadata/creationTimestamp";
+    check(&with("Pod", "users-2", created, json!("2026-12-01T10:00:01Z")));
+    check(&with("PersistentVolume", NEW_VOLUME, created, Value::Null));
+    let source = json!({"kind": "PersistentVolumeClaim", "name": "data-users-0"});
+    check(&with("PersistentVolumeClaim", "data-users-2", "/spec/dataSource", source));
+    let claim = json!([{"name": "data", "persistentVolumeClaim": {"claimName": "data-users-2"}}]);
+    check(&with("Pod", "batch", "/spec/volumes", claim));
+    let restored = stranded().to_string().replace(NEW_VOLUME, "pvc-of-another-claim");
+    check(&serde_json::from_str(&restored).unwrap());
+}
+
 #[test]
 fn without_answers_the_commands_ask_whether_patroni_is_paused() {
     let commands = commands(&case("shared-claim"));

@@ -15,6 +15,7 @@ mod preemption;
 mod rollback;
 mod room;
 mod scheduler;
+mod stranded;
 mod successors;
 mod suggestion;
 mod taken;
@@ -298,7 +299,11 @@ fn for_nodes(
         found.extend(volumes::misplaced(question, pod, verdicts, &replay).map(checked));
         found.extend(preemption::evictions(question, pod, diagnosis));
     }
-    found.extend(changes::unblock(question, attempt, &replay, copy));
+    let mut changes = changes::unblock(question, attempt, &replay, copy);
+    if feasible.is_empty() {
+        stranded::prefer_new_volume(question, attempt, &replay, &mut changes);
+    }
+    found.extend(changes);
     found
 }
 
