@@ -179,7 +179,7 @@ const BINDINGS_IN_DOUBT: Family = Family {
 const KUBELET_REJECTIONS: Family = Family {
     name: "quorate_kubelet_rejections_total",
     labels: &["reason"],
-    help: "Pods that a kubelet rejected: those of Quorate, and others on a node that it had just bound to.",
+    help: "Pods that a kubelet rejected on a node that Quorate had just bound to.",
 };
 const WATCH_STALENESS: Family = Family {
     name: "quorate_watch_staleness_seconds",

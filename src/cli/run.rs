@@ -70,7 +70,7 @@ pub struct RunArgs {
         default_value = DEFAULT_HOLD_NAMESPACE)]
     hold_namespace: Str,
     /// The PriorityClass with which a hold also keeps out higher priorities while a volume is
-    /// created. Its value should be 1000000000. With an empty name, a hold has the class of its member.
+    /// created. Its value should be 1000000000. If empty, a hold has the class of its member.
     #[arg(long, value_name = "NAME", value_parser = hold_priority_class,
         default_value = DEFAULT_HOLD_PRIORITY_CLASS)]
     hold_priority_class: Str,

@@ -111,7 +111,8 @@ impl Scheduler {
         };
         let reason = &pod.status.reason;
         let is_ours = self.cache.is_bound_by_us(uid, node);
-        if !is_ours && !(reason.starts_with("OutOf") && self.rejections.has_raced(uid, node, now)) {
+        let is_bystander = reason.starts_with("OutOf") && self.rejections.has_raced(uid, node, now);
+        if !is_ours && !is_bystander {
             return;
         }
 

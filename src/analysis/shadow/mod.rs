@@ -142,7 +142,7 @@ impl Shadow {
         self.members.risk(cache, &self.domains.domains(&cache.snapshot.view()))
     }
 
-    /// The name under which pods with this `schedulerName` are shadowed. kube-scheduler has several.
+    /// The name under which a `schedulerName` is shadowed. kube-scheduler has several.
     fn profile_for(&self, scheduler_name: &str) -> Option<&Str> {
         let is_alias = |name: &&Str| {
             api::is_default_scheduler(name) && api::is_default_scheduler(scheduler_name)

@@ -139,9 +139,8 @@ impl Orders<'_> {
     /// Whether the watch has shown the pod with its node.
     fn is_watched(&self, name: &str) -> bool {
         let pod = self.keeper.get(&PodKey::new(self.namespace.clone(), name));
-        pod.is_some_and(|pod| {
-            !pod.watched_node.is_empty() && pod.watched_node == pod.nominated_node
-        })
+        let pod = pod.filter(|pod| !pod.is_deleted && pod.watched_node == pod.nominated_node);
+        pod.is_some_and(|pod| !pod.watched_node.is_empty())
     }
 
     /// Orders a pod with the requests of `sized_like`, and with this PriorityClass and its value.

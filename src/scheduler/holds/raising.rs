@@ -2,8 +2,8 @@
 //!
 //! Such a pod ignores an ordinary hold, and strands the member although it may fit elsewhere. But
 //! kube-scheduler cannot preempt a hold. A pod that a raised hold keeps out, and that fits nowhere
-//! else, would preempt a bystander. The pod does not exist yet when Quorate has to decide, so a hold
-//! is raised only while another node has the room that such a pod would lack.
+//! else, would preempt a bystander. The pod does not exist yet when Quorate has to decide, so a
+//! hold is raised only while another node has the room that such a pod would lack.
 
 use std::time::Duration;
 
@@ -27,12 +27,15 @@ pub(super) const RAISED_SUFFIX: &str = "-high";
 const REFUSAL_PAUSE: Duration = Duration::from_secs(60);
 /// The search for another node can read all nodes, so it is not repeated any sooner.
 const LOOK_PAUSE: Duration = Duration::from_millis(250);
+/// While a burst fills the cluster, the answer changes with each pod. kube-scheduler counts both
+/// pods of a hold during a change, so a hold that was lowered stays so for a while.
+const LOWERED_FOR: Duration = Duration::from_secs(3);
 
 /// The last decision whether a hold is raised.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Raise {
     pub is_raised: bool,
-    at: Instant,
+    stands_until: Instant,
     /// How many changes the cluster had had by then.
     changes: u64,
 }
@@ -40,7 +43,7 @@ pub(super) struct Raise {
 impl Raise {
     /// When to decide again. None if the answer would be the same.
     pub(super) fn next_look(&self, changes: u64) -> Option<Instant> {
-        (self.changes != changes).then(|| self.at.plus(LOOK_PAUSE))
+        (self.changes != changes).then_some(self.stands_until)
     }
 }
 
@@ -72,7 +75,8 @@ impl Scheduler {
                 let node = view.nodes().find(&hold.room.node);
                 let is_raised =
                     node.is_some_and(|node| can_raise(member, node, view, &self.rivals));
-                hold.raise = Some(Raise { is_raised, at: now, changes });
+                let pause = if hold.is_raised() && !is_raised { LOWERED_FOR } else { LOOK_PAUSE };
+                hold.raise = Some(Raise { is_raised, stands_until: now.plus(pause), changes });
             }
         }
     }

@@ -1,7 +1,7 @@
 //! Holds room on a starting node for a member that waits for it.
 //!
-//! When a node opens, kube-scheduler fills it with its pending pods within milliseconds. A hold that
-//! begins then comes too late, and the member would lose the node that may have been added for it.
+//! When a node opens, kube-scheduler fills it with its pending pods within milliseconds. A hold
+//! that begins then comes too late, and the member loses a node that may have been added for it.
 
 use std::sync::Arc;
 
@@ -20,8 +20,8 @@ use crate::snapshot::{NodeIndex, NodeInfo, NodeSet, PodInfo, View};
 use crate::waiting::{is_starting, without_new_claims};
 
 impl Scheduler {
-    /// Holds the starting node that a pending member would take. `safer` are the nodes that it waits
-    /// for, or None if it fits nowhere.
+    /// Holds the starting node that a pending member would take. `safer` are the nodes that it
+    /// waits for, or None if it fits nowhere.
     pub(in crate::scheduler) fn hold_for_start(
         &mut self,
         pod: &Arc<PodInfo>,

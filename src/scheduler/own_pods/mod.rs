@@ -182,6 +182,9 @@ impl Keeper {
         if let (Step::Remove, Some(pause)) = (step, pause_after(step, reply)) {
             pod.removal_due = now.plus(pause);
         }
+        if step == Step::Remove && is_refusal(step, reply) {
+            pod.is_deleted = false;
+        }
         // The cache has no pods that have ended, so a new list does not show their deletion.
         if pod.is_spent && matches!(reply.outcome, Outcome::Refused { code: 404, .. }) {
             self.shown.remove(&key);
@@ -225,6 +228,7 @@ impl Keeper {
             };
             if shown.removal_due <= now && self.open.len() < OPEN_CALLS_MAX {
                 shown.removal_due = now.plus(SHOWN_WITHIN);
+                shown.is_deleted = true;
                 self.open.insert(calls.send_unshared(op, now), (key.clone(), Step::Remove));
             }
             times.push(shown.removal_due);

@@ -25,6 +25,8 @@ pub(in crate::scheduler) struct ShownPod {
     pub(super) is_terminating: bool,
     /// The pod has ended, or is a placeholder that has a node. Autoscalers ignore both.
     pub(super) is_spent: bool,
+    /// Its deletion has been sent and may arrive at any time, so no order can count on it again.
+    pub is_deleted: bool,
     /// Whether this process has looked at the pod as the leader.
     pub(super) is_adopted: bool,
     /// When the next call to remove it may be sent.
@@ -54,6 +56,7 @@ impl ShownPod {
             is_terminating: meta.deletion_timestamp.is_some(),
             is_spent: pod.is_terminal() || (kind == OwnPodKind::Placeholder && !node.is_empty()),
             node,
+            is_deleted: earlier.is_some_and(|pod| pod.is_deleted),
             is_adopted: earlier.is_some_and(|pod| pod.is_adopted),
             removal_due: earlier.map(|pod| pod.removal_due).unwrap_or_default(),
         }

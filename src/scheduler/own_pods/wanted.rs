@@ -160,7 +160,7 @@ impl WantedPod {
     fn missing_step(&self, shown: Option<&ShownPod>) -> Option<Step> {
         let Some(pod) = shown else { return Some(Step::Create) };
         match self.order.kind {
-            _ if pod.is_spent => Some(Step::Remove),
+            _ if pod.is_spent || pod.is_deleted => Some(Step::Remove),
             OwnPodKind::Hold => {
                 (pod.nominated_node != self.order.nominated_node).then_some(Step::Nominate)
             }

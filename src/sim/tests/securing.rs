@@ -153,7 +153,7 @@ fn the_wait_lasts_while_kube_scheduler_works_off_what_it_had_decided() {
             }
             !site.ordered_volumes().is_empty()
         });
-        assert_eq!(waited.map(|halves| (halves + 1) / 2), Some(seconds), "{case}");
+        assert_eq!(waited.map(|halves| halves.div_ceil(2)), Some(seconds), "{case}");
     };
     check("all are answered", unschedulable, 0, 1);
     check("older pods arrive", unschedulable, 10, 6);
@@ -223,6 +223,25 @@ fn a_higher_priority_is_kept_out_only_while_it_has_another_node() {
     check("cordoned", |site| site.add_node(host("a2", "2").unschedulable()), "a1");
     check("tainted", |site| site.add_node(host("a2", "2").taint("gpu", "", "NoSchedule")), "a1");
     check("refused", |site| site.set(unschedulable(rival("pinned", "2").priority(5))), "a1");
+}
+
+#[test]
+fn a_hold_that_is_raised_again_does_not_count_on_a_pod_whose_deletion_is_under_way() {
+    let mut site = waiting_for_volume(|_| false);
+    site.add_node(host("a2", "2"));
+    site.pass(SECOND);
+    site.loses = |op| matches!(op, Op::DeletePod { pod, .. } if pod.name.ends_with("-high"));
+    site.add_node(host("a2", "2").unschedulable());
+    site.pass(SECOND);
+    site.add_node(host("a2", "2"));
+    site.pass(4 * SECOND);
+
+    site.loses = |_| false;
+    site.set(app("batch", "3"));
+    let deletion = site.lost.remove(0);
+    site.carry_out(&deletion);
+    site.pass(10 * SECOND);
+    assert_eq!((site.shown_on("web", "batch"), site.barriers()), ("", vec![1_000_000_000]));
 }
 
 #[test]

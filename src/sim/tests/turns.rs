@@ -101,6 +101,9 @@ fn a_pod_loses_its_nomination_with_the_node() {
     site.calls.clear();
     site.remove_node("n0");
     site.pass(SECOND / 4);
-    let is_cleared = |op: &Op| matches!(op, Op::Nominate { pod, node, .. } if pod.name == "job-0" && node.is_empty());
-    assert!(site.calls.iter().any(is_cleared));
+    let nominations = site.calls.iter().filter_map(|op| match op {
+        Op::Nominate { pod, node, .. } if pod.name == "job-0" => Some(node),
+        _ => None,
+    });
+    assert_eq!(nominations.collect::<Vec<_>>(), [""]);
 }
