@@ -64,6 +64,7 @@ use super::mirror::Mirror;
 use super::pods::{OURS, is_hold, is_placeholder};
 use super::scene::{PodOnNode, ResourceSum, Scene, holds};
 use crate::api;
+use crate::api::hold::HeldRoom;
 use crate::lease;
 use crate::model::{Instant, PodKey, Str};
 use crate::scheduler::{AuditResults, Effect, EffectId, Op, Outcome, RepairOp, Reply};
@@ -101,6 +102,8 @@ pub struct Checker {
     latest: BTreeMap<(usize, Str), PostId>,
     /// Where a process has last said that a pod is going to be: its claims are being made ready.
     expected: FxHashMap<(usize, Str), Str>,
+    /// The holds that a process has asked for and has not deleted, by their names.
+    held: BTreeMap<(usize, PodKey), HeldRoom>,
     /// The bindings that have been decided and have not left yet.
     wanted: BTreeMap<(usize, EffectId), PostId>,
     /// The bindings that have left, and whose process has no answer that reports the outcome.
@@ -162,6 +165,7 @@ impl Checker {
         self.mirrors.insert(process, Mirror::default());
         self.latest.retain(|(other, _), _| *other != process);
         self.expected.retain(|(other, _), _| *other != process);
+        self.held.retain(|(other, _), _| *other != process);
         // What the one before it wanted has left or never will.
         let all: Vec<_> =
             self.wanted.keys().filter(|(other, _)| *other == process).copied().collect();
@@ -458,7 +462,8 @@ impl Checker {
     }
 
     /// The pods that a process must count, but for the one that it sends: those shown on nodes, and
-    /// those that it has sent there itself. Pods whose claims are being made ready may count.
+    /// those that it has sent there itself. Pods that have a hold, or whose claims are being made
+    /// ready, may count.
     fn placed<'a>(
         &'a self,
         process: usize,
@@ -479,19 +484,19 @@ impl Checker {
                 PodOnNode { pod, node: &post.node, doubtful }
             })
         });
-        let expected = mirror.pods.values().filter_map(|pod| {
+        let mut places = self.held_places(process, mirror);
+        for (key, pod) in mirror.pods.iter().filter(|(_, pod)| pod.spec.node_name.is_empty()) {
+            let node = self.expected.get(&(process, pod.metadata.uid.clone()));
+            places.insert((key.clone(), node.unwrap_or(&pod.status.nominated_node_name)));
+        }
+        let expected = places.into_iter().filter_map(|(key, node)| {
+            let pod = mirror.pods.get(&key).filter(|pod| pod.spec.node_name.is_empty())?;
             let uid = &pod.metadata.uid;
-            let waits = pod.spec.node_name.is_empty();
-            let node = self.expected.get(&(process, uid.clone()));
-            let node = node.unwrap_or(&pod.status.nominated_node_name);
             let latest = self.latest.get(&(process, uid.clone()));
             let latest = latest.and_then(|PostId(at)| self.posts.get(*at));
             let decided = latest.is_some_and(|post| post.node == *node);
-            (waits && uid != but && !decided && !node.is_empty()).then_some(PodOnNode {
-                pod,
-                node,
-                doubtful: true,
-            })
+            let may_count = uid != but && !decided && !node.is_empty();
+            may_count.then_some(PodOnNode { pod, node, doubtful: true })
         });
         shown.chain(sent).chain(expected).collect()
     }

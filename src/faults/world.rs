@@ -373,6 +373,7 @@ impl<'a> World<'a> {
         if !effects.is_empty() {
             self.pause_now(seat);
         }
+        self.checker.note_holds(seat, &effects);
         for effect in effects {
             let wanted = Wanted { process: seat, effect: &effect, now: own };
             self.checker.wants(wanted, &self.history);

@@ -1,12 +1,18 @@
-//! S20 and S21: preemption gives up before it fights, and holds never run.
+//! S20 and S21: preemption gives up before it fights, and holds never run. Holds also show where
+//! a process has placed a pod before it writes anything about that pod.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::Checker;
+use crate::api::Object as _;
+use crate::api::hold::{HELD_NODE, HeldRoom};
 use crate::faults::history::{History, StoredObject, StoredWrite};
+use crate::faults::mirror::Mirror;
 use crate::faults::pods::is_hold;
 use crate::model::{Instant, PodKey, Str};
+use crate::scheduler::{Effect, Op};
+use crate::sim::rules::new_pod;
 
 /// How often a process may begin to preempt for one pod in `ROUNDS_WITHIN`. It gives up after three
 /// rounds. The victims of two more may leave only later, because their deletion got no answer.
@@ -35,6 +41,35 @@ impl PreemptionRecord {
 }
 
 impl Checker {
+    /// Notes the holds that a turn creates and deletes. Their calls come last in the turn, but its
+    /// other decisions have counted their members already.
+    pub fn note_holds(&mut self, process: usize, effects: &[Effect]) {
+        for effect in effects {
+            match &effect.op {
+                Op::Repair(op) => {
+                    let Some(Ok(hold)) = new_pod(op) else { continue };
+                    self.held.extend(HeldRoom::of(&hold).map(|room| ((process, hold.key()), room)));
+                }
+                Op::DeletePod { pod, .. } => _ = self.held.remove(&(process, pod.clone())),
+                _ => {}
+            }
+        }
+    }
+
+    /// The members and nodes of the holds that a process has asked for, or knows.
+    pub(super) fn held_places<'a>(
+        &'a self,
+        process: usize,
+        mirror: &'a Mirror,
+    ) -> BTreeSet<(PodKey, &'a Str)> {
+        let asked = self.held.iter().filter(|((other, _), _)| *other == process);
+        let asked = asked.map(|(_, room)| (room.member.clone(), &room.node));
+        let shown = mirror.pods.iter().filter(|(key, _)| is_hold(key)).filter_map(|(_, hold)| {
+            Some((HeldRoom::of(hold)?.member, hold.metadata.annotations.get(HELD_NODE)?))
+        });
+        asked.chain(shown).collect()
+    }
+
     /// A process has preempted a pod. It counts only if one pod alone waits for its room. `now` is
     /// on the clock of the process, which cannot tell that it has jumped.
     pub fn preempted(&mut self, process: usize, key: &PodKey, history: &History, now: Instant) {
