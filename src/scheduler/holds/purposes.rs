@@ -162,17 +162,18 @@ impl Scheduler {
     }
 
     /// Whether a pod is between two attempts to bind it to a node: a new leader has not tried it
-    /// yet, or the last binding has failed although its volume is there or has been ordered.
+    /// yet, or the last binding has failed although one of its volumes is there or is ordered.
     fn will_try_again(&self, pod: &PodInfo, node: &Str) -> bool {
         let view = self.cache.snapshot.view();
         let Some(queued) = self.queue.get(&pod.uid).filter(|queued| !queued.is_gated()) else {
             return false;
         };
-        let has_volume_there = || match new_claims(pod, &view).next() {
-            Some(_) => {
-                new_claims(pod, &view).any(|claim| claim.selected_node.as_ref() == Some(node))
-            }
-            None => has_volume(pod, &view),
+        let has_volume_there = || {
+            has_volume(pod, &view)
+                || new_claims(pod, &view).any(|claim| {
+                    claim.selected_node.as_ref() == Some(node)
+                        || !view.volumes().set_aside_for(claim).is_empty()
+                })
         };
         queued.attempts == 0 || (!self.refusals.contains_key(&pod.uid) && has_volume_there())
     }
