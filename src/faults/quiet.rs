@@ -6,14 +6,15 @@ use std::time::Duration;
 
 use super::checker::Checker;
 use super::claims::Stores;
-use super::history::History;
+use super::history::{History, StoredObject, StoredWrite, Writer};
 use super::host::ProcessHost;
-use super::pods::OURS;
+use super::pods::{OURS, is_hold};
 use super::scene::{PodOnNode, ResourceSum, Scene, holds};
 use super::tenant::{is_full, is_hopeless};
 use super::world::World;
 use crate::api;
 use crate::api::Kind;
+use crate::api::hold::HeldRoom;
 use crate::cache::PodState;
 use crate::framework::ProfileError;
 use crate::model::{Instant, PodKey};
@@ -39,7 +40,7 @@ const SHOWN_WITHIN: Duration = Duration::from_secs(5);
 /// So often a check waits for writes to be shown, at most.
 const WAITS_MAX: u32 = 12;
 /// How often a check waits for the end of an attempt at most, and how long each time.
-const LOOKS_MAX: u32 = 500;
+const LOOKS_MAX: u32 = 3_000;
 const NEXT_LOOK: Duration = Duration::from_millis(5);
 /// A process that is asked to stop has ended by then.
 const STOPPED_WITHIN: Duration = Duration::from_secs(10);
@@ -129,7 +130,6 @@ impl World<'_> {
     /// L4: nothing is listed, and no more is written than `writes`. L6: no process is busy.
     fn stay_quiet(&mut self, time: Duration, writes: u64) -> Result<(), ProfileError> {
         let turns = self.turns;
-        let written = self.writes_by_us;
         let revision = self.history.revision();
         let lists = self.lists_read();
         let changes = self.checker.repair.changes;
@@ -137,7 +137,8 @@ impl World<'_> {
         if changes != self.checker.repair.changes {
             return Ok(());
         }
-        let more = self.writes_by_us - written;
+        let written = self.history.after(revision).iter();
+        let more = written.filter(|write| self.disturbs_quiet(write)).count() as u64;
         let listed = self.lists_read() - lists;
         let turns = self.turns - turns;
         if turns > TURNS_PER_SECOND_MAX * time.as_secs() * self.seats.len() as u64 {
@@ -154,6 +155,14 @@ impl World<'_> {
             self.checker.report("L4", format!("{listed} lists in a quiet cluster"), &["asks for"]);
         }
         Ok(())
+    }
+
+    /// Whether a write counts for L4. A pod that cannot grow is tried for ever, and each attempt
+    /// may need a hold.
+    fn disturbs_quiet(&self, write: &StoredWrite) -> bool {
+        let room = write.new.as_ref().and_then(StoredObject::pod).and_then(HeldRoom::of);
+        let member = room.and_then(|room| self.pod(&room.member));
+        write.by != Writer::Other && !member.is_some_and(is_full)
     }
 
     /// A pod that is told its reason at this very moment is no difference.
@@ -173,7 +182,9 @@ impl World<'_> {
     fn let_attempts_end(&mut self) -> Result<(), ProfileError> {
         for _ in 0..LOOKS_MAX {
             let mut seats = self.seats.iter().filter_map(|seat| seat.host.as_ref());
-            let under_way = seats.any(|host| host.process.scheduler().in_flight() > 0);
+            let known = self.checker.mirrors.values().flat_map(|mirror| mirror.pods.keys());
+            let under_way = seats.any(|host| host.process.scheduler().in_flight() > 0)
+                || self.history.pods.keys().chain(known).any(is_hold);
             let waiting = self.history.pods.values().filter(|pod| pod.spec.node_name.is_empty());
             if !under_way || !waiting.into_iter().any(|pod| is_full(pod)) {
                 break;

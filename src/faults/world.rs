@@ -66,7 +66,6 @@ pub struct World<'a> {
     pub(super) uids: u64,
     /// Nodes whose state is not what it was at the start.
     pub(super) away: BTreeSet<Str>,
-    pub(super) writes_by_us: u64,
     /// How often processes have turned.
     pub(super) turns: u64,
     /// What a webhook has said to calls: it says the same to each copy of them.
@@ -148,7 +147,6 @@ impl<'a> World<'a> {
             refused_starts: 0,
             uids: 0,
             away: BTreeSet::new(),
-            writes_by_us: 0,
             turns: 0,
             verdicts: FxHashMap::default(),
             lease: LeaseObject::default(),
@@ -246,8 +244,6 @@ impl<'a> World<'a> {
     }
 
     fn written(&mut self, write: &super::history::StoredWrite, post: Option<PostId>) {
-        let by_us = matches!(write.by, Writer::Quorate(_));
-        self.writes_by_us += u64::from(by_us);
         self.hash.update(&write.revision.to_le_bytes());
         self.hash.update(write.key.name.as_bytes());
         if let Some(StoredObject::Pod(pod)) = &write.new {
