@@ -42,7 +42,7 @@ pub struct Observer {
     first_hold: Arc<OnceLock<Instant>>,
 }
 
-/// When the first hold was created or the first claim or pod got a node, and when each pod was bound.
+/// When the first hold, selected node or binding was seen, and when each pod was bound.
 #[derive(Clone, Debug)]
 pub struct Binds {
     pub first: Instant,

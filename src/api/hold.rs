@@ -23,7 +23,6 @@ pub(crate) const ANNOTATIONS: [&str; 5] =
 #[cfg(feature = "kubernetes")]
 pub(crate) const HELD_UNTIL: &str = "quorate.dev/held-until";
 /// The time of the last renewal.
-#[cfg(feature = "kubernetes")]
 pub(crate) const RENEWED: &str = "quorate.dev/renewed";
 
 /// The namespace of holds if no flag names another one.

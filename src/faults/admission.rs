@@ -6,8 +6,9 @@ use super::events::{CallFate, CallInFlight, WorldEvent};
 use super::fault::Fault;
 use super::tenant::{self, Webhook};
 use super::world::World;
+use crate::api::hold::RENEWED;
 use crate::model::{Instant, PodKey};
-use crate::scheduler::{Op, Outcome};
+use crate::scheduler::{Op, Outcome, RepairOp};
 use crate::sim::rules::{Ruling, rule};
 
 /// What a webhook answers that refuses, or that nobody serves.
@@ -59,6 +60,12 @@ impl World<'_> {
         let pod = self.pod(key);
         let is_full = pod.is_some_and(tenant::is_full);
         match rule(op, pod) {
+            // Each renewal writes another time, which the rules for all simulations do not know.
+            Ruling::Unchanged if matches!(op, Op::Repair(RepairOp::RenewHold { .. })) => {
+                let mut hold = pod.cloned().unwrap_or_default();
+                hold.metadata.annotations.insert(RENEWED.into(), self.now.0.to_string().into());
+                Ruling::Changed(Box::new(hold))
+            }
             // Without a fence nobody learns whether a pod is bound, and its room is taken for ever:
             // once faults are over there is as much room in the pod as a fence needs.
             Ruling::Changed(_)

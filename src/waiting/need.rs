@@ -83,7 +83,11 @@ fn database_has_data_from(pod: &PodInfo, view: &View<'_>) -> Option<Timestamp> {
             *pod.key.name != *replica.name
                 && group.pods().all(|other| *other.key.name != *replica.name)
         });
-        let has_lost_node = |member: &Member| view.nodes().not_ready().contains(member.node);
+        // A node that has just become ready takes pods some seconds before its last taint goes.
+        let has_lost_node = |member: &Member| {
+            let node = view.nodes().info(member.node);
+            node.is_not_ready() && (node.unready || !view.snapshot().is_new_node(&node.name))
+        };
         if absent.any(|replica| replica.claims().any(is_bound)) || group.voters().any(has_lost_node)
         {
             return Some(Timestamp::MIN);

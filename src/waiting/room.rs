@@ -12,6 +12,7 @@ use crate::model::{CORDONED, Quantity, Str, Taint, later};
 use crate::placement::{TopologyMemo, ZONE};
 use crate::plugins::demands::demands;
 use crate::plugins::drivers::Drivers;
+use crate::plugins::eligibility::has_untolerated_taint;
 use crate::plugins::usable::{expected_zones, new_claims, pool_adds_node, usable_nodes};
 use crate::plugins::{refused_above_hosts, refused_by_required_levels};
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, PodVolume, View};
@@ -213,13 +214,22 @@ pub(crate) fn closed_nodes(view: &View<'_>) -> NodeSet {
     closed
 }
 
-/// Whether a new node does not take a pod with these drivers yet, but is about to.
-pub(crate) fn is_starting(node: NodeIndex, view: &View<'_>, drivers: &Drivers<'_>) -> bool {
+/// Whether a new node does not take a pod with these drivers yet, but is about to. The taint that
+/// evicts pods from an unready node goes seconds later than the one that keeps them out.
+pub(crate) fn is_starting(
+    node: NodeIndex,
+    pod: &PodInfo,
+    drivers: &Drivers<'_>,
+    view: &View<'_>,
+) -> bool {
     let info = view.nodes().info(node);
+    let keeps_out = |taint: &Taint| {
+        taint.is_passing() && has_untolerated_taint(std::slice::from_ref(taint), &pod.spec)
+    };
     view.snapshot().is_new_node(&info.name)
         && !info.is_cordoned()
         && !info.taints.iter().any(Taint::is_leaving)
-        && closure(node, view, drivers).is_some()
+        && (info.taints.iter().any(keeps_out) || !drivers.are_ready_on(info))
 }
 
 /// The pod without the claims that have no volume yet.

@@ -44,7 +44,7 @@ def replicas() -> list[Pod]:
 
 
 def leader() -> Pod | None:
-    leases = kube.get("/apis/coordination.k8s.io/v1/namespaces/kube-system/leases")["items"]
+    leases = kube.get("/apis/coordination.k8s.io/v1/leases")["items"]
     specs = [lease["spec"] for lease in leases if lease["metadata"]["name"] == "quorate"]
     holder = specs[0].get("holderIdentity", "") if specs else ""
     return next((pod for pod in replicas() if holder.startswith(pod.name)), None)

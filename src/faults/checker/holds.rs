@@ -18,7 +18,7 @@ use crate::sim::rules::new_pod;
 /// rounds. The victims of two more may leave only later, because their deletion got no answer.
 const ROUNDS_MAX: usize = 5;
 const ROUNDS_WITHIN: Duration = Duration::from_secs(25 * 60);
-const HOLDS_MAX: usize = 256;
+const HOLDS_MAX: usize = 384;
 
 /// What the checker remembers about preemption, by process and by the uid of the pending pod.
 #[derive(Debug, Default)]

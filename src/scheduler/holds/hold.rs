@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use super::HoldState;
 use super::overlap::{Barrier, Overlap};
-use super::raising::Raise;
+use super::raising::{RAISED_SUFFIX, Raise};
 use super::successors::Readiness;
 use crate::api::hold::{HeldRoom, Purpose};
 use crate::cache::Cache;
@@ -113,6 +113,14 @@ impl Hold {
 
     pub(super) fn is_raised(&self) -> bool {
         self.raise.is_some_and(|raise| raise.is_raised)
+    }
+
+    /// The name of the pod while the hold is raised, or while it is not.
+    pub(super) fn name_of_pod(&self, is_raised: bool) -> Str {
+        match is_raised {
+            true => format!("{}{RAISED_SUFFIX}", self.pod_name).into(),
+            false => self.pod_name.clone(),
+        }
     }
 
     /// Notes that the predecessor is gone, and whether it has a successor. `claimed` is what the

@@ -93,7 +93,7 @@ impl Holds {
 
             let hands_over = second == Some(HoldState::Pending) && orders.keeps_room(pod_name);
             let is_nominated = hands_over || matches!(barrier, Barrier::Full);
-            let raised_name: Str = format!("{pod_name}{RAISED_SUFFIX}").into();
+            let raised_name = hold.name_of_pod(true);
             let first = match hold.is_raised() {
                 true => {
                     let rank = (&**priority_class, RAISED_PRIORITY);

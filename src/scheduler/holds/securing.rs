@@ -22,7 +22,7 @@ use super::limits::Slot;
 use super::line::Line;
 use crate::api::hold::{HeldRoom, Purpose};
 use crate::api::is_default_scheduler;
-use crate::model::{Instant, Str};
+use crate::model::{Instant, PodKey, Str};
 use crate::planted::{Bug, planted};
 use crate::scheduler::Scheduler;
 use crate::scheduler::cycle::Decision;
@@ -95,32 +95,32 @@ impl Scheduler {
 
     /// Lets the bindings begin whose room is secured. They check the room again first.
     pub(in crate::scheduler) fn release_bindings(&mut self, now: Instant) {
-        for (uid, wait) in std::mem::take(&mut self.holds.securing.held) {
+        for (uid, earlier) in std::mem::take(&mut self.holds.securing.held) {
             let Some(binding) = self.binder.securing(&uid) else { continue };
             let Some(hold) = self.hold_of_binding(&uid) else {
                 self.holds.securing.line.join(&binding.pod);
                 continue;
             };
+            if !hold.is_settled() {
+                self.holds.securing.held.insert(uid, None);
+                continue;
+            }
 
-            let since = match hold.state {
-                _ if !hold.is_settled() => None,
-                HoldState::Failed(_) => Some(wait.map_or(now, |wait| wait.since)),
-                _ => hold.kept_since,
-            };
-            let earlier = wait.filter(|wait| Some(wait.since) == since);
-            let wait = match since {
-                None => None,
-                Some(_) if earlier.is_some_and(|wait| now < wait.end()) => earlier,
-                Some(since) => {
-                    let rivals = self.rivals_of(&binding.pod, &binding.node);
-                    let Some(wait) = Arrivals::awaiting(&rivals, since, now) else {
-                        self.binder.begin(&uid, now);
-                        continue;
-                    };
-                    Some(wait)
+            let since = hold.kept_since.or(earlier.map(|wait| wait.since)).unwrap_or(now);
+            let first = Arrivals { since, until: since.plus(ARRIVES_WITHIN) };
+            let mut wait = earlier.filter(|wait| wait.since == since).unwrap_or(first);
+            if earlier.is_none() || wait.end() <= now {
+                let rivals = self.rivals_of(&binding.pod, &binding.node);
+                if wait.end() <= now && rivals.iter().any(|rival| wait.expects(rival, now)) {
+                    wait.until = now.plus(ARRIVES_WITHIN);
                 }
-            };
-            self.holds.securing.held.insert(uid, wait);
+                let is_over = rivals.is_empty() || (wait.end() <= now && self.has_seen(&uid, wait));
+                if is_over {
+                    self.binder.begin(&uid, now);
+                    continue;
+                }
+            }
+            self.holds.securing.held.insert(uid, Some(wait));
         }
     }
 
@@ -128,10 +128,20 @@ impl Scheduler {
     pub(in crate::scheduler) fn next_release(&self, now: Instant) -> Option<Instant> {
         let Securing { line, held } = &self.holds.securing;
         let due = held.iter().filter_map(|(uid, wait)| match wait {
-            Some(wait) => Some(wait.end()),
+            Some(wait) => Some(wait.end()).filter(|end| now < *end),
             None => self.hold_of_binding(uid).filter(|hold| hold.is_settled()).map(|_| now),
         });
         due.chain((!line.is_empty()).then(|| now.plus(LINE_PAUSE))).min()
+    }
+
+    /// Whether the watch has shown all that happened during a wait. Silence proves nothing, because
+    /// a watch can lag. Without a hold, there is no write to look for.
+    fn has_seen(&mut self, uid: &str, wait: Arrivals) -> bool {
+        let hold = self.hold_of_binding(uid);
+        let hold = hold.filter(|hold| matches!(hold.state, HoldState::Set { .. }));
+        let Some((hold, settings)) = hold.zip(self.holds.settings.as_ref()) else { return true };
+        let pod = PodKey::new(settings.namespace.clone(), hold.name_of_pod(hold.is_raised()));
+        self.keeper.is_watched_past(&pod, wait.end())
     }
 
     /// Holds the room of a binding that waits for that. The error is the limit that prevents it.
@@ -182,23 +192,13 @@ impl Scheduler {
 }
 
 impl Arrivals {
-    /// The wait for these rivals, if their scheduler has been kept out `since` then. None if all
-    /// that it had decided by then has arrived.
-    fn awaiting(rivals: &[&Rival], since: Instant, now: Instant) -> Option<Self> {
-        // kube-scheduler either binds a new pod, or marks it as unschedulable.
-        let is_unanswered = |rival: &&Rival| {
-            is_default_scheduler(&rival.pod.template.scheduler_name)
-                && rival.pod.unscheduled.is_none()
-                && rival.first_seen <= since
-                && now < rival.first_seen.plus(BACKLOG_MAX)
-        };
-        let until = match since.plus(ARRIVES_WITHIN) {
-            _ if rivals.is_empty() => return None,
-            first_end if now < first_end => first_end,
-            _ if rivals.iter().any(is_unanswered) => now.plus(ARRIVES_WITHIN),
-            _ => return None,
-        };
-        Some(Self { since, until }).filter(|wait| now < wait.end())
+    /// Whether kube-scheduler still owes its answer for a pod that is older than the hold. It
+    /// either binds a new pod, or marks it as unschedulable.
+    fn expects(&self, rival: &Rival, now: Instant) -> bool {
+        is_default_scheduler(&rival.pod.template.scheduler_name)
+            && rival.pod.unscheduled.is_none()
+            && rival.first_seen <= self.since
+            && now < rival.first_seen.plus(BACKLOG_MAX)
     }
 
     fn end(&self) -> Instant {

@@ -66,7 +66,7 @@ impl Scheduler {
         for hold in self.holds.table.values().filter(|hold| hold.room.purpose == Purpose::Start) {
             if let Some((pod, node)) =
                 hold.heir(&self.cache).zip(view.nodes().find(&hold.room.node))
-                && !is_starting(node, &view, &Drivers::of(pod, &view))
+                && !is_starting(node, pod, &Drivers::of(pod, &view), &view)
             {
                 self.queue.put_first(&pod.uid);
             }
@@ -88,6 +88,7 @@ impl Scheduler {
     pub(super) fn awaits_start(&self, hold: &Hold, pod: &PodInfo, node: NodeIndex) -> bool {
         self.queue.get(&pod.uid).is_some_and(|queued| !queued.is_gated())
             && self.cache.nominated_node(pod).is_empty()
+            && self.holds.node_of(&pod.key, Purpose::Start) == Some(&hold.room.node)
             && self.cache.snapshot.is_new_node(&hold.room.node)
             && self.leaves_room_for_daemons(pod, node, &self.cache.snapshot.view())
     }
@@ -110,7 +111,8 @@ impl Scheduler {
         let view = &self.cache.snapshot.view();
         let drivers = Drivers::of(pod, view);
         let nodes = safer.unwrap_or(view.nodes().present()).iter();
-        let mut nodes: NodeSet = nodes.filter(|node| is_starting(*node, view, &drivers)).collect();
+        let mut nodes: NodeSet =
+            nodes.filter(|node| is_starting(*node, pod, &drivers, view)).collect();
         if nodes.is_empty() || !self.cache.nominated_node(pod).is_empty() {
             return None;
         }

@@ -13,6 +13,7 @@ mod wanted;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
 pub(crate) use self::manifest::{OwnPodTemplate, PAUSE_IMAGE};
 pub(super) use self::shown::ShownPod;
@@ -33,6 +34,8 @@ use crate::snapshot::PodInfo;
 const OPEN_CALLS_MAX: usize = 32;
 /// Renewals leave the other calls to new holds, which must be set before a pod has ended.
 const OPEN_RENEWALS_MAX: usize = 8;
+/// The API server gives up a call after a minute. A pod that has not appeared by then never will.
+const CREATED_WITHIN: Duration = Duration::from_secs(60);
 /// The longest value of a label.
 const LABEL_LENGTH_MAX: usize = 63;
 
@@ -45,6 +48,9 @@ pub(super) struct Keeper {
     hold_labels: Vec<Str>,
     wanted: BTreeMap<PodKey, WantedPod>,
     shown: BTreeMap<PodKey, ShownPod>,
+    /// The holds that this process has created and no watch has shown yet, with the time of the
+    /// call. One that has ended meanwhile must not be taken for that of an earlier leader.
+    created: BTreeMap<PodKey, Instant>,
     /// The calls without an answer.
     open: BTreeMap<EffectId, (PodKey, Step)>,
 }
@@ -79,7 +85,9 @@ impl Keeper {
                     return None;
                 }
                 if let Some(kind) = self.kind_of(pod) {
-                    self.shown.insert(key, ShownPod::new(kind, pod, known));
+                    let mut shown = ShownPod::new(kind, pod, known);
+                    shown.is_adopted |= self.created.remove(&key).is_some();
+                    self.shown.insert(key, shown);
                     return Some(kind);
                 }
             }
@@ -93,7 +101,15 @@ impl Keeper {
     pub(super) fn note_watched(&mut self, key: &PodKey, pod: &api::Pod) {
         if let Some(shown) = self.shown.get_mut(key).filter(|shown| shown.uid == pod.metadata.uid) {
             shown.watched_node = pod.status.nominated_node_name.clone();
+            shown.watched_version = pod.metadata.resource_version.clone();
         }
+    }
+
+    /// Whether the watch has shown all changes of pods up to a time that has passed. It has once it
+    /// shows a later renewal of this hold, which the first call asks for.
+    pub(super) fn is_watched_past(&mut self, hold: &PodKey, time: Instant) -> bool {
+        let pods = self.wanted.get_mut(hold).zip(self.shown.get(hold));
+        pods.is_some_and(|(wanted, shown)| wanted.is_watched_past(time, shown))
     }
 
     pub(super) fn get(&self, key: &PodKey) -> Option<&ShownPod> {
@@ -141,6 +157,7 @@ impl Keeper {
         calls: &mut OpenCalls,
         now: Instant,
     ) -> Option<Instant> {
+        self.created.retain(|_, sent| now < sent.plus(CREATED_WITHIN));
         let mut times = Vec::new();
         for (key, pod) in &mut self.wanted {
             let shown = self.shown.get(key);
@@ -150,6 +167,9 @@ impl Keeper {
                 if due <= now && self.open.len() < limit {
                     let call = calls.send_unshared(pod.take(step, shown, now), now);
                     self.open.insert(call, (key.clone(), step));
+                    if step == Step::Create && pod.order.kind == OwnPodKind::Hold {
+                        self.created.insert(key.clone(), now);
+                    }
                 }
             }
             times.extend(pod.next_step(shown).map(|(_, due)| due));

@@ -20,6 +20,7 @@ pub(in crate::scheduler) struct ShownPod {
     pub nominated_node: Str,
     /// The nominated node according to the watch. An answer can show it sooner.
     pub watched_node: Str,
+    pub(super) watched_version: Str,
     pub(super) version: Str,
     pub(super) is_unschedulable: bool,
     pub(super) is_terminating: bool,
@@ -52,6 +53,7 @@ impl ShownPod {
             version: meta.resource_version.clone(),
             nominated_node: pod.status.nominated_node_name.clone(),
             watched_node: earlier.map(|pod| pod.watched_node.clone()).unwrap_or_default(),
+            watched_version: earlier.map(|pod| pod.watched_version.clone()).unwrap_or_default(),
             is_unschedulable: pod.condition("PodScheduled").is_some_and(|it| it.status == "False"),
             is_terminating: meta.deletion_timestamp.is_some(),
             is_spent: pod.is_terminal() || (kind == OwnPodKind::Placeholder && !node.is_empty()),

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::ShownPod;
 use crate::api::own_pod::OwnPodKind;
-use crate::model::{Instant, PodKey, Str};
+use crate::model::{Instant, PodKey, Str, is_older};
 use crate::scheduler::{Condition, Op, Outcome, RepairOp, Reply};
 
 /// A call whose result the watch does not show by then is sent again.
@@ -65,6 +65,8 @@ pub(super) struct WantedPod {
     /// When the first of the calls was sent that have not set the pod yet.
     unset_since: Option<Instant>,
     renewal_due: Instant,
+    /// When the last renewal was sent, and the version that it has written, once that is known.
+    renewal: Option<(Instant, Option<Str>)>,
 }
 
 impl WantedPod {
@@ -78,6 +80,7 @@ impl WantedPod {
             calls: 0,
             unset_since: None,
             renewal_due: Instant::default(),
+            renewal: None,
         }
     }
 
@@ -125,6 +128,7 @@ impl WantedPod {
     pub(super) fn take(&mut self, step: Step, shown: Option<&ShownPod>, now: Instant) -> Op {
         if step == Step::Renew {
             self.renewal_due = now.plus(RENEWED_EVERY);
+            self.renewal = Some((now, None));
         } else {
             let is_pending = self.state == OrderState::Pending;
             let pause = if is_pending { SHOWN_WITHIN } else { FAILURE_PAUSE };
@@ -144,7 +148,26 @@ impl WantedPod {
         }
     }
 
+    /// Whether the watch has shown a renewal that was sent at `time` or later. Asks for one if not.
+    pub(super) fn is_watched_past(&mut self, time: Instant, shown: &ShownPod) -> bool {
+        let Some((_, version)) = self.renewal.as_ref().filter(|(sent, _)| time <= *sent) else {
+            self.renewal_due = self.renewal_due.min(time);
+            return false;
+        };
+        version
+            .as_ref()
+            .is_some_and(|version| version.is_empty() || !is_older(&shown.watched_version, version))
+    }
+
     pub(super) fn on_reply(&mut self, step: Step, reply: &Reply, now: Instant) {
+        if let Some((_, version)) = self.renewal.as_mut().filter(|_| step == Step::Renew) {
+            match &reply.outcome {
+                Outcome::Applied(written) => *version = Some(written.clone().unwrap_or_default()),
+                // No watch will show it, so there is nothing to wait for.
+                _ if is_refusal(step, reply) => *version = Some(Str::default()),
+                _ => {}
+            }
+        }
         let is_last = self.last.is_some_and(|(last, _)| last == step);
         if let Some(pause) = pause_after(step, reply)
             && is_last

@@ -121,6 +121,25 @@ fn the_answer_to_a_nomination_does_not_replace_the_watch() {
 }
 
 #[test]
+fn the_wait_for_bindings_ends_only_when_the_watch_shows_a_later_write() {
+    let mut site = Site::with_one_node("4");
+    site.loses = |op| matches!(op, Op::Repair(RepairOp::RenewHold { .. }));
+    site.set(unschedulable(rival("batch", "3")));
+    site.set(with_disk(0));
+    site.pass(2 * SECOND);
+    let hold = site.api.pods().find(|pod| pod.metadata.namespace == HOLDS).unwrap().clone();
+    let renewed = site.api.update(hold.clone());
+    let version = site.api.pod(&hold.metadata.key()).unwrap().metadata.resource_version.clone();
+    site.answer(Reply::new(site.lost[0].id, Outcome::Applied(Some(version))));
+    site.pass(SECOND);
+    assert_eq!(site.ordered_volumes(), [""; 0]);
+
+    site.see(renewed);
+    site.pass(SECOND / 100);
+    assert_eq!(site.ordered_volumes(), ["data-0 a1"]);
+}
+
+#[test]
 fn a_binding_under_way_takes_the_room_before_any_volume_is_ordered() {
     for are_holds_refused in [false, true] {
         let mut site = Site::with_one_node("4");
@@ -278,6 +297,18 @@ fn a_member_keeps_its_room_while_its_binding_is_refused() {
     site.refuses = |_| false;
     site.pass(MINUTE);
     assert_eq!(site.shown_on("default", "db-0"), "a1");
+}
+
+#[test]
+fn a_member_with_one_of_two_volumes_keeps_its_room_while_the_driver_refuses_the_other() {
+    let mut site = Site::with_one_node("3");
+    site.set(with_disk(0).claim("data-1"));
+    site.pass_selecting(1);
+    site.set(app("batch", "2"));
+    site.add_volume(0, &["a"]);
+    site.see(Event::upsert(claim("data-1").class("disks").version("3").build()));
+    site.pass_selecting(5);
+    assert_eq!((site.shown_on("web", "batch"), &*site.node_of("db-0")), ("", "a1"));
 }
 
 /// A pod of kube-scheduler needs a volume, and three of the four CPUs of `a1`.

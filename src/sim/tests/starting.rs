@@ -1,6 +1,6 @@
 //! Members get room on starting nodes, which kube-scheduler fills as soon as they open.
 
-use super::holds::{SECOND, holds, with_disk};
+use super::holds::{SECOND, holds, is_creation, with_disk};
 use super::site::{MINUTE, Site, host, web};
 use super::waiting::{third, two_members};
 use crate::api::DEFAULT_SCHEDULER;
@@ -50,6 +50,39 @@ fn each_member_gets_a_new_node_in_whatever_order_they_open() {
         let running = site.api.pods().filter(|pod| !pod.spec.node_name.is_empty());
         assert_eq!(running.count(), 6, "the holds keep no more than the members need");
     }
+}
+
+#[test]
+fn a_node_that_has_just_opened_does_not_count_as_lost() {
+    let mut site = Site::with_one_node("0");
+    site.remove_node("a1");
+    for ordinal in 0..3 {
+        site.set(with_disk(ordinal).toleration(NOT_READY, "Exists", "", "NoExecute"));
+    }
+    ["a1", "b1", "c1"].into_iter().for_each(|name| join(&mut site, name, NOT_READY));
+    site.add_node(new_node(&site, "a1").taint(NOT_READY, "", "NoExecute"));
+    site.pass(5 * SECOND);
+    assert_eq!(site.ordered_volumes().len(), 1, "the others wait for their zones");
+}
+
+#[test]
+fn a_hold_that_ends_before_its_pod_appears_is_not_taken_for_that_of_another_leader() {
+    let mut site = Site::with_one_node("0");
+    site.set(with_disk(0));
+    site.loses = is_creation;
+    join(&mut site, "c1", NOT_READY);
+    site.loses = |_| false;
+    site.add_node(new_node(&site, "c1").taint("gpu", "", "NoSchedule").taint(
+        NOT_READY,
+        "",
+        "NoSchedule",
+    ));
+    join(&mut site, "d1", NOT_READY);
+
+    let creation = site.lost.remove(0);
+    site.carry_out(&creation);
+    site.pass(SECOND);
+    assert_eq!(holds(&site), ["db-0 d1 Start"]);
 }
 
 #[test]

@@ -4,7 +4,9 @@
 
 static void end(int signal_number) { _exit(0); }
 
-int main(void) {
+int main(int arguments, char **words) {
+  // The readiness probe of an anchor asks for the version.
+  if (arguments > 1) return 0;
   signal(SIGTERM, end);
   signal(SIGINT, end);
   signal(SIGCHLD, SIG_IGN);
