@@ -42,7 +42,7 @@ pub(crate) enum Purpose {
     Volume,
     /// The member is about to be bound to room that pending pods of another scheduler could take.
     Binding,
-    /// The member waits for this node, which is starting.
+    /// The member waits for this node, which is starting or closed for a while.
     Start,
     /// The member is created again, and a volume ties it to the node or its zone.
     Restart,

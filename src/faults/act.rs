@@ -1,7 +1,7 @@
 //! What others do in a run, and what strikes.
 
 use super::fault::Fault;
-use super::rival::RivalBinding;
+use super::rival_memory::RivalBinding;
 use crate::api;
 use crate::model::{Instant, PodKey, Str};
 use crate::sim::volumes::Order;

@@ -34,6 +34,7 @@ mod quiet;
 mod repair;
 mod replica;
 mod rival;
+mod rival_memory;
 mod run;
 mod scene;
 mod shrink;

@@ -8,19 +8,17 @@ use std::time::Duration;
 use super::act::Act;
 use super::claims;
 use super::clock::RIGHT;
-use super::dice::Dice;
 use super::events::WorldEvent;
 use super::fault::Fault;
 use super::history::{StoredObject, StoredWrite, Writer};
 use super::pods::{self, FOREIGN};
+use super::rival_memory::RivalBinding;
 use super::scene::{ResourceSum, holds};
 use super::world::World;
 use crate::api::hold::{HeldRoom, Purpose};
 use crate::api::{self, Kind, Object as _};
-use crate::model::{Instant, PodKey, Str};
+use crate::model::{PodKey, Str};
 
-/// How far its picture lags behind, in writes. In a quiet cluster, that can be minutes.
-const LAG_MAX: u64 = 30;
 /// Most bindings land within so many milliseconds, just below `EXPECTED_WITHIN`.
 const LANDING_MS: (u64, u64) = (1, 950);
 /// So many bindings in a thousand take up to so many milliseconds instead.
@@ -36,43 +34,6 @@ const GREEDY_LATE_MS: (u64, u64) = (0, 10_000);
 const HIGHER_PERMILLE: u64 = 150;
 /// A greedy pod outlasts the creation of a volume, but does not fill the cluster for good.
 const GREEDY_STAYS_MS: (u64, u64) = (20_000, 40_000);
-
-/// What the other scheduler remembers.
-pub(super) struct Rival {
-    dice: Dice,
-    /// When each revision was written.
-    written: Vec<Instant>,
-    /// The node of each pod that it has decided on, by uid. It counts them before it sees them.
-    assumed: BTreeMap<Str, Str>,
-    /// When the clock of a process last jumped.
-    pub clock_jumped: Option<Instant>,
-}
-
-/// A binding of the other scheduler on its way.
-#[derive(Clone, Debug)]
-pub struct RivalBinding {
-    pod: PodKey,
-    uid: Str,
-    node: Str,
-    /// Until when the picture behind it was current.
-    seen_at: Instant,
-}
-
-impl Rival {
-    pub(super) fn new(seed: u64) -> Self {
-        let dice = Dice::new(seed, "other scheduler");
-        Self { dice, written: Vec::new(), assumed: BTreeMap::new(), clock_jumped: None }
-    }
-
-    /// The revision that it has seen, and until when that was the newest one. One watch shows it
-    /// all pods in order, so it knows what was written before the pod that it places.
-    fn picture(&mut self, pod: &api::Pod, now: Instant) -> (u64, Instant) {
-        let lag = usize::try_from(self.dice.range(0, LAG_MAX)).unwrap_or(0);
-        let own = pod.metadata.resource_version.parse().unwrap_or(0);
-        let seen = self.written.len().saturating_sub(lag).max(own);
-        (seen as u64, self.written.get(seen).copied().unwrap_or(now))
-    }
-}
 
 impl World<'_> {
     /// If a write shows that Quorate has chosen a node for a new volume, a greedy pod may come.

@@ -19,7 +19,7 @@ use super::host::{ProcessHost, Turn};
 use super::lease::{LeaseObject, candidacy};
 use super::plan::RunPlan;
 use super::replica::ServerReplica;
-use super::rival::Rival;
+use super::rival_memory::Rival;
 use super::scene::is_ready;
 use crate::api;
 use crate::api::Kind;

@@ -17,7 +17,7 @@ use jiff::Timestamp;
 pub(crate) use self::landing::Landing;
 pub(crate) use self::need::is_needed;
 pub(crate) use self::room::{
-    Obstacle, Room, closed_nodes, is_starting, required_room, without_new_claims,
+    Obstacle, Room, closed_nodes, is_about_to_open, required_room, without_new_claims,
 };
 use self::rule::Facts;
 pub(crate) use self::rule::LONG_WAIT;

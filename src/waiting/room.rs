@@ -214,22 +214,29 @@ pub(crate) fn closed_nodes(view: &View<'_>) -> NodeSet {
     closed
 }
 
-/// Whether a new node does not take a pod with these drivers yet, but is about to. The taint that
-/// evicts pods from an unready node goes seconds later than the one that keeps them out.
-pub(crate) fn is_starting(
+/// Whether a node does not take a pod with these drivers, but is expected to: it is starting, or
+/// was cordoned or lost a short time ago. A node that has just become ready takes the pod although
+/// it still has the taint that evicts pods.
+pub(crate) fn is_about_to_open(
     node: NodeIndex,
     pod: &PodInfo,
     drivers: &Drivers<'_>,
     view: &View<'_>,
 ) -> bool {
+    let snapshot = view.snapshot();
     let info = view.nodes().info(node);
     let keeps_out = |taint: &Taint| {
         taint.is_passing() && has_untolerated_taint(std::slice::from_ref(taint), &pod.spec)
     };
-    view.snapshot().is_new_node(&info.name)
-        && !info.is_cordoned()
-        && !info.taints.iter().any(Taint::is_leaving)
-        && (info.taints.iter().any(keeps_out) || !drivers.are_ready_on(info))
+    let is_closed = info.unschedulable
+        || info.taints.iter().any(keeps_out)
+        || (snapshot.is_new_node(&info.name) && !drivers.are_ready_on(info));
+    let is_recent = || {
+        let since =
+            closure(node, view, drivers).and_then(|(_, since)| since.or(pod.creation_time()));
+        since.is_some_and(|time| snapshot.time < later(time, LONG_WAIT))
+    };
+    is_closed && !info.taints.iter().any(Taint::is_leaving) && is_recent()
 }
 
 /// The pod without the claims that have no volume yet.

@@ -1,11 +1,14 @@
-//! Holds that keep a pod of kube-scheduler pending. They stay while Quorate is down.
+//! Room that one scheduler keeps from the other: holds, which stay while Quorate is down, and what
+//! kube-scheduler has promised to a pod that waits for its volume.
 
 use std::sync::Arc;
 
 use super::{ExplainQuestion, SuggestedChange};
 use crate::api::hold::{HOLD, HeldRoom};
 use crate::api::{Object, Pod, is_default_scheduler};
-use crate::snapshot::PodInfo;
+use crate::framework::describe;
+use crate::plugins::usable::new_claims;
+use crate::snapshot::{Overlay, PodInfo};
 use crate::steps::{Command, Step};
 
 /// Stands for the plugin in reports.
@@ -44,6 +47,37 @@ pub(super) fn in_the_way(
         vec![Step::wait(text).with([Command::quorate("check")])],
         1,
     ))
+}
+
+/// The pod fits only where pods of another scheduler wait for their volumes.
+pub(super) fn promised_room(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+) -> Option<SuggestedChange> {
+    let ExplainQuestion { framework, view, .. } = *question;
+    if is_default_scheduler(&pod.template.scheduler_name) {
+        return None;
+    }
+    let open = framework.filter(pod, view).ok()?.feasible;
+    let others = view
+        .waiting(pod)
+        .filter(|other| other.template.scheduler_name != pod.template.scheduler_name);
+    let promised = others.filter_map(|other| {
+        let node = new_claims(other, view).find_map(|claim| claim.selected_node.as_ref())?;
+        Some((other.clone(), view.nodes().find(node).filter(|node| open.contains(node))?))
+    });
+    let added: Vec<_> = promised.collect();
+    let (other, node) = added.first().cloned()?;
+    let with_promised = view.with(Overlay { added, ..Overlay::default() });
+    framework.filter(pod, &with_promised).ok().filter(|left| left.feasible.is_empty())?;
+
+    let node = view.nodes().name(node);
+    let cause = format!(
+        "another scheduler has promised the room on node {node} to {}, which waits for its volume",
+        other.key
+    );
+    let wait = Step::wait("add a node, or see why that volume takes so long");
+    Some(SuggestedChange::new(NAME, cause, vec![wait.with([describe("pod", &other.key)])], 1))
 }
 
 /// Deletes the holds of a member, which must happen before kube-scheduler gets its next pod.

@@ -37,8 +37,8 @@ use crate::model::{Instant, PodKey, Str};
 use crate::snapshot::PodInfo;
 
 /// A check reads all holds, and a burst of new members brings hundreds of events a second. So each
-/// hold for a binding, beyond the first few, adds this much to a pause between two checks. A check
-/// takes about 10 µs for a hold, and the longest pause is 60 ms.
+/// hold for a binding, beyond the first few, adds this much to a pause between two checks. The
+/// longest pause is then 60 ms, so the calls of a hold still follow each other quickly.
 const PAUSE_FOR_HOLD: Duration = Duration::from_micros(500);
 const WITHOUT_PAUSE_MAX: usize = 8;
 const AT_LIMIT: &str = "the limit on holds is reached";

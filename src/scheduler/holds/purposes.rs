@@ -123,6 +123,13 @@ impl Scheduler {
                 let is_expected = snapshot.is_nominated(uid, node) || chosen == Some(index);
                 is_expected.then_some(latest).or_else(|| self.waste.end_of_probe(uid))
             }
+            // The volume is on its way, and so is a successor of the pod that was deleted.
+            Purpose::Volume if heir.is_none() => {
+                let is_wanted = snapshot.groups().is_wanted_by_set(member) == Some(true);
+                let since = hold.unclaimed_since.unwrap_or(hold.changed);
+                let end = since.plus(replaced_within(&hold.model));
+                (is_wanted && self.has_volume_on(&hold.model, node)).then_some(end)
+            }
             Purpose::Volume | Purpose::Binding | Purpose::Start => {
                 let is_needed = match chosen {
                     Some(chosen) => chosen == index,
@@ -164,18 +171,21 @@ impl Scheduler {
     /// Whether a pod is between two attempts to bind it to a node: a new leader has not tried it
     /// yet, or the last binding has failed although one of its volumes is there or is ordered.
     fn will_try_again(&self, pod: &PodInfo, node: &Str) -> bool {
+        let queued = self.queue.get(&pod.uid).filter(|queued| !queued.is_gated());
+        queued.is_some_and(|queued| {
+            queued.attempts == 0
+                || (!self.refusals.contains_key(&pod.uid) && self.has_volume_on(pod, node))
+        })
+    }
+
+    /// Whether a pod that was meant for a node has a volume, or has ordered one for that node.
+    fn has_volume_on(&self, pod: &PodInfo, node: &Str) -> bool {
         let view = self.cache.snapshot.view();
-        let Some(queued) = self.queue.get(&pod.uid).filter(|queued| !queued.is_gated()) else {
-            return false;
-        };
-        let has_volume_there = || {
-            has_volume(pod, &view)
-                || new_claims(pod, &view).any(|claim| {
-                    claim.selected_node.as_ref() == Some(node)
-                        || !view.volumes().set_aside_for(claim).is_empty()
-                })
-        };
-        queued.attempts == 0 || (!self.refusals.contains_key(&pod.uid) && has_volume_there())
+        has_volume(pod, &view)
+            || new_claims(pod, &view).any(|claim| {
+                claim.selected_node.as_ref() == Some(node)
+                    || !view.volumes().set_aside_for(claim).is_empty()
+            })
     }
 
     /// Whether the member will get no other pod that Quorate places.

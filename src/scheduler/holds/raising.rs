@@ -92,6 +92,7 @@ fn can_raise(member: &PodInfo, node: NodeIndex, view: &View<'_>, rivals: &Rivals
             && demands.iter().any(|demand| demand.of(pod) > left(demand, node, view))
     };
     priority < RAISED_PRIORITY
+        && demands.iter().all(|demand| left(demand, node, view) >= 0)
         && !rivals.fitting_on(node, &demands, view).any(|rival| is_kept_out(&rival.pod))
         && has_other_node(member, node, &demands, view)
 }

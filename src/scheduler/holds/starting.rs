@@ -1,4 +1,4 @@
-//! Holds room on a starting node for a member that waits for it.
+//! Holds room on a node that is starting, or closed for a while, for a member that waits for it.
 //!
 //! When a node opens, kube-scheduler fills it with its pending pods within milliseconds. A hold
 //! that begins then comes too late, and the member loses a node that may have been added for it.
@@ -17,7 +17,7 @@ use crate::plugins::usable::usable_nodes;
 use crate::queue::QueuedPod;
 use crate::scheduler::Scheduler;
 use crate::snapshot::{NodeIndex, NodeInfo, NodeSet, PodInfo, View};
-use crate::waiting::{is_starting, without_new_claims};
+use crate::waiting::{is_about_to_open, without_new_claims};
 
 impl Scheduler {
     /// Holds the starting node that a pending member would take. `safer` are the nodes that it
@@ -59,14 +59,14 @@ impl Scheduler {
         }
     }
 
-    /// Puts the members first whose held node has opened. A sibling that came before would take the
-    /// same zone, and both would have to compete for room again.
+    /// Puts the members first whose held node has opened, or is no longer expected to. A sibling
+    /// that came before would take the same zone, and both would have to compete for room again.
     pub(super) fn call_members_of_open_nodes(&mut self) {
         let view = self.cache.snapshot.view();
         for hold in self.holds.table.values().filter(|hold| hold.room.purpose == Purpose::Start) {
             if let Some((pod, node)) =
                 hold.heir(&self.cache).zip(view.nodes().find(&hold.room.node))
-                && !is_starting(node, pod, &Drivers::of(pod, &view), &view)
+                && !is_about_to_open(node, pod, &Drivers::of(pod, &view), &view)
             {
                 self.queue.put_first(&pod.uid);
             }
@@ -89,7 +89,6 @@ impl Scheduler {
         self.queue.get(&pod.uid).is_some_and(|queued| !queued.is_gated())
             && self.cache.nominated_node(pod).is_empty()
             && self.holds.node_of(&pod.key, Purpose::Start) == Some(&hold.room.node)
-            && self.cache.snapshot.is_new_node(&hold.room.node)
             && self.leaves_room_for_daemons(pod, node, &self.cache.snapshot.view())
     }
 
@@ -110,9 +109,13 @@ impl Scheduler {
     ) -> Option<Str> {
         let view = &self.cache.snapshot.view();
         let drivers = Drivers::of(pod, view);
+        // A member that was drained has a hold on its old node, and needs none on other old ones.
+        let has_old_node = self.holds.old_node_of(&pod.key).is_some();
         let nodes = safer.unwrap_or(view.nodes().present()).iter();
+        let nodes = nodes
+            .filter(|node| !has_old_node || view.snapshot().is_new_node(view.nodes().name(*node)));
         let mut nodes: NodeSet =
-            nodes.filter(|node| is_starting(*node, pod, &drivers, view)).collect();
+            nodes.filter(|node| is_about_to_open(*node, pod, &drivers, view)).collect();
         if nodes.is_empty() || !self.cache.nominated_node(pod).is_empty() {
             return None;
         }

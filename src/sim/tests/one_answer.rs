@@ -216,7 +216,8 @@ fn simulate(objects: Objects) -> u32 {
         - publishing
 }
 
-fn why(objects: &Objects) -> u32 {
+/// What `why` says about `db-2`.
+pub(super) fn advice_for_third(objects: &Objects) -> String {
     let (profile, framework) = profile(Placer::Database);
     let explanation = explain(&ExplainQuestion {
         framework: &framework,
@@ -228,7 +229,11 @@ fn why(objects: &Objects) -> u32 {
         objects,
         has_volumes: true,
     });
-    let text = format!("{:?}", explanation.unwrap().unblock);
+    format!("{:?}", explanation.unwrap().unblock)
+}
+
+fn why(objects: &Objects) -> u32 {
+    let text = advice_for_third(objects);
     let end = |minutes: &u32| later(objects.time(), *minutes * MINUTE);
     let stated = (1..60).find(|minutes| text.contains(&format!("waits until {}", end(minutes))));
     stated.unwrap_or(if text.contains("waits until") { u32::MAX } else { 0 })

@@ -3,6 +3,7 @@
 
 use super::holds::{SECOND, events, holds, is_creation, with_disk};
 use super::neighbours;
+use super::one_answer::advice_for_third;
 use super::site::{HOLDS, MINUTE, Site, host, member, web};
 use crate::api::{self, Change, ObjectChange};
 use crate::framework::Write;
@@ -288,6 +289,22 @@ fn a_new_leader_keeps_the_hold_of_a_volume() {
 }
 
 #[test]
+fn the_successor_of_a_member_gets_the_room_if_its_volume_is_ordered() {
+    for (has_successor, batch_node) in [(true, ""), (false, "a1")] {
+        let mut site = waiting_for_volume(|_| false);
+        site.set(app("batch", "2"));
+        let deletion = site.api.delete(&PodKey::new("default", "db-0")).unwrap();
+        site.see(deletion);
+        site.pass(5 * SECOND);
+        if has_successor {
+            site.set(with_disk(0).uid("successor"));
+        }
+        site.pass(MINUTE);
+        assert_eq!(site.shown_on("web", "batch"), batch_node);
+    }
+}
+
+#[test]
 fn a_member_keeps_its_room_while_its_binding_is_refused() {
     let mut site = waiting_for_volume(|op| matches!(op, Op::Bind { .. }));
     site.set(app("batch", "2"));
@@ -341,6 +358,15 @@ fn room_that_kube_scheduler_has_promised_counts_while_its_pod_waits_for_a_volume
     check(("a1", "a1"), Some(60), 65);
     check(("a1", ""), None, 5);
     check(("", "deleted"), None, 3);
+}
+
+#[test]
+fn why_names_the_pod_to_which_the_room_is_promised() {
+    let mut site = promised("", "a1");
+    site.set(with_disk(2));
+    site.pass(SECOND);
+    let advice = advice_for_third(&site.dump());
+    assert!(advice.contains("promised the room on node a1 to default/other"), "{advice}");
 }
 
 #[test]

@@ -53,6 +53,21 @@ fn each_member_gets_a_new_node_in_whatever_order_they_open() {
 }
 
 #[test]
+fn members_get_their_room_on_nodes_that_are_uncordoned_under_pending_pods() {
+    let mut site = Site::with_one_node("0");
+    ["a1", "b1", "c1"].into_iter().for_each(|name| site.close(name, CORDONED, 1));
+    (0..3).for_each(|ordinal| site.set(with_disk(ordinal)));
+    add_backlog(&mut site);
+    for name in ["c1", "a1", "b1"] {
+        site.add_node(host(name, "8"));
+        site.pass(2 * SECOND);
+    }
+    let orders = site.ordered_volumes();
+    let nodes: Vec<_> = orders.iter().map(|order| &order[7..]).collect();
+    assert_eq!(nodes, ["c1", "a1", "b1"]);
+}
+
+#[test]
 fn a_node_that_has_just_opened_does_not_count_as_lost() {
     let mut site = Site::with_one_node("0");
     site.remove_node("a1");
@@ -120,7 +135,8 @@ fn a_starting_node_is_held_only_while_the_member_can_use_it() {
     check("other room", |site| site.add_node(host("a1", "2")), &["db-0 a1 Volume"]);
     check("never opens", |site| site.pass(15 * MINUTE), &[]);
     check("deleted", |site| site.remove_node("b1"), &[]);
-    check("cordoned", |site| site.close("b1", CORDONED, 0), &[]);
+    check("cordoned long ago", |site| site.close("b1", CORDONED, 20), &[]);
+    check("removed", |site| join(site, "b1", "ToBeDeletedByClusterAutoscaler"), &[]);
     check(
         "a DaemonSet needs the room",
         |site| {
