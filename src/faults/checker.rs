@@ -64,7 +64,6 @@ use super::mirror::Mirror;
 use super::pods::{OURS, is_hold, is_placeholder};
 use super::scene::{PodOnNode, ResourceSum, Scene, holds};
 use crate::api;
-use crate::api::hold::HeldRoom;
 use crate::lease;
 use crate::model::{Instant, PodKey, Str};
 use crate::scheduler::{AuditResults, Effect, EffectId, Op, Outcome, RepairOp, Reply};
@@ -102,8 +101,8 @@ pub struct Checker {
     latest: BTreeMap<(usize, Str), PostId>,
     /// Where a process has last said that a pod is going to be: its claims are being made ready.
     expected: FxHashMap<(usize, Str), Str>,
-    /// The holds that a process has asked for and has not deleted, by their names.
-    held: BTreeMap<(usize, PodKey), HeldRoom>,
+    /// The nodes that a process had chosen for pending pods, before and after its last turn.
+    chosen: BTreeMap<usize, [Vec<(PodKey, Str)>; 2]>,
     /// The bindings that have been decided and have not left yet.
     wanted: BTreeMap<(usize, EffectId), PostId>,
     /// The bindings that have left, and whose process has no answer that reports the outcome.
@@ -165,7 +164,7 @@ impl Checker {
         self.mirrors.insert(process, Mirror::default());
         self.latest.retain(|(other, _), _| *other != process);
         self.expected.retain(|(other, _), _| *other != process);
-        self.held.retain(|(other, _), _| *other != process);
+        self.chosen.remove(&process);
         // What the one before it wanted has left or never will.
         let all: Vec<_> =
             self.wanted.keys().filter(|(other, _)| *other == process).copied().collect();

@@ -362,6 +362,7 @@ impl<'a> World<'a> {
         let wake = host.clock.when(wake);
         let who = Who { seat, incarnation: host.incarnation };
         self.checker.audited(seat, host.process.scheduler().audits());
+        self.checker.note_choices(seat, host.process.scheduler().cache());
         if let Some(mirror) = self.checker.mirrors.get_mut(&seat) {
             mirror.read_answers();
             delivered.into_iter().for_each(|kind| mirror.told(kind));
@@ -369,7 +370,6 @@ impl<'a> World<'a> {
         if !effects.is_empty() {
             self.pause_now(seat);
         }
-        self.checker.note_holds(seat, &effects);
         for effect in effects {
             let wanted = Wanted { process: seat, effect: &effect, now: own };
             self.checker.wants(wanted, &self.history);

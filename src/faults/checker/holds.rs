@@ -5,14 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::Checker;
-use crate::api::Object as _;
 use crate::api::hold::{HELD_NODE, HeldRoom};
+use crate::cache::{Cache, PodState};
 use crate::faults::history::{History, StoredObject, StoredWrite};
 use crate::faults::mirror::Mirror;
 use crate::faults::pods::is_hold;
 use crate::model::{Instant, PodKey, Str};
-use crate::scheduler::{Effect, Op};
-use crate::sim::rules::new_pod;
 
 /// How often a process may begin to preempt for one pod in `ROUNDS_WITHIN`. It gives up after three
 /// rounds. The victims of two more may leave only later, because their deletion got no answer.
@@ -41,33 +39,30 @@ impl PreemptionRecord {
 }
 
 impl Checker {
-    /// Notes the holds that a turn creates and deletes. Their calls come last in the turn, but its
-    /// other decisions have counted their members already.
-    pub fn note_holds(&mut self, process: usize, effects: &[Effect]) {
-        for effect in effects {
-            match &effect.op {
-                Op::Repair(op) => {
-                    let Some(Ok(hold)) = new_pod(op) else { continue };
-                    self.held.extend(HeldRoom::of(&hold).map(|room| ((process, hold.key()), room)));
-                }
-                Op::DeletePod { pod, .. } => _ = self.held.remove(&(process, pod.clone())),
-                _ => {}
-            }
-        }
+    /// Notes the nodes that a process has chosen for its pending pods by the end of a turn. A pod
+    /// that waits for its hold counts for its siblings, although nothing is written about it yet.
+    pub fn note_choices(&mut self, process: usize, cache: &Cache) {
+        let Some(mirror) = self.mirrors.get(&process) else { return };
+        let chosen =
+            mirror.pods.iter().filter_map(|(key, pod)| match cache.state(&pod.metadata.uid) {
+                Some(PodState::Assumed { node }) => Some((key.clone(), node.clone())),
+                _ => None,
+            });
+        let [before, after] = self.chosen.entry(process).or_default();
+        *before = std::mem::replace(after, chosen.collect());
     }
 
-    /// The members and nodes of the holds that a process has asked for, or knows.
+    /// The nodes that a process had chosen for pods during its last turn, or has held for them.
     pub(super) fn held_places<'a>(
         &'a self,
         process: usize,
         mirror: &'a Mirror,
     ) -> BTreeSet<(PodKey, &'a Str)> {
-        let asked = self.held.iter().filter(|((other, _), _)| *other == process);
-        let asked = asked.map(|(_, room)| (room.member.clone(), &room.node));
+        let chosen = self.chosen.get(&process).into_iter().flatten().flatten();
         let shown = mirror.pods.iter().filter(|(key, _)| is_hold(key)).filter_map(|(_, hold)| {
             Some((HeldRoom::of(hold)?.member, hold.metadata.annotations.get(HELD_NODE)?))
         });
-        asked.chain(shown).collect()
+        chosen.map(|(key, node)| (key.clone(), node)).chain(shown).collect()
     }
 
     /// A process has preempted a pod. It counts only if one pod alone waits for its room. `now` is

@@ -86,6 +86,10 @@ impl OpenBinding {
             Progress::Wait(pause) => now.plus(pause),
             Progress::Do(_) if now < calls.paused_until => calls.paused_until,
             Progress::Do(writes) => {
+                // A write that is sent again comes seconds after the last check of the room.
+                if !is_first && let Some(requeue) = self.recheck_place(cache) {
+                    return Some(requeue);
+                }
                 writes.iter().for_each(|write| self.note_version(write));
                 let ops = writes.into_iter().map(|write| Op::Write { write });
                 self.writes.extend(ops.map(|op| calls.send(&pod, op, CALL_DEADLINE, now)));

@@ -96,7 +96,7 @@ impl OpenBinding {
 
     /// Checks pod and node on the latest state, as if the pod were not on its node. If the binding
     /// must not be posted any more, returns when the pod is tried again.
-    fn recheck_place(&self, cache: &Cache) -> Option<Requeue> {
+    pub(super) fn recheck_place(&self, cache: &Cache) -> Option<Requeue> {
         let Some(pod) = cache.pod(&self.pod.uid).filter(|pod| !pod.terminating) else {
             return Some(Requeue::No);
         };

@@ -13,6 +13,7 @@ use crate::framework::{Framework, Keep};
 use crate::model::{Instant, Str, Toleration};
 use crate::plugins::demands::demands;
 use crate::plugins::drivers::Drivers;
+use crate::plugins::has_volume;
 use crate::plugins::usable::usable_nodes;
 use crate::queue::QueuedPod;
 use crate::scheduler::Scheduler;
@@ -96,6 +97,7 @@ impl Scheduler {
         self.holds.settings.is_some()
             && (pod.has_claims() || !self.cache.snapshot.groups().of_known(&pod.uid).is_empty())
             && pod.pod_group().is_none()
+            && !self.is_lost_to_quorate(pod)
             && self.holds.is_half_free(&pod.key.namespace)
     }
 
@@ -109,8 +111,8 @@ impl Scheduler {
     ) -> Option<Str> {
         let view = &self.cache.snapshot.view();
         let drivers = Drivers::of(pod, view);
-        // A member that was drained has a hold on its old node, and needs none on other old ones.
-        let has_old_node = self.holds.old_node_of(&pod.key).is_some();
+        // Among the old nodes, the hold for a restart keeps the place of a member with a volume.
+        let has_old_node = has_volume(pod, view);
         let nodes = safer.unwrap_or(view.nodes().present()).iter();
         let nodes = nodes
             .filter(|node| !has_old_node || view.snapshot().is_new_node(view.nodes().name(*node)));

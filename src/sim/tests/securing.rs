@@ -160,6 +160,17 @@ fn a_binding_under_way_takes_the_room_before_any_volume_is_ordered() {
 }
 
 #[test]
+fn a_write_to_a_claim_is_not_sent_again_if_the_room_is_gone() {
+    let mut site = Site::with_one_node("4");
+    site.set(with_disk(0));
+    site.pass(SECOND);
+    site.set(rival("urgent", "3").on("a1"));
+    site.answer(Reply::new(site.lost[0].id, Outcome::NotSent));
+    site.pass(10 * SECOND);
+    assert_eq!(site.ordered_volumes().len(), 1);
+}
+
+#[test]
 fn the_wait_lasts_while_kube_scheduler_works_off_what_it_had_decided() {
     let check = |case: &str, mark: fn(PodBuilder) -> PodBuilder, arrivals: u32, seconds: u32| {
         let mut site = Site::with_one_node("4");
