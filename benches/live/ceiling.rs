@@ -1,6 +1,7 @@
 //! The ceiling: a client without any scheduling, which sends the same writes as a scheduler. It
 //! shows the maximum speed of the API server.
 
+use std::collections::HashMap;
 use std::future::{pending, ready};
 use std::path::{Path, PathBuf};
 
@@ -18,6 +19,8 @@ use crate::provisioner::{SELECTED_NODE, changed_claims, is_bound};
 pub const HOLD_NAMESPACE: &str = "quorate-holds";
 /// The same number of connections as in the daemon.
 const WORKERS: usize = 2;
+/// As many as Quorate has for one namespace. Each is passed on when its member is bound.
+const HOLDS: u32 = 64;
 
 #[derive(Debug, clap::Args)]
 pub struct Arguments {
@@ -61,40 +64,53 @@ pub async fn connect(kubeconfig: &Path) -> Client {
 async fn write(client: &Client, arguments: &Arguments) {
     let Arguments { shape, nodes, pods, connections, full, .. } = *arguments;
     let load = Load { shape, nodes, pods, single_pods: 0, is_full: full };
-    let places = stream::iter((0..pods).map(|n| (shape.pod_name(n), node_name(load.home(n)))));
-    let bind = async |(pod, node): (String, String)| {
+    let bind = async |number: u32| {
+        let (pod, node) = place(&load, number);
         let path = format!("/api/v1/namespaces/{NAMESPACE}/pods/{pod}/binding");
         send(client, Method::POST, &path, &binding(&pod, &node)).await;
-        if shape == Shape::Member {
-            let path = format!("/api/v1/namespaces/{HOLD_NAMESPACE}/pods/hold-{pod}");
+        if shape == Shape::Member && number + HOLDS < pods {
+            order_volume(client, &load, number + HOLDS).await;
+        } else if shape == Shape::Member {
+            let path = format!("/api/v1/namespaces/{HOLD_NAMESPACE}/pods/{}", hold_name(number));
             send(client, Method::DELETE, &path, &json!({})).await;
         }
         let path = format!("/apis/events.k8s.io/v1/namespaces/{NAMESPACE}/events");
         send(client, Method::POST, &path, &event(&pod, &node)).await;
     };
     if shape != Shape::Member {
-        return places.for_each_concurrent(connections, bind).await;
+        return stream::iter(0..pods).for_each_concurrent(connections, bind).await;
     }
 
     let claims = changed_claims(client).await.filter(|claim| ready(is_bound(claim)));
-    let ready_pods = claims.map(|claim| {
-        let pod = claim.name_any().replacen(&claim_name(""), "", 1);
-        (pod, claim.annotations()[SELECTED_NODE].clone())
-    });
+    let numbers: HashMap<String, u32> =
+        (0..pods).map(|number| (claim_name(&shape.pod_name(number)), number)).collect();
+    let first = stream::iter(0..pods.min(HOLDS));
     futures::future::join(
-        places.for_each_concurrent(connections, |(pod, node)| order_volume(client, pod, node)),
-        ready_pods.for_each_concurrent(connections, bind),
+        first.for_each_concurrent(connections, |number| order_volume(client, &load, number)),
+        claims.map(|claim| numbers[&claim.name_any()]).for_each_concurrent(connections, bind),
     )
     .await;
 }
 
-/// Unlike Quorate, it does not wait between the hold and the claim.
-async fn order_volume(client: &Client, pod: String, node: String) {
-    let holds = format!("/api/v1/namespaces/{HOLD_NAMESPACE}/pods");
-    send(client, Method::POST, &holds, &hold(&pod, &node)).await;
+/// The name of a pod, and its node.
+fn place(load: &Load, number: u32) -> (String, String) {
+    (load.shape.pod_name(number), node_name(load.home(number)))
+}
 
+/// Unlike Quorate, it does not wait between the hold and the claim.
+async fn order_volume(client: &Client, load: &Load, number: u32) {
+    let (pod, node) = place(load, number);
+    let holds = format!("/api/v1/namespaces/{HOLD_NAMESPACE}/pods");
+    let hold = hold(number, &pod, &node);
     let nominated = json!({"status": {"nominatedNodeName": node}});
-    send(client, Method::PATCH, &format!("{holds}/hold-{pod}/status"), &nominated).await;
+    let mut change = nominated.clone();
+    if number < HOLDS {
+        send(client, Method::POST, &holds, &hold).await;
+    } else {
+        change["metadata"] = json!({"annotations": hold["metadata"]["annotations"]});
+    }
+    send(client, Method::PATCH, &format!("{holds}/{}/status", hold_name(number)), &change).await;
+
     let path = format!("/api/v1/namespaces/{NAMESPACE}/pods/{pod}/status");
     send(client, Method::PATCH, &path, &nominated).await;
 
@@ -112,13 +128,17 @@ async fn send(client: &Client, method: Method, path: &str, body: &Value) {
     client.request_text(request).await.unwrap_or_else(|e| panic!("{path}: {e}"));
 }
 
-/// A hold like those of Quorate, for this member.
-pub fn hold(pod: &str, node: &str) -> Value {
+fn hold_name(number: u32) -> String {
+    format!("hold-{}", number % HOLDS)
+}
+
+/// A hold like those of Quorate, for the member with this number.
+pub fn hold(number: u32, pod: &str, node: &str) -> Value {
     let amounts = json!({"cpu": CPU, "memory": MEMORY, "ephemeral-storage": "0"});
     json!({
         "apiVersion": "v1", "kind": "Pod",
         "metadata": {
-            "name": format!("hold-{pod}"), "namespace": HOLD_NAMESPACE,
+            "name": hold_name(number), "namespace": HOLD_NAMESPACE,
             "labels": {"quorate.dev/hold": "ceiling"},
             "annotations": {
                 "quorate.dev/held-for": format!("{NAMESPACE}/{pod}"),

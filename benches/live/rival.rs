@@ -70,11 +70,11 @@ impl Rival {
         let cluster = plane.cluster_as(QUORATE);
         let path = format!("/api/v1/namespaces/{HOLD_NAMESPACE}/pods?dryRun=All");
         wait_for("a hold to be admitted", ADMITTED_WITHIN, || {
-            cluster.post(&path, &hold("trial", "none")).ok()
+            cluster.post(&path, &hold(0, "trial", "none")).ok()
         });
     }
 
-    /// Panics if Quorate has gone without a hold, which would have saved it three writes.
+    /// Panics if Quorate has gone without a hold, which would have saved it writes.
     pub fn check_holds(self, settings: &Settings) {
         if matches!(self, Self::Quorate | Self::OtherQuorate) {
             let (_, metrics) = get(settings.http_port, "/metrics").expect("the metrics of Quorate");

@@ -145,14 +145,15 @@ impl World<'_> {
     }
 }
 
-/// The member and the node, if Quorate creates a hold for a volume or nominates a pod with claims.
+/// The member and the node, if a hold for a volume begins, or Quorate nominates a pod with claims.
 fn choice_in(write: &StoredWrite) -> Option<(PodKey, Str)> {
     let new = write.new.as_ref().filter(|_| write.by != Writer::Other)?.pod()?;
-    let Some(old) = write.old.as_ref().and_then(StoredObject::pod) else {
-        let room = HeldRoom::of(new).filter(|room| room.purpose == Purpose::Volume)?;
-        return Some((room.member, room.node));
-    };
+    let old = write.old.as_ref().and_then(StoredObject::pod);
+    if let Some(room) = HeldRoom::of(new) {
+        let begins = old.and_then(HeldRoom::of).as_ref() != Some(&room);
+        return (begins && room.purpose == Purpose::Volume).then_some((room.member, room.node));
+    }
     let node = &new.status.nominated_node_name;
-    let is_chosen = !node.is_empty() && *node != old.status.nominated_node_name;
+    let is_chosen = !node.is_empty() && *node != old?.status.nominated_node_name;
     (is_chosen && claims::names(new).next().is_some()).then(|| (write.key.clone(), node.clone()))
 }

@@ -125,6 +125,14 @@ pub enum RepairOp {
         pod: PodKey,
         uid: Str,
     },
+    /// PATCH pods/NAME/status: nominate a hold for another member, and name both in its
+    /// annotations.
+    PassHold {
+        pod: PodKey,
+        uid: Str,
+        member: PodKey,
+        node: Str,
+    },
 }
 
 impl RepairOp {

@@ -4,6 +4,7 @@
 //! precondition fails, or if the pod is being deleted, has a node, or is gated.
 
 use crate::api;
+use crate::api::hold::{HELD_FOR, HELD_NODE};
 use crate::api::wait::WAIT;
 use crate::model::{Instant, PodKey, Str};
 use crate::scheduler::{ANNOTATION, Condition, EVICTION_FENCE, Op, Reasons, RepairOp};
@@ -36,7 +37,8 @@ pub fn key_of(op: &Op) -> Option<&PodKey> {
         Op::Repair(
             RepairOp::Evict { pod, .. }
             | RepairOp::FenceEviction { pod, .. }
-            | RepairOp::RenewHold { pod, .. },
+            | RepairOp::RenewHold { pod, .. }
+            | RepairOp::PassHold { pod, .. },
         ) => Some(pod),
         Op::Write { .. } | Op::Repair(_) => None,
     }
@@ -122,6 +124,11 @@ fn repair(pod: &api::Pod, op: &RepairOp) -> Ruling {
         }),
         // Nothing in a simulation reads the annotation.
         RepairOp::RenewHold { uid, .. } => update(pod, uid, &"".into(), |_| {}),
+        RepairOp::PassHold { uid, member, node, .. } => update(pod, uid, &"".into(), |pod| {
+            pod.metadata.annotations.insert(HELD_FOR.into(), member.to_string().into());
+            pod.metadata.annotations.insert(HELD_NODE.into(), node.clone());
+            pod.status.nominated_node_name = node.clone();
+        }),
         _ => Ruling::Refused(404),
     }
 }

@@ -7,6 +7,7 @@ mod leaving;
 mod making_room;
 mod neighbours;
 mod one_answer;
+mod passing;
 mod placeholders;
 mod proofs;
 mod repair;

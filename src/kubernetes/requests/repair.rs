@@ -6,7 +6,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use serde_json::{Value, json};
 
 use super::{JSON, MERGE_PATCH, STRATEGIC_MERGE_PATCH, Written, pod_path, read, segments, write};
-use crate::api::hold::{HELD_UNTIL, LIFETIME_MAX, RENEWED};
+use crate::api::hold::{HELD_FOR, HELD_NODE, HELD_UNTIL, LIFETIME_MAX, RENEWED};
 use crate::model::PodKey;
 use crate::scheduler::{EVICTION_FENCE, RepairOp};
 use crate::steps::url_segment;
@@ -58,13 +58,20 @@ pub(in crate::kubernetes) fn repair(op: &RepairOp, now: Timestamp) -> (&'static 
             let path = pod_path(pod) + "/status";
             ("renew_hold", write(Method::PATCH, &path, STRATEGIC_MERGE_PATCH, &patch))
         }
+        RepairOp::PassHold { pod, uid, member, node } => {
+            let annotations =
+                json!({HELD_FOR: member.to_string(), HELD_NODE: node, HELD_UNTIL: held_until(now)});
+            let patch = json!({
+                "metadata": {"uid": uid, "annotations": annotations},
+                "status": {"nominatedNodeName": node},
+            });
+            ("nominate", write(Method::PATCH, &(pod_path(pod) + "/status"), MERGE_PATCH, &patch))
+        }
         RepairOp::CreateHold { pod, manifest, .. } => {
-            // The core has no calendar.
             let mut manifest = manifest.clone();
-            let until = Time(now.saturating_add(LIFETIME_MAX).unwrap_or(now));
             if let Some(Value::Object(annotations)) = manifest.pointer_mut("/metadata/annotations")
             {
-                annotations.insert(HELD_UNTIL.to_owned(), json!(until));
+                annotations.insert(HELD_UNTIL.to_owned(), json!(held_until(now)));
             }
             ("create_hold", create_pod(pod, &manifest))
         }
@@ -75,6 +82,11 @@ pub(in crate::kubernetes) fn repair(op: &RepairOp, now: Timestamp) -> (&'static 
 pub(in crate::kubernetes) fn node_lease(node: &str) -> Written {
     let leases = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
     read(&format!("{leases}/{}", url_segment(node)))
+}
+
+/// The latest end of a hold that begins now. The core has no calendar.
+fn held_until(now: Timestamp) -> Time {
+    Time(now.saturating_add(LIFETIME_MAX).unwrap_or(now))
 }
 
 fn create_pod(pod: &PodKey, manifest: &Value) -> Written {

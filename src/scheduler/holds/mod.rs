@@ -10,6 +10,7 @@ mod limits;
 mod line;
 mod orders;
 mod overlap;
+mod passing;
 mod purposes;
 mod raising;
 mod securing;
@@ -71,6 +72,8 @@ pub(super) struct Holds {
     /// Whether the keeper and the metric know of any hold.
     has_orders: bool,
     securing: Securing,
+    /// The holds that have ended in the last check, and whose pods other members can get.
+    served: Vec<Hold>,
     /// When the next check may run.
     next_check: Instant,
     /// No hold is raised before, because the API server has refused one.
@@ -154,7 +157,8 @@ impl Scheduler {
         if is_off || old.is_some_and(|old| old.room == room && covers(&old.model, model)) {
             return;
         }
-        if old.is_none() {
+        let is_new = old.is_none();
+        if is_new {
             match self.holds.slot_for(model, room.purpose, now) {
                 Slot::Free => {}
                 Slot::InPlaceOf(other) => self.displace_hold(&other, now),
@@ -164,8 +168,11 @@ impl Scheduler {
             }
         }
 
-        let identity = format!("{} {} {}", model.uid, room.node, now.0);
-        let name = format!("hold-{:016x}", xxh3_64(identity.as_bytes())).into();
+        let served = is_new.then(|| self.take_served_pod(&room, model)).flatten();
+        let name = served.unwrap_or_else(|| {
+            let identity = format!("{} {} {}", model.uid, room.node, now.0);
+            format!("hold-{:016x}", xxh3_64(identity.as_bytes())).into()
+        });
         let mut hold = Hold::new(room, model.clone(), name, now);
         if let Some(mut old) = self.holds.table.remove(&key) {
             old.uncount(&mut self.cache.snapshot);
@@ -201,9 +208,9 @@ impl Scheduler {
         self.holds.next_end = ends.iter().flatten().min().copied();
 
         let ended = self.holds.table.keys().zip(ends).filter(|(_, end)| end.is_none());
-        for key in ended.map(|(key, _)| key.clone()).collect::<Vec<_>>() {
-            self.end_hold(&key, now);
-        }
+        let ended: Vec<HoldKey> = ended.map(|(key, _)| key.clone()).collect();
+        self.holds.served = ended.iter().filter_map(|key| self.end_hold(key, now)).collect();
+        self.holds.served.retain(|hold| hold.has_served(&self.cache));
 
         let for_bindings =
             self.holds.table.values().filter(|hold| hold.room.purpose.is_for_binding());
@@ -263,11 +270,12 @@ impl Scheduler {
         report_failure(OwnPodKind::Hold, Some(pod), AT_LIMIT, &mut self.binder.calls, now);
     }
 
-    fn end_hold(&mut self, key: &HoldKey, now: Instant) {
-        let hold = self.holds.table.remove(key);
-        if let Some(pod) = hold.and_then(|mut hold| hold.uncount(&mut self.cache.snapshot)) {
+    fn end_hold(&mut self, key: &HoldKey, now: Instant) -> Option<Hold> {
+        let mut hold = self.holds.table.remove(key)?;
+        if let Some(pod) = hold.uncount(&mut self.cache.snapshot) {
             self.wake_after_removal(&pod, now);
         }
+        Some(hold)
     }
 }
 

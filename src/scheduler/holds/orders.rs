@@ -103,7 +103,8 @@ impl Holds {
             };
 
             // While a hold is raised or lowered, its earlier pod still keeps the room.
-            let is_kept = [pod_name, &raised_name].iter().any(|name| orders.is_watched(name));
+            let is_kept =
+                [pod_name, &raised_name].iter().any(|name| orders.is_watched(name, &room.node));
             hold.kept_since = is_kept.then(|| hold.kept_since.unwrap_or(now));
             hold.state = second.unwrap_or(first);
         }
@@ -136,11 +137,12 @@ impl Orders<'_> {
         pod.is_some_and(|pod| !pod.nominated_node.is_empty())
     }
 
-    /// Whether the watch has shown the pod with its node.
-    fn is_watched(&self, name: &str) -> bool {
+    /// Whether the pod has this node, and the watch has shown that.
+    fn is_watched(&self, name: &str, node: &Str) -> bool {
         let pod = self.keeper.get(&PodKey::new(self.namespace.clone(), name));
-        let pod = pod.filter(|pod| !pod.is_deleted && pod.watched_node == pod.nominated_node);
-        pod.is_some_and(|pod| !pod.watched_node.is_empty())
+        pod.is_some_and(|pod| {
+            !pod.is_deleted && pod.nominated_node == *node && pod.watched_node == *node
+        })
     }
 
     /// Orders a pod with the requests of `sized_like`, and with this PriorityClass and its value.

@@ -112,6 +112,13 @@ impl Keeper {
         pods.is_some_and(|(wanted, shown)| wanted.is_watched_past(time, shown))
     }
 
+    /// Whether a pod exists, and no earlier call can still change or remove it.
+    pub(super) fn is_at_rest(&self, key: &PodKey) -> bool {
+        let pod = self.shown.get(key);
+        pod.is_some_and(|pod| !(pod.is_in_doubt || pod.is_deleted || pod.is_terminating))
+            && self.open.values().all(|(called, _)| called != key)
+    }
+
     pub(super) fn get(&self, key: &PodKey) -> Option<&ShownPod> {
         self.shown.get(key)
     }
@@ -125,6 +132,7 @@ impl Keeper {
         let new = self.shown.values_mut().filter(|pod| pod.kind == kind && !pod.is_adopted);
         let new = new.filter_map(|pod| {
             pod.is_adopted = true;
+            pod.is_in_doubt = true;
             (!pod.is_terminating).then(|| pod.clone())
         });
         new.collect()
@@ -194,6 +202,7 @@ impl Keeper {
             pod.on_reply(step, reply, now);
         }
         let Some(pod) = self.shown.get_mut(&key) else { return true };
+        pod.is_in_doubt |= reply.outcome == Outcome::Unknown;
 
         if matches!(step, Step::Renew | Step::Remove) && is_refusal(step, reply) {
             metrics::own_pod_failed(pod.kind);

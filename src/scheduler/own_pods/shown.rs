@@ -28,6 +28,8 @@ pub(in crate::scheduler) struct ShownPod {
     pub(super) is_spent: bool,
     /// Its deletion has been sent and may arrive at any time, so no order can count on it again.
     pub is_deleted: bool,
+    /// Whether a call may still change it: one without an answer, or one of an earlier leader.
+    pub(super) is_in_doubt: bool,
     /// Whether this process has looked at the pod as the leader.
     pub(super) is_adopted: bool,
     /// When the next call to remove it may be sent.
@@ -59,6 +61,7 @@ impl ShownPod {
             is_spent: pod.is_terminal() || (kind == OwnPodKind::Placeholder && !node.is_empty()),
             node,
             is_deleted: earlier.is_some_and(|pod| pod.is_deleted),
+            is_in_doubt: earlier.is_some_and(|pod| pod.is_in_doubt),
             is_adopted: earlier.is_some_and(|pod| pod.is_adopted),
             removal_due: earlier.map(|pod| pod.removal_due).unwrap_or_default(),
         }

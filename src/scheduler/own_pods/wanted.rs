@@ -141,7 +141,13 @@ impl WantedPod {
         let uid = shown.map(|pod| pod.uid.clone()).unwrap_or_default();
         match step {
             Step::Create => Op::Repair(self.creation.clone()),
-            Step::Nominate => Op::Nominate { pod, uid, node: self.order.nominated_node.clone() },
+            Step::Nominate => {
+                let node = self.order.nominated_node.clone();
+                match self.new_member(shown) {
+                    Some(member) => Op::Repair(RepairOp::PassHold { pod, uid, member, node }),
+                    None => Op::Nominate { pod, uid, node },
+                }
+            }
             Step::MarkUnschedulable => Op::PatchCondition { pod, uid, condition: unschedulable() },
             Step::Renew => Op::Repair(RepairOp::RenewHold { pod, uid }),
             Step::Remove => Op::DeletePod { pod, uid },
@@ -178,6 +184,13 @@ impl WantedPod {
                 self.state = OrderState::Failed(reply.cause().into());
             }
         }
+    }
+
+    /// The member that a hold is to be nominated for, if its annotations still name other room.
+    fn new_member(&self, shown: Option<&ShownPod>) -> Option<PodKey> {
+        let (room, node) = (shown?.room.as_ref()?, &self.order.nominated_node);
+        let is_new = |member: &PodKey| room.member != *member || room.node != *node;
+        self.order.member.clone().filter(|member| !node.is_empty() && is_new(member))
     }
 
     fn missing_step(&self, shown: Option<&ShownPod>) -> Option<Step> {

@@ -1,0 +1,45 @@
+//! Passes the pod of a hold on to the next member.
+//!
+//! A hold costs the API server three calls: it is created, nominated and deleted. While many new
+//! members wait in line, one hold ends for each that begins, and those calls take a third of the
+//! time. So a member gets the pod of a hold that has just served another one, with one call.
+
+use super::hold::Hold;
+use crate::api::hold::{HeldRoom, Purpose};
+use crate::cache::{Cache, PodState};
+use crate::model::{PodKey, Str};
+use crate::scheduler::Scheduler;
+use crate::snapshot::PodInfo;
+
+impl Hold {
+    /// Whether the pod was made for the volume of this member, and the member is bound. An unused
+    /// hold is deleted, because older kube-schedulers need that event to try its room again.
+    pub(super) fn has_served(&self, cache: &Cache) -> bool {
+        let is_bound = |uid: &str| cache.state(uid) == Some(&PodState::Bound);
+        self.room.purpose == Purpose::Volume
+            && self.since == self.changed
+            && self.kept_since.is_some()
+            && self.heir(cache).is_some_and(|member| is_bound(&member.uid))
+    }
+}
+
+impl Scheduler {
+    /// The name of a pod that has served another member in this turn, and suits a new hold.
+    pub(super) fn take_served_pod(&mut self, room: &HeldRoom, member: &PodInfo) -> Option<Str> {
+        let namespace = &self.holds.settings.as_ref()?.namespace;
+        let suits = |hold: &Hold| {
+            let (old, new) = (&hold.model.template, &member.template);
+            let pod = PodKey::new(namespace.clone(), hold.name_of_pod(hold.is_raised()));
+            let other = PodKey::new(namespace.clone(), hold.name_of_pod(!hold.is_raised()));
+            // Only a new node in the watch proves that kube-scheduler can know of the change.
+            hold.room.node != room.node
+                && room.purpose == Purpose::Volume
+                && old.usage.requested == new.usage.requested
+                && (&old.priority_class, old.priority) == (&new.priority_class, new.priority)
+                && self.keeper.is_at_rest(&pod)
+                && self.keeper.get(&other).is_none()
+        };
+        let index = self.holds.served.iter().position(suits)?;
+        Some(self.holds.served.swap_remove(index).pod_name)
+    }
+}
