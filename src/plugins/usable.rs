@@ -135,6 +135,11 @@ pub(crate) fn new_claims<'a>(
     view.snapshot().volumes.claims_of(pod).flatten().filter(|claim| claim.volume.is_empty())
 }
 
+/// The node that a scheduler has selected for a new claim of a pod.
+pub(crate) fn selected_node<'a>(pod: &'a PodInfo, view: &'a View<'a>) -> Option<&'a Str> {
+    new_claims(pod, view).find_map(|claim| claim.selected_node.as_ref())
+}
+
 fn classes_of_new_volumes<'a>(pod: &'a PodInfo, view: &'a View<'a>) -> Vec<&'a ClassInfo> {
     let volumes = &view.snapshot().volumes;
     new_claims(pod, view)

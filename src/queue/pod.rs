@@ -55,6 +55,12 @@ impl QueuedPod {
         self.section == Section::Gated
     }
 
+    /// The pod as a scheduling cycle should see it, to try this node first.
+    pub(crate) fn steered_to(&self, node: &Str) -> Self {
+        let pod = PodInfo { nominated_node: node.clone(), ..PodInfo::clone(&self.pod) };
+        Self { pod: Arc::new(pod), ..self.clone() }
+    }
+
     pub(super) fn refusers(&self) -> Refusers {
         (self.pod.template.scheduler_name.clone(), self.rejectors.clone())
     }

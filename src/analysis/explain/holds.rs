@@ -7,7 +7,7 @@ use super::{ExplainQuestion, SuggestedChange};
 use crate::api::hold::{HOLD, HeldRoom};
 use crate::api::{Object, Pod, is_default_scheduler};
 use crate::framework::describe;
-use crate::plugins::usable::new_claims;
+use crate::plugins::usable::selected_node;
 use crate::snapshot::{Overlay, PodInfo};
 use crate::steps::{Command, Step};
 
@@ -63,7 +63,7 @@ pub(super) fn promised_room(
         .waiting(pod)
         .filter(|other| other.template.scheduler_name != pod.template.scheduler_name);
     let promised = others.filter_map(|other| {
-        let node = new_claims(other, view).find_map(|claim| claim.selected_node.as_ref())?;
+        let node = selected_node(other, view)?;
         Some((other.clone(), view.nodes().find(node).filter(|node| open.contains(node))?))
     });
     let added: Vec<_> = promised.collect();

@@ -79,10 +79,7 @@ impl Scheduler {
         &self,
         queued: &QueuedPod,
     ) -> Option<QueuedPod> {
-        let nominated_node = self.holds.node_of(&queued.pod.key, Purpose::Start)?.clone();
-        let mut steered = queued.clone();
-        steered.pod = Arc::new(PodInfo { nominated_node, ..PodInfo::clone(&queued.pod) });
-        Some(steered)
+        Some(queued.steered_to(self.holds.node_of(&queued.pod.key, Purpose::Start)?))
     }
 
     /// Whether a pending member still waits for the node of its hold.

@@ -50,11 +50,7 @@ impl Scheduler {
         let object = self.active_moves().find(|object| {
             self.heir_of(&object.pod(), &object.spec.to).is_some_and(|heir| heir.uid == pod.uid)
         })?;
-
-        let nominated_node = object.spec.to.clone();
-        let mut steered = queued.clone();
-        steered.pod = Arc::new(PodInfo { nominated_node, ..PodInfo::clone(pod) });
-        Some(steered)
+        Some(queued.steered_to(&object.spec.to))
     }
 
     /// Whether a move is displacing pods for this pending pod.

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use crate::model::{Instant, PodKey, Str};
 use crate::plugins::demands::demands;
-use crate::plugins::usable::new_claims;
+use crate::plugins::usable::{new_claims, selected_node};
 use crate::scheduler::Scheduler;
 use crate::snapshot::{PodInfo, View};
 
@@ -113,8 +113,8 @@ impl Scheduler {
 
 /// The node for which a pod's volumes are made ready, and whether one has been ordered yet.
 fn shown(pod: &PodInfo, view: &View<'_>) -> Option<(Str, bool)> {
-    if let Some(node) = new_claims(pod, view).find_map(|claim| claim.selected_node.clone()) {
-        return Some((node, true));
+    if let Some(node) = selected_node(pod, view) {
+        return Some((node.clone(), true));
     }
     let mut claims = new_claims(pod, view).peekable();
     claims.peek().filter(|_| !pod.nominated_node.is_empty())?;
