@@ -257,6 +257,15 @@ fn a_higher_priority_is_kept_out_only_while_it_has_another_node() {
 }
 
 #[test]
+fn a_hold_is_not_raised_where_its_member_no_longer_fits() {
+    let mut site = waiting_for_volume(|_| false);
+    site.set(rival("agent", "2").on("a1"));
+    site.add_node(host("a2", "8"));
+    site.pass(5 * SECOND);
+    assert_eq!(site.barriers(), [0]);
+}
+
+#[test]
 fn a_hold_that_is_raised_again_does_not_count_on_a_pod_whose_deletion_is_under_way() {
     let mut site = waiting_for_volume(|_| false);
     site.add_node(host("a2", "2"));

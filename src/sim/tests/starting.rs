@@ -68,6 +68,17 @@ fn members_get_their_room_on_nodes_that_are_uncordoned_under_pending_pods() {
 }
 
 #[test]
+fn a_lost_node_is_held_for_a_new_member_only_while_it_is_expected_back() {
+    let mut site = Site::with_one_node("0");
+    site.close("a1", "node.kubernetes.io/unreachable", 10);
+    site.set(with_disk(0));
+    site.pass(4 * MINUTE);
+    assert_eq!(holds(&site), ["db-0 a1 Start"]);
+    site.pass(2 * MINUTE);
+    assert_eq!(holds(&site), [""; 0]);
+}
+
+#[test]
 fn a_node_that_has_just_opened_does_not_count_as_lost() {
     let mut site = Site::with_one_node("0");
     site.remove_node("a1");
