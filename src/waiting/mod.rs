@@ -15,7 +15,7 @@ mod words;
 use jiff::Timestamp;
 
 pub(crate) use self::landing::Landing;
-pub(crate) use self::need::is_needed;
+pub(crate) use self::need::{is_needed, may_have_run};
 pub(crate) use self::room::{
     Obstacle, Room, closed_nodes, is_about_to_open, required_room, without_new_claims,
 };
@@ -128,7 +128,7 @@ impl<'a> Question<'a> {
     fn only_restarts(&self, old_node: Option<&Str>, room: &Room) -> bool {
         let Self { framework, view, pod, .. } = *self;
         let Some(name) = old_node else {
-            return need::may_have_run(pod, view) && !room.is_in_sight(pod, view);
+            return may_have_run(pod, view) && !room.is_in_sight(pod, view);
         };
         view.nodes().find(name).is_some_and(|node| framework.fits(pod, view, node))
     }

@@ -65,7 +65,7 @@ pub(super) fn next_end_of_startup(pod: &PodInfo, view: &View<'_>) -> Option<Time
 }
 
 /// Whether an earlier pod of this member may have run. Only a new claim shows that none has.
-pub(super) fn may_have_run(pod: &PodInfo, view: &View<'_>) -> bool {
+pub(crate) fn may_have_run(pod: &PodInfo, view: &View<'_>) -> bool {
     has_data_from(pod, view).is_some_and(|time| time <= view.snapshot().time)
 }
 

@@ -18,7 +18,7 @@ use crate::plugins::usable::usable_nodes;
 use crate::queue::QueuedPod;
 use crate::scheduler::Scheduler;
 use crate::snapshot::{NodeIndex, NodeInfo, NodeSet, PodInfo, View};
-use crate::waiting::{is_about_to_open, without_new_claims};
+use crate::waiting::{is_about_to_open, may_have_run, without_new_claims};
 
 impl Scheduler {
     /// Holds the starting node that a pending member would take. `safer` are the nodes that it
@@ -108,8 +108,8 @@ impl Scheduler {
     ) -> Option<Str> {
         let view = &self.cache.snapshot.view();
         let drivers = Drivers::of(pod, view);
-        // Among the old nodes, the hold for a restart keeps the place of a member with a volume.
-        let has_old_node = has_volume(pod, view);
+        // Among the old nodes, the hold for a restart keeps the place of a member that has run.
+        let has_old_node = has_volume(pod, view) && may_have_run(pod, view);
         let nodes = safer.unwrap_or(view.nodes().present()).iter();
         let nodes = nodes
             .filter(|node| !has_old_node || view.snapshot().is_new_node(view.nodes().name(*node)));

@@ -7,7 +7,7 @@ use crate::api::DEFAULT_SCHEDULER;
 use crate::model::CORDONED;
 use crate::placement::HOST;
 use crate::scheduler::Event;
-use crate::testing::storage::csi_node;
+use crate::testing::storage::{claim, csi_node};
 use crate::testing::{NodeBuilder, pod};
 
 const NOT_READY: &str = "node.kubernetes.io/not-ready";
@@ -76,6 +76,25 @@ fn a_lost_node_is_held_for_a_new_member_only_while_it_is_expected_back() {
     assert_eq!(holds(&site), ["db-0 a1 Start"]);
     site.pass(2 * MINUTE);
     assert_eq!(holds(&site), [""; 0]);
+}
+
+#[test]
+fn a_member_keeps_its_room_on_a_node_that_is_lost_while_its_volume_is_created() {
+    let mut site = Site::with_one_node("8");
+    let created = site.ago(0);
+    site.set(with_disk(0).with(|pod| pod.metadata.creation_timestamp = created));
+    site.pass_selecting(1);
+    site.close("a1", "node.kubernetes.io/unreachable", 0);
+    site.add_volume(0, &["a"]);
+    let data = claim("data-0").class("disks").bound_to("data-0");
+    site.see(Event::upsert(data.with(|data| data.metadata.creation_timestamp = created).build()));
+    add_backlog(&mut site);
+    site.pass(MINUTE);
+    assert_eq!(holds(&site), ["db-0 a1 Start"]);
+
+    site.add_node(host("a1", "8"));
+    site.pass(5 * SECOND);
+    assert_eq!(site.shown_on("default", "db-0"), "a1");
 }
 
 #[test]
