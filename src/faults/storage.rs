@@ -51,7 +51,8 @@ impl World<'_> {
     }
 
     pub(super) fn claim(&mut self, pod: &PodKey) {
-        for claim in self.plan.claims.get(&*pod.name).cloned().unwrap_or_default() {
+        for mut claim in self.plan.claims.get(&*pod.name).cloned().unwrap_or_default() {
+            claim.metadata.creation_timestamp = self.timestamp();
             self.storage.resume_at(self.history.revision());
             let created = self.storage.create_claim(claim);
             self.carry(Writer::Other, created);

@@ -362,11 +362,11 @@ impl<'a> World<'a> {
         let wake = host.clock.when(wake);
         let who = Who { seat, incarnation: host.incarnation };
         self.checker.audited(seat, host.process.scheduler().audits());
-        self.checker.note_choices(seat, host.process.scheduler().cache());
         if let Some(mirror) = self.checker.mirrors.get_mut(&seat) {
             mirror.read_answers();
             delivered.into_iter().for_each(|kind| mirror.told(kind));
         }
+        self.checker.note_choices(seat, host.process.scheduler().cache());
         if !effects.is_empty() {
             self.pause_now(seat);
         }

@@ -49,14 +49,29 @@ impl OrderRecord {
         self.late.insert(uid.clone());
     }
 
-    /// Whether Quorate could have kept a pod of the other scheduler out, or have seen it in time.
+    /// Whether this is a rival's pod that Quorate could have kept out, or have seen in time.
     fn is_avoidable(&self, order: &VolumeOrder, member: &api::Pod, rival: &api::Pod) -> bool {
         let uid = &rival.metadata.uid;
+        if rival.spec.scheduler_name != FOREIGN {
+            return false;
+        }
         if order.known.contains(uid) {
             return order.was_full;
         }
         let can_hold = !self.is_without_holds && !self.refused.contains(&order.pod);
         can_hold && rival.priority() <= member.priority() && !self.late.contains(uid)
+    }
+
+    /// Whether the member would not fit even without the pods that Quorate has to answer for. Once
+    /// it has its volume, its hold then ends, and others may take what is left of the room.
+    fn is_lost_anyway(&self, order: &VolumeOrder, member: &api::Pod, history: &History) -> bool {
+        let Some(node) = history.nodes.get(&PodKey::new("", order.node.clone())) else {
+            return true;
+        };
+        let there = history.scene().placed.into_iter().filter(|placed| *placed.node == order.node);
+        let staying = there.filter(|placed| !self.is_avoidable(order, member, placed.pod));
+        let taken = staying.map(|placed| ResourceSum::of_pod(placed.pod));
+        !taken.fold(ResourceSum::of_pod(member), ResourceSum::plus).fits(ResourceSum::of_node(node))
     }
 
     /// The pods of the other scheduler that strand the member, and that Quorate has to answer for.
@@ -83,9 +98,7 @@ impl OrderRecord {
                 && history.stores().hopeless(member, node).is_none()
         };
         let (takers, others): (Vec<PodOnNode<'_>>, _) = scene.placed.iter().partition(|placed| {
-            *placed.node == order.node
-                && is_rival(placed)
-                && self.is_avoidable(order, member, placed.pod)
+            *placed.node == order.node && self.is_avoidable(order, member, placed.pod)
         });
         let is_stranded = !history.nodes.values().any(|node| takes(&scene, node));
         let without = Scene { nodes: scene.nodes, placed: others };
@@ -113,10 +126,19 @@ impl Checker {
                 if old.spec.node_name != new.spec.node_name => {}
             _ => return,
         }
-        self.orders.open.retain(|_, order| order.pending_pod(history).is_some());
+        let has_volume = |claim: &PodKey| {
+            history.claims.get(claim).is_some_and(|claim| !claim.spec.volume_name.is_empty())
+        };
+        let mut open = std::mem::take(&mut self.orders.open);
+        open.retain(|claim, order| {
+            order.pending_pod(history).is_some_and(|member| {
+                !has_volume(claim) || !self.orders.is_lost_anyway(order, member, history)
+            })
+        });
+        self.orders.open = open;
 
-        let found = self.orders.open.iter().find_map(|(claim, order)| {
-            history.claims.get(claim).filter(|claim| !claim.spec.volume_name.is_empty())?;
+        let mut fulfilled = self.orders.open.iter().filter(|(claim, _)| has_volume(claim));
+        let found = fulfilled.find_map(|(_, order)| {
             let takers = self.orders.takers(order, order.pending_pod(history)?, history)?;
             Some((order.pod.clone(), order.node.clone(), takers))
         });
