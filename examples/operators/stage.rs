@@ -25,6 +25,7 @@ pub const MEMBERS: usize = 3;
 
 const ROLES: &str = include_str!("../../deploy/rbac.yaml");
 const HOLDS: &str = include_str!("../../deploy/holds.yaml");
+const PRIORITY_CLASSES: &str = include_str!("../../deploy/priorityclass.yaml");
 const RACK: &str = "topology.kubernetes.io/rack";
 const HOSTS_PER_ZONE: usize = 3;
 /// How long all databases together may take.
@@ -202,6 +203,7 @@ fn prepare(cluster: &Cluster) {
     }
     cluster.apply(ROLES);
     cluster.apply(HOLDS);
+    cluster.apply(PRIORITY_CLASSES);
     create_class(cluster, CLASS, STAND_IN, &json!({"topology": ZONE}));
     let hosts = ZONES.iter().flat_map(|zone| (0..HOSTS_PER_ZONE).map(move |host| (*zone, host)));
     let nodes = hosts.map(|(zone, host)| {

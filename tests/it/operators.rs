@@ -17,6 +17,7 @@ const SOON: Duration = Duration::from_secs(120);
 const NAMESPACE: &str = "db";
 const ROLES: &str = include_str!("../../deploy/rbac.yaml");
 const HOLDS: &str = include_str!("../../deploy/holds.yaml");
+const PRIORITY_CLASSES: &str = include_str!("../../deploy/priorityclass.yaml");
 const HOST: &str = "kubernetes.io/hostname";
 const RACK: &str = "topology.kubernetes.io/rack";
 const ZONE: &str = "topology.kubernetes.io/zone";
@@ -95,6 +96,7 @@ fn place(plane: &ControlPlane, zones: usize) -> BTreeMap<&'static str, Value> {
     }
     cluster.apply(ROLES);
     cluster.apply(HOLDS);
+    cluster.apply(PRIORITY_CLASSES);
     create_nodes(&cluster, zones);
     create_class(&cluster, "zonal", STAND_IN, &json!({"topology": ZONE}));
     install_policies(&cluster);

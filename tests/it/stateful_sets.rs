@@ -18,6 +18,7 @@ const SOON: Duration = Duration::from_secs(120);
 const NAMESPACE: &str = "db";
 const ROLES: &str = include_str!("../../deploy/rbac.yaml");
 const HOLDS: &str = include_str!("../../deploy/holds.yaml");
+const PRIORITY_CLASSES: &str = include_str!("../../deploy/priorityclass.yaml");
 /// How often the scheduler is killed by default.
 const RESTARTS: usize = 3;
 const RESTARTS_VARIABLE: &str = "QUORATE_TEST_RESTARTS";
@@ -114,6 +115,7 @@ fn all_parallel_members_are_bound_although_the_scheduler_is_killed() {
     }
     cluster.apply(ROLES);
     cluster.apply(HOLDS);
+    cluster.apply(PRIORITY_CLASSES);
     create_zones(&cluster, 3);
     create_class(&cluster, "local", STAND_IN, &json!({"topology": HOST, "delay": "200ms"}));
     create_class(&cluster, "zonal", STAND_IN, &json!({"topology": ZONE, "delay": "400ms"}));

@@ -15,6 +15,7 @@ const SOON: Duration = Duration::from_secs(60);
 const NAMESPACE: &str = "db";
 const ROLES: &str = include_str!("../../deploy/rbac.yaml");
 const HOLDS: &str = include_str!("../../deploy/holds.yaml");
+const PRIORITY_CLASSES: &str = include_str!("../../deploy/priorityclass.yaml");
 
 /// A cluster with three zones, the roles of the daemon, and the controllers.
 fn start(plane: &ControlPlane, nodes_per_zone: usize) -> (Cluster, Process) {
@@ -24,6 +25,7 @@ fn start(plane: &ControlPlane, nodes_per_zone: usize) -> (Cluster, Process) {
     }
     cluster.apply(ROLES);
     cluster.apply(HOLDS);
+    cluster.apply(PRIORITY_CLASSES);
     create_zones(&cluster, nodes_per_zone);
     (cluster, plane.start_controllers())
 }

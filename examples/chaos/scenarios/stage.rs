@@ -15,6 +15,7 @@ pub const NAMESPACE: &str = "db";
 /// The permissions of the daemon.
 pub const ROLES: &str = include_str!("../../../deploy/rbac.yaml");
 const HOLDS: &str = include_str!("../../../deploy/holds.yaml");
+const PRIORITY_CLASSES: &str = include_str!("../../../deploy/priorityclass.yaml");
 /// The user name of the daemon in the API server.
 pub const ACCOUNT: &str = "system:serviceaccount:quorate-system:quorate";
 /// The namespace of the daemon's ServiceAccount.
@@ -46,6 +47,7 @@ impl Stage {
         cluster.create_namespace(NAMESPACE);
         cluster.apply(ROLES);
         cluster.apply(HOLDS);
+        cluster.apply(PRIORITY_CLASSES);
         let nodes: Vec<Node> =
             (0..nodes).map(|number| node(&format!("n{number}")).build()).collect();
         cluster.create_all(&nodes);
