@@ -41,7 +41,11 @@ impl Scheduler {
         if let Some(node) = held {
             self.end_hold(&(pod.key.clone(), node), now);
         }
-        if let Some(node) = node.filter(|node| !self.holds.has(&pod.key, node)) {
+        // The hold of a binding that has just failed is about to end, and the others stay.
+        let is_free = |node: &Str| {
+            self.holds.get(&pod.key, node).is_none_or(|hold| hold.room.purpose.is_for_binding())
+        };
+        if let Some(node) = node.filter(is_free) {
             self.keep_room(HeldRoom::for_pending(&pod.key, &node, Purpose::Start), pod, now);
             self.count_holds();
         }
@@ -85,9 +89,14 @@ impl Scheduler {
     /// Whether a pending member still waits for the node of its hold.
     pub(super) fn awaits_start(&self, hold: &Hold, pod: &PodInfo, node: NodeIndex) -> bool {
         self.queue.get(&pod.uid).is_some_and(|queued| !queued.is_gated())
-            && self.cache.nominated_node(pod).is_empty()
+            && !self.has_nominated_room(pod)
             && self.holds.node_of(&pod.key, Purpose::Start) == Some(&hold.room.node)
             && self.leaves_room_for_daemons(pod, node, &self.cache.snapshot.view())
+    }
+
+    /// A pod still shows its nomination for a moment after Quorate has taken that back.
+    fn has_nominated_room(&self, pod: &PodInfo) -> bool {
+        self.cache.snapshot.is_nominated(&pod.uid, self.cache.nominated_node(pod))
     }
 
     fn may_hold_start(&self, pod: &PodInfo) -> bool {
@@ -115,7 +124,7 @@ impl Scheduler {
             .filter(|node| !has_old_node || view.snapshot().is_new_node(view.nodes().name(*node)));
         let mut nodes: NodeSet =
             nodes.filter(|node| is_about_to_open(*node, pod, &drivers, view)).collect();
-        if nodes.is_empty() || !self.cache.nominated_node(pod).is_empty() {
+        if nodes.is_empty() || self.has_nominated_room(pod) {
             return None;
         }
         nodes.intersect_with(&usable_nodes(pod, view));

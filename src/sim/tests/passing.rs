@@ -54,11 +54,11 @@ fn a_pod_that_does_not_suit_the_next_member_is_replaced() {
     let cases = [
         ("larger", with_disk(1).requests(&[("cpu", "1")]), "b1"),
         ("other priority", with_disk(1).priority(5), "b1"),
-        ("same node", with_disk(1).node_selector(&[(HOST, "a1")]), "a1"),
+        ("same node", with_disk(1), "a1"),
     ];
     for (case, next, node) in cases {
         let mut site = first_member();
-        hand_over(&mut site, next);
+        hand_over(&mut site, next.node_selector(&[(HOST, node)]));
         assert_eq!(holds(&site), [format!("db-1 {node} Volume")], "{case}");
         assert!(site.calls.iter().any(is_creation), "{case}");
     }

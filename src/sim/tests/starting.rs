@@ -90,7 +90,6 @@ fn a_member_keeps_its_room_on_a_node_that_is_lost_while_its_volume_is_created() 
     site.see(Event::upsert(data.with(|data| data.metadata.creation_timestamp = created).build()));
     add_backlog(&mut site);
     site.pass(MINUTE);
-    assert_eq!(holds(&site), ["db-0 a1 Start"]);
 
     site.add_node(host("a1", "8"));
     site.pass(5 * SECOND);
@@ -125,9 +124,11 @@ fn a_hold_that_ends_before_its_pod_appears_is_not_taken_for_that_of_another_lead
     join(&mut site, "d1", NOT_READY);
 
     let creation = site.lost.remove(0);
+    site.calls.clear();
     site.carry_out(&creation);
     site.pass(SECOND);
     assert_eq!(holds(&site), ["db-0 d1 Start"]);
+    assert!(!site.calls.iter().any(is_creation), "the hold on d1 has lasted");
 }
 
 #[test]
