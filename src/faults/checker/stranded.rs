@@ -4,13 +4,14 @@
 //! important pod may have come. So each order remembers what its process counted on the node.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use super::Checker;
 use crate::api::{self, Object as _};
 use crate::faults::claims;
 use crate::faults::history::{History, StoredObject, StoredWrite};
 use crate::faults::pods::FOREIGN;
-use crate::faults::scene::{PodOnNode, ResourceSum, Scene};
+use crate::faults::scene::{PodOnNode, ResourceSum, Scene, holds};
 use crate::framework::Write;
 use crate::model::{PodKey, Str};
 
@@ -29,6 +30,7 @@ pub struct OrderRecord {
 
 #[derive(Debug)]
 struct VolumeOrder {
+    process: usize,
     pod: PodKey,
     uid: Str,
     node: Str,
@@ -64,14 +66,19 @@ impl OrderRecord {
 
     /// Whether the member would not fit even without the pods that Quorate has to answer for. Once
     /// it has its volume, its hold then ends, and others may take what is left of the room.
-    fn is_lost_anyway(&self, order: &VolumeOrder, member: &api::Pod, history: &History) -> bool {
-        let Some(node) = history.nodes.get(&PodKey::new("", order.node.clone())) else {
-            return true;
-        };
-        let there = history.scene().placed.into_iter().filter(|placed| *placed.node == order.node);
-        let staying = there.filter(|placed| !self.is_avoidable(order, member, placed.pod));
-        let taken = staying.map(|placed| ResourceSum::of_pod(placed.pod));
-        !taken.fold(ResourceSum::of_pod(member), ResourceSum::plus).fits(ResourceSum::of_node(node))
+    fn is_lost_anyway(
+        &self,
+        order: &VolumeOrder,
+        member: &api::Pod,
+        nodes: &BTreeMap<PodKey, Arc<api::Node>>,
+        pods: &BTreeMap<PodKey, Arc<api::Pod>>,
+    ) -> bool {
+        let there = pods.values().filter(|pod| pod.spec.node_name == order.node && holds(pod));
+        let staying = there.filter(|pod| !self.is_avoidable(order, member, pod));
+        let taken = staying.map(|pod| ResourceSum::of_pod(pod));
+        let needed = taken.fold(ResourceSum::of_pod(member), ResourceSum::plus);
+        let node = nodes.get(&PodKey::new("", order.node.clone()));
+        node.is_some_and(|node| !needed.fits(ResourceSum::of_node(node)))
     }
 
     /// The pods of the other scheduler that strand the member, and that Quorate has to answer for.
@@ -132,7 +139,11 @@ impl Checker {
         let mut open = std::mem::take(&mut self.orders.open);
         open.retain(|claim, order| {
             order.pending_pod(history).is_some_and(|member| {
-                !has_volume(claim) || !self.orders.is_lost_anyway(order, member, history)
+                let is_lost = |nodes, pods| self.orders.is_lost_anyway(order, member, nodes, pods);
+                // The process may still count a pod that has left again.
+                let known = self.mirrors.get(&order.process);
+                let seems_lost = known.is_some_and(|known| is_lost(&known.nodes, &known.pods));
+                !has_volume(claim) || !(is_lost(&history.nodes, &history.pods) || seems_lost)
             })
         });
         self.orders.open = open;
@@ -166,7 +177,7 @@ impl Checker {
         let known = there.map(|placed| placed.pod.metadata.uid.clone()).collect();
         let taken = Scene { nodes: &mirror.nodes, placed }.taken(&node);
         let was_full = !taken.plus(ResourceSum::of_pod(pod)).fits(offered);
-        Some(VolumeOrder { pod: pod.key(), uid, node, known, offered, was_full })
+        Some(VolumeOrder { process, pod: pod.key(), uid, node, known, offered, was_full })
     }
 }
 
