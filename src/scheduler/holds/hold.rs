@@ -101,16 +101,6 @@ impl Hold {
         !matches!(self.room.purpose, Purpose::Restart | Purpose::Move)
     }
 
-    /// Whether the hold keeps its room, or has failed to.
-    pub(super) fn is_settled(&self) -> bool {
-        match self.state {
-            HoldState::Pending => false,
-            HoldState::Set { .. } => self.kept_since.is_some(),
-            // If a raised hold is refused, an ordinary one comes next.
-            HoldState::Failed(_) => !self.is_raised(),
-        }
-    }
-
     pub(super) fn is_raised(&self) -> bool {
         self.raise.is_some_and(|raise| raise.is_raised)
     }

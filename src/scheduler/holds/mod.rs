@@ -117,6 +117,12 @@ impl Holds {
         self.table.get(&(member.clone(), node.clone()))
     }
 
+    /// The pod that a hold has now. None if holds get no pods.
+    fn pod_of(&self, hold: &Hold) -> Option<PodKey> {
+        let namespace = self.settings.as_ref()?.namespace.clone();
+        Some(PodKey::new(namespace, hold.name_of_pod(hold.is_raised())))
+    }
+
     fn node_of(&self, member: &PodKey, purpose: Purpose) -> Option<&Str> {
         let holds = self.table.range((member.clone(), Str::default())..).map(|(_, it)| &it.room);
         let mut own = holds.take_while(|room| room.member == *member);

@@ -22,7 +22,7 @@ use super::limits::Slot;
 use super::line::Line;
 use crate::api::hold::{HeldRoom, Purpose};
 use crate::api::is_default_scheduler;
-use crate::model::{Instant, PodKey, Str};
+use crate::model::{Instant, Str};
 use crate::planted::{Bug, planted};
 use crate::scheduler::Scheduler;
 use crate::scheduler::cycle::Decision;
@@ -101,7 +101,7 @@ impl Scheduler {
                 self.holds.securing.line.join(&binding.pod);
                 continue;
             };
-            if !hold.is_settled() {
+            if !self.is_settled(hold) {
                 self.holds.securing.held.insert(uid, None);
                 continue;
             }
@@ -129,7 +129,7 @@ impl Scheduler {
         let Securing { line, held } = &self.holds.securing;
         let due = held.iter().filter_map(|(uid, wait)| match wait {
             Some(wait) => Some(wait.end()).filter(|end| now < *end),
-            None => self.hold_of_binding(uid).filter(|hold| hold.is_settled()).map(|_| now),
+            None => self.hold_of_binding(uid).filter(|hold| self.is_settled(hold)).map(|_| now),
         });
         due.chain((!line.is_empty()).then(|| now.plus(LINE_PAUSE))).min()
     }
@@ -139,9 +139,22 @@ impl Scheduler {
     fn has_seen(&mut self, uid: &str, wait: Arrivals) -> bool {
         let hold = self.hold_of_binding(uid);
         let hold = hold.filter(|hold| matches!(hold.state, HoldState::Set { .. }));
-        let Some((hold, settings)) = hold.zip(self.holds.settings.as_ref()) else { return true };
-        let pod = PodKey::new(settings.namespace.clone(), hold.name_of_pod(hold.is_raised()));
+        let Some(pod) = hold.and_then(|hold| self.holds.pod_of(hold)) else { return true };
         self.keeper.is_watched_past(&pod, wait.end())
+    }
+
+    /// Whether a hold keeps its room, or has failed to.
+    fn is_settled(&self, hold: &Hold) -> bool {
+        match hold.state {
+            HoldState::Pending => false,
+            HoldState::Set { .. } => hold.kept_since.is_some(),
+            // If a raised hold is refused, an ordinary one comes next.
+            HoldState::Failed(_) if hold.is_raised() => false,
+            // A watch that does not show the hold would not show the pods that take its room.
+            HoldState::Failed(_) => {
+                !self.holds.pod_of(hold).is_some_and(|pod| self.keeper.is_ahead_of_watch(&pod))
+            }
+        }
     }
 
     /// Holds the room of a binding that waits for that. The error is the limit that prevents it.

@@ -103,6 +103,14 @@ impl Keeper {
             shown.watched_node = pod.status.nominated_node_name.clone();
             shown.watched_version = pod.metadata.resource_version.clone();
         }
+        if let Some(wanted) = self.wanted.get_mut(key) {
+            wanted.note_watched(&pod.metadata.resource_version);
+        }
+    }
+
+    /// Whether the watch still lacks a write to this pod, and so may lack those to other pods.
+    pub(super) fn is_ahead_of_watch(&self, key: &PodKey) -> bool {
+        self.wanted.get(key).is_some_and(WantedPod::is_ahead_of_watch)
     }
 
     /// Whether the watch has shown all changes of pods up to a time that has passed. It has once it

@@ -67,6 +67,10 @@ pub(super) struct WantedPod {
     renewal_due: Instant,
     /// When the last renewal was sent, and the version that it has written, once that is known.
     renewal: Option<(Instant, Option<Str>)>,
+    /// The version that the last answer has shown. Empty if it has only said that the pod exists.
+    answered: Option<Str>,
+    watched: Option<Str>,
+    has_second_try: bool,
 }
 
 impl WantedPod {
@@ -81,6 +85,9 @@ impl WantedPod {
             unset_since: None,
             renewal_due: Instant::default(),
             renewal: None,
+            answered: None,
+            watched: None,
+            has_second_try: false,
         }
     }
 
@@ -165,7 +172,33 @@ impl WantedPod {
             .is_some_and(|version| version.is_empty() || !is_older(&shown.watched_version, version))
     }
 
+    /// Whether the API server has confirmed a write that the watch has not shown yet.
+    pub(super) fn is_ahead_of_watch(&self) -> bool {
+        let is_behind = |answered| self.watched.as_ref().is_none_or(|own| is_older(own, answered));
+        self.answered.as_deref().is_some_and(is_behind)
+    }
+
+    /// A pod that has failed because the watch was behind gets a second try.
+    pub(super) fn note_watched(&mut self, version: &Str) {
+        let was_delayed = matches!(self.state, OrderState::Failed(_)) && self.is_ahead_of_watch();
+        self.watched = Some(version.clone());
+        if was_delayed && !self.is_ahead_of_watch() && !self.has_second_try {
+            self.has_second_try = true;
+            self.state = OrderState::Pending;
+            (self.last, self.calls, self.unset_since) = (None, 0, None);
+        }
+    }
+
     pub(super) fn on_reply(&mut self, step: Step, reply: &Reply, now: Instant) {
+        match (step, &reply.outcome) {
+            (Step::Create | Step::Nominate, Outcome::Applied(version)) => {
+                self.answered = Some(version.clone().unwrap_or_default());
+            }
+            (Step::Create, Outcome::Refused { code: 409, .. }) => {
+                self.answered.get_or_insert_default();
+            }
+            _ => {}
+        }
         if let Some((_, version)) = self.renewal.as_mut().filter(|_| step == Step::Renew) {
             match &reply.outcome {
                 Outcome::Applied(written) => *version = Some(written.clone().unwrap_or_default()),

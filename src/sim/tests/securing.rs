@@ -122,6 +122,36 @@ fn the_answer_to_a_nomination_does_not_replace_the_watch() {
 }
 
 #[test]
+fn no_volume_is_ordered_while_the_watch_does_not_show_a_hold_that_exists() {
+    for (other, expected) in [("1", &["data-0 a1"][..]), ("3", &[])] {
+        let mut site = Site::with_one_node("4");
+        site.loses = is_creation;
+        site.set(with_disk(0));
+        site.pass(SECOND / 10);
+        let creation = site.lost.remove(0);
+        let result = site.api.call(&creation.op);
+        site.answer(Reply::new(creation.id, result.outcome));
+        site.pass(MINUTE);
+        assert_eq!(site.ordered_volumes(), [""; 0]);
+
+        site.set(rival("batch", other).on("a1"));
+        site.see(result.event.unwrap());
+        site.pass(SECOND / 10);
+        assert_eq!(site.ordered_volumes(), expected);
+        assert_eq!(holds(&site), vec!["db-0 a1 Volume"; expected.len()]);
+    }
+}
+
+#[test]
+fn a_volume_is_ordered_without_a_hold_that_never_gets_an_answer() {
+    let mut site = Site::with_one_node("4");
+    site.loses = is_creation;
+    site.set(with_disk(0));
+    site.pass_selecting(25);
+    assert_eq!(site.ordered_volumes(), ["data-0 a1"]);
+}
+
+#[test]
 fn the_wait_for_bindings_ends_only_when_the_watch_shows_a_later_write() {
     let mut site = Site::with_one_node("4");
     site.loses = |op| matches!(op, Op::Repair(RepairOp::RenewHold { .. }));
