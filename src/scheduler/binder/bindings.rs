@@ -61,6 +61,10 @@ impl Bindings {
         self.awake.values().map(Box::as_ref)
     }
 
+    pub(super) fn all(&self) -> impl Iterator<Item = &OpenBinding> {
+        self.awake().chain(self.asleep.values().map(|(_, binding)| &**binding))
+    }
+
     pub(super) fn next_alarm(&self) -> Option<Instant> {
         self.alarms.first().map(|(at, _)| *at)
     }

@@ -204,6 +204,20 @@ impl Binder {
         is_unposted.then(|| self.give_up(uid, Requeue::AfterBackoff, cache, now))?
     }
 
+    /// The bindings to a node that have written nothing yet.
+    pub fn unstarted_on<'a>(&'a self, node: &'a str) -> impl Iterator<Item = &'a OpenBinding> {
+        self.bindings.all().filter(move |binding| {
+            *binding.node == *node
+                && matches!(binding.state, BindingState::Securing | BindingState::Reserved)
+        })
+    }
+
+    /// Gives up such a binding if its pod no longer fits.
+    pub fn recheck(&mut self, uid: &Str, cache: &Cache, now: Instant) -> Option<Update> {
+        let requeue = self.bindings.get(uid)?.recheck_place(cache)?;
+        self.give_up(uid, requeue, cache, now)
+    }
+
     /// Ends the binding of a pod that was deleted.
     pub fn remove(&mut self, uid: &str) -> Option<OpenBinding> {
         self.bindings.remove(uid)

@@ -12,7 +12,7 @@
 //! it can place without regard to the hold is known by the time that the watch shows the hold. If
 //! the node has room for all of those, there is nothing to wait for.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -77,6 +77,19 @@ impl Scheduler {
         let waits = self.holds.securing.held.values_mut().flatten();
         for wait in waits.filter(|wait| first_seen <= wait.since) {
             wait.until = now.plus(ARRIVES_WITHIN);
+        }
+    }
+
+    /// Another scheduler has taken room on a node, maybe that of pods which have no hold yet. These
+    /// leave now, or a member that has its volume there would find the node full.
+    pub(in crate::scheduler) fn recheck_unsecured(&mut self, node: &Str, now: Instant) {
+        let unstarted = self.binder.unstarted_on(node).map(|binding| {
+            let pod = &binding.pod;
+            (self.holds.has(&pod.key, node), pod.template.priority, pod.uid.clone())
+        });
+        for (.., uid) in unstarted.collect::<BTreeSet<_>>() {
+            let update = self.binder.recheck(&uid, &self.cache, now);
+            self.apply(update, now);
         }
     }
 

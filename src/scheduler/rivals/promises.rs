@@ -79,7 +79,7 @@ impl Scheduler {
 
     /// Lets the snapshot count the promises that hold now. Returns when the next one ends.
     pub(in crate::scheduler) fn count_promises(&mut self, now: Instant) -> Option<Instant> {
-        let mut freed = Vec::new();
+        let (mut freed, mut taken) = (Vec::new(), Vec::new());
         for (key, promise) in &mut self.rivals.promises {
             let Some(pod) = self.rivals.pending.get(key).map(|rival| &rival.pod) else { continue };
             if promise.until <= now {
@@ -90,9 +90,11 @@ impl Scheduler {
             } else if !promise.is_counted && fits(pod, &promise.node, &self.cache.snapshot.view()) {
                 self.cache.promise(&pod.uid, &promise.node);
                 promise.is_counted = true;
+                taken.push(promise.node.clone());
             }
         }
         freed.iter().for_each(|pod| self.wake_after_removal(pod, now));
+        taken.iter().for_each(|node| self.recheck_unsecured(node, now));
 
         let counted = self.rivals.promises.values().filter(|promise| promise.is_counted);
         counted.map(|promise| promise.until).min()

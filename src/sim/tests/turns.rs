@@ -40,6 +40,24 @@ fn at_the_limit_a_volume_waits_for_a_hold_but_not_behind_a_lower_priority_or_ano
 }
 
 #[test]
+fn a_pod_in_line_that_has_lost_its_room_does_not_take_that_of_a_member_with_a_volume() {
+    let mut site = Site::with_one_node("8");
+    site.add_node(host("a1", "8").allocatable(&[("cpu", "8"), ("pods", "200")]));
+    site.set(with_disk(0));
+    (0..63).for_each(|number| create(&mut site, "default", &format!("slow-{number}"), 0));
+    site.pass_selecting(1);
+    site.set(with_disk(1));
+    site.pass_selecting(1);
+    assert_eq!((&*site.node_of("db-1"), holds(&site).len()), ("a1", 64));
+
+    (0..8).for_each(|number| site.set(web(&format!("web-{number}"), "")));
+    site.pass(SECOND);
+    site.add_volume(0, &["a"]);
+    site.pass(5 * SECOND);
+    assert_eq!((site.shown_on("default", "db-0"), &*site.node_of("db-1")), ("a1", ""));
+}
+
+#[test]
 fn a_stuck_volume_gives_up_its_hold_after_a_minute_if_others_wait() {
     let mut site = crowded();
     site.pass(55 * SECOND);
