@@ -90,6 +90,10 @@ impl OrderRecord {
     ) -> Option<Vec<Str>> {
         let node = history.nodes.get(&PodKey::new("", order.node.clone()))?;
         let scene = history.scene();
+        // The kubelet has yet to reject one of these pods.
+        if !scene.taken(&order.node).fits(ResourceSum::of_node(node)) {
+            return None;
+        }
         let is_rival = |placed: &PodOnNode<'_>| placed.pod.spec.scheduler_name == FOREIGN;
         let there = || scene.placed.iter().filter(|placed| *placed.node == order.node);
         let planned = there()
