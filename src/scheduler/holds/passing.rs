@@ -28,7 +28,8 @@ impl Scheduler {
     pub(super) fn take_served_pod(&mut self, room: &HeldRoom, member: &PodInfo) -> Option<Str> {
         let namespace = &self.holds.settings.as_ref()?.namespace;
         let suits = |hold: &Hold| {
-            let (old, new) = (&hold.model.template, &member.template);
+            let old = &hold.model.template;
+            let new = &member.template;
             let pod = PodKey::new(namespace.clone(), hold.name_of_pod(hold.is_raised()));
             let other = PodKey::new(namespace.clone(), hold.name_of_pod(!hold.is_raised()));
             // Only a new node in the watch proves that kube-scheduler can know of the change.

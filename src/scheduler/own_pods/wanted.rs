@@ -221,7 +221,8 @@ impl WantedPod {
 
     /// The member that a hold is to be nominated for, if its annotations still name other room.
     fn new_member(&self, shown: Option<&ShownPod>) -> Option<PodKey> {
-        let (room, node) = (shown?.room.as_ref()?, &self.order.nominated_node);
+        let room = shown?.room.as_ref()?;
+        let node = &self.order.nominated_node;
         let is_new = |member: &PodKey| room.member != *member || room.node != *node;
         self.order.member.clone().filter(|member| !node.is_empty() && is_new(member))
     }

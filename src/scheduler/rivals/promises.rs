@@ -79,7 +79,8 @@ impl Scheduler {
 
     /// Lets the snapshot count the promises that hold now. Returns when the next one ends.
     pub(in crate::scheduler) fn count_promises(&mut self, now: Instant) -> Option<Instant> {
-        let (mut freed, mut taken) = (Vec::new(), Vec::new());
+        let mut freed = Vec::new();
+        let mut taken = Vec::new();
         for (key, promise) in &mut self.rivals.promises {
             let Some(pod) = self.rivals.pending.get(key).map(|rival| &rival.pod) else { continue };
             if promise.until <= now {
