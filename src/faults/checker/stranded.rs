@@ -40,6 +40,8 @@ struct VolumeOrder {
     offered: ResourceSum,
     /// Whether it knew that the room was gone.
     was_full: bool,
+    /// The uids of the pods that came later, and left the member its room. No hold keeps them out.
+    harmless: BTreeSet<Str>,
 }
 
 impl OrderRecord {
@@ -54,7 +56,7 @@ impl OrderRecord {
     /// Whether this is a rival's pod that Quorate could have kept out, or have seen in time.
     fn is_avoidable(&self, order: &VolumeOrder, member: &api::Pod, rival: &api::Pod) -> bool {
         let uid = &rival.metadata.uid;
-        if rival.spec.scheduler_name != FOREIGN {
+        if rival.spec.scheduler_name != FOREIGN || order.harmless.contains(uid) {
             return false;
         }
         if order.known.contains(uid) {
@@ -90,10 +92,6 @@ impl OrderRecord {
     ) -> Option<Vec<Str>> {
         let node = history.nodes.get(&PodKey::new("", order.node.clone()))?;
         let scene = history.scene();
-        // The kubelet has yet to reject one of these pods.
-        if !scene.taken(&order.node).fits(ResourceSum::of_node(node)) {
-            return None;
-        }
         let is_rival = |placed: &PodOnNode<'_>| placed.pod.spec.scheduler_name == FOREIGN;
         let there = || scene.placed.iter().filter(|placed| *placed.node == order.node);
         let planned = there()
@@ -134,7 +132,10 @@ impl Checker {
         match (&write.old, &write.new) {
             (_, Some(StoredObject::Claim(_))) => {}
             (Some(StoredObject::Pod(old)), Some(StoredObject::Pod(new)))
-                if old.spec.node_name != new.spec.node_name => {}
+                if old.spec.node_name != new.spec.node_name =>
+            {
+                self.orders.open.values_mut().for_each(|order| order.note_arrival(new, history));
+            }
             _ => return,
         }
         let has_volume = |claim: &PodKey| {
@@ -181,11 +182,32 @@ impl Checker {
         let known = there.map(|placed| placed.pod.metadata.uid.clone()).collect();
         let taken = Scene { nodes: &mirror.nodes, placed }.taken(&node);
         let was_full = !taken.plus(ResourceSum::of_pod(pod)).fits(offered);
-        Some(VolumeOrder { process, pod: pod.key(), uid, node, known, offered, was_full })
+        Some(VolumeOrder {
+            process,
+            pod: pod.key(),
+            uid,
+            node,
+            known,
+            offered,
+            was_full,
+            harmless: BTreeSet::new(),
+        })
     }
 }
 
 impl VolumeOrder {
+    fn note_arrival(&mut self, pod: &api::Pod, history: &History) {
+        let node = history.nodes.get(&PodKey::new("", self.node.clone()));
+        if let Some((node, member)) = node.zip(self.pending_pod(history))
+            && pod.spec.node_name == self.node
+        {
+            let needed = history.scene().taken(&self.node).plus(ResourceSum::of_pod(member));
+            if needed.fits(ResourceSum::of_node(node)) {
+                self.harmless.insert(pod.metadata.uid.clone());
+            }
+        }
+    }
+
     fn pending_pod<'a>(&self, history: &'a History) -> Option<&'a api::Pod> {
         history.pods.get(&self.pod).map(|pod| &**pod).filter(|pod| {
             pod.metadata.uid == self.uid
