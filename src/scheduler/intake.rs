@@ -166,8 +166,9 @@ impl Scheduler {
                     self.rejections.note_binding(&pod, assumed.is_some(), now);
                     self.on_nomination(&waited, &pod.node_name, now);
                 }
-                if assumed.is_none() {
-                    self.recheck_unsecured(&pod.node_name, now);
+                match assumed {
+                    Some(_) => self.rivals.note_own_binding(&pod, now),
+                    None => self.recheck_unsecured(&pod.node_name, now),
                 }
             }
             // Most updates are of the status.

@@ -202,6 +202,7 @@ impl Scheduler {
         self.find_groups(now);
         self.end_nominations(now);
         self.expire_promises(now);
+        self.rivals.forget_old_bindings(now);
         let promise = self.count_promises(now).filter(|_| !self.queue.is_empty());
         let may_write = self.binder.calls.may_write(now);
         let mut load = if may_write { self.binder.load(credit, now) } else { Load::default() };

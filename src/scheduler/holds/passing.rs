@@ -30,14 +30,13 @@ impl Scheduler {
         let suits = |hold: &Hold| {
             let old = &hold.model.template;
             let new = &member.template;
-            let pod = PodKey::new(namespace.clone(), hold.name_of_pod(hold.is_raised()));
             let other = PodKey::new(namespace.clone(), hold.name_of_pod(!hold.is_raised()));
             // Only a new node in the watch proves that kube-scheduler can know of the change.
             hold.room.node != room.node
                 && room.purpose == Purpose::Volume
                 && old.usage.requested == new.usage.requested
                 && (&old.priority_class, old.priority) == (&new.priority_class, new.priority)
-                && self.keeper.is_at_rest(&pod)
+                && self.holds.pod_of(hold).is_some_and(|pod| self.keeper.is_at_rest(&pod))
                 && self.keeper.get(&other).is_none()
         };
         let index = self.holds.served.iter().position(suits)?;

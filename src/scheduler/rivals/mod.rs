@@ -6,22 +6,31 @@
 
 mod promises;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
+use std::time::Duration;
 
 use self::promises::Promise;
 use super::Scheduler;
 use crate::api::DEFAULT_SCHEDULER;
 use crate::api::moves::PLACEHOLDER_LABEL;
-use crate::model::{Instant, PodKey, Taint};
+use crate::model::{Instant, PodKey, Str, Taint};
 use crate::plugins::demands::{Demand, demands};
 use crate::plugins::eligibility::{RequiredNodeAffinity, has_untolerated_taint};
 use crate::snapshot::{NodeIndex, NodeInfo, PodInfo, View};
+
+/// For so long after a binding of Quorate, a rival may arrive that was sent without regard to it.
+/// That takes a second, and the rest is for a watch that lags.
+const UNSEEN_FOR: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Default)]
 pub(super) struct Rivals {
     pending: BTreeMap<PodKey, Rival>,
     promises: BTreeMap<PodKey, Promise>,
+    /// The uids of the pods that Quorate has just bound while there were rivals.
+    unseen: BTreeSet<Str>,
+    /// The same with the end of that time, the oldest first.
+    unseen_until: VecDeque<(Instant, Str)>,
 }
 
 /// A pod that another scheduler may bind at any moment.
@@ -32,6 +41,19 @@ pub(super) struct Rival {
 }
 
 impl Rivals {
+    /// The watch shows a binding of Quorate. A rival that appears later knows of it.
+    pub(super) fn note_own_binding(&mut self, pod: &PodInfo, now: Instant) {
+        if !self.pending.is_empty() && self.unseen.insert(pod.uid.clone()) {
+            self.unseen_until.push_back((now.plus(UNSEEN_FOR), pod.uid.clone()));
+        }
+    }
+
+    pub(super) fn forget_old_bindings(&mut self, now: Instant) {
+        while let Some((_, uid)) = self.unseen_until.pop_front_if(|(end, _)| *end <= now) {
+            self.unseen.remove(&uid);
+        }
+    }
+
     /// The rivals that could leave a pod without room on the node where it counts. Empty if the
     /// node has room for the pod and for all of them.
     pub(super) fn contesting(
@@ -53,16 +75,17 @@ impl Rivals {
     }
 
     /// The rivals that their scheduler could send to a node, as far as these resources decide.
-    /// That scheduler does not see the pods which Quorate has yet to bind there.
+    /// That scheduler does not see the pods which Quorate has yet to bind there, or has just bound.
     pub(super) fn fitting_on<'a>(
         &'a self,
         node: NodeIndex,
         demands: &[Demand<'_>],
         view: &View<'_>,
     ) -> impl Iterator<Item = &'a Rival> {
+        let is_unseen = |pod: &PodInfo| pod.node_name.is_empty() || self.unseen.contains(&pod.uid);
         let shown_left = |demand: &Demand<'_>| {
-            let unbound = view.pods_on(node).filter(|pod| pod.node_name.is_empty());
-            unbound.map(|pod| demand.of(pod)).fold(demand.left(node), i64::saturating_add)
+            let unseen = view.pods_on(node).filter(|pod| is_unseen(pod));
+            unseen.map(|pod| demand.of(pod)).fold(demand.left(node), i64::saturating_add)
         };
         let left: Vec<i64> = demands.iter().map(shown_left).collect();
         self.pending.values().filter(move |Rival { pod, .. }| {

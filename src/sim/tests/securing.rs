@@ -171,6 +171,23 @@ fn the_wait_for_bindings_ends_only_when_the_watch_shows_a_later_write() {
 }
 
 #[test]
+fn a_member_waits_for_a_rival_that_may_not_have_seen_the_last_binding_of_quorate() {
+    let mut site = Site::with_one_node("4");
+    site.loses = |op| matches!(op, Op::Bind { .. });
+    site.set(pod("small").scheduler_name("quorate").requests(&[("cpu", "2")]));
+    site.pass(SECOND / 100);
+    site.set(rival("batch", "3"));
+    let binding = site.lost.remove(0);
+    site.carry_out(&binding);
+
+    site.set(with_disk(0));
+    site.pass(SECOND * 3 / 4);
+    site.set(rival("batch", "3").on("a1"));
+    site.pass(5 * SECOND);
+    assert_eq!(site.ordered_volumes(), [""; 0]);
+}
+
+#[test]
 fn a_binding_under_way_takes_the_room_before_any_volume_is_ordered() {
     for are_holds_refused in [false, true] {
         let mut site = Site::with_one_node("4");
