@@ -35,7 +35,7 @@ const HEADER: [&str; 10] = [
 /// The columns of the two tables.
 const TABLES: [&[usize]; 2] = [&[0, 1, 2, 3, 4, 5], &[0, 6, 7, 8, 9]];
 const LEGEND: &str = "Times are hours, summed over databases or pending members. Node-hours are \
-    those of nodes that the autoscaler has added. A database is exposed while one more failure \
+    those of nodes beyond the first cluster size. A database is exposed while one more failure \
     would stop it. The raw exposure also includes restarts and scripted outages. A startup lasts \
     from the order of a database until it first serves. Evictions leave out those of drains.";
 

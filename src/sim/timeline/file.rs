@@ -114,10 +114,12 @@ pub(super) struct Outage {
 pub(super) struct AutoscalerSettings {
     /// How many nodes each pool can get.
     pub extra_nodes: u32,
+    /// The size below which no pool shrinks. By default its first size, or 0 with `consolidates`.
+    pub min_nodes: Option<u32>,
     /// Nodes are in one pool if they have the same values of these labels, and the same taints.
     #[serde(default = "pool_labels")]
     pub pool_labels: Vec<Str>,
-    /// It removes any added node whose pods fit elsewhere, as Karpenter does.
+    /// It behaves as Karpenter does, and not as Cluster Autoscaler.
     #[serde(default)]
     pub consolidates: bool,
 }
@@ -180,6 +182,7 @@ impl Timeline {
 
         let Self { databases, applications, .. } = self;
         let extra_nodes = self.autoscaler.as_ref().map_or(0, |settings| settings.extra_nodes);
+        let min_nodes = self.autoscaler.as_ref().and_then(|settings| settings.min_nodes);
         within(file, "days", self.days, 1, DAYS_MAX)?;
         within(file, "forNodes", self.for_nodes.unwrap_or(1), 1, EVENTS_MAX)?;
         within(file, "applications.fillPercent", applications.fill_percent, 0, 100)?;
@@ -195,6 +198,7 @@ impl Timeline {
             ("applications.rollouts", applications.rollouts),
             ("drains", self.drains),
             ("autoscaler.extraNodes", extra_nodes),
+            ("autoscaler.minNodes", min_nodes.unwrap_or(0)),
         ] {
             within(file, field, count, 0, EVENTS_MAX)?;
         }

@@ -12,6 +12,13 @@ use crate::model::{CORDONED, Instant, NO_SCHEDULE, Str};
 const RETRY: Duration = Duration::from_secs(5);
 /// How long a maintenance waits if its next node is being drained already.
 const BUSY: Duration = Duration::from_secs(60);
+/// `--node-delete-delay-after-taint` of Cluster Autoscaler.
+const AFTER_TAINT: Duration = Duration::from_secs(5);
+/// `--max-pod-eviction-time` of Cluster Autoscaler.
+const EVICTION_MAX: Duration = Duration::from_mins(2);
+
+pub(super) const TO_BE_DELETED: &str = "ToBeDeletedByClusterAutoscaler";
+const DISRUPTED: &str = "karpenter.sh/disrupted";
 
 pub(super) struct Drain {
     since: Instant,
@@ -21,23 +28,30 @@ pub(super) struct Drain {
 pub(super) enum Purpose {
     /// The node reboots, and then these nodes have their turn.
     Reboot { next: Vec<Str> },
-    /// The autoscaler removes the node.
-    Removal,
+    /// Cluster Autoscaler removes the node.
+    ScaleDown,
+    /// Karpenter removes the node.
+    Consolidation,
 }
 
 impl Drain {
+    pub fn is_removal(&self) -> bool {
+        !matches!(self.purpose, Purpose::Reboot { .. })
+    }
+
     /// Keeps new pods off the node.
     pub fn close(&self, node: &mut api::Node) {
-        let key = match self.purpose {
-            Purpose::Reboot { .. } => CORDONED,
-            Purpose::Removal => "ToBeDeletedByClusterAutoscaler",
+        let keys: &[&str] = match self.purpose {
+            Purpose::Reboot { .. } => &[CORDONED],
+            Purpose::ScaleDown => &[TO_BE_DELETED, CORDONED],
+            Purpose::Consolidation => &[DISRUPTED],
         };
-        // The node controller sets `timeAdded`, but Cluster Autoscaler does not.
-        if key == CORDONED {
+        // The node controller sets `timeAdded`, but the autoscalers do not.
+        if keys.contains(&CORDONED) {
             node.spec.unschedulable = true;
-            node.spec.taint_times.entry(key.into()).or_insert(timestamp(self.since));
+            node.spec.taint_times.entry(CORDONED.into()).or_insert(timestamp(self.since));
         }
-        node.spec.taints.push(taint(key, NO_SCHEDULE));
+        node.spec.taints.extend(keys.iter().map(|key| taint(key, NO_SCHEDULE)));
     }
 }
 
@@ -45,6 +59,10 @@ impl World<'_> {
     /// Drains and reboots nodes, one after the other.
     pub(super) fn maintain(&mut self, nodes: Vec<Str>) {
         let Some((node, next)) = nodes.split_first() else { return };
+        let node = &self.node_for(node);
+        if !self.hosts.contains_key(node) {
+            return self.after(Duration::ZERO, Timer::Maintenance(next.to_vec()));
+        }
         if self.drains.contains_key(node) {
             return self.after(BUSY, Timer::Maintenance(nodes));
         }
@@ -53,6 +71,8 @@ impl World<'_> {
     }
 
     pub(super) fn start_drain(&mut self, node: &Str, purpose: Purpose) {
+        let delay =
+            if matches!(purpose, Purpose::ScaleDown) { AFTER_TAINT } else { Duration::ZERO };
         self.drains.insert(node.clone(), Drain { since: self.now, purpose });
         self.publish_node(node);
 
@@ -62,28 +82,37 @@ impl World<'_> {
                 self.review(replica);
             }
         }
-        self.after(Duration::ZERO, Timer::ContinueDrain(node.clone()));
+        self.after(delay, Timer::ContinueDrain(node.clone()));
     }
 
     pub(super) fn continue_drain(&mut self, node: &Str) {
         let Some(drain) = self.drains.get(node) else { return };
-        let is_removal = matches!(drain.purpose, Purpose::Removal);
+        let is_removal = drain.is_removal();
         let mut pods = self.pods_on(node);
         pods.retain(|pod| !self.is_daemon(pod));
+        let is_evicted = pods.iter().all(|pod| self.pod(pod).is_some_and(is_terminating));
+        // No kubelet stops the pods of a machine that is off, so they go with their node.
+        let is_off = self.hosts.get(node).is_some_and(|host| !host.is_up());
+        let is_late = matches!(drain.purpose, Purpose::ScaleDown)
+            && self.now >= drain.since.plus(AFTER_TAINT + EVICTION_MAX);
 
-        if pods.is_empty() && is_removal {
+        if is_removal && (pods.is_empty() || (is_off && is_evicted)) {
             self.drains.remove(node);
             self.remove_node(node);
         } else if pods.is_empty() {
             self.power_off(std::slice::from_ref(node));
             self.after(self.times.reboot, Timer::Rebooted(node.clone()));
+        } else if is_late && !is_evicted {
+            self.on_scale_down_failed();
+            self.end_drain(node);
         } else if self.now >= drain.since.plus(self.times.drain_timeout) {
             self.counts.drains_given_up += u64::from(!is_removal);
             self.end_drain(node);
         } else {
             pods.retain(|pod| !self.pod(pod).is_some_and(is_terminating));
             for pod in pods {
-                self.counts.drain_evictions += u64::from(self.evict(&pod));
+                let is_workload = self.replica_of(&pod).is_some();
+                self.counts.drain_evictions += u64::from(self.evict(&pod) && is_workload);
             }
             self.after(RETRY, Timer::ContinueDrain(node.clone()));
         }

@@ -21,7 +21,7 @@ use std::time::Duration;
 
 use rustc_hash::FxHashMap;
 
-use self::autoscaler::Autoscaler;
+use self::autoscaler::{Autoscaler, Scan};
 use self::budgets::Budgets;
 use self::drains::Drain;
 use self::judge::Judge;
@@ -76,6 +76,9 @@ pub(super) struct World<'a> {
     descheduled_at: Instant,
     judge: Judge<'a>,
     counts: Counts,
+    /// The events that the schedulers have written.
+    #[cfg(test)]
+    notes: Vec<crate::scheduler::Note>,
 }
 
 enum Timer {
@@ -110,9 +113,9 @@ enum Timer {
     Maintenance(Vec<Str>),
     SyncClaim(PodKey),
     Provisioned(Order),
-    ScaleUp,
-    ScaleDown,
+    Scan(Scan),
     NodeStarted(Str),
+    StartFailed(Str),
     Deschedule,
 }
 
@@ -159,6 +162,8 @@ impl<'a> World<'a> {
             descheduled_at: Instant::default(),
             judge: Judge::new(script, topology, timeline.duration()),
             counts: Counts::default(),
+            #[cfg(test)]
+            notes: Vec::new(),
         };
 
         world.list_cluster();
@@ -173,20 +178,10 @@ impl<'a> World<'a> {
 
     /// Plays the whole script. Calls `progress` after each day.
     pub fn run(&mut self, progress: &dyn Fn()) {
-        self.fire_timers();
-        self.schedulers.observe(self.now, Event::Synced);
-
+        self.start();
         let mut days = 0;
         while self.now < self.end {
-            self.fire_timers();
-            self.run_schedulers();
-            self.elect_primaries();
-            self.update_budgets();
-            self.judge.update(self.now);
-
-            let wake = self.schedulers.next_wake(self.now, self.changed_at);
-            let next = self.timers.next_at().into_iter().chain(wake).min().unwrap_or(self.end);
-            self.now = next.max(self.now.plus(TURN)).min(self.end);
+            self.turn();
             while days < self.now.since(Instant::default()).as_secs() / (24 * 60 * 60) {
                 days += 1;
                 progress();
@@ -205,6 +200,25 @@ impl<'a> World<'a> {
                 if *at < self.end && self.script.workloads[*workload].plan == *plan)
         });
         is_ordered && !self.judge.judged_plans.contains(plan)
+    }
+
+    fn start(&mut self) {
+        self.start_autoscaler();
+        self.fire_timers();
+        self.schedulers.observe(self.now, Event::Synced);
+    }
+
+    /// Does all that is due, and moves the clock to the next timer.
+    fn turn(&mut self) {
+        self.fire_timers();
+        self.run_schedulers();
+        self.elect_primaries();
+        self.update_budgets();
+        self.judge.update(self.now);
+
+        let wake = self.schedulers.next_wake(self.now, self.changed_at);
+        let next = self.timers.next_at().into_iter().chain(wake).min().unwrap_or(self.end);
+        self.now = next.max(self.now.plus(TURN)).min(self.end);
     }
 
     fn after(&mut self, delay: Duration, timer: Timer) {
@@ -253,6 +267,7 @@ impl<'a> World<'a> {
             }
         }
         self.schedulers.observe(self.now, event);
+        self.alert_autoscaler();
     }
 
     fn list_cluster(&mut self) {
@@ -291,8 +306,8 @@ impl<'a> World<'a> {
                 Timer::Maintenance(nodes) => self.maintain(nodes),
                 Timer::SyncClaim(claim) => self.sync_claim(&claim),
                 Timer::Provisioned(order) => self.on_provisioned(&order),
-                Timer::ScaleUp => self.scale_up(),
-                Timer::ScaleDown => self.scale_down(),
+                Timer::Scan(scan) => self.scan(scan),
+                Timer::StartFailed(node) => self.on_start_failed(&node),
                 Timer::NodeStarted(node) => self.on_node_started(&node),
                 Timer::Deschedule => self.deschedule(),
             }

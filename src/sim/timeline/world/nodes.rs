@@ -7,8 +7,10 @@ use super::kubelet::{is_terminating, timestamp};
 use super::{PodId, Timer, World};
 use crate::api::{self, NodeCondition, Objects};
 use crate::model::{Instant, NO_EXECUTE, NO_SCHEDULE, Str, Taint};
+use crate::placement::HOST;
 use crate::scheduler::Event;
 use crate::sim::controllers::set_ready;
+use crate::sim::timeline::script::Scripted;
 use crate::snapshot::NodeInfo;
 
 /// `--node-monitor-grace-period` of kube-controller-manager.
@@ -48,11 +50,22 @@ impl Host {
 
 impl World<'_> {
     pub(super) fn start_outage(&mut self, level: &str, domain: &Str, duration: Duration) {
+        let successor = self.node_for(domain);
+        let domain = if level == HOST { &successor } else { domain };
         let hosts = self.hosts.iter();
         let hit = hosts.filter(|(_, host)| host.node.metadata.labels.get(level) == Some(domain));
         let nodes: Vec<Str> = hit.map(|(name, _)| name.clone()).collect();
         self.power_off(&nodes);
         self.after(duration, Timer::OutageEnded(nodes));
+    }
+
+    /// Whether no outage covers the place of a new node.
+    pub(super) fn has_power(&self, node: &api::Node) -> bool {
+        !self.script.events.iter().any(|(at, event)| {
+            let Scripted::Outage { level, domain, duration } = event else { return false };
+            (*at..at.plus(*duration)).contains(&self.now)
+                && node.metadata.labels.get(level) == Some(domain)
+        })
     }
 
     pub(super) fn power_off(&mut self, nodes: &[Str]) {
@@ -85,7 +98,6 @@ impl World<'_> {
             }
         }
         self.review_members();
-        self.alert_autoscaler();
     }
 
     pub(super) fn on_node_missed(&mut self, node: &Str, boots: u32) {
@@ -127,6 +139,7 @@ impl World<'_> {
     pub(super) fn publish_node(&mut self, name: &Str) {
         let Some(host) = self.hosts.get(name) else { return };
         let mut node = host.node.clone();
+        node.spec.taints.extend(self.autoscaler.soft_taint(name));
         if let Some(drain) = self.drains.get(name) {
             drain.close(&mut node);
         }
@@ -141,6 +154,7 @@ impl World<'_> {
             node.spec.taint_times.insert(UNREACHABLE.into(), time);
         }
         self.publish(Event::upsert(node));
+        self.publish_pools();
     }
 
     fn review_members(&mut self) {

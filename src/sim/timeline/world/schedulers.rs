@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use xxhash_rust::xxh3::Xxh3;
 
-use super::autoscaler;
 use super::kubelet::timestamp;
 use super::{PodId, World};
 use crate::api::hold::HOLD;
@@ -25,6 +24,8 @@ use crate::sim::timeline::strategy::Strategy;
 
 /// As in the daemon.
 const CREDIT: Credit = Credit { binds: 32 };
+/// As in the chart.
+const PLACEHOLDER_PRIORITY: i32 = -1;
 /// Longer than the back-off of a pod.
 const BACKOFF_OVER: Duration = Duration::from_secs(60);
 
@@ -160,8 +161,7 @@ impl World<'_> {
             return;
         }
         if let Op::Repair(RepairOp::FindScaleUp { uid, .. }) = op {
-            let is_found = self.autoscaler.has_ordered_for(uid);
-            reply.outcome = Outcome::Applied(is_found.then(|| lease_version(self.now)));
+            self.autoscaler.find_scale_up(uid, reply);
             return;
         }
         // The model of the API server deletes a pod at once. Here, its kubelet stops it first.
@@ -173,6 +173,10 @@ impl World<'_> {
             return;
         }
 
+        #[cfg(test)]
+        if let Op::Record { note } = op {
+            self.notes.push(note.clone());
+        }
         let result = self.api.call(op);
         reply.outcome = result.outcome;
         reply.pod = result.pod;
@@ -181,17 +185,13 @@ impl World<'_> {
             Op::Bind { pod, uid, .. } => {
                 self.on_bound(&PodId { key: pod.clone(), uid: uid.clone() }, event);
             }
-            Op::PatchCondition { .. } => {
-                self.publish(event);
-                self.alert_autoscaler();
-            }
             Op::Repair(RepairOp::CreatePlaceholder { pod, .. }) => {
                 let Some(pod) = self.api.pod(pod) else { return };
                 self.counts.placeholders += u64::from(pod.spec.node_name.is_empty());
                 let pod = PodId::of(pod);
                 // The priority class of placeholders.
                 self.update_pod(&pod, |pod| {
-                    pod.spec.priority = Some(autoscaler::PRIORITY_MIN);
+                    pod.spec.priority = Some(PLACEHOLDER_PRIORITY);
                     pod.spec.preemption_policy = Some("Never".into());
                 });
             }

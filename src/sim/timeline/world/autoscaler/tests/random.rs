@@ -1,0 +1,173 @@
+//! Random histories, played with Quorate and with kube-scheduler and required anti-affinity.
+
+use std::ops::Range;
+
+use rand::rngs::ChaCha8Rng;
+use rand::seq::IndexedRandom;
+use rand::{RngExt, SeedableRng};
+
+use super::case::{Application, Case, Database, Flaw, Group, Kind, Mode, case};
+use super::play::Played;
+use crate::placement::{HOST, ZONE};
+
+/// The seeds in which only the rival keeps a database safe, each with the row of the rule for
+/// waiting that demands this.
+const EXCEPTIONS: &[(u64, &str)] = &[];
+/// The costs of fewer histories are mostly chance.
+const HISTORIES_FOR_COSTS_MIN: usize = 100;
+const WORST_SHOWN: usize = 5;
+
+struct History {
+    case: Case,
+    quorate: Played,
+    rival: Played,
+}
+
+fn draw(seed: u64) -> Case {
+    let rng = &mut ChaCha8Rng::seed_from_u64(seed);
+    let count = pick(rng, &[1, 2, 3, 3, 3, 4]);
+    let zones = &["a", "b", "c", "d"][..count];
+    let mut groups = Vec::new();
+    for zone in zones {
+        for cpu in pick::<&[u32]>(rng, &[&[4], &[4], &[8], &[16], &[4, 8]]) {
+            groups.push(draw_group(rng, zone, *cpu));
+        }
+    }
+    let databases: Vec<_> = (0..rng.random_range(1..=3)).map(|_| draw_database(rng)).collect();
+    Case {
+        applications: (0..rng.random_range(0..=3)).map(|_| draw_application(rng, zones)).collect(),
+        // The autoscaler itself runs somewhere, so no cluster is without a node.
+        system_zones: &"abcd"[..pick(rng, &[1, count])],
+        level: if count < 3 { HOST } else { ZONE },
+        kind: pick(rng, &[Kind::ClusterApi, Kind::Cloud, Kind::Karpenter]),
+        member_start: pick(rng, &[2, 20, 60]),
+        deletion_at: 4_500,
+        seed,
+        ..case(&groups, &databases)
+    }
+}
+
+fn draw_group(rng: &mut ChaCha8Rng, zones: &'static str, cpu: u32) -> Group {
+    let nodes = pick(rng, &[0, 1, 1, 1, 2, 3]);
+    Group {
+        zones,
+        nodes,
+        full: rng.random_range(0..=nodes),
+        cpu,
+        min: rng.random_range(0..=nodes),
+        max: (nodes + pick(rng, &[0, 2, 9, 9, 9, 9, 9, 9])).max(1),
+        start: pick(rng, &[30, 60, 120, 240, 420]),
+        flaw: rng.random_bool(0.04).then_some(Flaw::SoldOut),
+    }
+}
+
+fn draw_database(rng: &mut ChaCha8Rng) -> Database {
+    Database {
+        at: draw_time(rng),
+        cpu: rng.random_range(1..=3),
+        disk: pick(rng, &["zonal", "zonal", "network", "network", "local"]),
+        has_budget: rng.random_bool(0.5),
+        is_parallel: rng.random_bool(0.5),
+        is_spread: false,
+    }
+}
+
+fn draw_application(rng: &mut ChaCha8Rng, zones: &[&'static str]) -> Application {
+    let at = draw_time(rng);
+    Application {
+        at,
+        until: rng.random_bool(0.6).then(|| at + rng.random_range(120..1_500)),
+        cpu: rng.random_range(1..=3),
+        replicas: rng.random_range(1..=5),
+        zone: rng.random_bool(0.3).then(|| pick(rng, zones)),
+    }
+}
+
+/// Many workloads come close together, so that they meet each other's orders.
+fn draw_time(rng: &mut ChaCha8Rng) -> u64 {
+    let latest = pick(rng, &[10, 120, 1_500]);
+    rng.random_range(1..latest)
+}
+
+fn pick<T: Copy>(rng: &mut ChaCha8Rng, choices: &[T]) -> T {
+    *choices.choose(rng).unwrap()
+}
+
+impl History {
+    fn play(seed: u64) -> Self {
+        let case = draw(seed);
+        Self { quorate: case.play(Mode::Quorate), rival: case.play(Mode::Rival), case }
+    }
+
+    fn faults(&self) -> Vec<String> {
+        let Case { seed, kind, .. } = self.case;
+        let is_excepted = EXCEPTIONS.iter().any(|(other, _)| *other == seed);
+        let mut faults = Vec::new();
+        for (index, fate) in self.quorate.databases.iter().enumerate() {
+            let rival = &self.rival.databases[index];
+            if rival.is_safe && (!fate.is_safe || fate.has_shared) && !is_excepted {
+                let wait = rival.longest_wait;
+                faults.push(format!("db{index} {fate:?}; the rival waits {wait} s"));
+            }
+        }
+        faults.extend(self.quorate.left_over.iter().map(|pod| format!("{pod} is left")));
+        faults.iter().map(|fault| format!("seed {seed} {kind:?}: {fault}")).collect()
+    }
+}
+
+/// Prints the totals of a cost and its worst histories. Returns Quorate's total and the rival's.
+fn compare(histories: &[History], name: &str, cost: impl Fn(&Played) -> f64) -> [f64; 2] {
+    let costs =
+        |history: &History| (history.case.seed, cost(&history.quorate), cost(&history.rival));
+    let mut rows: Vec<_> = histories.iter().map(costs).collect();
+    let quorate: f64 = rows.iter().map(|row| row.1).sum();
+    let rival: f64 = rows.iter().map(|row| row.2).sum();
+    println!("{name}: Quorate {quorate:.0}, rival {rival:.0}, ratio {:.2}", quorate / rival);
+
+    rows.retain(|(_, quorate, rival)| quorate > rival);
+    rows.sort_by(|left, right| (right.1 - right.2).total_cmp(&(left.1 - left.2)));
+    for (seed, quorate, rival) in rows.iter().take(WORST_SHOWN) {
+        println!("    seed {seed}: {quorate:.0} against {rival:.0}");
+    }
+    [quorate, rival]
+}
+
+/// `QUORATE_SEEDS` replaces the seeds: `7` or `200..400`.
+fn check(seeds: Range<u64>) {
+    let number = |text: &str| text.parse::<u64>().unwrap();
+    let seeds = std::env::var("QUORATE_SEEDS").map_or(seeds, |text| match text.split_once("..") {
+        Some((first, end)) => number(first)..number(end),
+        None => number(&text)..number(&text) + 1,
+    });
+    let all: Vec<History> = seeds.map(History::play).collect();
+    let databases: usize = all.iter().map(|history| history.case.databases.len()).sum();
+    println!("{} histories with {databases} databases", all.len());
+    compare(&all, "not whole and safe", |played| {
+        played.databases.iter().filter(|fate| !fate.is_safe).count() as f64
+    });
+    compare(&all, "orders", |played| played.orders.iter().sum::<usize>() as f64);
+    compare(&all, "node-minutes", |played| played.node_seconds / 60.0);
+    // The nodes that no autoscaler may remove would only hide a difference.
+    let minutes = compare(&all, "above the minimum", |played| played.elastic_seconds / 60.0);
+    let restarts = compare(&all, "restarts", |played| played.restarts() as f64);
+
+    let mut faults: Vec<String> = all.iter().flat_map(History::faults).collect();
+    let limits = [("node-minutes", minutes, 1.15), ("restarts", restarts, 1.1)];
+    for (name, [quorate, rival], limit) in limits {
+        if all.len() >= HISTORIES_FOR_COSTS_MIN && quorate > rival * limit {
+            faults.push(format!("more than {limit} times the rival's {name}"));
+        }
+    }
+    assert!(faults.is_empty(), "{} faults:\n{}", faults.len(), faults.join("\n"));
+}
+
+#[test]
+fn a_few_histories_end_as_well_as_with_anti_affinity() {
+    check(0..6);
+}
+
+#[test]
+#[ignore = "needs a minute"]
+fn many_histories_end_as_well_as_with_anti_affinity_and_cost_little_more() {
+    check(0..200);
+}
