@@ -1,6 +1,8 @@
 //! `quorate check`: whether Quorate works in a cluster, before or after its installation. Changes
 //! nothing.
 
+#[cfg(feature = "kubernetes")]
+mod autoscalers;
 mod databases;
 #[cfg(feature = "kubernetes")]
 mod definitions;
@@ -92,6 +94,7 @@ pub fn run(args: &CheckArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
                 checks.extend(installed.orphaned(&moves));
                 checks.extend([policies, scheduler_names(&installed.overdue(unserved))]);
                 servers.extend(installed.servers());
+                checks.extend(installed.autoscalers(&servers));
                 checks.extend(of_cluster(&servers));
                 return Ok(checks);
             }

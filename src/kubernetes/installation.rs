@@ -1,5 +1,6 @@
 //! Finds out how Quorate is installed in a cluster. Only reads, and sends dry runs.
 
+mod autoscalers;
 mod extensions;
 mod flags;
 mod holds;
@@ -16,6 +17,7 @@ use kube::{Client, Error};
 use serde::Serialize;
 use serde_json::{Value, json};
 
+pub(crate) use self::autoscalers::{AutoscalerPod, Autoscalers};
 pub(crate) use self::extensions::{ExtensionPart, Probe, Registration};
 use self::flags::Flags;
 pub(crate) use self::holds::{ExistingHold, InstalledHolds, OwnPodSetup, PodCreation};
@@ -28,6 +30,7 @@ use super::lease::SCHEDULER_NAMES;
 use super::listing::{Access, ListError, with_client};
 use super::untyped::{ask_json, ask_list, items};
 use super::{requests, reviews};
+use crate::api::Pod;
 use crate::model::{PodKey, Str};
 
 /// The pods of Quorate in all namespaces.
@@ -89,7 +92,7 @@ struct Permission {
 }
 
 pub fn read_installation(access: &Access<'_>) -> Result<Installation, ListError> {
-    let inspected = inspect_installation(&access.connect()?, &LargestMember::default());
+    let inspected = inspect_installation(&access.connect()?, &LargestMember::default(), &[]);
     inspected.map(|(installation, _)| installation)
 }
 
@@ -97,6 +100,7 @@ pub fn read_installation(access: &Access<'_>) -> Result<Installation, ListError>
 pub(crate) fn inspect_installation(
     connection: &Connection,
     largest: &LargestMember,
+    all_pods: &[Pod],
 ) -> Result<(Installation, InstalledObjects), ListError> {
     with_client(connection, async |client| {
         let failed = |what: &'static str| move |source| ListError::of(what, source);
@@ -110,6 +114,7 @@ pub(crate) fn inspect_installation(
         let scheduling = current(&pods).find(|pod| !Flags::of(pod).has("--shadow"));
         let mut objects = InstalledObjects::read(client).await?;
         objects.holds = InstalledHolds::read(client, scheduling, &largest.requests).await?;
+        objects.autoscalers = Autoscalers::read(client, scheduling, all_pods).await;
         objects.only_shadows = scheduling.is_none() && !pods.is_empty();
         let account = scheduling.or(pods.first()).map(SchedulerPod::of);
         let replicas: Vec<SchedulerPod> = pods.iter().map(SchedulerPod::of).collect();

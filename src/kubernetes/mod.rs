@@ -47,8 +47,8 @@ pub(crate) use dry_run::try_change_on;
 pub use dry_run::{Tried, try_change};
 pub(crate) use extension::{ExtensionSettings, GuardSettings, WebhookSettings};
 pub(crate) use installation::{
-    DryRun, ExistingHold, ExtensionPart, LargestMember, OwnPodSetup, PodCreation, Probe,
-    Registration, Trial,
+    AutoscalerPod, Autoscalers, DryRun, ExistingHold, ExtensionPart, LargestMember, OwnPodSetup,
+    PodCreation, Probe, Registration, Trial,
 };
 pub use installation::{Installation, Leader, SchedulerPod, read_installation};
 pub(crate) use installation::{InstalledObjects, SchedulerDeployment, inspect_installation};

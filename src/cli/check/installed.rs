@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::{SignedDuration, Timestamp};
 
 use super::profiles::Server;
-use super::{NAMES_SHOWN_MAX, definitions, extensions, holds, start_scheduler, trials};
+use super::{
+    NAMES_SHOWN_MAX, autoscalers, definitions, extensions, holds, start_scheduler, trials,
+};
 use crate::analysis::audit::AuditQuestion;
 use crate::api::{Move, Object, Pod};
 use crate::config::SCHEDULER_NAME;
@@ -37,7 +39,7 @@ impl<'a> Installed<'a> {
     ) -> Result<Self, ListError> {
         let pods = question.pods;
         let (running, objects) =
-            inspect_installation(connection, &trials::largest_member(question))?;
+            inspect_installation(connection, &trials::largest_member(question), pods)?;
         let assigned = objects.admission.iter().flatten().map(|policy| &*policy.scheduler_name);
         let names: BTreeSet<&str> = assigned.chain([SCHEDULER_NAME]).collect();
         let users = pods
@@ -75,6 +77,19 @@ impl<'a> Installed<'a> {
     pub(super) fn servers(&self) -> impl Iterator<Item = Server> {
         let leases = self.objects.active_leases.iter().cloned();
         leases.map(|(lease, profiles)| Server { lease: Some(lease), profiles })
+    }
+
+    pub(super) fn autoscalers(&self, servers: &[Server]) -> Vec<AdvisedCheck> {
+        let mut profiles: Vec<&str> =
+            servers.iter().flat_map(|server| &server.profiles).map(Str::as_str).collect();
+        if profiles.is_empty() {
+            profiles.push(SCHEDULER_NAME);
+        }
+        let is_used = self
+            .pods
+            .iter()
+            .any(|pod| !pod.is_terminal() && profiles.contains(&pod.spec.scheduler_name.as_str()));
+        autoscalers::check(&self.objects.autoscalers, &profiles, is_used)
     }
 
     /// Moves that nobody continues, because repair was turned off while they ran.

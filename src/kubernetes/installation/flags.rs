@@ -1,4 +1,4 @@
-//! The flags with which an installed scheduler runs.
+//! The flags with which an installed program runs.
 
 use serde_json::Value;
 
@@ -10,7 +10,10 @@ pub(super) struct Flags<'a>(Vec<&'a str>);
 
 impl<'a> Flags<'a> {
     pub(super) fn of(pod: &'a Value) -> Self {
-        let container = &pod["spec"]["containers"][0];
+        Self::of_container(&pod["spec"]["containers"][0])
+    }
+
+    pub(super) fn of_container(container: &'a Value) -> Self {
         let words = items(&container["command"]).chain(items(&container["args"]));
         Self(words.filter_map(Value::as_str).flat_map(|word| word.splitn(2, '=')).collect())
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use kube::Client;
 use serde_json::Value;
 
-use super::{InstalledHolds, Registration, Trial, extensions, list_if_allowed, text};
+use super::{Autoscalers, InstalledHolds, Registration, Trial, extensions, list_if_allowed, text};
 use crate::api::DEFAULT_SCHEDULER;
 use crate::config::SCHEDULER_NAME;
 use crate::kubernetes::listing::ListError;
@@ -34,6 +34,7 @@ pub(crate) struct InstalledObjects {
     pub(crate) only_shadows: bool,
     pub(crate) holds: InstalledHolds,
     pub(crate) trials: Vec<Trial>,
+    pub(crate) autoscalers: Autoscalers,
 }
 
 #[derive(Debug)]
@@ -67,6 +68,7 @@ impl InstalledObjects {
             only_shadows: false,
             holds: InstalledHolds::default(),
             trials: Vec::new(),
+            autoscalers: Autoscalers::default(),
         })
     }
 }

@@ -74,7 +74,7 @@ fn hold_namespace<'a>(flags: &Flags<'a>) -> Option<&'a str> {
     flags.value("--hold-namespace").or(Some(DEFAULT_HOLD_NAMESPACE)).filter(|it| !it.is_empty())
 }
 
-fn placeholder_settings(flags: &Flags<'_>) -> Option<PlaceholderSettings> {
+pub(super) fn placeholder_settings(flags: &Flags<'_>) -> Option<PlaceholderSettings> {
     let (namespace, prefix) = match flags.value("--repair-placeholder-namespace") {
         Some(namespace) => (namespace, "--repair-placeholder"),
         None if flags.has("--placeholder-priority-class") => {
