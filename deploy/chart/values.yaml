@@ -160,7 +160,7 @@ admission:
   enabled: false
   # The names of presets, such as [rabbitmq]. By default all whose operators cannot set it.
   presets: []
-  # Also add a topology spread constraint for zones, which cluster autoscalers can see.
+  # Also add a topology spread constraint for zones. It guides a scale-up, but prevents no scale-down.
   spread: false
 
 # Set `spec.schedulerName` on the pods of all databases in namespaces with the label
