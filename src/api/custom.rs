@@ -6,7 +6,8 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-use super::decode::from_json;
+use super::autoscaler::{NODE_CLAIM, STATUS_KIND, STATUS_NAME, Scaling, kept_node_claim};
+use super::decode::{from_json, to_value};
 use super::gitops::GitOps;
 use super::meta::{Object, ObjectMeta, is_custom};
 use super::node_pool::{CLUSTER_API, kept_spec};
@@ -57,10 +58,22 @@ struct WholeResource {
     metadata: ObjectMeta,
     spec: Value,
     status: Value,
+    /// Of a ConfigMap.
+    data: Value,
 }
 
 impl From<WholeResource> for CustomResource {
-    fn from(WholeResource { group, kind, metadata, mut spec, status }: WholeResource) -> Self {
+    fn from(whole: WholeResource) -> Self {
+        let WholeResource { group, kind, metadata, mut spec, status, data } = whole;
+        if let Some(scaling) = Scaling::of_status(&metadata, &data) {
+            let [group, kind] = STATUS_KIND.map(Str::from);
+            let spec = to_value(&scaling).unwrap_or_default();
+            return Self { group, kind, metadata: identity(metadata), spec };
+        }
+        if group == NODE_CLAIM[0] && kind == NODE_CLAIM[1] {
+            let spec = kept_node_claim(&spec, &status);
+            return Self { group, kind, metadata: identity(metadata), spec };
+        }
         let reading = operators::read((&group, &kind), &metadata, &mut spec);
         let spec = kept_spec(&metadata, &spec, &status).unwrap_or_else(|| numbers(spec, reading));
         Self { group, kind, metadata: identity(metadata), spec }
@@ -71,6 +84,9 @@ impl CustomResource {
     /// Decodes an object with this group and kind; none if it is not a custom resource or has no
     /// name.
     pub(super) fn read(group: Option<&str>, kind: &str, text: &RawValue) -> Option<Self> {
+        if kind == "ConfigMap" && text.get().contains(STATUS_NAME) {
+            return from_json(text.get()).ok().filter(Self::is_status_of_autoscaler);
+        }
         let group = group.filter(|group| is_custom(group) || *group == CLUSTER_API)?;
         let mut object: Self = from_json(text.get()).ok()?;
         (object.group, object.kind) = (group.into(), kind.into());
@@ -78,6 +94,10 @@ impl CustomResource {
             object.metadata.namespace = DEFAULT_NAMESPACE.into();
         }
         (!object.metadata.name.is_empty()).then_some(object)
+    }
+
+    pub(crate) fn is_status_of_autoscaler(&self) -> bool {
+        [&*self.group, &*self.kind] == STATUS_KIND
     }
 
     /// The number at this path of the object, such as `spec.instances`; none if there is none.

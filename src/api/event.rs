@@ -37,6 +37,13 @@ impl Event {
         matches!(&*self.reason, "TriggeredScaleUp" | "Nominated")
     }
 
+    /// Whether one of them cannot add a node for a placeholder. No scheduler looks at such a pod,
+    /// so `FailedScheduling` is from Karpenter.
+    #[cfg(feature = "kubernetes")]
+    pub(crate) fn refuses_node(&self) -> bool {
+        matches!(&*self.reason, "NotTriggerScaleUp" | "FailedScaleUp" | "FailedScheduling")
+    }
+
     /// Whether a kubelet has refused to run a pod.
     pub(crate) fn is_rejection(&self) -> bool {
         &*self.involved_object.kind == "Pod"

@@ -3,6 +3,7 @@
 
 mod amounts;
 pub(crate) mod answer;
+pub(crate) mod autoscaler;
 mod change;
 pub mod claim;
 pub(crate) mod coordinators;

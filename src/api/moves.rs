@@ -7,7 +7,9 @@ use crate::model::{PodKey, Str, null_as_default};
 
 /// Marks the pods with which Quorate asks an autoscaler for a node.
 pub(crate) const PLACEHOLDER_LABEL: &str = "quorate.dev/placeholder";
-/// Marks the pods that keep an autoscaler from removing such a node.
+/// Placeholders with the same value of this label need different nodes.
+pub(crate) const APART_LABEL: &str = "quorate.dev/apart";
+/// Marks the pods that keep an autoscaler from removing a node.
 pub(crate) const ANCHOR_LABEL: &str = "quorate.dev/anchor";
 
 /// Marks the moves that a command makes. The daemon only waits for their end.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::autoscaler::{GroupSize, Scaling};
 use super::decode::{from_value, to_value};
 use super::{CustomResource, ObjectMeta};
 use crate::model::{NodeSelectorRequirement, Quantity, Str, Taint, null_as_default};
@@ -24,7 +25,8 @@ pub(crate) const POOL_LABEL: &str = "karpenter.sh/nodepool";
 pub(crate) const NODES: &str = "nodes";
 
 /// The annotations that describe a MachineDeployment to Cluster Autoscaler.
-const MAX_SIZE: &str = "cluster.x-k8s.io/cluster-api-autoscaler-node-group-max-size";
+const MIN_SIZE: &str = "cluster.x-k8s.io/cluster-api-autoscaler-node-group-min-size";
+pub(crate) const MAX_SIZE: &str = "cluster.x-k8s.io/cluster-api-autoscaler-node-group-max-size";
 const LABELS: &str = "capacity.cluster-autoscaler.kubernetes.io/labels";
 const TAINTS: &str = "capacity.cluster-autoscaler.kubernetes.io/taints";
 
@@ -48,6 +50,8 @@ pub(crate) struct NodePool {
     pub headroom: BTreeMap<Str, Quantity>,
     /// How many nodes count against the limits, also those that have not registered yet.
     pub launched: usize,
+    /// None if no autoscaler changes the size of the pool.
+    pub scaling: Option<Scaling>,
 }
 
 /// The part of a spec that is kept. Decoding it again gives the same pool.
@@ -60,9 +64,11 @@ struct Spec {
     replicas: Option<i64>,
     #[serde(deserialize_with = "null_as_default", skip_serializing_if = "BTreeMap::is_empty")]
     limits: BTreeMap<Str, Quantity>,
-    /// This field does not exist in the API.
+    /// This field and the next do not exist in the API.
     #[serde(rename = "quorate.dev/launched", skip_serializing_if = "Option::is_none")]
     launched: Option<usize>,
+    #[serde(rename = "quorate.dev/scaling", skip_serializing_if = "Option::is_none")]
+    scaling: Option<Scaling>,
     template: NodeClaimTemplate,
 }
 
@@ -84,6 +90,9 @@ struct TemplateMeta {
 #[derive(Default, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase", default)]
 struct NodeSpec {
+    /// It marks a MachineDeployment that has no failure domain.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cluster_name: Option<Str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     failure_domain: Option<Str>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -117,6 +126,7 @@ impl NodePool {
             taints: node.taints,
             headroom: spec.limits,
             launched: spec.launched.unwrap_or(0),
+            scaling: spec.scaling,
         })
     }
 }
@@ -134,7 +144,9 @@ pub(crate) fn has_label(key: Str, value: Str) -> NodeSelectorRequirement {
 /// The spec that [`NodePool::of`] reads; none for other objects. A custom resource keeps no
 /// annotations and no status, so the spec takes in what they say.
 pub(super) fn kept_spec(metadata: &ObjectMeta, spec: &Value, status: &Value) -> Option<Value> {
+    let scaling = scaling(metadata, spec, status);
     let mut spec = Spec::read(spec)?;
+    spec.scaling = spec.scaling.or(scaling);
     let annotation = |key: &str| metadata.annotations.get(key).map_or("", |text| text.as_str());
     let pair = |text: &str| {
         let (key, value) = text.split_once('=').unwrap_or((text, ""));
@@ -156,17 +168,43 @@ pub(super) fn kept_spec(metadata: &ObjectMeta, spec: &Value, status: &Value) -> 
     if let Some(nodes) = used.get(NODES).filter(|_| !spec.limits.is_empty()) {
         spec.launched = usize::try_from(nodes.value()).ok();
     }
-    let is_autoscaled = annotation(MAX_SIZE).parse().is_ok_and(|size: u32| size > 0);
-    if spec.replicas == Some(0) && !is_autoscaled {
+    if spec.replicas == Some(0) && spec.scaling.is_none_or(|scaling| !scaling.may_grow) {
         spec.limits.insert(NODES.into(), Quantity::from_units(0));
     }
     to_value(&spec).ok()
 }
 
+fn scaling(metadata: &ObjectMeta, spec: &Value, status: &Value) -> Option<Scaling> {
+    let replicas = spec["replicas"].as_i64();
+    if spec["template"]["spec"]["requirements"].is_array() {
+        let disruption = &spec["disruption"];
+        let may_shrink = disruption["consolidationPolicy"] != "WhenEmpty"
+            && disruption["consolidateAfter"] != "Never";
+        // A NodePool with replicas is static.
+        let may_grow = replicas.is_none();
+        return Some(Scaling {
+            may_grow,
+            may_shrink: may_grow && may_shrink,
+            ..Scaling::default()
+        });
+    }
+
+    let size = |key: &str| metadata.annotations.get(key)?.trim().parse::<i64>().ok();
+    let max = size(MAX_SIZE).filter(|max| *max > 0)?;
+    let min = size(MIN_SIZE).unwrap_or(0);
+    let target = replicas.unwrap_or(min);
+    // A status leaves out a number that is zero.
+    let ready =
+        status["readyReplicas"].as_i64().unwrap_or(if status.is_null() { target } else { 0 });
+    Some(Scaling::of(&[GroupSize { min, max, target, ready }]))
+}
+
 impl Spec {
     fn read(spec: &Value) -> Option<Self> {
         let node = &spec["template"]["spec"];
-        let is_pool = node["failureDomain"].is_string() || node["requirements"].is_array();
+        let is_pool = node["failureDomain"].is_string()
+            || node["requirements"].is_array()
+            || node["clusterName"].is_string();
         is_pool.then(|| from_value(spec).ok())?
     }
 }

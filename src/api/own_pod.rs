@@ -9,7 +9,7 @@ pub(crate) enum OwnPodKind {
     Hold,
     /// Asks an autoscaler for a node.
     Placeholder,
-    /// Keeps that node.
+    /// Keeps an autoscaler from removing a node.
     Anchor,
 }
 

@@ -13,9 +13,11 @@ use crate::model::Str;
 pub(crate) const WAIT: &str = "quorate.dev/wait";
 /// A longer value is not from Quorate.
 const BYTES_MAX: usize = 4096;
+/// At four bytes for each, this leaves half of the annotation to its other fields.
+const REASON_CHARS_MAX: usize = 500;
 
 /// The times of a wait, and the facts behind it that no other object keeps for as long.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct WaitRecord {
     /// The pod that waits. A restore from a backup copies annotations to another pod.
     pub uid: Str,
@@ -30,9 +32,40 @@ pub(crate) struct WaitRecord {
     /// The safer nodes that are closed. They stay known if they are deleted.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub hosts: BTreeSet<Str>,
-    /// An autoscaler has reported that it adds a node for the placeholder.
+    /// The member waits for a node of its own. A new process, or a user with few rights, may not
+    /// see the autoscaler that can add it.
+    #[serde(default, rename = "newHost", skip_serializing_if = "is_false")]
+    pub new_host: bool,
+    /// The same for a node in a zone that no object names.
+    #[serde(default, rename = "otherZone", skip_serializing_if = "is_false")]
+    pub other_zone: bool,
+    /// An autoscaler has ordered a node that the member may get.
     #[serde(default, skip_serializing_if = "is_false")]
     pub promised: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refusal: Option<NodeRefusal>,
+}
+
+/// An autoscaler has said that it adds no node for the placeholder.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct NodeRefusal {
+    /// When Quorate first read that.
+    pub at: Timestamp,
+    /// The words of the autoscaler.
+    pub reason: Str,
+}
+
+impl NodeRefusal {
+    pub(crate) fn new(at: Timestamp, message: &str) -> Self {
+        let printable = |letter: char| if letter.is_control() { ' ' } else { letter };
+        let reason: String = message.chars().take(REASON_CHARS_MAX).map(printable).collect();
+        Self { at, reason: reason.into() }
+    }
+
+    /// A sentence for the condition of the member, and for `quorate why`.
+    pub(crate) fn describe(&self) -> String {
+        format!("The autoscaler refuses to add a node: {}", self.reason)
+    }
 }
 
 impl WaitRecord {

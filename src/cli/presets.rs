@@ -147,7 +147,7 @@ fn rbac(names: &[String], presets: &[Preset]) -> anyhow::Result<String> {
     }
     if names.is_empty() {
         kinds = Catalogue::new(presets)?.declaring_kinds();
-        kinds.extend(crate::groups::ResourceKind::node_pools());
+        kinds.extend(crate::groups::ResourceKind::of_autoscalers());
     }
     documents(permissions::manifests(&kinds))
 }

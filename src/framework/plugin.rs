@@ -171,6 +171,10 @@ pub struct SaferPlaces {
     pub zones: Vec<Str>,
     /// Deleted nodes whose successors would be safer.
     pub(crate) lost_hosts: Vec<Str>,
+    /// A node of its own would be safer, and an autoscaler may add one.
+    pub(crate) new_host: bool,
+    /// The same for a node in a zone that no object names.
+    pub(crate) other_zone: bool,
     /// Whether a new volume would tie the pod to its place.
     pub is_pinned: bool,
     /// Those of `nodes` to which the pod could not move later.
@@ -208,6 +212,8 @@ impl From<BetterNodes> for SaferPlaces {
             nodes,
             zones: Vec::new(),
             lost_hosts: Vec::new(),
+            new_host: false,
+            other_zone: false,
             is_pinned: true,
             is_precaution: false,
             patience,

@@ -237,13 +237,22 @@ pub struct ResourceKind {
 }
 
 impl ResourceKind {
-    /// The kinds that tell in which zones nodes can be added.
-    pub(crate) fn node_pools() -> [Self; 2] {
-        crate::api::node_pool::KINDS.map(|[group, kind, plural]| Self {
-            group: group.into(),
-            kind: kind.into(),
-            plural: plural.into(),
-        })
+    /// The kinds that tell which nodes an autoscaler adds, removes and replaces.
+    pub(crate) fn of_autoscalers() -> [Self; 4] {
+        let [deployments, pools] = crate::api::node_pool::KINDS;
+        let claims = crate::api::autoscaler::NODE_CLAIM;
+        [deployments, pools, claims, ["", "ConfigMap", "configmaps"]].map(
+            |[group, kind, plural]| Self {
+                group: group.into(),
+                kind: kind.into(),
+                plural: plural.into(),
+            },
+        )
+    }
+
+    /// Whether this stands for the status of Cluster Autoscaler. No other ConfigMap is read.
+    pub(crate) fn is_status_of_autoscaler(&self) -> bool {
+        self.group.is_empty() && self.kind == "ConfigMap"
     }
 
     /// Whether an object is of this kind.

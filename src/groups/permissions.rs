@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 
 use super::definition::ResourceKind;
+use crate::api::autoscaler::STATUS_NAME;
 use crate::model::Str;
 
 /// The name of the ClusterRole and of its binding, beside the role `quorate` of `deploy/`.
@@ -14,12 +15,20 @@ const ROLE: &str = "quorate-databases";
 /// `deploy/`.
 pub fn manifests(kinds: &BTreeSet<ResourceKind>) -> [Value; 2] {
     let mut groups: BTreeMap<&Str, Vec<&Str>> = BTreeMap::new();
+    let (status, kinds): (Vec<_>, Vec<_>) =
+        kinds.iter().partition(|kind| kind.is_status_of_autoscaler());
     for kind in kinds {
         groups.entry(&kind.group).or_default().push(&kind.plural);
     }
     let rules = groups.into_iter().map(|(group, resources)| {
         json!({"apiGroups": [group], "resources": resources, "verbs": ["list", "watch"]})
     });
+    let rules = rules.chain(status.iter().map(|kind| {
+        json!({
+            "apiGroups": [""], "resources": [kind.plural], "resourceNames": [STATUS_NAME],
+            "verbs": ["list", "watch"],
+        })
+    }));
     let api = "rbac.authorization.k8s.io";
     let version = format!("{api}/v1");
     [

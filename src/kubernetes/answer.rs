@@ -128,11 +128,24 @@ impl HttpAnswer {
         }
     }
 
-    /// The answer to a list of events, with the reason of one that promises a node.
-    pub(super) fn scale_up(&self) -> Outcome {
-        let Self::Status { code: 200, body, .. } = self else { return self.outcome() };
+    /// The answer to a list of events: the reason of a promise, and the text of a refusal that came
+    /// last. An event that is repeated gets a new version.
+    pub(super) fn scale_up(&self) -> (Outcome, Str) {
+        let Self::Status { code: 200, body, .. } = self else {
+            return (self.outcome(), self.message());
+        };
         let events = decode::<EventList>(body).map(|list| list.items).unwrap_or_default();
-        Outcome::Applied(events.into_iter().find(api::Event::promises_node).map(|it| it.reason))
+        let promise = events.iter().find(|event| event.promises_node());
+        let answers = events.iter().filter(|event| event.promises_node() || event.refuses_node());
+        let last = answers.max_by_key(|event| event.metadata.resource_version.parse::<u64>().ok());
+        let refusal = last.filter(|event| event.refuses_node()).map_or("", |event| {
+            if event.message.is_empty() {
+                &event.reason
+            } else {
+                cut(&event.message, MESSAGE_BYTES_MAX)
+            }
+        });
+        (Outcome::Applied(promise.map(|event| event.reason.clone())), refusal.into())
     }
 
     /// The pod in a successful answer. Other objects can be decoded as pods too.
@@ -324,6 +337,23 @@ mod tests {
 
         let pod = status(200, &body.to_string()).pod().unwrap();
         assert!(pod.excess.is_some() && pod.spec.tolerations.is_empty());
+    }
+
+    #[test]
+    fn a_refusal_counts_only_if_it_is_the_last_word_of_the_autoscaler() {
+        let check = |events: &[(&str, &str)], promise: Option<&str>, refusal: &str| {
+            let items = events.iter().map(|(version, reason)| {
+                let metadata = serde_json::json!({"resourceVersion": version});
+                serde_json::json!({"metadata": metadata, "reason": reason, "message": "no"})
+            });
+            let list = serde_json::json!({"kind": "EventList", "items": Vec::from_iter(items)});
+            let expected = (Outcome::Applied(promise.map(Str::from)), refusal.into());
+            assert_eq!(status(200, &list.to_string()).scale_up(), expected, "{events:?}");
+        };
+        check(&[("9", "PolicyViolation")], None, "");
+        check(&[("9", "NotTriggerScaleUp"), ("10", "PolicyViolation")], None, "no");
+        check(&[("10", "Nominated"), ("9", "FailedScheduling")], Some("Nominated"), "");
+        check(&[("9", "Nominated"), ("10", "FailedScheduling")], Some("Nominated"), "no");
     }
 
     #[test]

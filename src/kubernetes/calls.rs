@@ -67,8 +67,9 @@ impl CallSender {
             };
             metrics::call(what, answer.label());
             let pod = about_pod.then(|| answer.pod()).flatten();
-            let outcome = if lists_events { answer.scale_up() } else { answer.outcome() };
-            let reply = Reply { id, outcome, pod, message: answer.message() };
+            let (outcome, message) =
+                if lists_events { answer.scale_up() } else { (answer.outcome(), answer.message()) };
+            let reply = Reply { id, outcome, pod, message };
             // There is no receiver if the daemon is ending.
             _ = replies.send(reply);
         };

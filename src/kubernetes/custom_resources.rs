@@ -15,6 +15,7 @@ use tokio::task::JoinHandle;
 use super::discovery::{self, Served};
 use super::feed::{FeedContext, FeedRunner, FeedSource};
 use super::{reviews, tasks};
+use crate::api::autoscaler::{STATUS_NAME, STATUS_NAMESPACE};
 use crate::groups::ResourceKind;
 
 /// How soon to check again for kinds that are not installed or not allowed.
@@ -60,10 +61,11 @@ impl CustomResources {
         if missing.is_empty() {
             return Ok(());
         }
-        for Served { kind, path } in discovery::find(&self.context.client, &missing).await? {
+        for Served { kind, path, fields } in discovery::find(&self.context.client, &missing).await?
+        {
             if may_watch(&self.context.client, &kind).await? {
                 let name = kind.to_string().into();
-                let source = FeedSource { kind: None, name, path, fields: None };
+                let source = FeedSource { kind: None, name, path, fields };
                 let feed = FeedRunner::new(source, self.context.clone());
                 self.feeds.insert(kind, tasks::spawn(feed.run()));
             } else if self.told.insert(kind.clone()) {
@@ -80,10 +82,14 @@ impl CustomResources {
     }
 }
 
-/// Whether this process can list and watch a kind in all namespaces.
+/// Whether this process can list and watch all that it reads of a kind.
 async fn may_watch(client: &Client, kind: &ResourceKind) -> Result<bool, kube::Error> {
     for verb in ["list", "watch"] {
-        let attributes = json!({"group": kind.group, "resource": kind.plural, "verb": verb});
+        let mut attributes = json!({"group": kind.group, "resource": kind.plural, "verb": verb});
+        if kind.is_status_of_autoscaler() {
+            attributes["namespace"] = STATUS_NAMESPACE.into();
+            attributes["name"] = STATUS_NAME.into();
+        }
         if !reviews::we_may(client, attributes).await? {
             return Ok(false);
         }

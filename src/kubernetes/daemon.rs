@@ -203,7 +203,7 @@ async fn schedule(
         reports.start(&tasks);
     }
     let mut declaring = scheduler.cache().snapshot.groups().declaring_kinds();
-    declaring.extend(crate::groups::ResourceKind::node_pools());
+    declaring.extend(crate::groups::ResourceKind::of_autoscalers());
     // A shadow is a standby that never leads.
     let elects = standings.is_some() || options.shadow.is_some();
     let tap = recorder.map(|recorder| Box::new(recorder) as Box<dyn Tap + Send>);

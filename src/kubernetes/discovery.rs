@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use super::untyped::{ask_list, items};
 use crate::analysis::audit::FieldChange;
+use crate::api::autoscaler::STATUS_NAMESPACE;
 use crate::groups::ResourceKind;
 use crate::model::Str;
 use crate::steps::url_segment;
@@ -20,6 +21,8 @@ pub(super) struct Served {
     pub(super) kind: ResourceKind,
     /// The path of its list.
     pub(super) path: Str,
+    /// The field selector, if only some objects are read.
+    pub(super) fields: Option<&'static str>,
 }
 
 /// Finds the installed ones of these kinds. If none is installed, this takes one request.
@@ -27,7 +30,12 @@ pub(super) async fn find(
     client: &Client,
     kinds: &BTreeSet<ResourceKind>,
 ) -> Result<Vec<Served>, kube::Error> {
-    let mut found = Vec::new();
+    let status = kinds.iter().filter(|kind| kind.is_status_of_autoscaler()).map(|kind| Served {
+        kind: kind.clone(),
+        path: format!("/api/v1/namespaces/{STATUS_NAMESPACE}/configmaps").into(),
+        fields: Some("metadata.name=cluster-autoscaler-status"),
+    });
+    let mut found: Vec<Served> = status.collect();
     for group in groups(client).await? {
         let mut missing: Vec<_> =
             kinds.iter().filter(|kind| group["name"] == *kind.group).collect();
@@ -41,6 +49,7 @@ pub(super) async fn find(
             found.extend(missing.extract_if(.., |kind| is_served(kind)).map(|kind| Served {
                 kind: kind.clone(),
                 path: format!("{}/{}", version_path(version), url_segment(&kind.plural)).into(),
+                fields: None,
             }));
         }
     }

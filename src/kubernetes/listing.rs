@@ -288,20 +288,23 @@ impl Lister<'_> {
     /// not installed are skipped silently.
     async fn add_custom_resources(&mut self, presets: &Presets) -> Result<(), ListError> {
         let mut kinds = presets.catalogue().declaring_kinds();
-        kinds.extend(ResourceKind::node_pools());
+        kinds.extend(ResourceKind::of_autoscalers());
         let served = match discovery::find(self.client, &kinds).await {
             Ok(served) => served,
             Err(error) => return self.take_in(GROUPS, Err(ListError::of(GROUPS, error))),
         };
 
-        for Served { kind, path } in served {
+        for Served { kind, path, fields } in served {
             let version = path.split('/').nth(3).unwrap_or_default();
             let version = format!("{}/{version}", kind.group).into();
             self.listing.versions.insert(kind.group.clone(), version);
 
-            let objects = self.list_permitted(&path, None).await;
-            // No verdict depends on node pools, so a refusal is not worth a warning.
-            if objects.is_ok() || !ResourceKind::node_pools().contains(&kind) {
+            let objects = match fields {
+                Some(_) => self.list(&path, fields).await,
+                None => self.list_permitted(&path, None).await,
+            };
+            // No verdict depends on autoscalers, so a refusal is not worth a warning.
+            if objects.is_ok() || !ResourceKind::of_autoscalers().contains(&kind) {
                 self.take_in(&path, objects)?;
             }
         }

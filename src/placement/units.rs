@@ -273,6 +273,13 @@ impl Units {
         inside.map(|(_, unit)| *unit).collect()
     }
 
+    /// Whether the member to come would make more than `limit` in the domain of a node.
+    pub(crate) fn overfill_at(&self, level: &LevelDomains, node: NodeIndex, limit: u32) -> bool {
+        let own = level.domain(node);
+        let beside = self.by_domain(level).into_iter().filter(|(domain, _)| Some(*domain) == own);
+        self.overfill(beside.map(|(_, unit)| unit), limit)
+    }
+
     /// Whether the member to come would make more than `limit` of these. It adds nothing where its
     /// rack is already.
     pub fn overfill(&self, mut there: impl Iterator<Item = Unit>, limit: u32) -> bool {

@@ -6,6 +6,7 @@ pub(crate) mod demands;
 pub(crate) mod drivers;
 pub mod eligibility;
 mod floats;
+pub(crate) mod growth;
 mod new_nodes;
 #[cfg(test)]
 mod tests;
@@ -13,7 +14,8 @@ mod upstream;
 pub(crate) mod usable;
 
 pub(crate) use self::databases::{
-    SPREADING, has_volume, reaching_claims_of, refused_above_hosts, refused_by_required_levels,
+    FatalPlaces, SPREADING, has_volume, reaching_claims_of, refused_above_hosts,
+    refused_by_required_levels,
 };
 #[cfg(test)]
 use self::tests::{fixture, preempted};

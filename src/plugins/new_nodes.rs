@@ -23,10 +23,19 @@ pub(super) struct NewNode<'a> {
 
 impl NewNode<'_> {
     pub(super) fn takes(&self, pod: &PodInfo, view: &View<'_>) -> bool {
+        self.is_zone_allowed() && self.takes_in_any_zone(pod, view)
+    }
+
+    /// The same for a pool that may not name its zone.
+    pub(super) fn may_take(&self, pod: &PodInfo, view: &View<'_>) -> bool {
+        let is_unnamed = !self.pool.is_of_karpenter && self.pool.zones.is_empty();
+        (is_unnamed || self.is_zone_allowed()) && self.takes_in_any_zone(pod, view)
+    }
+
+    fn takes_in_any_zone(&self, pod: &PodInfo, view: &View<'_>) -> bool {
         let lasting: Vec<Taint> =
             self.pool.taints.iter().filter(|taint| !taint.is_passing()).cloned().collect();
-        self.is_zone_allowed()
-            && !has_untolerated_taint(&lasting, &pod.spec)
+        !has_untolerated_taint(&lasting, &pod.spec)
             && (self.has_headroom_for(pod) || self.is_launching(view))
             && self.is_large_enough_for(pod)
             && self.matches_selectors_of(pod)

@@ -12,7 +12,7 @@ use crate::api::node_pool::is_zone_label;
 use crate::model::{Labels, Str, Taint};
 use crate::placement::ZONE;
 use crate::snapshot::volumes::{ClaimInfo, ClassInfo};
-use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
+use crate::snapshot::{NodeIndex, NodeInfo, NodeSet, PodInfo, View};
 
 /// The nodes that the pod's selector, affinity and tolerations would allow if all nodes were ready
 /// and uncordoned.
@@ -58,6 +58,11 @@ pub(crate) fn usable_nodes(pod: &PodInfo, view: &View<'_>) -> NodeSet {
 
 /// The zones that have no node for the pod, but may get one. `model` is a node that takes the pod.
 pub(crate) fn expected_zones(pod: &PodInfo, view: &View<'_>, model: NodeIndex) -> Vec<Str> {
+    expected_zones_like(pod, view, &view.nodes().info(model).labels)
+}
+
+/// The same for the labels of such a node.
+pub(super) fn expected_zones_like(pod: &PodInfo, view: &View<'_>, model: &Labels) -> Vec<Str> {
     let present = view.topology(&ZONE.into());
     let classes = classes_of_new_volumes(pod, view);
     let named: BTreeSet<&Str> = classes
@@ -71,29 +76,29 @@ pub(crate) fn expected_zones(pod: &PodInfo, view: &View<'_>, model: NodeIndex) -
         .collect();
     let pools = view.snapshot().node_pools.of_cluster(&present);
     let of_pools: BTreeSet<&Str> = pools.iter().flat_map(|(_, pool)| &pool.zones).collect();
-    if (named.is_empty() && of_pools.is_empty()) || present.domain(model).is_none() {
+    if (named.is_empty() && of_pools.is_empty()) || !model.contains_key(ZONE) {
         return Vec::new();
     }
 
     let affinity = RequiredNodeAffinity::of(&pod.spec);
-    let model = &view.nodes().info(model).labels;
     let nodes_in =
         |zone: &Str| present.find(zone).map(|zone| present.nodes(zone)).unwrap_or_default();
+    // An autoscaler may add larger nodes than those that a zone has.
+    let is_too_small = |node: &NodeInfo| {
+        view.snapshot().node_pools.has_autoscaler()
+            && pod
+                .template
+                .requests
+                .iter()
+                .any(|(name, amount)| amount > node.allocatable.get(name))
+    };
     let has_node = |zone: &Str| {
         nodes_in(zone).iter().map(|node| view.nodes().info(*node)).any(|node| {
             let lasting = node.taints.iter().filter(|taint| !taint.is_passing());
             affinity.matches(&node.name, &node.labels).unwrap_or(false)
+                && !is_too_small(node)
                 && !has_untolerated_taint(&lasting.cloned().collect::<Vec<_>>(), &pod.spec)
         })
-    };
-    let would_suit = |zone: &Str| {
-        let labels = in_zone(model, zone);
-        let volumes = view.volumes().shown();
-        let mut bound = volumes.claims_of(pod).filter_map(|claim| volumes.volume(&claim?.volume));
-        !affinity.names_hosts()
-            && affinity.matches("", &labels).unwrap_or(false)
-            && classes.iter().all(|class| class.serves(&labels))
-            && bound.all(|volume| volume.is_reached_from(&labels) && !volume.is_local())
     };
     // A StorageClass only says that a zone exists. Its nodes and pools show what it is for.
     let may_get_node = |zone: &Str| {
@@ -104,7 +109,22 @@ pub(crate) fn expected_zones(pod: &PodInfo, view: &View<'_>, model: NodeIndex) -
     };
 
     let zones = named.union(&of_pools).copied().cloned();
-    zones.filter(|zone| !has_node(zone) && would_suit(zone) && may_get_node(zone)).collect()
+    zones
+        .filter(|zone| {
+            !has_node(zone) && would_suit(pod, view, &in_zone(model, zone)) && may_get_node(zone)
+        })
+        .collect()
+}
+
+/// Whether the selectors and the volumes of a pod allow another node with these labels.
+pub(super) fn would_suit(pod: &PodInfo, view: &View<'_>, labels: &Labels) -> bool {
+    let affinity = RequiredNodeAffinity::of(&pod.spec);
+    let volumes = view.volumes().shown();
+    let mut bound = volumes.claims_of(pod).filter_map(|claim| volumes.volume(&claim?.volume));
+    !affinity.names_hosts()
+        && affinity.matches("", labels).unwrap_or(false)
+        && classes_of_new_volumes(pod, view).iter().all(|class| class.serves(labels))
+        && bound.all(|volume| volume.is_reached_from(labels) && !volume.is_local())
 }
 
 /// The nodes that were deleted while the pod waited for them, if it could use their successors.
@@ -148,7 +168,7 @@ fn classes_of_new_volumes<'a>(pod: &'a PodInfo, view: &'a View<'a>) -> Vec<&'a C
         .collect()
 }
 
-fn in_zone(labels: &Labels, zone: &Str) -> Labels {
+pub(super) fn in_zone(labels: &Labels, zone: &Str) -> Labels {
     labels
         .iter()
         .map(|(key, value)| (key.clone(), if is_zone_label(key) { zone } else { value }.clone()))

@@ -5,6 +5,7 @@
 
 mod blocker;
 mod conditions;
+pub(crate) mod consent;
 mod departure;
 mod exposure;
 mod grant;

@@ -114,8 +114,8 @@ pub enum RepairOp {
     ReadLease {
         node: Str,
     },
-    /// GET the events of a placeholder. The answer has the reason of an event in which an
-    /// autoscaler promises a node, if there is one.
+    /// GET the events of a placeholder. The outcome has the reason of an event in which an
+    /// autoscaler promises a node. If its last event is a refusal, the reply has that message.
     FindScaleUp {
         pod: PodKey,
         uid: Str,

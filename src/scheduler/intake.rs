@@ -26,7 +26,14 @@ impl Scheduler {
             ObjectChange::Pod(change) => self.on_pod(change, now),
             change => {
                 self.note_storage_change(&change);
+                let may_be_pool = change.kind().is_none();
                 let applied = self.cache.snapshot.apply(change);
+                if matches!(
+                    (&applied, may_be_pool),
+                    (Applied::Node { .. }, _) | (Applied::Owner, true)
+                ) {
+                    self.review_anchors(now);
+                }
                 self.wake_after(&applied, now);
                 if let Applied::Node { old: Some(old), new } = &applied {
                     self.wake_after_move(old, new.as_ref(), now);
@@ -120,6 +127,7 @@ impl Scheduler {
                 let change = self.cache.set_pod(pod);
                 self.note_readiness(&change, now);
                 self.on_pod_change(change, now);
+                self.note_spec(pod);
                 if is_new && !pod.spec.node_name.is_empty() {
                     self.report_excess(pod, now);
                 }
@@ -129,8 +137,10 @@ impl Scheduler {
                 self.on_pod_change(change, now);
             }
         }
-        if self.keeper.observe(change).is_some_and(|kind| kind != OwnPodKind::Hold) {
-            self.review_placeholders(now);
+        match self.keeper.observe(change) {
+            Some(OwnPodKind::Placeholder) => self.review_placeholders(now),
+            Some(OwnPodKind::Anchor) => self.review_anchors(now),
+            Some(OwnPodKind::Hold) | None => {}
         }
     }
 
@@ -187,6 +197,7 @@ impl Scheduler {
             PodChange::Gone { pod, held } => {
                 self.note_departure(&pod);
                 self.forget_rival(&pod, now);
+                self.specs.remove(&pod.uid);
                 self.holds.readiness.forget(&pod.uid);
                 self.waste.forget(&pod.uid);
                 let ended = self.evictions.forget(&pod.uid);
@@ -195,7 +206,7 @@ impl Scheduler {
                 self.free_claims(binding.as_ref(), now);
                 self.queue.remove(&pod.uid);
                 self.refusals.remove(&pod.uid);
-                self.patience.forget(&pod.uid);
+                self.forget_wait(&pod.uid, now);
                 if held {
                     self.wake_after_removal(&pod, now);
                 } else if !pod.volumes.is_empty() {
@@ -270,7 +281,7 @@ impl Scheduler {
         let ours = self.binder.land(pod, now);
         let waited = self.queue.remove(&pod.uid);
         self.refusals.remove(&pod.uid);
-        self.patience.forget(&pod.uid);
+        self.forget_wait(&pod.uid, now);
         self.review_waits_beside(pod);
         if let Some(queued) = waited.filter(|_| ours.is_some()) {
             metrics::pod_scheduled(queued.attempts, now.since(queued.first_seen));

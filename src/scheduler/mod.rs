@@ -27,6 +27,7 @@ mod repair;
 mod report;
 mod rivals;
 mod setup;
+mod specs;
 mod storage;
 #[cfg(test)]
 mod tests;
@@ -68,6 +69,7 @@ pub use self::repair::RepairSettings;
 pub use self::report::{Refusal, SCHEDULED};
 use self::rivals::Rivals;
 pub(crate) use self::setup::Setup;
+use self::specs::Specs;
 use self::waste::Waste;
 pub(crate) use self::waste::reported_stop;
 use crate::cache::Cache;
@@ -111,6 +113,7 @@ pub struct Scheduler {
     gangs: Gangs,
     patience: Patience,
     domains: TopologyMemo,
+    specs: Specs,
     repair: Option<Repair>,
     placeholders: Option<Placeholders>,
     audits: Audits,
@@ -169,6 +172,7 @@ impl Scheduler {
             gangs: Gangs::default(),
             patience: Patience::default(),
             domains: TopologyMemo::new(topology(configuration)?),
+            specs: Specs::default(),
             repair: None,
             placeholders: None,
             audits: Audits::default(),
@@ -374,7 +378,7 @@ impl Scheduler {
         }
         self.note_decision(pod, &decision.node);
         self.refusals.remove(&pod.uid);
-        self.patience.forget(&pod.uid);
+        self.forget_wait(&pod.uid, now);
         self.evictions.cancel(&pod.uid);
         let nominated = self.cache.nominated_node(pod);
         let gives_up =

@@ -9,17 +9,15 @@ use jiff::Timestamp;
 
 use super::Scheduler;
 use super::cycle::Decision;
-use super::placeholders::NodeRequest;
 use crate::api::wait::WaitRecord;
 use crate::framework::Framework;
 use crate::metrics;
 use crate::model::{Instant, Str, later};
+use crate::plugins::FatalPlaces;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 use crate::steps::Command;
-use crate::waiting::{Delay, LONG_WAIT, Obstacle, Question, Wait, how_to_end, required_room};
+use crate::waiting::{Delay, Obstacle, Question, Wait, how_to_end};
 
-/// A member asks for a node after this time, because preemption and repair search for room first.
-const ASKS_AFTER: Duration = Duration::from_secs(10);
 /// From this age on, a wait counts in the metric behind the alert QuorateMembersWaiting.
 const REPORTED_AFTER: Duration = Duration::from_secs(5 * 60);
 
@@ -27,8 +25,6 @@ const REPORTED_AFTER: Duration = Duration::from_secs(5 * 60);
 #[derive(Debug, Default)]
 pub(super) struct Patience {
     waits: BTreeMap<Str, Wait>,
-    /// Each request comes with the time from which it gets a placeholder.
-    requests: BTreeMap<Str, (Instant, NodeRequest)>,
 }
 
 impl Patience {
@@ -36,30 +32,9 @@ impl Patience {
         self.waits.get(uid)
     }
 
-    pub(super) fn asks_for_node(&self, uid: &str) -> bool {
-        self.requests.contains_key(uid)
-    }
-
-    /// Whether the promise of a node could still prolong the wait of a member.
-    pub(super) fn lacks_promise(&self, uid: &str) -> bool {
-        let record = self.waits.get(uid).map(|wait| &wait.record);
-        record.is_some_and(|wait| !wait.promised && wait.until < later(wait.since, LONG_WAIT))
-    }
-
-    /// The next attempt stores the promise in the pod.
-    pub(super) fn note_promise(&mut self, uid: &Str) {
-        self.waits.entry(uid.clone()).and_modify(|wait| wait.record.promised = true);
-    }
-
     /// A pod has a node, fits nowhere, or is gone.
     pub(super) fn forget(&mut self, uid: &str) {
         self.waits.remove(uid);
-        self.requests.remove(uid);
-    }
-
-    /// When another member starts to ask for a node.
-    pub(super) fn next_request(&self, now: Instant) -> Option<Instant> {
-        self.requests.values().map(|(from, _)| *from).filter(|from| now < *from).min()
     }
 
     pub(super) fn report(&self, time: Timestamp) {
@@ -80,18 +55,16 @@ impl Scheduler {
         let view = self.cache.snapshot.view();
         let node = view.nodes().find(&decision.node);
         let Some(answer) = node.and_then(|node| self.ask(pod, framework, &view, node)) else {
+            self.report_if_unsafe(pod, &decision.node, false, now);
             return false;
         };
 
         if self.preempts_for_safety(pod, framework, &answer, now) {
-            self.patience.requests.remove(&pod.uid);
-            self.review_placeholders(now);
+            self.stop_asking(&pod.uid, now);
         } else if let Some(wait) = answer.wait {
             self.wait(pod, framework, (answer.plugin, wait), now);
         } else {
-            if answer.is_unsafe {
-                self.report_unsafe(pod, &decision.node, now);
-            }
+            self.report_if_unsafe(pod, &decision.node, answer.is_unsafe, now);
             return false;
         }
         self.note_decision(pod, &"".into());
@@ -138,30 +111,18 @@ impl Scheduler {
 
         self.note_refusal(pod, &plugin, &message);
         self.give_up_nomination(pod, now);
-        self.binder.calls.report_wait(pod, &message, Some(&wait.record), now);
+        self.ask_for_safer_node(pod, (&nodes, &wait.room.zones_to_ask), now);
+        self.report_pending(pod, &message, Some(&wait.record), now);
         self.queue.wait_until(&pod.uid, plugin, self.instant_of(wait.next_look), now);
-        self.ask_for_node(pod, (&nodes, &wait.room.zones), now);
         self.hold_for_start(pod, framework, Some(&safer), now);
         self.hold_for_wait(pod, framework, &wait, now);
         self.patience.waits.insert(pod.uid.clone(), wait);
     }
 
-    /// Asks for a node if a `Required` level keeps a member pending.
-    pub(super) fn ask_for_required_node(&mut self, pod: &Arc<PodInfo>, now: Instant) {
-        let room = required_room(pod, &self.cache.snapshot.view(), &self.domains);
-        if let Some((nodes, zones)) = room {
-            self.ask_for_node(pod, (&nodes, &zones), now);
-        }
-    }
-
-    /// The nodes that pending members ask for now.
-    pub(super) fn requests_of_waits(&self, now: Instant) -> impl Iterator<Item = NodeRequest> {
-        let due = self.patience.requests.values().filter(move |(from, _)| *from <= now);
-        due.map(|(_, request)| request.clone()).filter(|request| {
-            self.cache.pod(&request.member.uid).is_some_and(|pod| {
-                self.cache.nominated_node(pod).is_empty() && !self.is_getting_room(pod)
-            })
-        })
+    /// A pod has a node, or is gone.
+    pub(super) fn forget_wait(&mut self, uid: &Str, now: Instant) {
+        self.patience.forget(uid);
+        self.stop_asking(uid, now);
     }
 
     /// A member has a node, which changes the safe places of the others.
@@ -169,7 +130,7 @@ impl Scheduler {
         let groups = self.cache.snapshot.groups();
         let own = groups.of_known(&pod.uid).iter().filter_map(|member| groups.get(&member.key));
         for uid in own.flat_map(|group| group.waiting.keys()) {
-            if self.patience.waits.contains_key(uid) || self.patience.asks_for_node(uid) {
+            if self.patience.waits.contains_key(uid) || self.asks_for_node(uid) {
                 self.queue.retry(uid);
             }
         }
@@ -183,23 +144,47 @@ impl Scheduler {
         view: &View<'_>,
         node: NodeIndex,
     ) -> Option<Delay> {
+        let (is_promised, refusal) = self.answer_for(pod);
+        let was_promised = self.patience.wait_of(&pod.uid).is_some_and(|wait| wait.record.promised);
         let question = Question {
             framework,
             view,
             domains: &self.domains.domains(view),
             pod,
             old_node: self.holds.old_node_of(&pod.key),
-            is_promised: self.patience.wait_of(&pod.uid).is_some_and(|wait| wait.record.promised),
+            is_promised: is_promised || was_promised,
+            refusal,
             first_seen: self.time_of(self.queue.get(&pod.uid)?.first_seen),
         };
         question.decide(node)
     }
 
-    pub(super) fn report_unsafe(&mut self, pod: &PodInfo, node: &Str, now: Instant) {
+    /// The rule for waiting knows that a node is unsafe only if it knows a safer place.
+    pub(super) fn report_if_unsafe(
+        &mut self,
+        pod: &PodInfo,
+        node: &Str,
+        is_known: bool,
+        now: Instant,
+    ) {
+        let is_fatal = || {
+            let view = &self.cache.snapshot.view();
+            let domains = &self.domains.domains(view);
+            view.nodes()
+                .find(node)
+                .is_some_and(|node| FatalPlaces::of(pod, view, domains).contains(node))
+        };
+        if !is_known && (self.cache.snapshot.groups().of_known(&pod.uid).is_empty() || !is_fatal())
+        {
+            return;
+        }
         let plan = Command::quorate("plan").namespace(&pod.key.namespace);
+        let (_, refusal) = self.answer_for(pod);
+        let refusal =
+            refusal.map(|refusal| format!(" {}.", refusal.describe())).unwrap_or_default();
         let text = format!(
-            "no safer node takes the pod. With the pod on node {node}, the failure of one domain \
-             stops its database. When there is room, see how to move it: {plan}"
+            "no safer node takes the pod.{refusal} With the pod on node {node}, the failure of one \
+             domain stops its database. When there is room, see how to move it: {plan}"
         );
         self.binder.calls.record(pod, "Warning", "PlacedUnsafely", "Scheduling", &text, now);
     }
@@ -240,17 +225,5 @@ impl Scheduler {
             None => _ = self.patience.waits.remove(&pod.uid),
         }
         true
-    }
-
-    fn ask_for_node(&mut self, pod: &Arc<PodInfo>, places: (&NodeSet, &[Str]), now: Instant) {
-        let view = self.cache.snapshot.view();
-        let request = NodeRequest::new(pod, places, &view, &self.domains.domains(&view));
-        let request = request.filter(|_| self.asks_nodes_for(pod));
-        let from = self.queue.get(&pod.uid).map(|queued| queued.first_seen.plus(ASKS_AFTER));
-        match from.zip(request) {
-            Some(request) => _ = self.patience.requests.insert(pod.uid.clone(), request),
-            None => _ = self.patience.requests.remove(&pod.uid),
-        }
-        self.review_placeholders(now);
     }
 }

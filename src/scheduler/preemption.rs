@@ -57,13 +57,17 @@ impl Scheduler {
             return self.wait(pod, framework, wait, now);
         }
         self.patience.forget(&pod.uid);
-        self.ask_for_required_node(pod, now);
+        match diagnosis.rejected {
+            Some(_) => self.stop_asking(&pod.uid, now),
+            None => self.ask_for_any_node(pod, framework, now),
+        }
         let own = diagnosis.message();
         let message = match help.message.as_str() {
             "" => own.clone(),
             more => format!("{own} {more}"),
         };
-        self.binder.calls.report_failure(pod, "Unschedulable", &message, now);
+        self.report_pending(pod, &message, None, now);
+        let reason = self.pending_reason(pod);
         let mut rejectors = diagnosis.unschedulable_plugins();
         rejectors.extend(help.rejectors);
         match help.found {
@@ -78,6 +82,10 @@ impl Scheduler {
                 self.hold_for_start(pod, framework, is_hopeless.then_some(&nowhere), now);
                 self.put_off(pod, help.is_early, rejectors, now);
                 help.retry_at.into_iter().for_each(|at| self.queue.retry_at(&pod.uid, at));
+                // The hold on a new node has begun or ended, and the condition has to show that.
+                if self.pending_reason(pod) != reason {
+                    self.queue.retry(&pod.uid);
+                }
             }
         }
     }
@@ -105,7 +113,7 @@ impl Scheduler {
         }
 
         let message = format!("{reason} {}", help.message);
-        self.binder.calls.report_wait(pod, &message, wait, now);
+        self.binder.calls.report_unscheduled(pod, ("Unschedulable", &message), wait, now);
         let mut rejectors = diagnosis.unschedulable_plugins();
         rejectors.insert(plugin.clone());
         match help.found {

@@ -49,9 +49,7 @@ impl Scheduler {
         let failures_max = if has_timed_out { 1 } else { REFUSALS_PER_ZONE_MAX };
         let (decision, is_unsafe) = choose(&nodes_to_try(&failed, failures_max, &view))
             .or_else(|| has_timed_out.then(|| choose(view.nodes().present()))?)?;
-        if is_unsafe {
-            self.report_unsafe(pod, &decision.node, now);
-        }
+        self.report_if_unsafe(pod, &decision.node, is_unsafe, now);
         Some(decision)
     }
 }

@@ -15,7 +15,7 @@ impl Scheduler {
             if let Some(pod) = reply.pod.clone() {
                 self.on_answered_pod(&pod.metadata.uid.clone(), pod, now);
             }
-            self.note_promise(&reply);
+            self.note_answer(&reply, now);
             if !self.keeper.on_reply(&reply, now) {
                 self.on_repair_reply(&reply, now);
             }

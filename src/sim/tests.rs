@@ -1,5 +1,7 @@
 //! Small clusters, simulated from start to end: who waits, for how long, and who does not.
 
+mod anchors;
+mod asking;
 mod bystanders;
 mod histories;
 mod holds;

@@ -1,11 +1,12 @@
 //! What the spec and the annotations of a pod say about a restart on another node.
 
+use crate::api::autoscaler::{DO_NOT_DISRUPT, is_marked};
 use crate::api::{Pod, Volume};
 
 const SAFE_TO_EVICT: &str = "cluster-autoscaler.kubernetes.io/safe-to-evict";
 /// These ask tools not to evict a pod, with any value but `false`.
 const DO_NOT_EVICT: [&str; 3] = [
-    "karpenter.sh/do-not-disrupt",
+    DO_NOT_DISRUPT,
     "karpenter.sh/do-not-evict",
     "descheduler.alpha.kubernetes.io/prefer-no-eviction",
 ];
@@ -16,6 +17,9 @@ const RESTART: &str = "strimzi.io/manual-rolling-update";
 pub(crate) struct Mobility {
     /// An annotation asks not to evict the pod.
     pub is_protected: bool,
+    /// These autoscalers do not remove the node of the pod.
+    pub blocks_cluster_autoscaler: bool,
+    pub blocks_karpenter: bool,
     /// The pod has data in a `hostPath` or in a temporary volume.
     pub has_local_data: bool,
     /// It has a `hostPath`, which is never scratch space.
@@ -38,6 +42,9 @@ impl Mobility {
         Self {
             is_protected: matches!(annotation(SAFE_TO_EVICT), Some("false" | "on-completion"))
                 || DO_NOT_EVICT.into_iter().filter_map(annotation).any(|value| value != "false"),
+            blocks_cluster_autoscaler: annotation(SAFE_TO_EVICT)
+                .map_or(pod.metadata.controller().is_none(), |value| value == "false"),
+            blocks_karpenter: is_marked(&pod.metadata, DO_NOT_DISRUPT),
             has_local_data: !is_waived && spec.volumes.iter().any(|one| is_data(one, has_claim)),
             has_host_path: spec.volumes.iter().any(|volume| volume.host_path.is_some()),
             has_probe: main.is_some_and(|main| main.readiness_probe.is_some()),

@@ -78,7 +78,6 @@ use self::matches::MatchCounts;
 use self::pods::{PlacedPod, PodSlots, Pods};
 use self::term_index::TermIndex;
 use crate::api;
-use crate::api::node_pool::NodePool;
 use crate::api::operators::withholds_votes;
 use crate::groups::Catalogue;
 use crate::model::{Labels, PodKey, Str};
@@ -315,9 +314,8 @@ impl Snapshot {
     /// Takes in an object that may say how large a replica group is to be. Returns whether it says
     /// anything new.
     pub fn set_custom_resource(&mut self, resource: &api::CustomResource) -> bool {
-        if let Some(pool) = NodePool::of(resource) {
-            let key = (resource.metadata.name.clone(), resource.metadata.uid.clone());
-            return self.node_pools.0.insert(key, pool.clone()) != Some(pool);
+        if let Some(is_new) = self.node_pools.set(resource) {
+            return is_new;
         }
         self.set_controller(&resource.metadata);
         let old = self.groups.custom_resources(&api::Object::key(resource));
@@ -331,7 +329,7 @@ impl Snapshot {
 
     /// Forgets such an object. Returns whether it was known.
     pub fn remove_custom_resource(&mut self, key: &PodKey, uid: &Str) -> bool {
-        if self.node_pools.0.remove(&(key.name.clone(), uid.clone())).is_some() {
+        if self.node_pools.remove(&(key.name.clone(), uid.clone())) {
             return true;
         }
         self.remove_controller(&key.namespace, uid);

@@ -1,31 +1,93 @@
-//! The pools with which Cluster API or Karpenter can add nodes.
+//! The pools of nodes, and what autoscalers may do with them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::TopologyColumn;
+use crate::api::autoscaler::{DRIFTED_NODE, NODE_CLAIM, Scaling};
 use crate::api::node_pool::NodePool;
+use crate::api::{CustomResource, from_value};
 use crate::model::Str;
 
-/// All MachineDeployments and NodePools, by name and uid.
+/// The name and the uid of an object.
+type Id = (Str, Str);
+
 #[derive(Debug, Default)]
-pub(crate) struct NodePools(pub(super) BTreeMap<(Str, Str), NodePool>);
+pub(crate) struct NodePools {
+    /// All MachineDeployments and NodePools.
+    pools: BTreeMap<Id, NodePool>,
+    /// The status of Cluster Autoscaler. It names neither zones nor nodes.
+    status: Option<(Id, Scaling)>,
+    /// The nodes that Karpenter wants to replace, by their NodeClaims.
+    drifted: BTreeMap<Id, Str>,
+}
 
 impl NodePools {
-    /// The pools of this cluster, with their names. A management cluster also has the
-    /// MachineDeployments of other clusters, so a cluster counts only if one of its zones is among
-    /// those of the nodes here.
-    pub(crate) fn of_cluster(&self, zones: &TopologyColumn) -> Vec<(&Str, &NodePool)> {
-        let here: BTreeSet<&Str> = self
-            .0
-            .values()
-            .filter(|pool| pool.zones.iter().any(|zone| zones.find(zone).is_some()))
-            .filter_map(|pool| pool.cluster.as_ref())
-            .collect();
+    /// Takes in an object, and returns whether it says anything new. None for other kinds.
+    pub(super) fn set(&mut self, resource: &CustomResource) -> Option<bool> {
+        let id = (resource.metadata.name.clone(), resource.metadata.uid.clone());
+        if resource.is_status_of_autoscaler() {
+            let status = (id, from_value(&resource.spec).unwrap_or_default());
+            return Some(self.status.replace(status.clone()) != Some(status));
+        }
+        if resource.group == NODE_CLAIM[0] && resource.kind == NODE_CLAIM[1] {
+            return Some(match resource.spec[DRIFTED_NODE].as_str() {
+                Some(node) => self.drifted.insert(id, node.into()).is_none(),
+                None => self.drifted.remove(&id).is_some(),
+            });
+        }
+        let pool = NodePool::of(resource)?;
+        Some(self.pools.insert(id, pool.clone()) != Some(pool))
+    }
 
-        self.0
+    /// Returns whether the object was known.
+    pub(super) fn remove(&mut self, id: &Id) -> bool {
+        self.pools.remove(id).is_some()
+            || self.drifted.remove(id).is_some()
+            || self.status.take_if(|(known, _)| known == id).is_some()
+    }
+
+    /// The pools of this cluster, with their names. A management cluster also has the
+    /// MachineDeployments of other clusters, so a cluster with zones counts only if one of them is
+    /// among those of the nodes here.
+    pub(crate) fn of_cluster(&self, zones: &TopologyColumn) -> Vec<(&Str, &NodePool)> {
+        let clusters_with = |is_counted: &dyn Fn(&Str) -> bool| -> BTreeSet<&Str> {
+            let pools = self.pools.values().filter(|pool| pool.zones.iter().any(is_counted));
+            pools.filter_map(|pool| pool.cluster.as_ref()).collect()
+        };
+        let others = &clusters_with(&|_| true) - &clusters_with(&|zone| zones.find(zone).is_some());
+
+        self.pools
             .iter()
-            .filter(|(_, pool)| pool.cluster.as_ref().is_none_or(|cluster| here.contains(cluster)))
+            .filter(|(_, pool)| {
+                pool.cluster.as_ref().is_none_or(|cluster| !others.contains(cluster))
+            })
             .map(|((name, _), pool)| (name, pool))
             .collect()
+    }
+
+    /// What Cluster Autoscaler may do, unless the MachineDeployments among these pools say that
+    /// more exactly.
+    pub(crate) fn status_beside(&self, pools: &[(&Str, &NodePool)]) -> Option<Scaling> {
+        let is_told = pools.iter().any(|(_, pool)| !pool.is_of_karpenter && pool.scaling.is_some());
+        self.status.as_ref().filter(|_| !is_told).map(|(_, scaling)| *scaling)
+    }
+
+    /// Whether any object shows an autoscaler.
+    pub(crate) fn has_autoscaler(&self) -> bool {
+        self.scalings().next().is_some()
+    }
+
+    /// Whether Cluster Autoscaler waits for a node, in whichever pool.
+    pub(crate) fn is_growing(&self) -> bool {
+        self.scalings().any(|scaling| scaling.is_growing)
+    }
+
+    pub(crate) fn drifted_nodes(&self) -> impl Iterator<Item = &Str> {
+        self.drifted.values()
+    }
+
+    fn scalings(&self) -> impl Iterator<Item = Scaling> {
+        let status = self.status.iter().map(|(_, scaling)| *scaling);
+        status.chain(self.pools.values().filter_map(|pool| pool.scaling))
     }
 }

@@ -15,15 +15,13 @@ mod words;
 use jiff::Timestamp;
 
 pub(crate) use self::landing::Landing;
-pub(crate) use self::need::{is_needed, may_have_run};
-pub(crate) use self::room::{
-    Obstacle, Room, closed_nodes, is_about_to_open, required_room, without_new_claims,
-};
+pub(crate) use self::need::{CREATED_TOGETHER, is_needed, may_have_run};
+pub(crate) use self::room::{Obstacle, Room, closed_nodes, is_about_to_open, without_new_claims};
 use self::rule::Facts;
 pub(crate) use self::rule::LONG_WAIT;
 use self::start::Start;
 pub(crate) use self::words::{how_to_end, in_words};
-use crate::api::wait::WaitRecord;
+use crate::api::wait::{NodeRefusal, WaitRecord};
 use crate::framework::Framework;
 use crate::model::Str;
 use crate::placement::FailureDomains;
@@ -40,6 +38,8 @@ pub(crate) struct Question<'a> {
     pub old_node: Option<&'a Str>,
     /// An autoscaler has promised a node, which the pod's annotation may not show yet.
     pub is_promised: bool,
+    /// The last word of the autoscaler, if that is a refusal.
+    pub refusal: Option<&'a NodeRefusal>,
     /// Counts as the creation of a pod that states none, or a later one.
     pub first_seen: Timestamp,
 }
@@ -80,7 +80,8 @@ impl<'a> Question<'a> {
     ) -> Self {
         let old_node = view.snapshot().node_held_for(pod);
         let first_seen = view.snapshot().time;
-        Self { framework, view, domains, pod, old_node, is_promised: false, first_seen }
+        let refusal = pod.template.wait.as_ref().and_then(|wait| wait.refusal.as_ref());
+        Self { framework, view, domains, pod, old_node, is_promised: false, refusal, first_seen }
     }
 
     /// `node` is the best one that takes the pod now. None if no place would be safer.
@@ -112,7 +113,10 @@ impl<'a> Question<'a> {
                 from: from.cloned(),
                 zones: room.zones_to_record(pod, view),
                 hosts: room.hosts_to_record(view),
-                promised: start.is_promised,
+                new_host: room.new_host,
+                other_zone: room.other_zone,
+                promised: room.is_promised,
+                refusal: self.refusal.cloned(),
             },
             room,
             instead: node,

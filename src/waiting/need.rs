@@ -12,7 +12,7 @@ use crate::snapshot::volumes::ClaimInfo;
 use crate::snapshot::{Member, PodInfo, View};
 
 /// A controller creates a pod within this time after its claims. An older claim has outlived a pod.
-const CREATED_TOGETHER: Duration = Duration::from_secs(5);
+pub(crate) const CREATED_TOGETHER: Duration = Duration::from_secs(5);
 
 /// From when a database that has data needs the pod. None if it serves without the pod, or has no
 /// volume yet.

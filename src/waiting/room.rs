@@ -1,6 +1,7 @@
 //! The room that a member waits for, and whether it is on its way.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use jiff::Timestamp;
 
@@ -9,18 +10,22 @@ use super::rule::LONG_WAIT;
 use super::start::Start;
 use crate::framework::SaferPlaces;
 use crate::model::{CORDONED, Quantity, Str, Taint, later};
-use crate::placement::{TopologyMemo, ZONE};
+use crate::placement::ZONE;
+use crate::plugins::FatalPlaces;
 use crate::plugins::demands::demands;
 use crate::plugins::drivers::Drivers;
 use crate::plugins::eligibility::has_untolerated_taint;
-use crate::plugins::usable::{expected_zones, new_claims, pool_adds_node, usable_nodes};
-use crate::plugins::{refused_above_hosts, refused_by_required_levels};
+use crate::plugins::growth::{Growth, OTHER_ZONE, zone_of, zones_of};
+use crate::plugins::usable::{new_claims, pool_adds_node};
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, PodVolume, View};
 
 /// The most zones in the annotation of a pod.
 const RECORDED_ZONES_MAX: usize = 16;
 /// The most nodes there. One of them is enough to keep the wait.
 const RECORDED_HOSTS_MAX: usize = 4;
+/// A refusal ends a promise after this time, in which Quorate reads the events three times. For a
+/// group that spans zones, Cluster Autoscaler refuses in one loop and orders in the next.
+const REFUSAL_COUNTS_AFTER: Duration = Duration::from_secs(50);
 
 /// Why a safer node does not take the member now. Those before `Storage` close it to all pods.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -45,6 +50,16 @@ pub(crate) struct Room {
     pub zones: Vec<Str>,
     /// Nodes that were deleted during the wait, and may get a successor.
     pub lost_hosts: Vec<Str>,
+    /// An autoscaler may add a host that the member has for itself.
+    pub new_host: bool,
+    /// An autoscaler may have a pool in a zone that no object names.
+    pub other_zone: bool,
+    /// The zones in which to ask for a node, beside those of `nodes`.
+    pub zones_to_ask: Vec<Str>,
+    /// An autoscaler may add a node in one of these places.
+    may_grow: bool,
+    /// It has ordered one during this wait, and has not refused since.
+    pub(super) is_promised: bool,
     /// Until when some room counts as on its way. None if none is.
     pub(super) expected_until: Option<Timestamp>,
 }
@@ -62,11 +77,13 @@ impl Room {
         let mut room = Self {
             zones: safer.zones.clone(),
             lost_hosts: safer.lost_hosts.clone(),
+            new_host: safer.new_host,
+            other_zone: safer.other_zone && question.refusal.is_none(),
             ..Self::default()
         };
+        let growth = Growth::like(model, pod, view);
         let mut growing = zones_of(awaited, view);
-        growing.extend(safer.zones.iter().cloned());
-        growing.retain(|zone| pool_adds_node(pod, view, model, zone));
+        growing.retain(|zone| growth.is_possible_in(zone));
 
         let drivers = Drivers::of(pod, view);
         let given_up_after = safer.stated_patience().unwrap_or_default().max(LONG_WAIT);
@@ -95,28 +112,87 @@ impl Room {
         room.zones.dedup();
         room.add_open_nodes(question, &open);
 
-        // An autoscaler adds no node to a zone in which the placeholder fits.
-        let has_pool = !growing.is_subset(&zones_of(&room.with(Obstacle::Storage), view));
+        if !room.is_empty() {
+            room.add_orders(question, (model, &growth), start.is_promised);
+        }
+
         let mut recorded = pod.template.wait.iter().flat_map(|record| &record.zones);
         let has_lost_node =
             recorded.any(|zone| safer.zones.contains(zone)) || !room.lost_hosts.is_empty();
-        let is_coming = start.is_promised || has_pool || has_lost_node;
-        if is_coming || room.is_being_freed(question) || room.may_have_storage(pod, view) {
+        if has_lost_node || room.is_being_freed(question) || room.may_have_storage(pod, view) {
             room.expected_until = Some(Timestamp::MAX);
         }
         room
     }
 
-    pub(super) fn is_empty(&self) -> bool {
-        self.nodes.is_empty() && self.zones.is_empty() && self.lost_hosts.is_empty()
+    /// The zones in which a new node would help. They are more than those of the awaited nodes,
+    /// which depend on how many zones have nodes at the moment.
+    fn helpful_zones(
+        &self,
+        question: &Question<'_>,
+        (model, growth): (NodeIndex, &Growth<'_>),
+    ) -> Vec<Str> {
+        let Question { pod, view, domains, .. } = *question;
+        let mut zones = growth.zones_that_may_grow();
+        if !self.new_host && !zones.is_empty() {
+            let fatal = FatalPlaces::of(pod, view, domains);
+            let safe = growth
+                .templates()
+                .iter()
+                .filter(|node| fatal.contains(model) && !fatal.contains(*node))
+                .collect();
+            zones = &zones & &zones_of(&safe, view);
+        }
+        let has_lost_host = !self.lost_hosts.is_empty() && self.zones.is_empty();
+        let needs_own_zone = has_lost_host || (self.new_host && zones.is_empty());
+        zones.extend(needs_own_zone.then(|| zone_of(model, view)));
+        zones.extend(self.other_zone.then(|| OTHER_ZONE.into()));
+        zones.into_iter().chain(self.zones.iter().cloned()).collect()
     }
 
-    /// Whether room is promised or being freed, or a closed node has some. A node from which the
-    /// member was drained has.
+    /// Adds what autoscalers have ordered, promised and refused.
+    fn add_orders(
+        &mut self,
+        question: &Question<'_>,
+        (model, growth): (NodeIndex, &Growth<'_>),
+        was_promised: bool,
+    ) {
+        let Question { pod, view, refusal, .. } = *question;
+        self.zones_to_ask = self.helpful_zones(question, (model, growth));
+        let mut zones = zones_of(&self.all_nodes(), view);
+        zones.extend(self.zones_to_ask.iter().cloned());
+        // An autoscaler adds no node to a zone in which the placeholder fits.
+        let zones = &zones - &zones_of(&self.with(Obstacle::Storage), view);
+
+        if let Some(refusal) = refusal {
+            let end = later(refusal.at, REFUSAL_COUNTS_AFTER);
+            self.expected_until = self.expected_until.max(Some(end));
+            return;
+        }
+        self.may_grow = self.new_host
+            || self.other_zone
+            || zones.iter().any(|zone| growth.is_possible_in(zone));
+        self.is_promised = was_promised || zones.iter().any(|zone| growth.is_ordered_in(zone));
+        let has_pool = |zone: &Str| zone != OTHER_ZONE && pool_adds_node(pod, view, model, zone);
+        if self.is_promised || zones.iter().any(has_pool) {
+            self.expected_until = Some(Timestamp::MAX);
+        }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.nodes.is_empty()
+            && self.zones.is_empty()
+            && self.lost_hosts.is_empty()
+            && !self.new_host
+            && !self.other_zone
+    }
+
+    /// Whether room can be ordered, is promised or is being freed, or a closed node has some. A
+    /// node from which the member was drained has.
     pub(super) fn is_in_sight(&self, pod: &PodInfo, view: &View<'_>) -> bool {
         let demands = demands(pod.template.requests.iter(), view);
         let has_room = |node| demands.iter().all(|demand| demand.left(node) >= demand.request);
-        self.expected_until == Some(Timestamp::MAX) || self.closed().any(has_room)
+        self.may_grow || self.expected_until == Some(Timestamp::MAX) || self.closed().any(has_room)
     }
 
     pub(crate) fn with(&self, obstacle: Obstacle) -> NodeSet {
@@ -131,7 +207,11 @@ impl Room {
     pub(super) fn zones_to_record(&self, pod: &PodInfo, view: &View<'_>) -> BTreeSet<Str> {
         let recorded = pod.template.wait.iter().flat_map(|record| &record.zones);
         let emptied = recorded.filter(|zone| self.zones.contains(zone)).cloned();
-        emptied.chain(zones_of(&self.all_nodes(), view)).take(RECORDED_ZONES_MAX).collect()
+        emptied
+            .chain(zones_of(&self.all_nodes(), view))
+            .filter(|zone| !zone.is_empty())
+            .take(RECORDED_ZONES_MAX)
+            .collect()
     }
 
     /// The closed nodes, and those that were deleted during the wait.
@@ -184,23 +264,6 @@ impl Room {
         let freed = view.with(Overlay::without(leaving));
         framework.filter_among(pod, &freed, &full).is_ok_and(|found| !found.feasible.is_empty())
     }
-}
-
-/// Where a new node would help a member that a `Required` level keeps pending: beside these nodes,
-/// or in these zones. None if no such level refuses a node that the member could use.
-pub(crate) fn required_room(
-    pod: &PodInfo,
-    view: &View<'_>,
-    topology: &TopologyMemo,
-) -> Option<(NodeSet, Vec<Str>)> {
-    let refused = refused_by_required_levels(pod, view, topology);
-    if refused.is_empty() {
-        return None;
-    }
-    let mut nodes = usable_nodes(pod, view);
-    let model = nodes.intersection(&refused).next()?;
-    nodes.difference_with(&refused_above_hosts(pod, view, topology));
-    Some((nodes, expected_zones(pod, view, model)))
 }
 
 /// The nodes that take no pods for a while.
@@ -307,8 +370,4 @@ fn holds_up(pod: &PodInfo, view: &View<'_>, node: NodeIndex) -> bool {
 
 fn closes(taint: &Taint) -> bool {
     taint.repels() && taint.is_passing()
-}
-
-fn zones_of(nodes: &NodeSet, view: &View<'_>) -> BTreeSet<Str> {
-    nodes.iter().filter_map(|node| view.nodes().info(node).labels.get(ZONE).cloned()).collect()
 }

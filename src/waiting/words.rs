@@ -33,7 +33,9 @@ impl Room {
             .then(|| format!("a node in zone {}", any_of(&self.zones, NAMED_MAX)));
         let successor = (!self.lost_hosts.is_empty() && self.zones.is_empty())
             .then(|| format!("a node in place of {}", any_of(&self.lost_hosts, NAMED_MAX)));
-        nodes.chain(zones).chain(successor).collect::<Vec<_>>().join(", or for ")
+        let host = successor.or_else(|| self.new_host.then(|| "a new node of its own".to_owned()));
+        let other = self.other_zone.then(|| "a node in another zone".to_owned());
+        nodes.chain(zones).chain(other).chain(host).collect::<Vec<_>>().join(", or for ")
     }
 }
 

@@ -18,8 +18,8 @@ metadata:
     app.kubernetes.io/name: quorate
     app.kubernetes.io/instance: quorate
 spec:
-  # 20 placeholders and 100 anchors.
-  hard: { pods: "120" }
+  # 100 placeholders and 1,000 anchors.
+  hard: { pods: "1100" }
 ---
 # The additional permissions of `quorate run --repair`.
 apiVersion: rbac.authorization.k8s.io/v1

@@ -21,12 +21,17 @@ rules:
     verbs: [list, watch]
   {{- end }}
   {{- end }}
-  # To see in which zones Cluster API and Karpenter can add nodes.
+  # To see in which zones Cluster API and Karpenter can add nodes, and which nodes have drifted.
   - apiGroups: [cluster.x-k8s.io]
     resources: [machinedeployments]
     verbs: [list, watch]
   - apiGroups: [karpenter.sh]
-    resources: [nodepools]
+    resources: [nodeclaims, nodepools]
+    verbs: [list, watch]
+  # To see whether Cluster Autoscaler has ordered nodes, or may remove some. Only the one in kube-system is read.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [cluster-autoscaler-status]
     verbs: [list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -57,8 +57,8 @@ metadata:
   labels:
     {{- include "quorate.labels" $ | nindent 4 }}
 spec:
-  # 20 placeholders and 100 anchors.
-  hard: { pods: "120" }
+  # 100 placeholders and 1,000 anchors.
+  hard: { pods: "1100" }
 {{- if include "quorate.createsRoles" $ }}
 ---
 # To create placeholders. The role of the scheduler allows to delete them.

@@ -202,6 +202,13 @@ pub(crate) fn explain_with_copy(
         first.cause += &format!(" (the Move {} is in progress)", object.metadata.name);
     }
 
+    let wait = info.template.wait.as_ref().filter(|_| question.node.is_none());
+    if let Some((first, refusal)) =
+        unblock.first_mut().zip(wait.and_then(|wait| wait.refusal.as_ref()))
+    {
+        first.cause += &format!(". {}", refusal.describe());
+    }
+
     let stages = (framework, question.profile);
     let explanation =
         filters_and_scores(stages, view, (&info, question.node), &verdicts, &feasible)?;

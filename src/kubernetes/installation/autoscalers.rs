@@ -8,15 +8,14 @@ use super::flags::Flags;
 use super::list_if_allowed;
 use super::samples::placeholder_settings;
 use crate::api::Pod;
+use crate::api::autoscaler::{STATUS_NAME, STATUS_NAMESPACE};
+use crate::api::node_pool::MAX_SIZE;
 use crate::groups::ResourceKind;
 use crate::kubernetes::discovery;
 use crate::kubernetes::untyped::items;
 use crate::model::is_dns_subdomain;
 
 const PROGRAM: &str = "cluster-autoscaler";
-const STATUS_NAMESPACE: &str = "kube-system";
-const STATUS_NAME: &str = "cluster-autoscaler-status";
-const MAX_SIZE: &str = "cluster.x-k8s.io/cluster-api-autoscaler-node-group-max-size";
 const PRIORITY_CLASSES: &str = "/apis/scheduling.k8s.io/v1/priorityclasses";
 /// The priority that the chart gives to placeholders and anchors.
 const CHART_PRIORITY: i64 = -1;
@@ -69,7 +68,8 @@ impl Autoscalers {
             found.pods.extend(whole.iter().filter_map(AutoscalerPod::of));
         }
 
-        let kinds = ResourceKind::node_pools().into();
+        let [deployments, pools, ..] = ResourceKind::of_autoscalers();
+        let kinds = [deployments, pools].into();
         for served in discovery::find(client, &kinds).await.unwrap_or_default() {
             for pool in list(client, &served.path).await.unwrap_or_default() {
                 let is_scaled = pool["metadata"]["annotations"][MAX_SIZE].is_string();

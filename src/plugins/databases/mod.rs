@@ -10,6 +10,7 @@ mod claims_fit;
 mod copyset_width;
 mod declared_rack;
 mod domain_limits;
+mod fatal_places;
 mod group_look_ahead;
 mod primary_balance;
 mod quorum_preemption;
@@ -22,6 +23,7 @@ mod storage;
 mod topology_memo;
 
 pub(crate) use self::domain_limits::{refused_above_hosts, refused_by_required_levels};
+pub(crate) use self::fatal_places::FatalPlaces;
 pub(crate) use self::reach::{has_volume, reaching_claims_of};
 use crate::framework::Registration;
 use crate::snapshot::{ResourceId, View};

@@ -1,7 +1,7 @@
 //! The nodes that reach the volumes of a member.
 
-use crate::model::{NodeTerms, PodKey, Str};
-use crate::snapshot::{NodeSet, PodInfo, PodVolume, View};
+use crate::model::{Labels, NodeTerms, PodKey, Str};
+use crate::snapshot::{NodeIndex, NodeSet, PodInfo, PodVolume, View};
 
 /// Those of the nodes that reach all existing volumes of the pod.
 pub fn reaching_claims_of(pod: &PodInfo, nodes: NodeSet, view: &View<'_>) -> NodeSet {
@@ -18,6 +18,20 @@ pub fn has_volume(pod: &PodInfo, view: &View<'_>) -> bool {
 pub(super) fn has_local_volume(pod: &PodInfo, view: &View<'_>) -> bool {
     let mut labels = affinities(pod, view).filter_map(NodeTerms::demanded_label);
     labels.any(|label| names_one_node(label, view))
+}
+
+/// Whether a new host beside this one would reach all volumes of the pod. It has the same zone and
+/// region, and any other label that this host shares with another one.
+pub(super) fn new_host_reaches(pod: &PodInfo, beside: NodeIndex, view: &View<'_>) -> bool {
+    let table = view.nodes();
+    let is_inherited = |(key, value): &(&Str, &Str)| {
+        let mut others = table.present().iter().filter(|node| *node != beside);
+        matches!(key.rsplit('/').next(), Some("zone" | "region" | "rack"))
+            || others.any(|node| table.info(node).labels.get(key) == Some(value))
+    };
+    let labels = table.info(beside).labels.iter().filter(is_inherited);
+    let labels: Labels = labels.map(|(key, value)| (key.clone(), value.clone())).collect();
+    affinities(pod, view).all(|terms| terms.matches("a new host", &labels).unwrap_or(false))
 }
 
 /// Whether the cluster has any volume that only one node reaches.

@@ -6,8 +6,9 @@ use crate::framework::SaferPlaces;
 use crate::groups::Membership;
 use crate::model::Str;
 use crate::placement::{
-    FailureDomains, HOST, LevelDomains, Quota, TopologyMemo, Unit, UnitKind, Units, ZONE, levels_of,
+    FailureDomains, HOST, Quota, TopologyMemo, Unit, UnitKind, Units, ZONE, levels_of,
 };
+use crate::plugins::growth::{Growth, ZONES_WANTED};
 use crate::plugins::usable::{expected_zones, lost_hosts, new_claims, usable_nodes};
 use crate::snapshot::volumes::ClaimInfo;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
@@ -84,10 +85,17 @@ pub(super) fn safer_places(
 
     let is_fatal_host = crowded.iter().any(|group| group.stops_with_host(node, &domains));
     let lost_hosts = if is_fatal_host { lost_hosts(pod, view) } else { Vec::new() };
-    (!nodes.is_empty() || !zones.is_empty() || !lost_hosts.is_empty()).then_some(SaferPlaces {
+    let growth = Growth::like(node, pod, view);
+    let new_host = is_fatal_host && growth.may_add_host();
+    let other_zone = crowded.iter().any(|group| group.lacks_zone(node, &domains))
+        && growth.may_find_other_zone();
+    let has_new_node = !zones.is_empty() || !lost_hosts.is_empty() || new_host || other_zone;
+    (!nodes.is_empty() || has_new_node).then_some(SaferPlaces {
         nodes,
         zones,
         lost_hosts,
+        new_host,
+        other_zone,
         is_pinned: pinned_by.is_some(),
         out_of_reach,
         is_precaution,
@@ -114,7 +122,7 @@ fn gains(
 
 impl Others<'_> {
     /// Whether the node shares a domain with another member. False for a group that cannot lose a
-    /// member, because no placement protects it. A single zone counts, because more may be coming.
+    /// member, because no placement protects it. A single zone or host counts: more may come.
     fn is_crowded_at(&self, node: NodeIndex, domains: &FailureDomains) -> bool {
         self.units.tolerance > 0 && self.exceeds(1, node, domains)
     }
@@ -122,10 +130,11 @@ impl Others<'_> {
     /// Whether a domain of the node would have more than `limit` members with the pod.
     fn exceeds(&self, limit: u32, node: NodeIndex, domains: &FailureDomains) -> bool {
         let levels = levels_of(&self.membership.definition, domains).into_iter();
-        let mut levels = levels.filter(|(level, _)| level.column.len() > 1 || level.key == ZONE);
+        let mut levels = levels
+            .filter(|(level, _)| level.column.len() > 1 || [ZONE, HOST].contains(&&*level.key));
         let mut declared = domains.declared.iter().filter(|domain| domain.hosts.contains(node));
 
-        levels.any(|(level, _)| self.overfills(level, node, limit))
+        levels.any(|(level, _)| self.units.overfill_at(level, node, limit))
             || declared
                 .any(|domain| self.units.overfill(self.units.on(&domain.hosts).into_iter(), limit))
     }
@@ -134,14 +143,8 @@ impl Others<'_> {
     fn stops_with_host(&self, node: NodeIndex, domains: &FailureDomains) -> bool {
         let mut levels = levels_of(&self.membership.definition, domains).into_iter();
         levels.any(|(level, _)| {
-            level.key == HOST && self.overfills(level, node, self.units.tolerance)
+            level.key == HOST && self.units.overfill_at(level, node, self.units.tolerance)
         })
-    }
-
-    fn overfills(&self, level: &LevelDomains, node: NodeIndex, limit: u32) -> bool {
-        let own = level.domain(node);
-        let beside = self.units.by_domain(level).into_iter().filter(|(at, _)| Some(*at) == own);
-        self.units.overfill(beside.map(|(_, unit)| unit), limit)
     }
 
     /// The hosts of each domain that the pod would push over a limit: over what the group can lose,
@@ -176,6 +179,17 @@ impl Others<'_> {
         tipping
     }
 
+    /// Whether the pod would make the zone of `node` fatal, although three zones are enough.
+    fn lacks_zone(&self, node: NodeIndex, domains: &FailureDomains) -> bool {
+        let Units { size, tolerance, .. } = self.units;
+        let mut levels = levels_of(&self.membership.definition, domains).into_iter();
+        levels.find(|(level, _)| level.key == ZONE).is_some_and(|(zones, _)| {
+            self.units.overfill_at(zones, node, tolerance)
+                && !self.units.overfill_at(zones, node, tolerance.saturating_add(1))
+                && Quota::new(size, tolerance, ZONES_WANTED).feasible
+        })
+    }
+
     /// Whether the zone of `node` would be closed to the pod if the cluster had `more` zones.
     fn gains_from(
         &self,
@@ -189,7 +203,7 @@ impl Others<'_> {
         levels.find(|(level, _)| level.key == ZONE).is_some_and(|(zones, _)| {
             let count = zones.count(usable).saturating_add(u32::try_from(more).unwrap_or(0));
             let quota = Quota::new(self.units.size, self.units.tolerance, count);
-            self.overfills(zones, node, quota.at_most(definition.max_members).members_max)
+            self.units.overfill_at(zones, node, quota.at_most(definition.max_members).members_max)
         })
     }
 }

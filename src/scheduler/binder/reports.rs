@@ -41,18 +41,8 @@ impl OpenCalls {
         self.report_unscheduled(pod, (reason, message), None, now);
     }
 
-    /// Reports that a member waits for a safer domain, and stores the wait in its pod.
-    pub(crate) fn report_wait(
-        &mut self,
-        pod: &PodInfo,
-        message: &str,
-        wait: Option<&WaitRecord>,
-        now: Instant,
-    ) {
-        self.report_unscheduled(pod, ("Unschedulable", message), wait, now);
-    }
-
-    fn report_unscheduled(
+    /// The same, and stores the wait of a member in its pod.
+    pub(crate) fn report_unscheduled(
         &mut self,
         pod: &PodInfo,
         (reason, message): (&str, &str),

@@ -9,6 +9,7 @@ use crate::api::hold::{HeldRoom, LIFETIME_MAX, Purpose};
 use crate::cache::PodState;
 use crate::framework::Framework;
 use crate::model::{Instant, PodKey, Str, later};
+use crate::plugins::growth::{Growth, zone_of};
 use crate::plugins::usable::new_claims;
 use crate::plugins::{has_volume, reaching_claims_of};
 use crate::safety::is_recreated;
@@ -44,7 +45,11 @@ impl Scheduler {
         now: Instant,
     ) {
         let view = self.cache.snapshot.view();
-        let is_wanted = wait.record.until <= later(wait.record.since, LONG_WAIT)
+        // Karpenter does not see holds, and would evict pods from other nodes to fill this room.
+        let can_be_ordered = view.nodes().info(wait.instead).is_of_karpenter()
+            && Growth::like(wait.instead, pod, &view).is_possible_in(&zone_of(wait.instead, &view));
+        let is_wanted = !can_be_ordered
+            && wait.record.until <= later(wait.record.since, LONG_WAIT)
             && self.repair_settings().is_none_or(|settings| settings.dry_run)
             && !self.is_lost_to_quorate(pod);
         let is_usable = |name: &Str| {

@@ -86,6 +86,17 @@ impl Scheduler {
         Some(queued.steered_to(self.holds.node_of(&queued.pod.key, Purpose::Start)?))
     }
 
+    /// Whether a pod holds room on a node that has joined and has not opened yet.
+    pub(in crate::scheduler) fn holds_new_node(&self, pod: &PodInfo) -> bool {
+        let snapshot = &self.cache.snapshot;
+        let held = self.holds.node_of(&pod.key, Purpose::Start);
+        held.and_then(|name| snapshot.node(name)).is_some_and(|node| {
+            let is_lost =
+                node.taints.iter().any(|taint| taint.key == "node.kubernetes.io/unreachable");
+            snapshot.is_new_node(&node.name) && !node.is_cordoned() && !is_lost
+        })
+    }
+
     /// Whether a pending member still waits for the node of its hold.
     pub(super) fn awaits_start(&self, hold: &Hold, pod: &PodInfo, node: NodeIndex) -> bool {
         self.queue.get(&pod.uid).is_some_and(|queued| !queued.is_gated())

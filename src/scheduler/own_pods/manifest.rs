@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 use crate::api::DEFAULT_SCHEDULER;
+use crate::api::autoscaler::DO_NOT_DISRUPT;
 use crate::api::hold::{
     HELD_AFTER, HELD_BECAUSE, HELD_FOR, HELD_FOR_SET, HELD_NODE, HOLD, HeldRoom,
 };
@@ -97,7 +98,7 @@ impl OwnPodTemplate {
         pod["metadata"]["annotations"] = json!({
             MEMBER: member.map(PodKey::to_string).unwrap_or_default(),
             "cluster-autoscaler.kubernetes.io/safe-to-evict": "false",
-            "karpenter.sh/do-not-disrupt": "true",
+            DO_NOT_DISRUPT: "true",
         });
         // With this owner, neither `kubectl drain` nor the deletion of the node waits for the pod.
         pod["metadata"]["ownerReferences"] = json!([

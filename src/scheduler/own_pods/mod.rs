@@ -285,7 +285,9 @@ pub(super) fn report_failure(
     let (reason, effect) = match kind {
         OwnPodKind::Hold => ("HoldFailed", "other schedulers may take the room of the pod"),
         OwnPodKind::Placeholder => ("PlaceholderFailed", "no autoscaler is asked for a node"),
-        OwnPodKind::Anchor => ("AnchorFailed", "an autoscaler may remove the new node"),
+        OwnPodKind::Anchor => {
+            ("AnchorFailed", "an autoscaler may remove a node that the pod needs")
+        }
     };
     metrics::own_pod_failed(kind);
     let pod = member.map(|pod| pod.key.to_string());

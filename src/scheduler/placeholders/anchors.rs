@@ -1,31 +1,49 @@
-//! Pods that keep the nodes which placeholders have asked for. To an autoscaler, the member also
-//! fits on an unsafe node, so it would remove the new node, and Quorate would ask again.
+//! Pods that keep the nodes which members need. To an autoscaler, a member also fits on an unsafe
+//! node, so it would drain half-empty nodes until a whole database runs on one.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::Cluster;
 use super::deliveries::Deliveries;
+use super::needed::{
+    DRIFT_TURN_SECONDS, Exposed, Needed, is_exposed, is_guarded, is_leaving, is_whole,
+};
+use super::removal::{NodeMarks, Remover};
 use crate::api::own_pod::OwnPodKind;
 use crate::model::{Instant, PodKey, Str};
-use crate::plugins::reaching_claims_of;
-use crate::safety::groups_of;
-use crate::scheduler::own_pods::{Keeper, Order, OwnPodTemplate, ShownPod};
-use crate::scheduler::repair::is_enabled;
+use crate::scheduler::binder::OpenCalls;
+use crate::scheduler::own_pods::{Keeper, Order, OwnPodTemplate, ShownPod, report_failure};
 use crate::scheduler::{PlaceholderSettings, RepairOp};
 use crate::snapshot::{NodeIndex, PodInfo};
 
-const ANCHORS_MAX: usize = 100;
+/// The keeper reads all anchors in each turn of the scheduler.
+const ANCHORS_MAX: usize = 1000;
 /// The most for the members of one namespace.
-const OF_NAMESPACE_MAX: usize = 25;
+const OF_NAMESPACE_MAX: usize = 500;
 /// How long a node is kept for a member that is on its way, or restarts.
 const GRACE: Duration = Duration::from_secs(10 * 60);
+/// The same if no StatefulSet shows whether the member gets another pod. It may be deleted for good.
+const UNCONFIRMED_GRACE: Duration = Duration::from_secs(60);
+/// A review reads all nodes and their members, so each node adds to the pause before the next one.
+/// That is 10 s for 5,000 nodes, and Karpenter waits 15 s before it removes a node.
+const PAUSE_FOR_NODE: Duration = Duration::from_millis(2);
 
-/// The anchors by the name of their node.
 #[derive(Debug, Default)]
-pub(super) struct Anchors(BTreeMap<Str, Anchor>);
+pub(super) struct Anchors {
+    by_node: BTreeMap<Str, Anchor>,
+    pub nodes: NodeMarks,
+    /// The nodes whose room makes an anchor needless.
+    spare: BTreeSet<Str>,
+    /// The nodes that lack their anchor, which has been reported.
+    unprotected: BTreeSet<Str>,
+    /// Whether the changes of pods matter. They do not in a cluster without an autoscaler.
+    pub is_active: bool,
+    pub due: Option<Instant>,
+    paused_until: Instant,
+}
 
 #[derive(Debug)]
 struct Anchor {
@@ -34,92 +52,175 @@ struct Anchor {
     node_uid: Str,
     /// None for an anchor of release 1ead4f7, which stays for any member that Quorate schedules.
     member: Option<PodKey>,
-    unneeded_since: Option<Instant>,
+    /// Since when the member has no pod on any node.
+    vacant_since: Option<Instant>,
 }
 
 impl Anchors {
-    pub(super) fn is_empty(&self) -> bool {
-        self.0.is_empty()
+    pub(super) fn wake_at(&mut self, at: Instant) {
+        let at = at.max(self.paused_until);
+        self.due = Some(self.due.map_or(at, |due| due.min(at)));
     }
 
-    pub(super) fn keeps(&self, node: &str) -> bool {
-        self.0.contains_key(node)
+    pub(super) fn counts_on(&self, node: &str) -> bool {
+        self.spare.contains(node)
     }
 
-    /// Begins and ends anchors. Returns when to call again.
+    /// Begins and ends anchors.
     pub(super) fn review(
         &mut self,
         (cluster, deliveries): (&Cluster<'_>, &Deliveries),
         settings: &PlaceholderSettings,
-        keeper: &mut Keeper,
+        (keeper, calls): (&mut Keeper, &mut OpenCalls),
         now: Instant,
-    ) -> Option<Instant> {
+    ) {
         for ShownPod { key, node, node_uid, member, .. } in keeper.adopt(OwnPodKind::Anchor) {
-            let anchor = Anchor { key, node, node_uid, member, unneeded_since: None };
-            self.0.entry(anchor.node.clone()).or_insert(anchor);
+            let anchor = Anchor { key, node, node_uid, member, vacant_since: None };
+            self.by_node.entry(anchor.node.clone()).or_insert(anchor);
         }
-        self.0.retain(|_, anchor| anchor.stays(cluster, deliveries, now));
+        self.by_node.retain(|node, anchor| anchor.node_uid == self.nodes.uid_of(node));
+        let table = cluster.view.nodes();
+        let count = u32::try_from(table.present().len()).unwrap_or(u32::MAX);
+        self.paused_until = now.plus(PAUSE_FOR_NODE.saturating_mul(count));
+        self.due = None;
 
-        for (node, new) in &deliveries.new_nodes {
-            for member in new.requesters.keys() {
-                if self.keeps(node) || !self.has_slot(&member.namespace) {
-                    continue;
-                }
-                let name =
-                    format!("anchor-{:016x}", xxh3_64(format!("{node} {member}").as_bytes()));
-                let mut anchor = Anchor {
-                    key: PodKey::new(settings.namespace.clone(), name),
-                    node: node.clone(),
-                    node_uid: new.uid.clone(),
-                    member: Some(member.clone()),
-                    unneeded_since: None,
-                };
-                let is_delivered = deliveries.get(member).is_some_and(|it| it.node == *node);
-                if anchor.stays(cluster, deliveries, now)
-                    && (is_delivered || anchor.unneeded_since.is_none())
-                {
-                    self.0.insert(node.clone(), anchor);
-                }
+        let wanted = self.wanted(cluster, deliveries, now);
+        self.by_node.retain(|node, anchor| {
+            let member = cluster.node(node).and_then(|node| wanted.get(&node));
+            member.is_some_and(|member| anchor.member.as_ref().is_none_or(|own| own == member))
+        });
+        let reported = std::mem::take(&mut self.unprotected);
+        for (index, member) in wanted {
+            let node = table.name(index);
+            if self.by_node.contains_key(node) {
+                continue;
+            }
+            let Some(cause) = self.obstacle(index, &member, cluster) else {
+                let anchor = Anchor::new((node, self.nodes.uid_of(node)), member, settings);
+                self.by_node.insert(node.clone(), anchor);
+                continue;
+            };
+            self.unprotected.insert(node.clone());
+            if !reported.contains(node) {
+                report_failure(
+                    OwnPodKind::Anchor,
+                    cluster.cache.pod_named(&member),
+                    cause,
+                    calls,
+                    now,
+                );
             }
         }
 
-        self.0.values().for_each(|anchor| anchor.order(settings, keeper, now));
-        keeper.retain(OwnPodKind::Anchor, |key| self.0.values().any(|anchor| anchor.key == *key));
-        self.0.values().filter_map(|anchor| Some(anchor.unneeded_since?.plus(GRACE))).min()
+        self.by_node.values().for_each(|anchor| anchor.order(settings, keeper, now));
+        let keys: BTreeSet<&PodKey> = self.by_node.values().map(|anchor| &anchor.key).collect();
+        keeper.retain(OwnPodKind::Anchor, |key| keys.contains(key));
     }
 
-    fn has_slot(&self, namespace: &Str) -> bool {
-        let members = self.0.values().filter_map(|anchor| anchor.member.as_ref());
-        self.0.len() < ANCHORS_MAX
-            && members.filter(|member| member.namespace == *namespace).count() < OF_NAMESPACE_MAX
+    /// The nodes that should have an anchor, each with its member.
+    fn wanted(
+        &mut self,
+        cluster: &Cluster<'_>,
+        deliveries: &Deliveries,
+        now: Instant,
+    ) -> BTreeMap<NodeIndex, PodKey> {
+        let view = cluster.view;
+        let name = |node: NodeIndex| view.nodes().name(node);
+        let removers = self.nodes.removers(view);
+        let may_go = |node: &NodeIndex| {
+            removers.get(node).is_some_and(|remover| *remover != Remover::Nobody)
+                && !is_leaving(*node, view)
+        };
+        self.is_active = !self.by_node.is_empty()
+            || !deliveries.new_nodes.is_empty()
+            || removers.values().any(|remover| *remover != Remover::Unknown);
+
+        let mut exposed = Exposed::new();
+        for (node, remover) in removers.iter().filter(|(node, _)| self.is_active && may_go(node)) {
+            let anchor = self.by_node.get(name(*node));
+            let has_anchor = |pod: &PodInfo| anchor.is_some_and(|anchor| anchor.is_for(pod));
+            // A node that has joined for a placeholder proves that it has an autoscaler.
+            let new = deliveries.new_nodes.get(name(*node));
+            let has_asked =
+                |pod: &PodInfo| new.is_some_and(|new| new.requesters.contains_key(&pod.key));
+            let pods = view.pods_on(*node).filter(|pod| {
+                (*remover != Remover::Unknown || has_anchor(pod) || has_asked(pod))
+                    && is_guarded(pod, cluster)
+                    && ((has_anchor(pod) && !is_whole(pod, view))
+                        || is_exposed(pod, *node, cluster))
+            });
+            let mut pods: Vec<_> = pods.collect();
+            pods.sort_by_key(|pod| (!has_anchor(pod), &pod.key));
+            exposed.extend((!pods.is_empty()).then_some((*node, pods)));
+        }
+        let Needed { anchored: mut wanted, booked, .. } =
+            Needed::find(cluster, exposed, &removers, |node| self.by_node.contains_key(name(node)));
+        self.spare = booked.into_keys().map(|node| name(node).clone()).collect();
+
+        let returning = self.by_node.values_mut().filter_map(|anchor| {
+            let end = anchor.awaits_member(cluster, deliveries, now)?;
+            Some((&anchor.node, anchor.member.as_ref()?, end))
+        });
+        let arriving = deliveries
+            .awaited(cluster)
+            .map(|(node, member, since)| (node, member, since.plus(GRACE)));
+        let mut ends = Vec::new();
+        for (node, member, end) in returning.chain(arriving) {
+            if let Some(node) = cluster.node(node).filter(|node| may_go(node) && now < end) {
+                wanted.entry(node).or_insert_with(|| member.clone());
+                ends.push(end);
+            }
+        }
+        let drifted = view.snapshot().node_pools.drifted_nodes().next();
+        ends.extend(drifted.map(|_| now.plus(Duration::from_secs(DRIFT_TURN_SECONDS.into()))));
+        ends.into_iter().for_each(|end| self.wake_at(end));
+        wanted
+    }
+
+    /// Why a node cannot get an anchor.
+    fn obstacle(
+        &self,
+        node: NodeIndex,
+        member: &PodKey,
+        cluster: &Cluster<'_>,
+    ) -> Option<&'static str> {
+        let members = self.by_node.values().filter_map(|anchor| anchor.member.as_ref());
+        let of_namespace = members.filter(|other| other.namespace == member.namespace).count();
+        if self.by_node.len() >= ANCHORS_MAX || of_namespace >= OF_NAMESPACE_MAX {
+            return Some("the limit on anchors is reached");
+        }
+        let slots = usize::try_from(cluster.view.nodes().info(node).pods_allocatable).unwrap_or(0);
+        (cluster.view.pods_on(node).count() >= slots).then_some("the node takes no more pods")
     }
 }
 
 impl Anchor {
-    /// Whether the member needs the node, or may need it soon.
-    fn stays(&mut self, cluster: &Cluster<'_>, deliveries: &Deliveries, now: Instant) -> bool {
-        let view = cluster.view;
-        let node = cluster.node(&self.node).filter(|it| !view.nodes().info(*it).is_cordoned());
-        let Some(node) = node else { return false };
-        let may_ask = |pod: &PodInfo| cluster.framework_of(pod).is_some() && is_enabled(pod, view);
+    fn new((node, node_uid): (&Str, Str), member: PodKey, settings: &PlaceholderSettings) -> Self {
+        let name =
+            format!("anchor-{:016x}", xxh3_64(format!("{node} {node_uid} {member}").as_bytes()));
+        let key = PodKey::new(settings.namespace.clone(), name);
+        Self { key, node: node.clone(), node_uid, member: Some(member), vacant_since: None }
+    }
 
-        let mut pods = view.pods_on(node);
-        if pods.any(|pod| self.is_for(pod) && may_ask(pod) && needs(pod, node, cluster)) {
-            self.unneeded_since = None;
-            return true;
-        }
-
-        let pod = self.member.as_ref().and_then(|member| cluster.cache.pod_named(member));
-        let delivery = pod.and_then(|pod| deliveries.get(&pod.key));
-        let may_come = match delivery.filter(|delivery| delivery.node == self.node) {
-            Some(delivery) => {
-                self.unneeded_since = Some(delivery.since);
-                !delivery.is_useless
-            }
-            None => pod.is_none_or(|pod| pod.node_name.is_empty() || pod.node_name == self.node),
+    /// Until when the node is kept for a member that has none, and may come to this one.
+    fn awaits_member(
+        &mut self,
+        cluster: &Cluster<'_>,
+        deliveries: &Deliveries,
+        now: Instant,
+    ) -> Option<Instant> {
+        let member = self.member.as_ref()?;
+        let snapshot = cluster.view.snapshot();
+        let grace = match cluster.cache.pod_named(member) {
+            Some(pod) if snapshot.node_of(&pod.uid).is_some() || !is_guarded(pod, cluster) => None,
+            Some(_) => deliveries.get(member).is_none().then_some(GRACE),
+            None => match snapshot.groups().is_wanted_by_set(member) {
+                Some(is_wanted) => is_wanted.then_some(GRACE),
+                None => Some(UNCONFIRMED_GRACE),
+            },
         };
-        let since = *self.unneeded_since.get_or_insert(now);
-        may_come && pod.is_none_or(|pod| may_ask(pod)) && now.since(since) < GRACE
+        self.vacant_since = grace.map(|_| self.vacant_since.unwrap_or(now));
+        Some(self.vacant_since?.plus(grace?))
     }
 
     /// A ReplicaSet gives each successor of the member another suffix.
@@ -144,14 +245,4 @@ impl Anchor {
         };
         keeper.order(order, creation, now);
     }
-}
-
-/// Whether the volumes of a member would let it go from its node to a domain that is full for it.
-fn needs(pod: &PodInfo, node: NodeIndex, cluster: &Cluster<'_>) -> bool {
-    let Cluster { view, domains, .. } = cluster;
-    groups_of(view, domains, pod).iter().any(|group| {
-        let member = group.pods.members.get(&pod.uid);
-        let full = member.map(|member| group.full_for(domains, member)).unwrap_or_default();
-        !full.contains(node) && !reaching_claims_of(pod, full, view).is_empty()
-    })
 }

@@ -9,6 +9,7 @@ use crate::api::own_pod::OwnPodKind;
 use crate::cache::Cache;
 use crate::model::{Instant, PodKey, Str};
 use crate::plugins::drivers::Drivers;
+use crate::scheduler::PlaceholderSettings;
 use crate::scheduler::binder::OpenCalls;
 use crate::scheduler::own_pods::Keeper;
 use crate::snapshot::PodInfo;
@@ -30,7 +31,6 @@ pub(super) struct Deliveries {
 
 #[derive(Debug)]
 pub(super) struct NewNode {
-    pub uid: Str,
     joined: Instant,
     /// The members that were asking for a node then.
     pub requesters: BTreeMap<PodKey, Requester>,
@@ -41,6 +41,8 @@ pub(super) struct Requester {
     pod: Arc<PodInfo>,
     /// Its placeholder under the name of the member, so that the member's holds do not count.
     placeholder: Arc<PodInfo>,
+    /// The real name of the placeholder, which differs for each request.
+    request: PodKey,
 }
 
 /// A new node has room for the placeholder of a member.
@@ -57,9 +59,27 @@ impl Deliveries {
         self.by_member.get(member)
     }
 
+    /// The new nodes that members are about to get, each with its member, and since when. That
+    /// includes an unsafe one which the member takes after its wait, or it would order another.
+    pub(super) fn awaited<'a>(
+        &'a self,
+        cluster: &'a Cluster<'a>,
+    ) -> impl Iterator<Item = (&'a Str, &'a PodKey, Instant)> {
+        let useful = self.by_member.iter().filter(|(_, delivery)| !delivery.is_useless);
+        let second_best = self.new_nodes.iter().filter_map(|(name, node)| {
+            let (member, _) = node.requesters.iter().find(|(_, requester)| {
+                let wait = cluster.patience.wait_of(&requester.pod.uid);
+                wait.is_some_and(|wait| Some(wait.instead) == cluster.node(name))
+                    && requester.is_served_by(name, cluster)
+            })?;
+            Some((name, member, node.joined))
+        });
+        useful.map(|(member, delivery)| (&delivery.node, member, delivery.since)).chain(second_best)
+    }
+
     pub(super) fn note_new_node(
         &mut self,
-        (name, uid): (&Str, &Str),
+        name: &Str,
         keeper: &Keeper,
         cache: &Cache,
         now: Instant,
@@ -67,7 +87,7 @@ impl Deliveries {
         let asking = keeper.all(OwnPodKind::Placeholder).filter_map(|shown| {
             let pod = cache.pod_named(shown.member.as_ref()?)?.clone();
             let placeholder = cache.pod(&shown.uid)?.stand_in(pod.key.clone(), Str::default());
-            Some(Requester { pod, placeholder: Arc::new(placeholder) })
+            Some(Requester { pod, placeholder: Arc::new(placeholder), request: shown.key.clone() })
         });
         // Several members can expect the first node, and only one of them gets it.
         let expecting = self.by_member.values().filter(|delivery| !delivery.is_useless);
@@ -76,7 +96,7 @@ impl Deliveries {
 
         self.new_nodes.retain(|_, node| now.since(node.joined) < NEW_FOR);
         if !requesters.is_empty() && self.new_nodes.len() < NODES_MAX {
-            let node = NewNode { uid: uid.clone(), joined: now, requesters };
+            let node = NewNode { joined: now, requesters };
             self.new_nodes.insert(name.clone(), node);
         }
     }
@@ -85,16 +105,25 @@ impl Deliveries {
     /// call again.
     pub(super) fn review(
         &mut self,
-        requests: &[NodeRequest],
+        (requests, settings): (&[NodeRequest], &PlaceholderSettings),
         cluster: &Cluster<'_>,
         calls: &mut OpenCalls,
         now: Instant,
     ) -> Option<Instant> {
         self.new_nodes.retain(|_, node| now.since(node.joined) < NEW_FOR);
-        self.by_member.retain(|_, delivery| delivery.is_current(cluster, now));
+        // A node for an earlier request says nothing about the one that the member needs now.
+        let current: BTreeMap<&PodKey, PodKey> =
+            requests.iter().map(|request| (&request.member.key, request.key(settings))).collect();
+        let is_unchanged = |requester: &Requester| {
+            current.get(&requester.pod.key).is_none_or(|request| *request == requester.request)
+        };
+        self.by_member.retain(|_, delivery| {
+            is_unchanged(&delivery.requester) && delivery.is_current(cluster, now)
+        });
         for (name, node) in &self.new_nodes {
             for (key, requester) in &node.requesters {
                 if !self.by_member.contains_key(key)
+                    && is_unchanged(requester)
                     && requester.is_unmoved(cluster)
                     && requester.is_served_by(name, cluster)
                 {

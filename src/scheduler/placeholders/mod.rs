@@ -1,26 +1,40 @@
-//! Pending pods that show an autoscaler where a database needs a node. It cannot tell from the
-//! member itself, which fits on an unsafe node or is running already.
+//! Tells an autoscaler where a database needs nodes. It cannot tell from the members, which to it
+//! fit on any node. A placeholder asks for a node, and an anchor keeps one.
+//!
+//! ```text
+//!  members ─▶ asks ─▶ zones ─▶ slots ─▶ the pod of a request ─▶ answers, deliveries
+//!  removal ─▶ needed ─▶ anchors
+//! ```
 
 mod anchors;
+mod answers;
+mod asks;
 mod deliveries;
-mod promises;
+mod members;
+mod needed;
+mod removal;
 mod request;
 mod slots;
+mod zones;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
 use self::anchors::Anchors;
+use self::answers::{Answer, Answers};
+use self::asks::Ask;
 use self::deliveries::Deliveries;
-use self::promises::Promises;
 pub(super) use self::request::NodeRequest;
 use self::slots::Slots;
-use super::own_pods::{Keeper, Order};
+use super::own_pods::{Keeper, Order, OrderState};
+use super::patience::Patience;
+use super::specs::Specs;
 use super::{RepairOp, Reply, Scheduler};
 use crate::api::own_pod::OwnPodKind;
+use crate::api::wait::NodeRefusal;
 use crate::api::{self, Change, ObjectChange};
 use crate::cache::Cache;
 use crate::framework::Framework;
@@ -31,7 +45,7 @@ use crate::snapshot::{NodeIndex, PodInfo, View};
 /// How soon the pods follow a change that concerns them. After a second, Karpenter adds another
 /// node for a placeholder whose member has taken the first one.
 const SOON: Duration = Duration::from_millis(200);
-/// How soon they follow any other change.
+/// How soon anchors follow any other change.
 const LATER: Duration = Duration::from_secs(60);
 
 /// The pending pods that show an autoscaler which zone needs a node.
@@ -49,10 +63,12 @@ pub struct PlaceholderSettings {
 pub(super) struct Placeholders {
     settings: PlaceholderSettings,
     has_requests: bool,
+    /// By the uid of the member.
+    asks: BTreeMap<Str, Ask>,
     slots: Slots,
     deliveries: Deliveries,
     anchors: Anchors,
-    promises: Promises,
+    answers: Answers,
     due: Option<Instant>,
 }
 
@@ -62,6 +78,8 @@ struct Cluster<'a> {
     view: &'a View<'a>,
     domains: &'a FailureDomains,
     frameworks: &'a BTreeMap<Str, Arc<Framework>>,
+    specs: &'a Specs,
+    patience: &'a Patience,
 }
 
 impl Cluster<'_> {
@@ -87,16 +105,40 @@ impl Placeholders {
         Self {
             settings,
             has_requests: false,
+            asks: BTreeMap::new(),
             slots: Slots::default(),
             deliveries: Deliveries::default(),
             anchors: Anchors::default(),
-            promises: Promises::default(),
+            answers: Answers::default(),
             due: None,
         }
     }
 
     fn wake_at(&mut self, at: Instant) {
         self.due = Some(self.due.map_or(at, |due| due.min(at)));
+    }
+
+    /// Brings the asks up to date with what the autoscaler has said, or has not said in time.
+    fn read_answers(&mut self, view: &View<'_>, now: Instant) {
+        let mut unread = std::mem::take(&mut self.answers.unread);
+        for (uid, ask) in &mut self.asks {
+            let is_ordered = ask.is_ordered(view);
+            let progress = &mut ask.progress;
+            match unread.remove(uid) {
+                // For a group that spans zones, Cluster Autoscaler refuses while its node starts.
+                Some(Answer { has_ordered, refusal: Some(text) })
+                    if !(has_ordered && is_ordered) =>
+                {
+                    progress.note_refusal(NodeRefusal::new(view.snapshot().time, &text));
+                }
+                Some(_) => progress.note_promise(now),
+                None if is_ordered => progress.note_order(),
+                None => {}
+            }
+            if ask.deadline().is_some_and(|deadline| deadline <= now) {
+                ask.give_up();
+            }
+        }
     }
 
     /// Orders the placeholders. Returns their names, each with the uid of its member.
@@ -108,25 +150,53 @@ impl Placeholders {
         now: Instant,
     ) -> BTreeMap<PodKey, Str> {
         let kind = OwnPodKind::Placeholder;
-        self.has_requests = !requests.is_empty();
-        let open = requests.iter().filter(|it| self.deliveries.get(&it.member.key).is_none());
+        let open =
+            requests.iter().filter(|request| self.deliveries.get(&request.member.key).is_none());
 
         let mut ordered = BTreeMap::new();
+        let mut in_vain = BTreeSet::new();
         for request in self.slots.choose(open, now) {
+            let uid = &request.member.uid;
             let manifest = request.manifest(&keeper.template, &self.settings);
             let pod = api::from_value::<api::Pod>(&manifest);
             if pod.is_ok_and(|pod| cluster.has_node_for(&pod, &request.member)) {
+                in_vain.insert(uid);
                 continue;
             }
             let key = request.key(&self.settings);
-            ordered.insert(key.clone(), request.member.uid.clone());
             let member = Some(request.member.key.clone());
+            // An autoscaler that saw the earlier placeholder too would add two nodes.
+            if keeper.all(kind).any(|old| old.member == member && old.key != key && !old.is_deleted)
+            {
+                continue;
+            }
+            ordered.insert(key.clone(), uid.clone());
             let order = Order { kind, key: key.clone(), member, nominated_node: Str::default() };
-            keeper.order(order, |_| RepairOp::CreatePlaceholder { pod: key, manifest }, now);
+            let state =
+                keeper.order(order, |_| RepairOp::CreatePlaceholder { pod: key, manifest }, now);
+            in_vain.extend(matches!(state, OrderState::Failed(_)).then_some(uid));
         }
         keeper.adopt(kind);
         keeper.retain(kind, |key| ordered.contains_key(key));
+
+        for NodeRequest { member, .. } in requests {
+            let Some(ask) = self.asks.get_mut(&member.uid) else { continue };
+            let is_useless = self.deliveries.get(&member.key).is_some_and(|node| node.is_useless);
+            if is_useless || in_vain.contains(&member.uid) {
+                ask.progress.note_failure();
+            } else if self.answers.are_recent(now) && ask.progress.refusal.is_none() {
+                ask.progress.note_promise(now);
+            }
+        }
         ordered
+    }
+
+    /// What the condition and the wait of each member depend on.
+    fn standings(&self) -> Vec<[bool; 3]> {
+        let standing = |ask: &Ask| {
+            [ask.hides_member(), ask.progress.is_promised, ask.progress.refusal.is_some()]
+        };
+        self.asks.values().map(standing).collect()
     }
 }
 
@@ -138,69 +208,129 @@ impl Scheduler {
         }
     }
 
+    /// A node, a pool or an anchor has changed.
+    pub(super) fn review_anchors(&mut self, now: Instant) {
+        if let Some(placeholders) = &mut self.placeholders {
+            placeholders.anchors.wake_at(now.plus(SOON));
+        }
+    }
+
     /// Takes in a change before the cache does.
     pub(super) fn note_for_placeholders(&mut self, change: &ObjectChange, now: Instant) {
         let Some(placeholders) = &mut self.placeholders else { return };
         let Placeholders { deliveries, anchors, .. } = placeholders;
-        let node: &str = match change {
-            ObjectChange::Pod(Change::Upsert(pod)) => &pod.spec.node_name,
-            ObjectChange::Node(Change::Upsert(node)) => {
-                let api::ObjectMeta { name, uid, .. } = &node.metadata;
-                if self.synced && self.cache.snapshot.node(name).is_none() {
-                    deliveries.note_new_node((name, uid), &self.keeper, &self.cache, now);
-                }
-                name
+        let (node, scheduler): (&str, &str) = match change {
+            ObjectChange::Pod(Change::Upsert(pod)) => {
+                (&pod.spec.node_name, &pod.spec.scheduler_name)
             }
-            ObjectChange::Node(Change::Delete { key, .. }) => &key.name,
-            _ => "",
+            ObjectChange::Pod(Change::Delete { key, .. }) => {
+                let pod = self.cache.pod_named(key);
+                pod.map_or(("", ""), |pod| (&pod.node_name, &pod.template.scheduler_name))
+            }
+            ObjectChange::Node(Change::Upsert(node)) => {
+                let name = &node.metadata.name;
+                if self.synced && self.cache.snapshot.node(name).is_none() {
+                    deliveries.note_new_node(name, &self.keeper, &self.cache, now);
+                }
+                if anchors.nodes.set(node) {
+                    anchors.wake_at(now.plus(SOON));
+                }
+                (name, "")
+            }
+            ObjectChange::Node(Change::Delete { key, .. }) => {
+                anchors.nodes.remove(&key.name);
+                (&key.name, "")
+            }
+            _ => ("", ""),
         };
 
-        let is_watched = deliveries.new_nodes.contains_key(node) || anchors.keeps(node);
-        if is_watched || placeholders.has_requests {
+        let is_new = deliveries.new_nodes.contains_key(node);
+        if anchors.is_active {
+            let is_urgent =
+                is_new || anchors.counts_on(node) || self.frameworks.contains_key(scheduler);
+            anchors.wake_at(now.plus(if is_urgent { SOON } else { LATER }));
+        }
+        if is_new || placeholders.has_requests {
             placeholders.wake_at(now.plus(SOON));
-        } else if !anchors.is_empty() {
-            placeholders.wake_at(now.plus(LATER));
         }
     }
 
-    /// Takes in an answer, which may show that an autoscaler has promised a node.
-    pub(super) fn note_promise(&mut self, reply: &Reply) {
-        if let Some(uid) = self.placeholders.as_ref().and_then(|it| it.promises.promised_by(reply))
-        {
-            self.patience.note_promise(uid);
-            self.queue.retry(uid);
+    /// Takes in a reply, which may have the answer of an autoscaler.
+    pub(super) fn note_answer(&mut self, reply: &Reply, now: Instant) {
+        if self.placeholders.as_mut().is_some_and(|all| all.answers.take_in(reply, now)) {
+            self.review_placeholders(now);
         }
     }
 
     /// Tells the keeper which placeholders and anchors to keep. Returns when to call again.
     pub(super) fn order_placeholders(&mut self, now: Instant) -> Option<Instant> {
-        let due = self.placeholders.as_ref()?.due?;
-        if now < due {
-            return Some(due);
+        let is_due = |time: Option<Instant>| time.is_some_and(|time| time <= now);
+        if is_due(self.placeholders.as_ref()?.due) {
+            self.order_requests(now);
+        }
+        let Placeholders { settings, deliveries, anchors, due, .. } = self.placeholders.as_mut()?;
+        if is_due(anchors.due) {
+            let Self { cache, frameworks, specs, patience, keeper, binder, domains, .. } = self;
+            let view = &cache.snapshot.view();
+            let cluster = &Cluster {
+                cache,
+                view,
+                domains: &domains.domains(view),
+                frameworks,
+                specs,
+                patience,
+            };
+            anchors.review((cluster, deliveries), settings, (keeper, &mut binder.calls), now);
+        }
+        [*due, anchors.due].into_iter().flatten().min()
+    }
+
+    fn order_requests(&mut self, now: Instant) -> Option<()> {
+        let asks = self.placeholders.as_ref()?.asks.iter();
+        let asking = asks.filter(|(uid, ask)| ask.from <= now && self.lacks_room(uid));
+        let asking: BTreeSet<Str> = asking.map(|(uid, _)| uid.clone()).collect();
+        let of_repair: Vec<_> = self.requests_of_repair().collect();
+
+        let Self { cache, frameworks, specs, patience, keeper, binder, domains, .. } = self;
+        let view = &cache.snapshot.view();
+        let cluster =
+            &Cluster { cache, view, domains: &domains.domains(view), frameworks, specs, patience };
+        let all = self.placeholders.as_mut()?;
+        let before = all.standings();
+        all.read_answers(view, now);
+        let asks = all.asks.iter_mut().filter(|(uid, _)| asking.contains(*uid));
+        asks::plan(asks.map(|(_, ask)| ask), view, now);
+        let planned = asking.iter().filter_map(|uid| all.asks.get(uid)?.planned());
+        let requests: Vec<_> = planned.chain(of_repair).collect();
+
+        all.has_requests = !requests.is_empty() || !all.asks.is_empty();
+        let calls = &mut binder.calls;
+        let judged = all.deliveries.review((&requests, &all.settings), cluster, calls, now);
+        let ordered = all.order(&requests, cluster, keeper, now);
+        if !all.deliveries.new_nodes.is_empty() {
+            all.anchors.wake_at(now);
+        }
+        for ((uid, old), new) in all.asks.keys().zip(before).zip(all.standings()) {
+            if old != new {
+                self.queue.retry(uid);
+            }
         }
 
-        let view = &self.cache.snapshot.view();
-        let domains = &self.domains.domains(view);
-        let cluster = &Cluster { cache: &self.cache, view, domains, frameworks: &self.frameworks };
-        let requests: Vec<_> =
-            self.requests_of_waits(now).chain(self.requests_of_repair()).collect();
+        let shown = ordered.iter().filter(|(_, uid)| asking.contains(*uid));
+        let shown = shown.filter_map(|(key, uid)| Some((uid, keeper.get(key)?)));
+        let look = all.answers.look(shown, cache.snapshot.node_pools.has_autoscaler(), calls, now);
+        let timers = all.asks.values().flat_map(|ask| [Some(ask.from), ask.deadline()]);
+        let timers = timers.chain([judged, all.slots.next_change, look]);
+        all.due = timers.flatten().filter(|time| now < *time).min();
+        Some(())
+    }
 
-        let placeholders = self.placeholders.as_mut()?;
-        let calls = &mut self.binder.calls;
-        let judged = placeholders.deliveries.review(&requests, cluster, calls, now);
-        let ordered = placeholders.order(&requests, cluster, &mut self.keeper, now);
-
-        let Placeholders { settings, slots, deliveries, anchors, promises, due, .. } = placeholders;
-        let unpromised = ordered.iter().filter(|(_, uid)| self.patience.lacks_promise(uid));
-        let unpromised = unpromised.filter_map(|(key, uid)| Some((uid, self.keeper.get(key)?)));
-        let times = [
-            judged,
-            slots.next_change,
-            promises.look(unpromised, calls, now),
-            anchors.review((cluster, deliveries), settings, &mut self.keeper, now),
-            self.patience.next_request(now),
-        ];
-        *due = times.into_iter().flatten().min();
-        *due
+    /// Whether no room is being made or kept for a pending member.
+    fn lacks_room(&self, uid: &str) -> bool {
+        self.cache.pod(uid).is_some_and(|pod| {
+            self.cache.nominated_node(pod).is_empty()
+                && !self.is_getting_room(pod)
+                && !self.holds_new_node(pod)
+        })
     }
 }

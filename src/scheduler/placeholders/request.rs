@@ -6,8 +6,13 @@ use std::sync::Arc;
 use serde_json::{Value, json};
 use xxhash_rust::xxh3::xxh3_64;
 
+use crate::api::moves::APART_LABEL;
+use crate::framework::Framework;
 use crate::model::{NodeSelectorRequirement, NodeSelectorTerm, PodKey, Str};
-use crate::placement::{FailureDomains, HOST, ZONE};
+use crate::placement::{FailureDomains, HOST, TopologyMemo, UnitKind, Units, ZONE};
+use crate::plugins::growth::{Growth, OTHER_ZONE, zones_of};
+use crate::plugins::refused_above_hosts;
+use crate::plugins::usable::eligible_once_ready;
 use crate::scheduler::{OwnPodTemplate, PlaceholderSettings};
 use crate::snapshot::{NodeSet, PodInfo, View};
 
@@ -15,9 +20,15 @@ use crate::snapshot::{NodeSet, PodInfo, View};
 pub(in crate::scheduler) struct NodeRequest {
     /// The member as a pending pod.
     pub member: Arc<PodInfo>,
-    /// The safe zones, and racks if there are any.
-    domains: Vec<NodeSelectorRequirement>,
-    /// The labels that the other members share, if one of them is in these zones.
+    /// The zones in which a node helps. The empty name stands for nodes without a zone.
+    pub(super) zones: BTreeSet<Str>,
+    /// The zones that [`OTHER_ZONE`] does not stand for.
+    known_zones: BTreeSet<Str>,
+    /// Rules against unsafe racks.
+    racks: Vec<NodeSelectorRequirement>,
+    /// The database of the member, and the levels at which its placeholders avoid each other.
+    apart: (String, Vec<Str>),
+    /// The labels that the member shares with all others.
     siblings: BTreeMap<Str, Str>,
 }
 
@@ -29,50 +40,111 @@ impl NodeRequest {
         view: &View<'_>,
         domains: &FailureDomains,
     ) -> Option<Self> {
-        let full: &NodeSet = &full.intersection(view.nodes().present()).collect();
-        if zones.is_empty() && full.is_empty() {
+        Self::for_places(member, (full, zones), view, domains)
+            .filter(|request| !request.zones.is_empty())
+    }
+
+    /// Asks for any node that a member which fits nowhere may use. It has no zones if a `Required`
+    /// level refuses all. None if no new node could take the member.
+    pub(super) fn for_pending(
+        member: &Arc<PodInfo>,
+        framework: &Framework,
+        view: &View<'_>,
+        topology: &TopologyMemo,
+    ) -> Option<Self> {
+        let growth = Growth::of(member, view);
+        let mut nodes = growth.templates();
+        let mut zones = growth.expected_zones();
+        zones.extend(growth.may_find_other_zone().then(|| OTHER_ZONE.into()));
+        if nodes.is_empty() && zones.is_empty() {
             return None;
         }
 
-        let memberships = view.memberships(member);
-        let groups: Vec<_> = memberships.iter().map(|one| view.group(&one.key)).collect();
-        let voters = || groups.iter().flat_map(|group| group.voters());
-        let values = |key: &str, nodes: &NodeSet| -> BTreeSet<Str> {
-            nodes
-                .iter()
-                .filter_map(|node| view.nodes().info(node).labels.get(key).cloned())
-                .collect()
-        };
-        let mut safe_zones = values(ZONE, full);
-        safe_zones.extend(zones.iter().cloned());
-        let mut rules = vec![rule(ZONE, "In", safe_zones.clone())];
+        let refused = refused_above_hosts(member, view, topology);
+        nodes.difference_with(&refused);
+        zones.extend(zones_of(&nodes, view));
+        let full = if refused.is_empty() { framework.safest(member, view, &nodes) } else { nodes };
+        Self::for_places(member, (&full, &zones), view, &topology.domains(view))
+    }
+
+    fn for_places(
+        member: &Arc<PodInfo>,
+        (full, more): (&NodeSet, &[Str]),
+        view: &View<'_>,
+        domains: &FailureDomains,
+    ) -> Option<Self> {
+        let full: &NodeSet = &full.intersection(view.nodes().present()).collect();
+        let membership = view.memberships(member).into_iter().find(|member| member.voter)?;
+        let group = view.group(&membership.key);
+        let units = Units::beside(&member.uid, &membership, &group);
+        let hosts: NodeSet = group.voters().map(|other| other.node).collect();
+
+        let mut zones = zones_of(full, view);
+        let knows_racks = more.iter().all(|zone| zone == OTHER_ZONE || zones.contains(zone));
+        zones.extend(more.iter().cloned());
+        if zones.len() > 1 {
+            zones.remove("");
+        }
+        let mut known_zones = BTreeSet::new();
+        if zones.contains(OTHER_ZONE) {
+            known_zones =
+                &zones_of(&eligible_once_ready(member, view), view) | &zones_of(&hosts, view);
+            known_zones.extend(zones.iter().cloned());
+            known_zones.retain(|zone| !zone.is_empty() && zone != OTHER_ZONE);
+        }
 
         // An autoscaler rarely knows the rack of a future node, so the unsafe ones are excluded.
-        let hosts: NodeSet = voters().map(|other| other.node).collect();
-        for level in domains.levels.iter().filter(|level| level.key != ZONE && level.key != HOST) {
-            let taken = &values(&level.key, &hosts) - &values(&level.key, full);
-            rules.extend(zones.is_empty().then(|| rule(&level.key, "NotIn", taken)));
+        let mut racks = Vec::new();
+        let mut levels = vec![Str::from(HOST)];
+        let keys = domains.levels.iter().map(|level| &level.key);
+        for key in keys.filter(|key| knows_racks && *key != ZONE && *key != HOST) {
+            let values = |nodes: &NodeSet| -> BTreeSet<Str> {
+                nodes
+                    .iter()
+                    .filter_map(|node| view.nodes().info(node).labels.get(key).cloned())
+                    .collect()
+            };
+            let free = values(full);
+            let taken = &values(&hosts) - &free;
+            racks.extend((!taken.is_empty()).then(|| rule(key, "NotIn", taken)));
+            if units.kind == UnitKind::Voters
+                && units.tolerance == 1
+                && free.len() >= group.waiting.len().max(2)
+            {
+                levels.push(key.clone());
+            }
         }
-        rules.retain(|rule| !rule.values.is_empty());
 
-        let is_in_reach = |node| {
-            view.nodes().info(node).labels.get(ZONE).is_none_or(|zone| safe_zones.contains(zone))
-        };
-        let labels = voters()
-            .filter(|other| is_in_reach(other.node))
-            .take(1)
-            .flat_map(|first| first.pod.labels.iter());
-        let shared = labels
-            .filter(|(key, value)| voters().all(|other| other.pod.labels.get(key) == Some(value)));
+        let has_others = group.pods().any(|other| other.uid != member.uid);
+        let shared = member.labels.iter().filter(|(key, value)| {
+            has_others && group.pods().all(|other| other.labels.get(key) == Some(value))
+        });
         let siblings = shared.map(|(key, value)| (key.clone(), value.clone())).collect();
-        Some(Self { member: member.clone(), domains: rules, siblings })
+        let apart = (membership.key.to_string(), levels);
+        Some(Self { member: member.clone(), zones, known_zones, racks, apart, siblings })
+    }
+
+    /// Whether the autoscaler could choose a worse place for the member itself.
+    pub(super) fn has_choice(&self) -> bool {
+        self.zones.len() > 1 || !self.racks.is_empty()
+    }
+
+    /// The same request for only these zones.
+    pub(super) fn narrowed_to(&self, zones: &[Str]) -> Self {
+        Self { zones: zones.iter().cloned().collect(), ..self.clone() }
     }
 
     /// A request for another kind of node gets another pod.
     pub(super) fn key(&self, settings: &PlaceholderSettings) -> PodKey {
-        let Self { member, domains, .. } = self;
+        let Self { member, siblings, .. } = self;
         let spec = &member.spec;
-        let wish = json!([domains, member.template.requests, spec.node_selector, spec.tolerations]);
+        let wish = json!([
+            self.terms(),
+            siblings,
+            member.template.requests,
+            spec.node_selector,
+            spec.tolerations
+        ]);
         let hash = xxh3_64(format!("{} {wish}", member.key).as_bytes());
         PodKey::new(settings.namespace.clone(), format!("placeholder-{hash:016x}"))
     }
@@ -87,6 +159,11 @@ impl NodeRequest {
         let key = self.key(settings);
         let mut pod = template.placeholder(&key, settings, &member.key, &member.template.requests);
 
+        // Two zones can have racks of the same name, so the mark differs between zones.
+        let (database, levels) = &self.apart;
+        let mark = format!("{:016x}", xxh3_64(format!("{database} {:?}", self.zones).as_bytes()));
+        pod["metadata"]["labels"][APART_LABEL] = json!(mark);
+
         let spec = &mut pod["spec"];
         spec["nodeSelector"] = json!(member.spec.node_selector);
         spec["tolerations"] = json!(member.spec.tolerations);
@@ -97,13 +174,18 @@ impl NodeRequest {
             spec["affinity"]["nodeAffinity"] = required(json!({"nodeSelectorTerms": terms}));
         }
         // Karpenter ignores a pod that avoids nodes by their names.
-        if !self.siblings.is_empty() {
-            spec["affinity"]["podAntiAffinity"] = required(json!([{
+        let members = (!self.siblings.is_empty()).then(|| {
+            json!({
                 "topologyKey": HOST,
                 "namespaces": [member.key.namespace],
                 "labelSelector": {"matchLabels": self.siblings},
-            }]));
-        }
+            })
+        });
+        let placeholders = levels.iter().map(|level| {
+            json!({"topologyKey": level, "labelSelector": {"matchLabels": {APART_LABEL: mark}}})
+        });
+        spec["affinity"]["podAntiAffinity"] =
+            required(members.into_iter().chain(placeholders).collect());
         pod
     }
 
@@ -113,11 +195,24 @@ impl NodeRequest {
         let required =
             affinity.and_then(|affinity| affinity.node_affinity.as_ref()?.required.clone());
         let mut terms = required.unwrap_or_default().node_selector_terms;
-        if terms.is_empty() && !self.domains.is_empty() {
+        let domains = [self.zone_rules(), self.racks.clone()].concat();
+        if terms.is_empty() && !domains.is_empty() {
             terms.push(NodeSelectorTerm::default());
         }
-        terms.iter_mut().for_each(|term| term.match_expressions.extend(self.domains.clone()));
+        terms.iter_mut().for_each(|term| term.match_expressions.extend(domains.clone()));
         terms
+    }
+
+    fn zone_rules(&self) -> Vec<NodeSelectorRequirement> {
+        if self.zones.contains("") {
+            return Vec::new();
+        }
+        if !self.zones.contains(OTHER_ZONE) {
+            return vec![rule(ZONE, "In", self.zones.clone())];
+        }
+        let others = &self.known_zones - &self.zones;
+        let avoided = (!others.is_empty()).then(|| rule(ZONE, "NotIn", others));
+        avoided.into_iter().chain([rule(ZONE, "Exists", BTreeSet::new())]).collect()
     }
 }
 

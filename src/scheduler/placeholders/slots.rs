@@ -6,9 +6,11 @@ use std::time::Duration;
 use super::NodeRequest;
 use crate::model::{Instant, PodKey, Str};
 
-const PLACEHOLDERS_MAX: usize = 20;
-/// The most for the databases of one namespace.
-const OF_NAMESPACE_MAX: usize = 5;
+/// Each one costs a read of its events every 15 s.
+const PLACEHOLDERS_MAX: usize = 100;
+/// The most for the databases of one namespace. A member beyond the limit gets its node one start
+/// of a node later, so it is high enough for a namespace that starts all its databases at once.
+const OF_NAMESPACE_MAX: usize = 50;
 /// After so much time with a placeholder, a member comes after those that have had less. An
 /// autoscaler that has seen the placeholder does not cancel its node.
 const TURN: Duration = Duration::from_secs(2 * 60);

@@ -4,18 +4,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::RepairSettings;
-use super::consent::is_enabled;
 use super::deletions::Deletions;
 use super::limits::History;
-use super::specs::Specs;
 use crate::cache::Cache;
 use crate::framework::Framework;
 use crate::model::{Instant, Str};
 use crate::moves::is_better;
 use crate::placement::{FailureDomains, GroupStanding};
+use crate::safety::consent::is_enabled;
 use crate::safety::{Exposure, Readiness, is_displaceable};
 use crate::scheduler::holds::Holds;
 use crate::scheduler::patience::Patience;
+use crate::scheduler::specs::Specs;
 use crate::snapshot::{NodeIndex, PodInfo, View};
 
 pub(super) struct Context<'a> {

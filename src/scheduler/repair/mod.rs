@@ -7,7 +7,6 @@
 //! ```
 
 mod agenda;
-mod consent;
 mod context;
 mod deletions;
 mod limits;
@@ -20,17 +19,14 @@ mod room;
 mod rounds;
 mod running;
 mod settings;
-mod specs;
 
 use self::agenda::Need;
-pub(super) use self::consent::is_enabled;
 use self::context::Context;
 use self::deletions::Deletions;
 use self::limits::History;
 use self::moves::Moves;
 use self::rounds::Rounds;
 pub use self::settings::RepairSettings;
-use self::specs::Specs;
 use super::binder::OpenCalls;
 use super::placeholders::{NodeRequest, Placeholders};
 use super::{Change, ObjectChange, Reply, Scheduler};
@@ -44,7 +40,6 @@ use crate::snapshot::PodInfo;
 #[derive(Debug)]
 pub(super) struct Repair {
     settings: RepairSettings,
-    specs: Specs,
     deletions: Deletions,
     history: History,
     readiness: Readiness,
@@ -71,7 +66,6 @@ impl Scheduler {
         self.repair = Some(Repair {
             rounds: Rounds::default(),
             settings,
-            specs: Specs::default(),
             deletions: Deletions::default(),
             history: History::default(),
             readiness: Readiness::default(),
@@ -83,11 +77,6 @@ impl Scheduler {
     /// The settings of repair, if it is on.
     pub(crate) fn repair_settings(&self) -> Option<&RepairSettings> {
         self.repair.as_ref().map(|repair| &repair.settings)
-    }
-
-    /// Whether a placeholder asks for a node while this member waits.
-    pub(super) fn asks_nodes_for(&self, pod: &PodInfo) -> bool {
-        self.placeholders.is_some() && is_enabled(pod, &self.cache.snapshot.view())
     }
 
     /// Takes in a change before the cache does.
@@ -109,7 +98,6 @@ impl Scheduler {
                 let old = self.cache.uid_of(&change.key());
                 let groups = old.map(|uid| snapshot.groups().of_known(uid)).unwrap_or_default();
                 agenda.note_groups(groups.iter().map(|membership| &membership.key));
-                old.inspect(|uid| repair.specs.remove(uid));
 
                 let new = match change {
                     Change::Upsert(pod) => Some(pod),
@@ -122,8 +110,6 @@ impl Scheduler {
                 }
                 if let Some(pod) = new {
                     repair.readiness.observe(&pod.metadata.uid, pod.is_ready(), now);
-                    let is_ours = self.frameworks.contains_key(&pod.spec.scheduler_name);
-                    repair.specs.set(pod, is_ours);
                 }
                 repair.deletions.observe(change, now);
             }
@@ -174,7 +160,7 @@ impl Scheduler {
             Need::Room(uid) => {
                 self.refusals.contains_key(uid)
                     && self.patience.wait_of(uid).is_none()
-                    && !self.patience.asks_for_node(uid)
+                    && !self.asks_for_node(uid)
             }
             Need::Spread(_) => true,
         });
@@ -232,7 +218,7 @@ impl Scheduler {
     fn turn(&mut self, now: Instant) -> Option<Turn<'_>> {
         let away = self.leaving(now);
 
-        let Repair { settings, specs, deletions, history, readiness, moves, rounds } =
+        let Repair { settings, deletions, history, readiness, moves, rounds } =
             self.repair.as_mut()?;
         let context = Context {
             cache: &self.cache,
@@ -242,7 +228,7 @@ impl Scheduler {
             domains: self.domains.domains(&self.cache.snapshot.view()),
             away,
             settings,
-            specs,
+            specs: &self.specs,
             deletions,
             history,
             readiness,

@@ -127,10 +127,12 @@ impl Search {
         // more pods. But only they know the zones that have no nodes yet.
         let better = |nodes: &NodeSet| better_places(&context.view(), &context.domains, pod, nodes);
         let safer = framework.safer_places(&successor, &view, from, &NodeSet::default());
-        let safer = safer.map(|(_, safer)| (safer.nodes, safer.zones)).or_else(|| {
-            let nodes = better(&usable_nodes(&successor, &context.view()));
-            (!nodes.is_empty()).then_some((nodes, Vec::new()))
-        });
+        let safer = safer.map(|(_, safer)| (safer.nodes, safer.zones));
+        let safer =
+            safer.filter(|(nodes, zones)| !nodes.is_empty() || !zones.is_empty()).or_else(|| {
+                let nodes = better(&usable_nodes(&successor, &context.view()));
+                (!nodes.is_empty()).then_some((nodes, Vec::new()))
+            });
         let Some((safer_nodes, safer_zones)) = safer else {
             let pinned = pod.has_claims().then(|| PodInfo::clone(&successor))?;
             let (renewed, view) = view.with(Overlay::default()).with_new_volumes(pinned);

@@ -4,12 +4,12 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use super::Context;
-use super::consent::{is_switched_off, may_displace};
 use super::ready_pods::ReadyPods;
 use crate::framework::Framework;
 use crate::framework::choice::favourites;
 use crate::planted::{Bug, planted};
 use crate::plugins::demands::demands;
+use crate::safety::consent::{is_switched_off, may_displace};
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
 
 /// The most pods that leave for one member.

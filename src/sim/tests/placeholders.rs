@@ -16,13 +16,13 @@ use crate::scheduler::{Event, Op, RepairOp};
 use crate::testing::storage::volume;
 
 /// The third member has no room in zone c.
-fn full(is_zonal: bool) -> Site {
+pub(super) fn full(is_zonal: bool) -> Site {
     let mut site = two_members(None, is_zonal).with_placeholders();
     fill_zone_c(&mut site, |pod| pod);
     site
 }
 
-fn labelled<'a>(site: &'a Site, label: &str) -> Vec<&'a api::Pod> {
+pub(super) fn labelled<'a>(site: &'a Site, label: &str) -> Vec<&'a api::Pod> {
     site.api.pods().filter(|pod| pod.metadata.labels.contains_key(label)).collect()
 }
 
@@ -275,9 +275,11 @@ fn a_placeholder_is_unschedulable_and_has_no_scheduler_that_could_bind_it() {
 fn a_member_asks_for_no_second_node_if_the_first_one_has_not_helped() {
     let mut site = asking();
     // The volume reaches only the nodes that exist.
+    site.add_node(host("c1", "2").labels(&[("san", "1")]));
+    site.add_node(host("a2", "8").labels(&[("san", "1")]));
     site.add_volume(2, &[]);
     let disk = volume("data-2").class("disks").of("data-2", "data-2");
-    site.see(Event::upsert(disk.reached_from(HOST, &["a2", "c1"]).build()));
+    site.see(Event::upsert(disk.reached_from("san", &["1"]).build()));
     site.add_node(host("c2", "8"));
     site.pass(SECOND);
     assert_eq!([PLACEHOLDER_LABEL, ANCHOR_LABEL].map(|it| labelled(&site, it).len()), [0, 1]);
@@ -344,11 +346,11 @@ fn a_refused_placeholder_or_anchor_is_reported_once_and_tried_again() {
 #[test]
 fn namespaces_take_turns_if_more_of_them_ask_than_there_are_placeholders() {
     let mut site = full(false);
-    ["a1", "b1"].into_iter().for_each(|name| site.add_node(host(name, "99")));
+    ["a1", "b1"].into_iter().for_each(|name| site.add_node(host(name, "999")));
     let spec = json!({"levels": [{"key": ZONE, "mode": "Required"}]});
     let policy = json!({"metadata": {"name": "all"}, "spec": spec});
     site.see_json(Some(Kind::ClusterPlacementPolicy), policy);
-    for namespace in (0..25).map(|number| format!("tenant-{number}")) {
+    for namespace in (0..105).map(|number| format!("tenant-{number}")) {
         for (ordinal, node) in (0..).zip(["a1", "b1", ""]) {
             let pod = member(ordinal).namespace(&namespace).uid(&format!("{namespace}/{ordinal}"));
             site.set(pod.on(node));
@@ -359,10 +361,10 @@ fn namespaces_take_turns_if_more_of_them_ask_than_there_are_placeholders() {
     for _ in 0..3 {
         site.pass(MINUTE);
         let placeholders = labelled(&site, PLACEHOLDER_LABEL);
-        assert_eq!(placeholders.len(), 20);
+        assert_eq!(placeholders.len(), 100);
         served.extend(placeholders.iter().map(|pod| pod.metadata.annotations[MEMBER].clone()));
     }
-    assert_eq!(served.len(), 25);
+    assert_eq!(served.len(), 105);
 
     // Once each member has had its turn, the placeholders rest.
     site.pass(10 * MINUTE);

@@ -47,6 +47,8 @@ pub struct Site {
     pub placeholders: Option<PlaceholderSettings>,
     /// Whether an autoscaler promises a node for each placeholder.
     pub promises_nodes: bool,
+    /// Its last word for each placeholder, if that is a refusal.
+    pub refusal: &'static str,
     /// The objects that exist now.
     stored: BTreeMap<(Option<Kind>, PodKey), ObjectChange>,
     pub now: Instant,
@@ -104,6 +106,7 @@ impl Site {
             placeholders: None,
             repair,
             promises_nodes: false,
+            refusal: "",
             stored: BTreeMap::new(),
             now: Instant::default(),
         };
@@ -190,6 +193,17 @@ impl Site {
         self
     }
 
+    /// Cluster Autoscaler writes the status of its only group, which may have up to nine nodes.
+    pub fn show_group(&mut self, [min, ready, target]: [u32; 3]) {
+        let status = format!(
+            "autoscalerStatus: Running\nnodeGroups:\n- name: pool\n  health:\n    nodeCounts:\n      \
+             registered:\n        ready: {ready}\n    cloudProviderTarget: {target}\n    \
+             minSize: {min}\n    maxSize: 9\n"
+        );
+        let metadata = json!({"namespace": "kube-system", "name": "cluster-autoscaler-status"});
+        self.see_json(None, json!({"metadata": metadata, "data": {"status": status}}));
+    }
+
     pub fn ago(&self, minutes: u32) -> Option<Timestamp> {
         Some(later(start(), self.now.since(Instant::default())) - minutes * MINUTE)
     }
@@ -263,7 +277,8 @@ impl Site {
         }
         if matches!(effect.op, Op::Repair(RepairOp::FindScaleUp { .. })) {
             let reason = self.promises_nodes.then(|| "TriggeredScaleUp".into());
-            return self.answer(Reply::new(effect.id, Outcome::Applied(reason)));
+            let reply = Reply::new(effect.id, Outcome::Applied(reason));
+            return self.answer(Reply { message: self.refusal.into(), ..reply });
         }
         let (result, deleted) = self.api.call_gracefully(&effect.op);
         deleted.into_iter().for_each(|pod| self.neighbours.stop(&pod, self.now));

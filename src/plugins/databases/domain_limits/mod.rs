@@ -13,7 +13,7 @@ use std::cell::LazyCell;
 use self::closed::{Cause, ClosedDomains, GroupOfPod};
 pub(super) use self::reasons::advice;
 use self::shrinking::{CrowdedAfterShrinking, crowded_after_shrinking};
-use super::reach::{has_volume, reaching_claims_of};
+use super::reach::{has_volume, new_host_reaches, reaching_claims_of};
 use crate::framework::{
     ClusterEvent, Filter, Hint, Prepared, ReadyFilter, Refusals, Status, StorageEvent,
 };
@@ -255,7 +255,7 @@ fn breaks_fewer<'a>(
 }
 
 /// A required level gives way if it refuses all nodes that reach the volumes of the pod. Keeping
-/// the member from its data would protect nothing.
+/// the member from its data would protect nothing. The level of hosts stays if a new host helps.
 fn let_return_to_volume(levels: &mut [ClosedDomains], pod: &PodInfo, view: &View<'_>) {
     if !levels.iter().any(|level| level.is_required) || !has_volume(pod, view) {
         return;
@@ -263,8 +263,11 @@ fn let_return_to_volume(levels: &mut [ClosedDomains], pod: &PodInfo, view: &View
 
     let mut open = reaching_claims_of(pod, view.nodes().present().clone(), view);
     for level in levels.iter_mut().filter(|level| level.is_required) {
-        level.is_required = !open.is_subset(&level.nodes);
-        if level.is_required {
+        if open.is_subset(&level.nodes) {
+            level.is_required = level.level == HOST
+                && level.cause == Cause::Full
+                && open.iter().any(|node| new_host_reaches(pod, node, view));
+        } else {
             open.difference_with(&level.nodes);
         }
     }

@@ -84,6 +84,7 @@ impl Filter for LeaveRoom<'_> {
         let safest = || safest_among(&open, self.pod, self.view, self.memo);
         if !refused.is_empty() && safest().is_subset(&refused) {
             pending.leave_out_applications(self.view);
+            pending.leave_out_patient(self.view);
             refused = self.needed_by(&pending, &open);
         }
         refusals.refuse_set(&refused, Status::unschedulable(REASON));

@@ -79,6 +79,19 @@ impl<'a> PendingPods<'a> {
         });
     }
 
+    /// Leaves out the pods without a volume that wait for a safer place, or for which an autoscaler
+    /// can add a node. Such a member may never take the room, and both would wait in vain.
+    pub fn leave_out_patient(&mut self, view: &View<'_>) {
+        let snapshot = view.snapshot();
+        let priority = self.own.pod.template.priority;
+        self.others.retain(|PendingPod { pod, .. }| {
+            let waits = pod.template.wait.as_ref().is_some_and(|wait| snapshot.time < wait.until);
+            has_volume(pod, view)
+                || pod.template.priority > priority
+                || !(waits || snapshot.node_pools.has_autoscaler())
+        });
+    }
+
     pub fn is_empty(&self) -> bool {
         self.others.is_empty()
     }

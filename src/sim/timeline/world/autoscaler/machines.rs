@@ -2,11 +2,14 @@
 
 use std::time::Duration;
 
+use serde_json::json;
+
 use super::super::kubelet::timestamp;
 use super::super::nodes::Host;
 use super::super::{Timer, World};
 use super::GroupStatus;
 use super::pools::name_pool;
+use crate::api::autoscaler::{STATUS_NAME, STATUS_NAMESPACE};
 use crate::api::{self, Change, ObjectMeta};
 use crate::model::{PodKey, Str};
 use crate::scheduler::Event;
@@ -47,6 +50,14 @@ impl World<'_> {
             if let Some(object) = self.autoscaler.pools[index].next_object(target, ready) {
                 self.publish(Event::upsert(object));
             }
+        }
+        let groups = self.autoscaler.pools.iter().map(|pool| self.group_status(pool));
+        let groups: Vec<GroupStatus> = groups.collect();
+        if !self.autoscaler.is_karpenter && groups != self.autoscaler.status {
+            status_object(&groups)
+                .into_iter()
+                .for_each(|status| self.publish(Event::upsert(status)));
+            self.autoscaler.status = groups;
         }
     }
 
@@ -161,4 +172,17 @@ impl World<'_> {
         let has_power = self.has_power(&new_node_like(template, name.clone()));
         (has_power && !pool.is_sold_out).then_some(template)
     }
+}
+
+/// The ConfigMap of Cluster Autoscaler. Its status is YAML, which includes JSON.
+fn status_object(groups: &[GroupStatus]) -> Option<api::CustomResource> {
+    let groups = groups.iter().map(|GroupStatus { name, min, max, target, ready }| {
+        json!({"name": name, "health": {
+            "minSize": min, "maxSize": max, "cloudProviderTarget": target,
+            "nodeCounts": {"registered": {"ready": ready}},
+        }})
+    });
+    let status = json!({"nodeGroups": groups.collect::<Vec<_>>()}).to_string();
+    let metadata = json!({"namespace": STATUS_NAMESPACE, "name": STATUS_NAME});
+    api::from_value(&json!({"metadata": metadata, "data": {"status": status}})).ok()
 }

@@ -38,6 +38,10 @@ pub(super) struct Autoscaler {
     is_karpenter: bool,
     /// The latest event of each pending pod, by uid.
     events: BTreeMap<Str, PodEvent>,
+    /// The reason of its promise, also if a refusal has followed.
+    promises: BTreeMap<Str, &'static str>,
+    /// What its ConfigMap shows.
+    status: Vec<GroupStatus>,
     /// Since when nodes have not been needed.
     unneeded: BTreeMap<Str, Instant>,
     /// When it has found that the pods of a node cannot go elsewhere.
@@ -83,6 +87,8 @@ impl Autoscaler {
             pools: settings.map(|settings| Pool::all(settings, nodes)).unwrap_or_default(),
             is_karpenter: settings.is_some_and(|settings| settings.consolidates),
             events: BTreeMap::new(),
+            promises: BTreeMap::new(),
+            status: Vec::new(),
             unneeded: BTreeMap::new(),
             unremovable: BTreeMap::new(),
             rests_until: Instant::default(),
@@ -93,14 +99,11 @@ impl Autoscaler {
         }
     }
 
-    /// Answers `FindScaleUp` from the latest event of a pod.
+    /// Answers `FindScaleUp` from the events of a pod.
     pub fn find_scale_up(&self, uid: &Str, reply: &mut Reply) {
-        match self.events.get(uid) {
-            Some(PodEvent::Promise(reason)) => {
-                reply.outcome = Outcome::Applied(Some((*reason).into()));
-            }
-            Some(PodEvent::Refusal(text)) => reply.message = text.clone(),
-            None => {}
+        reply.outcome = Outcome::Applied(self.promises.get(uid).map(|reason| (*reason).into()));
+        if let Some(PodEvent::Refusal(text)) = self.events.get(uid) {
+            reply.message = text.clone();
         }
     }
 
@@ -131,14 +134,6 @@ impl Autoscaler {
 }
 
 impl World<'_> {
-    /// The node groups of Cluster Autoscaler; none if the cluster does not run it.
-    #[cfg_attr(not(test), allow(dead_code))]
-    pub(super) fn autoscaler_status(&self) -> Option<Vec<GroupStatus>> {
-        let Autoscaler { pools, is_karpenter, .. } = &self.autoscaler;
-        let groups = pools.iter().map(|pool| self.group_status(pool));
-        (!is_karpenter && !pools.is_empty()).then(|| groups.collect())
-    }
-
     /// Something has changed that the autoscaler may act on.
     pub(super) fn alert_autoscaler(&mut self) {
         if self.autoscaler.pools.is_empty() {

@@ -126,10 +126,11 @@ impl Pool {
 
     /// Its object, if that has to change.
     pub fn next_object(&mut self, target: usize, ready: usize) -> Option<CustomResource> {
+        let manifest = self.manifest.as_ref()?;
         if self.shown.replace([target, ready]) == Some([target, ready]) {
             return None;
         }
-        let mut object = self.manifest.clone()?;
+        let mut object = manifest.clone();
         if object["kind"] == "NodePool" {
             object["status"] = json!({"resources": {"nodes": target.to_string()}});
         } else {

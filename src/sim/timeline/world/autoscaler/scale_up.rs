@@ -33,6 +33,7 @@ impl World<'_> {
         let pending = self.pending.iter().filter_map(|key| self.api.pod(key));
         let pending: BTreeSet<&Str> = pending.map(|pod| &pod.metadata.uid).collect();
         self.autoscaler.events.retain(|uid, _| pending.contains(uid));
+        self.autoscaler.promises.retain(|uid, _| pending.contains(uid));
 
         if let Some(expansion) = self.with_outlook(Self::choose_expansion) {
             (0..expansion.nodes).for_each(|_| _ = self.order_machine(expansion.pool));
@@ -134,6 +135,7 @@ impl World<'_> {
         let reason = if self.autoscaler.is_karpenter { "Nominated" } else { "TriggeredScaleUp" };
         let events = pods.iter().map(|pod| (pod.uid.clone(), PodEvent::Promise(reason)));
         self.autoscaler.events.extend(events);
+        self.autoscaler.promises.extend(pods.iter().map(|pod| (pod.uid.clone(), reason)));
     }
 
     fn refuse(&mut self, pod: &PodInfo, samples: &[Option<api::Node>]) {

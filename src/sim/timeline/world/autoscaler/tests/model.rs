@@ -50,7 +50,7 @@ fn the_group_with_the_least_waste_gets_all_nodes_at_once() {
     let web = Application { cpu: 3, replicas: 3, ..WEB };
     in_world(Kind::Cloud, &[full("a", 16), group("b", 0, 4)], &[web], |world| {
         assert_eq!(sizes_at(world, 12), [1, 3]);
-        let status = &world.autoscaler_status().unwrap()[1];
+        let status = &world.autoscaler.status[1];
         assert_eq!([status.min, status.max, status.target, status.ready], [0, 9, 3, 0]);
     });
 }

@@ -5,6 +5,7 @@ use std::ops::Range;
 use rand::rngs::ChaCha8Rng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
+use rayon::prelude::*;
 
 use super::case::{Application, Case, Database, Flaw, Group, Kind, Mode, case};
 use super::play::Played;
@@ -12,7 +13,15 @@ use crate::placement::{HOST, ZONE};
 
 /// The seeds in which only the rival keeps a database safe, each with the row of the rule for
 /// waiting that demands this.
-const EXCEPTIONS: &[(u64, &str)] = &[];
+const EXCEPTIONS: &[(u64, &str)] = &[
+    (27, "needed: nodes start in 7 minutes, so the first claim gets 15 minutes old"),
+    (61, AT_MAXIMUM),
+    (94, AT_MAXIMUM),
+    (145, AT_MAXIMUM),
+    (203, AT_MAXIMUM),
+    (221, AT_MAXIMUM),
+];
+const AT_MAXIMUM: &str = "the wait is over: the safe nodes are full, and their pools may not grow";
 /// The costs of fewer histories are mostly chance.
 const HISTORIES_FOR_COSTS_MIN: usize = 100;
 const WORST_SHOWN: usize = 5;
@@ -139,7 +148,7 @@ fn check(seeds: Range<u64>) {
         Some((first, end)) => number(first)..number(end),
         None => number(&text)..number(&text) + 1,
     });
-    let all: Vec<History> = seeds.map(History::play).collect();
+    let all: Vec<History> = seeds.into_par_iter().map(History::play).collect();
     let databases: usize = all.iter().map(|history| history.case.databases.len()).sum();
     println!("{} histories with {databases} databases", all.len());
     compare(&all, "not whole and safe", |played| {

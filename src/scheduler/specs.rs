@@ -1,14 +1,15 @@
-//! What repair remembers of pods on nodes, whose specs the cache does not keep.
+//! What repair and anchors remember of pods on nodes, whose specs the cache does not keep.
 
 use std::sync::{Arc, Weak};
 
 use rustc_hash::FxHashMap;
 
+use super::Scheduler;
 use crate::api;
 use crate::model::Str;
 use crate::snapshot::{PodInfo, Template, replicates};
 
-/// The pods that repair may have to place again.
+/// The pods that may have to be placed again.
 #[derive(Debug, Default)]
 pub(super) struct Specs {
     by_uid: FxHashMap<Str, Arc<Spec>>,
@@ -23,9 +24,25 @@ struct Spec {
     template: Arc<Template>,
 }
 
+impl Scheduler {
+    /// Takes in a pod after the cache has. Anchors need only the specs of possible members.
+    pub(super) fn note_spec(&mut self, pod: &api::Pod) {
+        let Some(known) = self.cache.pod(&pod.metadata.uid) else { return };
+        let is_ours = self.frameworks.contains_key(&pod.spec.scheduler_name);
+        let is_new_member = || {
+            !self.specs.has(&known.uid)
+                && (known.has_claims()
+                    || !self.cache.snapshot.groups().of_known(&known.uid).is_empty())
+        };
+        if self.repair.is_some() || (self.placeholders.is_some() && is_ours && is_new_member()) {
+            self.specs.set(pod, is_ours);
+        }
+    }
+}
+
 impl Specs {
     /// Keeps pods of our profiles, and the stateless pods whose scheduler decides as ours do.
-    pub(super) fn set(&mut self, pod: &api::Pod, is_ours: bool) {
+    fn set(&mut self, pod: &api::Pod, is_ours: bool) {
         let uid = &pod.metadata.uid;
         let is_known = is_ours || api::is_default_scheduler(&pod.spec.scheduler_name);
         let owner = pod.metadata.controller().filter(|owner| is_ours || replicates(&owner.kind));

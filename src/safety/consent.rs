@@ -1,4 +1,4 @@
-//! Where administrators and the owners of pods do not want repair to act.
+//! Where administrators and the owners of pods do not want repair, placeholders or anchors.
 
 use crate::api::RepairPolicy;
 use crate::snapshot::{PodInfo, View};
@@ -9,7 +9,7 @@ const SWITCHED_OFF: (&str, &str) = ("quorate.dev/repair", "disabled");
 
 /// Whether a pod is a voter, and nobody turns repair off for it. The pods of a PodGroup are
 /// placed together, so repair leaves them alone.
-pub(in crate::scheduler) fn is_enabled(pod: &PodInfo, view: &View<'_>) -> bool {
+pub(crate) fn is_enabled(pod: &PodInfo, view: &View<'_>) -> bool {
     let memberships = view.memberships(pod);
     memberships.iter().any(|membership| membership.voter)
         && memberships.iter().all(|member| member.definition.repair == RepairPolicy::Enabled)
@@ -18,7 +18,7 @@ pub(in crate::scheduler) fn is_enabled(pod: &PodInfo, view: &View<'_>) -> bool {
 }
 
 /// Whether an administrator keeps repair away from a pod. No PlacementPolicy changes this.
-pub(super) fn is_switched_off(pod: &PodInfo, view: &View<'_>) -> bool {
+pub(crate) fn is_switched_off(pod: &PodInfo, view: &View<'_>) -> bool {
     let (key, value) = SWITCHED_OFF;
     let namespace = view.namespace_labels(&pod.key.namespace);
     let catalogue = view.snapshot().groups().catalogue();
@@ -28,7 +28,7 @@ pub(super) fn is_switched_off(pod: &PodInfo, view: &View<'_>) -> bool {
 
 /// Whether other pods may have to leave for a pending member. Any StatefulSet is guessed to be a
 /// database, so a guess is no reason to evict a pod.
-pub(super) fn may_displace(member: &PodInfo, view: &View<'_>) -> bool {
+pub(crate) fn may_displace(member: &PodInfo, view: &View<'_>) -> bool {
     let memberships = view.memberships(member);
     member.spec.preemption_policy.as_deref() != Some("Never")
         && !memberships.iter().any(|one| one.voter && one.definition.rule_is_guess)

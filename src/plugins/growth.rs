@@ -1,0 +1,156 @@
+//! Where an autoscaler could add a node for a pod.
+//!
+//! A hard constraint lets the autoscaler search all its pools. A placeholder has to name the
+//! zones, but only Cluster API and Karpenter show their pools as objects. Of the others, Quorate
+//! knows only the status of Cluster Autoscaler, so it has to ask and read the answer.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::new_nodes::NewNode;
+use super::usable::{eligible_once_ready, expected_zones_like, in_zone, selected_node, would_suit};
+use crate::api::autoscaler::Scaling;
+use crate::api::wait::WaitRecord;
+use crate::model::{Labels, Str};
+use crate::placement::ZONE;
+use crate::safety::consent::is_enabled;
+use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
+
+/// Stands for any zone that Quorate does not know. No label can have this value.
+pub(crate) const OTHER_ZONE: &str = "*";
+/// Most regions have this many zones. A database that needs more does not count as lacking one.
+pub(crate) const ZONES_WANTED: u32 = 3;
+
+/// The nodes that could be added for a pod.
+pub(crate) struct Growth<'a> {
+    pod: &'a PodInfo,
+    view: &'a View<'a>,
+    /// The labels of a node that would take the pod.
+    model: Labels,
+}
+
+impl<'a> Growth<'a> {
+    /// `node` is one that takes the pod.
+    pub(crate) fn like(node: NodeIndex, pod: &'a PodInfo, view: &'a View<'a>) -> Self {
+        Self { pod, view, model: view.nodes().info(node).labels.clone() }
+    }
+
+    /// For a pod that fits nowhere. If its pools have no node at all, a new one is assumed to be
+    /// like any other, with the labels that the pod asks for.
+    pub(crate) fn of(pod: &'a PodInfo, view: &'a View<'a>) -> Self {
+        if let Some(node) = eligible_once_ready(pod, view).iter().next() {
+            return Self::like(node, pod, view);
+        }
+        let zoned = view.topology(&ZONE.into()).holders().iter().next();
+        let base = zoned.into_iter().flat_map(|node| view.nodes().info(node).labels.iter());
+        let affinity = pod.spec.affinity.as_ref().and_then(|all| all.node_affinity.as_ref());
+        let term = affinity.and_then(|rules| rules.required.as_ref()?.node_selector_terms.first());
+        let rules = term.into_iter().flat_map(|term| &term.match_expressions);
+        let wanted = rules
+            .filter(|rule| matches!(&*rule.operator, "In" | "Exists"))
+            .map(|rule| (&rule.key, rule.values.first().unwrap_or(&rule.key)));
+        let labels = base.chain(wanted).chain(pod.spec.node_selector.iter());
+        let labels: BTreeMap<Str, Str> =
+            labels.map(|(key, value)| (key.clone(), value.clone())).collect();
+        Self { pod, view, model: labels.into() }
+    }
+
+    /// The nodes whose twins would suit the pod, apart from their size.
+    pub(crate) fn templates(&self) -> NodeSet {
+        let Self { pod, view, .. } = *self;
+        // One node decides for its zone, because there can be thousands.
+        let mut zones = BTreeSet::new();
+        let nodes = eligible_once_ready(pod, view);
+        let suits = |node: &NodeIndex| {
+            let labels = &view.nodes().info(*node).labels;
+            zones.contains(&labels.get(ZONE))
+                || (would_suit(pod, view, labels) && zones.insert(labels.get(ZONE)))
+        };
+        nodes.iter().filter(suits).collect()
+    }
+
+    /// The zones that have no node for the pod, but are known to exist.
+    pub(crate) fn expected_zones(&self) -> Vec<Str> {
+        expected_zones_like(self.pod, self.view, &self.model)
+    }
+
+    /// Whether an autoscaler may add any node for the pod.
+    pub(crate) fn may_add_host(&self) -> bool {
+        self.stored_wait()
+            .map_or_else(|| !self.zones_that_may_grow().is_empty(), |wait| wait.new_host)
+    }
+
+    /// The known zones in which an autoscaler may add a node for the pod.
+    pub(crate) fn zones_that_may_grow(&self) -> BTreeSet<Str> {
+        if !self.view.snapshot().node_pools.has_autoscaler() {
+            return BTreeSet::new();
+        }
+        let mut zones = zones_of(&self.templates(), self.view);
+        zones.extend(self.expected_zones());
+        zones.retain(|zone| self.is_possible_in(zone));
+        zones
+    }
+
+    /// Whether an autoscaler may add a node for the pod in a zone, or is adding one.
+    pub(crate) fn is_possible_in(&self, zone: &Str) -> bool {
+        self.has_pool(zone, |scaling| scaling.may_grow || scaling.is_growing)
+    }
+
+    /// Whether Cluster Autoscaler has ordered a node that may suit the pod, for whichever pod.
+    pub(crate) fn is_ordered_in(&self, zone: &Str) -> bool {
+        self.has_pool(zone, |scaling| scaling.is_growing)
+    }
+
+    /// Whether a pool may be in a zone that no object names: a group of Cluster Autoscaler without
+    /// nodes, or a NodePool that leaves its zones to the cloud.
+    pub(crate) fn may_find_other_zone(&self) -> bool {
+        if let Some(wait) = self.stored_wait() {
+            return wait.other_zone;
+        }
+        let zone = &OTHER_ZONE.into();
+        self.model.contains_key(ZONE)
+            && (self.has_pool(zone, |scaling| scaling.is_empty) || self.has_karpenter_in(zone))
+    }
+
+    /// The wait of the pod, if it is all that is known of an autoscaler.
+    fn stored_wait(&self) -> Option<&WaitRecord> {
+        self.pod
+            .template
+            .wait
+            .as_deref()
+            .filter(|_| !self.view.snapshot().node_pools.has_autoscaler())
+    }
+
+    fn has_karpenter_in(&self, zone: &Str) -> bool {
+        let Self { pod, view, model } = self;
+        let pools = view.snapshot().node_pools.of_cluster(&view.topology(&ZONE.into()));
+        self.is_possible_in(zone)
+            && pools.into_iter().any(|(pool_name, pool)| {
+                pool.requirements.iter().all(|rule| rule.key != ZONE)
+                    && NewNode { pool_name, pool, zone, model }.takes(pod, view)
+            })
+    }
+
+    fn has_pool(&self, zone: &Str, counts: fn(Scaling) -> bool) -> bool {
+        let Self { pod, view, model } = self;
+        let all = &view.snapshot().node_pools;
+        if !all.has_autoscaler() || !is_enabled(pod, view) || selected_node(pod, view).is_some() {
+            return false;
+        }
+        let pools = all.of_cluster(&view.topology(&ZONE.into()));
+        let is_named = pools.iter().any(|&(pool_name, pool)| {
+            pool.scaling.is_some_and(counts)
+                && NewNode { pool_name, pool, zone, model }.may_take(pod, view)
+        });
+        (is_named || all.status_beside(&pools).is_some_and(counts))
+            && would_suit(pod, view, &in_zone(model, zone))
+    }
+}
+
+/// The zone of a node. Empty if it has none.
+pub(crate) fn zone_of(node: NodeIndex, view: &View<'_>) -> Str {
+    view.nodes().info(node).labels.get(ZONE).cloned().unwrap_or_default()
+}
+
+pub(crate) fn zones_of(nodes: &NodeSet, view: &View<'_>) -> BTreeSet<Str> {
+    nodes.iter().map(|node| zone_of(node, view)).collect()
+}

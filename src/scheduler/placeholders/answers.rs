@@ -1,0 +1,96 @@
+//! Finds out whether an autoscaler adds a node for a placeholder. It says so only in events.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use crate::model::{Instant, Str};
+use crate::scheduler::binder::OpenCalls;
+use crate::scheduler::own_pods::ShownPod;
+use crate::scheduler::{EffectId, Op, Outcome, RepairOp, Reply};
+use crate::snapshot::NODE_START_MAX;
+
+/// Cluster Autoscaler looks at pending pods every ten seconds.
+const LOOK_EVERY: Duration = Duration::from_secs(15);
+/// After the longest wait, an answer changes only what the member shows.
+const LATER_LOOK_EVERY: Duration = Duration::from_secs(10 * 60);
+
+#[derive(Debug, Default)]
+pub(super) struct Answers {
+    /// By the uid of the placeholder.
+    looks: BTreeMap<Str, Look>,
+    /// The answers since the last review, by the uid of the member.
+    pub unread: BTreeMap<Str, Answer>,
+    /// When Quorate last read an answer, for whichever placeholder.
+    heard: Option<Instant>,
+}
+
+#[derive(Debug)]
+pub(super) struct Answer {
+    /// The autoscaler has ordered a node for this placeholder.
+    pub has_ordered: bool,
+    /// Its last word, if that is a refusal.
+    pub refusal: Option<Str>,
+}
+
+#[derive(Debug)]
+struct Look {
+    member: Str,
+    call: Option<EffectId>,
+    first: Instant,
+    next: Option<Instant>,
+}
+
+impl Answers {
+    /// Whether an autoscaler has ever answered.
+    pub(super) fn are_given(&self) -> bool {
+        self.heard.is_some()
+    }
+
+    /// Whether silence is a promise. An autoscaler that has just answered for other placeholders
+    /// is silent only about a pod that fits on a node which it has ordered already.
+    pub(super) fn are_recent(&self, now: Instant) -> bool {
+        self.heard.is_some_and(|time| now.since(time) < NODE_START_MAX)
+    }
+
+    /// Reads the events of the placeholders of these members. Returns when to call again.
+    pub(super) fn look<'a>(
+        &mut self,
+        members: impl Iterator<Item = (&'a Str, &'a ShownPod)>,
+        has_autoscaler: bool,
+        calls: &mut OpenCalls,
+        now: Instant,
+    ) -> Option<Instant> {
+        let mut earlier = std::mem::take(&mut self.looks);
+        let next = Some(now.plus(LOOK_EVERY));
+        for (member, ShownPod { key, uid, .. }) in members {
+            let new = Look { member: member.clone(), call: None, first: now, next };
+            let mut look = earlier.remove(uid).filter(|look| look.member == *member).unwrap_or(new);
+            if look.next.is_some_and(|next| next <= now) {
+                let op = RepairOp::FindScaleUp { pod: key.clone(), uid: uid.clone() };
+                look.call = Some(calls.send_unshared(Op::Repair(op), now));
+                look.next = match now.since(look.first) < NODE_START_MAX {
+                    true => next,
+                    false => has_autoscaler.then(|| now.plus(LATER_LOOK_EVERY)),
+                };
+            }
+            self.looks.insert(uid.clone(), look);
+        }
+        self.looks.values().filter_map(|look| look.next).min()
+    }
+
+    /// Returns whether a reply has an answer of an autoscaler.
+    pub(super) fn take_in(&mut self, reply: &Reply, now: Instant) -> bool {
+        let Some(look) = self.looks.values().find(|look| look.call == Some(reply.id)) else {
+            return false;
+        };
+        let Outcome::Applied(promise) = &reply.outcome else { return false };
+        let refusal = Some(reply.message.clone()).filter(|text| !text.is_empty());
+        if promise.is_none() && refusal.is_none() {
+            return false;
+        }
+        let answer = Answer { has_ordered: promise.is_some(), refusal };
+        self.unread.insert(look.member.clone(), answer);
+        self.heard = Some(now);
+        true
+    }
+}

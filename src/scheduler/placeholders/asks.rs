@@ -1,0 +1,179 @@
+//! What each pending member has asked an autoscaler for, and what has come of it.
+//!
+//! An autoscaler adds a node for each unschedulable pod that fits nowhere, so it would add one
+//! for the placeholder, and another in any zone for the member. While the placeholder speaks for
+//! it, the member therefore has another reason in its condition, which autoscalers ignore.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use super::NodeRequest;
+use super::zones::{Applicant, Occupancy, divide};
+use crate::api::wait::NodeRefusal;
+use crate::groups::{GroupKey, Membership};
+use crate::model::{Instant, Str};
+use crate::plugins::growth::{Growth, OTHER_ZONE};
+use crate::snapshot::{NODE_START_MAX, View};
+
+/// An autoscaler that has shown no reaction by then ignores the placeholder. It takes 10 s, or a
+/// minute in a large cluster, and Quorate reads the events every 15 s.
+const ANSWERS_WITHIN: Duration = Duration::from_secs(90);
+
+/// Why a member is pending.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Cause {
+    /// It fits on an unsafe node, and waits for a safer one.
+    Wait,
+    /// It fits nowhere, and would take a node in any zone.
+    NoRoom,
+    /// It fits nowhere, and its zones or racks are `Required`.
+    Required,
+}
+
+#[derive(Debug)]
+pub(super) struct Ask {
+    /// With all zones in which a node helps.
+    pub request: NodeRequest,
+    membership: Membership,
+    cause: Cause,
+    takes_any_zone: bool,
+    /// From when it gets a placeholder.
+    pub from: Instant,
+    pub progress: Progress,
+}
+
+/// What outlasts the attempts to schedule the member.
+#[derive(Debug, Default)]
+pub(super) struct Progress {
+    /// The zones of the placeholder.
+    zones: Vec<Str>,
+    given_up: BTreeSet<Str>,
+    /// Since when the member asks for these zones. None once that has failed.
+    since: Option<Instant>,
+    /// Whether a node seems to be on its way.
+    is_expected: bool,
+    pub is_promised: bool,
+    pub refusal: Option<NodeRefusal>,
+}
+
+impl Ask {
+    /// None for a pod that is no voter.
+    pub(super) fn new(
+        request: NodeRequest,
+        cause: Cause,
+        from: Instant,
+        view: &View<'_>,
+    ) -> Option<Self> {
+        let pod = &request.member;
+        let membership = view.memberships(pod).into_iter().find(|member| member.voter)?;
+        let occupancy = Occupancy::of(pod, &membership, view);
+        // If a crowded zone helps, the member lacks a host or a rack, or its volume is there.
+        let takes_any_zone =
+            cause == Cause::NoRoom || request.zones.iter().any(|zone| occupancy.is_crowded(zone));
+        let refusal = pod.template.wait.as_ref().and_then(|wait| wait.refusal.clone());
+        let progress = Progress { refusal, ..Progress::default() };
+        Some(Self { request, membership, cause, takes_any_zone, from, progress })
+    }
+
+    /// The request with its share of the zones. None if it has none.
+    pub(super) fn planned(&self) -> Option<NodeRequest> {
+        let zones = &self.progress.zones;
+        (!zones.is_empty()).then(|| self.request.narrowed_to(zones))
+    }
+
+    /// Whether an autoscaler is to ignore the member itself. One that fits nowhere asks by itself
+    /// once its placeholder has failed, because any node is better than none.
+    pub(super) fn hides_member(&self) -> bool {
+        let Progress { zones, since, refusal, .. } = &self.progress;
+        match (self.cause, refusal) {
+            (Cause::Wait, _) | (Cause::Required, Some(_)) => true,
+            (Cause::NoRoom, Some(_)) => false,
+            (_, None) => since.is_some() || zones.is_empty(),
+        }
+    }
+
+    /// Whether Cluster Autoscaler waits for a node that may suit the placeholder.
+    pub(super) fn is_ordered(&self, view: &View<'_>) -> bool {
+        let growth =
+            view.snapshot().node_pools.is_growing().then(|| Growth::of(&self.request.member, view));
+        growth
+            .is_some_and(|growth| self.progress.zones.iter().any(|zone| growth.is_ordered_in(zone)))
+    }
+
+    /// When the member gives up its zones, unless an answer comes before.
+    pub(super) fn deadline(&self) -> Option<Instant> {
+        let limit = if self.progress.is_expected { NODE_START_MAX } else { ANSWERS_WITHIN };
+        Some(self.progress.since?.plus(limit))
+    }
+
+    /// The placeholder brings no node. From now on, it allows all zones that help at all.
+    pub(super) fn give_up(&mut self) {
+        self.progress.given_up.extend(self.request.zones.iter().cloned());
+        self.progress.since = None;
+    }
+}
+
+impl Progress {
+    pub(super) fn note_promise(&mut self, now: Instant) {
+        if self.refusal.take().is_some() {
+            self.since = Some(now);
+        }
+        self.is_promised = true;
+        self.is_expected = true;
+    }
+
+    /// The first refusal stays, because Cluster Autoscaler shuffles its reasons each time.
+    pub(super) fn note_refusal(&mut self, refusal: NodeRefusal) {
+        self.given_up.extend(self.zones.iter().cloned());
+        self.refusal.get_or_insert(refusal);
+        self.since = None;
+    }
+
+    /// An autoscaler has ordered a node, which may be for another pod.
+    pub(super) fn note_order(&mut self) {
+        self.is_expected = true;
+    }
+
+    /// The member has no placeholder that could bring it a node.
+    pub(super) fn note_failure(&mut self) {
+        self.since = None;
+    }
+
+    fn assign(&mut self, zones: Vec<Str>, now: Instant) {
+        let is_new = |zone: &Str| !self.zones.contains(zone) && !self.given_up.contains(zone);
+        if zones.is_empty() {
+            self.since = None;
+        } else if zones.iter().any(is_new) {
+            self.since = Some(now);
+            // A new leader has the refusal from the annotation, and asks for the same zones.
+            self.refusal.take_if(|_| !self.given_up.is_empty());
+        }
+        self.zones = zones;
+    }
+}
+
+/// Gives each of these members its zones. `view` has the members that are being bound, and those
+/// that hold a starting node count there.
+pub(super) fn plan<'a>(asks: impl Iterator<Item = &'a mut Ask>, view: &View<'_>, now: Instant) {
+    let mut groups: BTreeMap<GroupKey, Vec<&mut Ask>> = BTreeMap::new();
+    asks.for_each(|ask| groups.entry(ask.membership.key.clone()).or_default().push(ask));
+
+    for mut asks in groups.into_values() {
+        asks.sort_by_cached_key(|ask| ask.request.member.key.clone());
+        if asks.iter().any(|ask| ask.progress.given_up.contains(OTHER_ZONE)) {
+            asks.iter_mut().for_each(|ask| _ = ask.progress.given_up.insert(OTHER_ZONE.into()));
+        }
+        let applicants = asks.iter().map(|ask| {
+            let pod = &ask.request.member;
+            Applicant {
+                occupancy: Occupancy::of(pod, &ask.membership, &view.with_nominated(pod)),
+                candidates: &ask.request.zones,
+                given_up: &ask.progress.given_up,
+                previous: &ask.progress.zones,
+                takes_any_zone: ask.takes_any_zone,
+            }
+        });
+        let shares = divide(applicants.collect());
+        asks.into_iter().zip(shares).for_each(|(ask, zones)| ask.progress.assign(zones, now));
+    }
+}

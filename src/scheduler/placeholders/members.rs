@@ -1,0 +1,189 @@
+//! Which pending members ask for a node, and what their conditions tell an autoscaler.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::NodeRequest;
+use super::asks::{Ask, Cause};
+use crate::api::wait::{NodeRefusal, WaitRecord};
+use crate::framework::Framework;
+use crate::groups::Mode;
+use crate::model::{Instant, Str};
+use crate::placement::{HOST, Units, levels_of};
+use crate::plugins::{reaching_claims_of, refused_by_required_levels};
+use crate::safety::consent::is_enabled;
+use crate::scheduler::Scheduler;
+use crate::snapshot::{NodeSet, PodInfo};
+
+/// A member asks for a node after this time, because preemption and repair search for room first.
+const ASKS_AFTER: Duration = Duration::from_secs(10);
+/// Without repair, one that fits nowhere waits only for the other pods of a parallel start.
+const SIBLINGS_WITHIN: Duration = Duration::from_secs(1);
+/// The reason in the condition of a member for which no autoscaler is to add a node of its own.
+const WAITING_FOR_NODE: &str = "WaitingForNode";
+
+impl Scheduler {
+    /// Asks for a node beside these nodes or in these zones, for a member that waits.
+    pub(in crate::scheduler) fn ask_for_safer_node(
+        &mut self,
+        pod: &Arc<PodInfo>,
+        places: (&NodeSet, &[Str]),
+        now: Instant,
+    ) {
+        let view = self.cache.snapshot.view();
+        let request = NodeRequest::new(pod, places, &view, &self.domains.domains(&view));
+        self.set_ask(&pod.uid, request.map(|request| (request, Cause::Wait)), now);
+    }
+
+    /// Asks for a node for a member that fits nowhere, unless it can do so itself.
+    pub(in crate::scheduler) fn ask_for_any_node(
+        &mut self,
+        pod: &Arc<PodInfo>,
+        framework: &Framework,
+        now: Instant,
+    ) {
+        let request = self.request_of_pending(pod, framework);
+        self.set_ask(&pod.uid, request, now);
+    }
+
+    pub(in crate::scheduler) fn stop_asking(&mut self, uid: &Str, now: Instant) {
+        self.set_ask(uid, None, now);
+    }
+
+    pub(in crate::scheduler) fn asks_for_node(&self, uid: &str) -> bool {
+        self.ask_of(uid).is_some()
+    }
+
+    /// Whether an autoscaler has promised a node to a member, and its refusal if that came last.
+    pub(in crate::scheduler) fn answer_for<'a>(
+        &'a self,
+        pod: &'a PodInfo,
+    ) -> (bool, Option<&'a NodeRefusal>) {
+        match self.ask_of(&pod.uid) {
+            Some(Ask { progress, .. }) => (progress.is_promised, progress.refusal.as_ref()),
+            None => (false, pod.template.wait.as_ref().and_then(|wait| wait.refusal.as_ref())),
+        }
+    }
+
+    /// The reason in the condition of a pending pod. Cluster Autoscaler would count a pod beside
+    /// the hold on its new node.
+    pub(in crate::scheduler) fn pending_reason(&self, pod: &PodInfo) -> &'static str {
+        let is_hidden = self.sees_autoscaler()
+            && (self.ask_of(&pod.uid).is_some_and(Ask::hides_member) || self.holds_new_node(pod));
+        if is_hidden { WAITING_FOR_NODE } else { "Unschedulable" }
+    }
+
+    /// Reports why a pod is pending, together with the refusal of an autoscaler.
+    pub(in crate::scheduler) fn report_pending(
+        &mut self,
+        pod: &PodInfo,
+        message: &str,
+        wait: Option<&WaitRecord>,
+        now: Instant,
+    ) {
+        let refusal = self.ask_of(&pod.uid).and_then(|ask| ask.progress.refusal.clone());
+        let message = match &refusal {
+            Some(refusal) => format!("{message} {}", refusal.describe()),
+            None => message.to_owned(),
+        };
+        // `quorate why` reads the refusal from the annotation, also if the pod does not wait.
+        let stored = pod.template.wait.as_deref();
+        let is_new =
+            wait.is_none() && stored.and_then(|wait| wait.refusal.as_ref()) != refusal.as_ref();
+        let record = is_new.then(|| {
+            let created = pod.creation_time().unwrap_or(self.cache.snapshot.time);
+            let from = self.holds.old_node_of(&pod.key).cloned();
+            let empty = WaitRecord {
+                uid: pod.uid.clone(),
+                since: created,
+                until: created,
+                from,
+                ..WaitRecord::default()
+            };
+            WaitRecord { refusal, ..stored.cloned().unwrap_or(empty) }
+        });
+        let reason = self.pending_reason(pod);
+        self.binder.calls.report_unscheduled(
+            pod,
+            (reason, &message),
+            wait.or(record.as_ref()),
+            now,
+        );
+    }
+
+    fn sees_autoscaler(&self) -> bool {
+        self.cache.snapshot.node_pools.has_autoscaler()
+            || self
+                .placeholders
+                .as_ref()
+                .is_some_and(|placeholders| placeholders.answers.are_given())
+    }
+
+    fn ask_of(&self, uid: &str) -> Option<&Ask> {
+        self.placeholders.as_ref()?.asks.get(uid)
+    }
+
+    fn request_of_pending(
+        &self,
+        pod: &Arc<PodInfo>,
+        framework: &Framework,
+    ) -> Option<(NodeRequest, Cause)> {
+        self.placeholders.as_ref()?;
+        let view = &self.cache.snapshot.view();
+        let membership = view.memberships(pod).into_iter().find(|member| member.voter)?;
+        let group = view.group(&membership.key);
+        // An autoscaler takes the nodes that a `Required` level refuses for room, and adds none.
+        let refused = refused_by_required_levels(pod, view, &self.domains);
+        let is_refused = !reaching_claims_of(pod, refused, view).is_empty();
+        let may_gain = self.sees_autoscaler()
+            && Units::beside(&pod.uid, &membership, &group).tolerance > 0
+            && !has_own_rules(pod);
+        if !is_refused && !may_gain {
+            return None;
+        }
+
+        let request = NodeRequest::for_pending(pod, framework, view, &self.domains)?;
+        let domains = self.domains.domains(view);
+        let mut levels = levels_of(&membership.definition, &domains).into_iter();
+        let is_required = levels.any(|(level, mode)| level.key != HOST && mode == Mode::Required);
+        let has_choice = request.has_choice() || group.waiting.len() > 1;
+        (is_refused || has_choice || self.asks_for_node(&pod.uid))
+            .then_some((request, if is_required { Cause::Required } else { Cause::NoRoom }))
+    }
+
+    fn set_ask(&mut self, uid: &Str, request: Option<(NodeRequest, Cause)>, now: Instant) {
+        let Some(placeholders) = &mut self.placeholders else { return };
+        let old = placeholders.asks.remove(uid);
+        let new = request.and_then(|(request, cause)| {
+            let view = &self.cache.snapshot.view();
+            let is_urgent = cause == Cause::NoRoom && self.repair.is_none();
+            let from = self.queue.get(uid)?.first_seen.plus(if is_urgent {
+                SIBLINGS_WITHIN
+            } else {
+                ASKS_AFTER
+            });
+            is_enabled(&request.member, view).then(|| Ask::new(request, cause, from, view))?
+        });
+        if old.is_none() && new.is_none() {
+            return;
+        }
+        if let Some(mut new) = new {
+            if let Some(old) = old {
+                new.from = new.from.min(old.from);
+                new.progress = old.progress;
+            }
+            placeholders.asks.insert(uid.clone(), new);
+        }
+        self.review_placeholders(now);
+    }
+}
+
+/// Whether a pod has hard rules about other pods that its placeholder cannot express.
+fn has_own_rules(pod: &PodInfo) -> bool {
+    let terms = &pod.template.terms;
+    let mut spread = pod.spec.topology_spread_constraints.iter();
+    !terms.required_affinity.is_empty()
+        || terms.required_anti_affinity.iter().any(|term| term.topology_key != HOST)
+        || spread
+            .any(|rule| rule.when_unsatisfiable == "DoNotSchedule" && rule.topology_key != HOST)
+}

@@ -1,0 +1,267 @@
+//! Finds the nodes without which a member would have no safe place.
+//!
+//! It is not enough that another safe node has room now. The autoscaler may remove that one in the
+//! same step, and several members may count on the same room. So all nodes of members are kept at
+//! first. One after the other is then let go, if its members fit on the nodes that stay.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use xxhash_rust::xxh3::xxh3_64_with_seed;
+
+use super::Cluster;
+use super::removal::{Remover, is_candidate};
+use crate::groups::GroupKey;
+use crate::model::{PodKey, Taint, later};
+use crate::plugins::demands::demands;
+use crate::plugins::usable::eligible_once_ready;
+use crate::plugins::{FatalPlaces, reaching_claims_of};
+use crate::safety::consent::is_enabled;
+use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, ResourceId, View};
+use crate::waiting::{CREATED_TOGETHER, closed_nodes};
+
+/// Cluster Autoscaler keeps a node of which more is requested, unless its
+/// `--scale-down-utilization-threshold` is higher. Its taint then shows that in time.
+const BUSY_PERMILLE: i128 = 500;
+/// A member that an eviction has left without room is spared the next one for so long. The anchor
+/// also keeps Karpenter from choosing a cheaper machine, so it is not for ever.
+const RESTS_FOR: Duration = Duration::from_secs(24 * 60 * 60);
+/// The filters run for so many of the safe nodes with room. If all refuse, the node is kept.
+const TRIED_MAX: usize = 16;
+/// After this many seconds, another drifted node of a database gets the turn. Something else may
+/// keep Karpenter from replacing the first one.
+pub(super) const DRIFT_TURN_SECONDS: u32 = 15 * 60;
+
+/// The members on each node that would have an unsafe place within reach if the node went.
+pub(super) type Exposed<'a> = BTreeMap<NodeIndex, Vec<&'a Arc<PodInfo>>>;
+
+/// The search, and its result.
+pub(super) struct Needed<'a> {
+    cluster: &'a Cluster<'a>,
+    /// The nodes that need an anchor, each with a member that needs it.
+    pub anchored: BTreeMap<NodeIndex, PodKey>,
+    /// The members that would go to each node if theirs were removed.
+    pub booked: BTreeMap<NodeIndex, Vec<&'a Arc<PodInfo>>>,
+    /// The same for each database.
+    moves: BTreeMap<String, Overlay>,
+    /// The open nodes that no autoscaler removes.
+    staying: NodeSet,
+}
+
+impl<'a> Needed<'a> {
+    /// `has_anchor` keeps the result steady: nodes without an anchor are let go first.
+    pub(super) fn find(
+        cluster: &'a Cluster<'a>,
+        mut exposed: Exposed<'a>,
+        removers: &BTreeMap<NodeIndex, Remover>,
+        has_anchor: impl Fn(NodeIndex) -> bool,
+    ) -> Self {
+        let view = cluster.view;
+        let drifted = view.snapshot().node_pools.drifted_nodes();
+        let drifted: NodeSet = drifted.filter_map(|name| cluster.node(name)).collect();
+        yield_to_drift(&mut exposed, &drifted, view);
+
+        let mut closed = closed_nodes(view);
+        closed.union_with(&drifted);
+        let open =
+            removers.iter().filter(|(node, _)| !exposed.is_empty() && !closed.contains(**node));
+        let (staying, others): (Vec<_>, Vec<_>) = open.partition(|(node, remover)| {
+            exposed.contains_key(node) || stays(**node, **remover, view)
+        });
+        let others = others.into_iter().filter(|(_, remover)| **remover == Remover::Karpenter);
+        let others: Vec<_> = others.map(|(node, _)| (*node, load(*node, view))).collect();
+        let first =
+            exposed.iter().filter_map(|(node, pods)| Some((*node, pods.first()?.key.clone())));
+        let mut needed = Self {
+            cluster,
+            anchored: first.collect(),
+            booked: BTreeMap::new(),
+            moves: BTreeMap::new(),
+            staying: staying.into_iter().map(|(node, _)| *node).collect(),
+        };
+
+        let mut nodes: Vec<_> = exposed.into_iter().collect();
+        nodes.sort_by_cached_key(|(node, _)| {
+            (has_anchor(*node), load(*node, view), view.nodes().name(*node))
+        });
+        for (node, members) in nodes {
+            // Karpenter can merge any nodes, so a fuller one stays only with the anchor of this one.
+            let own = load(node, view);
+            let fuller = others.iter().filter(|(_, load)| *load > own && members.len() == 1);
+            needed.let_go(node, &members, &fuller.map(|(node, _)| *node).collect());
+        }
+        needed
+    }
+
+    /// Ends the need for a node, if all its members have other places.
+    fn let_go(&mut self, node: NodeIndex, members: &[&'a Arc<PodInfo>], fuller: &NodeSet) {
+        let view = self.cluster.view;
+        if self.booked.contains_key(&node) || !members.iter().all(|pod| is_whole(pod, view)) {
+            return;
+        }
+        let mut places = Vec::new();
+        for pod in members {
+            let find = |nodes| self.place_for(pod, node, nodes, &places);
+            let Some(place) = find(&self.staying).or_else(|| find(fuller)) else { return };
+            places.push((*pod, place));
+        }
+
+        self.anchored.remove(&node);
+        self.staying.remove(node);
+        for (pod, place) in places {
+            if !self.staying.contains(place) {
+                self.staying.insert(place);
+                self.anchored.insert(place, pod.key.clone());
+            }
+            self.booked.entry(place).or_default().push(pod);
+            self.moves.entry(database_of(pod, view)).or_default().relocate(pod, place);
+        }
+    }
+
+    /// One of `nodes` that takes a member and is as safe as its `own`, whether or not the other
+    /// members move. `beside` are the places of those that leave the same node.
+    fn place_for(
+        &self,
+        pod: &Arc<PodInfo>,
+        own: NodeIndex,
+        nodes: &NodeSet,
+        beside: &[(&Arc<PodInfo>, NodeIndex)],
+    ) -> Option<NodeIndex> {
+        let Cluster { view, domains, specs, .. } = self.cluster;
+        let successor = specs.successor(pod).filter(|_| !nodes.is_empty())?;
+        let mut moves = self.moves.get(&database_of(pod, view)).cloned().unwrap_or_default();
+        beside.iter().for_each(|(other, place)| moves.relocate(other, *place));
+        let mut safe = reach(pod, self.cluster);
+        safe.intersect_with(nodes);
+        safe.remove(own);
+        for view in [*view, &view.with(moves)] {
+            safe.difference_with(&FatalPlaces::of(pod, view, domains).worse_than(own));
+        }
+
+        let demands = demands(successor.template.requests.iter(), view);
+        // The pods that are evicted with the member can take its place. Most are replaced sooner.
+        let evicted = view.pods_on(own).filter(|other| other.uid != pod.uid && is_evicted(other));
+        let evicted: Vec<_> = evicted.collect();
+        let has_room = |node: &NodeIndex| {
+            let coming = self.booked.get(node).into_iter().flatten().chain(&evicted);
+            demands.iter().all(|demand| {
+                let taken = coming.clone().map(|other| demand.of(other));
+                taken.fold(demand.request, i64::saturating_add) <= demand.left(*node)
+            })
+        };
+        let tried: NodeSet = safe.iter().filter(has_room).take(TRIED_MAX).collect();
+        let framework = self.cluster.framework_of(pod).filter(|_| !tried.is_empty())?;
+        let without = view.with(Overlay::without([pod]));
+        framework.filter_among(&successor, &without, &tried).ok()?.feasible.first().copied()
+    }
+}
+
+/// Whether a pod is a member that Quorate places, and may have an anchor.
+pub(super) fn is_guarded(pod: &PodInfo, cluster: &Cluster<'_>) -> bool {
+    cluster.framework_of(pod).is_some() && is_enabled(pod, cluster.view)
+}
+
+/// Whether an autoscaler could count on a place that is no good for a member. Mostly it cannot,
+/// because a zonal volume keeps the member in a zone that it has for itself.
+pub(super) fn is_exposed(pod: &PodInfo, node: NodeIndex, cluster: &Cluster<'_>) -> bool {
+    FatalPlaces::of(pod, cluster.view, cluster.domains).are_within(&reach(pod, cluster), node)
+        || has_needed_new_node(pod, node, cluster.view)
+}
+
+/// Whether a member has lately restarted and found no room until this node joined. If other pods
+/// took the place that the autoscaler had in mind, the same would happen every minute.
+fn has_needed_new_node(pod: &PodInfo, node: NodeIndex, view: &View<'_>) -> bool {
+    let snapshot = view.snapshot();
+    let joined = snapshot.times_of(view.nodes().name(node)).created;
+    let mut claims = snapshot.volumes.claims_of(pod).flatten().filter_map(|claim| claim.created);
+    joined.zip(pod.creation_time()).is_some_and(|(joined, created)| {
+        created < joined
+            && snapshot.time < later(joined, RESTS_FOR)
+            && claims.any(|claim| later(claim, CREATED_TOGETHER) < created)
+    })
+}
+
+/// Whether all members of the pod's database have nodes. Until then, its safe places are not known.
+pub(super) fn is_whole(pod: &PodInfo, view: &View<'_>) -> bool {
+    view.snapshot().groups().of_known(&pod.uid).iter().all(|membership| {
+        let group = view.group(&membership.key);
+        let placed = group.voters().filter(|member| !member.pod.terminating).count();
+        group.waiting.is_empty() && placed >= group.size(&membership.definition).0 as usize
+    })
+}
+
+/// Whether somebody has begun to drain or to remove a node.
+pub(super) fn is_leaving(node: NodeIndex, view: &View<'_>) -> bool {
+    let info = view.nodes().info(node);
+    info.is_cordoned() || info.taints.iter().any(Taint::is_leaving)
+}
+
+/// Gives up one drifted node of each database that works in full. Karpenter adds no node for a
+/// member that fits on an unsafe one, so it would evict the next member while the first waits.
+fn yield_to_drift(exposed: &mut Exposed<'_>, drifted: &NodeSet, view: &View<'_>) {
+    let turn = view.snapshot().time.as_second().unsigned_abs() / u64::from(DRIFT_TURN_SECONDS);
+    let mut nodes = drifted.to_vec();
+    nodes.sort_by_cached_key(|node| xxh3_64_with_seed(view.nodes().name(*node).as_bytes(), turn));
+
+    let mut yielding: BTreeSet<&GroupKey> = BTreeSet::new();
+    for node in nodes {
+        let Some(pods) = exposed.get(&node) else { continue };
+        let memberships = pods.iter().flat_map(|pod| view.snapshot().groups().of_known(&pod.uid));
+        let keys: Vec<&GroupKey> = memberships.map(|membership| &membership.key).collect();
+        let is_calm = |key: &&GroupKey| {
+            !yielding.contains(key)
+                && view
+                    .group(key)
+                    .voters()
+                    .all(|member| member.pod.ready && !is_leaving(member.node, view))
+        };
+        if keys.iter().all(is_calm) && pods.iter().all(|pod| is_whole(pod, view)) {
+            yielding.extend(keys);
+            exposed.remove(&node);
+        }
+    }
+}
+
+/// Whether a node stays without an anchor.
+fn stays(node: NodeIndex, remover: Remover, view: &View<'_>) -> bool {
+    let mut pods =
+        view.pods_on(node).filter(|pod| is_evicted(pod)).map(|pod| pod.template.mobility);
+    match remover {
+        Remover::Nobody => true,
+        Remover::Unknown if view.snapshot().node_pools.has_autoscaler() => true,
+        Remover::Karpenter => pods.any(|pod| pod.blocks_karpenter),
+        Remover::ClusterAutoscaler | Remover::Unknown => {
+            !is_candidate(&view.nodes().info(node).taints)
+                && (load(node, view) > BUSY_PERMILLE
+                    || pods.any(|pod| pod.blocks_cluster_autoscaler))
+        }
+    }
+}
+
+/// Whether the removal of its node would evict a pod.
+fn is_evicted(pod: &PodInfo) -> bool {
+    !pod.terminating && !pod.is_of("Node") && !pod.is_of("DaemonSet")
+}
+
+/// The requested share of a node's CPU or memory, whichever is larger, in permille.
+fn load(node: NodeIndex, view: &View<'_>) -> i128 {
+    let share = |resource| {
+        let amount = |column: &[i64]| i128::from(column.get(node.index()).copied().unwrap_or(0));
+        amount(view.columns().requested(resource)) * 1000
+            / amount(view.columns().allocatable(resource)).max(1)
+    };
+    share(ResourceId::CPU).max(share(ResourceId::MEMORY))
+}
+
+/// The nodes that the selectors, tolerations and volumes of a running member allow.
+fn reach(pod: &PodInfo, cluster: &Cluster<'_>) -> NodeSet {
+    let view = cluster.view;
+    let eligible = cluster.specs.successor(pod).map(|next| eligible_once_ready(&next, view));
+    reaching_claims_of(pod, eligible.unwrap_or_else(|| view.nodes().present().clone()), view)
+}
+
+fn database_of(pod: &PodInfo, view: &View<'_>) -> String {
+    let membership = view.snapshot().groups().of_known(&pod.uid).first();
+    membership.map(|membership| membership.key.database()).unwrap_or_default()
+}

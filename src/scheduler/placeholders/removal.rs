@@ -1,0 +1,111 @@
+//! Whether an autoscaler may remove a node.
+
+use std::collections::BTreeMap;
+
+use crate::api;
+use crate::api::autoscaler::{
+    DELETION_CANDIDATE, DO_NOT_DISRUPT, SCALE_DOWN_DISABLED, Scaling, is_marked,
+};
+use crate::api::node_pool::{NodePool, POOL_LABEL};
+use crate::model::{Str, Taint};
+use crate::placement::ZONE;
+use crate::snapshot::{NodeIndex, NodeInfo, View};
+
+/// Who may remove a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Remover {
+    Nobody,
+    ClusterAutoscaler,
+    Karpenter,
+    /// No object shows an autoscaler for the node.
+    Unknown,
+}
+
+/// What anchors need to know of each node, and the snapshot does not keep.
+#[derive(Debug, Default)]
+pub(super) struct NodeMarks(BTreeMap<Str, Marks>);
+
+#[derive(Debug, PartialEq)]
+struct Marks {
+    uid: Str,
+    /// An annotation tells its autoscaler to keep the node.
+    is_kept: bool,
+    /// Cluster Autoscaler has wanted to remove it. The anchor ends that taint, so it is remembered.
+    was_candidate: bool,
+}
+
+impl NodeMarks {
+    /// Returns whether anything has changed.
+    pub(super) fn set(&mut self, node: &api::Node) -> bool {
+        let meta = &node.metadata;
+        let old = self.0.get(&meta.name).filter(|old| old.uid == meta.uid);
+        let key =
+            if meta.labels.contains_key(POOL_LABEL) { DO_NOT_DISRUPT } else { SCALE_DOWN_DISABLED };
+        let was_candidate =
+            old.is_some_and(|old| old.was_candidate) || is_candidate(&node.spec.taints);
+        let new = Marks { uid: meta.uid.clone(), is_kept: is_marked(meta, key), was_candidate };
+        let has_changed = old != Some(&new);
+        self.0.insert(meta.name.clone(), new);
+        has_changed
+    }
+
+    pub(super) fn remove(&mut self, node: &str) {
+        self.0.remove(node);
+    }
+
+    pub(super) fn uid_of(&self, node: &str) -> Str {
+        self.0.get(node).map(|marks| marks.uid.clone()).unwrap_or_default()
+    }
+
+    pub(super) fn removers(&self, view: &View<'_>) -> BTreeMap<NodeIndex, Remover> {
+        let all = &view.snapshot().node_pools;
+        let pools = all.of_cluster(&view.topology(&ZONE.into()));
+        let status = all.status_beside(&[]);
+        let remover = |node: &NodeInfo| match (
+            self.0.get(&node.name),
+            remover_by_pools(node, &pools, status),
+        ) {
+            (Some(Marks { is_kept: true, .. }), _) => Remover::Nobody,
+            (Some(Marks { was_candidate: true, .. }), Remover::Unknown) => {
+                Remover::ClusterAutoscaler
+            }
+            (_, Remover::Nobody) if is_candidate(&node.taints) => Remover::ClusterAutoscaler,
+            (_, remover) => remover,
+        };
+        view.nodes().present().iter().map(|node| (node, remover(view.nodes().info(node)))).collect()
+    }
+}
+
+/// Whether Cluster Autoscaler means to remove a node with these taints.
+pub(super) fn is_candidate(taints: &[Taint]) -> bool {
+    taints.iter().any(|taint| taint.key == DELETION_CANDIDATE)
+}
+
+fn remover_by_pools(
+    node: &NodeInfo,
+    pools: &[(&Str, &NodePool)],
+    status: Option<Scaling>,
+) -> Remover {
+    let own = pools.iter().filter(|(_, pool)| may_be_of(node, pool));
+    let may_shrink = own.filter_map(|(_, pool)| Some(pool.scaling?.may_shrink)).max();
+    if node.is_of_karpenter() {
+        return if may_shrink == Some(false) { Remover::Nobody } else { Remover::Karpenter };
+    }
+    match may_shrink.or(status.map(|status| status.may_shrink)) {
+        Some(true) => Remover::ClusterAutoscaler,
+        Some(false) => Remover::Nobody,
+        None => Remover::Unknown,
+    }
+}
+
+/// A node names its NodePool. It may be of any MachineDeployment that its labels do not contradict.
+fn may_be_of(node: &NodeInfo, pool: &NodePool) -> bool {
+    let allows = |key: &str, values: &[Str]| {
+        values.is_empty() || node.labels.get(key).is_none_or(|value| values.contains(value))
+    };
+    let mut labels =
+        pool.requirements.iter().filter(|rule| !pool.is_of_karpenter || rule.key == POOL_LABEL);
+    pool.is_of_karpenter == node.is_of_karpenter()
+        && (pool.is_of_karpenter || allows(ZONE, &pool.zones))
+        && labels.all(|rule| allows(&rule.key, &rule.values))
+}
