@@ -1,4 +1,4 @@
-# A database with the name of its StorageClass. A node of Karpenter has room for one member.
+# A database with the name of its StorageClass.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -9,15 +9,17 @@ metadata:
     app.kubernetes.io/instance: $name
 spec:
   replicas: 3
+  podManagementPolicy: $order
   selector: { matchLabels: *labels }
   template:
     metadata: { labels: *labels }
     spec:
       schedulerName: quorate
+      nodeSelector: { scenario: $scenario }
       containers:
         - name: etcd
           image: test.invalid/etcd
-          resources: { requests: { cpu: 3, memory: 1Gi } }
+          resources: { requests: { cpu: $cpu, memory: 1Gi } }
           readinessProbe: { httpGet: { path: /readyz, port: 2379 } }
           volumeMounts: [{ name: data, mountPath: /data }]
   volumeClaimTemplates:

@@ -5,7 +5,6 @@ import os
 import shutil
 import ssl
 import subprocess
-import sys
 import time
 import urllib.request
 from collections.abc import Callable
@@ -13,10 +12,7 @@ from pathlib import Path
 from typing import Any
 
 HERE = Path(__file__).resolve().parent
-DATABASES = ["zonal", "network"]
 REPAIR_FLAGS = ["--repair", "--repair-placeholder-namespace=quorate-placeholders"]
-ZONE = "topology.kubernetes.io/zone"
-INSTANCE = "app.kubernetes.io/instance"
 
 
 class Failure(Exception):
@@ -50,8 +46,9 @@ class Cluster:
         self.began = time.monotonic()
         self.programs: dict[str, subprocess.Popen[bytes]] = {}
 
-    def say(self, text: str) -> None:
-        print(f"{self.mode:9} {time.monotonic() - self.began:5.0f} s  {text}", flush=True)
+    def say(self, who: str, text: str) -> None:
+        # One write, so that the lines of threads do not mix.
+        print(f"{who:17} {time.monotonic() - self.began:5.0f} s  {text}\n", end="", flush=True)
 
     def start(self, name: str, *command: str | Path) -> None:
         with (self.logs / f"{name}.log").open("w") as log:
@@ -70,7 +67,6 @@ class Cluster:
 
     def wait_until(self, what: str, condition: Callable[[], bool], minutes: int = 5) -> None:
         require(self.happens(condition, minutes), f"waited {minutes} minutes until {what}")
-        self.say(what)
 
     def start_control_plane(self) -> None:
         # kube-apiserver does not start without a default route and an address to advertise.
@@ -114,8 +110,8 @@ def install(cluster: Cluster, quorate: str) -> None:
     run("kubectl", "create", "-f", cluster.tools / "crds", "-f", HERE / "../../deploy/crds")
     run("kubectl", "wait", "--for=condition=Established", "crds", "--all", "--timeout=2m")
     run("kubectl", "create", "-f", HERE / "cluster.yaml")
-    if cluster.mode == "repair":
-        run("kubectl", "create", "-f", HERE / "no-wait.yaml")
+    # No member can use the nodes of start.sh. One stays in each zone, as a system pool would.
+    run("kubectl", "delete", "nodes", "a2", "b2", "c2")
     cluster.start(
         "karpenter",
         cluster.tools / "karpenter",
@@ -131,99 +127,3 @@ def install(cluster: Cluster, quorate: str) -> None:
         "--placeholder-priority-class=quorate-placeholder",
         *(REPAIR_FLAGS if cluster.mode == "repair" else []),
     )
-    pools = "apis/karpenter.sh/v1/nodepools"
-    cluster.wait_until("the NodePool is ready", lambda: all(map(is_ready, cluster.items(pools))))
-
-
-class Observer:
-    """Judges by pods, nodes and NodeClaims, and asks Quorate nothing."""
-
-    def __init__(self, cluster: Cluster) -> None:
-        self.cluster = cluster
-        self.summary = ""
-        # All that were ever seen.
-        self.node_claims: set[str] = set()
-        self.members: set[str] = set()
-
-    def look(self) -> tuple[list[list[str]], list[str]]:
-        """The zones of the ready members of each database, and those of Karpenter's nodes."""
-        pods = self.cluster.items(f"api/v1/namespaces/default/pods?labelSelector={INSTANCE}")
-        nodes = [node["metadata"] for node in self.cluster.items("api/v1/nodes")]
-        claims = self.cluster.items("apis/karpenter.sh/v1/nodeclaims")
-        self.node_claims |= {claim["metadata"]["name"] for claim in claims}
-        self.members |= {pod["metadata"]["uid"] for pod in pods}
-
-        zone_of = {node["name"]: node["labels"][ZONE] for node in nodes}
-        zones: dict[str, list[str]] = {name: [] for name in DATABASES}
-        for pod in filter(is_ready, pods):
-            zone = zone_of.get(pod["spec"]["nodeName"], "?")
-            zones[pod["metadata"]["labels"][INSTANCE]].append(zone)
-        added = [
-            zone_of[node["name"]] for node in nodes if "karpenter.sh/nodepool" in node["labels"]
-        ]
-
-        parts = {**zones, "added nodes": added}
-        summary = ", ".join(f"{name}: {' '.join(found) or '-'}" for name, found in parts.items())
-        if summary != self.summary:
-            self.summary = summary
-            self.cluster.say(f"  {summary}")
-        return list(zones.values()), added
-
-    def is_safe(self) -> bool:
-        databases, _ = self.look()
-        self.check_node_claims()
-        return all(sorted(zones) == ["a", "b", "c"] for zones in databases)
-
-    def has_no_added_nodes(self) -> bool:
-        _, added = self.look()
-        self.check_node_claims()
-        return not added
-
-    def check_node_claims(self) -> None:
-        count = len(self.node_claims)
-        require(count <= len(DATABASES), f"Karpenter has launched {count} nodes for two members")
-
-
-def check(cluster: Cluster, minutes: int) -> None:
-    observer = Observer(cluster)
-    for name in DATABASES:
-        manifest = (HERE / "etcd.yaml").read_text().replace("$name", name)
-        run("kubectl", "create", "-f", "-", stdin=manifest)
-    cluster.wait_until("each database has a ready member in each zone", observer.is_safe)
-    require(len(observer.node_claims) == len(DATABASES), "a member has needed no new node")
-
-    require(not cluster.happens(lambda: not observer.is_safe(), minutes), "a database is unsafe")
-    # Only repair replaces a pod: the one with the network volume, once.
-    replaced = len(observer.members) - 3 * len(DATABASES)
-    expected = 1 if cluster.mode == "repair" else 0
-    require(replaced == expected, f"{replaced} members were replaced instead of {expected}")
-    cluster.say(f"for {minutes} minutes, no database was unsafe and no node was added")
-
-    # This control plane has no garbage collector.
-    for kind in ["statefulsets", "pods", "persistentvolumeclaims"]:
-        run("kubectl", "delete", kind, "--selector", INSTANCE, "--timeout=2m")
-    # An anchor stays for ten more minutes, and Karpenter may look only every five.
-    cluster.wait_until("Karpenter has removed its nodes", observer.has_no_added_nodes, minutes=17)
-
-
-def main() -> int:
-    if os.getpid() != 1:
-        sys.exit("This program changes its network and its mounts. Use tests/karpenter/run.")
-    mode, minutes, quorate, tools = sys.argv[1:]
-    cluster = Cluster(mode, Path(tools))
-    try:
-        cluster.start_control_plane()
-        try:
-            install(cluster, quorate)
-            check(cluster, int(minutes))
-        finally:
-            cluster.save_logs()
-    except Failure as failure:
-        cluster.say(f"FAILED: {failure}. The logs are in {cluster.logs}")
-        return 1
-    cluster.say("passed")
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
