@@ -185,11 +185,7 @@ impl GroupStanding<'_> {
         let mut full = NodeSet::default();
         for standing in self.spread_levels().filter(|level| level.quota.feasible) {
             let Some(level) = domains.level(&standing.key) else { continue };
-            for there in units.by_domain(level).chunk_by(|(one, _), (other, _)| one == other) {
-                if units.overfill(there.iter().map(|(_, unit)| *unit), units.tolerance) {
-                    level.column.add_nodes(there[0].0, &mut full);
-                }
-            }
+            units.add_full_nodes(level, units.tolerance, &mut full);
         }
         for domain in &domains.declared {
             let there = units.on(&domain.hosts);

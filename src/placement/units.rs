@@ -273,6 +273,15 @@ impl Units {
         inside.map(|(_, unit)| *unit).collect()
     }
 
+    /// Adds the nodes of the domains in which the member to come would make more than `limit`.
+    pub(crate) fn add_full_nodes(&self, level: &LevelDomains, limit: u32, into: &mut NodeSet) {
+        for there in self.by_domain(level).chunk_by(|left, right| left.0 == right.0) {
+            if self.overfill(there.iter().map(|(_, unit)| *unit), limit) {
+                level.column.add_nodes(there[0].0, into);
+            }
+        }
+    }
+
     /// Whether the member to come would make more than `limit` in the domain of a node.
     pub(crate) fn overfill_at(&self, level: &LevelDomains, node: NodeIndex, limit: u32) -> bool {
         let own = level.domain(node);

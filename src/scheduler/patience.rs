@@ -172,7 +172,7 @@ impl Scheduler {
             let domains = &self.domains.domains(view);
             view.nodes()
                 .find(node)
-                .is_some_and(|node| FatalPlaces::of(pod, view, domains).contains(node))
+                .is_some_and(|node| FatalPlaces::of(pod, view, domains).contains(node, view))
         };
         if !is_known && (self.cache.snapshot.groups().of_known(&pod.uid).is_empty() || !is_fatal())
         {

@@ -135,12 +135,10 @@ impl Room {
         let Question { pod, view, domains, .. } = *question;
         let mut zones = growth.zones_that_may_grow();
         if !self.new_host && !zones.is_empty() {
-            let fatal = FatalPlaces::of(pod, view, domains);
-            let safe = growth
-                .templates()
-                .iter()
-                .filter(|node| fatal.contains(model) && !fatal.contains(*node))
-                .collect();
+            let fatal = FatalPlaces::of(pod, view, domains).nodes(view);
+            let mut safe =
+                if fatal.contains(model) { growth.templates() } else { NodeSet::default() };
+            safe.difference_with(&fatal);
             zones = &zones & &zones_of(&safe, view);
         }
         let has_lost_host = !self.lost_hosts.is_empty() && self.zones.is_empty();

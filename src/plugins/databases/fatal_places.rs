@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::placement::{FailureDomains, HOST, LevelDomains, Quota, Units, levels_of};
 use crate::plugins::growth::ZONES_WANTED;
+use crate::plugins::usable::eligible_once_ready;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
 /// The other members of a pod's groups. A group that cannot lose a member is left out, because no
@@ -11,7 +12,22 @@ use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 pub(crate) struct FatalPlaces<'a> {
     pod: &'a PodInfo,
     domains: &'a FailureDomains,
-    groups: Vec<(Units, Vec<&'a LevelDomains>)>,
+    groups: Vec<Others<'a>>,
+}
+
+struct Others<'a> {
+    units: Units,
+    levels: Vec<&'a LevelDomains>,
+    /// The limit of a policy, if it is below what the group can lose.
+    max_members: Option<u32>,
+}
+
+/// The most members of a group in each domain of a level.
+#[derive(Clone, Copy)]
+struct Limit<'a> {
+    units: &'a Units,
+    level: &'a LevelDomains,
+    most: u32,
 }
 
 impl<'a> FatalPlaces<'a> {
@@ -20,31 +36,38 @@ impl<'a> FatalPlaces<'a> {
         let groups = memberships.iter().filter(|member| member.voter).filter_map(|membership| {
             let units = Units::beside(&pod.uid, membership, &view.group(&membership.key));
             let levels = levels_of(&membership.definition, domains).into_iter();
-            (units.tolerance > 0).then(|| (units, levels.map(|(level, _)| level).collect()))
+            let levels = levels.map(|(level, _)| level).collect();
+            let max_members =
+                membership.definition.max_members.filter(|most| *most < units.tolerance);
+            (units.tolerance > 0).then_some(Others { units, levels, max_members })
         });
         Self { pod, domains, groups: groups.collect() }
     }
 
-    /// Whether the member makes a domain of the node fatal. That says nothing of its placement if
-    /// the cluster has one zone, or if three zones would be too few as well.
-    pub(crate) fn contains(&self, node: NodeIndex) -> bool {
-        self.levels().any(|(units, level)| {
-            let count = u32::try_from(level.column.len()).unwrap_or(u32::MAX);
-            let quota = Quota::new(units.size, units.tolerance, count.max(ZONES_WANTED));
-            (level.key == HOST || (count > 1 && quota.feasible)) && is_full(units, level, node)
-        })
+    /// The nodes on which the pending member makes a domain fatal. That says nothing of its
+    /// placement if its pool has one zone, or if three zones would be too few as well.
+    pub(crate) fn nodes(&self, view: &View<'_>) -> NodeSet {
+        let eligible = eligible_once_ready(self.pod, view);
+        full_nodes(self.fatal_limits().filter(|Limit { units, level, .. }| {
+            level.key == HOST || {
+                let count = level.count(&eligible);
+                count > 1
+                    && Quota::new(units.size, units.tolerance, count.max(ZONES_WANTED)).feasible
+            }
+        }))
     }
 
-    /// The nodes that are fatal at a level at which `own` is not.
+    /// Whether a node is one of these. That is asked for each binding, and mostly quick to deny.
+    pub(crate) fn contains(&self, node: NodeIndex, view: &View<'_>) -> bool {
+        let mut limits = self
+            .fatal_limits()
+            .filter(|limit| limit.level.key == HOST || limit.level.column.len() > 1);
+        limits.any(|limit| limit.is_reached_at(node)) && self.nodes(view).contains(node)
+    }
+
+    /// The nodes that break a limit that `own` keeps, including the `maxMembers` of a policy.
     pub(crate) fn worse_than(&self, own: NodeIndex) -> NodeSet {
-        let mut worse = NodeSet::default();
-        for (units, level) in self.levels().filter(|(units, level)| !is_full(units, level, own)) {
-            for there in units.by_domain(level).chunk_by(|left, right| left.0 == right.0) {
-                if units.overfill(there.iter().map(|(_, unit)| *unit), units.tolerance) {
-                    level.column.add_nodes(there[0].0, &mut worse);
-                }
-            }
-        }
+        let mut worse = full_nodes(self.kept_at(own));
         self.full_declared_domains(own).for_each(|hosts| worse.union_with(hosts));
         worse
     }
@@ -58,35 +81,52 @@ impl<'a> FatalPlaces<'a> {
             let mut own = terms.iter().filter(|term| term.selector.matches(&self.pod.labels));
             own.any(|term| term.topology_key == level.key || level.key == HOST)
         };
-        let may_fill = |(units, level): (&Units, &LevelDomains)| {
+        let may_fill = |Limit { units, level, most }: Limit<'_>| {
             let is_near =
                 |domain| level.column.nodes(domain).iter().any(|node| reach.contains(*node));
             let near = units.by_domain(level).into_iter().filter(|(domain, _)| is_near(*domain));
             let near: BTreeSet<_> = near.map(|(_, unit)| unit).collect();
-            units.overfill(near.into_iter(), units.tolerance)
-                && !is_full(units, level, own)
-                && !keeps_apart(level)
+            units.overfill(near.into_iter(), most) && !keeps_apart(level)
         };
-        self.levels().any(may_fill)
+        self.kept_at(own).any(may_fill)
             || self
                 .full_declared_domains(own)
                 .any(|hosts| hosts.intersection(reach).next().is_some())
     }
 
-    fn levels(&self) -> impl Iterator<Item = (&Units, &LevelDomains)> {
-        let groups = self.groups.iter();
-        groups.flat_map(|(units, levels)| levels.iter().map(move |level| (units, *level)))
+    fn fatal_limits(&self) -> impl Iterator<Item = Limit<'_>> {
+        self.groups.iter().flat_map(|group| group.limits(group.units.tolerance))
+    }
+
+    fn kept_at(&self, node: NodeIndex) -> impl Iterator<Item = Limit<'_>> {
+        let stated = self.groups.iter().filter_map(|group| Some(group.limits(group.max_members?)));
+        self.fatal_limits().chain(stated.flatten()).filter(move |limit| !limit.is_reached_at(node))
     }
 
     fn full_declared_domains(&self, own: NodeIndex) -> impl Iterator<Item = &NodeSet> {
         self.domains.declared.iter().map(|domain| &domain.hosts).filter(move |hosts| {
             let fills =
                 |units: &Units| units.overfill(units.on(hosts).into_iter(), units.tolerance);
-            !hosts.contains(own) && self.groups.iter().any(|(units, _)| fills(units))
+            !hosts.contains(own) && self.groups.iter().any(|group| fills(&group.units))
         })
     }
 }
 
-fn is_full(units: &Units, level: &LevelDomains, node: NodeIndex) -> bool {
-    units.overfill_at(level, node, units.tolerance)
+impl Others<'_> {
+    fn limits(&self, most: u32) -> impl Iterator<Item = Limit<'_>> {
+        self.levels.iter().map(move |level| Limit { units: &self.units, level, most })
+    }
+}
+
+impl Limit<'_> {
+    fn is_reached_at(self, node: NodeIndex) -> bool {
+        self.units.overfill_at(self.level, node, self.most)
+    }
+}
+
+/// The nodes of the domains that have reached one of these limits.
+fn full_nodes<'a>(limits: impl Iterator<Item = Limit<'a>>) -> NodeSet {
+    let mut nodes = NodeSet::default();
+    limits.for_each(|limit| limit.units.add_full_nodes(limit.level, limit.most, &mut nodes));
+    nodes
 }

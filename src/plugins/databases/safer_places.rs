@@ -27,22 +27,15 @@ pub(super) fn safer_places(
     (memo, kind): (&TopologyMemo, UnitKind),
 ) -> Option<SaferPlaces> {
     let memberships = view.memberships(pod);
-    let crowded: Vec<Others<'_>> = voting(&memberships, view, kind)
-        .map(|membership| Others {
-            membership,
-            units: Units::beside(&pod.uid, membership, &view.group_to_join(pod, membership)),
-        })
-        .filter(|group| group.is_crowded_at(node, &memo.domains(view)))
-        .collect();
+    let crowded = crowded_groups((pod, &memberships), view, node, (memo, kind));
     let definition = &crowded.first()?.membership.definition;
 
     let domains = memo.domains(view);
     let usable = usable_nodes(pod, view);
     let mut limits = DomainLimits::with(pod, view, memo, kind, &usable);
-    let safer = |limits: &DomainLimits| -> NodeSet {
-        usable.iter().filter(|other| limits.prefer(*other, node)).collect()
-    };
-    let mut nodes = safer(&limits);
+    let safer =
+        |limits: &DomainLimits| usable.iter().filter(|other| limits.prefer(*other, node)).collect();
+    let mut nodes: NodeSet = safer(&limits);
 
     let mut zones = expected_zones(pod, view, node);
     if !zones.is_empty()
@@ -104,6 +97,22 @@ pub(super) fn safer_places(
         is_patience_stated: definition.patience_is_set,
         is_unsafe: crowded.iter().any(|group| group.exceeds(group.units.tolerance, node, &domains)),
     })
+}
+
+/// The groups in which the pod would share a domain of `node` with another member.
+fn crowded_groups<'a>(
+    (pod, memberships): (&PodInfo, &'a [Membership]),
+    view: &'a View<'_>,
+    node: NodeIndex,
+    (memo, kind): (&TopologyMemo, UnitKind),
+) -> Vec<Others<'a>> {
+    voting(memberships, view, kind)
+        .map(|membership| Others {
+            membership,
+            units: Units::beside(&pod.uid, membership, &view.group_to_join(pod, membership)),
+        })
+        .filter(|group| group.is_crowded_at(node, &memo.domains(view)))
+        .collect()
 }
 
 /// Counts the domains, down to a level, that the pod would push over a limit on `node`. Also
