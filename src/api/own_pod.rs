@@ -2,6 +2,8 @@
 
 /// The annotation with the member of a placeholder or an anchor, as `namespace/name`.
 pub(crate) const MEMBER: &str = "quorate.dev/member";
+/// The scheduler that placeholders name. It does not exist.
+pub(crate) const PLACEHOLDER_SCHEDULER: &str = "quorate-placeholder";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum OwnPodKind {

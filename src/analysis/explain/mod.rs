@@ -202,11 +202,8 @@ pub(crate) fn explain_with_copy(
         first.cause += &format!(" (the Move {} is in progress)", object.metadata.name);
     }
 
-    let wait = info.template.wait.as_ref().filter(|_| question.node.is_none());
-    if let Some((first, refusal)) =
-        unblock.first_mut().zip(wait.and_then(|wait| wait.refusal.as_ref()))
-    {
-        first.cause += &format!(". {}", refusal.describe());
+    if let Some((first, request)) = unblock.first_mut().zip(waits::node_request(question, &info)) {
+        first.cause += &format!(". {request}");
     }
 
     let stages = (framework, question.profile);

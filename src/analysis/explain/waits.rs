@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::{ExplainQuestion, SuggestedChange};
 use crate::analysis::forecast::first_by_name;
+use crate::api::own_pod::{MEMBER, PLACEHOLDER_SCHEDULER};
 use crate::framework::{PREEMPTION, describe};
 use crate::model::all_of;
 use crate::placement::{FailureDomains, Topology};
@@ -67,4 +68,21 @@ pub(super) fn of_victims(
         format!("wait until its scheduler has evicted {them}; if it does not, look at the events");
     let steps = vec![Step::wait(text).with([describe("pod", &pod.key)])];
     SuggestedChange::new(PREEMPTION, cause, steps, 1)
+}
+
+/// A sentence about the node that Quorate has asked an autoscaler for, on behalf of a pending pod.
+pub(super) fn node_request(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<String> {
+    if question.node.is_some() {
+        return None;
+    }
+    if let Some(refusal) = pod.template.wait.as_ref().and_then(|wait| wait.refusal.as_ref()) {
+        return Some(refusal.describe());
+    }
+    let member = pod.key.to_string();
+    let placeholder = question.objects.pods.iter().find(|other| {
+        other.spec.scheduler_name == PLACEHOLDER_SCHEDULER
+            && other.metadata.annotations.get(MEMBER).is_some_and(|name| **name == *member)
+    })?;
+    let meta = &placeholder.metadata;
+    Some(format!("The pod {}/{} asks an autoscaler for a node", meta.namespace, meta.name))
 }

@@ -6,6 +6,7 @@ use jiff::SignedDuration;
 
 use super::NAMES_SHOWN_MAX;
 use crate::api::DEFAULT_SCHEDULER;
+use crate::api::own_pod::PLACEHOLDER_SCHEDULER;
 use crate::kubernetes::{AutoscalerPod, Autoscalers};
 use crate::model::all_of;
 use crate::report::AdvisedCheck;
@@ -13,7 +14,6 @@ use crate::steps::Step;
 
 const NAME: &str = "autoscaler";
 const STATUS: &str = "kube-system/cluster-autoscaler-status";
-const PLACEHOLDER_SCHEDULER: &str = "quorate-placeholder";
 /// A member waits 3 minutes for a promise. Its placeholder and the autoscaler's scan take 20 s.
 const NEW_POD_DELAY_MAX: SignedDuration = SignedDuration::from_secs(160);
 

@@ -57,7 +57,7 @@ pub(super) fn name_and_effect(kind: OwnPodKind) -> (&'static str, &'static str) 
     match kind {
         OwnPodKind::Hold => ("holds", "kube-scheduler can take the room of members"),
         OwnPodKind::Placeholder => ("placeholders", "no autoscaler is asked for safe nodes"),
-        OwnPodKind::Anchor => ("anchors", "an autoscaler can remove the new nodes of members"),
+        OwnPodKind::Anchor => ("anchors", "an autoscaler can remove nodes that members need"),
     }
 }
 

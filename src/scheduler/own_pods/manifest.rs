@@ -12,7 +12,7 @@ use crate::api::hold::{
     HELD_AFTER, HELD_BECAUSE, HELD_FOR, HELD_FOR_SET, HELD_NODE, HOLD, HeldRoom,
 };
 use crate::api::moves::{ANCHOR_LABEL, PLACEHOLDER_LABEL};
-use crate::api::own_pod::MEMBER;
+use crate::api::own_pod::{MEMBER, PLACEHOLDER_SCHEDULER};
 use crate::model::{CPU, EPHEMERAL_STORAGE, MEMORY, PodKey, Resources, Str};
 use crate::scheduler::PlaceholderSettings;
 
@@ -23,8 +23,6 @@ pub(crate) const PAUSE_IMAGE: &str = "registry.k8s.io/pause:3.10";
 const PROBE: [&str; 2] = ["/pause", "-v"];
 /// Nothing depends on the readiness of an anchor, so the kubelet rarely has to start the probe.
 const PROBE_PERIOD_SECONDS: u32 = 300;
-/// The name of a scheduler that does not exist.
-const NO_SCHEDULER: &str = "quorate-placeholder";
 
 /// What an administrator sets for all three kinds of pods, to satisfy the policies of a cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -81,7 +79,7 @@ impl OwnPodTemplate {
         let mut pod = self.idle_pod(key, &settings.image, &settings.priority_class, requests);
         pod["metadata"]["labels"][PLACEHOLDER_LABEL] = json!("true");
         pod["metadata"]["annotations"] = json!({MEMBER: member.to_string()});
-        pod["spec"]["schedulerName"] = json!(NO_SCHEDULER);
+        pod["spec"]["schedulerName"] = json!(PLACEHOLDER_SCHEDULER);
         pod
     }
 

@@ -60,13 +60,16 @@ fn a_late_refusal_ends_the_promise() {
 }
 
 #[test]
-fn why_shows_the_reason_of_the_autoscaler() {
+fn why_shows_the_placeholder_and_then_the_reason_of_the_autoscaler() {
     for mode in ["Preferred", "Required"] {
         let mut site = full(true);
         site.add_policy(json!({"levels": [{"key": ZONE, "mode": mode}]}));
-        site.refusal = AT_MAX;
         site.set(third());
-        site.pass(MINUTE);
+        site.pass(30 * SECOND);
+        let placeholder = labelled(&site, PLACEHOLDER_LABEL)[0].metadata.name.clone();
+        assert!(advice_for_third(&site.dump()).contains(&*placeholder), "{mode}");
+        site.refusal = AT_MAX;
+        site.pass(30 * SECOND);
         assert!(advice_for_third(&site.dump()).contains(AT_MAX), "{mode}");
     }
 }
@@ -124,6 +127,7 @@ fn a_member_whose_host_is_gone_asks_for_another_one() {
         site.set(third());
         site.pass(MINUTE);
         assert_eq!((&*site.node_of("db-2"), labelled(&site, PLACEHOLDER_LABEL).len()), ("", 1));
+        site.add_node(host("b1", "8").taint("pool", "other", "NoSchedule"));
         site.add_node(host("a3", "8"));
         site.pass(10 * SECOND);
         assert_eq!((&*site.node_of("db-2"), events(&site, "PlacedUnsafely").len()), ("a3", 0));
