@@ -31,5 +31,5 @@ pub(crate) fn is_switched_off(pod: &PodInfo, view: &View<'_>) -> bool {
 pub(crate) fn may_displace(member: &PodInfo, view: &View<'_>) -> bool {
     let memberships = view.memberships(member);
     member.spec.preemption_policy.as_deref() != Some("Never")
-        && !memberships.iter().any(|one| one.voter && one.definition.rule_is_guess)
+        && !memberships.iter().any(|member| member.voter && member.definition.rule_is_guess)
 }

@@ -25,7 +25,7 @@ const ANCHORS_MAX: usize = 1000;
 const OF_NAMESPACE_MAX: usize = 500;
 /// How long a node is kept for a member that is on its way, or restarts.
 const GRACE: Duration = Duration::from_secs(10 * 60);
-/// The same if no StatefulSet shows whether the member gets another pod. It may be deleted for good.
+/// The same if no StatefulSet shows whether the member gets another pod. It may be gone for good.
 const UNCONFIRMED_GRACE: Duration = Duration::from_secs(60);
 /// A review reads all nodes and their members, so each node adds to the pause before the next one.
 /// That is 10 s for 5,000 nodes, and Karpenter waits 15 s before it removes a node.
@@ -78,7 +78,7 @@ impl Anchors {
             let anchor = Anchor { key, node, node_uid, member, vacant_since: None };
             self.by_node.entry(anchor.node.clone()).or_insert(anchor);
         }
-        self.by_node.retain(|node, anchor| anchor.node_uid == self.nodes.uid_of(node));
+        self.by_node.retain(|node, anchor| !self.nodes.is_replaced(node, &anchor.node_uid));
         let table = cluster.view.nodes();
         let count = u32::try_from(table.present().len()).unwrap_or(u32::MAX);
         self.paused_until = now.plus(PAUSE_FOR_NODE.saturating_mul(count));
@@ -135,31 +135,16 @@ impl Anchors {
             || !deliveries.new_nodes.is_empty()
             || removers.values().any(|remover| *remover != Remover::Unknown);
 
-        let mut exposed = Exposed::new();
-        for (node, remover) in removers.iter().filter(|(node, _)| self.is_active && may_go(node)) {
-            let anchor = self.by_node.get(name(*node));
-            let has_anchor = |pod: &PodInfo| anchor.is_some_and(|anchor| anchor.is_for(pod));
-            // A node that has joined for a placeholder proves that it has an autoscaler.
-            let new = deliveries.new_nodes.get(name(*node));
-            let has_asked =
-                |pod: &PodInfo| new.is_some_and(|new| new.requesters.contains_key(&pod.key));
-            let pods = view.pods_on(*node).filter(|pod| {
-                (*remover != Remover::Unknown || has_anchor(pod) || has_asked(pod))
-                    && is_guarded(pod, cluster)
-                    && ((has_anchor(pod) && !is_whole(pod, view))
-                        || is_exposed(pod, *node, cluster))
-            });
-            let mut pods: Vec<_> = pods.collect();
-            pods.sort_by_key(|pod| (!has_anchor(pod), &pod.key));
-            exposed.extend((!pods.is_empty()).then_some((*node, pods)));
-        }
+        let nodes = removers.iter().filter(|(node, _)| self.is_active && may_go(node));
+        let exposed = self.exposed_on(nodes, cluster, deliveries);
         let Needed { anchored: mut wanted, booked, .. } =
             Needed::find(cluster, exposed, &removers, |node| self.by_node.contains_key(name(node)));
         self.spare = booked.into_keys().map(|node| name(node).clone()).collect();
 
         let returning = self.by_node.values_mut().filter_map(|anchor| {
             let end = anchor.awaits_member(cluster, deliveries, now)?;
-            Some((&anchor.node, anchor.member.as_ref()?, end))
+            // An anchor that names no member stays for any name.
+            Some((&anchor.node, anchor.member.as_ref().unwrap_or(&anchor.key), end))
         });
         let arriving = deliveries
             .awaited(cluster)
@@ -175,6 +160,40 @@ impl Anchors {
         ends.extend(drifted.map(|_| now.plus(Duration::from_secs(DRIFT_TURN_SECONDS.into()))));
         ends.into_iter().for_each(|end| self.wake_at(end));
         wanted
+    }
+
+    fn exposed_on<'a, 'n>(
+        &self,
+        nodes: impl Iterator<Item = (&'n NodeIndex, &'n Remover)>,
+        cluster: &Cluster<'a>,
+        deliveries: &Deliveries,
+    ) -> Exposed<'a> {
+        let view = cluster.view;
+        // A pending member takes its new node at once, but a move can take minutes to begin.
+        let is_running =
+            |member| cluster.cache.pod_named(member).is_some_and(|pod| !pod.node_name.is_empty());
+        let promised = deliveries.awaited(cluster).filter(|(_, member, _)| is_running(*member));
+        let promised = promised.filter_map(|(node, ..)| cluster.node(node)).collect();
+
+        let mut exposed = Exposed::new();
+        for (node, remover) in nodes {
+            let anchor = self.by_node.get(view.nodes().name(*node));
+            let has_anchor = |pod: &PodInfo| anchor.is_some_and(|anchor| anchor.is_for(pod));
+            // A node that has joined for a placeholder proves that it has an autoscaler.
+            let new = deliveries.new_nodes.get(view.nodes().name(*node));
+            let has_asked =
+                |pod: &PodInfo| new.is_some_and(|new| new.requesters.contains_key(&pod.key));
+            let pods = view.pods_on(*node).filter(|pod| {
+                (*remover != Remover::Unknown || has_anchor(pod) || has_asked(pod))
+                    && is_guarded(pod, cluster)
+                    && ((has_anchor(pod) && !is_whole(pod, view))
+                        || is_exposed(pod, *node, &promised, cluster))
+            });
+            let mut pods: Vec<_> = pods.collect();
+            pods.sort_by_key(|pod| (!has_anchor(pod), &pod.key));
+            exposed.extend((!pods.is_empty()).then_some((*node, pods)));
+        }
+        exposed
     }
 
     /// Why a node cannot get an anchor.
@@ -209,12 +228,18 @@ impl Anchor {
         deliveries: &Deliveries,
         now: Instant,
     ) -> Option<Instant> {
-        let member = self.member.as_ref()?;
+        let member = self.member.as_ref();
         let snapshot = cluster.view.snapshot();
-        let grace = match cluster.cache.pod_named(member) {
+        let pod = match member {
+            Some(member) => cluster.cache.pod_named(member),
+            None => {
+                cluster.view.pods_on(cluster.node(&self.node)?).find(|pod| is_guarded(pod, cluster))
+            }
+        };
+        let grace = match pod {
             Some(pod) if snapshot.node_of(&pod.uid).is_some() || !is_guarded(pod, cluster) => None,
-            Some(_) => deliveries.get(member).is_none().then_some(GRACE),
-            None => match snapshot.groups().is_wanted_by_set(member) {
+            Some(pod) => deliveries.get(&pod.key).is_none().then_some(GRACE),
+            None => match member.and_then(|member| snapshot.groups().is_wanted_by_set(member)) {
                 Some(is_wanted) => is_wanted.then_some(GRACE),
                 None => Some(UNCONFIRMED_GRACE),
             },

@@ -264,8 +264,14 @@ impl Scheduler {
 
     /// Tells the keeper which placeholders and anchors to keep. Returns when to call again.
     pub(super) fn order_placeholders(&mut self, now: Instant) -> Option<Instant> {
+        let Some(placeholders) = &self.placeholders else {
+            // The keeper then deletes those from the time before they were turned off.
+            self.keeper.adopt(OwnPodKind::Placeholder);
+            self.keeper.adopt(OwnPodKind::Anchor);
+            return None;
+        };
         let is_due = |time: Option<Instant>| time.is_some_and(|time| time <= now);
-        if is_due(self.placeholders.as_ref()?.due) {
+        if is_due(placeholders.due) {
             self.order_requests(now);
         }
         let Placeholders { settings, deliveries, anchors, due, .. } = self.placeholders.as_mut()?;

@@ -33,7 +33,7 @@ const TRIED_MAX: usize = 16;
 /// keep Karpenter from replacing the first one.
 pub(super) const DRIFT_TURN_SECONDS: u32 = 15 * 60;
 
-/// The members on each node that would have an unsafe place within reach if the node went.
+/// The members on each node for which [`is_exposed`] holds.
 pub(super) type Exposed<'a> = BTreeMap<NodeIndex, Vec<&'a Arc<PodInfo>>>;
 
 /// The search, and its result.
@@ -86,7 +86,7 @@ impl<'a> Needed<'a> {
             (has_anchor(*node), load(*node, view), view.nodes().name(*node))
         });
         for (node, members) in nodes {
-            // Karpenter can merge any nodes, so a fuller one stays only with the anchor of this one.
+            // Karpenter can merge any nodes, so a fuller one stays only if it gets this anchor.
             let own = load(node, view);
             let fuller = others.iter().filter(|(_, load)| *load > own && members.len() == 1);
             needed.let_go(node, &members, &fuller.map(|(node, _)| *node).collect());
@@ -164,8 +164,16 @@ pub(super) fn is_guarded(pod: &PodInfo, cluster: &Cluster<'_>) -> bool {
 
 /// Whether an autoscaler could count on a place that is no good for a member. Mostly it cannot,
 /// because a zonal volume keeps the member in a zone that it has for itself.
-pub(super) fn is_exposed(pod: &PodInfo, node: NodeIndex, cluster: &Cluster<'_>) -> bool {
-    FatalPlaces::of(pod, cluster.view, cluster.domains).are_within(&reach(pod, cluster), node)
+/// The room on the `promised` nodes looks free, but is meant for other members.
+pub(super) fn is_exposed(
+    pod: &PodInfo,
+    node: NodeIndex,
+    promised: &NodeSet,
+    cluster: &Cluster<'_>,
+) -> bool {
+    let reach = reach(pod, cluster);
+    FatalPlaces::of(pod, cluster.view, cluster.domains).are_within(&reach, node)
+        || reach.intersection(promised).any(|other| other != node)
         || has_needed_new_node(pod, node, cluster.view)
 }
 

@@ -57,6 +57,11 @@ impl NodeMarks {
         self.0.get(node).map(|marks| marks.uid.clone()).unwrap_or_default()
     }
 
+    /// Whether another node is known to have the name of the one with this uid.
+    pub(super) fn is_replaced(&self, node: &str, uid: &Str) -> bool {
+        self.0.get(node).is_some_and(|marks| !marks.uid.is_empty() && marks.uid != *uid)
+    }
+
     pub(super) fn removers(&self, view: &View<'_>) -> BTreeMap<NodeIndex, Remover> {
         let all = &view.snapshot().node_pools;
         let pools = all.of_cluster(&view.topology(&ZONE.into()));

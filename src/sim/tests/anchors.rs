@@ -68,9 +68,20 @@ fn an_anchor_ends_only_for_a_safe_place_that_stays() {
 }
 
 #[test]
-fn five_members_keep_three_hosts() {
+fn five_members_keep_three_hosts_unless_a_policy_wants_more() {
     let mut site = on_hosts(&["a1", "a2", "a3", "a4", "a5"], &[(POOL_LABEL, "pool")]);
     assert_eq!(anchored(&mut site).len(), 3);
+    site.add_policy(json!({"maxMembers": 1}));
+    assert_eq!(anchored(&mut site).len(), 5);
+}
+
+#[test]
+fn anchors_end_when_they_are_turned_off() {
+    let mut site = on_hosts(&NODES, &[(POOL_LABEL, "pool")]);
+    assert_eq!(anchored(&mut site), NODES);
+    site.placeholders = None;
+    site.change_leader();
+    assert_eq!(anchored(&mut site), [""; 0]);
 }
 
 #[test]

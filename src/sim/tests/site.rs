@@ -196,9 +196,9 @@ impl Site {
     /// Cluster Autoscaler writes the status of its only group, which may have up to nine nodes.
     pub fn show_group(&mut self, [min, ready, target]: [u32; 3]) {
         let status = format!(
-            "autoscalerStatus: Running\nnodeGroups:\n- name: pool\n  health:\n    nodeCounts:\n      \
-             registered:\n        ready: {ready}\n    cloudProviderTarget: {target}\n    \
-             minSize: {min}\n    maxSize: 9\n"
+            "autoscalerStatus: Running\nnodeGroups:\n- name: pool\n  health:\n    \
+             nodeCounts:\n      registered:\n        ready: {ready}\n    \
+             cloudProviderTarget: {target}\n    minSize: {min}\n    maxSize: 9\n"
         );
         let metadata = json!({"namespace": "kube-system", "name": "cluster-autoscaler-status"});
         self.see_json(None, json!({"metadata": metadata, "data": {"status": status}}));
