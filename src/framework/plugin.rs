@@ -180,9 +180,11 @@ pub struct SaferPlaces {
     /// Those of `nodes` to which the pod could not move later.
     pub out_of_reach: NodeSet,
     /// Whether the places only spread the members more evenly, or are safer once the database is
-    /// scaled down. As many failures stop it either way, so the pod only preempts there.
+    /// scaled down. As many failures stop it either way, so the pod only preempts there. For a
+    /// scale-down, it also waits if an autoscaler can add a node there.
     pub is_precaution: bool,
-    /// Those of `nodes` with which fewer failures stop the database.
+    /// Those of `nodes` with which fewer failures stop the database, or which protect a scale-down
+    /// and can be added to.
     pub(crate) protecting: NodeSet,
     /// How long the pod waits at most.
     pub patience: Duration,

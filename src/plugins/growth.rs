@@ -90,6 +90,12 @@ impl<'a> Growth<'a> {
         zones
     }
 
+    /// Those of `nodes` that are in such zones.
+    pub(crate) fn in_growing_zones(&self, nodes: &NodeSet) -> NodeSet {
+        let zones = if nodes.is_empty() { BTreeSet::new() } else { self.zones_that_may_grow() };
+        nodes.iter().filter(|node| zones.contains(&zone_of(*node, self.view))).collect()
+    }
+
     /// Whether an autoscaler may add a node for the pod in a zone, or is adding one.
     pub(crate) fn is_possible_in(&self, zone: &Str) -> bool {
         self.has_pool(zone, |scaling| scaling.may_grow || scaling.is_growing)

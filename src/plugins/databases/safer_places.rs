@@ -58,9 +58,7 @@ pub(super) fn safer_places(
         }
         // A zone that has nodes but no member is as good as one that is expected.
         if !zones.is_empty() {
-            let is_free =
-                |at: &NodeIndex| !crowded.iter().any(|group| group.is_crowded_at(*at, &domains));
-            let free: NodeSet = usable.iter().filter(is_free).collect();
+            let free = without_members(&usable, &crowded, &domains);
             nodes.union_with(&free);
             gaining.union_with(&free);
         }
@@ -70,15 +68,17 @@ pub(super) fn safer_places(
             out_of_reach = gaining;
         }
     }
-    let (_, protecting) = gains(&crowded, (&HOST.into(), &domains), node, &nodes);
+    let (_, mut protecting) = gains(&crowded, (&HOST.into(), &domains), node, &nodes);
+    let growth = Growth::like(node, pod, view);
     if is_precaution && nodes.is_empty() {
         nodes = usable.iter().filter(|other| limits.prefer_for_shrinking(*other, node)).collect();
         out_of_reach = nodes.clone();
+        // Mostly, a later member would order a node there anyway.
+        protecting = growth.in_growing_zones(&nodes);
     }
 
     let is_fatal_host = crowded.iter().any(|group| group.stops_with_host(node, &domains));
     let lost_hosts = if is_fatal_host { lost_hosts(pod, view) } else { Vec::new() };
-    let growth = Growth::like(node, pod, view);
     let new_host = is_fatal_host && growth.may_add_host();
     let other_zone = crowded.iter().any(|group| group.lacks_zone(node, &domains))
         && growth.may_find_other_zone();
@@ -113,6 +113,13 @@ fn crowded_groups<'a>(
         })
         .filter(|group| group.is_crowded_at(node, &memo.domains(view)))
         .collect()
+}
+
+/// The nodes that share no domain with a member of these groups.
+fn without_members(nodes: &NodeSet, groups: &[Others<'_>], domains: &FailureDomains) -> NodeSet {
+    let is_free =
+        |node: &NodeIndex| !groups.iter().any(|group| group.is_crowded_at(*node, domains));
+    nodes.iter().filter(is_free).collect()
 }
 
 /// Counts the domains, down to a level, that the pod would push over a limit on `node`. Also

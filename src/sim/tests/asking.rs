@@ -11,7 +11,7 @@ use crate::api::moves::PLACEHOLDER_LABEL;
 use crate::model::PodKey;
 use crate::placement::{HOST, ZONE};
 use crate::scheduler::{Event, ObjectChange};
-use crate::testing::storage::volume;
+use crate::testing::storage::{claim, volume};
 
 const AT_MAX: &str = "1 max node group size reached";
 
@@ -157,4 +157,25 @@ fn a_member_returns_to_its_local_volume_and_reports_that_this_is_unsafe() {
     site.set(third());
     site.pass(SECOND);
     assert_eq!((&*site.node_of("db-2"), events(&site, "PlacedUnsafely").len()), ("a2", 1));
+}
+
+#[test]
+fn the_third_of_five_members_waits_for_the_third_zone_only_if_that_can_grow() {
+    for (size, node) in [(4, "c2"), (9, "a2")] {
+        let mut site = full(true);
+        site.scale(5);
+        // With data, the database would need the member at once.
+        for name in ["data-0", "data-1"] {
+            let mut new = claim(name).class("disks").bound_to(name).build();
+            new.metadata.creation_timestamp = site.ago(0);
+            site.see(Event::upsert(new));
+        }
+        site.show_group([size; 3]);
+        site.set(third());
+        site.pass(MINUTE);
+        assert_eq!(labelled(&site, PLACEHOLDER_LABEL).len(), usize::from(node == "c2"));
+        site.add_node(host("c2", "8"));
+        site.pass(10 * SECOND);
+        assert_eq!(site.node_of("db-2"), node);
+    }
 }
