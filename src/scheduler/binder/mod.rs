@@ -218,6 +218,11 @@ impl Binder {
         self.give_up(uid, requeue, cache, now)
     }
 
+    /// Whether a pod counts on a node only because nobody knows what has become of its binding.
+    pub fn is_settling_on(&self, node: &str) -> bool {
+        self.bindings.awake().any(|binding| *binding.node == *node && binding.state.may_land())
+    }
+
     /// Ends the binding of a pod that was deleted.
     pub fn remove(&mut self, uid: &str) -> Option<OpenBinding> {
         self.bindings.remove(uid)

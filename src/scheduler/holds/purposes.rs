@@ -175,11 +175,13 @@ impl Scheduler {
 
     /// Whether a pod is between two attempts to bind it to a node: a new leader has not tried it
     /// yet, or the last binding has failed although one of its volumes is there or is ordered.
+    /// A refusal is not final while another binding to the node may still fail, and free its room.
     fn will_try_again(&self, pod: &PodInfo, node: &Str) -> bool {
         let queued = self.queue.get(&pod.uid).filter(|queued| !queued.is_gated());
         queued.is_some_and(|queued| {
-            queued.attempts == 0
-                || (!self.refusals.contains_key(&pod.uid) && self.has_volume_on(pod, node))
+            let may_fit =
+                || !self.refusals.contains_key(&pod.uid) || self.binder.is_settling_on(node);
+            queued.attempts == 0 || (may_fit() && self.has_volume_on(pod, node))
         })
     }
 

@@ -119,7 +119,11 @@ impl Scheduler {
                 continue;
             }
 
-            let since = hold.kept_since.or(earlier.map(|wait| wait.since)).unwrap_or(now);
+            // An old hold saves no wait before a new volume. The room has just opened, and rivals
+            // can be on their way to the share of another pod that Quorate is binding there.
+            let starts_now = earlier.is_none() && !binding.claims.is_empty();
+            let since = hold.kept_since.max(earlier.map(|wait| wait.since));
+            let since = since.filter(|_| !starts_now).unwrap_or(now);
             let first = Arrivals { since, until: since.plus(ARRIVES_WITHIN) };
             let mut wait = earlier.filter(|wait| wait.since == since).unwrap_or(first);
             if earlier.is_none() || wait.end() <= now {

@@ -68,7 +68,7 @@ impl Site {
 }
 
 /// A pending pod of kube-scheduler that the site does not bind, so that a test can do so late.
-fn rival(name: &str, cpus: &str) -> PodBuilder {
+pub(super) fn rival(name: &str, cpus: &str) -> PodBuilder {
     pod(name).scheduler_name(api::DEFAULT_SCHEDULER).requests(&[("cpu", cpus)])
 }
 
@@ -77,7 +77,7 @@ fn app(name: &str, cpus: &str) -> PodBuilder {
     rival(name, cpus).namespace("web").owner("ReplicaSet", name)
 }
 
-fn unschedulable(pod: PodBuilder) -> PodBuilder {
+pub(super) fn unschedulable(pod: PodBuilder) -> PodBuilder {
     pod.with(|pod| pod.status.conditions.push(neighbours::unschedulable()))
 }
 
@@ -381,6 +381,18 @@ fn a_member_keeps_its_room_while_its_binding_is_refused() {
     site.refuses = |_| false;
     site.pass(MINUTE);
     assert_eq!(site.shown_on("default", "db-0"), "a1");
+}
+
+#[test]
+fn a_member_keeps_its_hold_while_a_binding_in_doubt_takes_its_room() {
+    let mut site = waiting_for_volume(|_| false);
+    site.loses = |op| matches!(op, Op::Bind { .. } | Op::Fence { .. });
+    site.set(pod("small").scheduler_name("quorate").requests(&[("cpu", "1")]));
+    site.pass(SECOND);
+    site.set(rival("beside", "1").on("a1"));
+    site.add_volume(0, &["a"]);
+    site.pass(5 * SECOND);
+    assert_eq!((&*site.node_of("db-0"), holds(&site)), ("", vec!["db-0 a1 Volume".into()]));
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Members get room on starting nodes, which kube-scheduler fills as soon as they open.
 
 use super::holds::{SECOND, holds, is_creation, with_disk};
+use super::securing::{rival, unschedulable};
 use super::site::{MINUTE, Site, host, web};
 use super::waiting::{third, two_members};
 use crate::api::DEFAULT_SCHEDULER;
@@ -179,4 +180,18 @@ fn a_starting_node_is_held_only_while_the_member_can_use_it() {
         },
         &[],
     );
+}
+
+#[test]
+fn an_old_hold_saves_no_wait_before_a_new_volume() {
+    let mut site = Site::with_one_node("0");
+    site.set(with_disk(0));
+    join(&mut site, "c1", NOT_READY);
+    site.set(unschedulable(rival("batch", "3")));
+    site.pass(MINUTE);
+    site.add_node(new_node(&site, "c1"));
+    site.pass(SECOND / 2);
+    assert_eq!(site.ordered_volumes(), [""; 0]);
+    site.pass(SECOND);
+    assert_eq!(site.ordered_volumes(), ["data-0 c1"]);
 }
