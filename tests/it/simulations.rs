@@ -46,7 +46,7 @@ const DECISIONS: [(&str, &str); 7] = [
     ("quickstart", "8113672afb239a3e"),
     ("sts-zonal-pv-corner", "e6bdafa23c020257"),
     ("three-zones-skewed", "af15bdb27fa5d7ec"),
-    ("two-zones", "cbd5516aa2c8aa4e"),
+    ("two-zones", "3772433d042ad1fc"),
     ("vitess-750", "4374d6f59a1a002c"),
 ];
 
