@@ -30,8 +30,8 @@ struct Manifests {
     /// The files of the kustomization, in order.
     resources: Vec<String>,
     deployment: Value,
-    /// The main role, and those for the lease and for holds.
-    roles: [Value; 3],
+    /// The main role, and those for the lease, for holds and for autoscalers.
+    roles: [Value; 4],
     /// The name of the ConfigMap, and its files.
     config_map: (String, Vec<String>),
 }
@@ -42,7 +42,6 @@ impl Manifests {
         let resources: Vec<String> =
             strings(&kustomization["resources"]).iter().map(|name| read(name)).collect();
         let objects: Vec<Value> = resources.iter().flat_map(|text| yaml(text)).collect();
-        // Another ClusterRole allows to read custom resources.
         let find = |kind: &str, name: &str| {
             let mut found = objects
                 .iter()
@@ -52,6 +51,9 @@ impl Manifests {
             object.clone()
         };
         let of_kind = |kind| find(kind, "quorate");
+        // The custom resources that this role allows are not installed.
+        let mut optional = find("ClusterRole", "quorate-databases");
+        optional["rules"].as_array_mut().unwrap().retain(|rule| rule["apiGroups"] == json!([""]));
         let generator = &kustomization["configMapGenerator"][0];
         let name = generator["name"].as_str().unwrap().to_owned();
         Self {
@@ -60,6 +62,7 @@ impl Manifests {
                 of_kind("ClusterRole"),
                 find("ClusterRole", "quorate-lease"),
                 find("Role", "quorate-holds"),
+                optional,
             ],
             config_map: (name, strings(&generator["files"])),
             resources,
