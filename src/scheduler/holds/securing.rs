@@ -87,7 +87,14 @@ impl Scheduler {
             let pod = &binding.pod;
             (self.holds.has(&pod.key, node), pod.template.priority, pod.uid.clone())
         });
-        for (.., uid) in unstarted.collect::<BTreeSet<_>>() {
+        for (has_hold, _, uid) in unstarted.collect::<BTreeSet<_>>() {
+            if has_hold {
+                // A member that waits holds only its second choice. It counts again if it fits.
+                let is_wait = |room: &HeldRoom| room.purpose == Purpose::Wait && room.node == *node;
+                for hold in self.holds.table.values_mut().filter(|hold| is_wait(&hold.room)) {
+                    hold.uncount(&mut self.cache.snapshot);
+                }
+            }
             let update = self.binder.recheck(&uid, &self.cache, now);
             self.apply(update, now);
         }

@@ -195,3 +195,20 @@ fn an_old_hold_saves_no_wait_before_a_new_volume() {
     site.pass(SECOND);
     assert_eq!(site.ordered_volumes(), ["data-0 c1"]);
 }
+
+#[test]
+fn the_second_choice_of_a_waiting_member_costs_no_sibling_its_new_node() {
+    let mut site = Site::with_one_node("0");
+    site.remove_node("a1");
+    site.set(unschedulable(rival("batch", "2")));
+    ["a1", "b1", "c1"].into_iter().for_each(|name| join(&mut site, name, NOT_READY));
+    (0..3).for_each(|ordinal| site.set(with_disk(ordinal)));
+    site.pass(20 * SECOND);
+    site.add_node(new_node(&site, "c1"));
+    site.pass(SECOND / 2);
+    assert!(holds(&site).iter().any(|hold| hold.ends_with("c1 Wait")), "{:?}", holds(&site));
+
+    site.set(rival("batch", "2").on("c1"));
+    site.pass(3 * SECOND);
+    assert_eq!(site.ordered_volumes().len(), 1);
+}
