@@ -200,7 +200,7 @@ fn an_old_hold_saves_no_wait_before_a_new_volume() {
 fn the_second_choice_of_a_waiting_member_costs_no_sibling_its_new_node() {
     let mut site = Site::with_one_node("0");
     site.remove_node("a1");
-    site.set(unschedulable(rival("batch", "2")));
+    ["batch", "other"].into_iter().for_each(|name| site.set(unschedulable(rival(name, "2"))));
     ["a1", "b1", "c1"].into_iter().for_each(|name| join(&mut site, name, NOT_READY));
     (0..3).for_each(|ordinal| site.set(with_disk(ordinal)));
     site.pass(20 * SECOND);
@@ -209,6 +209,7 @@ fn the_second_choice_of_a_waiting_member_costs_no_sibling_its_new_node() {
     assert!(holds(&site).iter().any(|hold| hold.ends_with("c1 Wait")), "{:?}", holds(&site));
 
     site.set(rival("batch", "2").on("c1"));
+    assert!(["db-0", "db-1", "db-2"].iter().any(|name| site.node_of(name) == "c1"));
     site.pass(3 * SECOND);
     assert_eq!(site.ordered_volumes().len(), 1);
 }
