@@ -220,8 +220,10 @@ fn the_roles_allow_exactly_the_watched_kinds() {
     let mut allowed = Manifests::read().allowed();
     // The events of placeholders are listed without a watch.
     assert!(allowed.remove(&(String::new(), "events".to_owned(), "list".to_owned())));
-    let watched: BTreeSet<(&str, &str)> =
+    let mut watched: BTreeSet<(&str, &str)> =
         Kind::WATCHED.iter().map(|kind| (kind.group(), kind.plural())).collect();
+    // The status of Cluster Autoscaler.
+    watched.insert(("", "configmaps"));
     for expected in ["list", "watch"] {
         let resources = allowed
             .iter()
