@@ -381,7 +381,9 @@ fn the_role_has_no_unused_permissions() {
     wait_for("a renewal of the lease", SOON, || asked("update", "leases").then_some(()));
 
     // API servers without streaming lists get normal list requests.
-    let used = used(&plane);
+    let mut used = used(&plane);
+    // Each account may ask for its own rights, without a role.
+    used.retain(|(_, resource, _)| resource != "selfsubjectaccessreviews");
     let listed = used.iter().filter(|(_, _, verb)| verb == "watch");
     let listed =
         listed.map(|(group, resource, _)| (group.clone(), resource.clone(), "list".to_owned()));
