@@ -69,7 +69,10 @@ impl Scheduler {
     /// room at once, as the write may be lost. Returns whether the node was kept until now.
     pub(super) fn take_back_nomination(&mut self, pod: &PodInfo, node: &Str, now: Instant) -> bool {
         self.binder.calls.nominate(pod, &Str::default(), now);
-        self.cache.end_nomination(&pod.uid, node)
+        let was_kept = self.cache.end_nomination(&pod.uid, node);
+        // If the pod has a hold there, that keeps the room from the next pod in the queue.
+        self.count_holds();
+        was_kept
     }
 
     /// A node is deleted. The pods that were waiting for room there look for another one, or lose

@@ -13,6 +13,7 @@ mod passing;
 mod placeholders;
 mod proofs;
 mod repair;
+mod retrying;
 mod securing;
 mod site;
 mod starting;

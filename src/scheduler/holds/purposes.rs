@@ -8,14 +8,15 @@ use super::successors::{NextScheduler, may_be_of_set, replaced_within};
 use crate::api::hold::{HeldRoom, LIFETIME_MAX, Purpose};
 use crate::cache::PodState;
 use crate::framework::Framework;
-use crate::model::{Instant, PodKey, Str, later};
+use crate::model::{Instant, PodKey, Str, Taint, later};
+use crate::plugins::eligibility::has_untolerated_taint;
 use crate::plugins::growth::{Growth, zone_of};
 use crate::plugins::usable::new_claims;
 use crate::plugins::{has_volume, reaching_claims_of};
 use crate::safety::is_recreated;
 use crate::scheduler::Scheduler;
 use crate::snapshot::{NodeIndex, PodInfo};
-use crate::waiting::{LONG_WAIT, Wait, closed_nodes};
+use crate::waiting::{LONG_WAIT, Wait, closed_nodes, may_have_run};
 
 /// How long the place of a member is held after its old pod is gone. It waits as long for its node.
 const RESTART_MAX: Duration = LONG_WAIT;
@@ -126,7 +127,9 @@ impl Scheduler {
             Purpose::Preemption => {
                 let uid = &heir?.uid;
                 let is_expected = snapshot.is_nominated(uid, node) || chosen == Some(index);
-                is_expected.then_some(latest).or_else(|| self.waste.end_of_probe(uid))
+                let end = is_expected.then_some(latest).or_else(|| self.waste.end_of_probe(uid));
+                // The pod of a hold names its first purpose, which is all that a new leader sees.
+                end.or_else(|| self.end_behind_taint(hold, heir?))
             }
             // The volume is on its way, and so is a successor of the pod that was deleted.
             Purpose::Volume if heir.is_none() => {
@@ -141,7 +144,7 @@ impl Scheduler {
                     None if *purpose == Purpose::Start => self.awaits_start(hold, heir?, index),
                     None => self.will_try_again(heir?, node),
                 };
-                is_needed.then_some(latest)
+                is_needed.then_some(latest).or_else(|| self.end_behind_taint(hold, heir?))
             }
             Purpose::Restart => {
                 let is_adopted = hold.model.template.owner.is_none();
@@ -183,6 +186,21 @@ impl Scheduler {
                 || !self.refusals.contains_key(&pod.uid) || self.binder.is_settling_on(node);
             queued.attempts == 0 || (may_fit() && self.has_volume_on(pod, node))
         })
+    }
+
+    /// When the hold ends if its node has got a taint while the member's first volume was created
+    /// there. Without the taint, kube-scheduler would fill the node before a new hold is set.
+    fn end_behind_taint(&self, hold: &Hold, pod: &PodInfo) -> Option<Instant> {
+        let snapshot = &self.cache.snapshot;
+        let node = snapshot.node(&hold.room.node)?;
+        let waits = hold.room.purpose != Purpose::Start
+            && has_untolerated_taint(&node.taints, &pod.spec)
+            && !node.taints.iter().any(Taint::is_leaving)
+            && snapshot.node_of(&pod.uid).is_none()
+            && !self.has_nominated_room(pod)
+            && self.has_volume_on(pod, &node.name)
+            && !may_have_run(pod, &snapshot.view());
+        waits.then(|| hold.changed.plus(LONG_WAIT))
     }
 
     /// Whether a pod that was meant for a node has a volume, or has ordered one for that node.

@@ -41,9 +41,10 @@ impl Scheduler {
         if let Some(node) = held {
             self.end_hold(&(pod.key.clone(), node), now);
         }
-        // The hold of a binding that has just failed is about to end, and the others stay.
+        // The hold of a binding or a preemption that has failed is about to end. The others stay.
         let is_free = |node: &Str| {
-            self.holds.get(&pod.key, node).is_none_or(|hold| hold.room.purpose.is_for_binding())
+            let purpose = self.holds.get(&pod.key, node).map(|hold| hold.room.purpose);
+            matches!(purpose, None | Some(Purpose::Volume | Purpose::Binding | Purpose::Preemption))
         };
         if let Some(node) = node.filter(is_free) {
             self.keep_room(HeldRoom::for_pending(&pod.key, &node, Purpose::Start), pod, now);
@@ -106,7 +107,7 @@ impl Scheduler {
     }
 
     /// A pod still shows its nomination for a moment after Quorate has taken that back.
-    fn has_nominated_room(&self, pod: &PodInfo) -> bool {
+    pub(super) fn has_nominated_room(&self, pod: &PodInfo) -> bool {
         self.cache.snapshot.is_nominated(&pod.uid, self.cache.nominated_node(pod))
     }
 

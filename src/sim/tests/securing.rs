@@ -73,7 +73,7 @@ pub(super) fn rival(name: &str, cpus: &str) -> PodBuilder {
 }
 
 /// One that the site binds as soon as it fits.
-fn app(name: &str, cpus: &str) -> PodBuilder {
+pub(super) fn app(name: &str, cpus: &str) -> PodBuilder {
     rival(name, cpus).namespace("web").owner("ReplicaSet", name)
 }
 
@@ -273,7 +273,7 @@ fn a_large_pod_does_not_take_the_room_on_a_roomy_node() {
 }
 
 /// A member waits for its volume on `a1`, where it leaves one CPU.
-fn waiting_for_volume(refuses: fn(&Op) -> bool) -> Site {
+pub(super) fn waiting_for_volume(refuses: fn(&Op) -> bool) -> Site {
     let mut site = Site::with_one_node("3");
     site.refuses = refuses;
     site.set(with_disk(0));
@@ -369,42 +369,6 @@ fn the_successor_of_a_member_gets_the_room_if_its_volume_is_ordered() {
         site.pass(MINUTE);
         assert_eq!(site.shown_on("web", "batch"), batch_node);
     }
-}
-
-#[test]
-fn a_member_keeps_its_room_while_its_binding_is_refused() {
-    let mut site = waiting_for_volume(|op| matches!(op, Op::Bind { .. }));
-    site.set(app("batch", "2"));
-    site.add_volume(0, &["a"]);
-    site.pass(MINUTE);
-
-    site.refuses = |_| false;
-    site.pass(MINUTE);
-    assert_eq!(site.shown_on("default", "db-0"), "a1");
-}
-
-#[test]
-fn a_member_keeps_its_hold_while_a_binding_in_doubt_takes_its_room() {
-    let mut site = waiting_for_volume(|_| false);
-    site.loses = |op| matches!(op, Op::Bind { .. } | Op::Fence { .. });
-    site.set(pod("small").scheduler_name("quorate").requests(&[("cpu", "1")]));
-    site.pass(SECOND);
-    site.set(rival("beside", "1").on("a1"));
-    site.add_volume(0, &["a"]);
-    site.pass(5 * SECOND);
-    assert_eq!((&*site.node_of("db-0"), holds(&site)), ("", vec!["db-0 a1 Volume".into()]));
-}
-
-#[test]
-fn a_member_with_one_of_two_volumes_keeps_its_room_while_the_driver_refuses_the_other() {
-    let mut site = Site::with_one_node("3");
-    site.set(with_disk(0).claim("data-1"));
-    site.pass_selecting(1);
-    site.set(app("batch", "2"));
-    site.add_volume(0, &["a"]);
-    site.see(Event::upsert(claim("data-1").class("disks").version("3").build()));
-    site.pass_selecting(5);
-    assert_eq!((site.shown_on("web", "batch"), &*site.node_of("db-0")), ("", "a1"));
 }
 
 /// A pod of kube-scheduler needs a volume, and three of the four CPUs of `a1`.
