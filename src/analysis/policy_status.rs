@@ -8,7 +8,8 @@ use crate::api::policy::{DegradedLevel, PolicyCondition, WorstGroup};
 use crate::api::{ObjectMeta, PlacementPolicyStatus};
 use crate::groups::{PlacementPolicySpec, PolicyError, Source};
 use crate::model::{PodKey, Selector, Str};
-use crate::placement::{ClusterStanding, FailureDomains, Gap, GroupStanding};
+use crate::placement::map::DECLARED;
+use crate::placement::{ClusterStanding, FailureDomains, Gap, GroupStanding, Rating, Stops};
 use crate::snapshot::{NamespaceScope, PodQuery, View};
 
 /// A status names so many levels that were given up; an object has to stay small.
@@ -19,7 +20,7 @@ pub const WORST_MAX: usize = 20;
 pub const LOST_BY_MAX: usize = 8;
 
 /// The level of domains that were declared and are no label's.
-const DECLARED: &str = "declared domain";
+const DECLARED_DOMAIN: &str = "declared domain";
 
 /// What the groups of one policy come to.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -172,7 +173,7 @@ pub fn figures(view: &View<'_>, domains: &FailureDomains) -> BTreeMap<PodKey, Fi
         let defaults = group.definition.defaults.as_ref();
         let defaults = defaults.map(|defaults| PodKey::new("", defaults.name.clone()));
         for policy in policy_of(&group).into_iter().chain(defaults) {
-            figures.entry(policy).or_default().add(&group);
+            figures.entry(policy).or_default().add(&group, &Stops::of(&group, domains));
         }
     }
     for found in figures.values_mut() {
@@ -234,7 +235,7 @@ pub fn status(
 }
 
 impl Figures {
-    fn add(&mut self, standing: &GroupStanding<'_>) {
+    fn add(&mut self, standing: &GroupStanding<'_>, stops: &Stops<'_>) {
         let name: Str = standing.key.to_string().into();
         self.groups = self.groups.saturating_add(1);
         let members = u32::try_from(standing.pods.members.len()).unwrap_or(u32::MAX);
@@ -250,16 +251,16 @@ impl Figures {
         if serves.is_no() {
             self.down.get_or_insert_with(|| format!("{name} has no quorum: {serves}"));
         }
-        if let Some(gap) = standing.gaps.first() {
+        if let Some(gap) = stops.unknown().first() {
             self.unknown.get_or_insert_with(|| format!("{name}: {gap}"));
         }
 
         // The daemon's permission for custom resources is optional, so only the condition names it.
         let hides_risk = |gap: &Gap| !matches!(gap, Gap::CustomResource { .. });
-        if let Some(risk) = GroupAtRisk::of(standing, name) {
+        if let Some(risk) = GroupAtRisk::of(standing, stops, name) {
             self.lost_by_one_domain = self.lost_by_one_domain.saturating_add(1);
             self.worst.push(risk);
-        } else if serves.is_no() || standing.gaps.iter().any(hides_risk) {
+        } else if stops.rating() < Rating::Unknown || standing.gaps.iter().any(hides_risk) {
             self.unproven = self.unproven.saturating_add(1);
         }
     }
@@ -267,24 +268,22 @@ impl Figures {
 
 impl GroupAtRisk {
     /// The widest domains that take the quorum alone; none if no domain does.
-    fn of(standing: &GroupStanding<'_>, group: Str) -> Option<Self> {
-        let declared: Str = DECLARED.into();
-        let mut needed = std::iter::once(standing).chain(&standing.dependencies);
-        let (rank, (level, lost_by)) = needed.find_map(|needed| {
-            let levels = needed.levels.iter().map(|level| (&level.key, &level.lost_by));
-            let all = levels.chain([(&declared, &needed.lost_by_declared)]);
-            all.enumerate().find(|(_, (_, lost))| !lost.is_empty())
-        })?;
+    fn of(standing: &GroupStanding<'_>, stops: &Stops<'_>, group: Str) -> Option<Self> {
+        let certain = stops.all().iter().filter(|stop| stop.is_certain);
+        let widest = certain.clone().min_by_key(|stop| stops.rank(stop))?;
+        let level = widest.level;
+        let lost_by: BTreeSet<&Str> =
+            certain.filter(|stop| stop.level == level).map(|stop| stop.domain).collect();
         Some(Self {
             untolerant: !standing.is_tolerant(),
-            rank,
+            rank: stops.rank(widest),
             lost_by: lost_by.len(),
             group: WorstGroup {
                 group,
                 size: standing.units.size,
                 tolerance: standing.tolerance,
-                level: level.clone(),
-                lost_by: lost_by.iter().take(LOST_BY_MAX).cloned().collect(),
+                level: if level == DECLARED { DECLARED_DOMAIN } else { level }.into(),
+                lost_by: lost_by.into_iter().take(LOST_BY_MAX).cloned().collect(),
             },
         })
     }

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::placement::map::Map;
-use crate::placement::{GroupStanding, MapHealth, Rating};
+use crate::placement::{FailureDomains, GroupStanding, MapHealth, Rating, Stops};
 use crate::snapshot::View;
 
 /// Why nothing is said about a database that is left out.
@@ -20,11 +20,23 @@ impl Verdict {
     /// A database that the input declares without showing its pods is unknown.
     pub(crate) fn of(map: &Map, health: &MapHealth) -> Self {
         let left_out = health.left_out.iter().map(|name| (name.clone(), (Rating::Unknown, false)));
-        let mut ratings: BTreeMap<String, (Rating, bool)> = left_out.collect();
-        for part in &map.databases {
-            let own = (health.rating(map, part), !part.is_tolerant);
-            let worst = ratings.entry(format!("{}/{}", part.namespace, part.cluster));
-            worst.and_modify(|worst| *worst = own.min(*worst)).or_insert(own);
+        Self::sum(left_out.chain(map.databases.iter().map(|part| {
+            let name = format!("{}/{}", part.namespace, part.cluster);
+            (name, (health.rating(part), !part.is_tolerant))
+        })))
+    }
+
+    /// The same for some groups, without a map.
+    pub(crate) fn of_groups(groups: &[GroupStanding<'_>], domains: &FailureDomains) -> Self {
+        Self::sum(groups.iter().map(|group| {
+            (group.key.database(), (Stops::of(group, domains).rating(), !group.is_tolerant()))
+        }))
+    }
+
+    fn sum(parts: impl Iterator<Item = (String, (Rating, bool))>) -> Self {
+        let mut ratings: BTreeMap<String, (Rating, bool)> = BTreeMap::new();
+        for (name, part) in parts {
+            ratings.entry(name).and_modify(|worst| *worst = part.min(*worst)).or_insert(part);
         }
         Self { ratings }
     }
@@ -47,26 +59,11 @@ impl Verdict {
 
 /// The databases that are left out, whose rule is a guess, or about which something else is not
 /// known, however they are rated. The groups are in the state `Now`.
-pub(crate) fn unknown_databases(view: &View<'_>, groups: &[GroupStanding<'_>]) -> BTreeSet<String> {
-    let unknown = groups.iter().filter(|group| !doubts(group).is_empty());
+pub(crate) fn unknown_databases(
+    view: &View<'_>,
+    domains: &FailureDomains,
+    groups: &[GroupStanding<'_>],
+) -> BTreeSet<String> {
+    let unknown = groups.iter().filter(|group| !Stops::of(group, domains).unknown().is_empty());
     unknown.map(|group| group.key.database()).chain(view.snapshot().gaps.left_out()).collect()
-}
-
-/// What is not known about a group, a clause each.
-pub(crate) fn doubts(group: &GroupStanding<'_>) -> Vec<String> {
-    let guess = group.definition.rule_is_guess;
-    let guess = guess.then(|| format!("the rule of {} is a guess", group.key.cluster));
-    group.gaps.iter().map(ToString::to_string).chain(guess).collect()
-}
-
-/// The domains that would stop a database now, each with its level. Databases that can never lose a
-/// member do not count, nor do those that are down, nor levels with a single domain.
-pub(super) fn stopping<'g>(group: &'g GroupStanding<'_>) -> Vec<(&'g str, &'g str)> {
-    if !group.is_tolerant() || group.is_down() {
-        return Vec::new();
-    }
-    let levels = group.stopping_levels();
-    let levels =
-        levels.flat_map(|level| level.lost_by.iter().map(|domain| (&*level.key, &**domain)));
-    levels.chain(group.lost_by_declared.iter().map(|domain| ("", &**domain))).collect()
 }

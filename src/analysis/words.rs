@@ -1,7 +1,8 @@
 //! How levels, numbers and rules are called.
 
 use crate::model::{self, Str};
-use crate::placement::{GroupStanding, HOST, RACK, REGION, UnitKind, ZONE};
+use crate::placement::map::DECLARED;
+use crate::placement::{GroupStanding, HOST, RACK, REGION, Stop, UnitKind, ZONE};
 
 /// How many names a sentence lists before it only counts the rest.
 const NAMES_MAX: usize = 4;
@@ -88,4 +89,9 @@ pub(super) fn rule(group: &GroupStanding<'_>) -> String {
 /// Whether nobody has said by which rule the group counts.
 pub(super) fn is_guess(group: &GroupStanding<'_>) -> bool {
     group.definition.rule_is_guess
+}
+
+/// `zone a`, or the name of a declared domain.
+pub(crate) fn stop(stop: &Stop<'_>) -> Str {
+    if stop.level == DECLARED { stop.domain.clone() } else { domain(stop.level, stop.domain) }
 }

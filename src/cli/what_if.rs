@@ -135,7 +135,7 @@ fn drain_nodes(args: &DrainArgs) -> anyhow::Result<ExitCode> {
             let groups = ClusterStanding::of_namespace(view, &domains, None).groups;
             Ok((
                 drain_with(question, Some(&quorate), &nodes, copy)?,
-                unknown_databases(view, &groups),
+                unknown_databases(view, &domains, &groups),
             ))
         })?;
     let drained = Drained { schema: DRAIN_SCHEMA, report: &report, unknown_databases };

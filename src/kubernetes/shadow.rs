@@ -103,7 +103,7 @@ impl ShadowLog {
             "The totals of the shadow mode."
         );
 
-        let Risk { databases, as_placed, with_quorate } = self.shadow.risk(scheduler);
+        let Risk { databases, as_placed, with_quorate, unknown } = self.shadow.risk(scheduler);
         metrics::shadow_exposed(as_placed, with_quorate);
         if databases == 0 {
             tracing::info!("No complete database has got a new member yet.");
@@ -118,5 +118,8 @@ impl ShadowLog {
             counted(databases, "database"),
             self.others,
         );
+        if unknown > 0 {
+            tracing::info!(unknown, "Not everything is known about {unknown} of these databases.");
+        }
     }
 }

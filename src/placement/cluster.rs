@@ -6,14 +6,13 @@ use serde::Serialize;
 
 use super::availability::State;
 use super::domains::FailureDomains;
+use super::map::{DECLARED, StoppingDomains, stops_without};
 use super::risk::{GroupHosts, Losses, PairRisk, Risk};
 use super::standing::GroupStanding;
+use super::stops::Stops;
 use crate::groups::{self, GroupKey};
 use crate::model::Str;
 use crate::snapshot::{Group, NodeIndex, NodeSet, View};
-
-/// The level of domains that are declared and have no label.
-const DECLARED: &str = "declared";
 
 /// All groups, and what they come to together.
 #[derive(Debug)]
@@ -129,16 +128,17 @@ impl Totals {
             return;
         }
         self.groups += 1;
-        for level in
-            group.levels.iter().filter(|level| level.domains > 1 || !level.lost_by.is_empty())
-        {
-            self.levels.entry(level.key.clone()).or_default().add(&level.lost_by);
+        for level in group.spread_levels() {
+            self.levels.entry(level.key.clone()).or_default();
+        }
+        for StoppingDomains { level, domains } in stops_without(&Stops::of(group, domains)) {
+            self.levels.entry(level).or_default().add(&domains);
         }
         for level in group.degraded() {
             self.levels.entry(level.key.clone()).or_default().degraded += 1;
         }
         if !domains.declared.is_empty() {
-            self.levels.entry(DECLARED.into()).or_default().add(&group.lost_by_declared);
+            self.levels.entry(DECLARED.into()).or_default();
         }
         // A member that crashes must not make the figures of risk look better.
         if group.tolerance > 0 || !(group.is_down() || group.availability.down.is_empty()) {

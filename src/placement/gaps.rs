@@ -241,6 +241,7 @@ fn forbidden_kinds(view: &View<'_>, group: &Group, definition: &Definition) -> O
         DEFINING_KINDS.contains(&kind)
             || (STORAGE_KINDS.contains(&kind)
                 && group.voters().any(|member| member.pod.has_claims()))
+            || (group.is_of_pools() && kind.ends_with(".ceph.rook.io"))
             || definition.size_from.iter().any(|field| field.resource.to_string() == kind)
     };
     let kinds: BTreeSet<Str> =

@@ -3,12 +3,12 @@
 //!
 //! A database stops if hosts fail that together have more than `can_lose` of its units.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use serde::Serialize;
 
 use super::{
-    ClusterStanding, FailureDomains, Gap, GroupStanding, HOST, LevelStanding, State, UnitKind,
+    ClusterStanding, FailureDomains, GroupStanding, HOST, Rating, State, Stop, Stops, UnitKind,
 };
 use crate::model::Str;
 use crate::snapshot::{Member, NodeIndex, View};
@@ -74,6 +74,8 @@ pub struct Database {
     pub waiting: Vec<Str>,
     /// The domains that would stop it, by level. Levels with a single domain are left out.
     pub stops_without: Vec<StoppingDomains>,
+    #[serde(skip)]
+    pub(crate) rating: Rating,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -129,14 +131,23 @@ impl Map {
             namespace: namespace.map(Str::from),
             levels: levels.iter().map(|level| level.key.clone()).collect(),
             declared: declared.collect(),
-            databases: standing.groups.iter().map(|group| Database::of(group, &places)).collect(),
+            databases: standing
+                .groups
+                .iter()
+                .map(|group| Database::of(group, domains, &places))
+                .collect(),
             hosts,
         }
     }
 }
 
 impl Database {
-    fn of(group: &GroupStanding<'_>, places: &BTreeMap<NodeIndex, usize>) -> Self {
+    fn of(
+        group: &GroupStanding<'_>,
+        domains: &FailureDomains,
+        places: &BTreeMap<NodeIndex, usize>,
+    ) -> Self {
+        let stops = Stops::of(group, domains);
         let voters = group.voters();
         let primaries: Vec<&Str> = group.pods.primaries().map(|one| &one.pod.uid).collect();
         let units = units(group.units.kind, &voters);
@@ -156,26 +167,21 @@ impl Database {
             cluster: group.key.cluster.clone(),
             name: group.key.to_string(),
             size: group.size,
-            can_lose: match group.doubt {
-                Some(Gap::Quorum) if !group.is_down() => {
-                    group.availability.up.placed().saturating_sub(1)
-                }
-                Some(Gap::Release) if !group.is_down() => group.availability.up.placed(),
-                _ => group.tolerance,
-            },
+            can_lose: group.may_lose(),
             unit: group.units.kind.name(),
             is_tolerant: group.is_tolerant(),
             is_down: group.is_down() || group.serves().is_no(),
             rule_is_guess: group.definition.rule_is_guess,
             members: members.collect(),
             waiting,
-            stops_without: stops_without(group),
+            stops_without: stops_without(&stops),
+            rating: stops.rating(),
         }
     }
 
-    /// Whether one failure domain would stop it, although another placement would prevent this.
+    /// Whether one failure domain would stop it, although it is built to lose a member.
     pub fn is_at_risk(&self) -> bool {
-        self.is_tolerant && !self.is_down && !self.stops_without.is_empty()
+        self.rating == Rating::AtRisk
     }
 }
 
@@ -198,26 +204,11 @@ fn numbers<T: Ord>(values: impl Iterator<Item = T>) -> Vec<usize> {
     numbers.collect()
 }
 
-/// The domains whose failure stops a group or one that it needs.
-pub(crate) fn stops_without(group: &GroupStanding<'_>) -> Vec<StoppingDomains> {
-    if !group.is_tolerant() {
-        return Vec::new();
-    }
-    let needed = || std::iter::once(group).chain(&group.dependencies);
-    let of_level = |level: &LevelStanding| {
-        let own = level.lost_by.iter().filter(|domain| group.surely_stops(level, domain));
-        let others = group.dependencies.iter().flat_map(|other| &other.levels);
-        let others = others.filter(|other| other.key == level.key).flat_map(|one| &one.lost_by);
-        StoppingDomains { level: level.key.clone(), domains: distinct(own.chain(others)) }
+/// The domains that are known to stop a group, by level.
+pub(crate) fn stops_without(stops: &Stops<'_>) -> Vec<StoppingDomains> {
+    let of_level = |same: &[Stop<'_>]| StoppingDomains {
+        level: same[0].level.into(),
+        domains: same.iter().map(|stop| stop.domain.clone()).collect(),
     };
-    let declared = distinct(needed().flat_map(|group| &group.lost_by_declared));
-    let declared = StoppingDomains { level: DECLARED.into(), domains: declared };
-    let all = group.levels.iter().map(of_level).chain([declared]);
-    all.filter(|level| !level.domains.is_empty()).collect()
-}
-
-/// Each name once, in the same order.
-fn distinct<'a>(names: impl Iterator<Item = &'a Str>) -> Vec<Str> {
-    let mut seen = BTreeSet::new();
-    names.filter(|name| seen.insert(*name)).cloned().collect()
+    stops.certain().chunk_by(|left, right| left.level == right.level).map(of_level).collect()
 }

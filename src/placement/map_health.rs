@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 
 use super::map::{Database, Map};
-use super::{ClusterStanding, DownReason, FailureDomains, Gap, GroupStanding, Serves};
+use super::{ClusterStanding, DownReason, FailureDomains, Gap, GroupStanding, Rating, Serves};
 use crate::groups::Outage;
 use crate::model::Str;
 use crate::snapshot::View;
@@ -48,20 +48,6 @@ pub struct DatabaseHealth {
 pub struct DownMember {
     pub node: Str,
     pub reason: DownReason,
-}
-
-/// How a database stands, the worst first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Rating {
-    Down,
-    /// One failure domain would stop it.
-    AtRisk,
-    /// It can lose no member, or the cluster has only one host.
-    Fragile,
-    Unknown,
-    /// It is safe if its rule is guessed right.
-    Guessed,
-    Safe,
 }
 
 static WELL: DatabaseHealth = DatabaseHealth {
@@ -121,20 +107,14 @@ impl MapHealth {
         self.database(database).serves == Some(false)
     }
 
-    pub(crate) fn rating(&self, map: &Map, database: &Database) -> Rating {
+    /// The map of a placement does not show what is not known, so this adds it.
+    pub(crate) fn rating(&self, database: &Database) -> Rating {
         let health = self.database(&database.name);
-        if database.is_down {
-            if health.serves.is_some() { Rating::Down } else { Rating::Unknown }
-        } else if database.is_at_risk() {
-            Rating::AtRisk
-        } else if database.can_lose == 0 || map.hosts.len() == 1 {
-            Rating::Fragile
-        } else if !health.unknown.is_empty() {
-            Rating::Unknown
-        } else if database.rule_is_guess {
-            Rating::Guessed
-        } else {
-            Rating::Safe
+        match database.rating {
+            // In such a map, a database with too few members has not started, whatever its rule.
+            _ if database.is_down && health.serves.is_some() => Rating::Down,
+            rating if health.unknown.is_empty() => rating,
+            rating => rating.min(Rating::Unknown),
         }
     }
 

@@ -15,6 +15,7 @@ mod quota;
 pub mod risk;
 mod serving;
 mod standing;
+mod stops;
 #[cfg(test)]
 mod tests;
 mod units;
@@ -29,10 +30,10 @@ pub use health::{DownReason, Health};
 pub use infrastructure::{
     Declaration, DeclaredDomain, Infrastructure, InfrastructureError, Requires,
 };
-pub(crate) use map_health::Rating;
 pub use map_health::{DatabaseHealth, DownMember, MapHealth};
 pub use memo::TopologyMemo;
 pub use quota::Quota;
 pub use serving::{Serves, UnmetRequirement};
 pub use standing::{DomainMembers, GroupStanding, LevelStanding, levels_of};
+pub(crate) use stops::{Rating, Stop, Stops};
 pub use units::{Unit, UnitKind, Units};

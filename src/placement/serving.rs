@@ -88,7 +88,7 @@ impl GroupStanding<'_> {
         let working = size.saturating_sub(lost);
         if lost > tolerance {
             match &self.doubt {
-                Some(Gap::Quorum) if working == 0 => {}
+                Some(Gap::Quorum | Gap::Setting(_)) if working == 0 => {}
                 Some(_) if self.is_stateless_guess() && !self.is_down() => return Serves::Yes,
                 Some(doubt) => return Serves::Unknown(doubt.clone()),
                 None => {}

@@ -12,6 +12,7 @@ use super::domains::{FailureDomains, LevelDomains};
 use super::gaps::Gap;
 use super::quota::Quota;
 use super::risk::GroupHosts;
+use super::stops::Stops;
 use super::units::Units;
 use crate::groups::{Definition, GroupKey, Mode, Rule};
 use crate::model::{Str, Taint};
@@ -47,6 +48,8 @@ pub struct GroupStanding<'a> {
     pub(crate) doubt: Option<Gap>,
     /// The groups of the databases without which it does not serve, also indirectly.
     pub(crate) dependencies: Vec<GroupStanding<'a>>,
+    /// Whether the cluster has a single node.
+    pub(super) has_only_host: bool,
 }
 
 /// One group at one level.
@@ -92,9 +95,19 @@ impl<'a> GroupStanding<'a> {
         standing.doubt = relations::doubt(view, domains, &standing);
         if state == State::Now {
             standing.gaps.extend(gaps);
-            standing.gaps.extend(standing.open_doubt());
+            standing.add_open_doubt(domains);
         }
         Some(standing)
+    }
+
+    /// A doubt counts as a gap only if a verdict depends on it.
+    fn add_open_doubt(&mut self, domains: &FailureDomains) {
+        let is_new =
+            |doubt: &&Gap| !matches!(doubt, Gap::Forbidden(_)) && !self.gaps.contains(doubt);
+        if self.doubt.as_ref().filter(is_new).is_some() {
+            let doubt = Stops::of(self, domains).open_doubt().cloned();
+            self.gaps.extend(doubt);
+        }
     }
 
     /// Without what other databases mean to the group.
@@ -154,6 +167,7 @@ impl<'a> GroupStanding<'a> {
             gaps,
             doubt: None,
             dependencies: Vec::new(),
+            has_only_host: view.nodes().present().len() == 1,
             eligible,
             definition,
             pods: group,
@@ -222,11 +236,6 @@ impl GroupStanding<'_> {
         self.levels.iter().filter(|level| self.is_tolerant() && level.domains > 1)
     }
 
-    /// The levels at which one domain would stop a tolerant group, also if it can use no other.
-    pub(crate) fn stopping_levels(&self) -> impl Iterator<Item = &LevelStanding> {
-        self.levels.iter().filter(|level| self.is_tolerant() && !level.lost_by.is_empty())
-    }
-
     /// The levels that were given up, because the rule asks for the impossible there or because
     /// other nodes had no room. A `Required` level counts only if members break it, for example
     /// because they have followed their volumes.
@@ -279,7 +288,7 @@ fn node_racks(
     group: &mut Cow<'_, Group>,
     definition: &Definition,
 ) -> Option<Units> {
-    let label = group.apart_by(definition).filter(|_| group.racks().len() < 2)?;
+    let label = group.label_of_racks(definition)?;
     let mut racked = Group::clone(group);
     for member in racked.members.values_mut() {
         member.membership.rack = view.nodes().info(member.node).labels.get(label).cloned();

@@ -64,6 +64,9 @@ impl BenchReport {
             (total, true) => format!("{total} databases fit safely"),
             (total, false) => format!("{total} databases may fit safely"),
         };
+        if self.strategies.iter().all(|name| total(name) == 0.0) {
+            return "With each strategy, one failure stops the first database, or it stays pending.".to_owned();
+        }
         let Some(rival) = rival else { return format!("With {first}, {fits}.") };
 
         let [ours, theirs] = [first, rival].map(total);
@@ -130,6 +133,15 @@ impl BenchReport {
             };
             row((&title, FIT, count as fn(f64) -> String, true), cluster)
         });
+        let never_safe =
+            self.clusters.chunks(1).filter(|cluster| !cluster[0].never_safe.is_empty());
+        let never_safe = never_safe.map(|cluster| {
+            let title = match is_suite {
+                true => format!("never safe: {}", cluster[0].name),
+                false => "others, which are never safe".to_owned(),
+            };
+            row((&title, "neverSafe", count, true), cluster)
+        });
         let others = ROWS.map(|(title, figure, show, with_range)| {
             row((title, figure, show, with_range && !is_suite), &self.clusters)
         });
@@ -137,7 +149,7 @@ impl BenchReport {
         Cells {
             title: String::new(),
             header: [String::new()].into_iter().chain(names).collect(),
-            rows: fits.chain(others).collect(),
+            rows: fits.chain(never_safe).chain(others).collect(),
         }
     }
 
@@ -165,8 +177,7 @@ impl BenchReport {
         let named = |names: &BTreeSet<String>, text: &str| {
             (!names.is_empty()).then(|| format!("{text}: {}.", all_of(names, NAMES_SHOWN_MAX)))
         };
-        let never_safe = "Counted as safe as these nodes allow, although one failure stops them \
-                          wherever they run";
+        let never_safe = "Never safe, because one failure stops them wherever they run";
         let notes = [
             named(&cluster.not_ordered, "Left out, because no node accepts them or has the room"),
             named(&cluster.never_safe, never_safe),

@@ -155,7 +155,7 @@ impl<'a> SimulationView<'a> {
     fn worst_first(&self) -> Vec<&'a Database> {
         let rated = self.maps().flat_map(|(row, map)| {
             let health = &row.summary.health;
-            worst_first(map, health).into_iter().map(move |it| (health.rating(map, it), it))
+            worst_first(map, health).into_iter().map(move |it| (health.rating(it), it))
         });
         let mut rated: Vec<(Rating, &Database)> = rated.collect();
         rated.sort_by_key(|(rating, _)| *rating);

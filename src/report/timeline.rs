@@ -1,5 +1,7 @@
 //! The results of a timeline: a table for the terminal, and a page that plots the exposure.
 
+use std::collections::BTreeSet;
+
 use minijinja::context;
 use minijinja::value::Serde;
 use serde::Serialize;
@@ -163,6 +165,14 @@ fn notes(report: &TimelineReport) -> Vec<String> {
     if !stuck.is_empty() {
         let names = all_of(stuck, NAMES_SHOWN_MAX);
         notes.push(format!("Exposed for most of the time with each strategy: {names}."));
+    }
+    let unknown: BTreeSet<&String> =
+        report.compare.iter().flat_map(|row| &row.summary.unknown_databases).collect();
+    if !unknown.is_empty() {
+        let names = all_of(unknown, NAMES_SHOWN_MAX);
+        notes.push(format!(
+            "Not everything is known about {names}. Only certain hours count, so there may be more."
+        ));
     }
     [notes, input_notes(&report.notes)].concat()
 }

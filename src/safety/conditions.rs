@@ -62,7 +62,10 @@ pub(crate) fn serves_without(
     let database = group.key.to_string();
     let pod = pod.key.name.clone();
     match (group.serves_without(State::Now, &lost), group.gaps.iter().find(|gap| hides_rule(gap))) {
-        (Serves::No(_), _) => Err(Blocker::Stops { database, pod }),
+        // Where settings hide the rule, that of the preset still protects the members.
+        (Serves::No(_) | Serves::Unknown(Gap::Setting(_)), _) => {
+            Err(Blocker::Stops { database, pod })
+        }
         (_, Some(gap)) => Err(Blocker::Unknown { database, pod, reason: gap.to_string() }),
         (Serves::Unknown(gap), _) => {
             Err(Blocker::Unknown { database, pod, reason: gap.to_string() })

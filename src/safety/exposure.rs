@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::iter::Sum;
 
+use crate::placement::map::DECLARED;
 use crate::placement::{
-    DeclaredDomain, FailureDomains, GroupStanding, LevelDomains, LevelStanding,
+    DeclaredDomain, FailureDomains, GroupStanding, LevelDomains, LevelStanding, Stop, Stops,
 };
 use crate::snapshot::{Domain, NodeIndex};
 
@@ -59,23 +60,22 @@ impl Sum for Exposure {
 
 impl<'d> Crowding<'d> {
     pub(crate) fn of(group: &GroupStanding<'_>, domains: &'d FailureDomains) -> Self {
-        if !group.is_tolerant() {
-            return Self { levels: Vec::new(), declared: Vec::new() };
-        }
-
+        let stops = Stops::of(group, domains);
+        let crowded = stops.own().filter(|stop| stop.surplus > 0);
         let units = &group.units;
         let levels = group.levels.iter().filter_map(|standing| {
-            let level = domains.level(&standing.key).filter(|level| level.column.len() > 1)?;
-            let surplus = units.surplus(units.tolerance, |node| level.domain(node));
+            let level = domains.level(&standing.key)?;
+            let there = crowded.clone().filter(|stop| level.key == stop.level);
+            let surplus =
+                there.filter_map(|stop| Some((level.column.find(stop.domain)?, stop.surplus)));
             let count = standing.domains.max(1);
             let unavoidable = units.size.saturating_sub(units.tolerance.saturating_mul(count));
-            Some(CrowdedLevel { level, surplus, unavoidable: unavoidable.min(count) })
+            let unavoidable = unavoidable.min(count);
+            Some(CrowdedLevel { level, surplus: surplus.collect(), unavoidable })
         });
-        let declared = domains.declared.iter().filter_map(|domain| {
-            let inside = |node| domain.hosts.contains(node).then_some(());
-            let surplus = *units.surplus(units.tolerance, inside).get(&())?;
-            let is_avoidable = !group.eligible.is_subset(&domain.hosts);
-            Some(CrowdedDomain { domain, surplus, is_avoidable })
+        let declared = crowded.clone().filter(|stop| stop.level == DECLARED).filter_map(|stop| {
+            let Stop { domain, surplus, is_avoidable, .. } = *stop;
+            Some(CrowdedDomain { domain: domains.declared(domain)?, surplus, is_avoidable })
         });
         Self { levels: levels.collect(), declared: declared.collect() }
     }

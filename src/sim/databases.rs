@@ -11,7 +11,7 @@ use crate::groups;
 use crate::model::Str;
 use crate::placement::risk::Risk;
 use crate::placement::{
-    ClusterStanding, FailureDomains, GroupStanding, PrimarySpread, State, Topology,
+    ClusterStanding, FailureDomains, GroupStanding, PrimarySpread, State, Stops, Topology,
 };
 use crate::snapshot::Snapshot;
 
@@ -57,7 +57,8 @@ impl Databases {
         let view = picture.view();
         let domains = FailureDomains::of(&view, topology);
         let standing = ClusterStanding::in_state(&view, &domains, None, State::Placement);
-        let lost: Vec<GroupLoss> = standing.groups.iter().flat_map(GroupLoss::of_group).collect();
+        let lost: Vec<GroupLoss> =
+            standing.groups.iter().flat_map(|group| GroupLoss::of_group(group, &domains)).collect();
         Self {
             quorums_lost_by_one_domain: lost.len(),
             lost,
@@ -85,14 +86,11 @@ impl Databases {
 }
 
 impl GroupLoss {
-    fn of_group(group: &GroupStanding<'_>) -> Vec<Self> {
-        let name: Str = group.key.to_string().into();
-        let lost = group.stopping_levels().flat_map(|level| {
-            level.lost_by.iter().map(|domain| Self {
-                group: name.clone(),
-                level: level.key.clone(),
-                domain: domain.clone(),
-            })
+    fn of_group(group: &GroupStanding<'_>, domains: &FailureDomains) -> Vec<Self> {
+        let lost = Stops::of(group, domains).certain().into_iter().map(|stop| Self {
+            group: group.key.to_string().into(),
+            level: stop.level.into(),
+            domain: stop.domain.clone(),
         });
         lost.collect()
     }

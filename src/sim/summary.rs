@@ -70,7 +70,7 @@ impl Summary {
             never_started: verdict.rated(&[Rating::Down]),
             at_risk: verdict.rated(&[Rating::AtRisk, Rating::Fragile]),
             unknown: verdict.rated(&[Rating::Unknown, Rating::Guessed]),
-            unknown_databases: unknown_databases(&view, &groups),
+            unknown_databases: unknown_databases(&view, &domains, &groups),
             nodes_used: used.count(),
             utilisation: utilisation(cluster),
             fragile: verdict.never_tolerant(),

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::api::operators::Reading;
+use crate::api::operators::ceph::{self, Pool};
 use crate::api::{CustomResource, LabelValues, Object, ObjectMeta};
 use crate::groups::{
     CopiesFrom, Counting, Definition, Fact, GroupKey, MEMBERS_MAX, Membership, ResourceKind, Rule,
@@ -30,6 +31,8 @@ pub(super) struct Settings {
     pub doubt: Option<Str>,
     /// Other resources declare more members of the same database.
     pub is_partial: bool,
+    /// Only pools tell the rule, so the preset's rule and racks prove nothing.
+    pub is_of_pools: bool,
 }
 
 impl Settings {
@@ -77,6 +80,24 @@ impl Settings {
         if let Some(label) = reading.apart_by() {
             self.apart_by = Some(label.into());
             self.facts.push(Fact::read(format!("copies are kept apart by {label}"), SOURCE));
+        }
+    }
+
+    /// The weakest pool of a Ceph cluster gives the rule of its OSDs.
+    fn add_pools(&mut self, readings: &[Reading<'_>]) {
+        self.is_of_pools = true;
+        let pools: Vec<Pool> = readings.iter().flat_map(|reading| reading.ceph_pools()).collect();
+        let doubt = readings.iter().find_map(|reading| reading.doubt(ceph::PART));
+        match doubt.map_or_else(|| Pool::weakest(&pools), Err) {
+            Ok(pool @ &Pool { size, needed, .. }) => {
+                self.rule = Some(Rule::Copies { factor: size, needed });
+                self.apart_by = pool.label().map(Str::from);
+                let apart = pool.label().unwrap_or("host");
+                let text = format!("a pool needs {needed} of {size} copies, kept apart by {apart}");
+                self.facts.push(Fact::read(text, "the pools"));
+                self.copies = Some(Fact::assumed("each pool has a resource of Rook"));
+            }
+            Err(cause) => self.doubt = Some(cause.into()),
         }
     }
 
@@ -186,7 +207,14 @@ impl Declarations {
         {
             settings.add_copies(object, fields, definition);
         }
-        if let Some(reading) = self.reading(key) {
+        if key.preset == ceph::PRESET && key.part == ceph::PART && !definition.is_rule_of_policy {
+            // A namespace has at most one Ceph cluster.
+            let all = self.0.range(PodKey::new(key.namespace.clone(), "")..);
+            let own = all.take_while(|(name, _)| name.namespace == key.namespace);
+            let readings = own.flat_map(|(_, namesakes)| namesakes);
+            let readings = readings.filter_map(|object| Reading::of(&object.spec, ceph::PRESET));
+            settings.add_pools(&readings.collect::<Vec<_>>());
+        } else if let Some(reading) = self.reading(key) {
             settings.add_reading(reading, definition);
         }
         (!settings.facts.is_empty() || settings.doubt.is_some()).then_some(settings)

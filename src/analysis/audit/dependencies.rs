@@ -3,15 +3,20 @@
 use super::report::{Finding, FindingKind, Severity};
 use super::words;
 use crate::model::Str;
-use crate::placement::{GroupStanding, HOST};
+use crate::placement::map::DECLARED;
+use crate::placement::{GroupStanding, HOST, Stops};
 use crate::steps::{Command, Step};
 
 /// One finding for each dependency that is down, or that one failure domain would stop.
-pub(super) fn findings(group: &GroupStanding<'_>) -> Vec<Finding> {
-    group.dependencies.iter().filter_map(|needed| finding(group, needed)).collect()
+pub(super) fn findings(group: &GroupStanding<'_>, stops: &Stops<'_>) -> Vec<Finding> {
+    group.dependencies.iter().filter_map(|needed| finding(group, stops, needed)).collect()
 }
 
-fn finding(group: &GroupStanding<'_>, needed: &GroupStanding<'_>) -> Option<Finding> {
+fn finding(
+    group: &GroupStanding<'_>,
+    stops: &Stops<'_>,
+    needed: &GroupStanding<'_>,
+) -> Option<Finding> {
     let name = &needed.key;
     if needed.serves().is_no() {
         return Some(Finding {
@@ -22,14 +27,16 @@ fn finding(group: &GroupStanding<'_>, needed: &GroupStanding<'_>) -> Option<Find
     }
 
     // The narrowest level has the most to say.
-    let level = needed.levels.iter().rfind(|level| !level.lost_by.is_empty())?;
-    let domains: Vec<Str> = level.lost_by.iter().map(|at| words::domain(&level.key, at)).collect();
+    let all = stops.possible().filter(|stop| stop.short.key == *name);
+    let level = all.clone().max_by_key(|stop| stop.level != DECLARED)?.level;
+    let there = all.filter(|stop| stop.level == level);
+    let domains: Vec<Str> = there.clone().map(words::stop).collect();
     let remedy = match needed.is_tolerant() {
         true => Step::inspect(format!("repair {name}"), Command::quorate("fix").operand(name)),
         false => Step::manual(format!("run {name} with three members, in different domains")),
     };
-    let severity = if level.key == HOST { Severity::Critical } else { Severity::High };
-    group.is_tolerant().then(|| Finding {
+    let severity = if level == HOST { Severity::Critical } else { Severity::High };
+    Some(Finding {
         text: format!(
             "the database stops if {} fails, because it needs {name} ({})",
             words::any_of(&domains),
@@ -37,7 +44,7 @@ fn finding(group: &GroupStanding<'_>, needed: &GroupStanding<'_>) -> Option<Find
         ),
         remedy: remedy.into(),
         takes_quorum: true,
-        domains: level.lost_by.clone(),
+        domains: there.map(|stop| stop.domain.clone()).collect(),
         ..Finding::about(group, severity, FindingKind::Dependency)
     })
 }

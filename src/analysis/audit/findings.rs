@@ -14,9 +14,10 @@ use crate::analysis::policy_status::{PolicyProblem, policy_of};
 use crate::analysis::replay::Replay;
 use crate::analysis::roles;
 use crate::model::{PodKey, Str};
+use crate::placement::map::DECLARED;
 use crate::placement::{
     DomainMembers, FailureDomains, GroupStanding, HOST, LevelDomains, LevelStanding, REGION, State,
-    Topology,
+    Stop, Stops, Topology,
 };
 use crate::snapshot::{NodeSet, View};
 use crate::steps::{Command, Step};
@@ -42,6 +43,7 @@ pub(super) struct Findings<'a> {
 
 /// A domain whose loss stops a group even when it has all its voters.
 struct Deadly<'a> {
+    stop: Stop<'a>,
     level: &'a LevelDomains,
     there: &'a DomainMembers,
 }
@@ -101,35 +103,35 @@ impl<'a> Findings<'a> {
             self.found.extend(group.gaps.iter().map(|gap| incomplete::of_group(group, gap)));
             self.found.extend(shortfalls::too_few_hosts(group, &self.remedies));
             self.found.extend(shortfalls::untolerant(group, &self.remedies));
-            self.found.extend(dependencies::findings(group));
+            let stops = Stops::of(group, self.domains);
+            self.found.extend(dependencies::findings(group, &stops));
             self.found.extend(spot::finding(self.view, group));
             self.found.extend(empty_dirs::finding(group, &self.remedies));
             if group.is_tolerant() {
-                let first = self.found.len();
-                self.add_levels(group);
-                self.weigh_doubt(group, first);
-                self.add_declared(placement);
+                // The finding about the outage has the domains that are crowded only because of it.
+                let crowded: Vec<Stop<'_>> =
+                    stops.own().filter(|stop| stop.surplus > 0).copied().collect();
+                self.add_levels(group, &crowded);
+                self.add_declared(group, &crowded);
                 self.found.extend(returning::finding(self.view, self.domains, group));
             }
         }
     }
 
-    /// The findings from `first` on say that a domain stops a group. With a doubt, it only may.
-    fn weigh_doubt(&mut self, group: &GroupStanding<'_>, first: usize) {
-        for finding in self.found.split_off(first) {
-            let is_sure =
-                |domain: &Str| group.levels.iter().any(|level| group.surely_stops(level, domain));
-            if group.doubt.is_none() || finding.domains.iter().any(is_sure) {
-                self.found.push(finding);
-                continue;
-            }
-            self.found.push(Finding {
-                text: finding.text.replacen("the database stops", "the database may stop", 1),
-                severity: if group.is_stateless_guess() { Severity::Low } else { Severity::Medium },
-                kind: FindingKind::Incomplete,
-                takes_quorum: false,
-                ..finding
-            });
+    /// Adds a finding about domains that stop a group. Its text completes "the database stops".
+    fn add_stops(&mut self, group: &GroupStanding<'_>, stops: &[Stop<'_>], mut finding: Finding) {
+        finding.domains = stops.iter().map(|stop| stop.domain.clone()).collect();
+        finding.takes_quorum = stops.iter().any(|stop| stop.is_certain);
+        let stop = if finding.takes_quorum { "stops" } else { "may stop" };
+        finding.text = format!("the database {stop} {}", finding.text);
+        if !finding.takes_quorum {
+            finding.kind = FindingKind::Incomplete;
+            finding.severity =
+                if group.is_stateless_guess() { Severity::Low } else { Severity::Medium };
+        }
+        // Advice would rest on a rule that the database may not have.
+        if finding.takes_quorum || group.pods.why_without_rule().is_none() {
+            self.add(finding);
         }
     }
 
@@ -272,51 +274,42 @@ impl<'a> Findings<'a> {
         !present.is_empty() && present.is_subset(hosts)
     }
 
-    fn add_declared(&mut self, group: &GroupStanding<'_>) {
-        let declared = group.lost_by_declared.iter().filter(|name| {
-            let domain = self.domains.declared(name);
+    fn add_declared(&mut self, group: &GroupStanding<'_>, crowded: &[Stop<'_>]) {
+        let declared = crowded.iter().filter(|stop| {
+            let domain = self.domains.declared(stop.domain).filter(|_| stop.level == DECLARED);
             domain.is_some_and(|domain| !self.kills_all(&domain.hosts))
         });
-        let names: Vec<Str> = declared.cloned().collect();
-        // Where members are missing another finding says how little more can be lost.
-        if names.is_empty() || group.tolerance < group.units.tolerance {
+        let stops: Vec<Stop<'_>> = declared.copied().collect();
+        let names: Vec<Str> = stops.iter().map(words::stop).collect();
+        if names.is_empty() {
             return;
         }
-        self.add(Finding {
-            text: format!(
-                "the database stops if {} fails ({})",
-                words::any_of(&names),
-                words::rule(group),
-            ),
+        let finding = Finding {
+            text: format!("if {} fails ({})", words::any_of(&names), words::rule(group)),
             remedy: format!("move members to hosts that do not need {}", words::names(&names))
                 .into(),
-            takes_quorum: true,
-            domains: names,
             ..Finding::about(group, Severity::High, FindingKind::QuorumInDeclaredDomain)
-        });
+        };
+        self.add_stops(group, &stops, finding);
     }
 
     /// The levels at which one domain stops the database: those where another placement would help
     /// are one finding, those where none would another.
-    fn add_levels(&mut self, group: &GroupStanding<'_>) {
-        let tolerance = group.units.tolerance;
+    fn add_levels(&mut self, group: &GroupStanding<'_>, crowded: &[Stop<'_>]) {
         let domains = self.domains;
         let mut mendable = Vec::new();
         // The narrowest level has the most to say.
         for (place, standing) in group.levels.iter().enumerate().rev() {
-            let level = domains.level(&standing.key).filter(|level| level.column.len() > 1);
-            let Some(level) = level.filter(|_| standing.members_max > tolerance) else {
-                continue;
-            };
-            let deadly = standing.members.iter().filter(|there| there.members > tolerance);
-            let deadly = deadly.map(|there| Deadly { level, there });
-            if standing.quota.feasible {
-                mendable.extend(deadly);
-            } else {
+            let stops = crowded.iter().filter(|stop| standing.key == stop.level).copied();
+            let (avoidable, others): (Vec<_>, Vec<_>) = stops.partition(|stop| stop.is_avoidable);
+            mendable.extend(avoidable.into_iter().filter_map(|stop| {
+                let there = standing.members.iter().find(|there| there.name == *stop.domain)?;
+                Some(Deadly { stop, level: domains.level(stop.level)?, there })
+            }));
+            if !others.is_empty() {
                 let narrower = &group.levels[place + 1..];
-                let holds = narrower.iter().all(|level| level.members_max <= tolerance);
-                let deadly: Vec<Deadly<'_>> = deadly.collect();
-                self.add_infeasible(group, standing, &deadly, holds && !narrower.is_empty());
+                let holds = narrower.iter().all(|level| level.members_max <= group.units.tolerance);
+                self.add_infeasible(group, standing, &others, holds && !narrower.is_empty());
             }
         }
         self.add_mendable(group, &mendable);
@@ -331,19 +324,18 @@ impl<'a> Findings<'a> {
         };
         let severity = Severity::of_failure(&first.level.key);
         let remedy = self.separation(group, others.last().unwrap_or(first).level);
-        self.add(Finding {
+        let finding = Finding {
             text: format!(
-                "the database stops if {} fails, which has {} ({}){also}{}",
+                "if {} fails, which has {} ({}){also}{}",
                 first.shown(),
                 words::share(group, first.there.members),
                 words::rule(group),
                 self.held(group, deadly),
             ),
             remedy,
-            takes_quorum: true,
-            domains: deadly.iter().map(|one| one.there.name.clone()).collect(),
             ..Finding::about(group, severity, FindingKind::QuorumInDomain)
-        });
+        };
+        self.add_stops(group, &Vec::from_iter(deadly.iter().map(|domain| domain.stop)), finding);
     }
 
     fn separation(&mut self, group: &GroupStanding<'_>, level: &LevelDomains) -> Remedy {
@@ -392,33 +384,31 @@ impl<'a> Findings<'a> {
         &mut self,
         group: &GroupStanding<'_>,
         level: &LevelStanding,
-        deadly: &[Deadly<'_>],
+        stops: &[Stop<'_>],
         narrower_hold: bool,
     ) {
-        let shown: Vec<Str> = deadly.iter().map(Deadly::shown).collect();
+        let shown: Vec<Str> = stops.iter().map(words::stop).collect();
         let are = if level.domains == 1 { "is" } else { "are" };
         let within = if narrower_hold { "; it survives smaller failures" } else { "" };
-        self.add(Finding {
+        let finding = Finding {
             text: format!(
-                "the database stops if {} fails, and no placement helps: there {are} only {} for \
-                 {} ({}){within}",
+                "if {} fails, and no placement helps: there {are} only {} for {} ({}){within}",
                 words::any_of(&shown),
                 words::levels(&level.key, level.domains),
                 words::all(group),
                 words::rule(group),
             ),
             remedy: self.remedies.feasible(group, &level.key, level.domains).naming_command(),
-            takes_quorum: true,
-            domains: deadly.iter().map(|one| one.there.name.clone()).collect(),
             ..Finding::about(group, Severity::of_failure(&level.key), FindingKind::Infeasible)
-        });
+        };
+        self.add_stops(group, stops, finding);
     }
 }
 
 impl Deadly<'_> {
     /// `zone zone-a`
     fn shown(&self) -> Str {
-        words::domain(&self.level.key, &self.there.name)
+        words::stop(&self.stop)
     }
 }
 

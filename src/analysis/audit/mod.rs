@@ -168,7 +168,7 @@ pub(crate) fn audit_for(
         risk: standing.totals.risk(view, question.seed),
         primaries,
         unknown: Unknown::of(view, question.namespace),
-        unknown_databases: unknown_databases(view, groups),
+        unknown_databases: unknown_databases(view, &domains, groups),
         if_lost,
         health,
     })

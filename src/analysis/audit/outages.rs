@@ -6,7 +6,7 @@ use super::report::{Finding, FindingKind, Remedy, Severity};
 use super::words;
 use crate::analysis::replay::Replay;
 use crate::model::Str;
-use crate::placement::{DownReason, GroupStanding, Serves};
+use crate::placement::{DownReason, FailureDomains, GroupStanding, Rating, Serves, Stops};
 use crate::snapshot::{Member, View};
 use crate::steps::{Command, Step};
 
@@ -47,9 +47,10 @@ pub(super) fn finding(
         .chain(down.iter().map(|(reason, members)| advice(view, *reason, members)))
         .collect();
 
-    let (severity, meaning) = consequence(group);
+    let (severity, meaning) = consequence(group, &replay.domains);
     let kind = if is_short { FindingKind::MembersMissing } else { FindingKind::MembersDown };
-    let is_at_risk = |group: &GroupStanding<'_>| !group.is_down() && !stopping(group).is_empty();
+    let is_at_risk =
+        |group: &GroupStanding<'_>| Stops::of(group, &replay.domains).rating() == Rating::AtRisk;
     Some(Finding {
         text: format!("{}: {meaning}", facts.join("; ")),
         remedy: Remedy::from(steps),
@@ -59,17 +60,10 @@ pub(super) fn finding(
     })
 }
 
-/// The domains whose failure would stop a group now.
-fn stopping(group: &GroupStanding<'_>) -> Vec<Str> {
-    group
-        .stopping_levels()
-        .flat_map(|level| level.lost_by.iter().map(|name| words::domain(&level.key, name)))
-        .chain(group.lost_by_declared.iter().filter(|_| group.is_tolerant()).cloned())
-        .collect()
-}
-
-fn consequence(group: &GroupStanding<'_>) -> (Severity, String) {
-    let lost_by = stopping(group);
+fn consequence(group: &GroupStanding<'_>, domains: &FailureDomains) -> (Severity, String) {
+    let stops = Stops::of(group, domains);
+    let lost_by: Vec<Str> = stops.own().map(words::stop).collect();
+    let stop = if stops.own().all(|stop| stop.is_certain) { "stops" } else { "may stop" };
     if group.is_down() {
         let does = if matches!(group.serves(), Serves::Unknown(_)) { "may" } else { "does" };
         let needed = words::needed(group);
@@ -77,7 +71,7 @@ fn consequence(group: &GroupStanding<'_>) -> (Severity, String) {
     } else if group.tolerance == 0 {
         // Where there is only one host no other placement helps.
         let severity = if lost_by.is_empty() { Severity::Medium } else { Severity::Critical };
-        (severity, "the database stops if one more is lost".to_owned())
+        (severity, format!("the database {stop} if one more is lost"))
     } else if lost_by.is_empty() {
         let more = words::units(group, group.tolerance);
         (Severity::Medium, format!("until all members are back, the database can lose {more}"))
@@ -86,7 +80,7 @@ fn consequence(group: &GroupStanding<'_>) -> (Severity, String) {
         let rule = words::rule(group);
         (
             Severity::High,
-            format!("until all members are back, the database stops if {names} fails ({rule})"),
+            format!("until all members are back, the database {stop} if {names} fails ({rule})"),
         )
     }
 }

@@ -6,14 +6,14 @@ use serde::Serialize;
 
 use super::planner::Moved;
 use super::{PlanQuestion, Planned};
-use crate::analysis::audit::{self, Finding, Obstacle, Relocations, Remedies};
+use crate::analysis::audit::{self, Finding, Obstacle, Remedies};
 use crate::analysis::replay::{Progress, Replay};
-use crate::analysis::verdict::stopping;
+use crate::analysis::words;
 use crate::api::moves::{REBUILD, SWITCHOVER};
 use crate::groups::GroupKey;
 use crate::model::Str;
 use crate::moves::{self, Remainder, RoleChange};
-use crate::placement::GroupStanding;
+use crate::placement::{FailureDomains, GroupStanding, Stops};
 use crate::snapshot::{Member, View};
 use crate::steps::{self, Step};
 
@@ -173,10 +173,11 @@ impl Move {
 }
 
 impl Failures {
-    fn of(groups: &[GroupStanding<'_>]) -> Self {
-        let databases = groups
-            .iter()
-            .map(|group| AtRisk { name: group.key.to_string(), domains: stopping_names(group) });
+    fn of(groups: &[GroupStanding<'_>], domains: &FailureDomains) -> Self {
+        let databases = groups.iter().map(|group| AtRisk {
+            name: group.key.to_string(),
+            domains: stopping_names(group, domains),
+        });
         let databases: Vec<AtRisk> = databases.filter(|one| !one.domains.is_empty()).collect();
         Self { stops: databases.iter().map(|one| one.domains.len()).sum(), databases }
     }
@@ -202,8 +203,8 @@ impl PlanWriter<'_, '_> {
         let plan = Plan {
             schema: SCHEMA,
             databases: databases.collect::<BTreeSet<_>>().len(),
-            before: Failures::of(self.today),
-            after: Failures::of(afterwards),
+            before: Failures::of(self.today, &self.replay.domains),
+            after: Failures::of(afterwards, &self.replay.domains),
             moves,
             remaining: self.remaining(view, afterwards, blocked),
         };
@@ -229,7 +230,8 @@ impl PlanWriter<'_, '_> {
                 Some((group, member))
             });
             // Of several groups, the one that a failure stops is the reason.
-            let (group, member) = of_member.max_by_key(|(group, _)| stopping(group).len())?;
+            let (group, member) = of_member
+                .max_by_key(|(group, _)| stopping_names(group, &self.replay.domains).len())?;
 
             let progress = progress.entry(keys).or_insert(Some(Progress::default()));
             let is_first_there = targets.insert(&planned.to);
@@ -308,7 +310,9 @@ impl PlanWriter<'_, '_> {
         blocked: &BTreeMap<GroupKey, Obstacle>,
     ) -> Vec<Remaining> {
         let left = afterwards.iter().filter(|one| {
-            one.is_down() || !stopping(one).is_empty() || blocked.contains_key(&one.key)
+            one.is_down()
+                || !stopping_names(one, &self.replay.domains).is_empty()
+                || blocked.contains_key(&one.key)
         });
         let left: Vec<GroupStanding<'_>> = left.cloned().collect();
         if left.is_empty() {
@@ -330,7 +334,7 @@ impl PlanWriter<'_, '_> {
         let remaining = left.iter().map(|group| {
             let name = group.key.to_string();
             let finding = findings.iter().find(|one| one.group.as_ref() == Some(&name));
-            remaining(group, name, finding, blocked.get(&group.key))
+            remaining(group, &self.replay.domains, finding, blocked.get(&group.key))
         });
         remaining.collect()
     }
@@ -338,7 +342,7 @@ impl PlanWriter<'_, '_> {
 
 fn remaining(
     group: &GroupStanding<'_>,
-    database: String,
+    domains: &FailureDomains,
     finding: Option<&Finding>,
     blocked: Option<&Obstacle>,
 ) -> Remaining {
@@ -351,8 +355,8 @@ fn remaining(
         (None, None) => Default::default(),
     };
     Remaining {
-        database,
-        domains: stopping_names(group),
+        database: group.key.to_string(),
+        domains: stopping_names(group, domains),
         because,
         remedy: steps::summary(&steps),
         commands: steps::lines(&steps),
@@ -360,11 +364,8 @@ fn remaining(
     }
 }
 
-/// The domains that would stop a database, such as `zone zone-a`.
-fn stopping_names(group: &GroupStanding<'_>) -> Vec<Str> {
-    let domains = stopping(group).into_iter().map(|(level, name)| match level {
-        "" => name.into(),
-        level => Relocations::domain(level, name),
-    });
-    domains.collect()
+/// The domains that may stop a working database, and that moving its members can help against,
+/// such as `zone zone-a`.
+fn stopping_names(group: &GroupStanding<'_>, domains: &FailureDomains) -> Vec<Str> {
+    Stops::of(group, domains).own().filter(|_| !group.is_down()).map(words::stop).collect()
 }

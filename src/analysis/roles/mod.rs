@@ -8,10 +8,9 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use self::shards::{Layout, Place};
-use super::verdict::stopping;
 use crate::groups::{GroupKey, Primaries};
 use crate::moves::{RoleChange, Seated};
-use crate::placement::{FailureDomains, GroupStanding, ZONE};
+use crate::placement::{FailureDomains, GroupStanding, Rating, Stops, ZONE};
 use crate::safety::exchangeable;
 use crate::snapshot::{NodeIndex, Snapshot, View};
 
@@ -27,7 +26,8 @@ pub(super) fn for_safety(
     domains: &FailureDomains,
     groups: &[GroupStanding<'_>],
 ) -> Vec<RoleChange> {
-    let at_risk = groups.iter().filter(|group| !stopping(group).is_empty());
+    let at_risk =
+        groups.iter().filter(|group| Stops::of(group, domains).rating() == Rating::AtRisk);
     let mut changes = Vec::new();
     for Seating { group, members } in databases(view, domains, at_risk) {
         if !members.iter().all(|(_, member)| member.seat.is_in_cluster()) {

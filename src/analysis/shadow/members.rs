@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::choice::Choice;
+use crate::analysis::verdict::{Verdict, unknown_databases};
 use crate::cache::Cache;
 use crate::model::{PodKey, Str};
-use crate::placement::{FailureDomains, GroupStanding, State};
+use crate::placement::{FailureDomains, GroupStanding, Rating, State};
 use crate::plugins::has_volume;
 use crate::snapshot::{Overlay, View};
 
@@ -26,6 +27,8 @@ pub(crate) struct Risk {
     pub databases: usize,
     pub as_placed: usize,
     pub with_quorate: usize,
+    /// Those about which something is not known, so that they may be missing from both.
+    pub unknown: usize,
 }
 
 impl Members {
@@ -57,22 +60,20 @@ impl Members {
         let groups: BTreeSet<_> =
             pods.flat_map(|pod| real.memberships(pod)).map(|membership| membership.key).collect();
 
-        let mut stops: BTreeMap<(&Str, &Str), [bool; 2]> = BTreeMap::new();
-        for key in &groups {
-            let standings = [&real, &ours]
-                .map(|view| GroupStanding::in_state(view, domains, key, State::Placement));
-            if let [Some(real), Some(ours)] = standings
-                && real.placed >= real.size
-                && real.is_tolerant()
-            {
-                let [as_placed, with_quorate] =
-                    stops.entry((&key.namespace, &key.cluster)).or_default();
-                *as_placed |= is_exposed(&real);
-                *with_quorate |= is_exposed(&ours);
-            }
+        let standings = |view, state| {
+            let all =
+                groups.iter().filter_map(|key| GroupStanding::in_state(view, domains, key, state));
+            all.filter(|group| group.placed >= group.size && group.is_tolerant())
+                .collect::<Vec<_>>()
+        };
+        let [as_placed, with_quorate] = [&real, &ours]
+            .map(|view| Verdict::of_groups(&standings(view, State::Placement), domains));
+        Risk {
+            databases: as_placed.databases(),
+            as_placed: as_placed.rated(&[Rating::AtRisk]).len(),
+            with_quorate: with_quorate.rated(&[Rating::AtRisk]).len(),
+            unknown: unknown_databases(&real, domains, &standings(&real, State::Now)).len(),
         }
-        let count = |side: usize| stops.values().filter(|stops| stops[side]).count();
-        Risk { databases: stops.len(), as_placed: count(0), with_quorate: count(1) }
     }
 
     /// Moves the members that the view has to the nodes that Quorate has chosen.
@@ -92,10 +93,4 @@ impl Members {
         }
         moved
     }
-}
-
-/// Levels with a single domain do not count, because no scheduler makes a difference there.
-fn is_exposed(group: &GroupStanding<'_>) -> bool {
-    group.spread_levels().any(|level| !level.lost_by.is_empty())
-        || (group.is_tolerant() && !group.lost_by_declared.is_empty())
 }

@@ -1,6 +1,7 @@
 //! What Quorate knows about the fields of custom resources, beyond the numbers and switches that
 //! presets name. `docs/reference/operator-fields.md` lists them.
 
+pub(crate) mod ceph;
 mod fields;
 mod harmless;
 mod pods;
@@ -71,6 +72,10 @@ const OPERATORS: &[Operator] = &[
         .listed_as("redissentinels"),
     row("redis-spotahome", "RedisFailover.databases.spotahome.com", rules::spotahome),
     row("rook-ceph", "CephCluster.ceph.rook.io", rules::rook),
+    row("rook-ceph", "CephBlockPool.ceph.rook.io", ceph::block_pool).listed_as("cephblockpools"),
+    row("rook-ceph", "CephFilesystem.ceph.rook.io", ceph::store).listed_as("cephfilesystems"),
+    row("rook-ceph", "CephObjectStore.ceph.rook.io", ceph::store).listed_as("cephobjectstores"),
+    row("rook-ceph", "CephObjectZone.ceph.rook.io", ceph::store).listed_as("cephobjectzones"),
     row("stackgres", "SGCluster.stackgres.io", rules::stackgres),
     row("strimzi", "Kafka.kafka.strimzi.io", rules::kafka).with_pods(pods::kafka),
     row("strimzi", "KafkaNodePool.kafka.strimzi.io", |_| None).with_pods(pods::kafka_pool),
@@ -138,6 +143,10 @@ impl<'a> Reading<'a> {
     pub(crate) fn copies(self, part: &str) -> Option<(u32, u32)> {
         let number = |name: &str| u32::try_from(self.0["copies"][name].as_u64()?).ok();
         number("factor").zip(number("needed")).filter(|_| self.is_about(part))
+    }
+
+    pub(crate) fn ceph_pools(self) -> impl Iterator<Item = ceph::Pool> {
+        list(&self.0["pools"]).filter_map(|pool| serde_json::from_value(pool.clone()).ok())
     }
 
     /// Whether other resources declare more members of the same database.

@@ -135,7 +135,7 @@ fn consequences(
         Ok(Consequences {
             if_lost,
             members: sequel.members,
-            unknown: unknown_databases(view, groups),
+            unknown: unknown_databases(view, domains, groups),
             hosts: hosts.iter().map(|node| view.nodes().name(node).clone()).collect(),
         })
     })

@@ -13,7 +13,7 @@ use crate::groups::GroupKey;
 use crate::kubernetes::questions::Questions;
 use crate::model::{PodKey, Str, any_of};
 use crate::placement::map::{DECLARED, StoppingDomains, stops_without};
-use crate::placement::{FailureDomains, GroupStanding, HOST, Health, Serves};
+use crate::placement::{FailureDomains, GroupStanding, HOST, Health, Serves, Stops};
 use crate::snapshot::View;
 
 pub(super) const API_VERSION: &str = "status.quorate.dev/v1alpha1";
@@ -123,7 +123,7 @@ impl Quorum {
         let voters = group.pods.voters();
         let ready = voters.filter(|member| Health::of(view, &member.pod, member.node).is_ready());
 
-        let stopping = stops_without(&group);
+        let stopping = stops_without(&Stops::of(&group, domains));
         let domains = stopping.iter().flat_map(|StoppingDomains { level, domains }| {
             domains.iter().map(move |domain| match &**level {
                 DECLARED => domain.to_string(),

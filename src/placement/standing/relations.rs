@@ -3,11 +3,11 @@
 
 use std::collections::BTreeSet;
 
-use super::{GroupStanding, LevelStanding};
+use super::GroupStanding;
 use crate::groups::{Backend, Engine, GroupKey};
 use crate::model::Str;
 use crate::placement::{FailureDomains, Gap, State, ZONE};
-use crate::snapshot::{Domain, Group, Member, View};
+use crate::snapshot::{Domain, Group, Member, NodeIndex, View};
 
 /// A database needs at most this many other groups, also indirectly.
 const DEPENDENCIES_MAX: usize = 64;
@@ -68,15 +68,24 @@ impl GroupStanding<'_> {
         std::iter::once(self).chain(&self.dependencies).flat_map(|group| group.pods.voters())
     }
 
-    /// Whether it is known that the database stops with a domain that takes the group's quorum.
-    pub(crate) fn surely_stops(&self, level: &LevelStanding, domain: &str) -> bool {
-        let has_all = |members: u32| members >= self.availability.up.placed();
+    /// Whether it is known that the database stops with these nodes, which take the group's quorum.
+    pub(in crate::placement) fn surely_stops(&self, is_lost: impl Fn(NodeIndex) -> bool) -> bool {
         match self.doubt {
             None => true,
-            Some(Gap::Quorum) => {
-                level.members.iter().any(|there| *there.name == *domain && has_all(there.members))
+            Some(Gap::Quorum | Gap::Setting(_)) => {
+                self.availability.up.by_host().into_keys().all(is_lost)
             }
             Some(_) => false,
+        }
+    }
+
+    /// How many units the group can lose now, if its doubt turns out well.
+    pub(in crate::placement) fn may_lose(&self) -> u32 {
+        let up = || self.availability.up.placed();
+        match self.doubt.as_ref().filter(|_| !self.is_down()) {
+            Some(Gap::Quorum | Gap::Setting(_)) => up().saturating_sub(1),
+            Some(Gap::Release) => up(),
+            _ => self.tolerance,
         }
     }
 
@@ -85,15 +94,6 @@ impl GroupStanding<'_> {
         self.doubt == Some(Gap::Quorum)
             && (self.pods.shares_claims()
                 || !self.pods.voters().any(|member| member.pod.has_claims()))
-    }
-
-    /// The doubt, if it decides whether one failure domain stops the database.
-    pub(super) fn open_doubt(&self) -> Option<Gap> {
-        let is_open = |level: &LevelStanding| {
-            level.lost_by.iter().any(|domain| !self.surely_stops(level, domain))
-        };
-        let doubt = self.doubt.clone().filter(|doubt| !matches!(doubt, Gap::Forbidden(_)));
-        doubt.filter(|_| !self.is_stateless_guess() && self.levels.iter().any(is_open))
     }
 }
 
@@ -105,6 +105,9 @@ pub(super) fn doubt(
 ) -> Option<Gap> {
     if group.pods.is_partial() {
         return Some(Gap::Release);
+    }
+    if let Some(cause) = group.pods.why_without_rule() {
+        return Some(Gap::Setting(cause.clone()));
     }
     if group.definition.is_unknown() {
         let is_alone = |pod| view.snapshot().groups().owners(pod).len() == 1;

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use crate::sim::bench::{BenchRun, ClusterResults, OrderState};
+use crate::sim::bench::{BenchRun, ClusterResults};
 
 /// The size of the plot, without its axes.
 const WIDTH: f64 = 720.0;
@@ -71,5 +71,5 @@ impl<'a> Plot<'a> {
 }
 
 fn loads_of_bad(run: &BenchRun) -> impl Iterator<Item = u64> {
-    run.orders.iter().filter(|order| order.state != OrderState::Good).map(|order| order.load_ppm)
+    run.orders.iter().filter(|order| order.state.is_bad()).map(|order| order.load_ppm)
 }

@@ -129,14 +129,14 @@ impl Bench {
             runs.iter().flat_map(|run| &run.orders).map(|order| &order.like).collect();
         let not_ordered: BTreeSet<String> =
             plans().map(|plan| plan.name(0)).filter(|name| !ordered.contains(name)).collect();
-        let unsafe_plans: BTreeSet<String> =
-            plans().filter(|plan| !plan.can_be_safe).map(|plan| plan.name(0)).collect();
+        let orders = runs.iter().flat_map(|run| &run.orders);
+        let never_safe = orders.filter(|order| order.state == OrderState::NeverSafe);
         let unknown = runs.iter().flat_map(|run| run.unknown.iter().cloned());
         Ok(ClusterResults {
             name: self.simulation.name.clone(),
             nodes: self.simulation.objects.nodes.len(),
             databases: plans().map(database).collect(),
-            never_safe: &unsafe_plans - &not_ordered,
+            never_safe: never_safe.map(|order| order.like.clone()).collect(),
             not_ordered,
             unknown: unknown.chain(self.simulation.objects.gaps.left_out()).collect(),
             notes: self.simulation.notes.clone(),

@@ -30,8 +30,6 @@ pub(super) struct Plan {
     pub objects: Objects,
     /// An index into the pools.
     pub pool: usize,
-    /// Whether some placement on its pool survives each single failure.
-    pub can_be_safe: bool,
 }
 
 pub(super) struct Member {
@@ -113,15 +111,13 @@ impl Plans {
             (key.clone(), levels.unwrap_or_default())
         });
         let levels: BTreeMap<GroupKey, Vec<Level>> = levels.collect();
-        let can_be_safe =
-            levels.values().all(|own| !own.is_empty() && own.iter().all(|level| level.is_feasible));
 
         let pool = self.pools.iter().position(|known| *known == usable).unwrap_or_else(|| {
             self.pools.push(usable);
             self.pools.len() - 1
         });
         let members = members(&pods, &levels);
-        Plan { namespace, cluster, members, objects: Objects::default(), pool, can_be_safe }
+        Plan { namespace, cluster, members, objects: Objects::default(), pool }
     }
 
     /// Moves the workloads and the claims of the databases from the cluster to their plans.

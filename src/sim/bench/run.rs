@@ -5,13 +5,12 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::level::Level;
 use super::plan::Plan;
 use super::{Bench, Order, Strategy};
 use crate::api::Object;
 use crate::framework::Registry;
 use crate::model::{PodKey, Str};
-use crate::placement::{ClusterStanding, FailureDomains, GroupStanding, State};
+use crate::placement::{ClusterStanding, GroupStanding, Rating, State, Stops};
 use crate::sim::capacity::Trial;
 use crate::sim::contender::Contender;
 use crate::sim::error::SimulationError;
@@ -46,15 +45,23 @@ pub(crate) struct PlacedOrder {
     nodes: Vec<Str>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) enum OrderState {
-    /// As safe as its nodes allow.
+    /// No single failure stops it.
     Good,
+    /// One failure stops it, wherever it runs on its nodes. No strategy is to blame.
+    NeverSafe,
     /// One failure stops it, at a level that another placement would survive.
     Unsafe,
     /// A member has no node.
     Pending,
+}
+
+impl OrderState {
+    pub fn is_bad(self) -> bool {
+        self >= Self::Unsafe
+    }
 }
 
 struct Player<'a> {
@@ -159,22 +166,27 @@ impl<'a> Player<'a> {
         if !shortfall.unknown.is_empty() {
             self.unknown.insert(plan.name(0));
         }
-        let state = match is_placed {
-            false => OrderState::Pending,
-            true if self.is_exposed(plan, &keys) => OrderState::Unsafe,
-            true => OrderState::Good,
-        };
+        let state = if is_placed { self.state_of(plan, &keys) } else { OrderState::Pending };
         let nodes = keys.iter().map(|key| self.trial.node_of(key)).collect();
         self.orders.push(PlacedOrder { like: plan.name(0), load_ppm, state, nodes });
     }
 
-    fn is_exposed(&self, plan: &Plan, pods: &[PodKey]) -> bool {
+    /// The state of the worst part. A domain that only may stop it counts too.
+    fn state_of(&self, plan: &Plan, pods: &[PodKey]) -> OrderState {
         let view = self.trial.picture();
         let domains = self.trial.domains();
-        self.trial.groups_of(pods).iter().any(|key| {
-            let group = GroupStanding::in_state(&view, &domains, key, State::Placement);
-            group.is_some_and(|group| is_avoidable_loss(&group, &domains, &self.pools[plan.pool]))
-        })
+        let states = self.trial.groups_of(pods).into_iter().filter_map(|key| {
+            let group = GroupStanding::in_state(&view, &domains, &key, State::Placement)?;
+            let stops = Stops::of(&group, &domains).confined_to(&self.pools[plan.pool], &domains);
+            Some(if stops.possible().any(|stop| stop.is_avoidable) {
+                OrderState::Unsafe
+            } else if !stops.all().is_empty() || stops.rating() == Rating::Fragile {
+                OrderState::NeverSafe
+            } else {
+                OrderState::Good
+            })
+        });
+        states.max().unwrap_or(OrderState::Good)
     }
 
     /// What the loss of one or two hosts would hit.
@@ -197,28 +209,18 @@ impl<'a> Player<'a> {
     }
 }
 
-/// Whether one failure stops a group, which another placement on these nodes would survive.
-fn is_avoidable_loss(
-    group: &GroupStanding<'_>,
-    domains: &FailureDomains,
-    usable: &NodeSet,
-) -> bool {
-    let levels = Level::all(group, domains, usable);
-    let is_feasible = |key: &Str| levels.iter().any(|level| level.key == *key && level.is_feasible);
-    let mut declared = group.lost_by_declared.iter().filter_map(|name| domains.declared(name));
-    group.stopping_levels().any(|level| is_feasible(&level.key))
-        || group.is_tolerant() && declared.any(|domain| !usable.is_subset(&domain.hosts))
-}
-
-fn capacity(orders: &[PlacedOrder]) -> [(&'static str, u64); 5] {
-    let count = |state| orders.iter().filter(|order| order.state == state).count() as u64;
-    let fit = orders.iter().take_while(|order| order.state == OrderState::Good).count();
+fn capacity(orders: &[PlacedOrder]) -> [(&'static str, u64); 6] {
+    let count = |orders: &[PlacedOrder], state| {
+        orders.iter().filter(|order| order.state == state).count() as u64
+    };
+    let fit = orders.iter().take_while(|order| !order.state.is_bad()).count();
     [
-        ("fitSafely", fit as u64),
+        ("fitSafely", count(&orders[..fit], OrderState::Good)),
+        ("neverSafe", count(&orders[..fit], OrderState::NeverSafe)),
         ("loadPpm", orders.get(fit).or(orders.last()).map_or(0, |order| order.load_ppm)),
         ("orders", orders.len() as u64),
-        ("unsafe", count(OrderState::Unsafe)),
-        ("pending", count(OrderState::Pending)),
+        ("unsafe", count(orders, OrderState::Unsafe)),
+        ("pending", count(orders, OrderState::Pending)),
     ]
 }
 

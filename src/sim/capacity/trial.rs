@@ -7,7 +7,6 @@ use std::time::Duration;
 use serde::Serialize;
 
 use super::Planner;
-use crate::analysis::verdict::doubts;
 use crate::api::{self, Object, Objects};
 use crate::config::EffectiveConfiguration;
 use crate::framework::Registry;
@@ -15,8 +14,9 @@ use crate::groups::GroupKey;
 use crate::model::{PodKey, Str};
 use crate::offline::admission::admit;
 use crate::offline::expand::missing_pods;
-use crate::placement::map::stops_without;
-use crate::placement::{FailureDomains, Gap, GroupStanding, HOST, State, TopologyMemo};
+use crate::placement::{
+    FailureDomains, Gap, GroupStanding, HOST, State, Stop, Stops, TopologyMemo,
+};
 use crate::scheduler::Event;
 use crate::sim::databases::{add_pods, picture_with};
 use crate::sim::error::SimulationError;
@@ -216,7 +216,7 @@ impl<'a> Trial<'a> {
         for key in &groups {
             let in_state = |state| GroupStanding::in_state(&view, &domains, key, state);
             if let Some((group, now)) = in_state(State::Placement).zip(in_state(State::Now)) {
-                shortfall.add(Shortfall::of_group(&group, &now));
+                shortfall.add(Shortfall::of_group(&group, &now, &domains));
             }
         }
         (shortfall, groups.len())
@@ -240,7 +240,11 @@ pub(super) fn spare_others(pod: &mut api::Pod) {
 }
 
 impl Shortfall {
-    fn of_group(group: &GroupStanding<'_>, now: &GroupStanding<'_>) -> Self {
+    fn of_group(
+        group: &GroupStanding<'_>,
+        now: &GroupStanding<'_>,
+        domains: &FailureDomains,
+    ) -> Self {
         let narrow = group.levels.iter().find(|level| {
             let has_others = level.domains > 1 || !level.lost_by.is_empty() || level.key == HOST;
             has_others && level.domains > 0 && !level.quota.feasible
@@ -250,18 +254,15 @@ impl Shortfall {
             Gap::Label { key, .. } => Some(Obstacle::Unlabelled { level: key.clone() }),
             _ => None,
         });
-        // A guessed rule counts here as if it were known.
-        let own = group.stopping_levels().map(|level| level.lost_by.len()).sum::<usize>();
-        let stopping = stops_without(group);
-        let stops = stopping.iter().map(|level| level.domains.len()).sum();
-        let stopped_by = stopping.first().and_then(|first| {
-            Some(NamedDomain { level: first.level.clone(), name: first.domains.first()?.clone() })
-        });
+        let stops = Stops::of(group, domains);
+        let named =
+            |stop: &Stop<'_>| NamedDomain { level: stop.level.into(), name: stop.domain.clone() };
         Self {
-            stops: own.max(stops),
-            stopped_by,
+            // A database that may stop does not fit safely.
+            stops: stops.possible().count(),
+            stopped_by: stops.certain().first().map(named),
             obstacle: (!group.is_tolerant()).then_some(Obstacle::Fragile).or(narrow).or(unlabelled),
-            unknown: doubts(now).into_iter().collect(),
+            unknown: Stops::of(now, domains).unknown().into_iter().collect(),
             ..Self::default()
         }
     }

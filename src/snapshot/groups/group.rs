@@ -100,6 +100,21 @@ impl Group {
         definition.terms.apart_by.as_ref().or(declared)
     }
 
+    /// The same, unless the racks that its members name come first.
+    pub(crate) fn label_of_racks<'a>(&'a self, definition: &'a Definition) -> Option<&'a Str> {
+        self.apart_by(definition).filter(|_| self.is_of_pools() || self.racks().len() < 2)
+    }
+
+    /// Why nothing is known of the rule, so that the database may be stronger or weaker.
+    pub(crate) fn why_without_rule(&self) -> Option<&Str> {
+        self.doubt_about_rule().filter(|_| self.is_of_pools())
+    }
+
+    /// Whether the pools of Ceph tell its rule.
+    pub(crate) fn is_of_pools(&self) -> bool {
+        self.settings.as_ref().is_some_and(|settings| settings.is_of_pools)
+    }
+
     /// What custom resources say about the rule.
     pub(crate) fn declared_facts(&self) -> &[Fact] {
         self.settings.as_ref().map_or(&[], |settings| &settings.facts)

@@ -2,7 +2,7 @@
 //!
 //! It keeps two snapshots with only nodes and members. A member has a node in the first while it
 //! serves, and in the second also while a restart or a scripted outage excuses it. After a change,
-//! `GroupStanding::serves_without` judges the databases that the change has touched.
+//! [`Stops`] judges the databases that the change has touched.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -11,16 +11,13 @@ use super::workloads::claim_names;
 use crate::api::{Change, ObjectChange};
 use crate::groups::GroupKey;
 use crate::model::{Instant, PodKey, Str};
-use crate::placement::{FailureDomains, GroupStanding, Quota, State, Topology, levels_of};
+use crate::placement::{FailureDomains, GroupStanding, Rating, Stops, Topology};
 use crate::safety::database_of;
 use crate::sim::timeline::script::{EXISTING, Script};
-use crate::snapshot::{Member, Snapshot};
+use crate::snapshot::Snapshot;
 
 /// The number of equal periods for which the exposure is recorded.
 pub(super) const PERIODS: u32 = 120;
-
-/// The level under which all declared domains are counted.
-const DECLARED: &str = "declared";
 
 /// The node of a member in each of the two snapshots.
 type Nodes = [Option<Str>; 2];
@@ -34,6 +31,8 @@ pub(super) struct Judge<'a> {
     /// Whether each replica has its data, even if it is down.
     copies: Vec<bool>,
     touched: BTreeSet<PodKey>,
+    /// For each database, those that need it.
+    clients: BTreeMap<PodKey, BTreeSet<PodKey>>,
     /// By namespace and name.
     databases: BTreeMap<PodKey, JudgedDatabase>,
     period: Duration,
@@ -90,6 +89,8 @@ struct Verdict {
     is_avoidable: bool,
     /// The levels at which it is exposed, including those at which no placement helps.
     levels: BTreeSet<Str>,
+    /// The databases without which it does not serve.
+    needed: Vec<PodKey>,
 }
 
 impl<'a> Judge<'a> {
@@ -105,6 +106,7 @@ impl<'a> Judge<'a> {
             members: vec![None; script.replicas.len()],
             copies: vec![false; script.replicas.len()],
             touched: BTreeSet::new(),
+            clients: BTreeMap::new(),
             databases: BTreeMap::new(),
             period: duration / PERIODS,
             by_plan: BTreeMap::new(),
@@ -127,6 +129,7 @@ impl<'a> Judge<'a> {
             }
             ObjectChange::Node(_)
             | ObjectChange::Namespace(_)
+            | ObjectChange::Service(_)
             | ObjectChange::StatefulSet(_)
             | ObjectChange::ReplicaSet(_)
             | ObjectChange::CustomResource(_)
@@ -198,7 +201,10 @@ impl<'a> Judge<'a> {
 
     /// Judges the databases that have changed.
     pub fn update(&mut self, now: Instant) {
-        for key in &std::mem::take(&mut self.touched) {
+        let mut touched = std::mem::take(&mut self.touched);
+        let clients = touched.iter().filter_map(|key| self.clients.get(key)).flatten();
+        touched.extend(clients.cloned().collect::<Vec<_>>());
+        for key in &touched {
             self.snapshots.iter_mut().for_each(|snapshot| _ = snapshot.find_groups());
             self.count(key, now);
 
@@ -212,6 +218,9 @@ impl<'a> Judge<'a> {
                 ..excused
             });
             if let Some(verdict) = &database.verdict {
+                for needed in &verdict.needed {
+                    self.clients.entry(needed.clone()).or_default().insert(key.clone());
+                }
                 database.has_served |= !verdict.is_stopped;
                 self.judged_plans.insert(database.plan.clone());
             }
@@ -306,34 +315,18 @@ impl<'a> Judge<'a> {
 impl Verdict {
     /// Takes in one requirement of the database.
     fn add(&mut self, standing: &GroupStanding<'_>, domains: &FailureDomains) {
-        let stops_without = |is_lost: &dyn Fn(&Member) -> bool| {
-            let lost = standing.pods.voters().filter(|member| is_lost(member));
-            let uids = lost.map(|member| member.pod.uid.clone()).collect();
-            !standing.serves_without(State::Now, &uids).is_yes()
-        };
-        let is_stopped = stops_without(&|_| false);
+        let stops = Stops::of(standing, domains);
+        let is_stopped = stops.rating() == Rating::Down;
         self.is_stopped |= is_stopped;
-        if !standing.is_tolerant() {
-            return;
-        }
-
-        self.is_avoidable |= is_stopped;
-        for (level, _) in levels_of(&standing.definition, domains) {
-            let mut used = standing.pods.voters().filter_map(|member| level.domain(member.node));
-            let stops = |domain| stops_without(&|member| level.domain(member.node) == Some(domain));
-            let count = u32::try_from(level.column.len()).unwrap_or(u32::MAX);
-            if count > 1 && (is_stopped || used.any(stops)) {
-                self.levels.insert(level.key.clone());
-                // A majority in two zones is always exposed, which would hide its racks and hosts.
-                let units = &standing.units;
-                self.is_avoidable |= Quota::new(units.size, units.tolerance, count).feasible;
-            }
-        }
-
-        let mut declared = domains.declared.iter();
-        if declared.any(|domain| stops_without(&|member| domain.hosts.contains(member.node))) {
-            self.levels.insert(DECLARED.into());
+        self.needed.extend(standing.dependencies.iter().map(|needed| name_of(&needed.key)));
+        if is_stopped && standing.is_tolerant() {
             self.is_avoidable = true;
+            self.levels.extend(standing.spread_levels().map(|level| level.key.clone()));
+        }
+        for stop in stops.certain() {
+            self.levels.insert(stop.level.into());
+            // A majority in two zones is always exposed, which would hide its racks and hosts.
+            self.is_avoidable |= stop.is_avoidable;
         }
         self.is_exposed = self.is_avoidable || !self.levels.is_empty();
     }
