@@ -218,9 +218,10 @@ impl Binder {
         self.give_up(uid, requeue, cache, now)
     }
 
-    /// Whether a pod counts on a node only because nobody knows what has become of its binding.
+    /// Whether a pod counts on a node although its binding has not begun, or may have failed.
     pub fn is_settling_on(&self, node: &str) -> bool {
         self.bindings.awake().any(|binding| *binding.node == *node && binding.state.may_land())
+            || self.unstarted_on(node).next().is_some()
     }
 
     /// Ends the binding of a pod that was deleted.

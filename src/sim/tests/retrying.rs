@@ -96,3 +96,15 @@ fn a_new_leader_holds_a_closed_node_for_a_member_that_had_preempted_there() {
     assert_eq!(site.barriers(), [10]);
     assert!(!site.calls.iter().any(is_creation), "the room was open between two holds");
 }
+
+#[test]
+fn a_member_keeps_its_hold_until_a_higher_priority_really_has_its_room() {
+    let mut site = waiting_for_volume(|op| matches!(op, Op::Bind { .. }));
+    site.set(app("batch", "2"));
+    site.add_volume(0, &["a"]);
+    site.pass(SECOND * 3 / 2);
+    site.loses = is_creation;
+    site.set(pod("urgent").scheduler_name("quorate").priority(10).requests(&[("cpu", "2")]));
+    site.pass(8 * SECOND);
+    assert_eq!((&*site.node_of("urgent"), site.shown_on("web", "batch")), ("a1", ""));
+}
