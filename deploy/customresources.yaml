@@ -126,7 +126,7 @@ rules:
     verbs: [list, watch]
   # rook-ceph
   - apiGroups: [ceph.rook.io]
-    resources: [cephclusters]
+    resources: [cephblockpools, cephclusters, cephfilesystems, cephobjectstores, cephobjectzones]
     verbs: [list, watch]
   # scylladb
   - apiGroups: [scylla.scylladb.com]

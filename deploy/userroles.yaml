@@ -52,6 +52,8 @@ rules:
       - replicationcontrollers
       - persistentvolumeclaims
       - persistentvolumes
+      - resourcequotas
+      - limitranges
     verbs: [list]
   - apiGroups: [apps]
     resources: [replicasets, statefulsets]

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::api::{Object, Objects, Pod, is_default_scheduler};
+use crate::api::{Object, Objects, Pod, ResourceList, is_default_scheduler};
 use crate::model::{PodKey, Str, is_extended_resource_name};
 
 /// The pods that run although no node has a resource that they request, each with that resource.
@@ -24,18 +24,30 @@ pub(crate) fn managed_requests(objects: &Objects) -> Vec<(&Pod, &Str)> {
     managed
 }
 
-/// Removes the requests that a scheduler leaves to an extender, and returns their resources.
+/// Removes the requests that an extender or a DeviceClass grants, and notes their pods among the
+/// gaps. Returns the resources that no node shows.
 pub(crate) fn forget_managed_resources(objects: &mut Objects) -> BTreeSet<Str> {
     let managed: BTreeSet<(Str, Str)> = managed_requests(objects)
         .into_iter()
         .map(|(pod, resource)| (pod.spec.scheduler_name.clone(), resource.clone()))
         .collect();
 
-    for (scheduler, resource) in &managed {
-        for pod in objects.pods.iter_mut().filter(|pod| pod.spec.scheduler_name == *scheduler) {
-            for container in pod.spec.containers.iter_mut().chain(&mut pod.spec.init_containers) {
-                container.resources.requests.remove(resource);
-                container.resources.limits.remove(resource);
+    // A device plugin can offer a resource on some nodes, and a DeviceClass on the others.
+    let offers: BTreeMap<&Str, &ResourceList> =
+        objects.nodes.iter().map(|node| (&node.metadata.name, &node.status.allocatable)).collect();
+
+    for pod in &mut objects.pods {
+        let Pod { metadata, spec, .. } = pod;
+        let is_managed = |name: &Str| {
+            is_extended_resource_name(name)
+                && (managed.contains(&(spec.scheduler_name.clone(), name.clone()))
+                    || offers.get(&spec.node_name).is_some_and(|all| !all.contains_key(name)))
+        };
+        for container in spec.containers.iter_mut().chain(&mut spec.init_containers) {
+            for list in [&mut container.resources.requests, &mut container.resources.limits] {
+                let found = list.keys().find(|name| is_managed(name));
+                objects.gaps.devices.extend(found.map(|name| (metadata.key(), name.clone())));
+                list.retain(|name, _| !is_managed(name));
             }
         }
     }

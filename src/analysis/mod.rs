@@ -18,5 +18,6 @@ mod roles;
 pub(crate) mod shadow;
 pub mod unserved;
 pub(crate) mod verdict;
+pub(crate) mod warnings;
 mod words;
 pub(crate) mod worst_case;

@@ -12,7 +12,7 @@ use super::controllers::{NoSuccessor, has_successor};
 use super::forecast::{Event, Forecast, Obstacle, Scheduling};
 use super::replay::Replay;
 use crate::api;
-use crate::framework::{Diagnosis, Framework, unsupported_field};
+use crate::framework::{Diagnosis, Framework};
 use crate::model::{PodKey, Str, all_of};
 use crate::placement::{FailureDomains, GroupStanding, State, TopologyMemo};
 use crate::plugins::eligibility::nodes_without_affinity;
@@ -210,6 +210,11 @@ impl Aftermath<'_> {
             let next = self.not_returned(pod, obstacle, fit_alone.contains(&pod.uid));
             self.steps.insert(pod.uid.clone(), next);
         }
+        for pod in pods {
+            if let Some(doubt) = self.forecast.doubt_about(&pod.key) {
+                self.steps.insert(pod.uid.clone(), NextStep::new(Recovery::Unknown, doubt));
+            }
+        }
     }
 
     /// The pod that replaces a lost one, or the reason why none looks for another node.
@@ -232,10 +237,7 @@ impl Aftermath<'_> {
             return Err(NextStep::new(Recovery::Unknown, format!("you may not list {hidden}")));
         }
         self.check_ties(&successor)?;
-        match unsupported_field(&successor.spec) {
-            Some(field) => Err(NextStep::new(Recovery::Unknown, field)),
-            None => Ok(successor),
-        }
+        Ok(successor)
     }
 
     /// Fails if the pod cannot leave the lost nodes, or if its volumes do not tell.
@@ -301,13 +303,13 @@ impl Aftermath<'_> {
     fn not_returned(&self, pod: &PodInfo, obstacle: &Obstacle, fits_alone: bool) -> NextStep {
         let reason = obstacle.reason(pod).unwrap_or_default();
         match obstacle {
-            Obstacle::NoScheduler | Obstacle::NoClass(_) => {
+            Obstacle::NoScheduler | Obstacle::NotAdmitted(_) => {
                 NextStep::new(Recovery::NotReplaced, reason)
             }
             Obstacle::Behind(_) => {
                 NextStep { is_held_back: true, ..NextStep::new(Recovery::NotReplaced, reason) }
             }
-            Obstacle::NoAttachment => NextStep::new(Recovery::Unknown, reason),
+            Obstacle::NoAttachment | Obstacle::InDoubt => NextStep::new(Recovery::Unknown, reason),
             Obstacle::Refused(_) if fits_alone => {
                 NextStep::new(Recovery::NoRoom, "other lost pods take the room first")
             }

@@ -22,7 +22,7 @@ impl Verdict {
         let left_out = health.left_out.iter().map(|name| (name.clone(), (Rating::Unknown, false)));
         Self::sum(left_out.chain(map.databases.iter().map(|part| {
             let name = format!("{}/{}", part.namespace, part.cluster);
-            (name, (health.rating(part), !part.is_tolerant))
+            (name, (health.rating(map, part), !part.is_tolerant))
         })))
     }
 

@@ -6,6 +6,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 use serde_json::value::RawValue;
 
+use super::admission::{AdmissionRule, CARRIER};
 use super::autoscaler::{NODE_CLAIM, STATUS_KIND, STATUS_NAME, Scaling, kept_node_claim};
 use super::decode::{from_json, to_value};
 use super::gitops::GitOps;
@@ -69,6 +70,12 @@ impl From<WholeResource> for CustomResource {
             let [group, kind] = STATUS_KIND.map(Str::from);
             let spec = to_value(&scaling).unwrap_or_default();
             return Self { group, kind, metadata: identity(metadata), spec };
+        }
+        if matches!(&*group, "" | "v1")
+            && let Some(spec) = AdmissionRule::carried(&kind, &spec, &status)
+        {
+            let metadata = identity(metadata);
+            return Self { group: Str::default(), kind: CARRIER.into(), metadata, spec };
         }
         if group == NODE_CLAIM[0] && kind == NODE_CLAIM[1] {
             let spec = kept_node_claim(&spec, &status);

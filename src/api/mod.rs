@@ -1,6 +1,7 @@
 //! The Kubernetes objects that Quorate reads, with only the fields that it needs. Watches, dumps,
 //! manifests and traces use the same decoder.
 
+pub(crate) mod admission;
 mod amounts;
 pub(crate) mod answer;
 pub(crate) mod autoscaler;

@@ -12,7 +12,7 @@ use crate::model::{LabelSelector, Str, null_as_default};
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Namespace {
-    #[serde(deserialize_with = "null_as_default")]
+    #[serde(deserialize_with = "super::admission::namespace_metadata")]
     pub metadata: ObjectMeta,
 }
 
@@ -104,6 +104,38 @@ pub struct Job {
     pub spec: JobSpec,
     #[serde(deserialize_with = "null_as_default")]
     pub status: JobStatus,
+}
+
+/// What a new template does to the running pods of a StatefulSet.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Update {
+    OneAtATime,
+    OnDelete,
+    /// `Recreate`, or a rolling update with a larger `maxUnavailable`.
+    SeveralAtOnce,
+    Unknown,
+}
+
+impl Update {
+    /// Reads `spec.updateStrategy`.
+    pub(crate) fn of(strategy: &serde_json::Value) -> Self {
+        let at_once = &strategy["rollingUpdate"]["maxUnavailable"];
+        match strategy["type"].as_str().unwrap_or_default() {
+            "" | "RollingUpdate" if at_once.is_null() || *at_once == 1 => Self::OneAtATime,
+            "" | "RollingUpdate" | "Recreate" => Self::SeveralAtOnce,
+            "OnDelete" => Self::OnDelete,
+            _ => Self::Unknown,
+        }
+    }
+
+    /// Why a new template can stop a database, as a clause.
+    pub(crate) fn hazard(self) -> Option<&'static str> {
+        match self {
+            Self::OneAtATime | Self::OnDelete => None,
+            Self::SeveralAtOnce => Some("its update strategy restarts several pods at once"),
+            Self::Unknown => Some("it is not known how its update strategy restarts the pods"),
+        }
+    }
 }
 
 /// The common fields of pod controllers.

@@ -76,6 +76,7 @@ struct ScoreReport<'a> {
 pub fn run(args: &CheckConfigArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let mut config = read(&args.file, registry)?;
     config.notices.extend(config::notices::competition(&config));
+    config.notices.extend(config::notices::of_protection(&config));
     let report = ConfigReport::of(&config);
     match args.output {
         Format::Json => print_json(&report)?,

@@ -6,6 +6,7 @@ pub(super) mod ask;
 mod connection;
 mod files;
 mod manifests;
+mod warnings;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Arguments;
@@ -26,7 +27,8 @@ use super::terminal::{invocation, program};
 use crate::api::decode::InputGaps;
 use crate::api::wait::WaitRecord;
 use crate::api::{Objects, Pod, from_value, is_default_scheduler};
-use crate::framework::Framework;
+use crate::config::notices::of_protection;
+use crate::framework::{Framework, Registry};
 use crate::groups::{Catalogue, Preset, PresetError};
 #[cfg(feature = "kubernetes")]
 use crate::kubernetes::Connection;
@@ -43,21 +45,15 @@ use crate::waiting::LONG_WAIT;
 
 /// What a dump of kubectl should have.
 const DUMPED: &str = "nodes,pods,namespaces,statefulsets,replicasets,pdb,pv,pvc,storageclasses,\
-                      csidrivers,csistoragecapacities,events";
+                      csidrivers,csistoragecapacities,quota,limits,events";
 
 /// The name of nodes among the kinds that a user may not list.
 const NODES: &str = "nodes";
 /// Stands for the nodes that a user cannot see, and that have none of the visible pods.
 const OTHER_HOSTS: &str = "other";
 
-/// How many forbidden kinds a warning names.
-const KINDS_SHOWN_MAX: usize = 6;
-
 /// How many dumps a message names.
 const DUMPS_SHOWN_MAX: usize = 3;
-
-/// The phase of a claim that has a volume.
-const BOUND: &str = "Bound";
 
 #[derive(Debug, clap::Args)]
 pub struct ClusterArgs {
@@ -119,6 +115,8 @@ impl Cluster {
         let has = |kind: &str| forbidden.iter().all(|forbidden| **forbidden != *kind);
         let has_budgets = has("poddisruptionbudgets.policy");
         let has_volumes = has("persistentvolumeclaims") && has("persistentvolumes");
+        let notes =
+            Notes { warnings: Vec::from_iter(warnings::of_rights(&forbidden)), ..Notes::default() };
         Self {
             objects,
             has_budgets,
@@ -128,7 +126,7 @@ impl Cluster {
             rendered: BTreeSet::new(),
             seed: None,
             configuration: None,
-            notes: Notes::default(),
+            notes,
         }
     }
 
@@ -225,13 +223,17 @@ impl ScopeArgs {
         let namespace = self.namespace.as_deref();
         let read = || {
             let mut cluster = self.cluster.read_with(namespace, with_events, declared)?;
-            warn_of(&cluster.notes);
             self.cluster.ask(&mut cluster, namespace, selection)?;
             Ok(cluster)
         };
-        let Some(path) = self.manifests.path() else { return self.checked(read()?) };
         let is_named = !self.cluster.flags().is_empty();
-        self.manifests.add_to(path, self.namespace.as_deref(), is_named, read)
+        let mut cluster = match self.manifests.path() {
+            Some(path) => self.manifests.add_to(path, namespace, is_named, read)?,
+            None => self.checked(read()?)?,
+        };
+        warnings::note_policies(&mut cluster, declared);
+        warn_of(&cluster.notes);
+        Ok(cluster)
     }
 
     /// Where the databases come from, in a few words.
@@ -327,15 +329,6 @@ impl ClusterArgs {
             [] => self.list(namespace, with_events)?,
             paths => files::read(paths, infrastructure)?,
         };
-
-        if !cluster.forbidden.is_empty() {
-            let kinds = all_of(&cluster.forbidden, KINDS_SHOWN_MAX);
-            let effect = match lacks_nodes(&cluster.forbidden) {
-                true => "only hosts are checked, and no zones",
-                false => "the result is incomplete",
-            };
-            warn(format_args!("you may not list {kinds}, so {effect}"));
-        }
         progress::phase("Checking the databases");
         Ok(cluster)
     }
@@ -383,6 +376,7 @@ pub(super) fn warned(mut input: Input) -> Input {
     texts.for_each(|text| warn(format_args!("{text}")));
     if input.is_dump() {
         input.objects.read_at = Some(time_of_file(&input.objects.pods, Timestamp::now()));
+        input.notes.warn(warnings::of_dump(&input.objects, &input.path));
     }
     input
 }
@@ -437,15 +431,7 @@ fn check_dump(cluster: &mut Cluster, source: &str) -> anyhow::Result<()> {
         bail!("{source} has no pods. {advice}");
     }
 
-    let namespaces: BTreeSet<&str> =
-        objects.pods.iter().map(|pod| &*pod.metadata.namespace).collect();
-    if namespaces.iter().eq(&["default"]) && objects.namespaces.len() > 1 {
-        warn(format_args!("{source} has only pods of namespace default: did kubectl lack -A?"));
-    }
-    if let Some(missing) = missing_storage(objects) {
-        warn(format_args!("{source} has no {missing}, so the result ignores volumes"));
-        cluster.has_volumes = false;
-    }
+    cluster.has_volumes &= warnings::missing_storage(objects).is_none();
     if cluster.objects.nodes.is_empty() {
         warn(format_args!("{source} has no nodes, so only hosts are checked. {advice}"));
         cluster.objects.gaps.lacks_nodes = true;
@@ -454,27 +440,9 @@ fn check_dump(cluster: &mut Cluster, source: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The kind of storage that pods use and a dump lacks.
-fn missing_storage(objects: &Objects) -> Option<&'static str> {
-    let mut volumes = objects.pods.iter().flat_map(|pod| &pod.spec.volumes);
-    let mut claims = objects.persistent_volume_claims.iter();
-    if claims.len() == 0 && volumes.any(|volume| volume.persistent_volume_claim.is_some()) {
-        return Some("PersistentVolumeClaims");
-    }
-    let is_any_bound = claims.any(|claim| &*claim.status.phase == BOUND);
-    (is_any_bound && objects.persistent_volumes.is_empty()).then_some("PersistentVolumes")
-}
-
-/// The cluster with its replica groups. Invalid policies and unused presets are reported.
+/// The cluster with its replica groups. Unused presets are reported.
 pub fn snapshot(objects: &Objects, presets: &[Preset]) -> Result<Snapshot, PresetError> {
     let snapshot = Snapshot::from_objects(objects, Some(Catalogue::new(presets)?));
-    for (policy, error) in snapshot.policies().refusals() {
-        let (kind, name) = match policy.namespace.is_empty() {
-            true => ("ClusterPlacementPolicy", policy.name.to_string()),
-            false => ("PlacementPolicy", policy.to_string()),
-        };
-        warn(format_args!("ignored {kind} {name}: {error}"));
-    }
     for name in super::preset_files::presets().own_names() {
         if snapshot.groups().iter().all(|(key, _)| key.preset != *name) {
             warn(format_args!("--presets: the preset {name} matches no pod"));
@@ -489,7 +457,15 @@ fn flag(name: &str, value: impl ToString) -> [String; 2] {
 
 /// For output that has no place for what was filled in and left out.
 pub(super) fn warn_of(notes: &Notes) {
-    input_notes(notes).iter().for_each(|note| warn(format_args!("{note}")));
+    let others = input_notes(&Notes { warnings: Vec::new(), ..notes.clone() });
+    notes.warnings.iter().chain(&others).for_each(|note| warn(format_args!("{note}")));
+}
+
+/// Warns if a file for `--config` has profiles without database plugins.
+pub(super) fn warn_of_profiles(file: Option<&Path>, registry: &Registry) -> anyhow::Result<()> {
+    let warnings = of_protection(&PlacerSettings::read(file, registry)?.as_written()?);
+    warn_of(&Notes { warnings, ..Notes::default() });
+    Ok(())
 }
 
 pub(super) fn warn(what: Arguments<'_>) {

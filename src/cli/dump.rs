@@ -47,6 +47,9 @@ fn write(cluster: &Cluster, info: &DumpInfo, output: &mut dyn Write) -> io::Resu
     for (kind, object) in cluster.objects.values() {
         write!(output, ",\n{}", text_of(&kind.api_version(), kind.name(), object?))?;
     }
+    for rule in &cluster.objects.admission_rules {
+        write!(output, ",\n{}", text_of("v1", rule.kind(), to_value(rule)?))?;
+    }
     for resource in &cluster.objects.custom_resources {
         // A dump of a dump does not know the version, which has no effect.
         let version = cluster.versions.get(&resource.group).map(ToString::to_string);

@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use anyhow::ensure;
 
-use super::cluster::{Cluster, require_nodes, snapshot, warn};
+use super::cluster::{Cluster, require_nodes, snapshot, warn, warn_of_profiles};
 use super::planning::{PlanArgs, ask};
 use super::terminal::screen;
 use super::{FOUND, PageFormat, print, print_json, print_yaml, progress};
@@ -21,6 +21,7 @@ use crate::snapshot::{Snapshot, View};
 pub fn run(args: &PlanArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let Cluster { mut objects, forbidden, .. } = args.scope.read_for(args.selection())?;
     require_nodes(&forbidden, &objects.gaps)?;
+    warn_of_profiles(args.config.as_deref(), registry)?;
     ensure!(
         !args.spread_primaries || !objects.answers.is_empty(),
         "--spread-primaries: needs the answers of Patroni or CloudNativePG to --ask, and has none"
@@ -29,7 +30,7 @@ pub fn run(args: &PlanArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     if !args.applies() {
         for resource in forget_managed_resources(&mut objects) {
             warn(format_args!(
-                "ignored {resource}: a scheduler extender manages it, and may refuse a node"
+                "ignored {resource}: an extender or a DeviceClass manages it, and may refuse a node"
             ));
         }
     }
@@ -40,6 +41,8 @@ pub fn run(args: &PlanArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     copy.selected.clone_from(&today.selected);
     today.forbidden.clone_from(&forbidden);
     copy.forbidden = forbidden;
+    today.admission.has_dry_run = args.applies();
+    copy.admission.has_dry_run = args.applies();
 
     let code = ask(args, registry, &presets, &today, &objects.pods, |question| {
         progress::phase("Planning moves");

@@ -35,7 +35,7 @@ pub struct PlanArgs {
     pub(super) verbose: bool,
     /// The configuration of Quorate. It applies to pods whose schedulerName is one of its profiles.
     #[arg(long, value_name = "FILE")]
-    config: Option<PathBuf>,
+    pub(super) config: Option<PathBuf>,
     /// The format of the output.
     #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
     pub(super) output: PageFormat,

@@ -205,7 +205,8 @@ fn audit_interval(text: &str) -> Result<GoDuration, String> {
 
 fn announce(configuration: &EffectiveConfiguration) {
     let version = env!("CARGO_PKG_VERSION");
-    for notice in &configuration.notices {
+    for notice in configuration.notices.iter().chain(&config::notices::of_protection(configuration))
+    {
         tracing::warn!("{notice}");
     }
     for profile in &configuration.profiles {

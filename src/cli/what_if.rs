@@ -16,11 +16,9 @@ use super::terminal::screen;
 use super::{FOUND, Format, preset_files, print, print_json, print_yaml};
 use crate::analysis::audit::{DrainReport, drain_with};
 use crate::analysis::extenders::forget_managed_resources;
-use crate::analysis::verdict::unknown_databases;
 use crate::api::Node;
 use crate::framework::Registry;
 use crate::model::{Selector, Str};
-use crate::placement::{ClusterStanding, FailureDomains};
 use crate::report::drain_text;
 use crate::sim::simulation::Simulation;
 use crate::snapshot::Snapshot;
@@ -80,7 +78,6 @@ struct Drained<'a> {
     schema: &'static str,
     #[serde(flatten)]
     report: &'a DrainReport,
-    unknown_databases: BTreeSet<String>,
 }
 
 pub fn run(args: &WhatIfArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
@@ -127,18 +124,11 @@ fn drain_nodes(args: &DrainArgs) -> anyhow::Result<ExitCode> {
     let pods = objects.pods.iter().filter(|pod| names.contains(&pod.spec.node_name));
     let copy = (pods.count() > VARIED_PODS_MAX).then(|| copy_of(&mut cluster));
 
-    let (report, unknown_databases) =
-        ask_about(&args.scope, cluster, BTreeMap::new(), |question| {
-            let view = question.view;
-            let quorate = args.scope.default_profile(view)?;
-            let domains = FailureDomains::of(view, question.topology);
-            let groups = ClusterStanding::of_namespace(view, &domains, None).groups;
-            Ok((
-                drain_with(question, Some(&quorate), &nodes, copy)?,
-                unknown_databases(view, &domains, &groups),
-            ))
-        })?;
-    let drained = Drained { schema: DRAIN_SCHEMA, report: &report, unknown_databases };
+    let report = ask_about(&args.scope, cluster, BTreeMap::new(), |question| {
+        let quorate = args.scope.default_profile(question.view)?;
+        Ok(drain_with(question, Some(&quorate), &nodes, copy)?)
+    })?;
+    let drained = Drained { schema: DRAIN_SCHEMA, report: &report };
     match args.output {
         Format::Json => print_json(&drained)?,
         Format::Yaml => print_yaml(&drained)?,

@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use anyhow::{Context, bail};
 use serde::Serialize;
 
-use super::cluster::{Cluster, ScopeArgs, require_nodes, snapshot, warn};
+use super::cluster::{Cluster, ScopeArgs, require_nodes, snapshot, warn, warn_of_profiles};
 use super::selection::SelectorArgs;
 use super::suggestion::suggestion;
 use super::terminal::screen;
@@ -19,14 +19,14 @@ use crate::analysis::explain::{
 use crate::api::{self, DEFAULT_SCHEDULER, Objects};
 use crate::config::{EffectiveConfiguration, EffectiveProfile};
 use crate::framework::{Framework, Registry};
-use crate::groups::{Preset, ordinal};
+use crate::groups::{Preset, predecessors};
 use crate::model::{PodKey, Str};
 use crate::offline::admission::admit;
 use crate::offline::expand::missing_pods_within_limits;
 use crate::placement::map::Map;
-use crate::placement::{FailureDomains, MapHealth};
+use crate::placement::{FailureDomains, MapHealth, unknown_required_level};
 use crate::report::{Detail, recorded_text, waiting_text};
-use crate::scheduler::ANNOTATION;
+use crate::scheduler::{ANNOTATION, topology};
 use crate::sim::placer::{Placer, PlacerSettings};
 use crate::snapshot::{Overlay, PodInfo, Snapshot};
 
@@ -86,6 +86,7 @@ struct WaitingReport {
 pub fn run(args: &WhyArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let Cluster { mut objects, has_volumes, forbidden, .. } = args.scope.read_with_events()?;
     require_nodes(&forbidden, &objects.gaps)?;
+    warn_of_profiles(args.config.as_deref(), registry)?;
     forget_replaced_claims(&mut objects);
     let pod_name = add_missing_pods(&mut objects, args.pod.as_deref())?;
     let classes = &objects.priority_classes;
@@ -221,18 +222,15 @@ fn add_missing_pods<'a>(
 
 /// Tells whether a StatefulSet waits for a lower ordinal before it creates a pod.
 fn behind_unready_pods(objects: &Objects) -> impl Fn(&api::Pod) -> bool + use<> {
-    let place = |pod: &api::Pod| {
-        let set = pod.metadata.controller().filter(|owner| owner.kind == "StatefulSet")?;
-        let set = PodKey::new(pod.metadata.namespace.clone(), set.name.clone());
-        Some((set, ordinal(&pod.metadata.name)?))
-    };
     let sets = objects.stateful_sets.iter();
-    let parallel = sets.filter(|set| set.spec.pod_management_policy == "Parallel");
-    let parallel: BTreeSet<PodKey> = parallel.map(api::Object::key).collect();
+    let ordered = sets.filter(|set| set.spec.pod_management_policy != "Parallel");
+    let ordered: BTreeSet<PodKey> = ordered.map(api::Object::key).collect();
     let unready = objects.pods.iter().filter(|pod| !pod.status.phase.is_empty() && !pod.is_ready());
-    let unready: BTreeSet<(PodKey, u32)> =
-        unready.filter_map(place).filter(|(set, _)| !parallel.contains(set)).collect();
-    move |pod| place(pod).is_some_and(|own| unready.range((own.0.clone(), 0)..own).next().is_some())
+    let unready: BTreeSet<PodKey> = unready.map(api::Object::key).collect();
+    move |pod| {
+        predecessors(&pod.metadata.key(), |set| ordered.contains(set))
+            .any(|key| unready.contains(&key))
+    }
 }
 
 /// Limits the answer to some databases.
@@ -319,7 +317,9 @@ impl<'a> SchedulerProfiles<'a> {
             objects: cluster.objects,
             has_volumes: cluster.has_volumes,
         };
-        Ok(explain_with_copy(&question, &cluster.copy)?)
+        let domains = FailureDomains::of(question.view, &topology(&self.quorate)?);
+        let warning = unknown_required_level(&PodInfo::of_object(&pod), question.view, &domains);
+        Ok(Explanation { warning, ..explain_with_copy(&question, &cluster.copy)? })
     }
 }
 

@@ -14,6 +14,9 @@ use crate::model::Str;
 /// The namespace and the name of the Lease that kube-scheduler holds.
 pub(crate) const KUBE_SCHEDULER_LEASE: (&str, &str) = ("kube-system", "kube-scheduler");
 
+/// The plugin without which a profile does not keep the members of a database apart.
+pub(crate) const PROTECTING_PLUGIN: &str = "QuorumSpread";
+
 /// Notices on settings outside the profiles.
 pub(super) fn of_configuration(config: &SchedulerConfiguration) -> Vec<String> {
     let fields = [
@@ -62,6 +65,26 @@ pub(crate) fn competition(config: &EffectiveConfiguration) -> Option<String> {
              Quorate replaces it, set schedulerName to {SCHEDULER_NAME}"
         )
     })
+}
+
+/// The profiles without [`PROTECTING_PLUGIN`]. In a file of kube-scheduler, that is the default.
+pub(crate) fn unprotected(config: &EffectiveConfiguration) -> Vec<Str> {
+    let protects = |profile: &&EffectiveProfile| {
+        let points = [ExtensionPoint::Filter, ExtensionPoint::Score];
+        points.into_iter().any(|point| runs(PROTECTING_PLUGIN, point, profile))
+    };
+    let profiles = config.profiles.iter().filter(|profile| !protects(profile));
+    profiles.map(|profile| profile.scheduler_name.clone()).collect()
+}
+
+/// A warning for each of them.
+pub(crate) fn of_protection(config: &EffectiveConfiguration) -> Vec<String> {
+    let warning = |name| format!("{}. It needs base: database", without_protection(name));
+    unprotected(config).iter().map(warning).collect()
+}
+
+pub(crate) fn without_protection(profile: &Str) -> String {
+    format!("the profile {profile} protects no database, because it lacks {PROTECTING_PLUGIN}")
 }
 
 /// A lease can have only one holder, whatever the program.

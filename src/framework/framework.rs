@@ -55,6 +55,12 @@ pub enum ProfileError {
 }
 
 impl Framework {
+    /// Whether a plugin filters or scores in this profile.
+    pub(crate) fn has_plugin(&self, name: &str) -> bool {
+        self.filters.iter().any(|(filter, _)| filter == name)
+            || self.scores.iter().any(|score| score.name == name)
+    }
+
     /// What a plugin compares with pods.
     pub fn subject(&self, plugin: &Str) -> Subject {
         let mut filters = self.filters.iter();

@@ -250,6 +250,16 @@ impl ResourceKind {
         )
     }
 
+    /// ResourceQuotas and LimitRanges.
+    #[cfg(feature = "kubernetes")]
+    pub(crate) fn of_admission() -> [Self; 2] {
+        crate::api::admission::KINDS.map(|[kind, plural]| Self {
+            group: Str::default(),
+            kind: kind.into(),
+            plural: plural.into(),
+        })
+    }
+
     /// Whether this stands for the status of Cluster Autoscaler. No other ConfigMap is read.
     pub(crate) fn is_status_of_autoscaler(&self) -> bool {
         self.group.is_empty() && self.kind == "ConfigMap"
@@ -263,7 +273,8 @@ impl ResourceKind {
 
 impl fmt::Display for ResourceKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}.{}", self.plural, self.group)
+        let dot = if self.group.is_empty() { "" } else { "." };
+        write!(f, "{}{dot}{}", self.plural, self.group)
     }
 }
 

@@ -16,6 +16,7 @@ mod guess;
 mod membership;
 mod names;
 mod need;
+mod order;
 mod peculiar;
 pub mod permissions;
 mod policy;
@@ -43,6 +44,7 @@ pub(crate) use engines::{Address, Check, ENGINES, Engine, InContainer, SENTINELS
 pub use evidence::{Verification, VerifiedBy};
 pub use membership::{GroupKey, Membership, Primary};
 pub(crate) use names::{is_kind_of_servers, is_known_kind, suggests_database};
+pub(crate) use order::predecessors;
 pub use policy::{LEVELS_MAX, MEMBERS_MAX, PolicyError};
 pub use preset::{
     DeclaringResource, OwnerKind, PartSize, Preset, PresetError, PresetPart, SchedulerField,

@@ -13,10 +13,13 @@ use serde_json::json;
 use tokio::task::JoinHandle;
 
 use super::discovery::{self, Served};
-use super::feed::{FeedContext, FeedRunner, FeedSource};
+use super::feed::{FeedContext, FeedRunner, FeedSource, mark_of_rules};
 use super::{reviews, tasks};
+use crate::api::admission::AdmissionRule;
 use crate::api::autoscaler::{STATUS_NAME, STATUS_NAMESPACE};
 use crate::groups::ResourceKind;
+use crate::process::Delivery;
+use crate::scheduler::Scheduler;
 
 /// How soon to check again for kinds that are not installed or not allowed.
 const LOOK_EVERY: Duration = Duration::from_secs(60);
@@ -33,9 +36,19 @@ pub(super) struct CustomResources {
 }
 
 impl CustomResources {
+    /// Only repair evicts pods that have to return, so only it needs the rules of admission.
+    pub(super) fn kinds_for(scheduler: &Scheduler) -> BTreeSet<ResourceKind> {
+        let mut kinds = scheduler.cache().snapshot.groups().declaring_kinds();
+        kinds.extend(ResourceKind::of_autoscalers());
+        kinds.extend(scheduler.repair_settings().iter().flat_map(|_| ResourceKind::of_admission()));
+        kinds
+    }
+
     /// A new leader does not wait for these kinds. They are not audited: a wrong size would do
-    /// little harm.
+    /// little harm. Call this before any feed starts, while the channel is empty.
     pub(super) fn new(kinds: BTreeSet<ResourceKind>, context: &FeedContext) -> Self {
+        let events = kinds.iter().filter_map(|kind| mark_of_rules(&kind.plural, false)).collect();
+        _ = context.out.try_send(Delivery { kind: None, events, told: Default::default() });
         let context = FeedContext { standings: None, audit_every: None, ..context.clone() };
         Self { context, kinds, feeds: BTreeMap::new(), told: BTreeSet::new() }
     }
@@ -70,6 +83,13 @@ impl CustomResources {
                 self.feeds.insert(kind, tasks::spawn(feed.run()));
             } else if self.told.insert(kind.clone()) {
                 let kind = &*kind.to_string();
+                if AdmissionRule::is_plural(kind) {
+                    tracing::warn!(
+                        kind,
+                        "Not allowed to watch this kind, so repair only proposes."
+                    );
+                    continue;
+                }
                 let role = "quorate presets rbac";
                 tracing::info!(
                     kind,

@@ -44,6 +44,7 @@ use super::shadow::ShadowLog;
 use super::statuses::Statuses;
 use super::tasks::Tasks;
 use crate::api::Kind;
+use crate::config::notices::PROTECTING_PLUGIN;
 use crate::lease::ElectionSettings;
 use crate::metrics;
 use crate::model::Str;
@@ -202,8 +203,7 @@ async fn schedule(
     if options.shadow.is_none() {
         reports.start(&tasks);
     }
-    let mut declaring = scheduler.cache().snapshot.groups().declaring_kinds();
-    declaring.extend(crate::groups::ResourceKind::of_autoscalers());
+    let optional_kinds = CustomResources::kinds_for(&scheduler);
     // A shadow is a standby that never leads.
     let elects = standings.is_some() || options.shadow.is_some();
     let tap = recorder.map(|recorder| Box::new(recorder) as Box<dyn Tap + Send>);
@@ -221,8 +221,8 @@ async fn schedule(
     let audit_every = options.audit_every;
     let context =
         FeedContext { client: clients.reading, out, health, clock, standings, audit_every };
+    tasks.start("custom resources", CustomResources::new(optional_kinds, &context).run());
     start_feeds(&context, &tasks);
-    tasks.start("custom resources", CustomResources::new(declaring, &context).run());
     let ended = tokio::select! {
         ended = on_its_own_thread(driver)? => ended.map_err(|_| DaemonError::Died("scheduler"))?,
         Some(task) = died.recv() => return Err(DaemonError::Died(task)),
@@ -254,9 +254,15 @@ impl ElectionHandle {
             renew_deadline: candidacy.renew_deadline,
             retry_period: candidacy.retry_period,
         };
-        let scheduler_names = scheduler.profile_names().collect::<Vec<_>>().join(",");
-        let place =
-            LeaseName { namespace: candidacy.namespace, name: candidacy.name, scheduler_names };
+        let is_unprotected = |name: &&str| {
+            scheduler.framework(name).is_some_and(|profile| !profile.has_plugin(PROTECTING_PLUGIN))
+        };
+        let place = LeaseName {
+            namespace: candidacy.namespace,
+            name: candidacy.name,
+            scheduler_names: Vec::from_iter(scheduler.profile_names()).join(","),
+            unprotected: Vec::from_iter(scheduler.profile_names().filter(is_unprotected)).join(","),
+        };
         let own = candidacy.own_namespace.map(|namespace| LeaseName { namespace, ..place.clone() });
         let lease = own.as_ref().unwrap_or(&place).to_string();
         let identity = &*settings.identity;

@@ -18,10 +18,12 @@ use super::elector::{self, Standings};
 use super::health::Health;
 use super::pages::{PageLimit, read_page};
 use super::wire::{self, Raw};
-use crate::api::Kind;
+use crate::api::admission::{AdmissionRule, UNREAD};
+use crate::api::{Change, CustomResource, Kind, ObjectMeta};
 use crate::metrics;
 use crate::model::{Instant, Str};
 use crate::process::{Ask, Delivery, Feed, Heard, Purpose};
+use crate::scheduler::Event;
 use crate::watch::Request;
 
 /// Changes are passed on when there are this many, even if more can be read.
@@ -81,6 +83,8 @@ pub(super) struct FeedRunner {
     leads: bool,
     /// Whether the log has reported that the API server does not have the kind.
     is_absent: bool,
+    /// Whether the scheduler has all objects of the kind.
+    is_listed: bool,
 }
 
 impl FeedRunner {
@@ -101,6 +105,7 @@ impl FeedRunner {
             lists: 0,
             leads: false,
             is_absent: false,
+            is_listed: false,
         }
     }
 
@@ -113,6 +118,11 @@ impl FeedRunner {
             asks.drain(..).for_each(|ask| self.send(ask));
             self.listen(until).await;
             self.note_health();
+        }
+        // A kind without objects can become forbidden without any news to deliver.
+        if self.is_listed {
+            let permit = self.context.out.clone().reserve_owned().await;
+            self.deliver(permit);
         }
     }
 
@@ -159,7 +169,12 @@ impl FeedRunner {
         // There is no receiver if the daemon is ending.
         let Ok(permit) = permit else { return };
         self.unsent_bytes = 0;
-        permit.send(self.feed.deliver());
+        let mut delivery = self.feed.deliver();
+        let is_listed = delivery.told.synced && !self.feed.watch().is_absent();
+        if std::mem::replace(&mut self.is_listed, is_listed) != is_listed {
+            delivery.events.extend(mark_of_rules(&self.source.name, is_listed));
+        }
+        permit.send(delivery);
     }
 
     fn take_in(&mut self, number: u64, incoming: Incoming) {
@@ -198,6 +213,19 @@ impl FeedRunner {
             tracing::info!(kind, "A list is complete.");
         }
     }
+}
+
+/// Tells the scheduler whether it has all quotas or LimitRanges. Otherwise, a missing right would
+/// look like a cluster without any. None for other kinds.
+pub(super) fn mark_of_rules(plural: &Str, is_listed: bool) -> Option<Event> {
+    let metadata = ObjectMeta { name: plural.clone(), uid: UNREAD.into(), ..ObjectMeta::default() };
+    let change = match is_listed {
+        true => Change::Delete { key: metadata.key(), uid: metadata.uid },
+        false => {
+            Change::upsert(CustomResource { kind: UNREAD.into(), metadata, ..Default::default() })
+        }
+    };
+    AdmissionRule::is_plural(plural).then(|| change.into())
 }
 
 /// The next part of an answer, with the number of its request. Waits forever if there is no

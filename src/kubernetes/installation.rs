@@ -26,7 +26,7 @@ use self::repair::InstalledRepair;
 pub(crate) use self::samples::LargestMember;
 pub(crate) use self::trials::{DryRun, Trial};
 use super::connection::Connection;
-use super::lease::SCHEDULER_NAMES;
+use super::lease::{SCHEDULER_NAMES, UNPROTECTED};
 use super::listing::{Access, ListError, with_client};
 use super::untyped::{ask_json, ask_list, items};
 use super::{requests, reviews};
@@ -190,12 +190,13 @@ fn holder(lease: &Value) -> Option<Leader> {
 }
 
 /// A Lease whose holder renews it, and the profiles of Quorate that it serves.
-fn served_names(lease: &Value) -> Option<(PodKey, Vec<Str>)> {
+fn served_names(lease: &Value) -> Option<(PodKey, [Vec<Str>; 2])> {
     holder(lease).filter(|holder| holder.is_active)?;
     let metadata = &lease["metadata"];
     let key = PodKey::new(metadata["namespace"].as_str()?, metadata["name"].as_str()?);
-    let names = metadata["annotations"][SCHEDULER_NAMES].as_str().unwrap_or_default();
-    Some((key, names.split_terminator(',').map(Str::from).collect()))
+    let names = |key: &str| metadata["annotations"][key].as_str().unwrap_or_default();
+    let split = |key| names(key).split_terminator(',').map(Str::from).collect();
+    Some((key, [SCHEDULER_NAMES, UNPROTECTED].map(split)))
 }
 
 impl SchedulerPod {

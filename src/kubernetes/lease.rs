@@ -14,6 +14,9 @@ use crate::steps::url_segment;
 /// The annotation with the names of the profiles that the holder serves, separated by commas.
 pub(super) const SCHEDULER_NAMES: &str = "quorate.dev/scheduler-names";
 
+/// The same for those of them that have no database plugins.
+pub(super) const UNPROTECTED: &str = "quorate.dev/unprotected-profiles";
+
 /// The name of the Lease.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct LeaseName {
@@ -21,6 +24,8 @@ pub(super) struct LeaseName {
     pub(super) name: Str,
     /// The value of [`SCHEDULER_NAMES`].
     pub(super) scheduler_names: String,
+    /// The value of [`UNPROTECTED`].
+    pub(super) unprotected: String,
 }
 
 impl std::fmt::Display for LeaseName {
@@ -48,6 +53,10 @@ pub(super) fn write(
     let annotated = |mut metadata: ObjectMeta| {
         let annotations = metadata.annotations.get_or_insert_default();
         annotations.insert(SCHEDULER_NAMES.to_owned(), place.scheduler_names.clone());
+        match place.unprotected.is_empty() {
+            true => annotations.remove(UNPROTECTED),
+            false => annotations.insert(UNPROTECTED.to_owned(), place.unprotected.clone()),
+        };
         metadata
     };
     match request {
@@ -127,6 +136,7 @@ mod tests {
             namespace: "kube-system".into(),
             name: "quorate".into(),
             scheduler_names: "quorate".into(),
+            unprotected: String::new(),
         }
     }
 

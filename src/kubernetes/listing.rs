@@ -12,7 +12,7 @@ use serde::Deserialize;
 use super::connection::{ConnectError, ConnectOptions, Connection, Purpose, describe};
 use super::discovery::{self, GROUPS, Served};
 use super::wire;
-use crate::api::{DecodeError, Format, Kind, Need, Objects, decode};
+use crate::api::{DecodeError, Format, Kind, Need, Objects, admission, decode};
 use crate::groups::{Presets, ResourceKind};
 use crate::model::Str;
 use crate::steps::url_segment;
@@ -204,6 +204,10 @@ pub(crate) fn list_objects(
             Kind::ALL.iter().filter(|&&kind| kind.need() != Need::Filed && kind != Kind::Pod)
         {
             lister.add_kind(*kind).await?;
+        }
+        for [_, plural] in admission::KINDS {
+            let path = format!("/api/v1/{plural}");
+            lister.take_in(&path, lister.list_permitted(&path, None).await)?;
         }
         lister.add_custom_resources(presets).await?;
         Ok(lister.listing)

@@ -34,6 +34,7 @@ mod session;
 mod shadow;
 mod statuses;
 pub(crate) mod subprocess;
+mod successor;
 mod tasks;
 mod untyped;
 mod wire;

@@ -117,7 +117,7 @@ impl Session {
         }
     }
 
-    fn send(&self, request: Written) -> Result<Value, WriteError> {
+    pub(super) fn send(&self, request: Written) -> Result<Value, WriteError> {
         let answer = self.runtime.block_on(async {
             tokio::time::timeout(ANSWER_DEADLINE, ask_json(&self.client, request)).await
         });

@@ -12,7 +12,7 @@ use crate::api::moves::BEFORE_REBUILD;
 use crate::api::settings::UNKNOWN_CLUSTER_STATE;
 use crate::groups::ETCDCTL;
 use crate::model::{PodKey, Str};
-use crate::safety::{Blocker, may_change_template};
+use crate::safety::Blocker;
 use crate::snapshot::{Identity, PodInfo, View};
 use crate::steps::{Action, Command, Step, WAIT_MAX};
 
@@ -108,7 +108,7 @@ impl JoinTemplate {
         if rollout.before_rebuild.is_some() {
             return Err("the rebuild of another member has not ended");
         }
-        if may_change_template(view, pod) {
+        if view.snapshot().may_change_template(pod) {
             return Err(
                 "its pod is older than the template of its StatefulSet, so delete it first",
             );
@@ -123,6 +123,11 @@ impl JoinTemplate {
         let strategy = rollout.strategy();
         if strategy["rollingUpdate"]["partition"].as_u64().is_some_and(|first| first > 0) {
             return Err("its StatefulSet has a partition");
+        }
+        if strategy["type"] != "RollingUpdate"
+            && let Some(hazard) = rollout.update().hazard()
+        {
+            return Err(hazard);
         }
         let old = OldSettings {
             pod: pod.key.name.clone(),

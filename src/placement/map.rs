@@ -7,9 +7,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use super::{
-    ClusterStanding, FailureDomains, GroupStanding, HOST, Rating, State, Stop, Stops, UnitKind,
-};
+use super::{ClusterStanding, FailureDomains, GroupStanding, HOST, State, Stop, Stops, UnitKind};
 use crate::model::Str;
 use crate::snapshot::{Member, NodeIndex, View};
 
@@ -74,8 +72,6 @@ pub struct Database {
     pub waiting: Vec<Str>,
     /// The domains that would stop it, by level. Levels with a single domain are left out.
     pub stops_without: Vec<StoppingDomains>,
-    #[serde(skip)]
-    pub(crate) rating: Rating,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -147,7 +143,6 @@ impl Database {
         domains: &FailureDomains,
         places: &BTreeMap<NodeIndex, usize>,
     ) -> Self {
-        let stops = Stops::of(group, domains);
         let voters = group.voters();
         let primaries: Vec<&Str> = group.pods.primaries().map(|one| &one.pod.uid).collect();
         let units = units(group.units.kind, &voters);
@@ -174,14 +169,13 @@ impl Database {
             rule_is_guess: group.definition.rule_is_guess,
             members: members.collect(),
             waiting,
-            stops_without: stops_without(&stops),
-            rating: stops.rating(),
+            stops_without: stops_without(&Stops::of(group, domains)),
         }
     }
 
     /// Whether one failure domain would stop it, although it is built to lose a member.
     pub fn is_at_risk(&self) -> bool {
-        self.rating == Rating::AtRisk
+        self.is_tolerant && !self.is_down && !self.stops_without.is_empty()
     }
 }
 

@@ -107,14 +107,22 @@ impl MapHealth {
         self.database(database).serves == Some(false)
     }
 
-    /// The map of a placement does not show what is not known, so this adds it.
-    pub(crate) fn rating(&self, database: &Database) -> Rating {
+    /// Reads back what [`Stops`](super::Stops) has put into a map. Other programs build maps from
+    /// their fields, so a map cannot carry the rating itself.
+    pub(crate) fn rating(&self, map: &Map, database: &Database) -> Rating {
         let health = self.database(&database.name);
-        match database.rating {
-            // In such a map, a database with too few members has not started, whatever its rule.
-            _ if database.is_down && health.serves.is_some() => Rating::Down,
-            rating if health.unknown.is_empty() => rating,
-            rating => rating.min(Rating::Unknown),
+        if database.is_down {
+            if health.serves.is_some() { Rating::Down } else { Rating::Unknown }
+        } else if database.is_at_risk() {
+            Rating::AtRisk
+        } else if database.can_lose == 0 || map.hosts.len() == 1 {
+            Rating::Fragile
+        } else if !health.unknown.is_empty() {
+            Rating::Unknown
+        } else if database.rule_is_guess {
+            Rating::Guessed
+        } else {
+            Rating::Safe
         }
     }
 

@@ -19,6 +19,7 @@ mod stops;
 #[cfg(test)]
 mod tests;
 mod units;
+mod unknown_levels;
 
 pub use availability::{Availability, State};
 pub use cluster::{ClusterStanding, LevelTotals, PrimarySpread, Survey, Totals};
@@ -37,3 +38,4 @@ pub use serving::{Serves, UnmetRequirement};
 pub use standing::{DomainMembers, GroupStanding, LevelStanding, levels_of};
 pub(crate) use stops::{Rating, Stop, Stops};
 pub use units::{Unit, UnitKind, Units};
+pub(crate) use unknown_levels::unknown_required_level;

@@ -14,7 +14,7 @@ use self::plot::Plot;
 use super::figures::{Cells, Series, csv_of_several};
 use super::page::{PageError, render};
 use super::screen::Screen;
-use super::simulation::input_notes;
+use super::simulation::{input_notes, warning_lines};
 use crate::model::{all_of, counted, plain};
 use crate::sim::bench::{ClusterResults, SPREAD_AT_PERCENT};
 use crate::sim::sweep::Statistics;
@@ -65,7 +65,8 @@ impl BenchReport {
             (total, false) => format!("{total} databases may fit safely"),
         };
         if self.strategies.iter().all(|name| total(name) == 0.0) {
-            return "With each strategy, one failure stops the first database, or it stays pending.".to_owned();
+            let cause = "one failure stops the first database, or it stays pending";
+            return format!("With each strategy, {cause}.");
         }
         let Some(rival) = rival else { return format!("With {first}, {fits}.") };
 
@@ -173,7 +174,15 @@ impl BenchReport {
     }
 
     fn notes(&self) -> Vec<String> {
-        let [cluster] = self.clusters.as_slice() else { return Vec::new() };
+        let [cluster] = self.clusters.as_slice() else {
+            // The clusters of the suite share only their configuration.
+            return self
+                .clusters
+                .iter()
+                .take(1)
+                .flat_map(|first| warning_lines(&first.notes))
+                .collect();
+        };
         let named = |names: &BTreeSet<String>, text: &str| {
             (!names.is_empty()).then(|| format!("{text}: {}.", all_of(names, NAMES_SHOWN_MAX)))
         };

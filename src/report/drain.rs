@@ -1,5 +1,7 @@
 //! The text of `quorate what-if drain`.
 
+use std::collections::BTreeMap;
+
 use super::screen::{Screen, Tone};
 use crate::analysis::drain::{DrainReport, DrainStep, DrainedNode};
 use crate::model::{all_of, counted};
@@ -52,7 +54,21 @@ pub fn drain_text(report: &DrainReport, screen: &Screen) -> String {
             text += &because.replacen("Blocked", &screen.paint(Tone::Danger, "Blocked"), 1);
         }
     }
-    text + &preemptions_text(report, screen) + &waits_text(report, screen)
+    text + &doubts_text(report, screen)
+        + &preemptions_text(report, screen)
+        + &waits_text(report, screen)
+}
+
+fn doubts_text(report: &DrainReport, screen: &Screen) -> String {
+    let mut by_reason: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for (pod, reason) in &report.unknown_returns {
+        by_reason.entry(reason).or_default().push(pod);
+    }
+    let paragraphs = by_reason.into_iter().map(|(reason, pods)| {
+        let text = format!("Not known for {}: {reason}.", all_of(pods, NAMES_SHOWN_MAX));
+        format!("\n{}", screen.wrap("", &text))
+    });
+    paragraphs.collect()
 }
 
 fn preemptions_text(report: &DrainReport, screen: &Screen) -> String {
@@ -112,10 +128,18 @@ fn headline(report: &DrainReport) -> String {
     if pending > 0 {
         sentences.push(format!("{} would stay Pending.", counted(pending, "pod")));
     }
+    if !report.unknown_returns.is_empty() {
+        let pods = counted(report.unknown_returns.len(), "pod");
+        sentences.push(format!("It is not known whether {pods} would start again."));
+    }
     if report.depends_on_chance {
-        let chance = "This is the worst case: the order of the pods, or the choice among equal \
-                      nodes, can change it.";
+        let chance = "This is the worst of all orders that were tried: the order of the pods, or \
+                      the choice among equal nodes, can change it.";
         sentences.push(chance.to_owned());
+    }
+    if let Some(orders) = report.orders_limited_to {
+        let orders = counted(orders, "order");
+        sentences.push(format!("The drain is large, so Quorate has tried only {orders}."));
     }
     if report.may_add_node {
         sentences.push("Karpenter may add a node, and the drain then goes on.".to_owned());

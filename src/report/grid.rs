@@ -87,7 +87,7 @@ pub fn grid(map: &Map, health: &MapHealth, databases: &[&Database], screen: &Scr
     let header = format!("{names}{waiting}  {STOPS}");
     text += &format!("{indent}{}\n", screen.paint(Tone::Faint, &header));
     for (row, (database, stops)) in databases.iter().zip(stops).enumerate() {
-        let (mark, tone) = mark(health.rating(database));
+        let (mark, tone) = mark(health.rating(map, database));
         let name = cut(&database.name, name_columns);
         let left = screen.columns.saturating_sub(other_columns + width(&columns.headers));
         let waiting = match waits {
@@ -121,7 +121,7 @@ pub(super) fn worst_first<'a>(map: &'a Map, health: &MapHealth) -> Vec<&'a Datab
     let mut databases: Vec<&Database> = map.databases.iter().collect();
     databases.sort_by_cached_key(|database| {
         let narrowest = database.stops_without.iter().map(|stopping| width(&stopping.level)).min();
-        (health.rating(database), narrowest)
+        (health.rating(map, database), narrowest)
     });
     databases
 }
@@ -137,7 +137,7 @@ fn mark(rating: Rating) -> (&'static str, Tone) {
 
 /// What the last column shows: the smallest failure domains that would stop a database.
 fn stops(map: &Map, health: &MapHealth, database: &Database) -> String {
-    match health.rating(database) {
+    match health.rating(map, database) {
         Rating::Down => "has no quorum now".to_owned(),
         Rating::Fragile if map.hosts.len() == 1 => "the only host".to_owned(),
         Rating::Fragile => match (health.database(&database.name).outage, &*database.members) {

@@ -43,6 +43,13 @@ impl Overview<'_> {
         let mut text = screen.paint(Tone::Headline, headline.trim_end()) + "\n";
         text += &caveats(self.map, &self.report.health, screen);
         text += &unknown(&self.report.unknown, screen);
+        if self.report.drains_left_out > 0 {
+            let nodes = counted(self.report.drains_left_out, "node");
+            let line = format!(
+                "Not checked, because the cluster is large: whether the drains of {nodes} end."
+            );
+            text += &screen.wrap("", &line);
+        }
         if let Some(if_lost) = &self.report.if_lost {
             text += &format!("\n{}", if_lost_text(if_lost, self.map.namespace.as_deref(), screen));
         }

@@ -54,7 +54,7 @@ impl<'a> SimulationView<'a> {
 
     /// The sentences below the verdict.
     pub fn notes(&self) -> Vec<String> {
-        let SimulationReport { summary, today, notes, ignored, refused_policies, .. } = self.report;
+        let SimulationReport { summary, today, notes, ignored, .. } = self.report;
         let mut lines = Vec::new();
         if self.rows.len() == 1 && summary.databases > 0 && !self.report.is_idle() {
             lines.push(self.pods());
@@ -75,11 +75,6 @@ impl<'a> SimulationView<'a> {
         if !ignored.is_empty() {
             let kinds = ignored.iter().map(|(kind, count)| format!("{count} {kind}"));
             lines.push(format!("Ignored objects: {}.", kinds.collect::<Vec<_>>().join(", ")));
-        }
-        for refused in refused_policies {
-            let of = if refused.namespace.is_empty() { "" } else { "/" };
-            let name = format!("{}{of}{}", refused.namespace, refused.name);
-            lines.push(format!("Ignored invalid policy {name}: {}.", refused.error));
         }
         lines
     }
@@ -155,7 +150,7 @@ impl<'a> SimulationView<'a> {
     fn worst_first(&self) -> Vec<&'a Database> {
         let rated = self.maps().flat_map(|(row, map)| {
             let health = &row.summary.health;
-            worst_first(map, health).into_iter().map(move |it| (health.rating(it), it))
+            worst_first(map, health).into_iter().map(move |it| (health.rating(map, it), it))
         });
         let mut rated: Vec<(Rating, &Database)> = rated.collect();
         rated.sort_by_key(|(rating, _)| *rating);
@@ -219,5 +214,10 @@ pub(crate) fn input_notes(notes: &Notes) -> Vec<String> {
         (&notes.left_out, format!("Left out, because the pods are not known: {names}.")),
         (&notes.defaults, format!("Defaults: {}.", notes.defaults.join("; "))),
     ];
-    lines.into_iter().filter(|(items, _)| !items.is_empty()).map(|(_, line)| line).collect()
+    let lines = lines.into_iter().filter(|(items, _)| !items.is_empty()).map(|(_, line)| line);
+    warning_lines(notes).chain(lines).collect()
+}
+
+pub(super) fn warning_lines(notes: &Notes) -> impl Iterator<Item = String> {
+    notes.warnings.iter().map(|warning| format!("Warning: {warning}."))
 }

@@ -1,6 +1,6 @@
 //! Why pods wait: the cause in a sentence, and a command that helps.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rustc_hash::FxHashMap;
 
@@ -10,7 +10,7 @@ use super::grid::grid;
 use super::invocation::Invocation;
 use super::screen::{Screen, Tone};
 use super::steps::StepsText;
-use crate::analysis::explain::{Explanation, SuggestedChange};
+use crate::analysis::explain::{Explanation, SpreadCount, SuggestedChange};
 use crate::api::DEFAULT_SCHEDULER;
 use crate::framework::describe;
 use crate::model::{PodKey, all_of, any_of};
@@ -20,6 +20,7 @@ use crate::steps::{Action, Step, printable, summary};
 
 /// The number of pods that a line names.
 const NAMES_SHOWN_MAX: usize = 3;
+const DOMAINS_SHOWN_MAX: usize = 8;
 
 /// One pod in detail.
 #[derive(Clone, Copy)]
@@ -39,7 +40,7 @@ pub fn waiting_text(pods: &[Explanation], invocation: &Invocation, screen: &Scre
         by_cause.entry((report.down.is_some(), &report.namespace, cause)).or_default().push(report);
     }
 
-    let mut text = headline(pods, screen);
+    let mut text = warnings(pods, screen) + &headline(pods, screen);
     let mut by_command: FxHashMap<&str, &Explanation> = FxHashMap::default();
     for same in by_cause.into_values() {
         let command = same[0].unblock.first().and_then(|change| change.command.as_deref());
@@ -58,6 +59,31 @@ pub fn waiting_text(pods: &[Explanation], invocation: &Invocation, screen: &Scre
         }
     }
     text
+}
+
+fn warnings(pods: &[Explanation], screen: &Screen) -> String {
+    let all: BTreeSet<&String> = pods.iter().flat_map(|pod| &pod.warning).collect();
+    all.into_iter().map(|text| screen.wrap("", &format!("Warning: {text}.")) + "\n").collect()
+}
+
+/// What a spread constraint counts. The emptiest domain sets the limit for all, so it comes first.
+fn spread_text(count: &SpreadCount, screen: &Screen) -> String {
+    let mut domains: Vec<_> = count.domains.iter().collect();
+    domains.sort_by_key(|(_, pods)| **pods);
+    if domains.len() > DOMAINS_SHOWN_MAX {
+        domains[1..].reverse();
+    }
+    let counts = domains.iter().map(|(domain, pods)| format!("{pods} in {domain}"));
+    let mut text = format!(
+        "Its spread over {} (maxSkew {}) counts these pods: {}.",
+        count.topology_key,
+        count.max_skew,
+        all_of(counts, DOMAINS_SHOWN_MAX)
+    );
+    if !count.others.is_empty() {
+        text += &format!(" Of other workloads: {}.", all_of(&count.others, NAMES_SHOWN_MAX));
+    }
+    format!("\n{}", screen.wrap("", &text))
 }
 
 fn changes_cluster(step: &Step) -> bool {
@@ -188,7 +214,7 @@ impl Detail<'_> {
         screen: &Screen,
     ) -> String {
         let report = self.report;
-        let mut text = String::new();
+        let mut text = warnings(std::slice::from_ref(report), screen);
         if report.node.is_none() || report.down.is_some() {
             text += &sentence(&[report], None, invocation, screen);
         }
@@ -217,6 +243,7 @@ impl Detail<'_> {
             text += &gaps_text(gaps, screen);
         }
         text += &zones(report, screen);
+        text.extend(report.spread.iter().map(|count| spread_text(count, screen)));
         if report.node.is_none() {
             text += &self.others(invocation, screen);
         }

@@ -1,5 +1,6 @@
 //! What makes a step unsafe or useless.
 
+use super::admission::Refusal;
 use crate::api::gitops::GitOps;
 use crate::model::{PodKey, Str};
 use crate::steps::{Command, Step};
@@ -33,8 +34,16 @@ pub(crate) enum Blocker {
     NotRecreated(Str),
     #[error("the scheduler {scheduler} does not seem to run, so {pod} would stay pending")]
     NoScheduler { scheduler: Str, pod: Str },
-    #[error("{pod} cannot be created again without its PriorityClass {class}")]
-    NoClass { class: Str, pod: Str },
+    #[error("{pod} cannot be created again: {refusal}")]
+    NotAdmitted { pod: Str, refusal: Refusal },
+    #[error("the StatefulSet would not create {pod} again before {awaited} is ready")]
+    Behind { pod: Str, awaited: Str },
+    #[error("the volume of {0} cannot be attached to its new node")]
+    NoAttachment(Str),
+    #[error("it is not known which nodes have the devices that {0} claims")]
+    Devices(Str),
+    #[error("the StatefulSet of {pod} must not get a new template: {hazard}")]
+    Update { pod: Str, hazard: &'static str },
     #[error("{0} would fit on no node after a restart")]
     NoNode(Str),
     #[error("node {node} lacks the CSI driver of a volume of {pod}")]
@@ -108,7 +117,11 @@ impl Blocker {
             Self::NoScheduler { .. } => {
                 Step::inspect("start the scheduler first", Command::quorate("check"))
             }
-            Self::NoClass { class, .. } => Step::manual(format!("create PriorityClass {class}")),
+            Self::NotAdmitted { refusal, .. } => Step::manual(refusal.remedy()),
+            Self::Behind { awaited, .. } => Step::manual(format!("wait until {awaited} is ready")),
+            Self::NoAttachment(_) => Step::manual("check the driver, and who else uses the claim"),
+            Self::Devices(_) => Step::manual("find a node with free devices, and move it yourself"),
+            Self::Update { .. } => Step::manual("set its update strategy to OnDelete first"),
             Self::Restarting(_) => Step::manual("wait until this member is ready again"),
             Self::NoDriver { .. } => Step::manual("run the driver on that node"),
             Self::Stops { .. } => Step::manual("plan a downtime, or add members first"),

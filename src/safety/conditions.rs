@@ -1,6 +1,7 @@
 //! What has to be true of a database before a member leaves, or gives up its volume.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use super::blocker::Blocker;
 use super::lost::is_lost;
@@ -142,6 +143,29 @@ pub(crate) fn keeps_claims(view: &View<'_>, pod: &PodInfo) -> Result<(), Blocker
         Some(claim) => Err(Blocker::ClaimDeleted(claim.key.name.clone())),
         None => Ok(()),
     }
+}
+
+/// The other pods that keep a `ReadWriteOnce` volume of this one attached to its node, each with
+/// the claim. No filter looks at them, but the pod does not start elsewhere while they run.
+pub(crate) fn sharers_of_disks<'v>(
+    view: &'v View<'_>,
+    pod: &'v PodInfo,
+) -> impl Iterator<Item = (&'v Str, &'v Arc<PodInfo>)> {
+    let volumes = &view.snapshot().volumes;
+    let disks = volumes.claims_of(pod).flatten().filter(|claim| {
+        let source = volumes.volume(&claim.volume).map(|volume| &volume.source);
+        matches!(source, Some(VolumeSource::Csi { .. })) && claim.access_modes == ["ReadWriteOnce"]
+    });
+    disks.flat_map(move |claim| {
+        let beside =
+            view.snapshot().node_of(&pod.uid).into_iter().flat_map(|node| view.pods_on(node));
+        let users = beside.filter(move |other| {
+            other.uid != pod.uid
+                && other.key.namespace == pod.key.namespace
+                && other.named_claims().any(|name| *name == claim.key.name)
+        });
+        users.map(move |other| (&claim.key.name, other))
+    })
 }
 
 /// A new volume of the pod would follow it. If the old one is lost, any place is better than none.

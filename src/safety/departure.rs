@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use super::admission;
 use super::blocker::Blocker;
 use super::conditions::{
     all_members_work, data_is_spare, database_of, drivers_of, gets_no_clone, groups_of,
-    has_drivers, is_recreated, keeps_claims, serves_without,
+    has_drivers, is_recreated, keeps_claims, serves_without, sharers_of_disks,
 };
 use super::restrictions::{Restriction, restrictions};
 use crate::model::{PodKey, Str};
@@ -74,8 +75,13 @@ impl Departure<'_> {
             if new_volumes && groups.is_empty() {
                 return Err(Blocker::Guess(pod.key.name.clone()));
             }
+            let refused = |refusal| Blocker::NotAdmitted { pod: pod.key.name.clone(), refusal };
+            if has_node || new_volumes {
+                admission::of_successor(view, pod).map_err(refused)?;
+            }
             if new_volumes {
                 gets_no_clone(view, pod)?;
+                admission::of_new_claims(view, pod).map_err(refused)?;
             }
             let mut losing = groups.iter().filter(|_| new_volumes);
             losing.try_for_each(|group| data_is_spare(view, group, pod, away))?;
@@ -116,6 +122,9 @@ impl Departure<'_> {
             return Err(Blocker::NotRecreated(name()));
         }
         keeps_claims(view, pod)?;
+        if let Some((claim, other)) = sharers_of_disks(view, pod).next() {
+            return Err(Blocker::SharedClaim { claim: claim.clone(), pod: other.key.name.clone() });
+        }
         if let Some(node) = target.filter(|node| !has_drivers(view, *node, &drivers_of(view, pod)))
         {
             return Err(Blocker::NoDriver { pod: name(), node: view.nodes().name(node).clone() });
@@ -190,7 +199,8 @@ pub(crate) fn is_displaceable(view: &View<'_>, pod: &PodInfo, priority: i32) -> 
         && template.pod_group.is_none()
         && pod.volumes.is_empty()
         && !template.mobility.is_protected
-        && (!template.mobility.has_local_data || has_only_scratch_space(view, pod));
+        && (!template.mobility.has_local_data || has_only_scratch_space(view, pod))
+        && admission::of_successor(view, pod) == Ok(None);
     (is_free || planted(Bug::DisplaceAnyPod))
         && view.snapshot().groups().of_known(&pod.uid).is_empty()
 }

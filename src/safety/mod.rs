@@ -3,6 +3,7 @@
 //! [`Clearance`]. A change of roles needs members that are [`exchangeable`], and the
 //! deletion of a claim needs a [`Grant`].
 
+pub(crate) mod admission;
 mod blocker;
 mod conditions;
 pub(crate) mod consent;
@@ -21,7 +22,7 @@ mod tests;
 pub(crate) use self::blocker::{Blocker, WITHOUT_SOURCE};
 pub(crate) use self::conditions::{
     database_of, groups_of, has_unknown_copies, is_recreated, keeps_claims, known_places,
-    members_are_up, obeys_closing, targets_of,
+    members_are_up, obeys_closing, sharers_of_disks, targets_of,
 };
 pub(crate) use self::departure::{Clearance, Departure, Verdict, is_displaceable};
 pub(crate) use self::exposure::{Crowding, Exposure, piles_up};
@@ -31,6 +32,6 @@ pub(crate) use self::guard::needed_members;
 pub(crate) use self::guard::{EvictionRequest, GUARD_LABEL, is_guarded, rule_on_eviction};
 pub(crate) use self::ledger::{Ledger, Limit, Outcome, Ruling};
 pub(crate) use self::lost::{host_without_label, is_gone, is_lost};
-pub(crate) use self::restrictions::{Restriction, may_change_template, restrictions};
+pub(crate) use self::restrictions::{Restriction, restrictions};
 pub(crate) use self::roles::exchangeable;
 pub(crate) use self::settling::Readiness;

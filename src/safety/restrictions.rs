@@ -1,11 +1,12 @@
 //! What is missing for the proof that a member may move without a person.
 
+use super::admission::{Doubt, of_successor};
 use super::conditions::{database_of, has_unknown_copies};
 use crate::groups::{Applies, InitialPrimary, Primary, Restart, Rule, SENTINELS};
 use crate::model::PodKey;
 use crate::placement::{FailureDomains, GroupStanding};
 use crate::planted::{Bug, planted};
-use crate::snapshot::{PodInfo, REVISION, View};
+use crate::snapshot::{PodInfo, View};
 
 /// Why a move is left to a person. It is displayed as a clause.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
@@ -42,6 +43,10 @@ pub(crate) enum Restriction {
     NewVolume,
     #[error("a shard is erased if its master fails before its new replica has copied the data")]
     OtherMaster,
+    #[error("it is not known whether the new node has each resource that the member requests")]
+    Devices,
+    #[error("{0}")]
+    Admission(Doubt),
 }
 
 impl Restriction {
@@ -64,6 +69,8 @@ impl Restriction {
             Self::NoVolume => "noVolume",
             Self::NewVolume => "newVolume",
             Self::OtherMaster => "otherMaster",
+            Self::Devices => "devices",
+            Self::Admission(_) => "admission",
         }
     }
 
@@ -106,13 +113,15 @@ pub(crate) fn restrictions(
         (Restriction::NoProbe, voters.any(|member| !member.pod.template.mobility.has_probe)),
         // A new volume has a proof of its own, or is left to a person anyway.
         (Restriction::ReadyEarly, risks(Restart::ReadyEarly) && !new_volumes),
-        (Restriction::OtherTemplate, may_change_template(view, pod)),
+        (Restriction::OtherTemplate, view.snapshot().may_change_template(pod)),
         (Restriction::OperatorPaused, is_operator_paused(view, pod, groups)),
         (Restriction::LocalData, has_local_data),
         (Restriction::NoVolume, has_no_volume && !has_local_data),
         (Restriction::NewVolume, new_volumes),
+        (Restriction::Devices, view.snapshot().gaps.devices.contains_key(&pod.key)),
     ];
-    all.into_iter().filter_map(|(restriction, applies)| applies.then_some(restriction)).collect()
+    let found = all.into_iter().filter_map(|(restriction, applies)| applies.then_some(restriction));
+    found.chain(of_successor(view, pod).unwrap_or(None).map(Restriction::Admission)).collect()
 }
 
 /// What the preset or the engine says. If there is only a policy, its fields have to tell.
@@ -169,12 +178,6 @@ fn has_host_path_volume(view: &View<'_>, pod: &PodInfo) -> bool {
     let volumes = view.volumes().shown();
     let mut bound = volumes.claims_of(pod).filter_map(|claim| volumes.volume(&claim?.volume));
     bound.any(|volume| volume.is_host_path && !volume.is_local())
-}
-
-/// A pod without the label has a controller without revisions, or comes from a manifest.
-pub(crate) fn may_change_template(view: &View<'_>, pod: &PodInfo) -> bool {
-    let next = view.snapshot().rollout_of(pod).map(|rollout| rollout.revision_of(&pod.key.name));
-    pod.labels.get(REVISION).is_some_and(|revision| Some(revision) != next)
 }
 
 pub(super) fn is_operator_paused(

@@ -326,6 +326,7 @@ impl Scheduler {
             }
             return 1;
         }
+        self.report_unknown_level(queued, now);
         if let Some(decisions) = self.schedule_in_group(queued, load, now) {
             return decisions;
         }

@@ -11,9 +11,12 @@ use super::Scheduler;
 use super::cycle::Decision;
 use crate::api::wait::WaitRecord;
 use crate::framework::Framework;
+use crate::groups::Membership;
 use crate::metrics;
 use crate::model::{Instant, Str, later};
+use crate::placement::unknown_required_level;
 use crate::plugins::FatalPlaces;
+use crate::queue::QueuedPod;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 use crate::steps::Command;
 use crate::waiting::{Delay, Obstacle, Question, Wait, how_to_end};
@@ -157,6 +160,28 @@ impl Scheduler {
             first_seen: self.time_of(self.queue.get(&pod.uid)?.first_seen),
         };
         question.decide(node)
+    }
+
+    /// Tells a member at its first attempt that a `Required` level does not protect it.
+    pub(super) fn report_unknown_level(&mut self, queued: &QueuedPod, now: Instant) {
+        let view = &self.cache.snapshot.view();
+        let has_policy = |group: &Membership| {
+            !group.definition.levels.is_empty() || group.definition.defaults.is_some()
+        };
+        if queued.attempts <= 1
+            && view.snapshot().groups().of_known(&queued.pod.uid).iter().any(has_policy)
+            && let Some(text) =
+                unknown_required_level(&queued.pod, view, &self.domains.domains(view))
+        {
+            self.binder.calls.record(
+                &queued.pod,
+                "Warning",
+                "UnknownLevel",
+                "Scheduling",
+                &text,
+                now,
+            );
+        }
     }
 
     /// The rule for waiting knows that a node is unsafe only if it knows a safer place.

@@ -42,6 +42,19 @@ pub(crate) struct Notes {
     pub defaults: Vec<String>,
     /// The custom resources that may be databases, and whose pods are not known.
     pub left_out: Vec<String>,
+    /// What is wrong with the input or missing from it, a clause each.
+    pub warnings: Vec<String>,
+}
+
+impl Notes {
+    /// Adds the warnings that it does not have yet.
+    pub fn warn(&mut self, warnings: impl IntoIterator<Item = String>) {
+        for warning in warnings {
+            if !self.warnings.contains(&warning) {
+                self.warnings.push(warning);
+            }
+        }
+    }
 }
 
 impl Input {

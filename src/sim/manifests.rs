@@ -47,6 +47,8 @@ pub(crate) fn install(
     replace(&mut cluster.placement_policies, rendered.placement_policies);
     replace(&mut cluster.cluster_placement_policies, rendered.cluster_placement_policies);
 
+    cluster.admission_rules.extend(rendered.admission_rules);
+
     let identity = |one: &api::CustomResource| (one.kind.clone(), one.key());
     let declared: BTreeSet<_> = rendered.custom_resources.iter().map(identity).collect();
     let mut uids: BTreeSet<Str> =

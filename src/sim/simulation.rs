@@ -21,9 +21,10 @@ use super::report::{RefusedPolicy, RunReport, Simulated, SimulationReport};
 use super::scaling::Scaling;
 use super::summary::Summary;
 use crate::analysis::extenders::forget_managed_resources;
+use crate::analysis::warnings;
 use crate::api::Object;
 use crate::api::decode::Objects;
-use crate::config::{Base, EffectiveConfiguration};
+use crate::config::{Base, EffectiveConfiguration, notices};
 use crate::framework::Registry;
 use crate::groups::Catalogue;
 use crate::model::{PodKey, Str};
@@ -134,6 +135,12 @@ impl Simulation {
         self.configuration = self.settings.as_written()?;
         self.topology = topology(&self.configuration)?;
         Ok(())
+    }
+
+    /// Notes what is wrong with the policies and the profiles. Call it once the input is complete.
+    pub(crate) fn note_warnings(&mut self) {
+        self.notes.warn(warnings::of_policies(&self.objects, &self.topology));
+        self.notes.warn(notices::of_protection(&self.configuration));
     }
 
     /// Replaces the strategies of the experiment.

@@ -10,6 +10,7 @@ use super::volumes::{
 };
 use super::{NodeInfo, PodInfo, Snapshot};
 use crate::api::hold::{HeldRoom, Purpose};
+use crate::api::operators::withholds_votes;
 use crate::api::{self, Change, Object, ObjectChange, Objects};
 use crate::groups::{Catalogue, Roles};
 use crate::model::{PodKey, Str};
@@ -59,9 +60,10 @@ impl Snapshot {
         let mut snapshot =
             Self { time: objects.time(), gaps: objects.gaps.clone(), ..Self::default() };
         // No watch shows them, so that they are known from files alone.
-        objects.deployments.iter().for_each(|one| snapshot.set_controller(&one.metadata));
+        objects.deployments.iter().for_each(|owner| snapshot.set_controller(&owner.metadata));
         let classes = objects.priority_classes.iter();
         snapshot.priority_classes = classes.map(|class| class.metadata.name.clone()).collect();
+        objects.admission_rules.iter().for_each(|rule| snapshot.admission.add(rule.clone()));
         objects.changes().for_each(|change| _ = snapshot.apply(change));
         snapshot.keep_newer_templates(objects);
         snapshot.keep_gitops_volumes(objects);
@@ -200,6 +202,36 @@ impl Snapshot {
             uid: uid.clone(),
             ..api::ObjectMeta::default()
         });
+    }
+
+    /// Takes in an object that may say how large a replica group is to be. Returns whether it says
+    /// anything new.
+    pub fn set_custom_resource(&mut self, resource: &api::CustomResource) -> bool {
+        // No pending pod waits for a quota: it has been admitted.
+        if self.admission.set(resource) {
+            return false;
+        }
+        if let Some(is_new) = self.node_pools.set(resource) {
+            return is_new;
+        }
+        self.set_controller(&resource.metadata);
+        let old = self.groups.custom_resources(&resource.key());
+        let sets_votes = old.iter().chain([resource]).any(|it| withholds_votes(&it.spec));
+        let is_new = self.groups.set_custom_resource(resource);
+        if is_new && sets_votes {
+            self.regroup(&resource.metadata.namespace, self.groups.below(&resource.metadata.uid));
+        }
+        is_new
+    }
+
+    /// Forgets such an object. Returns whether it was known.
+    pub fn remove_custom_resource(&mut self, key: &PodKey, uid: &Str) -> bool {
+        self.admission.remove(key, uid);
+        if self.node_pools.remove(&(key.name.clone(), uid.clone())) {
+            return true;
+        }
+        self.remove_controller(&key.namespace, uid);
+        self.groups.remove_custom_resource(key, uid)
     }
 
     /// Services and controllers of pods change all the time, and mostly in their status.

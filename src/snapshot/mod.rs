@@ -1,10 +1,12 @@
 //! The picture of a cluster that decisions are made on: nodes as columns, pods as compact records,
 //! and counters that are corrected with every change instead of being counted anew.
 
+mod admission_rules;
 mod allowance;
 mod apply;
 mod budgets;
 mod columns;
+pub(crate) mod container_sizes;
 mod declarations;
 mod drivers;
 pub mod groups;
@@ -78,7 +80,6 @@ use self::matches::MatchCounts;
 use self::pods::{PlacedPod, PodSlots, Pods};
 use self::term_index::TermIndex;
 use crate::api;
-use crate::api::operators::withholds_votes;
 use crate::groups::Catalogue;
 use crate::model::{Labels, PodKey, Str};
 
@@ -108,6 +109,7 @@ pub struct Snapshot {
     pod_groups: PodGroups,
     pub volumes: Volumes,
     pub(crate) node_pools: node_pools::NodePools,
+    pub(crate) admission: admission_rules::AdmissionRules,
     /// The kinds that the API server has refused to list, such as `statefulsets.apps`.
     pub(crate) forbidden: Vec<Str>,
     /// The uids of the pods and custom resources that come from manifests. If any do, only the
@@ -209,6 +211,7 @@ impl Snapshot {
             Some(_) => self.terminating_namespaces.insert(meta.name.clone()),
             None => self.terminating_namespaces.remove(&meta.name),
         };
+        self.admission.set_namespace(&meta.name, Some(meta));
         let old = self.namespaces.insert(meta.name.clone(), meta.labels.clone());
         if old.as_ref() != Some(&meta.labels) {
             self.matches.get_mut().forget_namespaces();
@@ -225,6 +228,7 @@ impl Snapshot {
 
     pub fn remove_namespace(&mut self, name: &str) {
         self.terminating_namespaces.remove(name);
+        self.admission.set_namespace(name, None);
         if self.namespaces.remove(name).is_some() {
             self.matches.get_mut().forget_namespaces();
         }
@@ -311,29 +315,17 @@ impl Snapshot {
         self.rollouts.get(&PodKey::new(pod.key.namespace.clone(), set.name.clone()))
     }
 
-    /// Takes in an object that may say how large a replica group is to be. Returns whether it says
-    /// anything new.
-    pub fn set_custom_resource(&mut self, resource: &api::CustomResource) -> bool {
-        if let Some(is_new) = self.node_pools.set(resource) {
-            return is_new;
-        }
-        self.set_controller(&resource.metadata);
-        let old = self.groups.custom_resources(&api::Object::key(resource));
-        let sets_votes = old.iter().chain([resource]).any(|it| withholds_votes(&it.spec));
-        let is_new = self.groups.set_custom_resource(resource);
-        if is_new && sets_votes {
-            self.regroup(&resource.metadata.namespace, self.groups.below(&resource.metadata.uid));
-        }
-        is_new
+    /// Whether the next pod may have another template. A pod without a revision has a controller
+    /// that keeps none, or comes from a manifest.
+    pub(crate) fn may_change_template(&self, pod: &PodInfo) -> bool {
+        let next = self.rollout_of(pod).map(|rollout| rollout.revision_of(&pod.key.name));
+        pod.labels.get(REVISION).is_some_and(|revision| Some(revision) != next)
     }
 
-    /// Forgets such an object. Returns whether it was known.
-    pub fn remove_custom_resource(&mut self, key: &PodKey, uid: &Str) -> bool {
-        if self.node_pools.remove(&(key.name.clone(), uid.clone())) {
-            return true;
-        }
-        self.remove_controller(&key.namespace, uid);
-        self.groups.remove_custom_resource(key, uid)
+    /// The pods of a namespace, with and without a node. This reads all pods.
+    pub(crate) fn pods_in(&self, namespace: &str) -> impl Iterator<Item = &Arc<PodInfo>> {
+        let all = self.pods().map(|(pod, _)| pod).chain(self.waiting_by_uid.values());
+        all.filter(move |pod| pod.key.namespace == namespace)
     }
 
     /// The labels of a namespace; none for one that is not known.

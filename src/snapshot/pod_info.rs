@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, LazyLock};
 
+use super::container_sizes::ContainerSize;
 use super::mobility::Mobility;
 use super::pod_volumes::{Exclusive, PodVolume};
 use super::start_failure::StartFailure;
@@ -70,6 +71,9 @@ pub struct Template {
     pub program: Str,
     pub(crate) software: Option<Arc<Software>>,
     pub(crate) mobility: Mobility,
+    pub(crate) containers: Box<[ContainerSize]>,
+    /// Whether some of their requests or limits are the defaults of a LimitRange.
+    pub(crate) has_defaults: bool,
     /// The few pods that have waited for a safer domain do not share their templates.
     pub(crate) wait: Option<Arc<WaitRecord>>,
     /// Whether the pod ends when its work is done.
@@ -228,6 +232,8 @@ impl Template {
             program: pod.spec.program(is_data),
             software: Software::of(&pod.spec, is_data),
             mobility: Mobility::of(pod),
+            containers: ContainerSize::all(&pod.spec),
+            has_defaults: pod.metadata.annotations.contains_key(api::admission::DEFAULTED),
             wait: WaitRecord::of(pod).map(Arc::new),
             runs_once: matches!(&*pod.spec.restart_policy, "Never" | "OnFailure"),
             requests: requests::requests(pod),

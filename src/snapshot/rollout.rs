@@ -6,8 +6,10 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
+use super::container_sizes::ContainerSize;
 use super::{Identity, Snapshot};
 use crate::api::moves::BEFORE_REBUILD;
+use crate::api::workload::Update;
 use crate::api::{Object, Objects, Pod, PodTemplate, StatefulSet};
 use crate::groups::ordinal;
 use crate::model::{PodKey, Str};
@@ -22,6 +24,8 @@ pub(crate) struct Rollout {
     pub before_rebuild: Option<Str>,
     /// What the claim templates ask for, as far as they say it.
     pub new_volumes: Box<[NewVolume]>,
+    /// Those of the pod template, before any defaults.
+    pub containers: Box<[ContainerSize]>,
     /// How long a new pod has to be ready before the next one is replaced.
     pub min_ready: Duration,
     /// Pods with a lower ordinal are created from the current revision.
@@ -64,6 +68,11 @@ impl Rollout {
             identity: Identity::of(&set.metadata),
             before_rebuild: set.metadata.annotations.get(BEFORE_REBUILD).cloned(),
             new_volumes: new_volumes.collect(),
+            containers: spec
+                .template
+                .iter()
+                .flat_map(|pod| ContainerSize::all(&pod.spec))
+                .collect(),
             min_ready: Duration::from_secs(seconds.unwrap_or(0)),
             first_updated: partition.unwrap_or(0).saturating_add(start.unwrap_or(0)),
             current_revision: status.current_revision,
@@ -75,6 +84,10 @@ impl Rollout {
 
     pub(crate) fn strategy(&self) -> Value {
         serde_json::from_str(&self.strategy).unwrap_or_else(|_| json!({"type": "RollingUpdate"}))
+    }
+
+    pub(crate) fn update(&self) -> Update {
+        Update::of(&self.strategy())
     }
 
     /// Whether a partition keeps the pod with this name from the template.

@@ -55,6 +55,7 @@ mod end_to_end;
 mod engines;
 #[cfg(feature = "kubernetes")]
 mod evictions;
+mod evidence;
 #[cfg(feature = "kubernetes")]
 mod extension;
 mod failover_answers;
@@ -77,6 +78,7 @@ mod live_cluster;
 #[cfg(feature = "kubernetes")]
 mod main_job;
 mod neighbours;
+mod one_verdict;
 #[cfg(feature = "kubernetes")]
 mod operators;
 mod ordinary_day;

@@ -2,6 +2,7 @@
 //!
 //! Each cluster has nodes and a namespace of its own, so several are drained at once.
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
 use std::thread;
@@ -14,16 +15,18 @@ use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
 use crate::command::quorate;
-use crate::control_plane::{node, pod};
+use crate::control_plane::{node, pod, wait_for};
 use crate::repair::rig::{DISKS, Rig, TIMEOUT};
 use crate::storage::{HOST, ZONE, claim_spec};
 
 const AT_ONCE: u64 = 10;
 const SITE: &str = "site";
-const POLL_EVERY: Duration = Duration::from_secs(1);
+const POLL_EVERY: Duration = Duration::from_millis(500);
 /// Nothing says that a pod stays pending for ever. This is longer than a member's wait and the
 /// longest backoff of a scheduler together.
 const STILL: Duration = Duration::from_secs(18);
+/// Without this share, a forecast would pass that always says "depends on chance".
+const EXACT_PERCENT_MIN: usize = 70;
 const PATIENCE: &str = "4s";
 
 struct Site<'a> {
@@ -32,16 +35,19 @@ struct Site<'a> {
     nodes: Vec<String>,
     members: BTreeSet<String>,
     pods: usize,
+    /// The databases that a look has found with fewer than two members on nodes.
+    stopped: RefCell<BTreeSet<String>>,
 }
 
-/// Whether a drain ends, and the members that have no node then.
-type End = (bool, BTreeSet<String>);
+/// Whether a drain ends, the members that have no node then, and the databases that have stopped.
+type End = (bool, BTreeSet<String>, BTreeSet<String>);
 
 struct Compared {
     seed: u64,
     predicted: End,
     depends_on_chance: bool,
     preempts: bool,
+    meets_quota: bool,
     seen: End,
 }
 
@@ -50,7 +56,7 @@ struct Compared {
 fn what_if_drain_says_beforehand_how_a_drain_ends() {
     let number = |name, default| std::env::var(name).map_or(default, |text| text.parse().unwrap());
     let first = number("QUORATE_DRAIN_SEED", 0);
-    let seeds = Mutex::new(first..first + number("QUORATE_DRAINS", AT_ONCE));
+    let seeds = Mutex::new(first..first + number("QUORATE_DRAINS", 5 * AT_ONCE));
     let rig = Rig::start(&[], &[]);
     let defaults = json!({
         "apiVersion": "quorate.dev/v1alpha1", "kind": "ClusterPlacementPolicy",
@@ -85,13 +91,18 @@ fn what_if_drain_says_beforehand_how_a_drain_ends() {
 fn judge(all: &[Compared]) {
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     let mut faults = Vec::new();
-    for Compared { seed, predicted, depends_on_chance, preempts, seen } in all {
-        let is_fault = (predicted.0 && !seen.0) || (predicted != seen && !depends_on_chance);
+    for Compared { seed, predicted, depends_on_chance, preempts, meets_quota, seen } in all {
+        // A stop can be too short to be seen, so a missing one only counts as not exact.
+        let is_fault = (predicted.0 && !seen.0)
+            || !seen.2.is_subset(&predicted.2)
+            || ((predicted.0, &predicted.1) != (seen.0, &seen.1) && !depends_on_chance);
         faults.extend(is_fault.then(|| format!("seed {seed}: said {predicted:?}, saw {seen:?}")));
         let facts = [
             ("drains", true),
             ("do not end", !seen.0),
             ("leave members pending", !seen.1.is_empty()),
+            ("stop a database", !seen.2.is_empty()),
+            ("are said to meet a quota", *meets_quota),
             ("are said to preempt", *preempts),
             ("are said to depend on chance", *depends_on_chance),
             ("end as said", predicted == seen),
@@ -103,12 +114,18 @@ fn judge(all: &[Compared]) {
     }
     println!("{counts:#?}");
     assert!(faults.is_empty(), "{}", faults.join("\n"));
+    assert!(100 * counts["end as said"] >= EXACT_PERCENT_MIN * all.len());
 }
 
 fn compare(rig: &Rig, seed: u64) -> Compared {
     let mut random = ChaCha8Rng::seed_from_u64(seed);
     let mut site = Site::create(rig, format!("d{seed}"), &mut random);
     let waiting = site.pending_members(&site.settle(None));
+    let down_before = site.stopped_without(&waiting);
+    site.stopped.take();
+    if random.random_bool(0.4) {
+        site.add_quota(&mut random);
+    }
     site.nodes.shuffle(&mut random);
     let drained = &site.nodes[..if random.random_bool(0.25) { 2 } else { 1 }];
 
@@ -129,7 +146,12 @@ fn compare(rig: &Rig, seed: u64) -> Compared {
     for name in drained {
         has_ended &= site.settle(Some(name)).iter().all(|pod| pod["spec"]["nodeName"] != **name);
     }
-    let seen = (has_ended, &site.pending_members(&site.settle(None)) - &waiting);
+    let left_pending = &site.pending_members(&site.settle(None)) - &waiting;
+    let stops = &databases(report["stops"].as_array().unwrap().iter().flat_map(Value::as_str))
+        - &down_before;
+    // Timing decides these, so either is right.
+    let may_stop = databases(report["mayStop"].as_object().unwrap().keys().map(String::as_str));
+    let seen = (has_ended, left_pending, &(&site.stopped.take() - &down_before) - &may_stop);
     if let Some(folder) = std::env::var_os("QUORATE_DRAIN_DUMPS") {
         let name = format!("{}.json", drained.join("+"));
         std::fs::copy(&dump, std::path::Path::new(&folder).join(name)).unwrap();
@@ -137,18 +159,31 @@ fn compare(rig: &Rig, seed: u64) -> Compared {
     site.delete();
     Compared {
         seed,
-        predicted: (ends, pending),
+        predicted: (ends, pending, stops),
+        meets_quota: report["pendingBecause"].to_string().contains("ResourceQuota"),
         depends_on_chance: report["dependsOnChance"] == true,
         preempts: report["preempted"] != json!([]),
         seen,
     }
 }
 
+/// The names of groups without their parts.
+fn databases<'a>(groups: impl Iterator<Item = &'a str>) -> BTreeSet<String> {
+    groups.map(|group| Vec::from_iter(group.split('/').take(2)).join("/")).collect()
+}
+
 impl<'a> Site<'a> {
     /// Fills four to six nodes with databases and applications, to about three quarters.
     fn create(rig: &'a Rig, name: String, random: &mut ChaCha8Rng) -> Self {
         rig.cluster.create_namespace(&name);
-        let mut site = Self { rig, name, nodes: Vec::new(), members: BTreeSet::new(), pods: 0 };
+        let mut site = Self {
+            rig,
+            name,
+            nodes: Vec::new(),
+            members: BTreeSet::new(),
+            pods: 0,
+            stopped: RefCell::default(),
+        };
         let mut room = 0;
         for number in 0..random.random_range(4..=6) {
             let name = format!("{}-n{number}", site.name);
@@ -221,6 +256,31 @@ impl<'a> Site<'a> {
         self.pods += replicas;
     }
 
+    /// A quota that comes after the pods: with room for them, exceeded, or only for one priority.
+    fn add_quota(&self, random: &mut ChaCha8Rng) {
+        let high = json!({"scopeName": "PriorityClass", "operator": "In", "values": ["high"]});
+        let specs = [
+            json!({"hard": {"pods": 2 * self.pods}}),
+            json!({"hard": {"pods": self.pods}}),
+            json!({"hard": {"pods": self.pods - 1}}),
+            json!({"hard": {"requests.cpu": "1"}}),
+            json!({"hard": {"limits.cpu": "100"}}),
+            json!({"hard": {"pods": 0}, "scopeSelector": {"matchExpressions": [high]}}),
+        ];
+        let quota = json!({"metadata": {"name": "quota"}, "spec": specs.choose(random)});
+        let path = format!("/api/v1/namespaces/{}/resourcequotas", self.name);
+        self.rig.cluster.post(&path, &quota).unwrap();
+        wait_for("the status of a quota", TIMEOUT, || {
+            self.list("/api/v1", "resourcequotas")[0]["status"]["used"].is_object().then_some(())
+        });
+    }
+
+    /// Each database has three members, and needs two.
+    fn stopped_without(&self, absent: &BTreeSet<String>) -> BTreeSet<String> {
+        let sets = Vec::from_iter(absent.iter().map(|member| member.rsplit_once('-').unwrap().0));
+        sets.windows(2).filter(|pair| pair[0] == pair[1]).map(|pair| pair[0].to_owned()).collect()
+    }
+
     /// Waits until all pods run, or nothing changes any more. Meanwhile, it evicts the pods of the
     /// `drained` node as kubectl does, and then stops as soon as they are gone.
     fn settle(&self, drained: Option<&str>) -> Vec<Value> {
@@ -228,6 +288,7 @@ impl<'a> Site<'a> {
         let mut last = (String::new(), start);
         loop {
             let pods = self.list("/api/v1", "pods");
+            self.stopped.borrow_mut().extend(self.stopped_without(&self.pending_members(&pods)));
             let budgets = self.list("/apis/policy/v1", "poddisruptionbudgets");
             let is_ready = |pod: &&Value| {
                 let conditions = pod["status"]["conditions"].as_array().into_iter().flatten();
@@ -285,7 +346,9 @@ impl<'a> Site<'a> {
 
     /// Also those that their StatefulSet does not create.
     fn pending_members(&self, pods: &[Value]) -> BTreeSet<String> {
-        let placed = pods.iter().filter(|pod| pod["spec"]["nodeName"].is_string());
+        let placed = pods.iter().filter(|pod| {
+            pod["spec"]["nodeName"].is_string() && pod["metadata"]["deletionTimestamp"].is_null()
+        });
         let names = placed.map(|pod| pod["metadata"]["name"].as_str().unwrap());
         &self.members - &names.map(|name| format!("{}/{name}", self.name)).collect()
     }
@@ -298,7 +361,7 @@ impl<'a> Site<'a> {
     fn delete(&self) {
         self.rig.cluster.delete::<Namespace>("", &self.name);
         let is_empty = || self.list("/api/v1", "pods").is_empty().then_some(());
-        crate::control_plane::wait_for("the end of a cluster's pods", TIMEOUT, is_empty);
+        wait_for("the end of a cluster's pods", TIMEOUT, is_empty);
         self.nodes.iter().for_each(|name| _ = self.rig.cluster.delete::<Node>("", name));
     }
 }

@@ -172,7 +172,7 @@ fn no_command_starts_an_update_that_restarts_several_members_at_once() {
             object["spec"]["updateStrategy"] = json!({"rollingUpdate": {"maxUnavailable": 2}});
         }
     });
-    check("fix events/bus", &file, &["# kubectl patch"], &["&& kubectl patch"]);
+    check("fix events/bus", &file, &["First set the StatefulSet to OnDelete"], &["kubectl patch"]);
 }
 
 /// Runs commands with a kubectl that prints its arguments, and fails if they match a pattern.

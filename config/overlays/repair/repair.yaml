@@ -34,6 +34,10 @@ rules:
   - apiGroups: [quorate.dev]
     resources: [moves]
     verbs: [create, patch, delete]
+  # To see that the next pod of a member is admitted. Without these, repair only proposes moves.
+  - apiGroups: [""]
+    resources: [resourcequotas, limitranges]
+    verbs: [list, watch]
   # To move members and stateless pods, as far as their PodDisruptionBudgets allow.
   - apiGroups: [""]
     resources: [pods/eviction]

@@ -1761,7 +1761,11 @@ customResources:
     - redisfailovers
   rook-ceph:
     ceph.rook.io:
+    - cephblockpools
     - cephclusters
+    - cephfilesystems
+    - cephobjectstores
+    - cephobjectzones
   scylladb:
     scylla.scylladb.com:
     - scyllaclusters

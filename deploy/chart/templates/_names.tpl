@@ -153,6 +153,8 @@ user, so that OpenShift can choose another one. */}}
     - replicationcontrollers
     - persistentvolumeclaims
     - persistentvolumes
+    - resourcequotas
+    - limitranges
   verbs: [list]
 - apiGroups: [apps]
   resources: [replicasets, statefulsets]

@@ -12,6 +12,10 @@ rules:
   - apiGroups: [quorate.dev]
     resources: [moves]
     verbs: [create, patch, delete]
+  # To see that the next pod of a member is admitted. Without these, repair only proposes moves.
+  - apiGroups: [""]
+    resources: [resourcequotas, limitranges]
+    verbs: [list, watch]
   {{- if not .Values.repair.dryRun }}
   # To move members and stateless pods, as far as their PodDisruptionBudgets allow.
   - apiGroups: [""]

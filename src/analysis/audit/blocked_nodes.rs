@@ -13,6 +13,7 @@ use crate::analysis::drain::{Course, Dependents, Drain, Drains, Held, Variation,
 use crate::api::PodSpec;
 use crate::model::{Str, counted};
 use crate::placement::{GroupStanding, State};
+use crate::safety::admission::Refusal;
 use crate::snapshot::{NodeIndex, PodInfo};
 
 /// The number of placements in one audit, times the number of nodes. On the nodes that are left
@@ -42,6 +43,8 @@ enum DrainObstacle<'a> {
 /// Why evicted pods stay Pending.
 enum PendingCause {
     Volumes,
+    /// The API server refuses the next pods.
+    NotAdmitted(Refusal),
     /// Topology spread constraints over these keys count the cordoned node.
     CordonIgnored(String),
     /// Topology spread constraints over these keys allow no other node.
@@ -49,26 +52,33 @@ enum PendingCause {
     Other,
 }
 
-/// All that blocks a drain, by node and budget.
-pub(super) fn blocked<'a>(drains: &Drains<'a>, namespace: Option<&str>) -> Vec<Blocked<'a>> {
+/// All that blocks a drain, by node and budget. Also returns how many nodes the limit has skipped.
+pub(super) fn blocked<'a>(
+    drains: &Drains<'a>,
+    namespace: Option<&str>,
+) -> (Vec<Blocked<'a>>, usize) {
     let view = drains.scheduling.view;
     let covered =
         |node| view.pods_on(node).filter(|pod| !drains.budgets.of_pod(&pod.uid).is_empty());
     let mut nodes = view.nodes().present().to_vec();
     let mut placements_left = WORK_MAX / nodes.len().max(1_000);
     nodes.retain(|node| covered(*node).next().is_some());
-    // Volumes are the most likely reason why a pod finds no node.
-    nodes.sort_by_cached_key(|node| !covered(*node).any(|pod| pod.has_claims()));
+    // Volumes are the most likely reason why a pod finds no node. Few pods take little work.
+    nodes.sort_by_cached_key(|node| {
+        (!covered(*node).any(|pod| pod.has_claims()), covered(*node).count())
+    });
 
     let mut found = Vec::new();
+    let mut skipped = 0;
     for node in nodes {
+        skipped += usize::from(placements_left == 0);
         let held = always_held(drains, node, &mut placements_left);
         found.extend(held.into_iter().filter_map(|held| Blocked::new(drains, held, namespace)));
     }
     found.sort_by_cached_key(|blocked| {
         (blocked.drain.node.clone(), blocked.drain.blocked_by.clone())
     });
-    found
+    (found, skipped)
 }
 
 /// The pods whose budgets hold some back in each course of the drain.
@@ -131,6 +141,9 @@ impl PendingCause {
     /// Finds out why the `stuck` pods start nowhere else.
     fn of(drains: &Drains<'_>, held: &Held, stuck: &[Arc<PodInfo>]) -> Self {
         let view = drains.scheduling.view;
+        if let Some(refusal) = &held.refusal {
+            return Self::NotAdmitted(refusal.clone());
+        }
         let mut others = view.nodes().present().clone();
         others.remove(held.node);
         if stuck.iter().all(|pod| is_pinned(view, pod, &others)) {
@@ -168,6 +181,7 @@ impl PendingCause {
             Self::Spread(keys) => {
                 format!(", because of their topology spread constraint over {keys}")
             }
+            Self::NotAdmitted(refusal) => format!(", because {refusal}"),
             Self::Other => String::new(),
         }
     }
@@ -226,6 +240,7 @@ impl DrainObstacle<'_> {
                  do it only while all are ready"
             )
             .into(),
+            Self::Pending(_, PendingCause::NotAdmitted(refusal)) => refusal.remedy().into(),
             Self::Pending(budget, _) => {
                 let allowed = budget.allowance.disruptions() as usize;
                 remedies.spread_out(budget, allowed, most, is_safe)

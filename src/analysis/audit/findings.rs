@@ -13,6 +13,7 @@ use super::{
 use crate::analysis::policy_status::{PolicyProblem, policy_of};
 use crate::analysis::replay::Replay;
 use crate::analysis::roles;
+use crate::analysis::warnings::policy_name;
 use crate::model::{PodKey, Str};
 use crate::placement::map::DECLARED;
 use crate::placement::{
@@ -157,10 +158,7 @@ impl<'a> Findings<'a> {
             };
             let is_ignored = policies.refusal(&key).is_some();
             let severity = if is_ignored { Severity::High } else { Severity::Medium };
-            let policy = match key.namespace.is_empty() {
-                true => format!("ClusterPlacementPolicy {}", key.name),
-                false => format!("PlacementPolicy {key}"),
-            };
+            let policy = policy_name(&key);
             self.add(Finding {
                 text: format!("{policy} does not work as written: {problem}"),
                 remedy: Remedy {

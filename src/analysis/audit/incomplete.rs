@@ -1,9 +1,12 @@
 //! Findings about facts that the audit lacks, with the way to supply them.
 
+use std::collections::BTreeSet;
+
 use super::report::{Finding, FindingKind, Severity};
+use crate::api::admission::AdmissionRule;
 use crate::api::decode::InputGaps;
 use crate::groups::suggests_database;
-use crate::model::all_of;
+use crate::model::{Str, all_of};
 use crate::placement::{Gap, GroupStanding};
 use crate::snapshot::View;
 
@@ -25,11 +28,26 @@ pub(super) fn of_group(group: &GroupStanding<'_>, gap: &Gap) -> Finding {
 
 /// Without a kind, whole databases and findings can be missing from the result.
 pub(super) fn of_cluster(view: &View<'_>) -> Option<Finding> {
-    let kinds = &view.snapshot().forbidden;
-    let gap = Gap::Forbidden(kinds.iter().cloned().collect());
+    // Quotas decide whether a pod returns, and not which failure stops a database.
+    let kinds = view.snapshot().forbidden.iter().filter(|kind| !AdmissionRule::is_plural(kind));
+    let kinds: BTreeSet<Str> = kinds.cloned().collect();
+    let gap = Gap::Forbidden(kinds.clone());
     (!kinds.is_empty()).then(|| Finding {
         text: format!("the result is incomplete: {gap}"),
         remedy: remedy(&gap).into(),
+        ..Finding::about_cluster(Severity::Low, FindingKind::Incomplete)
+    })
+}
+
+/// A limit on work has ended the search for nodes that cannot be drained.
+pub(super) fn of_drains(skipped: usize) -> Option<Finding> {
+    (skipped > 0).then(|| Finding {
+        text: format!(
+            "{} not checked for pods that block a drain by finding no other node, because the \
+             cluster is large",
+            if skipped == 1 { "1 node was".to_owned() } else { format!("{skipped} nodes were") }
+        ),
+        remedy: "run quorate what-if drain for a node before you drain it".to_owned().into(),
         ..Finding::about_cluster(Severity::Low, FindingKind::Incomplete)
     })
 }

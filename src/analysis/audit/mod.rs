@@ -140,19 +140,15 @@ pub(crate) fn audit_for(
     let replay = Replay::new(view, question.framework, question.pods).with_domains(&domains);
     let topology = TopologyMemo::new(question.topology.clone());
     let drains = Drains::new(replay.scheduling(&topology, None), &budgets);
-    let blocked = blocked_nodes::blocked(&drains, question.namespace);
+    let (blocked, drains_left_out) = blocked_nodes::blocked(&drains, question.namespace);
+    incomplete::of_drains(drains_left_out).into_iter().for_each(|finding| findings.add(finding));
     blocked_nodes::add_findings(&blocked, &budgets, groups, &mut findings);
     let mut findings = findings.ranked();
     if view.snapshot().selected.is_some() {
         keep_selected(&mut findings, &reports);
     }
     let health = MapHealth::of(view, groups);
-    // A database that is down matters more than one that could stop.
-    findings.sort_by_cached_key(|finding| {
-        let is_outage =
-            matches!(finding.kind, FindingKind::MembersMissing | FindingKind::MembersDown);
-        !(is_outage && finding.group.iter().any(|group| health.is_down(group)))
-    });
+    put_outages_first(&mut findings, &health);
     let accepted = question.accepted.take(view.snapshot(), groups, &mut findings);
     Ok(AuditReport {
         schema: report::SCHEMA,
@@ -160,6 +156,7 @@ pub(crate) fn audit_for(
         findings,
         accepted,
         drains: blocked.into_iter().map(|one| one.drain).collect(),
+        drains_left_out,
         groups: reports,
         levels: domains.levels.iter().map(ClusterLevel::of).collect(),
         domains: declared,
@@ -172,6 +169,15 @@ pub(crate) fn audit_for(
         if_lost,
         health,
     })
+}
+
+/// A database that is down matters more than one that could stop.
+fn put_outages_first(findings: &mut [Finding], health: &MapHealth) {
+    findings.sort_by_cached_key(|finding| {
+        let is_outage =
+            matches!(finding.kind, FindingKind::MembersMissing | FindingKind::MembersDown);
+        !(is_outage && finding.group.iter().any(|group| health.is_down(group)))
+    });
 }
 
 /// Drops the findings that can be about other databases than the selected ones.

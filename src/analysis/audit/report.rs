@@ -39,6 +39,8 @@ pub struct AuditReport {
     pub accepted: Vec<Accepted>,
     /// Which nodes cannot be drained, and why.
     pub drains: Vec<Drain>,
+    /// For so many nodes, `drains` has only what budgets refuse from the start.
+    pub drains_left_out: usize,
     /// By namespace, cluster and part.
     pub groups: Vec<GroupReport>,
     /// The levels that labels of nodes tell, the widest first.

@@ -114,6 +114,17 @@ impl Remedies<'_> {
         target: &Target,
     ) -> Remedy {
         let set = PodKey::new(group.key.namespace.clone(), target.name().clone());
+        let mut sets =
+            group.pods.voters().filter_map(|member| self.snapshot.rollout_of(&member.pod));
+        // The command would stop the database, so not even a hint has it.
+        if let Some(hazard) = sets.find_map(|set| set.update().hazard()) {
+            let text = format!(
+                "first set the StatefulSet to OnDelete, because {hazard}. Then {}, and evict the \
+                 members in turn",
+                remedy.text
+            );
+            return Remedy::from(text);
+        }
         if target.is_stateful_set() && !self.snapshot.groups().restarts_in_turn(&set) {
             let text = format!(
                 "{}. Its update strategy does not restart the members one at a time, so evict \

@@ -116,7 +116,9 @@ impl<'s> Separation<'s, '_> {
         let mut all = voters.flat_map(|Member { pod, .. }| {
             restrictions(view, domains, (pod, &groups_of(view, domains, pod)), false)
         });
-        if let Some(risk) = all.find(|restriction| NO_RESTARTS.contains(restriction)) {
+        if let Some(risk) =
+            all.find(|risk| NO_RESTARTS.contains(risk) || matches!(risk, Restriction::Admission(_)))
+        {
             let text = format!("{}. This restarts each member, and {risk}", rule.text);
             steps.push(Step { needs_person: vec![risk.name()], ..by_hand(text, &rule.steps) });
             return rule.with_steps(steps);

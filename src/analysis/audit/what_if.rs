@@ -5,7 +5,7 @@ use super::losses::LossError;
 use crate::analysis::drain::budgets::BudgetIndex;
 use crate::analysis::drain::{Dependents, DrainReport, Drains, longhorn, runs_guard};
 use crate::analysis::replay::Replay;
-use crate::analysis::verdict::LEFT_OUT;
+use crate::analysis::verdict::{LEFT_OUT, unknown_databases};
 use crate::framework::Framework;
 use crate::model::Str;
 use crate::placement::{ClusterStanding, FailureDomains, TopologyMemo};
@@ -50,6 +50,7 @@ pub(crate) fn drain_with(
     };
 
     let mut report = drains.worst(&nodes, copy);
+    report.unknown_databases.extend(unknown_databases(view, &domains, &standing.groups));
     report.may_add_node =
         report.pending() > 0 && nodes.iter().any(|node| view.nodes().info(*node).is_of_karpenter());
     report.may_stop.extend(view.snapshot().gaps.left_out().map(|name| (name, LEFT_OUT.to_owned())));

@@ -10,15 +10,15 @@ use std::collections::BTreeMap;
 use rustc_hash::FxHashMap;
 
 pub(crate) use self::operators::{DrainProgress, Release};
+#[cfg(feature = "kubernetes")]
+pub(crate) use self::revisions::next_scheduler;
 pub(crate) use self::revisions::{next_pod, revision, with_spec};
 use super::unserved::unserved;
 use crate::api::{self, Object};
-use crate::groups::ordinal;
+use crate::groups::predecessors;
 use crate::model::{PodKey, Str};
+use crate::safety::admission::add_default_requests;
 use crate::snapshot::{Disrupted, PodInfo, View};
-
-/// How many lower ordinals are looked at.
-const ORDINALS_MAX: usize = 100;
 
 /// The controllers of the pods of one cluster.
 pub(crate) struct Controllers<'a> {
@@ -61,20 +61,20 @@ impl<'a> Controllers<'a> {
 
     /// The pod that takes the place of the one with this name.
     pub(crate) fn next_pod(&self, key: &PodKey) -> Option<api::Pod> {
-        Some(next_pod(self.view.snapshot(), self.declared(key)?))
+        let mut next = next_pod(self.view.snapshot(), self.declared(key)?);
+        add_default_requests(self.view, &mut next);
+        Some(next)
     }
 
     /// The pod that a StatefulSet with `OrderedReady` waits for before it creates this one again:
     /// one with a lower ordinal that is not ready, or is among the `absent` ones.
     pub(crate) fn awaited_by(&self, pod: &PodInfo, absent: &Disrupted) -> Option<PodKey> {
-        let owner = pod.template.owner.as_ref().filter(|owner| owner.kind == "StatefulSet")?;
-        let key = |name: Str| PodKey::new(pod.key.namespace.clone(), name);
-        let set = key(owner.name.clone());
         let groups = self.view.snapshot().groups();
-        groups.replicas(&set).filter(|_| groups.starts_in_order(&set))?;
-
-        let lower = (0..ordinal(&pod.key.name)?).rev().take(ORDINALS_MAX);
-        let mut lower = lower.map(|number| key(format!("{}-{number}", owner.name).into()));
+        let mut lower = predecessors(&pod.key, |set| {
+            pod.is_of("StatefulSet")
+                && groups.replicas(set).is_some()
+                && groups.starts_in_order(set)
+        });
         let is_unready = |other: &api::Pod| {
             other.spec.node_name.is_empty()
                 || other.condition("Ready").is_some() && !other.is_ready()
@@ -88,15 +88,6 @@ impl<'a> Controllers<'a> {
     pub(crate) fn has_scheduler(&self, pod: &PodInfo) -> bool {
         let unserved = self.unserved.get_or_init(|| unserved(self.view, self.pods));
         !unserved.contains_key(&pod.template.scheduler_name)
-    }
-
-    /// The PriorityClass of a pod, if it is gone, so that the API server rejects the next pod.
-    pub(crate) fn deleted_class<'p>(&self, pod: &'p PodInfo) -> Option<&'p Str> {
-        let classes = &self.view.snapshot().priority_classes;
-        // Each cluster has this class. A list without it is not complete.
-        let are_listed = classes.contains("system-node-critical");
-        Some(&pod.template.priority_class)
-            .filter(|class| are_listed && !class.is_empty() && !classes.contains(*class))
     }
 
     /// The pods that have ended, and still keep their successors from being created.

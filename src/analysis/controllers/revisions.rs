@@ -38,6 +38,15 @@ pub(crate) fn next_pod(snapshot: &Snapshot, old: &Pod) -> Pod {
     pod
 }
 
+/// The scheduler that the successor of a pod names, before any admission policy changes it.
+#[cfg(feature = "kubernetes")]
+pub(crate) fn next_scheduler<'a>(snapshot: &'a Snapshot, pod: &'a Pod) -> &'a Str {
+    let rollout = snapshot.rollout_of(&crate::snapshot::PodInfo::of_object(pod));
+    let rollout = rollout.filter(|rollout| !rollout.holds_back(&pod.metadata.name));
+    let written = rollout.and(snapshot.groups().scheduler_in_template(&pod.metadata.key()));
+    written.unwrap_or(&pod.spec.scheduler_name)
+}
+
 /// A pod with the spec of a template or a sibling. It keeps its claims, and what the API server
 /// has added.
 pub(crate) fn with_spec(pod: &Pod, spec: &PodSpec) -> Pod {

@@ -14,6 +14,7 @@ use crate::analysis::forecast::{Event, Forecast, Scheduling};
 use crate::analysis::words;
 use crate::api::PodSpec;
 use crate::model::Str;
+use crate::safety::admission::Refusal;
 use crate::safety::{Ruling, is_guarded, rule_on_eviction};
 use crate::snapshot::{Allowance, Member, NodeIndex, NodeSet, PodInfo, Snapshot};
 
@@ -34,6 +35,8 @@ pub(crate) struct Variation {
     pub ignores_returns: bool,
     /// No pod is scheduled. That shows only what budgets refuse from the start.
     pub skips_scheduling: bool,
+    /// No pod comes back of which that is not known.
+    pub is_pessimistic: bool,
 }
 
 pub(crate) struct Outcome {
@@ -50,6 +53,8 @@ pub(crate) struct Held {
     pub pods: Vec<Arc<PodInfo>>,
     /// The healthy pods of these budgets that have left, and have not come back.
     pub missing: Vec<Arc<PodInfo>>,
+    /// Why the API server refuses the successor of one of those.
+    pub refusal: Option<Refusal>,
 }
 
 pub(crate) struct Course<'c, 'a> {
@@ -84,7 +89,9 @@ impl<'c, 'a> Course<'c, 'a> {
         let mut course = Self {
             drains,
             variation,
-            forecast: forecast.editing(variation.edit.unwrap_or(|_| {})),
+            forecast: forecast
+                .editing(variation.edit.unwrap_or(|_| {}))
+                .pessimistic(variation.is_pessimistic),
             drained,
             allowances: FxHashMap::default(),
             missing: BTreeMap::new(),
@@ -120,8 +127,19 @@ impl<'c, 'a> Course<'c, 'a> {
         report.pending_because = reasons.collect();
         report.without_safe_room.retain(|pod| !pending.contains(pod));
         report.waits.retain(|wait| !pending.contains(&wait.pod));
-        let DrainReport { may_stop, stops, interrupted, .. } = &mut report;
-        may_stop.retain(|group, _| !stops.contains(group) && !interrupted.contains(group));
+
+        let groups_of = |pod: &PodInfo| view.memberships(pod).into_iter().map(|group| group.key);
+        // Such a database is not only interrupted: no node and no uncordon brings it back.
+        for group in self.forecast.refused().flat_map(|(pod, _)| groups_of(pod)) {
+            report.stops.extend(report.interrupted.take(&group.to_string()));
+        }
+        let moved = self.restarted.iter().filter_map(|uid| view.snapshot().pod(uid));
+        for pod in moved.chain(stuck()) {
+            if let Some(doubt) = self.forecast.doubt_about(&pod.key) {
+                report.unknown_returns.insert(pod.key.to_string(), doubt.clone());
+                report.unknown_databases.extend(groups_of(pod).map(|group| group.database()));
+            }
+        }
         Outcome { report, held: self.held, placements: self.forecast.placements() }
     }
 
@@ -379,8 +397,11 @@ impl<'c, 'a> Course<'c, 'a> {
                 .missing
                 .values()
                 .filter(|pod| Allowance::is_healthy(pod) && budgets.of_pod(&pod.uid) == places);
-            let held =
-                Held { node, budgets: places.to_vec(), pods, missing: missing.cloned().collect() };
+            let missing = missing.cloned().collect();
+            let refusal =
+                self.forecast.refused().find(|(pod, _)| budgets.of_pod(&pod.uid) == places);
+            let refusal = refusal.map(|(_, refusal)| refusal.clone());
+            let held = Held { node, budgets: places.to_vec(), pods, missing, refusal };
             let because = self.reason(&held);
             blocked.push(Drain { node: name.clone(), blocked_by: budgets.keys(places), because });
             self.held.push(held);
@@ -403,6 +424,7 @@ impl<'c, 'a> Course<'c, 'a> {
         } else {
             let fate = match held.missing.iter().all(|pod| pod.is_of("Job")) {
                 true => "stay Pending, or their Job gives up",
+                false if held.refusal.is_some() => "cannot be created again",
                 false => "stay Pending",
             };
             format!(

@@ -9,6 +9,7 @@ pub(crate) mod longhorn;
 mod report;
 mod stops;
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use self::budgets::BudgetIndex;
@@ -46,24 +47,37 @@ impl<'a> Drains<'a> {
         Self { scheduling, budgets, copies, dependents: Dependents::default(), has_guard: false }
     }
 
-    /// The worst result of draining these nodes. With a `copy` of the cluster, the drain is played
-    /// only once.
+    /// The steps of the worst order, with what any order does to the databases. A drain that hangs
+    /// in one order can stop a database in another. With a `copy` of the cluster, the drain is
+    /// played only once.
     pub(crate) fn worst(&self, nodes: &[NodeIndex], copy: Option<Snapshot>) -> DrainReport {
-        let reports: Vec<DrainReport> = match copy {
-            Some(_) => vec![Course::play(self, nodes, &Variation::default(), copy).report],
-            None => self.outcomes(nodes, Variation::default()).map(|end| end.report).collect(),
+        let is_large = copy.is_some();
+        let outcomes: Vec<Outcome> = match is_large {
+            true => vec![Course::play(self, nodes, &Variation::default(), copy)],
+            false => self.outcomes(nodes, Variation::default()).collect(),
         };
-        let results: BTreeSet<_> =
-            reports.iter().map(|report| (report.is_blocked(), &report.pending_members)).collect();
-        let depends_on_chance = results.len() > 1;
-        let can_complete = results.iter().any(|(is_blocked, _)| !is_blocked);
+        let placements: usize = outcomes.iter().map(|outcome| outcome.placements).sum();
+        let mut reports: Vec<DrainReport> = outcomes.into_iter().map(|end| end.report).collect();
+        let orders_limited_to = (is_large || placements >= PLACEMENTS_MAX).then_some(reports.len());
+        let results =
+            reports.iter().map(|end| (end.is_blocked(), &end.pending_members, &end.stops));
+        let depends_on_chance = results.collect::<BTreeSet<_>>().len() > 1;
+        let can_complete = reports.iter().any(|report| !report.is_blocked());
 
-        let worst = reports.into_iter().rev().max_by_key(|report| {
+        reports.sort_by_key(|report| {
             let pending = (report.pending_members.len(), report.pending());
-            (report.is_blocked(), report.stops.len(), pending)
+            Reverse((report.is_blocked(), report.stops.len(), pending))
         });
-        let worst = worst.unwrap_or_default();
-        DrainReport { depends_on_chance, may_complete: can_complete && worst.is_blocked(), ..worst }
+        let mut reports = reports.into_iter();
+        let mut worst = reports.next().unwrap_or_default();
+        reports.for_each(|other| worst.unite(other));
+        if !worst.unknown_returns.is_empty() {
+            let variation = Variation { is_pessimistic: true, ..Variation::default() };
+            worst.add_doubts(Course::play(self, nodes, &variation, None).report);
+        }
+        worst.drop_milder();
+        let may_complete = can_complete && worst.is_blocked();
+        DrainReport { depends_on_chance, may_complete, orders_limited_to, ..worst }
     }
 
     /// Plays a drain in the order of the names, then with the pods last that have found no node,

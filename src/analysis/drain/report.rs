@@ -11,7 +11,7 @@ use crate::model::Str;
 #[serde(rename_all = "camelCase")]
 pub struct DrainReport {
     pub nodes: Vec<DrainedNode>,
-    /// The databases that would stop at some time.
+    /// The databases that would stop at some time, in any of the orders.
     pub stops: BTreeSet<String>,
     /// The databases that can never lose a member, and are down until it runs elsewhere.
     pub interrupted: BTreeSet<String>,
@@ -38,6 +38,12 @@ pub struct DrainReport {
     pub without_safe_room: Vec<String>,
     /// Those of them that wait before they take an unsafe node.
     pub waits: Vec<MemberWait>,
+    /// The pods of which it is not known whether they come back, each with the reason.
+    pub unknown_returns: BTreeMap<String, String>,
+    /// The databases of these pods, and all others about which something is not known.
+    pub unknown_databases: BTreeSet<String>,
+    /// How many orders were played, if a limit on work has left out others.
+    pub orders_limited_to: Option<usize>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -84,6 +90,32 @@ pub struct MemberWait {
 impl DrainReport {
     pub(crate) fn is_blocked(&self) -> bool {
         self.nodes.iter().any(|node| !node.blocked.is_empty())
+    }
+
+    /// Adds what another order does to the databases.
+    pub(super) fn unite(&mut self, mut other: Self) {
+        self.stops.append(&mut other.stops);
+        self.interrupted.append(&mut other.interrupted);
+        self.already_down.append(&mut other.already_down);
+        self.may_stop.append(&mut other.may_stop);
+        self.unknown_returns.append(&mut other.unknown_returns);
+        self.unknown_databases.append(&mut other.unknown_databases);
+    }
+
+    /// Adds what happens only if the pods in `unknown_returns` stay away, as they do in `other`.
+    pub(super) fn add_doubts(&mut self, other: Self) {
+        if other.is_blocked() && !self.is_blocked() {
+            self.may_block.push("It waits for pods that may not come back".to_owned());
+        }
+        let reason = "it needs a member that may not come back";
+        self.may_stop.extend(other.stops.into_iter().map(|group| (group, reason.to_owned())));
+    }
+
+    /// Leaves each database in the worst of its lists.
+    pub(super) fn drop_milder(&mut self) {
+        let Self { may_stop, stops, interrupted, .. } = self;
+        interrupted.retain(|group| !stops.contains(group));
+        may_stop.retain(|group, _| !stops.contains(group) && !interrupted.contains(group));
     }
 
     /// How many evicted pods get no other node.

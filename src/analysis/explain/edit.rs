@@ -9,7 +9,7 @@ use super::ExplainQuestion;
 use super::owner::{guarded, owner_of};
 use crate::analysis::controllers::{for_filters, next_pod};
 use crate::analysis::forecast::first_by_name;
-use crate::api::workload::WorkloadSpec;
+use crate::api::workload::{Update, WorkloadSpec};
 use crate::api::{Object, OwnerReference, Pod, from_value, to_value};
 use crate::framework::merged;
 use crate::model::{Str, Toleration};
@@ -149,14 +149,14 @@ impl OwnerEdit<'_> {
 
     fn resume(&self, strategy: &Value, patch: &Value) -> Step {
         let command = self.patch("merge", &json!({"spec": {"updateStrategy": strategy}}));
-        let at_once = &strategy["rollingUpdate"]["maxUnavailable"];
-        if at_once.is_null() || *at_once == 1 {
+        let Some(hazard) = Update::of(strategy).hazard() else {
             let text = "resume the update, which restarts the other pods one at a time";
             return self.restarting(text, Some(patch), command);
-        }
+        };
 
-        let text = "evict the other pods one at a time, and only then restore the update \
-                    strategy: it restarts several pods at once";
+        let text = format!(
+            "evict the other pods one at a time, and only then restore the StatefulSet: {hazard}"
+        );
         Step::new(Action::Manual { hints: vec![command] }, text)
     }
 

@@ -15,6 +15,7 @@ mod preemption;
 mod rollback;
 mod room;
 mod scheduler;
+mod spread;
 mod stranded;
 mod successors;
 mod suggestion;
@@ -34,6 +35,7 @@ use serde::Serialize;
 
 pub(crate) use self::down::down_reason;
 pub(crate) use self::new_node::ClusterCopy;
+pub(crate) use self::spread::SpreadCount;
 pub use self::suggestion::SuggestedChange;
 pub(crate) use self::taken::TakenDomains;
 pub use self::uncreated::refusal;
@@ -94,6 +96,12 @@ pub struct Explanation {
     pub feasible: usize,
     /// What refuses nodes, in the order in which it is asked.
     pub stages: Vec<Stage>,
+    /// What each hard spread constraint of the pod counts.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) spread: Vec<SpreadCount>,
+    /// A fault of its policy, which comes before any other cause.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) warning: Option<String>,
     /// What keeps the pod out of each zone.
     pub zones: Vec<Zone>,
     /// The domains that it avoids because they have members of its database.
@@ -248,6 +256,8 @@ fn filters_and_scores(
         nodes: view.nodes().present().len(),
         feasible: feasible.len(),
         stages: (0..verdicts.len()).map(|place| stage(verdicts, place, view)).collect(),
+        spread: SpreadCount::all(pod, view),
+        warning: None,
         zones: Explanation::zones(view, pod, verdicts, feasible),
         taken: TakenDomains::of(view, pod, verdicts, feasible),
         best: best(stages, view, (pod, node), feasible)?,
@@ -293,6 +303,9 @@ fn for_nodes(
     }
     let replay = Replay::new(question.view, question.framework, &question.objects.pods);
     let checked = |change: SuggestedChange| change.checked(question, &replay);
+    if let Some(change) = scheduler::devices(question, pod) {
+        return vec![change];
+    }
     let mut found = Vec::new();
     if feasible.is_empty() {
         // Whatever else refuses the pod does so because of such a claim or volume.
@@ -301,7 +314,10 @@ fn for_nodes(
         if let Some(change) = storage {
             return vec![checked(change)];
         }
-        found.extend(volumes::misplaced(question, pod, verdicts, &replay).map(checked));
+        found.extend(spread::miscounted(question, pod, verdicts));
+        if found.is_empty() {
+            found.extend(volumes::misplaced(question, pod, verdicts, &replay).map(checked));
+        }
         found.extend(preemption::evictions(question, pod, diagnosis));
     }
     let mut changes = changes::unblock(question, attempt, &replay, copy);

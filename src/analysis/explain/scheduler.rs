@@ -8,8 +8,9 @@ use strsim::normalized_damerau_levenshtein as similarity;
 use super::edit::{edited, stateful_set};
 use super::{ExplainQuestion, SuggestedChange, holds};
 use crate::analysis::unserved::is_unserved;
-use crate::api::DEFAULT_SCHEDULER;
+use crate::api::{DEFAULT_SCHEDULER, is_default_scheduler};
 use crate::config::SCHEDULER_NAME;
+use crate::framework::describe;
 use crate::groups::admission::NAMESPACE_LABEL;
 use crate::snapshot::PodInfo;
 use crate::steps::{Action, Command, Step};
@@ -100,4 +101,14 @@ fn stand_in(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<Vec<Step>> 
         steps.push(Step::manual(later));
     }
     Some(steps)
+}
+
+/// Quorate refuses a pod that claims devices, but that says nothing about kube-scheduler.
+pub(super) fn devices(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<SuggestedChange> {
+    let spec = &question.pod.spec;
+    (is_default_scheduler(&spec.scheduler_name) && !spec.resource_claims.is_empty()).then(|| {
+        let cause = "it claims devices, and it is not known which nodes have them".to_owned();
+        let step = Step::inspect("read what its scheduler says", describe("pod", &pod.key));
+        SuggestedChange::new("DynamicResources", cause, vec![step], 0)
+    })
 }

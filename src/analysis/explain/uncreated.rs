@@ -6,7 +6,7 @@ use super::edit::{edited, exists, siblings, stateful_set};
 use super::{ExplainQuestion, SuggestedChange};
 use crate::api::{Event, Object, Pod};
 use crate::framework::describe;
-use crate::groups::ordinal;
+use crate::groups::predecessors;
 use crate::model::{PodKey, Quantity};
 use crate::snapshot::PodInfo;
 use crate::steps::{Command, Step};
@@ -88,12 +88,14 @@ pub(super) fn held_back(
 
 /// The first pod with a lower ordinal that is not ready, if the StatefulSet starts pods in order.
 fn awaited<'a>(question: &ExplainQuestion<'a>, pod: &PodInfo) -> Option<&'a Pod> {
-    stateful_set(question).filter(|spec| spec.pod_management_policy != "Parallel")?;
-    let own = ordinal(&pod.key.name)?;
-    let earlier = siblings(question).filter(|other| {
-        ordinal(&other.metadata.name).is_some_and(|ordinal| ordinal < own) && !other.is_ready()
-    });
-    earlier.min_by_key(|other| ordinal(&other.metadata.name))
+    stateful_set(question)?;
+    let unready: Vec<&Pod> = siblings(question).filter(|other| !other.is_ready()).collect();
+    let lower =
+        predecessors(&pod.key, |set| question.view.snapshot().groups().starts_in_order(set));
+    lower
+        .filter_map(|key| unready.iter().find(|other| other.metadata.name == key.name))
+        .last()
+        .copied()
 }
 
 /// The number of pods that an update of the same StatefulSet has yet to replace.

@@ -1,4 +1,4 @@
-//! The check that all advice passes before it is shown: its steps are replayed on an overlay, and
+//! The check that all advice passes before it is shown: its steps are replayed in a forecast, and
 //! no database may stop on the way.
 
 mod members;
@@ -12,18 +12,18 @@ use serde_json::Value;
 
 pub(crate) use self::progress::Progress;
 use crate::analysis::controllers::{Controllers, for_filters};
+use crate::analysis::forecast::{Forecast, Obstacle};
 use crate::api::{self, from_value, to_value};
 use crate::framework::{Framework, merged};
 use crate::groups::GroupKey;
 use crate::model::{PodKey, Str};
 use crate::moves::Members;
-use crate::placement::{FailureDomains, GroupStanding, Health, Topology};
+use crate::placement::{FailureDomains, GroupStanding, Health, Topology, TopologyMemo};
 use crate::safety::{
     Blocker, Departure, Exposure, Restriction, groups_of, keeps_claims, obeys_closing,
 };
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 use crate::steps::{Action, Step};
-use crate::waiting::Question;
 
 /// Of the nodes that a scheduler likes equally, this many are searched for the worst one.
 const TIES_TRIED_MAX: usize = 16;
@@ -38,6 +38,7 @@ pub(crate) struct Replay<'a> {
     pub framework: &'a Framework,
     pub domains: FailureDomains,
     pub controllers: Controllers<'a>,
+    topology: TopologyMemo,
     verdicts: RefCell<Verdicts>,
     /// The default profile of Quorate.
     quorate: OnceCell<Vec<Framework>>,
@@ -51,6 +52,7 @@ impl<'a> Replay<'a> {
             framework,
             domains,
             controllers: Controllers::new(view, pods),
+            topology: TopologyMemo::default(),
             verdicts: RefCell::default(),
             quorate: OnceCell::new(),
         }
@@ -91,8 +93,19 @@ impl<'a> Replay<'a> {
             return Ok(restrictions);
         }
 
-        self.is_scheduled_again(pod)?;
         let declared = self.controllers.declared(&pod.key);
+        if declared.is_some_and(|pod| !pod.spec.resource_claims.is_empty()) {
+            return Err(Blocker::Devices(pod.key.name.clone()));
+        }
+        let mut forecast = self.forecast_without(progress, pod);
+        match forecast.has_its_turn(pod) {
+            // An earlier step has given that pod a node on which it starts.
+            Err(Obstacle::Behind(awaited)) if progress.has_placed(&awaited) => {}
+            turn => turn.map_err(|obstacle| obstacle.blocker(pod))?,
+        }
+        let next = self.patched(pod, None);
+        let next = next.as_ref().unwrap_or(pod);
+        forecast.create(pod, next).map_err(|obstacle| obstacle.blocker(next))?;
         if new_volumes && declared.is_some_and(|pod| !obeys_closing(&pod.spec)) {
             return Err(Blocker::IgnoresCordons(pod.key.name.clone()));
         }
@@ -169,19 +182,29 @@ impl<'a> Replay<'a> {
 
         let no_node = || Blocker::NoNode(key.name.clone());
         let (successor, view) = self.successor(progress, &pod, new_volumes).ok_or_else(no_node)?;
+        let blocker = |obstacle: Obstacle| obstacle.blocker(&successor);
+        let mut forecast = self.forecast_without(progress, &pod);
+        // A pending pod loses nothing, and an earlier patch may have changed its successor.
+        let is_running = self.node_of(progress, &pod).is_some();
+        let created = forecast.create(&pod, &successor);
+        created.or_else(|obstacle| if is_running { Err(blocker(obstacle)) } else { Ok(()) })?;
         let node = match to {
             Some(name) => view.nodes().find(name),
-            None => self.landing(progress, &pod, &successor, &view),
+            None => self.landing(progress, &forecast, &pod, &successor, &view),
         };
         let node = node.ok_or_else(no_node)?;
+        if !new_volumes {
+            forecast.attach(&pod, node).map_err(blocker)?;
+        }
 
+        let running = PodInfo { ready: true, unready: false, starting: false, ..(*pod).clone() };
+        forecast.place(Arc::new(running), node);
+        (progress.overlay, progress.quotas) = forecast.into_changes();
         if new_volumes {
             let claims = self.framework.reserve(&successor, &view, node).unwrap_or_default();
             progress.overlay.claims.insert(pod.uid.clone(), claims);
             progress.replaced.insert(pod.uid.clone());
         }
-        let running = PodInfo { ready: true, unready: false, starting: false, ..(*pod).clone() };
-        progress.place(&Arc::new(running), node);
         progress.away.insert(pod.uid.clone());
         Ok(())
     }
@@ -196,6 +219,10 @@ impl<'a> Replay<'a> {
         let Some(node) = self.node_of(progress, pod) else { return Ok(()) };
         let view = progress.view(self.view);
         keeps_claims(&view, pod)?;
+        if let Some(hazard) = view.snapshot().rollout_of(pod).and_then(|set| set.update().hazard())
+        {
+            return Err(Blocker::Update { pod: pod.key.name.clone(), hazard });
+        }
         let is_harmless = Health::of(&view, pod, node).is_down() && pod.has_claims();
         if !is_harmless {
             let Self { domains, .. } = self;
@@ -204,7 +231,8 @@ impl<'a> Replay<'a> {
         }
 
         let Some(mut successor) = self.patched(pod, patch) else { return Ok(()) };
-        self.is_scheduled_again(&successor)?;
+        let mut forecast = self.forecast_without(progress, pod);
+        forecast.create(pod, &successor).map_err(|obstacle| obstacle.blocker(&successor))?;
 
         let view = progress.view_without(self.view, pod);
         let is_replaced = progress.replaced.contains(&pod.uid);
@@ -216,9 +244,14 @@ impl<'a> Replay<'a> {
         let landing = if stays && self.framework.fits(&successor, &view, node) {
             Some(node)
         } else {
-            self.landing(progress, pod, &successor, &view).filter(|_| !is_replaced)
+            self.landing(progress, &forecast, pod, &successor, &view).filter(|_| !is_replaced)
         };
-        progress.place(pod, landing.ok_or_else(|| Blocker::NoNode(pod.key.name.clone()))?);
+        let next = landing.ok_or_else(|| Blocker::NoNode(pod.key.name.clone()))?;
+        if next != node {
+            forecast.attach(pod, next).map_err(|obstacle| obstacle.blocker(pod))?;
+        }
+        forecast.place(pod.clone(), next);
+        (progress.overlay, progress.quotas) = forecast.into_changes();
         Ok(())
     }
 
@@ -235,6 +268,7 @@ impl<'a> Replay<'a> {
     fn landing(
         &self,
         progress: &Progress,
+        forecast: &Forecast<'_>,
         pod: &Arc<PodInfo>,
         successor: &PodInfo,
         view: &View<'_>,
@@ -250,22 +284,16 @@ impl<'a> Replay<'a> {
         };
         let mut worst =
             |nodes: &[NodeIndex]| nodes.iter().copied().take(TIES_TRIED_MAX).max_by_key(exposure);
-        let question =
-            Question::new(self.schedulers().of(successor), view, &self.domains, successor);
-        let landing = question.landing(&open, &mut worst).ok()?;
+        let (landing, _) = forecast.land(pod, successor, view, &open, &mut worst).ok()?;
         landing.victims.is_empty().then_some(landing.node)
     }
 
-    /// Fails if the API server would reject the next pod, or no scheduler would look at it.
-    fn is_scheduled_again(&self, pod: &PodInfo) -> Result<(), Blocker> {
-        if let Some(class) = self.controllers.deleted_class(pod) {
-            return Err(Blocker::NoClass { class: class.clone(), pod: pod.key.name.clone() });
-        }
-        if !self.controllers.has_scheduler(pod) {
-            let scheduler = pod.template.scheduler_name.clone();
-            return Err(Blocker::NoScheduler { scheduler, pod: pod.key.name.clone() });
-        }
-        Ok(())
+    /// The cluster after the steps so far, once this pod has left too.
+    fn forecast_without(&self, progress: &Progress, pod: &PodInfo) -> Forecast<'_> {
+        let start = self.scheduling(&self.topology, None).forecast(&NodeSet::default(), 0);
+        let mut forecast = start.after(progress.overlay.clone(), progress.quotas.clone());
+        forecast.remove(&Arc::new(pod.clone()));
+        forecast
     }
 
     fn node_of(&self, progress: &Progress, pod: &PodInfo) -> Option<NodeIndex> {

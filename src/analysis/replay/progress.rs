@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::model::Str;
+use crate::model::{PodKey, Str};
+use crate::safety::admission::QuotaChanges;
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
 
 /// What the steps so far have changed.
@@ -11,6 +12,7 @@ use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
 pub(crate) struct Progress {
     /// The pods that have moved, on their new nodes.
     pub(super) overlay: Overlay,
+    pub(super) quotas: QuotaChanges,
     /// The uids of the pods that have left, and for which no step has waited yet.
     pub(super) away: BTreeSet<Str>,
     /// The uids of the pods that have new volumes.
@@ -34,6 +36,10 @@ impl Progress {
     /// Where a pod has moved to.
     pub(super) fn node_of(&self, pod: &PodInfo) -> Option<NodeIndex> {
         self.overlay.added.iter().find(|(moved, _)| moved.uid == pod.uid).map(|(_, node)| *node)
+    }
+
+    pub(super) fn has_placed(&self, pod: &PodKey) -> bool {
+        self.overlay.added.iter().any(|(moved, _)| moved.key == *pod)
     }
 
     pub(super) fn place(&mut self, pod: &Arc<PodInfo>, node: NodeIndex) {

@@ -1,5 +1,8 @@
 //! Tests of the shadow, with a scheduler that never leads.
 
+#[path = "../../../tests/it/one_verdict/placements.rs"]
+mod placements;
+
 use serde_json::json;
 
 use super::*;
@@ -171,10 +174,36 @@ fn members_are_compared_as_if_they_had_no_volume_yet() {
             found.extend(cluster.compared(0).into_iter().filter_map(|member| member.safer));
         }
         assert_eq!(found, safer, "{nodes:?}");
-        let expected = Risk { databases: 1, as_placed, with_quorate: 0 };
+        let expected = Risk { databases: 1, as_placed, with_quorate: 0, unknown: 0 };
         assert_eq!(cluster.shadow.risk(&cluster.scheduler), expected, "{nodes:?}");
     };
     check(["a1", "b1", "c1"], [Safer::Neither; 3], 0);
     check(["a1", "a2", "b1"], [Safer::Neither, Safer::Quorate, Safer::Neither], 1);
     check(["b1", "a2", "a1"], [Safer::Neither, Safer::Neither, Safer::Quorate], 1);
+}
+
+#[test]
+fn the_shadow_counts_the_databases_that_the_commands_name() {
+    for seed in 0..20 {
+        let placement = placements::Placement::draw(seed);
+        let declared = serde_json::from_value(placement.infrastructure()).unwrap();
+        let shadow = Shadow::new(vec![DEFAULT_SCHEDULER.into()], Topology::new(&declared).unwrap());
+        let mut cluster = Cluster { shadow, ..Cluster::new() };
+        let dump = json!({"kind": "List", "items": placement.dump()}).to_string();
+        let mut objects = api::decode(&dump, api::Format::Json).unwrap();
+        let pods = std::mem::take(&mut objects.pods);
+        objects.changes().for_each(|change| cluster.see(Event::Object(change)));
+        for pod in pods {
+            cluster.see(Event::upsert(pod.created_again()));
+            cluster.see(Event::upsert(pod));
+        }
+        cluster.compared(60);
+
+        let Risk { databases, as_placed, unknown, .. } = cluster.shadow.risk(&cluster.scheduler);
+        assert_eq!(
+            (databases, as_placed, unknown),
+            (4, placement.stopped(false).len(), 1),
+            "{seed}"
+        );
+    }
 }

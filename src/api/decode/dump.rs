@@ -8,6 +8,7 @@ use serde_json::value::RawValue;
 use super::error::{DecodeError, TextLocation};
 use super::pieces::{self, Piece};
 use super::{EXPORT, ItemKind, List, Objects, add_export, add_object, group_of, items, object};
+use crate::api::admission::AdmissionRule;
 use crate::api::{Kind, Need};
 use crate::model::quoted;
 
@@ -193,7 +194,9 @@ impl Decoder {
 /// Whether objects of a kind, or of a list, can change what is said about a database.
 fn is_needed(kind: &str) -> bool {
     let kind = kind.strip_suffix("List").unwrap_or(kind);
-    kind.is_empty() || Kind::ALL.iter().any(|own| own.name() == kind && own.need() != Need::Filed)
+    kind.is_empty()
+        || AdmissionRule::is_kind(kind)
+        || Kind::ALL.iter().any(|own| own.name() == kind && own.need() != Need::Filed)
 }
 
 /// Looks for `kind: NAME` in a text that cannot be parsed.

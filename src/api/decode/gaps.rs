@@ -18,6 +18,8 @@ pub(crate) struct InputGaps {
     pub overlaid: BTreeSet<[Str; 3]>,
     /// What is wrong with each policy that was ignored, as a whole or in part.
     pub policies: Vec<String>,
+    /// The pods whose request for a resource was left out, because no node shows who has it.
+    pub devices: BTreeMap<PodKey, Str>,
     /// The dump has no nodes, so the hosts are those that its pods name.
     pub lacks_nodes: bool,
     /// The manifests are a folder, which has all sorts of applications.
@@ -38,6 +40,7 @@ impl InputGaps {
         self.charts.append(&mut other.charts);
         self.overlaid.append(&mut other.overlaid);
         self.policies.append(&mut other.policies);
+        self.devices.append(&mut other.devices);
         self.lacks_nodes |= other.lacks_nodes;
         self.is_folder |= other.is_folder;
     }

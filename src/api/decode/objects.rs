@@ -13,6 +13,7 @@ use super::error::{DecodeError, ObjectName, TextLocation};
 use super::gaps::InputGaps;
 use super::own_kinds::{self, DumpInfo, StoredAnswers};
 use super::{copies, to_value, typed};
+use crate::api::admission::AdmissionRule;
 use crate::api::answer::Answer;
 use crate::api::kinds::with_kinds;
 use crate::api::operators::has_derived_pods;
@@ -126,6 +127,7 @@ impl Objects {
             own.time = own.time.max(info.time);
         }
         self.custom_resources.append(&mut other.custom_resources);
+        self.admission_rules.append(&mut other.admission_rules);
         self.whole_resources.append(&mut other.whole_resources);
         for (kind, count) in other.other {
             *self.other.entry(kind).or_default() += count;
@@ -144,6 +146,7 @@ impl Objects {
         }
         self.rename_lists(namespace);
         let metas = self.custom_resources.iter_mut().map(Object::meta_mut);
+        let metas = metas.chain(self.admission_rules.iter_mut().map(|rule| &mut rule.metadata));
         metas.for_each(|meta| meta.namespace = namespace.clone());
         Ok(())
     }
@@ -159,6 +162,9 @@ impl Objects {
     ) -> Result<usize, DecodeError> {
         if let Some(add) = reader_of(group, kind) {
             return add(self, text, place);
+        }
+        if group.is_none_or(str::is_empty) && AdmissionRule::is_kind(kind) {
+            return self.add_rule(kind, text, place);
         }
         let (text, length): (&RawValue, usize) =
             typed(text).map_err(|problem| problem.at(place, None))?;
@@ -178,6 +184,24 @@ impl Objects {
         if group.is_some_and(|group| has_derived_pods(group, kind)) {
             self.whole_resources.push(text.to_owned());
         }
+        *self.other.entry(kind.into()).or_default() += 1;
+        Ok(length)
+    }
+
+    fn add_rule(
+        &mut self,
+        kind: &str,
+        text: &str,
+        place: TextLocation,
+    ) -> Result<usize, DecodeError> {
+        let name = || ObjectName { kind: kind.into(), ..name_in::<CustomResource>(text) };
+        let (mut rule, length): (AdmissionRule, usize) =
+            typed(text).map_err(|problem| problem.at(place, Some(name())))?;
+        if rule.metadata.namespace.is_empty() {
+            rule.metadata.namespace = DEFAULT_NAMESPACE.into();
+        }
+        self.admission_rules.push(rule);
+        // A simulation does not enforce the rule, and says so.
         *self.other.entry(kind.into()).or_default() += 1;
         Ok(length)
     }
@@ -328,6 +352,7 @@ macro_rules! define {
             pub custom_resources: Vec<CustomResource>,
             /// The texts of those from which `--manifests` derives pods. They are never written.
             pub(crate) whole_resources: Vec<Box<RawValue>>,
+            pub(crate) admission_rules: Vec<AdmissionRule>,
             /// The number of objects of other kinds.
             pub other: BTreeMap<Str, usize>,
             places: BTreeMap<(&'static str, PodKey), TextLocation>,

@@ -21,10 +21,13 @@ const PAIRS: [[&str; 2]; 5] = [
     ["walStorage", "size"],
 ];
 /// The beginnings of the annotations and labels of tools that do not control databases.
-const TOOLS: [&str; 7] = [
+const TOOLS: [&str; 10] = [
     "argocd.argoproj.io/",
     "checksum/",
     "helm.sh/",
+    "kubectl.kubernetes.io/",
+    "kubernetes.io/change-cause",
+    "kubernetes.io/description",
     "kustomize.toolkit.fluxcd.io/",
     "meta.helm.sh/",
     "prometheus.io/",

@@ -16,6 +16,7 @@ use crate::kubernetes::WriteError;
 use crate::model::Str;
 use crate::moves::{Call, CallResult, Caller, Executor, Next, Observed, Output, is_back};
 use crate::placement::FailureDomains;
+use crate::safety::admission::are_rules_unread;
 use crate::scheduler::RepairOp;
 use crate::steps::{Action, Command, Step};
 
@@ -67,10 +68,15 @@ impl<'a> Execution<'a> {
     }
 
     /// However it ends, the nodes that it has closed are opened again, and its Move is ended.
-    /// Returns false, with nothing changed, if the answers of now rule out a change of roles.
+    /// Returns false, with nothing changed, if a dry run or the answers of now rule the move out.
     pub(super) fn run(mut self) -> anyhow::Result<bool> {
         let steps = &self.running.shown.steps;
         let pod = self.running.object.pod();
+        if let Err(error) = self.try_successor() {
+            self.live.stop_if_interrupted()?;
+            say("  ", &format!("Nothing was changed: {error:#}."));
+            return Ok(false);
+        }
         self.begin().with_context(|| pod.to_string())?;
 
         for (index, step) in steps.iter().enumerate() {
@@ -93,6 +99,23 @@ impl<'a> Execution<'a> {
             self.live.ask_again(&self.running.group)?;
         }
         Ok(true)
+    }
+
+    /// Fails unless the API server admits the member's next pod in a dry run.
+    fn try_successor(&self) -> anyhow::Result<()> {
+        let Self { live, running, .. } = *self;
+        if running.roles.is_some() {
+            return Ok(());
+        }
+        live.look(|question, _| {
+            // The check of the next step reports a member that is gone.
+            let Some(pod) = running.member(question) else { return Ok(()) };
+            let rollout = question.view.snapshot().rollout_of(&pod);
+            let rollout = rollout.filter(|rollout| !rollout.holds_back(&pod.key.name));
+            let set = rollout.and(pod.template.owner.as_ref()).map(|set| &*set.name);
+            let tried = live.session.try_successor(&pod.key, set, !are_rules_unread(question.view));
+            tried.context("the dry run of the next pod has failed")
+        })
     }
 
     /// Stores the Move.
@@ -124,6 +147,7 @@ impl<'a> Execution<'a> {
         // Only the answers of now show which member is a primary, and which has caught up.
         if running.is_decisive(step) {
             live.ask_again(&running.group)?;
+            self.try_successor()?;
             self.limit = TimeLimit::from_now(step.time_limit);
         }
         live.look(|question, objects| Ok(running.check(left, question, &objects.moves)?))?;

@@ -207,6 +207,7 @@ impl<'a> Live<'a> {
     fn snapshot(&self, objects: &Objects) -> anyhow::Result<Snapshot> {
         let mut snapshot = Snapshot::from_objects(objects, Some(Catalogue::new(&self.presets)?));
         snapshot.selected.clone_from(&self.selected);
+        snapshot.admission.has_dry_run = true;
         Ok(snapshot)
     }
 }

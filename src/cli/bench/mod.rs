@@ -106,6 +106,7 @@ impl BenchArgs {
             let mut simulation =
                 Simulation::of_input(input, self.input.config.as_deref(), registry)?;
             name.clone_into(&mut simulation.name);
+            simulation.note_warnings();
             Ok(simulation)
         });
         simulations.collect()

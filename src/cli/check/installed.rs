@@ -9,6 +9,7 @@ use super::{
     NAMES_SHOWN_MAX, autoscalers, definitions, extensions, holds, start_scheduler, trials,
 };
 use crate::analysis::audit::AuditQuestion;
+use crate::analysis::controllers::next_scheduler;
 use crate::api::{Move, Object, Pod};
 use crate::config::SCHEDULER_NAME;
 use crate::kubernetes::{
@@ -29,6 +30,8 @@ pub(super) struct Installed<'a> {
     objects: InstalledObjects,
     /// The pods that name Quorate as their scheduler.
     users: Vec<&'a Pod>,
+    /// The pods whose successors will name it, each with that name.
+    next_users: Vec<(&'a Pod, &'a Str)>,
     pods: &'a [Pod],
 }
 
@@ -46,7 +49,13 @@ impl<'a> Installed<'a> {
             .iter()
             .filter(|pod| !pod.is_terminal() && names.contains(&*pod.spec.scheduler_name))
             .collect();
-        Ok(Self { running, objects, users, pods })
+        let snapshot = question.view.snapshot();
+        let next = pods
+            .iter()
+            .filter(|pod| !pod.is_terminal())
+            .map(|pod| (pod, next_scheduler(snapshot, pod)));
+        let next_users = next.filter(|(_, name)| names.contains(name.as_str())).collect();
+        Ok(Self { running, objects, users, next_users, pods })
     }
 
     pub(super) fn checks(&self) -> Vec<AdvisedCheck> {
@@ -76,7 +85,11 @@ impl<'a> Installed<'a> {
     /// The programs that hold a Lease now.
     pub(super) fn servers(&self) -> impl Iterator<Item = Server> {
         let leases = self.objects.active_leases.iter().cloned();
-        leases.map(|(lease, profiles)| Server { lease: Some(lease), profiles })
+        leases.map(|(lease, [profiles, unprotected])| Server {
+            lease: Some(lease),
+            profiles,
+            unprotected,
+        })
     }
 
     pub(super) fn autoscalers(&self, servers: &[Server]) -> Vec<AdvisedCheck> {
@@ -206,21 +219,25 @@ impl<'a> Installed<'a> {
     }
 
     fn abandoned_pods(&self) -> AdvisedCheck {
-        let Some(first) = self.users.first() else {
+        let Some((_, name)) = self.next_users.first() else {
             let text = match self.objects.deployments {
+                _ if !self.users.is_empty() => {
+                    "it does not run, and no new pod will name it. If you have set a StatefulSet \
+                     to OnDelete for that, restore its update strategy when all members are ready"
+                }
                 Some(_) => "not installed. Commands that only read work without it.",
                 None => "it has no pods, and you may not list Deployments to see why",
             };
             return AdvisedCheck::unknown(SCHEDULER, text);
         };
 
-        let pods = all_of(self.users.iter().map(|pod| pod.key()), NAMES_SHOWN_MAX);
+        let pods = all_of(self.next_users.iter().map(|(pod, _)| pod.key()), NAMES_SHOWN_MAX);
         let text = format!(
-            "it has no pods and holds no Lease, but these pods name it, and may stay pending when \
-             they are created again: {pods}"
+            "it has no pods and holds no Lease, but these pods will name it, and may stay pending, \
+             when they are created again: {pods}"
         );
         let list = Command::kubectl("get pods --all-namespaces")
-            .flag("--field-selector", format!("spec.schedulerName={}", first.spec.scheduler_name));
+            .flag("--field-selector", format!("spec.schedulerName={name}"));
         AdvisedCheck::problem(SCHEDULER, text, Step::inspect("list the pods", list))
             .then(start_scheduler())
     }

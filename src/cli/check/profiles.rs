@@ -1,10 +1,12 @@
 //! Whether two schedulers serve the same `schedulerName`. They would bind the same pods, and
-//! overfill nodes.
+//! overfill nodes. Also, whether a profile protects databases at all.
 
 use std::collections::BTreeSet;
 
 use crate::api::DEFAULT_SCHEDULER;
-use crate::config::notices::KUBE_SCHEDULER_LEASE;
+use crate::config::notices::{
+    KUBE_SCHEDULER_LEASE, PROTECTING_PLUGIN, unprotected, without_protection,
+};
 use crate::config::{EffectiveConfiguration, SCHEDULER_NAME};
 use crate::model::{PodKey, Str};
 use crate::report::AdvisedCheck;
@@ -19,6 +21,8 @@ pub(super) struct Server {
     pub lease: Option<PodKey>,
     /// The names of Quorate's profiles. Empty for any other program.
     pub profiles: Vec<Str>,
+    /// Those of them without database plugins.
+    pub unprotected: Vec<Str>,
 }
 
 impl Server {
@@ -26,6 +30,7 @@ impl Server {
         let election = config.leader_election.as_ref();
         Self {
             lease: election.map(|lease| PodKey::new(lease.namespace.clone(), lease.name.clone())),
+            unprotected: unprotected(config),
             profiles: config
                 .profiles
                 .iter()
@@ -51,6 +56,7 @@ pub(super) fn check(servers: &[Server]) -> Vec<AdvisedCheck> {
     let mut checks = Vec::new();
     let mut seen = BTreeSet::new();
     for ours in servers {
+        checks.extend(ours.unprotected.iter().map(|name| lacking_plugins(ours, name)));
         let is_ours = !ours.profiles.is_empty() && ours.lease == Some(kube_scheduler());
         if is_ours && ours.profiles.iter().all(|name| name != DEFAULT_SCHEDULER) {
             checks.push(taking_the_lease());
@@ -71,6 +77,15 @@ pub(super) fn check(servers: &[Server]) -> Vec<AdvisedCheck> {
         }
     }
     checks
+}
+
+/// Beside a profile for databases, one for other pods is no fault.
+fn lacking_plugins(server: &Server, name: &Str) -> AdvisedCheck {
+    let step = Step::manual(format!("set base: database, and do not disable {PROTECTING_PLUGIN}"));
+    match server.unprotected == server.profiles {
+        true => AdvisedCheck::problem(NAME, without_protection(name), step),
+        false => AdvisedCheck::obstacle(NAME, without_protection(name), step),
+    }
 }
 
 fn competing(name: &Str, lease: &PodKey) -> AdvisedCheck {
@@ -110,6 +125,7 @@ mod tests {
             let servers = servers.iter().map(|(lease, profiles)| Server {
                 lease: Some(PodKey::new("kube-system", *lease)),
                 profiles: profiles.split_whitespace().map(Str::from).collect(),
+                unprotected: Vec::new(),
             });
             check(&servers.collect::<Vec<_>>()).iter().map(|found| found.check.state).collect()
         };

@@ -20,11 +20,12 @@ impl ClusterArgs {
         if self.has_snapshot() {
             return Ok(Some(warned(Input::read(&self.snapshot, true)?)));
         }
-        let mut cluster = self.read(None, false)?;
+        let mut cluster = self.read_with(None, false, None)?;
         require_nodes(&cluster.forbidden, &cluster.objects.gaps)?;
         self.ask(&mut cluster, None, Selection::default())?;
         // The name of a context can have slashes, which a path would cut.
-        Ok(Some(Input::of_objects(self.source().replace('/', ":").into(), cluster.objects)))
+        let input = Input::of_objects(self.source().replace('/', ":").into(), cluster.objects);
+        Ok(Some(Input { notes: cluster.notes, ..input }))
     }
 
     pub(in crate::cli) fn is_demo(&self) -> bool {
@@ -40,7 +41,7 @@ pub(super) fn read(paths: &[PathBuf], infrastructure: Option<&Path>) -> anyhow::
             warn_of_new_resources(&input)?;
         }
         let forbidden = input.objects.dump.clone().unwrap_or_default().forbidden;
-        return Ok(Cluster::new(input.objects, forbidden));
+        return Ok(Cluster { notes: input.notes, ..Cluster::new(input.objects, forbidden) });
     }
 
     progress::phase("Placing the pods");
@@ -53,6 +54,7 @@ pub(super) fn read(paths: &[PathBuf], infrastructure: Option<&Path>) -> anyhow::
     if let Some(file) = infrastructure {
         simulation.declare(file)?;
     }
+    simulation.note_warnings();
     let objects = simulation.settled(&simulation.configuration, &registry, None)?;
     Ok(Cluster {
         notes: simulation.notes,

@@ -85,7 +85,7 @@ fn rendered(path: &Path, namespace: Option<&str>) -> anyhow::Result<Objects> {
     let mut input = Input::of_manifests(path, &presets, namespace)?;
     input.warnings.iter().for_each(|text| warn(format_args!("--manifests: {text}")));
     input.derive(&presets)?;
-    let Input { mut objects, experiment, notes: Notes { defaults, left_out }, .. } = input;
+    let Input { mut objects, experiment, notes: Notes { defaults, left_out, .. }, .. } = input;
     warn_of(&Notes { defaults, ..Notes::default() });
     if experiment.is_none() {
         objects.nodes.clear();

@@ -46,6 +46,7 @@ impl InputArgs {
         if let Some(file) = &self.infrastructure {
             simulation.declare(file)?;
         }
+        simulation.note_warnings();
         Ok((simulation, is_dump))
     }
 

@@ -64,6 +64,7 @@ pub(super) fn run(args: &AddArgs, registry: &Registry) -> anyhow::Result<ExitCod
     cluster.configuration = args.config.clone().or(cluster.configuration);
     let mut simulation = simulation_of(cluster, &args.scope, registry)?;
     let template = NewDatabase::read(&args.file, args.scope.namespace.as_deref(), &mut simulation)?;
+    simulation.note_warnings();
     let name = args.file.file_name().filter(|name| *name != "-");
     let name = name.map_or("this database".into(), |name| name.to_string_lossy());
 

@@ -24,8 +24,9 @@ pub(crate) struct InstalledObjects {
     /// The CustomResourceDefinitions of Quorate.
     pub(crate) definitions: Option<Vec<Value>>,
     pub(crate) registrations: Vec<Registration>,
-    /// The Leases that have a holder, each with the profiles of Quorate that it serves.
-    pub(crate) active_leases: Vec<(PodKey, Vec<Str>)>,
+    /// The Leases that have a holder, each with the profiles of Quorate that it serves, and those
+    /// of them without database plugins.
+    pub(crate) active_leases: Vec<(PodKey, [Vec<Str>; 2])>,
     pub(crate) may_list_leases: bool,
     pub(crate) may_list_pods: bool,
     /// Whether a pod of the scheduler runs with `--repair`.

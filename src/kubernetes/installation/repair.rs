@@ -5,6 +5,7 @@ use serde_json::Value;
 use super::flags::Flags;
 use super::{Permission, permissions};
 use crate::api::Kind;
+use crate::api::admission::AdmissionRule;
 
 /// The permissions of repair with placeholders.
 const ROLES: &str = include_str!("../../../config/overlays/repair/repair.yaml");
@@ -30,7 +31,10 @@ impl InstalledRepair {
     pub(super) fn needed(&self) -> Vec<Permission> {
         let mut needed = permissions(ROLES, "ClusterRole");
         if self.dry_run {
-            needed.retain(|permission| permission.resource == Kind::Move.plural());
+            needed.retain(|permission| {
+                permission.resource == Kind::Move.plural()
+                    || AdmissionRule::is_plural(&permission.resource)
+            });
         } else if self.placeholder_namespace.is_some() {
             needed.extend(permissions(ROLES, "Role").into_iter().map(|permission| Permission {
                 namespace: self.placeholder_namespace.clone(),
@@ -55,7 +59,15 @@ mod tests {
             let titles: Vec<String> = needed.map(|permission| permission.title()).collect();
             assert_eq!(titles, expected.concat(), "{args:?}");
         };
-        let moves = &["create moves", "patch moves", "delete moves"][..];
+        let moves = &[
+            "create moves",
+            "patch moves",
+            "delete moves",
+            "list resourcequotas",
+            "watch resourcequotas",
+            "list limitranges",
+            "watch limitranges",
+        ][..];
         let evictions = &["create pods/eviction", "get leases"][..];
         let placeholders =
             &["create pods in namespace spare", "list events in namespace spare"][..];

@@ -71,8 +71,24 @@ fn decides(patch: &Value) -> bool {
     operations.iter().filter(|operation| operation["op"] != "test").any(|operation| {
         let moved = operation["from"].as_str().filter(|_| operation["op"] == "move");
         let mut pointers = moved.into_iter().chain([text(&operation["path"])]);
-        pointers.any(|pointer| !is_harmless_at(pointer.split('/').skip(1)))
+        !sets_harmless_annotations(operation)
+            && pointers.any(|pointer| !is_harmless_at(pointer.split('/').skip(1)))
     })
+}
+
+/// An object without annotations gets its first ones as a whole map, so the value shows them.
+fn sets_harmless_annotations(operation: &Value) -> bool {
+    matches!(text(&operation["op"]), "add" | "replace")
+        && text(&operation["path"]).ends_with("/annotations")
+        && operation["value"].is_object()
+        && !decides(&json!({"annotations": operation["value"]}))
+}
+
+/// The segments of a path of Kustomize, which has a name with dots in brackets.
+fn segments(path: &str) -> impl Iterator<Item = &str> {
+    let parts = path.split(['[', ']']).zip([false, true].into_iter().cycle());
+    let names = parts.flat_map(|(part, is_name)| part.split(move |c| c == '.' && !is_name));
+    names.filter(|name| !name.is_empty())
 }
 
 /// The same for the segments of a path, which may select entries of lists.
@@ -209,7 +225,7 @@ impl Layer {
 
     fn add_replacement(&mut self, replacement: &Value) {
         for target in list(&replacement["targets"]) {
-            if !texts(&target["fieldPaths"]).all(|path| is_harmless_at(path.split('.'))) {
+            if !texts(&target["fieldPaths"]).all(|path| is_harmless_at(segments(path))) {
                 self.add_target(&target["select"]["kind"], &target["select"]["name"]);
             }
         }

@@ -7,7 +7,7 @@ use rustc_hash::FxHashMap;
 
 use crate::cache::{Cache, PodChange};
 use crate::groups::admission::NAMESPACE_LABEL;
-use crate::groups::ordinal;
+use crate::groups::predecessors;
 use crate::model::{Instant, PodKey, Str};
 use crate::scheduler::Scheduler;
 use crate::snapshot::{PodInfo, REVISION};
@@ -16,8 +16,6 @@ use crate::snapshot::{PodInfo, REVISION};
 const OF_STATEFUL_SET_WITHIN: Duration = Duration::from_secs(30);
 /// Operators can be slower.
 const OF_OPERATOR_WITHIN: Duration = Duration::from_secs(60);
-/// How many pods before a member are looked at.
-const LOWER_ORDINALS_MAX: usize = 32;
 
 /// Who will place the next pod of a member. kube-scheduler would count the member's own hold
 /// against it, and could preempt other pods although everything fits.
@@ -94,16 +92,8 @@ impl Readiness {
     /// Whether a StatefulSet starts its pods in order, and waits until a lower ordinal that has its
     /// node is available. One that is pending may need the held room itself.
     pub(super) fn delays(&self, member: &PodKey, cache: &Cache, now: Instant) -> bool {
-        let (Some((set, _)), Some(own)) = (member.name.rsplit_once('-'), ordinal(&member.name))
-        else {
-            return false;
-        };
-        if !cache.snapshot.groups().starts_in_order(&PodKey::new(member.namespace.clone(), set)) {
-            return false;
-        }
-        let lower = (0..own).rev().take(LOWER_ORDINALS_MAX).filter_map(|ordinal| {
-            cache.pod_named(&PodKey::new(member.namespace.clone(), format!("{set}-{ordinal}")))
-        });
+        let lower = predecessors(member, |set| cache.snapshot.groups().starts_in_order(set));
+        let lower = lower.filter_map(|name| cache.pod_named(&name));
         let is_available = |pod: &PodInfo| {
             let ready_since = self.0.get(&pod.uid).copied().unwrap_or_default();
             pod.ready && !pod.terminating && ready_since.plus(min_ready(pod, cache)) <= now

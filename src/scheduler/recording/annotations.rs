@@ -3,6 +3,7 @@
 
 use serde_json::{Map, Value};
 
+use crate::api::admission::{DEFAULTED, ENFORCED_SINCE};
 use crate::api::gitops::GitOps;
 use crate::api::moves::BEFORE_REBUILD;
 use crate::api::own_pod::MEMBER;
@@ -53,7 +54,7 @@ fn retain_read(annotations: &mut Map<String, Value>) {
 }
 
 fn is_read(key: &str) -> bool {
-    [ACCEPT, BEFORE_REBUILD, MEMBER, WAIT].contains(&key)
+    [ACCEPT, BEFORE_REBUILD, DEFAULTED, ENFORCED_SINCE, MEMBER, WAIT].contains(&key)
         || GitOps::reads(key)
         || Mobility::reads_annotation(key)
         || is_pause_annotation(key)

@@ -1,7 +1,7 @@
 //! What the failure domains of some nodes allow a replica group.
 
 use crate::model::Str;
-use crate::placement::{FailureDomains, GroupStanding, Quota, UnitKind};
+use crate::placement::{FailureDomains, GroupStanding, UnitKind};
 use crate::snapshot::NodeSet;
 
 /// A level at which a replica group can use several domains.
@@ -9,9 +9,7 @@ use crate::snapshot::NodeSet;
 pub(super) struct Level {
     pub key: Str,
     pub domains: u32,
-    /// Whether some placement survives the loss of any one domain.
-    pub is_feasible: bool,
-    /// The loosest constraint that allows only such placements. It is 1 if there is none.
+    /// The loosest constraint under which no domain stops the group. It is 1 if there is none.
     pub max_skew: u32,
 }
 
@@ -32,7 +30,6 @@ impl Level {
             (count > 1).then(|| Self {
                 key: level.key.clone(),
                 domains: count,
-                is_feasible: Quota::new(size, tolerance, count).feasible,
                 max_skew: (1..=tolerance).rev().filter(|_| counts_pods).find(is_safe).unwrap_or(1),
             })
         });

@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::plan::Plan;
 use super::{Bench, Order, Strategy};
 use crate::api::Object;
 use crate::framework::Registry;
+use crate::groups::GroupKey;
 use crate::model::{PodKey, Str};
-use crate::placement::{ClusterStanding, GroupStanding, Rating, State, Stops};
+use crate::placement::{ClusterStanding, Gap, GroupStanding, Rating, State, Stops};
 use crate::sim::capacity::Trial;
 use crate::sim::contender::Contender;
 use crate::sim::error::SimulationError;
@@ -43,6 +43,8 @@ pub(crate) struct PlacedOrder {
     pub state: OrderState,
     /// The node of each pod of that database. It is empty for a pod without one.
     nodes: Vec<Str>,
+    #[serde(skip)]
+    groups: BTreeSet<GroupKey>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -59,6 +61,17 @@ pub(crate) enum OrderState {
 }
 
 impl OrderState {
+    /// A database that one failure only may stop is not safe either.
+    fn of(stops: &Stops<'_>) -> Self {
+        if stops.possible().any(|stop| stop.is_avoidable) {
+            Self::Unsafe
+        } else if !stops.all().is_empty() || stops.rating() < Rating::Unknown {
+            Self::NeverSafe
+        } else {
+            Self::Good
+        }
+    }
+
     pub fn is_bad(self) -> bool {
         self >= Self::Unsafe
     }
@@ -101,6 +114,7 @@ impl Bench {
             }
         }
         progress(orders.len() - player.orders.len());
+        player.judge(&orders);
 
         let spread = spread.unwrap_or_else(|| player.spread());
         let speed = speed(player.trial.take_decision_times());
@@ -144,7 +158,7 @@ impl<'a> Player<'a> {
         })
     }
 
-    /// Creates the pods of an order as their controllers would, and judges the result.
+    /// Creates the pods of an order as their controllers would.
     fn place(&mut self, Order { plan, round, load_ppm }: Order) {
         let plans = &self.bench.plans;
         let plan = &plans.all[plan];
@@ -162,31 +176,34 @@ impl<'a> Player<'a> {
         }
         let is_placed = waves.into_values().all(|pods| self.trial.schedule(pods));
 
-        let (shortfall, _) = self.trial.judge(&keys);
-        if !shortfall.unknown.is_empty() {
-            self.unknown.insert(plan.name(0));
-        }
-        let state = if is_placed { self.state_of(plan, &keys) } else { OrderState::Pending };
+        self.trial.show(&keys);
+        let state = if is_placed { OrderState::Good } else { OrderState::Pending };
         let nodes = keys.iter().map(|key| self.trial.node_of(key)).collect();
-        self.orders.push(PlacedOrder { like: plan.name(0), load_ppm, state, nodes });
+        let groups = self.trial.groups_of(&keys);
+        self.orders.push(PlacedOrder { like: plan.name(0), load_ppm, state, nodes, groups });
     }
 
-    /// The state of the worst part. A domain that only may stop it counts too.
-    fn state_of(&self, plan: &Plan, pods: &[PodKey]) -> OrderState {
+    /// Gives each order the state of its worst part. This comes last, because a database can be
+    /// ordered before the one that it needs.
+    fn judge(&mut self, orders: &[Order]) {
         let view = self.trial.picture();
         let domains = self.trial.domains();
-        let states = self.trial.groups_of(pods).into_iter().filter_map(|key| {
-            let group = GroupStanding::in_state(&view, &domains, &key, State::Placement)?;
-            let stops = Stops::of(&group, &domains).confined_to(&self.pools[plan.pool], &domains);
-            Some(if stops.possible().any(|stop| stop.is_avoidable) {
-                OrderState::Unsafe
-            } else if !stops.all().is_empty() || stops.rating() == Rating::Fragile {
-                OrderState::NeverSafe
-            } else {
-                OrderState::Good
-            })
-        });
-        states.max().unwrap_or(OrderState::Good)
+        for (placed, order) in self.orders.iter_mut().zip(orders) {
+            let pool = &self.pools[self.bench.plans.all[order.plan].pool];
+            for key in &placed.groups {
+                let Some(mut group) = GroupStanding::of(&view, &domains, key) else { continue };
+                // The nodes were full before the last copy of a needed database came.
+                group.gaps.retain(|gap| order.round == 0 || !matches!(gap, Gap::Dependency(_)));
+                if !Stops::of(&group, &domains).unknown().is_empty() {
+                    self.unknown.insert(placed.like.clone());
+                }
+                if let Some(group) = GroupStanding::in_state(&view, &domains, key, State::Placement)
+                {
+                    let stops = Stops::of(&group, &domains).confined_to(pool, &domains);
+                    placed.state = placed.state.max(OrderState::of(&stops));
+                }
+            }
+        }
     }
 
     /// What the loss of one or two hosts would hit.

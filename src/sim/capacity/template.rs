@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use crate::analysis::warnings;
 use crate::api::decode::{Format, decode};
 use crate::api::{self, Object, ObjectMeta, Objects};
 use crate::model::{PodKey, Str};
@@ -67,6 +68,9 @@ impl NewDatabase {
         let name = namespace.map_or(first.metadata.namespace.clone(), Str::from);
         let policies = cluster.placement_policies.iter().filter(|it| it.metadata.namespace == name);
         add_missing(&mut objects.placement_policies, policies.cloned().collect());
+        objects.nodes.clone_from(&cluster.nodes);
+        simulation.notes.warn(warnings::of_policies(&objects, &simulation.topology));
+        objects.nodes.clear();
         let known = cluster.namespaces.iter().find(|it| it.metadata.name == name);
         let labels = known.map(|it| it.metadata.labels.clone()).unwrap_or_default();
 

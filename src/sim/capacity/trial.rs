@@ -195,11 +195,16 @@ impl<'a> Trial<'a> {
         Shortfall { obstacle: shortfall.obstacle.or(unknown), ..shortfall }
     }
 
+    /// Adds these pods to the [`Self::picture`].
+    pub fn show(&mut self, keys: &[PodKey]) {
+        add_pods(&mut self.judge, keys.iter().filter_map(|key| self.stage.world.api.pod(key)));
+    }
+
     /// Judges these pods and their databases. Also returns the number of their requirements.
     pub fn judge(&mut self, keys: &[PodKey]) -> (Shortfall, usize) {
+        self.show(keys);
         let world = &self.stage.world;
         let pods = || keys.iter().filter_map(|key| world.api.pod(key));
-        add_pods(&mut self.judge, pods());
         let pending = || pods().filter(|pod| pod.spec.node_name.is_empty());
         let refusal = pending().next().map(|pod| refusal(world, pod));
         let mut shortfall = Shortfall {

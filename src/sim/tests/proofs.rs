@@ -6,7 +6,8 @@ use super::repair::{add_budget, bring_back, crowded, is_eviction, usual};
 use super::site::{MINUTE, Site, host, member, ready};
 use super::waiting::{fill_zone_c, third};
 use crate::api::MovePhase::{Cancelled, Evicting, Failed, Proposed, Returning, Succeeded};
-use crate::api::{Kind, MovePhase, ObjectChange};
+use crate::api::admission::UNREAD;
+use crate::api::{CustomResource, Kind, MovePhase, ObjectChange};
 use crate::model::PodKey;
 use crate::placement::HOST;
 use crate::planted::{Bug, plant};
@@ -92,6 +93,34 @@ fn a_proposal_names_the_proof_that_is_missing() {
     fill_zone_c(&mut kept, |pod| pod);
     add_budget(&mut kept, "web", 0);
     assert_eq!(proposal(kept), ["budget"]);
+}
+
+fn see_custom(site: &mut Site, object: &serde_json::Value) {
+    site.see(Event::upsert(crate::api::from_value::<CustomResource>(object).unwrap()));
+}
+
+#[test]
+fn a_member_moves_only_while_its_quota_admits_the_next_pod() {
+    let quota = |hard: &str| {
+        json!({"apiVersion": "v1", "kind": "ResourceQuota",
+            "metadata": {"name": "team", "namespace": "default", "uid": "team"},
+            "spec": {"hard": {"pods": hard}}, "status": {"used": {"pods": "3"}}})
+    };
+    let mut site = usual();
+    see_custom(&mut site, &quota("2"));
+    site.pass(10 * MINUTE);
+    assert_eq!(site.evicted(), [""; 0]);
+
+    see_custom(&mut site, &quota("3"));
+    site.pass(3 * MINUTE);
+    assert_eq!(site.evicted(), ["db-2"]);
+}
+
+#[test]
+fn a_move_is_only_proposed_while_quotas_cannot_be_listed() {
+    let mut site = usual();
+    see_custom(&mut site, &json!({"kind": UNREAD, "metadata": {"name": "resourcequotas"}}));
+    assert_eq!(proposal(site), ["admission"]);
 }
 
 #[test]

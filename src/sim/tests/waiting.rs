@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::holds::SECOND;
+use super::holds::{SECOND, events};
 use super::site::{MINUTE, Site, host, member, ready, web};
 use crate::api::Kind;
 use crate::placement::ZONE;
@@ -306,4 +306,18 @@ fn storage_that_only_quorates_own_count_blocks_is_on_its_way() {
     // Quorate has seen that now, and does not count the next volume for as long.
     provision(&mut site, 8);
     assert_eq!(site.node_of("db-2"), "c1");
+}
+
+#[test]
+fn a_required_level_that_no_node_has_gets_one_event() {
+    for (key, expected) in [(ZONE, 0), ("topology.kubernetes.io/zones", 1)] {
+        let mut site = two_members(None, true);
+        site.add_policy(json!({"levels": [{"key": key, "mode": "Required"}]}));
+        site.set(third());
+        site.pass(10 * MINUTE);
+
+        let told = events(&site, "UnknownLevel");
+        assert_eq!(told.len(), expected, "{told:?}");
+        assert!(told.iter().all(|text| text.contains(key)), "{told:?}");
+    }
 }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use crate::api;
 use crate::api::claim::DataSource;
+use crate::api::workload::Update;
 use crate::groups::{ClaimedMember, Definition, GroupKey, Software, Tie};
 use crate::model::{Labels, Str};
 
@@ -89,10 +90,8 @@ impl Set {
             software: Software::of(&template.spec, is_made),
             ties: main.map(|main| Tie::all(set, template, main)).unwrap_or_default().into(),
             restarts_in_turn: set.spec.update_strategy.as_ref().is_none_or(|strategy| {
-                let is = |field: &str, default: u32| {
-                    strategy["rollingUpdate"].get(field).is_none_or(|value| *value == default)
-                };
-                strategy["type"] != "OnDelete" && is("maxUnavailable", 1) && is("partition", 0)
+                Update::of(strategy) == Update::OneAtATime
+                    && strategy["rollingUpdate"].get("partition").is_none_or(|first| *first == 0)
             }),
             starts_in_order: set.spec.pod_management_policy != "Parallel",
             first: u32::try_from(first).unwrap_or(0),

@@ -200,3 +200,28 @@ fn zones(rig: &BreakableCluster, database: &str) -> String {
     let zones = members.filter_map(|pod| pod.spec?.node_name?.chars().next());
     zones.collect::<BTreeSet<_>>().into_iter().collect()
 }
+
+#[test]
+#[ignore = "needs the control plane"]
+fn apply_evicts_no_member_whose_next_pod_would_be_refused() {
+    let rig = BreakableCluster::start(&[("locks", Engine::ZooKeeper, ["a1", "a2", "b1"])]);
+    let pods = uids(&rig);
+    let refuses = |expected: &str| {
+        let output = rig.run(&format!("{}; test $? = 1", rig.apply_line("--yes"))).unwrap();
+        assert!(output.contains(expected), "{output}");
+        assert_eq!(uids(&rig), pods);
+    };
+    rig.kubectl("create quota few --hard pods=2");
+    refuses("ResourceQuota");
+
+    // The dry run exceeds a quota that is used up, but the next pod does not.
+    rig.kubectl("delete quota few");
+    rig.kubectl("create quota full --hard pods=3");
+    rig.kubectl("wait quota/full --for 'jsonpath={.status.used.pods}=3' --timeout 2m");
+    rig.kubectl("label namespace default pod-security.kubernetes.io/enforce=restricted");
+    refuses("PodSecurity");
+    rig.kubectl("label --overwrite namespace default pod-security.kubernetes.io/enforce=baseline");
+    rig.run(&rig.apply_line("--yes")).unwrap();
+    assert_eq!(zones(&rig, "locks"), "abc");
+    assert_nothing_is_left_behind(&rig);
+}

@@ -4,7 +4,7 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Pod;
 use serde_json::json;
 
-use super::live::{SOON, shell};
+use super::live::{SOON, problems, shell};
 use crate::command::quorate;
 use crate::control_plane::{ADMIN, ControlPlane, Options, Signal, node, pod, wait_for};
 
@@ -85,6 +85,9 @@ fn a_pending_member_starts_and_no_other_one_restarts() {
     assert!(pending.contains("a-0") && !pending.contains("a-1"), "{pending}");
     run(&plane, "/eviction", "a");
     wait_until_ready(&plane, "a", 3);
+    // The running members of both name Quorate, but only those of `b` would do so again.
+    let found = json!(problems(&plane)).to_string();
+    assert!(found.contains("default/b-1") && !found.contains("default/a-1"), "{found}");
 
     // The policy also wins against those that set the name.
     let policies = quorate(&["presets", "admission", "cloudnative-pg"]).stdout;

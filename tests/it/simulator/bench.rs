@@ -27,6 +27,9 @@ fn state(order: &Value) -> &'static str {
     if nodes.contains(&"") {
         return "pending";
     }
+    if nodes.len() == 1 {
+        return "neverSafe";
+    }
     let zones: BTreeSet<&str> = nodes.iter().map(|node| &node[..4]).collect();
     if zones.len() == nodes.len() { "good" } else { "unsafe" }
 }
@@ -42,9 +45,13 @@ fn the_figures_follow_from_the_nodes_of_the_orders() {
         assert_eq!(column(&run["orders"], "state"), json!(judged), "{run}");
         states.entry(run["strategy"].as_str().unwrap()).or_default().extend(&judged);
 
-        let fit = judged.iter().take_while(|state| **state == "good").count();
+        let fit = judged.iter().take_while(|state| matches!(**state, "good" | "neverSafe")).count();
+        let safe = judged[..fit].iter().filter(|state| **state == "good").count();
         let figures = &run["figures"];
-        assert_eq!(figures["fitSafely"], fit);
+        assert_eq!(
+            [&figures["fitSafely"], &figures["neverSafe"]],
+            [&json!(safe), &json!(fit - safe)]
+        );
         assert_eq!(figures["loadPpm"], orders[fit.min(orders.len() - 1)]["loadPpm"]);
         assert!(figures["primariesOnBusiestHost"].as_u64().unwrap() > 0);
         let time = |name: &str| figures[name].as_u64().unwrap();
@@ -53,7 +60,7 @@ fn the_figures_follow_from_the_nodes_of_the_orders() {
         assert!(orders.last().unwrap()["loadPpm"].as_u64().unwrap() > 950_000, "{run}");
     }
     assert!(states["kube-scheduler"].contains("unsafe"), "{states:?}");
-    assert_eq!(states["hard spread"], ["good", "pending"].into());
+    assert_eq!(states["hard spread"], ["good", "neverSafe", "pending"].into());
 
     let orders = |at: usize| column(&runs(&report)[at]["orders"], "like");
     assert_eq!((orders(1), orders(2)), (orders(0), orders(0)), "the same for each strategy");
@@ -107,7 +114,8 @@ databases: [{engine: etcd}, {engine: postgresql, size: 2}]";
     let line = format!("bench {} --seeds 1", experiment("bench-two.yaml", fields));
     let report = answer(&line);
     assert_eq!(report["clusters"][0]["neverSafe"], json!(["default/etcd-0"]));
-    assert!(runs(&report)[0]["figures"]["fitSafely"].as_u64().unwrap() >= 4, "{report}");
+    let figure = |name: &str| runs(&report)[0]["figures"][name].as_u64().unwrap();
+    assert!(figure("fitSafely") >= 2 && figure("neverSafe") >= 2, "{report}");
     check(&line, 0, &["wherever they run: default/etcd-0", "The rivals are Quorate's code"]);
 }
 
@@ -134,7 +142,7 @@ fn what_cannot_be_measured_is_refused_with_a_reason() {
     check("bench --demo --seeds 1001", 2, &["at most 1000"]);
     let large = format!("{}\ndatabases: [{{engine: etcd, cpu: 99}}]", super::POOL);
     let large = experiment("bench-large.yaml", &large);
-    check(&format!("bench {large}"), 0, &["0 databases fit safely"]);
+    check(&format!("bench {large}"), 0, &["or it stays pending", "Left out, because no node"]);
 }
 
 #[test]

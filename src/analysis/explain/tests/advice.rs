@@ -162,7 +162,9 @@ fn cases_of_nodes() -> Vec<Case> {
             )
         },
         Case {
-            pod: pod("p").with(|pod| pod.spec.resource_claims = vec![Default::default()]),
+            pod: pod("p")
+                .scheduler_name("quorate")
+                .with(|pod| pod.spec.resource_claims = vec![Default::default()]),
             follow: |_, pod| pod.spec.resource_claims.clear(),
             ..plain(
                 "UnsupportedFields",

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::super::trial::Trial;
 use super::*;
 use crate::analysis::replay::Progress;
-use crate::analysis::verdict::stopping;
 use crate::moves::Members;
+use crate::placement::Stops;
 use crate::safety::piles_up;
 use crate::snapshot::{NodeIndex, Overlay};
 
@@ -47,7 +47,7 @@ impl Everything<'_> {
         if today.iter().zip(&groups).any(|(before, after)| piles_up(before, after)) {
             return usize::MAX;
         }
-        groups.iter().map(|group| stopping(group).len()).sum()
+        groups.iter().map(|group| Stops::of(group, &self.domains).own().count()).sum()
     }
 
     /// All nodes that each member can move to without stopping a database.

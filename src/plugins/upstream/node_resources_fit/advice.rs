@@ -75,10 +75,12 @@ fn too_large(plugin: &NodeResourcesFit, blocked: &BlockedPod<'_>) -> Proposal {
             .adding(blocked.better_node(Some("request less".to_owned())));
     };
     if extender_resource(blocked.view, blocked.pod) == Some(name) {
-        let text = "use a scheduler with the extender of its driver, which Quorate cannot be, or \
+        let text = "use a scheduler that knows its driver, which Quorate cannot be, or for storage \
                     let the driver publish CSIStorageCapacity instead (capacity tracking)";
         return Advice::new(Effort::Node, text, 1)
-            .because(format!("it requests {name}, which needs a scheduler extender"))
+            .because(format!(
+                "it requests {name}, which needs a scheduler extender or a DeviceClass"
+            ))
             .into();
     }
     if has == 0 {

@@ -91,7 +91,7 @@ impl Constraint {
     }
 }
 
-fn compile(
+pub(super) fn compile(
     constraints: &[api::TopologySpreadConstraint],
     pod_labels: &Labels,
     action: &str,

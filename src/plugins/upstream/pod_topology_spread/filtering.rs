@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::constraints::Constraint;
+use super::constraints::{Constraint, DO_NOT_SCHEDULE, compile};
 use super::inclusion::Inclusion;
 use super::{REASON_LABEL, REASON_SKEW};
 use crate::framework::{Filter, Refusals, Status};
@@ -49,6 +49,20 @@ impl Filter for SpreadFilter {
             left.difference_with(&crowded);
         }
     }
+}
+
+/// Each hard constraint that a pod states, with the nodes whose domains and pods it counts.
+pub(crate) fn counted_nodes(pod: &PodInfo, view: &View<'_>) -> Vec<(Constraint, NodeSet)> {
+    let stated = &pod.spec.topology_spread_constraints;
+    let constraints = compile(stated, &pod.labels, DO_NOT_SCHEDULE).unwrap_or_default();
+    let inclusion = Inclusion::of(pod, view, &constraints);
+    let columns = constraints.iter().map(|constraint| view.topology(&constraint.topology_key));
+    let columns: Vec<_> = columns.collect();
+    let counted = constraints.into_iter().zip(&columns).map(|(constraint, column)| {
+        let nodes = eligible(column, &columns, &inclusion, &constraint);
+        (constraint, nodes.unwrap_or_else(|| column.holders().clone()))
+    });
+    counted.collect()
 }
 
 /// The nodes whose domains and pods count: those that have the keys of all hard constraints and

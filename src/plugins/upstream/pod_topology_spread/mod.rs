@@ -13,6 +13,7 @@ mod wake;
 use self::args::{DefaultingType, PodTopologySpreadArgs};
 use self::constraints::{DO_NOT_SCHEDULE, SCHEDULE_ANYWAY};
 use self::filtering::SpreadFilter;
+pub(crate) use self::filtering::counted_nodes;
 use self::scoring::SpreadScore;
 use self::wake::Wake;
 use crate::api::TopologySpreadConstraint;

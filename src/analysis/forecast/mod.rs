@@ -2,26 +2,36 @@
 //!
 //! Controllers create the new pods, and the scheduler of each pod places it. Pods that are
 //! preempted on the way come back in the same manner.
+//!
+//! ```text
+//!  removed ─▶ queue ─▶ starting ─▶ ready again
+//!             ▲   ├──▶ waiting   for a safer node, until time passes
+//!             │   └──▶ stuck     until a pod of its namespace leaves or starts
+//!             └──────────┘
+//! ```
+
+mod stages;
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use rand::rngs::ChaCha8Rng;
 use rand::seq::{IndexedRandom, SliceRandom};
 use rand::{RngExt, SeedableRng};
 
+pub(crate) use self::stages::Obstacle;
 use super::controllers::{Controllers, for_filters, has_successor};
 use crate::api::{PodSpec, is_default_scheduler};
-use crate::framework::Diagnosis;
-use crate::model::{PodKey, Str};
+use crate::model::PodKey;
 use crate::moves::Schedulers;
 use crate::placement::{FailureDomains, TopologyMemo};
 use crate::plugins::refused_by_required_levels;
-use crate::snapshot::volumes::VolumeSource;
+use crate::safety::admission::{QuotaChanges, Refusal};
 use crate::snapshot::{Disrupted, NodeIndex, NodeSet, Overlay, PodInfo, Snapshot, View};
-use crate::waiting::{Landing, Question};
+use crate::waiting::Landing;
 
-/// After this many retries, a pod that was refused stays pending.
+/// After this many retries, it is not known whether a pod that was refused comes back.
 const RETRIES_MAX: usize = 2_000;
 /// A pod may take this long to stop, so a shorter wait can end before other pods are created.
 const SHORT_WAIT_SECONDS: u64 = 30;
@@ -59,6 +69,11 @@ pub(crate) struct Forecast<'a> {
     starting: Vec<(Successor, NodeIndex)>,
     /// All pods that have left and are not ready again.
     absent: Arc<Disrupted>,
+    quotas: QuotaChanges,
+    /// The pods of which it is not known whether they come back, each with the reason.
+    doubts: BTreeMap<PodKey, String>,
+    /// Whether these pods stay away. Otherwise, they come back as if there were no doubt.
+    is_pessimistic: bool,
     retries: usize,
     placements: usize,
 }
@@ -67,32 +82,9 @@ pub(crate) struct Forecast<'a> {
 struct Successor {
     old: Arc<PodInfo>,
     new: Arc<PodInfo>,
+    /// Whether the API server has admitted the new pod.
+    exists: bool,
     has_waited: bool,
-}
-
-/// Why a pod does not come back.
-pub(crate) enum Obstacle {
-    NoScheduler,
-    /// Its PriorityClass was deleted.
-    NoClass(Str),
-    /// Its StatefulSet first waits for this pod.
-    Behind(PodKey),
-    Refused(Box<Diagnosis>),
-    /// Its scheduler gives it a node on which it does not start.
-    NoAttachment,
-}
-
-impl Obstacle {
-    /// None if the filters refuse the pod.
-    pub(crate) fn reason(&self, pod: &PodInfo) -> Option<String> {
-        Some(match self {
-            Self::NoScheduler => format!("scheduler {} does not run", pod.template.scheduler_name),
-            Self::NoClass(class) => format!("its PriorityClass {class} no longer exists"),
-            Self::Behind(_) => "its StatefulSet first waits for a pod with a lower ordinal".into(),
-            Self::NoAttachment => "its volume cannot be attached to the node that it gets".into(),
-            Self::Refused(_) => return None,
-        })
-    }
 }
 
 /// What happens to a pod that has left its node.
@@ -120,6 +112,9 @@ impl<'a> Scheduling<'a> {
             stuck: Vec::new(),
             starting: Vec::new(),
             absent: Arc::default(),
+            quotas: QuotaChanges::default(),
+            doubts: BTreeMap::new(),
+            is_pessimistic: false,
             retries: 0,
             placements: 0,
         }
@@ -156,6 +151,26 @@ impl Forecast<'_> {
         Self { edit, ..self }
     }
 
+    pub(crate) fn pessimistic(self, is_pessimistic: bool) -> Self {
+        Self { is_pessimistic, ..self }
+    }
+
+    /// Goes on from where earlier steps have led.
+    pub(crate) fn after(self, changes: Overlay, quotas: QuotaChanges) -> Self {
+        Self { changes, quotas, ..self }
+    }
+
+    /// What [`Self::after`] takes.
+    pub(crate) fn into_changes(self) -> (Overlay, QuotaChanges) {
+        (self.changes, self.quotas)
+    }
+
+    /// Why it is not known whether a pod comes back. A pod that is stuck anyway leaves no doubt.
+    pub(crate) fn doubt_about(&self, pod: &PodKey) -> Option<&String> {
+        let is_stuck = self.absent.contains_key(pod) && self.retries <= RETRIES_MAX;
+        self.doubts.get(pod).filter(|_| !is_stuck)
+    }
+
     pub(crate) fn view(&self) -> View<'_> {
         let view = match &self.copy {
             Some(copy) => copy.view(),
@@ -184,6 +199,7 @@ impl Forecast<'_> {
             Some(copy) => _ = copy.remove_pod(&pod.uid),
             None => self.changes.lift(pod),
         }
+        self.quotas.release(self.scheduling.view, pod);
         self.starting.retain(|(other, _)| other.old.uid != pod.uid);
         Arc::make_mut(&mut self.absent).insert(pod.key.clone(), pod.clone());
         // Its anti-affinity, or its place in a spread, may have kept a pod of its namespace out.
@@ -196,9 +212,18 @@ impl Forecast<'_> {
         let next = has_successor(old).ok().and_then(|()| controllers.next_pod(&old.key));
         let Some(mut next) = next else { return false };
         (self.edit)(&mut next.spec);
+        // Quorate reads no devices, so the pod is placed as if each node had them.
+        if !std::mem::take(&mut next.spec.resource_claims).is_empty() {
+            let reason = "Quorate does not know which nodes have the devices that it claims";
+            self.doubts.insert(old.key.clone(), reason.to_owned());
+        } else if let Some(resource) = view.snapshot().gaps.devices.get(&old.key) {
+            let reason =
+                format!("an extender or a DeviceClass decides which nodes have {resource}");
+            self.doubts.insert(old.key.clone(), reason);
+        }
         let created = u32::try_from(view.snapshot().time.as_second()).unwrap_or(0);
         let new = Arc::new(PodInfo { created, ..for_filters(view, &next) });
-        self.queue.push(Successor { old: old.clone(), new, has_waited: false });
+        self.queue.push(Successor { old: old.clone(), new, exists: false, has_waited: false });
         true
     }
 
@@ -240,8 +265,16 @@ impl Forecast<'_> {
         self.stuck.iter().map(|(pod, obstacle)| (&pod.old, obstacle))
     }
 
-    fn schedule(&mut self, pod: Successor) -> Option<Event> {
-        let (landing, seconds) = match self.landing(&pod) {
+    /// Those of them whose successors the API server refuses.
+    pub(crate) fn refused(&self) -> impl Iterator<Item = (&Arc<PodInfo>, &Refusal)> {
+        self.stuck().filter_map(|(pod, obstacle)| match obstacle {
+            Obstacle::NotAdmitted(refusal) => Some((pod, refusal)),
+            _ => None,
+        })
+    }
+
+    fn schedule(&mut self, mut pod: Successor) -> Option<Event> {
+        let (landing, seconds) = match self.attempt(&mut pod) {
             Ok(found) => found,
             Err(obstacle) => {
                 self.stuck.push((pod, obstacle));
@@ -283,83 +316,51 @@ impl Forecast<'_> {
         events
     }
 
-    fn place(&mut self, pod: Arc<PodInfo>, node: NodeIndex) {
+    pub(crate) fn place(&mut self, pod: Arc<PodInfo>, node: NodeIndex) {
         match &mut self.copy {
             Some(copy) => copy.place(pod, self.scheduling.view.nodes().name(node)),
             None => self.changes.relocate(&pod, node),
         }
     }
 
-    /// Where a pod goes now, and how many seconds it would wait first.
-    fn landing(&mut self, pod: &Successor) -> Result<(Landing, Option<u64>), Obstacle> {
-        let Successor { old, new, .. } = pod;
-        let Scheduling { domains, controllers, schedulers, .. } = self.scheduling;
-        if let Some(awaited) = controllers.awaited_by(old, &self.absent) {
-            return Err(Obstacle::Behind(awaited));
+    /// Creates a pod if it does not exist yet, and asks its scheduler.
+    fn attempt(&mut self, pod: &mut Successor) -> Result<(Landing, Option<u64>), Obstacle> {
+        let Successor { old, new, exists, .. } = pod;
+        if !*exists {
+            self.has_its_turn(old)?;
+            self.create(old, new)?;
+            *exists = true;
         }
-        if let Some(class) = controllers.deleted_class(new) {
-            return Err(Obstacle::NoClass(class.clone()));
-        }
-        if !controllers.has_scheduler(new) {
-            return Err(Obstacle::NoScheduler);
+        if self.is_pessimistic && self.doubts.contains_key(&old.key) {
+            return Err(Obstacle::InDoubt);
         }
 
         self.placements += 1;
         let mut chance = self.chance.take();
         let view = self.view();
-        let mut open = self.working.clone();
-        open.difference_with(&self.scheduling.refused_by_policy(new, &view));
-        // Only a member with a claim gets a hold, which shows its old node if that still works.
-        let works =
-            view.nodes().find(&old.node_name).is_some_and(|node| self.working.contains(node));
-        let old_node = (old.has_claims() && works).then_some(&old.node_name);
-        let question =
-            Question { old_node, ..Question::new(schedulers.of(new), &view, domains, new) };
-        let landing = question.landing(&open, &mut |nodes| match &mut chance {
+        let found = self.land(old, new, &view, &self.working, &mut |nodes| match &mut chance {
             Some(chance) => nodes.choose(chance).copied(),
             None => first_by_name(&view, nodes),
         });
-        let wait = landing.as_ref().ok().and_then(|landing| landing.wait.as_ref());
-        let seconds = wait.map(|(_, wait)| question.seconds_left(wait));
-        let attaches = landing.iter().all(|landing| self.attaches(&view, old, landing.node));
         self.chance = chance;
-        let landing = landing.map_err(Obstacle::Refused)?;
-        if attaches { Ok((landing, seconds)) } else { Err(Obstacle::NoAttachment) }
-    }
-
-    /// No filter checks that a node has the driver of a volume, or that a `ReadWriteOnce` volume is
-    /// not in use on another node.
-    fn attaches(&self, view: &View<'_>, old: &PodInfo, node: NodeIndex) -> bool {
-        let before = self.scheduling.view;
-        let volumes = &before.snapshot().volumes;
-        let old_node = before.snapshot().node_of(&old.uid);
-        let runs_elsewhere = |other: &Arc<PodInfo>| {
-            (!self.absent.contains_key(&other.key)
-                || self.starting.iter().any(|(own, _)| own.old.uid == other.uid))
-                && view.pods_on(node).all(|there| there.uid != other.uid)
-        };
-        volumes.claims_of(old).flatten().all(|claim| {
-            let source = volumes.volume(&claim.volume).map(|volume| &volume.source);
-            let Some(VolumeSource::Csi { .. }) = source else { return true };
-            let mut users =
-                old_node.into_iter().flat_map(|node| before.pods_on(node)).filter(|other| {
-                    other.key.namespace == old.key.namespace
-                        && other.named_claims().any(|name| *name == claim.key.name)
-                });
-            let is_taken = claim.access_modes == ["ReadWriteOnce"] && users.any(runs_elsewhere);
-            !is_taken && before.snapshot().missing_driver(claim, node).is_none()
-        })
+        let (landing, seconds) = found?;
+        self.attach(old, landing.node)?;
+        Ok((landing, seconds))
     }
 
     /// Puts the stuck pods that a change may help into the queue again.
     fn retry(&mut self, may_help: impl Fn(&PodInfo) -> bool) {
-        let retries = &mut self.retries;
+        let Self { retries, doubts, .. } = self;
         let again = self.stuck.extract_if(.., |(pod, obstacle)| match obstacle {
             _ if !may_help(&pod.old) => false,
-            Obstacle::NoScheduler | Obstacle::NoClass(_) => false,
+            Obstacle::NoScheduler | Obstacle::InDoubt => false,
             Obstacle::Behind(awaited) => !self.absent.contains_key(awaited),
-            Obstacle::Refused(_) | Obstacle::NoAttachment => {
+            Obstacle::Refused(_) | Obstacle::NoAttachment | Obstacle::NotAdmitted(_) => {
                 *retries += 1;
+                if *retries > RETRIES_MAX {
+                    let reason = || "too many pods are pending to try each one again".to_owned();
+                    doubts.entry(pod.old.key.clone()).or_insert_with(reason);
+                }
                 *retries <= RETRIES_MAX
             }
         });

@@ -1,0 +1,136 @@
+//! What a spread constraint counts. That is often not what its author meant: its selector also
+//! matches a pooler, or it counts an empty zone in which the pod can use no node.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use serde::Serialize;
+
+use super::verdicts::{StageVerdict, sole};
+use super::{ExplainQuestion, SuggestedChange};
+use crate::analysis::words;
+use crate::model::{Str, Taint};
+use crate::placement::HOST;
+use crate::plugins::counted_nodes;
+use crate::plugins::eligibility::has_untolerated_taint;
+use crate::snapshot::{Overlay, PodInfo, View};
+use crate::steps::Step;
+
+const PLUGIN: &str = "PodTopologySpread";
+
+#[derive(Clone, Debug, Default, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct SpreadCount {
+    pub topology_key: Str,
+    pub max_skew: i32,
+    /// The number of matching pods in each domain.
+    pub domains: BTreeMap<Str, usize>,
+    /// The names of those that belong to other workloads.
+    pub others: BTreeSet<Str>,
+    #[serde(skip)]
+    other_uids: BTreeSet<Str>,
+    /// The domains that have a node whose lasting taints the pod tolerates.
+    #[serde(skip)]
+    usable: BTreeSet<Str>,
+}
+
+impl SpreadCount {
+    pub(super) fn all(pod: &PodInfo, view: &View<'_>) -> Vec<Self> {
+        let repels = |taint: &Taint| {
+            !taint.is_passing() && has_untolerated_taint(std::slice::from_ref(taint), &pod.spec)
+        };
+        let counts = counted_nodes(pod, view).into_iter().map(|(constraint, nodes)| {
+            let query = constraint.counted(pod);
+            let is_counted = |other: &PodInfo| {
+                !other.terminating
+                    && query.iter().any(|query| query.matches(other, view.namespaces()))
+            };
+            let key = &constraint.topology_key;
+            let mut count = Self {
+                topology_key: key.clone(),
+                max_skew: constraint.max_skew,
+                ..Self::default()
+            };
+            for node in nodes.iter() {
+                let info = view.nodes().info(node);
+                let Some(domain) = info.labels.get(key) else { continue };
+                count.usable.extend((!info.taints.iter().any(repels)).then(|| domain.clone()));
+                let pods = count.domains.entry(domain.clone()).or_default();
+                for other in view.pods_on(node).filter(|other| is_counted(other)) {
+                    *pods += 1;
+                    if !is_peer(pod, other, view) {
+                        count.others.insert(other.key.name.clone());
+                        count.other_uids.insert(other.uid.clone());
+                    }
+                }
+            }
+            count
+        });
+        counts.filter(|count| !count.domains.is_empty()).collect()
+    }
+}
+
+/// Racks, or the revisions of a Deployment, have different controllers but one workload.
+fn is_peer(pod: &PodInfo, other: &PodInfo, view: &View<'_>) -> bool {
+    let owner = |pod: &PodInfo| pod.template.owner.clone().map(|owner| (owner.kind, owner.name));
+    let groups = view.memberships(pod);
+    let is_shared = |key| groups.iter().any(|group| group.key == key);
+    owner(pod) == owner(other)
+        || (pod.deployment().is_some() && pod.deployment() == other.deployment())
+        || view.memberships(other).into_iter().any(|group| is_shared(group.key))
+}
+
+/// Advice for a pod that would fit if its constraints counted only what they were meant to.
+pub(super) fn miscounted(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    verdicts: &[StageVerdict],
+) -> Option<SuggestedChange> {
+    let ExplainQuestion { framework, view, .. } = *question;
+    let refused = sole(verdicts, verdicts.iter().position(|stage| stage.plugin == PLUGIN)?, view);
+    let opened = |pod: &PodInfo, view: &View<'_>| {
+        Some(framework.filter_among(pod, view, &refused).ok()?.feasible.len()).filter(|n| *n > 0)
+    };
+    let change = |cause, text: String, nodes| SuggestedChange {
+        warning: Some(
+            "a change of the constraint restarts the other pods, so make it only \
+                       while the database can lose one"
+                .to_owned(),
+        ),
+        ..SuggestedChange::new(PLUGIN, cause, vec![Step::manual(text)], nodes)
+    };
+    let counts = SpreadCount::all(pod, view);
+
+    let removed = counts.iter().flat_map(|count| count.other_uids.clone()).collect();
+    if let Some(count) = counts.iter().find(|count| !count.others.is_empty())
+        && let Some(nodes) = opened(pod, &view.with(Overlay { removed, ..Overlay::default() }))
+    {
+        let names = words::names(&count.others);
+        let key = &count.topology_key;
+        let cause = format!("its spread over {key} also counts pods of other workloads: {names}");
+        let text = format!(
+            "move those pods to another {}, or narrow the labelSelector of the constraint",
+            words::level(key)
+        );
+        return Some(change(cause, text, nodes));
+    }
+
+    let (key, domain) = counts.iter().find_map(|count| {
+        let (name, _) = count
+            .domains
+            .iter()
+            .min_by_key(|(name, pods)| (**pods, !count.usable.contains(*name)))?;
+        (!count.usable.contains(name)).then_some((&count.topology_key, name))
+    })?;
+    let mut honoring = pod.clone();
+    for constraint in &mut Arc::make_mut(&mut honoring.spec).topology_spread_constraints {
+        constraint.node_taints_policy = Some("Honor".into());
+    }
+    let place = words::domain(key, domain);
+    let cause = format!("its spread over {key} counts {place}, whose taints it does not tolerate");
+    let there = if key == HOST { String::new() } else { format!(" in {place}") };
+    let text = format!(
+        "add a node that it can use{there}, or set nodeTaintsPolicy: Honor in the constraint"
+    );
+    Some(change(cause, text, opened(&honoring, view)?))
+}

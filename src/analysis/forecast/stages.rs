@@ -1,0 +1,105 @@
+//! The stages that a new pod has to pass: its turn, its admission, its scheduler and its volumes.
+//!
+//! A drain or a loss takes many pods through them at once. The replay of advice takes one at a
+//! time, because its steps fix the order and often the node.
+
+use super::{Forecast, Scheduling};
+use crate::framework::Diagnosis;
+use crate::model::PodKey;
+use crate::safety::admission::Refusal;
+use crate::safety::{Blocker, sharers_of_disks};
+use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
+use crate::waiting::{Landing, Question, TieBreaker};
+
+/// Why a pod does not come back.
+pub(crate) enum Obstacle {
+    /// Its StatefulSet first waits for this pod.
+    Behind(PodKey),
+    NotAdmitted(Refusal),
+    NoScheduler,
+    Refused(Box<Diagnosis>),
+    /// Its scheduler gives it a node on which it does not start.
+    NoAttachment,
+    /// It may come back, but the forecast assumes the worst.
+    InDoubt,
+}
+
+impl Obstacle {
+    /// None if the filters refuse the pod.
+    pub(crate) fn reason(&self, pod: &PodInfo) -> Option<String> {
+        Some(match self {
+            Self::NoScheduler => format!("scheduler {} does not run", pod.template.scheduler_name),
+            Self::NotAdmitted(refusal) => refusal.to_string(),
+            Self::Behind(_) => "its StatefulSet first waits for a pod with a lower ordinal".into(),
+            Self::NoAttachment => "its volume cannot be attached to the node that it gets".into(),
+            Self::Refused(_) | Self::InDoubt => return None,
+        })
+    }
+
+    /// Why no advice may restart a pod whose successor `new` meets this obstacle.
+    pub(crate) fn blocker(self, new: &PodInfo) -> Blocker {
+        let pod = new.key.name.clone();
+        match self {
+            Self::Behind(awaited) => Blocker::Behind { pod, awaited: awaited.name },
+            Self::NotAdmitted(refusal) => Blocker::NotAdmitted { pod, refusal },
+            Self::NoScheduler => {
+                Blocker::NoScheduler { scheduler: new.template.scheduler_name.clone(), pod }
+            }
+            Self::NoAttachment => Blocker::NoAttachment(pod),
+            Self::Refused(_) | Self::InDoubt => Blocker::NoNode(pod),
+        }
+    }
+}
+
+impl Forecast<'_> {
+    pub(crate) fn has_its_turn(&self, old: &PodInfo) -> Result<(), Obstacle> {
+        let awaited = self.scheduling.controllers.awaited_by(old, &self.absent);
+        awaited.map_or(Ok(()), |pod| Err(Obstacle::Behind(pod)))
+    }
+
+    /// Fails if the API server refuses the new pod, or no scheduler looks at it.
+    pub(crate) fn create(&mut self, old: &PodInfo, new: &PodInfo) -> Result<(), Obstacle> {
+        let Scheduling { view, controllers, .. } = self.scheduling;
+        let doubt = self.quotas.admit(view, old, new).map_err(Obstacle::NotAdmitted)?;
+        self.doubts.extend(doubt.map(|doubt| (old.key.clone(), doubt.to_string())));
+        controllers.has_scheduler(new).then_some(()).ok_or(Obstacle::NoScheduler)
+    }
+
+    /// Which of the `open` nodes the new pod gets, and how many seconds it would wait first.
+    pub(crate) fn land(
+        &self,
+        old: &PodInfo,
+        new: &PodInfo,
+        view: &View<'_>,
+        open: &NodeSet,
+        choose: &mut TieBreaker<'_>,
+    ) -> Result<(Landing, Option<u64>), Obstacle> {
+        let Scheduling { domains, schedulers, .. } = self.scheduling;
+        let mut open = open.clone();
+        open.difference_with(&self.scheduling.refused_by_policy(new, view));
+        // Only a member with a claim gets a hold, which shows its old node if that still works.
+        let works =
+            view.nodes().find(&old.node_name).is_some_and(|node| self.working.contains(node));
+        let old_node = (old.has_claims() && works).then_some(&old.node_name);
+        let question =
+            Question { old_node, ..Question::new(schedulers.of(new), view, domains, new) };
+        let landing = question.landing(&open, choose).map_err(Obstacle::Refused)?;
+        let seconds = landing.wait.as_ref().map(|(_, wait)| question.seconds_left(wait));
+        Ok((landing, seconds))
+    }
+
+    /// No filter checks that a node has the driver of a volume, or that a `ReadWriteOnce` volume is
+    /// not in use on another node.
+    pub(crate) fn attach(&self, old: &PodInfo, node: NodeIndex) -> Result<(), Obstacle> {
+        let before = self.scheduling.view;
+        let is_taken = sharers_of_disks(before, old).any(|(_, other)| {
+            let has_node = !self.absent.contains_key(&other.key)
+                || self.starting.iter().any(|(pod, _)| pod.old.uid == other.uid);
+            has_node && self.view().pods_on(node).all(|there| there.uid != other.uid)
+        });
+        let mut claims = before.snapshot().volumes.claims_of(old).flatten();
+        let lacks_driver =
+            claims.any(|claim| before.snapshot().missing_driver(claim, node).is_some());
+        if is_taken || lacks_driver { Err(Obstacle::NoAttachment) } else { Ok(()) }
+    }
+}

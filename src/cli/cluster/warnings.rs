@@ -1,0 +1,66 @@
+//! What an input lacks. These warnings travel in its notes, so that each command shows them.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use super::{Cluster, lacks_nodes};
+use crate::analysis::warnings::of_policies;
+use crate::api::Objects;
+use crate::model::{Str, all_of};
+use crate::offline::infrastructure::read_topology;
+use crate::snapshot::{NodeInfo, Snapshot};
+
+/// How many forbidden kinds a warning names.
+const KINDS_SHOWN_MAX: usize = 6;
+/// The phase of a claim that has a volume.
+const BOUND: &str = "Bound";
+
+pub(super) fn of_rights(forbidden: &[Str]) -> Option<String> {
+    let kinds = all_of(forbidden, KINDS_SHOWN_MAX);
+    let effect = match lacks_nodes(forbidden) {
+        true => "only hosts are checked, and no zones",
+        false => "the result is incomplete",
+    };
+    (!forbidden.is_empty()).then(|| format!("you may not list {kinds}, so {effect}"))
+}
+
+/// `quorate dump` says what it has left out. For other dumps, the pods have to show it.
+pub(super) fn of_dump(objects: &Objects, path: &Path) -> Vec<String> {
+    if let Some(info) = &objects.dump {
+        return Vec::from_iter(of_rights(&info.forbidden));
+    }
+    let source = path.display();
+    let namespaces: BTreeSet<&str> =
+        objects.pods.iter().map(|pod| &*pod.metadata.namespace).collect();
+    let is_partial = namespaces.iter().eq(&["default"]) && objects.namespaces.len() > 1;
+    let partial = is_partial
+        .then(|| format!("{source} has only pods of namespace default: did kubectl lack -A?"));
+    let storage = missing_storage(objects)
+        .map(|missing| format!("{source} has no {missing}, so the result ignores volumes"));
+    partial.into_iter().chain(storage).collect()
+}
+
+/// A mistake in the file with the failure domains is left to the command, which ends with it.
+pub(super) fn note_policies(cluster: &mut Cluster, infrastructure: Option<&Path>) {
+    let mut nodes = Snapshot::default();
+    for node in cluster.objects.nodes.iter().filter(|_| infrastructure.is_some()) {
+        nodes.set_node(NodeInfo::new(node));
+    }
+    let Ok(mut topology) = read_topology(infrastructure, &nodes.view()) else { return };
+    // Hosts that only pods name do not show which labels the nodes have.
+    if lacks_nodes(&cluster.forbidden) || cluster.objects.gaps.lacks_nodes {
+        topology.levels.clear();
+    }
+    cluster.notes.warn(of_policies(&cluster.objects, &topology));
+}
+
+/// The kind of storage that pods use and a dump lacks.
+pub(super) fn missing_storage(objects: &Objects) -> Option<&'static str> {
+    let mut volumes = objects.pods.iter().flat_map(|pod| &pod.spec.volumes);
+    let mut claims = objects.persistent_volume_claims.iter();
+    if claims.len() == 0 && volumes.any(|volume| volume.persistent_volume_claim.is_some()) {
+        return Some("PersistentVolumeClaims");
+    }
+    let is_any_bound = claims.any(|claim| &*claim.status.phase == BOUND);
+    (is_any_bound && objects.persistent_volumes.is_empty()).then_some("PersistentVolumes")
+}

@@ -1,0 +1,19 @@
+//! The order in which a StatefulSet creates its pods.
+
+use super::ordinal;
+use crate::model::PodKey;
+
+/// A pod's name can have any number, so only this many lower ordinals are looked at.
+const ORDINALS_MAX: usize = 100;
+
+/// The pods that have to be ready before a StatefulSet creates the one with this name, the nearest
+/// first. `starts_in_order` tells whether a StatefulSet has the policy `OrderedReady`.
+pub(crate) fn predecessors(
+    pod: &PodKey,
+    starts_in_order: impl Fn(&PodKey) -> bool,
+) -> impl Iterator<Item = PodKey> {
+    let (set, _) = pod.name.rsplit_once('-').unwrap_or_default();
+    let key = |name: &str| PodKey::new(pod.namespace.clone(), name);
+    let own = ordinal(&pod.name).filter(|_| starts_in_order(&key(set))).unwrap_or(0);
+    (0..own).rev().take(ORDINALS_MAX).map(move |lower| key(&format!("{set}-{lower}")))
+}

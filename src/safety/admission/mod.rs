@@ -1,0 +1,126 @@
+//! Whether the API server admits the pod that replaces another.
+//!
+//! That the old pod runs proves nothing. Rules apply only to new pods, so a quota that came later
+//! shows when a member has been evicted and cannot return. A dry run is not enough either, because
+//! the old pod still counts against the quota. So this repeats what the API server will do: it
+//! fills in the defaults of LimitRanges, checks their bounds, and adds the pod to the quotas.
+
+mod limit_ranges;
+mod quotas;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use self::limit_ranges::add_default_requests;
+pub(crate) use self::quotas::QuotaChanges;
+use crate::api::admission::{AdmissionRule, ENFORCE};
+use crate::model::Str;
+use crate::snapshot::{PodInfo, View};
+
+/// A refusal, or else what keeps an admission from being certain.
+pub(crate) type Admission = Result<Option<Doubt>, Refusal>;
+
+/// Why the API server would refuse a pod. It is displayed as a clause.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum Refusal {
+    #[error("its PriorityClass {0} no longer exists")]
+    NoClass(Str),
+    #[error("its namespace is being deleted")]
+    NoNamespace,
+    #[error("{kind} {name} {demand}")]
+    Rule { kind: &'static str, name: Str, demand: String },
+}
+
+/// Why it may. It is displayed as a clause.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
+pub(crate) enum Doubt {
+    #[error("a ResourceQuota or a LimitRange may refuse the next pod, and they cannot be listed")]
+    Unread,
+    #[error("Pod Security may refuse the next pod")]
+    PodSecurity,
+    #[error("the next pod may get other defaults from a LimitRange, and then be refused")]
+    Defaults,
+    #[error("a quota or a LimitRange has a setting that Quorate does not model")]
+    Setting,
+}
+
+impl Refusal {
+    fn by(rule: &AdmissionRule, demand: String) -> Self {
+        Self::Rule { kind: rule.kind(), name: rule.metadata.name.clone(), demand }
+    }
+
+    /// What a user does about it.
+    pub(crate) fn remedy(&self) -> String {
+        match self {
+            Self::NoClass(class) => format!("create PriorityClass {class}"),
+            Self::NoNamespace => "wait until the namespace is gone".to_owned(),
+            Self::Rule { kind, name, .. } => {
+                format!("change {kind} {name} so that it allows the pod")
+            }
+        }
+    }
+}
+
+impl QuotaChanges {
+    /// Judges `new`, which follows the released pod `old`. Unless refused, it counts from then on.
+    pub(crate) fn admit(&mut self, view: &View<'_>, old: &PodInfo, new: &PodInfo) -> Admission {
+        let snapshot = view.snapshot();
+        let class = &new.template.priority_class;
+        // Each cluster has this class. A list without it is not complete.
+        let are_listed = snapshot.priority_classes.contains("system-node-critical");
+        if are_listed && !class.is_empty() && !snapshot.priority_classes.contains(class) {
+            return Err(Refusal::NoClass(class.clone()));
+        }
+        if snapshot.is_terminating(&old.key.namespace) {
+            return Err(Refusal::NoNamespace);
+        }
+        // Without the defaults of LimitRanges, not even a refusal by a quota is certain.
+        if are_rules_unread(view) {
+            return Ok(Some(Doubt::Unread));
+        }
+
+        let rules = snapshot.admission.of(&old.key.namespace);
+        let mut doubt = may_break_pod_security(view, old).then_some(Doubt::PodSecurity);
+        if !rules.is_empty() {
+            let (containers, defaults) = limit_ranges::next_containers(view, old, new);
+            doubt = limit_ranges::check(rules, &containers)?.or(defaults).or(doubt);
+            doubt = self.charge(view, new, &containers)?.or(doubt);
+        }
+        Ok(doubt)
+    }
+}
+
+pub(crate) fn are_rules_unread(view: &View<'_>) -> bool {
+    let snapshot = view.snapshot();
+    snapshot.admission.are_unread()
+        || snapshot.forbidden.iter().any(|kind| AdmissionRule::is_plural(kind))
+}
+
+/// The answer for a pod that leaves while all others stay.
+pub(super) fn of_successor(view: &View<'_>, pod: &PodInfo) -> Admission {
+    let mut changes = QuotaChanges::default();
+    changes.release(view, pod);
+    changes.admit(view, pod, pod)
+}
+
+/// Fails if the claims of a pod could not be created again after they have been deleted.
+pub(super) fn of_new_claims(view: &View<'_>, pod: &PodInfo) -> Result<(), Refusal> {
+    let rules = view.snapshot().admission.of(&pod.key.namespace);
+    view.volumes().shown().claims_of(pod).flatten().try_for_each(|claim| {
+        limit_ranges::check_claim(rules, claim)?;
+        quotas::check_claim(rules, claim)
+    })
+}
+
+/// Quorate reads no security settings. The proof is that the same pod has passed today's level.
+fn may_break_pod_security(view: &View<'_>, pod: &PodInfo) -> bool {
+    let rules = &view.snapshot().admission;
+    let labels = view.namespace_labels(&pod.key.namespace);
+    let has_passed = || {
+        let times = rules.enforced_since(&pod.key.namespace).zip(pod.creation_time());
+        times.is_some_and(|(since, created)| since < created)
+            && !view.snapshot().may_change_template(pod)
+    };
+    labels.get(ENFORCE).is_some_and(|level| level != "privileged")
+        && !rules.has_dry_run
+        && !has_passed()
+}

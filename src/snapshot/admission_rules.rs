@@ -1,0 +1,72 @@
+//! The rules of each namespace by which the API server admits new pods.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use jiff::Timestamp;
+
+use crate::api::admission::{AdmissionRule, ENFORCED_SINCE, UNREAD};
+use crate::api::{CustomResource, ObjectMeta};
+use crate::model::{PodKey, Str};
+
+#[derive(Debug, Default)]
+pub(crate) struct AdmissionRules {
+    by_namespace: BTreeMap<Str, Vec<AdmissionRule>>,
+    /// The plurals of the kinds that the daemon cannot list.
+    unread: BTreeSet<Str>,
+    enforced_since: BTreeMap<Str, Timestamp>,
+    /// Whether the API server is asked with a dry run before each eviction.
+    pub has_dry_run: bool,
+}
+
+impl AdmissionRules {
+    pub(crate) fn of(&self, namespace: &str) -> &[AdmissionRule] {
+        self.by_namespace.get(namespace).map_or(&[], Vec::as_slice)
+    }
+
+    pub(crate) fn are_unread(&self) -> bool {
+        !self.unread.is_empty()
+    }
+
+    /// A time after which the namespace has not changed its level of Pod Security.
+    pub(crate) fn enforced_since(&self, namespace: &str) -> Option<Timestamp> {
+        self.enforced_since.get(namespace).copied()
+    }
+
+    /// An empty rule does not show its kind, so it replaces only the object with its uid.
+    pub(super) fn add(&mut self, new: AdmissionRule) {
+        let ObjectMeta { namespace, name, uid, .. } = &new.metadata;
+        let rules = self.by_namespace.entry(namespace.clone()).or_default();
+        rules.retain(|old| match new.is_empty() {
+            true => uid.is_empty() || old.metadata.uid != *uid,
+            false => old.metadata.name != *name || old.kind() != new.kind(),
+        });
+        rules.push(new);
+    }
+
+    /// Returns false for other custom resources than those of `api::admission`.
+    pub(super) fn set(&mut self, resource: &CustomResource) -> bool {
+        if resource.group.is_empty() && resource.kind == UNREAD {
+            self.unread.insert(resource.metadata.name.clone());
+            return true;
+        }
+        AdmissionRule::of(resource).map(|rule| self.add(rule)).is_some()
+    }
+
+    pub(super) fn remove(&mut self, key: &PodKey, uid: &Str) {
+        if *uid == UNREAD {
+            self.unread.remove(&key.name);
+        }
+        let Some(rules) = self.by_namespace.get_mut(&key.namespace) else { return };
+        rules.retain(|rule| (&rule.metadata.name, &rule.metadata.uid) != (&key.name, uid));
+        if rules.is_empty() {
+            self.by_namespace.remove(&key.namespace);
+        }
+    }
+
+    pub(super) fn set_namespace(&mut self, name: &str, metadata: Option<&ObjectMeta>) {
+        match metadata.and_then(|meta| meta.annotations.get(ENFORCED_SINCE)?.parse().ok()) {
+            Some(time) => self.enforced_since.insert(name.into(), time),
+            None => self.enforced_since.remove(name),
+        };
+    }
+}

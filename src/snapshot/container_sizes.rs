@@ -1,0 +1,98 @@
+//! The requests and limits of each container. Scheduling needs only their sum, but a LimitRange
+//! judges the containers one by one, and a snapshot keeps no spec of a pod that has a node.
+
+use crate::api::{Container, PodSpec, ResourceList, ResourceRequirements};
+use crate::model::{CPU, EPHEMERAL_STORAGE, MEMORY, Quantity, Str};
+
+/// The resources whose limit can differ from their request.
+pub(crate) const SIZED: [&str; 3] = [CPU, MEMORY, EPHEMERAL_STORAGE];
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct ContainerSize {
+    pub name: Str,
+    pub role: ContainerRole,
+    /// In the order of [`SIZED`].
+    pub bounds: [Bounds; 3],
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum ContainerRole {
+    Main,
+    Init,
+    /// An init container that keeps running.
+    Sidecar,
+    /// Stands for `spec.resources`.
+    WholePod,
+    /// Stands for `spec.overhead`.
+    Overhead,
+}
+
+/// Amounts of one resource, as [`amount`] gives them.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Bounds {
+    pub request: Option<i64>,
+    pub limit: Option<i64>,
+}
+
+/// CPU counts in thousandths, and all else in units.
+pub(crate) fn amount(resource: &str, quantity: &Quantity) -> i64 {
+    if resource == CPU { quantity.milli_value() } else { quantity.value() }
+}
+
+impl ContainerSize {
+    /// The containers in the order in which they start, and then the entries for the whole pod.
+    pub(super) fn all(spec: &PodSpec) -> Box<[Self]> {
+        let of = |name: &str, role, ResourceRequirements { requests, limits }: &_| {
+            Self::new(name, role, requests, limits)
+        };
+        let role = |init: &Container| match init.restart_policy.as_deref() {
+            Some("Always") => ContainerRole::Sidecar,
+            _ => ContainerRole::Init,
+        };
+        let init =
+            spec.init_containers.iter().map(|init| of(&init.name, role(init), &init.resources));
+        let main =
+            spec.containers.iter().map(|main| of(&main.name, ContainerRole::Main, &main.resources));
+        let whole = spec.resources.iter().map(|whole| of("", ContainerRole::WholePod, whole));
+        let overhead = Some(&spec.overhead).filter(|list| !list.is_empty());
+        let overhead = overhead.map(|list| Self::new("", ContainerRole::Overhead, list, list));
+        init.chain(main).chain(whole).chain(overhead).collect()
+    }
+
+    fn new(
+        name: &str,
+        role: ContainerRole,
+        requests: &ResourceList,
+        limits: &ResourceList,
+    ) -> Self {
+        let bounds = SIZED.map(|resource| {
+            let [request, limit] =
+                [requests, limits].map(|list| Some(amount(resource, list.get(resource)?)));
+            Bounds { request: request.or(limit), limit }
+        });
+        Self { name: name.into(), role, bounds }
+    }
+
+    pub(crate) fn is_container(&self) -> bool {
+        !matches!(self.role, ContainerRole::WholePod | ContainerRole::Overhead)
+    }
+
+    /// The most that a pod needs at any time. None if no container states an amount.
+    pub(crate) fn total(all: &[Self], of: impl Fn(&Self) -> Option<i64>) -> Option<i64> {
+        let mut running = 0_i64;
+        let mut peak = None;
+        for (role, amount) in all.iter().filter_map(|size| Some((size.role, of(size)?))) {
+            let together = running.saturating_add(amount);
+            match role {
+                ContainerRole::Init => peak = peak.max(Some(together)),
+                ContainerRole::Main | ContainerRole::Sidecar => {
+                    running = together;
+                    peak = peak.max(Some(together));
+                }
+                ContainerRole::WholePod => peak = Some(amount),
+                ContainerRole::Overhead => peak = peak.map(|peak| peak.saturating_add(amount)),
+            }
+        }
+        peak
+    }
+}
