@@ -12,6 +12,7 @@ use super::decode::{from_json, to_value};
 use super::gitops::GitOps;
 use super::meta::{Object, ObjectMeta, is_custom};
 use super::node_pool::{CLUSTER_API, kept_spec};
+use super::validators::{self, DatedMeta, Validator};
 use super::{coordinators, operators};
 use crate::model::{Str, null_as_default};
 
@@ -56,16 +57,26 @@ struct WholeResource {
     group: Str,
     kind: Str,
     #[serde(deserialize_with = "null_as_default")]
-    metadata: ObjectMeta,
+    metadata: DatedMeta,
     spec: Value,
     status: Value,
     /// Of a ConfigMap.
     data: Value,
+    /// Of a ValidatingWebhookConfiguration.
+    webhooks: Value,
 }
 
 impl From<WholeResource> for CustomResource {
     fn from(whole: WholeResource) -> Self {
-        let WholeResource { group, kind, metadata, mut spec, status, data } = whole;
+        let WholeResource { group, kind, metadata, mut spec, status, data, webhooks } = whole;
+        let validator = Validator::read(&group, &metadata, &spec, &webhooks);
+        let metadata = metadata.metadata;
+        // A recording has the carrier itself.
+        if validator.is_some() || (group.is_empty() && kind == validators::CARRIER) {
+            let spec = validator.and_then(|validator| to_value(&validator).ok()).unwrap_or(spec);
+            let kind = validators::CARRIER.into();
+            return Self { group: Str::default(), kind, metadata: identity(metadata), spec };
+        }
         if let Some(scaling) = Scaling::of_status(&metadata, &data) {
             let [group, kind] = STATUS_KIND.map(Str::from);
             let spec = to_value(&scaling).unwrap_or_default();

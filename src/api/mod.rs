@@ -30,6 +30,7 @@ pub mod requests;
 pub(crate) mod settings;
 mod size;
 pub mod storage;
+pub(crate) mod validators;
 pub mod volume;
 pub(crate) mod wait;
 pub mod workload;

@@ -250,11 +250,14 @@ impl ResourceKind {
         )
     }
 
-    /// ResourceQuotas and LimitRanges.
+    /// The kinds that can make the API server refuse a new pod.
     #[cfg(feature = "kubernetes")]
-    pub(crate) fn of_admission() -> [Self; 2] {
-        crate::api::admission::KINDS.map(|[kind, plural]| Self {
-            group: Str::default(),
+    pub(crate) fn of_admission() -> impl Iterator<Item = Self> {
+        use crate::api::{admission, validators};
+        let rules = admission::KINDS.map(|names| ("", names)).into_iter();
+        let all = rules.chain(validators::KINDS.map(|names| (validators::GROUP, names)));
+        all.map(|(group, [kind, plural])| Self {
+            group: group.into(),
             kind: kind.into(),
             plural: plural.into(),
         })

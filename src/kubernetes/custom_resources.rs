@@ -15,7 +15,6 @@ use tokio::task::JoinHandle;
 use super::discovery::{self, Served};
 use super::feed::{FeedContext, FeedRunner, FeedSource, mark_of_rules};
 use super::{reviews, tasks};
-use crate::api::admission::AdmissionRule;
 use crate::api::autoscaler::{STATUS_NAME, STATUS_NAMESPACE};
 use crate::groups::ResourceKind;
 use crate::process::Delivery;
@@ -47,8 +46,7 @@ impl CustomResources {
     /// A new leader does not wait for these kinds. They are not audited: a wrong size would do
     /// little harm. Call this before any feed starts, while the channel is empty.
     pub(super) fn new(kinds: BTreeSet<ResourceKind>, context: &FeedContext) -> Self {
-        let events = kinds.iter().filter_map(|kind| mark_of_rules(&kind.plural, false)).collect();
-        _ = context.out.try_send(Delivery { kind: None, events, told: Default::default() });
+        _ = context.out.try_send(marks(&kinds, false));
         let context = FeedContext { standings: None, audit_every: None, ..context.clone() };
         Self { context, kinds, feeds: BTreeMap::new(), told: BTreeSet::new() }
     }
@@ -74,16 +72,23 @@ impl CustomResources {
         if missing.is_empty() {
             return Ok(());
         }
-        for Served { kind, path, fields } in discovery::find(&self.context.client, &missing).await?
-        {
+        let served = discovery::find(&self.context.client, &missing).await?;
+        // Before Kubernetes 1.30, there are no admission policies, so none is unread.
+        let absent = missing.iter().filter(|kind| served.iter().all(|found| found.kind != **kind));
+        let absent = marks(absent, true);
+        if !absent.events.is_empty() {
+            _ = self.context.out.send(absent).await;
+        }
+        for Served { kind, path, fields } in served {
             if may_watch(&self.context.client, &kind).await? {
                 let name = kind.to_string().into();
                 let source = FeedSource { kind: None, name, path, fields };
                 let feed = FeedRunner::new(source, self.context.clone());
                 self.feeds.insert(kind, tasks::spawn(feed.run()));
             } else if self.told.insert(kind.clone()) {
+                let is_rule = ResourceKind::of_admission().any(|rule| rule == kind);
                 let kind = &*kind.to_string();
-                if AdmissionRule::is_plural(kind) {
+                if is_rule {
                     tracing::warn!(
                         kind,
                         "Not allowed to watch this kind, so repair only proposes."
@@ -100,6 +105,11 @@ impl CustomResources {
         }
         Ok(())
     }
+}
+
+fn marks<'a>(kinds: impl IntoIterator<Item = &'a ResourceKind>, is_listed: bool) -> Delivery {
+    let events = kinds.into_iter().filter_map(|kind| mark_of_rules(&kind.to_string(), is_listed));
+    Delivery { kind: None, events: events.collect(), told: Default::default() }
 }
 
 /// Whether this process can list and watch all that it reads of a kind.

@@ -35,7 +35,8 @@ pub(super) async fn find(
         path: format!("/api/v1/namespaces/{STATUS_NAMESPACE}/configmaps").into(),
         fields: Some("metadata.name=cluster-autoscaler-status"),
     });
-    let rules = ResourceKind::of_admission().into_iter().filter(|kind| kinds.contains(kind));
+    let rules =
+        ResourceKind::of_admission().filter(|kind| kind.group.is_empty() && kinds.contains(kind));
     let rules = rules.map(|kind| Served {
         path: format!("/api/v1/{}", kind.plural).into(),
         kind,

@@ -18,8 +18,9 @@ use super::elector::{self, Standings};
 use super::health::Health;
 use super::pages::{PageLimit, read_page};
 use super::wire::{self, Raw};
-use crate::api::admission::{AdmissionRule, UNREAD};
+use crate::api::admission::UNREAD;
 use crate::api::{Change, CustomResource, Kind, ObjectMeta};
+use crate::groups::ResourceKind;
 use crate::metrics;
 use crate::model::{Instant, Str};
 use crate::process::{Ask, Delivery, Feed, Heard, Purpose};
@@ -215,17 +216,17 @@ impl FeedRunner {
     }
 }
 
-/// Tells the scheduler whether it has all quotas or LimitRanges. Otherwise, a missing right would
+/// Tells the scheduler whether it has all rules of a kind. Otherwise, a missing right would
 /// look like a cluster without any. None for other kinds.
-pub(super) fn mark_of_rules(plural: &Str, is_listed: bool) -> Option<Event> {
-    let metadata = ObjectMeta { name: plural.clone(), uid: UNREAD.into(), ..ObjectMeta::default() };
+pub(super) fn mark_of_rules(name: &str, is_listed: bool) -> Option<Event> {
+    let metadata = ObjectMeta { name: name.into(), uid: UNREAD.into(), ..ObjectMeta::default() };
     let change = match is_listed {
         true => Change::Delete { key: metadata.key(), uid: metadata.uid },
         false => {
             Change::upsert(CustomResource { kind: UNREAD.into(), metadata, ..Default::default() })
         }
     };
-    AdmissionRule::is_plural(plural).then(|| change.into())
+    ResourceKind::of_admission().any(|kind| kind.to_string() == name).then(|| change.into())
 }
 
 /// The next part of an answer, with the number of its request. Waits forever if there is no

@@ -65,7 +65,8 @@ impl BenchReport {
             (total, false) => format!("{total} databases may fit safely"),
         };
         if self.strategies.iter().all(|name| total(name) == 0.0) {
-            let cause = "one failure stops the first database, or it stays pending";
+            let stops = if is_known { "stops" } else { "may stop" };
+            let cause = format!("one failure {stops} the first database, or it stays pending");
             return format!("With each strategy, {cause}.");
         }
         let Some(rival) = rival else { return format!("With {first}, {fits}.") };

@@ -39,9 +39,13 @@ pub fn drain_text(report: &DrainReport, screen: &Screen) -> String {
             if !refused.is_empty() {
                 text += &screen.wrap("  ", &pending_text(step, &refused));
             }
+            let more = explained.len().saturating_sub(NAMES_SHOWN_MAX);
             for pod in explained.into_iter().take(NAMES_SHOWN_MAX) {
                 let reason = &report.pending_because[pod];
                 text += &screen.wrap("  ", &format!("{pod} does not start again: {reason}."));
+            }
+            if more > 0 {
+                text += &screen.wrap("  ", &format!("--output json names {more} more."));
             }
         }
         if node.is_stuck() {

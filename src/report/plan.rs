@@ -11,7 +11,7 @@ use super::outline::Outline;
 use super::screen::{Screen, Tone};
 use super::steps::{StepsText, sentence};
 use crate::analysis::plan::{Move, Plan, Remaining};
-use crate::model::{any_of, counted};
+use crate::model::{Str, any_of, counted};
 use crate::placement::MapHealth;
 use crate::placement::map::{Database, Map};
 use crate::steps::Step;
@@ -209,12 +209,18 @@ impl PlanText<'_> {
         map("Today", self.today, today) + &map("Afterwards", self.afterwards, afterwards)
     }
 
+    /// A plan also works against stops that are only possible. The map has the certain ones.
+    fn stops(&self, name: &str, domains: &[Str]) -> String {
+        let database = self.today.databases.iter().find(|database| database.name == name);
+        let is_open = database.is_some_and(|database| database.stops_without.is_empty());
+        let verb = if is_open { "might" } else { "would" };
+        format!("{verb} stop if {} failed.", any_of(domains, DOMAINS_SHOWN_MAX))
+    }
+
     /// The heading of the steps for a database.
     fn reason(&self, name: &str) -> String {
         let at_risk = self.plan.before.databases.iter().find(|one| one.name == name);
-        let reason = at_risk.map(|one| {
-            format!(" would stop if {} failed.", any_of(&one.domains, DOMAINS_SHOWN_MAX))
-        });
+        let reason = at_risk.map(|one| format!(" {}", self.stops(name, &one.domains)));
         self.screen.wrap("", &format!("{name}{}", reason.unwrap_or_default()))
     }
 
@@ -238,8 +244,7 @@ impl PlanText<'_> {
         let screen = self.screen;
         let mut text = format!("\n{}", screen.wrap("", &one.database));
         if !one.domains.is_empty() {
-            let stops =
-                format!("It would stop if {} failed.", any_of(&one.domains, DOMAINS_SHOWN_MAX));
+            let stops = format!("It {}", self.stops(&one.database, &one.domains));
             text += &screen.wrap(INDENT, &stops);
         }
         text + &screen.wrap(INDENT, &sentence(&one.because))

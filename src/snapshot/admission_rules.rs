@@ -5,13 +5,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::Timestamp;
 
 use crate::api::admission::{AdmissionRule, ENFORCED_SINCE, UNREAD};
-use crate::api::{CustomResource, ObjectMeta};
-use crate::model::{PodKey, Str};
+use crate::api::validators::{self, Validator, ValidatorRole};
+use crate::api::{CustomResource, ObjectMeta, from_value};
+use crate::model::{Labels, PodKey, Str};
 
 #[derive(Debug, Default)]
 pub(crate) struct AdmissionRules {
     by_namespace: BTreeMap<Str, Vec<AdmissionRule>>,
-    /// The plurals of the kinds that the daemon cannot list.
+    /// By uid. Only the daemon reads them.
+    validators: BTreeMap<Str, Validator>,
+    /// The kinds that the daemon cannot list.
     unread: BTreeSet<Str>,
     enforced_since: BTreeMap<Str, Timestamp>,
     /// Whether the API server is asked with a dry run before each eviction.
@@ -32,6 +35,22 @@ impl AdmissionRules {
         self.enforced_since.get(namespace).copied()
     }
 
+    /// Whether a webhook or a policy judges a pod with these labels, and did not at `passed`.
+    pub(crate) fn has_new_validator(
+        &self,
+        namespace: &Labels,
+        pod: &Labels,
+        passed: Option<Timestamp>,
+    ) -> bool {
+        let judges = self.validators.values().filter(|judge| judge.selects(namespace, pod));
+        let exists = |role| judges.clone().any(|judge| judge.role == role);
+        judges.clone().filter(|judge| !judge.is_older_than(passed)).any(|judge| match &judge.role {
+            ValidatorRole::Webhooks => true,
+            ValidatorRole::Policy(name) => exists(ValidatorRole::Binding(name.clone())),
+            ValidatorRole::Binding(name) => exists(ValidatorRole::Policy(name.clone())),
+        })
+    }
+
     /// An empty rule does not show its kind, so it replaces only the object with its uid.
     pub(super) fn add(&mut self, new: AdmissionRule) {
         let ObjectMeta { namespace, name, uid, .. } = &new.metadata;
@@ -43,16 +62,22 @@ impl AdmissionRules {
         rules.push(new);
     }
 
-    /// Returns false for other custom resources than those of `api::admission`.
+    /// Returns false for a custom resource that says nothing about admission.
     pub(super) fn set(&mut self, resource: &CustomResource) -> bool {
         if resource.group.is_empty() && resource.kind == UNREAD {
             self.unread.insert(resource.metadata.name.clone());
+            return true;
+        }
+        if resource.group.is_empty() && resource.kind == validators::CARRIER {
+            let validator = from_value::<Validator>(&resource.spec);
+            self.validators.extend(validator.map(|new| (resource.metadata.uid.clone(), new)));
             return true;
         }
         AdmissionRule::of(resource).map(|rule| self.add(rule)).is_some()
     }
 
     pub(super) fn remove(&mut self, key: &PodKey, uid: &Str) {
+        self.validators.remove(uid);
         if *uid == UNREAD {
             self.unread.remove(&key.name);
         }

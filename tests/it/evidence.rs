@@ -136,6 +136,7 @@ fn ceph_has_the_rule_of_its_weakest_pool_or_no_verdict() {
         ("CephBlockPool", "{replicated: {size: 1}}", "abc", "it can lose no member"),
         ("CephFilesystem", &files, "abc", "would stop if a single zone failed"),
         ("CephBlockPool", doubled, "a?b?c?", "not everything is known"),
+        ("CephBlockPool", "{deviceClass: ssd, replicated: {size: 3}}", "a?b?c?", "not everything"),
         ("CephClient", "{}", "a?b?c?", "not everything is known"),
     ] {
         let change = |object: &mut Value| {
@@ -147,6 +148,12 @@ fn ceph_has_the_rule_of_its_weakest_pool_or_no_verdict() {
         assert_eq!(stopping_zones(&dump), zones, "{spec}");
         let code = says("audit --fail-on risk,fragile", &dump, headline);
         assert_eq!(code, i32::from(zones == "abc"), "{spec}");
+        if kind == "CephFilesystem" {
+            says("fix db/db", &dump, "set failureDomain: zone");
+        } else if kind == "CephClient" {
+            says("what-if drain a2", &dump, "db/db/osd may stop");
+            says("plan", &dump, "It might stop");
+        }
     }
 }
 

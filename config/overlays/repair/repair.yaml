@@ -38,6 +38,12 @@ rules:
   - apiGroups: [""]
     resources: [resourcequotas, limitranges]
     verbs: [list, watch]
+  - apiGroups: [admissionregistration.k8s.io]
+    resources:
+      - validatingadmissionpolicies
+      - validatingadmissionpolicybindings
+      - validatingwebhookconfigurations
+    verbs: [list, watch]
   # To move members and stateless pods, as far as their PodDisruptionBudgets allow.
   - apiGroups: [""]
     resources: [pods/eviction]

@@ -16,6 +16,12 @@ rules:
   - apiGroups: [""]
     resources: [resourcequotas, limitranges]
     verbs: [list, watch]
+  - apiGroups: [admissionregistration.k8s.io]
+    resources:
+      - validatingadmissionpolicies
+      - validatingadmissionpolicybindings
+      - validatingwebhookconfigurations
+    verbs: [list, watch]
   {{- if not .Values.repair.dryRun }}
   # To move members and stateless pods, as far as their PodDisruptionBudgets allow.
   - apiGroups: [""]

@@ -6,7 +6,8 @@ use super::new_volumes::missing_volume;
 use super::pinned::is_pinned;
 use super::words;
 use crate::analysis::replay::{Progress, Replay};
-use crate::framework::{Code, Framework};
+use crate::api::is_default_scheduler;
+use crate::framework::{Code, Framework, UNSUPPORTED_FIELDS};
 use crate::model::Str;
 use crate::moves::{Members, crowded_members};
 use crate::placement::{GroupStanding, ZONE};
@@ -62,7 +63,13 @@ impl Obstacle {
     fn of_refusals(filters: &Framework, pod: &PodInfo, view: &View<'_>, wanted: &NodeSet) -> Self {
         let name = &pod.key.name;
         let filtered = filters.filter(pod, view).unwrap_or_default();
-        if let Some((_, status)) = &filtered.diagnosis.rejected {
+        if let Some((plugin, status)) = &filtered.diagnosis.rejected {
+            // Quorate refuses claims for devices, but that says nothing about kube-scheduler.
+            if plugin.as_deref() == Some(UNSUPPORTED_FIELDS)
+                && is_default_scheduler(&pod.template.scheduler_name)
+            {
+                return Blocker::Devices(name.clone()).into();
+            }
             let because = format!("{name} fits on no node: {}", status.message());
             return Self { because, remedy: Step::manual("repair this first").into() };
         }

@@ -69,6 +69,10 @@ impl Remedies<'_> {
             Rule::Copies { factor, .. } if factor < size && level != HOST => Some(factor),
             _ => None,
         };
+        if group.pods.is_of_pools() && !is_aware && copies.is_some_and(|copies| copies <= domains) {
+            let domain = words::level(level);
+            return format!("set failureDomain: {domain} in each pool of Ceph").into();
+        }
         let spread = copies.filter(|_| is_aware).unwrap_or(size);
         let needed = spread.div_ceil(group.units.tolerance.max(1));
         let missing = needed.saturating_sub(domains);

@@ -65,6 +65,10 @@ impl<'a> Dependents<'a> {
                 continue;
             }
 
+            // Such a database may not survive even one loss.
+            if let Some(cause) = group.pods.why_without_rule() {
+                report.may_stop.insert(name.clone(), cause.to_string());
+            }
             match group.serves_without(State::Now, &absences.gone) {
                 Serves::No(_) if group.is_tolerant() => _ = report.stops.insert(name),
                 Serves::No(_) => _ = report.interrupted.insert(name),

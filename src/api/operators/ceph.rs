@@ -44,6 +44,7 @@ impl Pool {
         let (domain, _) = DOMAINS.iter().find(|(name, _)| *name == domain.unwrap_or("host"))?;
         let has_own_rule = count(&replicated["replicasPerFailureDomain"]) > Some(1)
             || replicated["hybridStorage"].is_object()
+            || ["deviceClass", "crushRoot"].iter().any(|name| !text(&spec[name]).is_empty())
             || ["crush_rule", "size"].iter().any(|name| !spec["parameters"][name].is_null());
 
         // These are Ceph's defaults for `min_size`.

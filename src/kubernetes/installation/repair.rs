@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::flags::Flags;
 use super::{Permission, permissions};
 use crate::api::Kind;
-use crate::api::admission::AdmissionRule;
+use crate::groups::ResourceKind;
 
 /// The permissions of repair with placeholders.
 const ROLES: &str = include_str!("../../../config/overlays/repair/repair.yaml");
@@ -33,7 +33,7 @@ impl InstalledRepair {
         if self.dry_run {
             needed.retain(|permission| {
                 permission.resource == Kind::Move.plural()
-                    || AdmissionRule::is_plural(&permission.resource)
+                    || ResourceKind::of_admission().any(|kind| *kind.plural == *permission.resource)
             });
         } else if self.placeholder_namespace.is_some() {
             needed.extend(permissions(ROLES, "Role").into_iter().map(|permission| Permission {
@@ -67,6 +67,12 @@ mod tests {
             "watch resourcequotas",
             "list limitranges",
             "watch limitranges",
+            "list validatingadmissionpolicies",
+            "watch validatingadmissionpolicies",
+            "list validatingadmissionpolicybindings",
+            "watch validatingadmissionpolicybindings",
+            "list validatingwebhookconfigurations",
+            "watch validatingwebhookconfigurations",
         ][..];
         let evictions = &["create pods/eviction", "get leases"][..];
         let placeholders =

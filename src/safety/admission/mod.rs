@@ -33,10 +33,14 @@ pub(crate) enum Refusal {
 /// Why it may. It is displayed as a clause.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
 pub(crate) enum Doubt {
-    #[error("a ResourceQuota or a LimitRange may refuse the next pod, and they cannot be listed")]
+    #[error("a ResourceQuota or another rule may refuse the next pod, and they cannot be listed")]
     Unread,
     #[error("Pod Security may refuse the next pod")]
     PodSecurity,
+    #[error("an admission policy or a webhook is newer than the pod, and may refuse the next one")]
+    Validator,
+    #[error("the next pod requests more than this one, for example by a default of a LimitRange")]
+    Larger,
     #[error("the next pod may get other defaults from a LimitRange, and then be refused")]
     Defaults,
     #[error("a quota or a LimitRange has a setting that Quorate does not model")]
@@ -79,10 +83,15 @@ impl QuotaChanges {
         }
 
         let rules = snapshot.admission.of(&old.key.namespace);
-        let mut doubt = may_break_pod_security(view, old).then_some(Doubt::PodSecurity);
+        let mut doubt = untried_rule(view, old);
         if !rules.is_empty() {
             let (containers, defaults) = limit_ranges::next_containers(view, old, new);
-            doubt = limit_ranges::check(rules, &containers)?.or(defaults).or(doubt);
+            // The caller has found a node for `new` as it is.
+            let is_larger = containers.iter().zip(&new.template.containers).any(|(next, now)| {
+                next.bounds.iter().zip(&now.bounds).any(|(next, now)| next.request > now.request)
+            });
+            doubt = defaults.or(doubt).or(is_larger.then_some(Doubt::Larger));
+            doubt = limit_ranges::check(rules, &containers)?.or(doubt);
             doubt = self.charge(view, new, &containers)?.or(doubt);
         }
         Ok(doubt)
@@ -111,16 +120,17 @@ pub(super) fn of_new_claims(view: &View<'_>, pod: &PodInfo) -> Result<(), Refusa
     })
 }
 
-/// Quorate reads no security settings. The proof is that the same pod has passed today's level.
-fn may_break_pod_security(view: &View<'_>, pod: &PodInfo) -> bool {
-    let rules = &view.snapshot().admission;
+/// Quorate evaluates neither Pod Security nor policies and webhooks. Without a dry run, the proof
+/// is that the same pod has passed them.
+fn untried_rule(view: &View<'_>, pod: &PodInfo) -> Option<Doubt> {
+    let rules = Some(&view.snapshot().admission).filter(|rules| !rules.has_dry_run)?;
     let labels = view.namespace_labels(&pod.key.namespace);
-    let has_passed = || {
-        let times = rules.enforced_since(&pod.key.namespace).zip(pod.creation_time());
-        times.is_some_and(|(since, created)| since < created)
-            && !view.snapshot().may_change_template(pod)
-    };
-    labels.get(ENFORCE).is_some_and(|level| level != "privileged")
-        && !rules.has_dry_run
-        && !has_passed()
+    let passed = pod.creation_time().filter(|_| !view.snapshot().may_change_template(pod));
+    let times = rules.enforced_since(&pod.key.namespace).zip(passed);
+    if labels.get(ENFORCE).is_some_and(|level| level != "privileged")
+        && times.is_none_or(|(since, passed)| passed <= since)
+    {
+        return Some(Doubt::PodSecurity);
+    }
+    rules.has_new_validator(&labels, &pod.labels, passed).then_some(Doubt::Validator)
 }

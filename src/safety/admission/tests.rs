@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::*;
 use crate::api::admission::DEFAULTED;
-use crate::api::{Kind, ObjectChange};
+use crate::api::{CustomResource, Kind, ObjectChange};
 use crate::snapshot::Snapshot;
 
 const SMALL: &str = "{requests: {cpu: 1}, limits: {cpu: 2}}";
@@ -79,7 +79,8 @@ fn a_quota_counts_the_next_pod_in_place_of_the_old_one() {
 #[test]
 fn a_limit_range_fills_in_defaults_and_then_checks_its_bounds() {
     for (written, limit, expected) in [
-        (SMALL, "type: Container, min: {cpu: 1}, max: {cpu: 2, memory: 1Gi}", "None"),
+        (SMALL, "type: Container, min: {cpu: 1}, max: {cpu: 2}", "None"),
+        (SMALL, "type: Container, max: {memory: 1Gi}", "Larger"),
         (SMALL, "type: Container, max: {cpu: 1}", "cpu limit of at most 1 for each Container"),
         (SMALL, "type: Container, min: {cpu: 1100m}", "request of at least 1100m"),
         (SMALL, "type: Container, maxLimitRequestRatio: {cpu: 2}", "None"),
@@ -87,7 +88,7 @@ fn a_limit_range_fills_in_defaults_and_then_checks_its_bounds() {
         (SMALL, "type: Pod, max: {memory: 1Gi}", "memory limit of at most 1Gi for each Pod"),
         (SMALL, "type: Container, max: {example.com/card: 1}", "Setting"),
         ("{requests: {cpu: 1}}", "type: Container, default: {cpu: 500m}", "below the request"),
-        ("{}", "type: Container, default: {cpu: 3}", "None"),
+        ("{}", "type: Container, default: {cpu: 3}", "Larger"),
         ("{}", "type: Container, default: {cpu: 4}", "ResourceQuota b would exceed"),
     ] {
         let rules = [&format!("limits: [{{{limit}}}]"), "hard: {limits.cpu: 3}"];
@@ -135,6 +136,37 @@ fn only_a_pod_that_is_newer_than_the_label_has_passed_pod_security() {
         let metadata =
             json!({"name": "shop", "labels": {ENFORCE: level}, "managedFields": writers});
         add(&mut snapshot, Some(Kind::Namespace), &json!({"metadata": metadata}));
+        check(&snapshot, expected);
+    }
+}
+
+#[test]
+fn only_a_pod_that_is_newer_than_a_policy_or_a_webhook_has_passed_it() {
+    let rules =
+        |resource| json!([{"apiGroups": [""], "operations": ["*"], "resources": [resource]}]);
+    let policy = json!({"spec": {"matchConstraints": {"resourceRules": rules("pods")}}});
+    let binding = |action| json!({"spec": {"policyName": "rule", "validationActions": [action]}});
+    let webhook = |resource, labels| {
+        let selector = json!({"matchLabels": yaml(labels)});
+        json!({"webhooks": [{"rules": rules(resource), "namespaceSelector": selector}]})
+    };
+    for (objects, expected) in [
+        (vec![(policy.clone(), 5), (binding("Deny"), 5)], "None"),
+        (vec![(policy.clone(), 5), (binding("Deny"), 7)], "Validator"),
+        (vec![(policy.clone(), 7), (binding("Deny"), 5)], "Validator"),
+        (vec![(policy, 7), (binding("Audit"), 7)], "None"),
+        (vec![(webhook("pods", "{}"), 5)], "None"),
+        (vec![(webhook("*/*", "{}"), 7)], "Validator"),
+        (vec![(webhook("pods", "{team: other}"), 7), (webhook("pods/eviction", "{}"), 7)], "None"),
+    ] {
+        let mut snapshot = cluster(SMALL, |_| {}, &[]);
+        for (uid, (mut object, month)) in ["a", "b"].into_iter().zip(objects) {
+            let time = format!("2026-0{month}-01T00:00:00Z");
+            object["metadata"] = json!({"name": "rule", "uid": uid, "creationTimestamp": time,
+                "managedFields": [{"time": time}]});
+            let recorded: CustomResource = serde_json::from_value(object).unwrap();
+            add(&mut snapshot, None, &json!(recorded));
+        }
         check(&snapshot, expected);
     }
 }

@@ -8,6 +8,13 @@ use crate::command::quorate;
 use crate::control_plane::{ControlPlane, Options, wait_for};
 
 const IMAGE: &str = "image.repository=\"quorate\"";
+const RULES: [&str; 5] = [
+    "limitranges",
+    "resourcequotas",
+    "validatingadmissionpolicies",
+    "validatingadmissionpolicybindings",
+    "validatingwebhookconfigurations",
+];
 const ENABLED: &str = "repair.enabled=true";
 
 #[test]
@@ -41,11 +48,15 @@ fn each_mode_gets_only_its_flags_and_permissions() {
     check(&[], &[], &[]);
     check(&["repair.placeholders.image=\"pause:1\""], &["--placeholder-image=pause:1"], &[]);
     check(&["repair=null"], &[], &[]);
-    check(&[ENABLED, "repair.dryRun=true"], &["--repair=dry-run", limit], &["moves"]);
+    check(
+        &[ENABLED, "repair.dryRun=true"],
+        &["--repair=dry-run", limit],
+        &["moves", "resourcequotas", "validatingadmissionpolicies"],
+    );
     check(
         &[ENABLED, "repair.placeholders.enabled=false", "repair.evictionsPerHour=0"],
         &["--repair", "--repair-evictions-per-hour=0"],
-        &["moves", "pods/eviction", "leases"],
+        &["moves", "resourcequotas", "validatingadmissionpolicies", "pods/eviction", "leases"],
     );
     check(
         &[ENABLED, "repair.placeholders.image=\"registry.example/pause:1\""],
@@ -56,7 +67,15 @@ fn each_mode_gets_only_its_flags_and_permissions() {
             "--repair-placeholder-priority-class=quorate-placeholder",
             "--repair-placeholder-image=registry.example/pause:1",
         ],
-        &["moves", "pods/eviction", "leases", "pods", "events"],
+        &[
+            "moves",
+            "resourcequotas",
+            "validatingadmissionpolicies",
+            "pods/eviction",
+            "leases",
+            "pods",
+            "events",
+        ],
     );
 }
 
@@ -99,8 +118,10 @@ fn check_names_what_repair_lacks() {
     shell(&plane, "kubectl delete --namespace quorate-placeholders rolebinding/quorate-repair");
     let lacking = "the ServiceAccount may not create moves, create pods in namespace \
                    quorate-placeholders, create pods/eviction, delete moves, get leases, \
-                   list events in namespace quorate-placeholders, patch moves";
-    expect("permissions", Some(lacking));
+                   list events in namespace quorate-placeholders";
+    let rules = |verb: &str| RULES.map(|kind| format!("{verb} {kind}")).join(", ");
+    let lacking = format!("{lacking}, {}, patch moves, {}", rules("list"), rules("watch"));
+    expect("permissions", Some(&lacking));
     follow(&plane, "moves.quorate.dev is missing");
     expect("CRDs", None);
 }

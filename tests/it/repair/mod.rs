@@ -154,6 +154,45 @@ fn a_member_stays_as_long_as_its_budget_refuses() {
 
 #[test]
 #[ignore = "needs the control plane"]
+fn a_member_stays_as_long_as_a_newer_policy_may_refuse_its_next_pod() {
+    let mut rig = Rig::start(&[REPAIR], &[]);
+    rig.add_nodes(ALL_NODES);
+    rig.create_unsafe_database("guarded");
+    rig.create_unsafe_database("open");
+    let create = |plural: &str, spec| {
+        let path = format!("/apis/admissionregistration.k8s.io/v1/{plural}");
+        rig.cluster.post(&path, &json!({"metadata": {"name": "closed"}, "spec": spec})).unwrap();
+    };
+    let policy = json!({
+        "matchConstraints": {"resourceRules": [{
+            "apiGroups": [""], "apiVersions": ["v1"],
+            "operations": ["CREATE"], "resources": ["pods"],
+        }]},
+        "validations": [{"expression": "false"}],
+    });
+    let namespace = json!({"matchLabels": {"kubernetes.io/metadata.name": "guarded"}});
+    let binding = json!({
+        "policyName": "closed", "validationActions": ["Deny"],
+        "matchResources": {"namespaceSelector": namespace},
+    });
+    create("validatingadmissionpolicies", policy);
+    create("validatingadmissionpolicybindings", binding);
+    let members = rig.uids("guarded");
+
+    let _quorate = rig.start_quorate(&[]);
+    wait_for("a move and a proposal", TIMEOUT, || {
+        let has_moved = rig.phases("open").iter().any(|phase| phase == "Succeeded");
+        (has_moved && rig.phases("guarded") == ["Proposed"]).then_some(())
+    });
+    assert_eq!(rig.uids("guarded"), members);
+
+    shell(&rig.plane, "kubectl delete validatingadmissionpolicybinding closed");
+    rig.wait_for_zones(&["guarded"], SAFE);
+    assert_eq!(rig.finish().departures["guarded"], 1);
+}
+
+#[test]
+#[ignore = "needs the control plane"]
 fn a_dry_run_proposes_moves_and_touches_no_pod() {
     let mut rig = Rig::start(&[REPAIR, "repair.dryRun=true"], &[]);
     rig.fill_third_zone(0);
