@@ -7,6 +7,7 @@ use std::sync::Arc;
 use rustc_hash::FxHashSet;
 
 use crate::model::{Labels, Str};
+use crate::snapshot::container_sizes::ContainerSize;
 use crate::snapshot::{PodInfo, Template};
 
 /// Values that may occur again.
@@ -15,6 +16,7 @@ pub(super) struct Sharing {
     texts: Pool<Str>,
     labels: Pool<Labels>,
     templates: Pool<Arc<Template>>,
+    containers: Pool<Arc<[ContainerSize]>>,
 }
 
 /// A pool in which equal values are stored once.
@@ -56,6 +58,7 @@ impl Sharing {
                 *text = self.texts.share(text.clone());
             }
         }
+        new.containers = self.containers.share(new.containers);
         self.templates.share(Arc::new(new))
     }
 
@@ -106,7 +109,7 @@ impl Shared for Labels {
     }
 }
 
-impl Shared for Arc<Template> {
+impl<T: Eq + Hash + ?Sized> Shared for Arc<T> {
     fn is_unused(&self) -> bool {
         Self::strong_count(self) == 1
     }

@@ -30,6 +30,11 @@ impl AdmissionRules {
         !self.unread.is_empty()
     }
 
+    /// Whether a change of the object with this uid can allow pods in any namespace.
+    pub(crate) fn is_for_all(&self, uid: &str) -> bool {
+        uid == UNREAD || self.validators.contains_key(uid)
+    }
+
     /// A time after which the namespace has not changed its level of Pod Security.
     pub(crate) fn enforced_since(&self, namespace: &str) -> Option<Timestamp> {
         self.enforced_since.get(namespace).copied()

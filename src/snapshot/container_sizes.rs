@@ -6,6 +6,8 @@ use crate::model::{CPU, EPHEMERAL_STORAGE, MEMORY, Quantity, Str};
 
 /// The resources whose limit can differ from their request.
 pub(crate) const SIZED: [&str; 3] = [CPU, MEMORY, EPHEMERAL_STORAGE];
+/// Their sizes take 16 KiB, which is the limit for each part of a pod in `api::size`.
+const CONTAINERS_MAX: usize = 128;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct ContainerSize {
@@ -41,7 +43,11 @@ pub(crate) fn amount(resource: &str, quantity: &Quantity) -> i64 {
 
 impl ContainerSize {
     /// The containers in the order in which they start, and then the entries for the whole pod.
+    /// Empty if there are too many.
     pub(super) fn all(spec: &PodSpec) -> Box<[Self]> {
+        if spec.containers.len() + spec.init_containers.len() > CONTAINERS_MAX {
+            return Box::default();
+        }
         let of = |name: &str, role, ResourceRequirements { requests, limits }: &_| {
             Self::new(name, role, requests, limits)
         };

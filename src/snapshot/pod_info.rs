@@ -71,7 +71,7 @@ pub struct Template {
     pub program: Str,
     pub(crate) software: Option<Arc<Software>>,
     pub(crate) mobility: Mobility,
-    pub(crate) containers: Box<[ContainerSize]>,
+    pub(crate) containers: Arc<[ContainerSize]>,
     /// Whether some of their requests or limits are the defaults of a LimitRange.
     pub(crate) has_defaults: bool,
     /// The few pods that have waited for a safer domain do not share their templates.
@@ -232,7 +232,7 @@ impl Template {
             program: pod.spec.program(is_data),
             software: Software::of(&pod.spec, is_data),
             mobility: Mobility::of(pod),
-            containers: ContainerSize::all(&pod.spec),
+            containers: ContainerSize::all(&pod.spec).into(),
             has_defaults: pod.metadata.annotations.contains_key(api::admission::DEFAULTED),
             wait: WaitRecord::of(pod).map(Arc::new),
             runs_once: matches!(&*pod.spec.restart_policy, "Never" | "OnFailure"),

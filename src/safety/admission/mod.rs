@@ -41,6 +41,8 @@ pub(crate) enum Doubt {
     Validator,
     #[error("the next pod requests more than this one, for example by a default of a LimitRange")]
     Larger,
+    #[error("the pod has too many containers to check them against quotas and LimitRanges")]
+    Containers,
     #[error("the next pod may get other defaults from a LimitRange, and then be refused")]
     Defaults,
     #[error("a quota or a LimitRange has a setting that Quorate does not model")]
@@ -85,9 +87,12 @@ impl QuotaChanges {
         let rules = snapshot.admission.of(&old.key.namespace);
         let mut doubt = untried_rule(view, old);
         if !rules.is_empty() {
+            if new.template.containers.is_empty() {
+                return Ok(Some(Doubt::Containers));
+            }
             let (containers, defaults) = limit_ranges::next_containers(view, old, new);
             // The caller has found a node for `new` as it is.
-            let is_larger = containers.iter().zip(&new.template.containers).any(|(next, now)| {
+            let is_larger = containers.iter().zip(&*new.template.containers).any(|(next, now)| {
                 next.bounds.iter().zip(&now.bounds).any(|(next, now)| next.request > now.request)
             });
             doubt = defaults.or(doubt).or(is_larger.then_some(Doubt::Larger));

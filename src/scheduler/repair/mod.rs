@@ -30,7 +30,6 @@ pub use self::settings::RepairSettings;
 use super::binder::OpenCalls;
 use super::placeholders::{NodeRequest, Placeholders};
 use super::{Change, ObjectChange, Reply, Scheduler};
-use crate::api::admission::UNREAD;
 use crate::groups::GroupKey;
 use crate::model::{Instant, Resources, Str};
 use crate::queue::QueuedPod;
@@ -127,7 +126,9 @@ impl Scheduler {
                     agenda.note_all();
                 }
             }
-            ObjectChange::CustomResource(mark) if mark.uid() == UNREAD => agenda.note_all(),
+            ObjectChange::CustomResource(rule) if snapshot.admission.is_for_all(rule.uid()) => {
+                agenda.note_all();
+            }
             ObjectChange::StatefulSet(_) | ObjectChange::CustomResource(_) => {
                 let first = GroupKey::first_of(&change.key().namespace);
                 let keys = snapshot.groups().after(Some(&first)).map(|(key, _)| key);

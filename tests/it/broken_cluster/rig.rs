@@ -171,9 +171,9 @@ impl BreakableCluster {
         let pods = Api::<Pod>::all(self.cluster.kube());
         let before = block_on(pods.list(&ListParams::default())).unwrap();
         let result = self.shell(script);
-        // This pod marks the end of the script in the watch.
-        self.cluster.create(&pod("default", "end").scheduler("none").build());
-        self.cluster.delete::<Pod>("default", "end");
+        // This pod marks the end of the script in the watch. No quota of a test applies to it.
+        self.cluster.create(&pod("kube-system", "end").scheduler("none").build());
+        self.cluster.delete::<Pod>("kube-system", "end");
 
         let mut ready: BTreeSet<String> =
             before.iter().filter(|pod| state(pod) == "Ready").map(ResourceExt::name_any).collect();

@@ -165,7 +165,11 @@ fn cases_of_nodes() -> Vec<Case> {
             pod: pod("p")
                 .scheduler_name("quorate")
                 .with(|pod| pod.spec.resource_claims = vec![Default::default()]),
-            follow: |_, pod| pod.spec.resource_claims.clear(),
+            // Quorate does not run in this cluster.
+            follow: |_, pod| {
+                pod.spec.resource_claims.clear();
+                pod.spec.scheduler_name = "default-scheduler".into();
+            },
             ..plain(
                 "UnsupportedFields",
                 "let kube-scheduler place the pod (schedulerName: default-scheduler), or remove \
