@@ -27,6 +27,7 @@ impl Verdict {
     }
 
     /// The same for some groups, without a map.
+    #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
     pub(crate) fn of_groups(groups: &[GroupStanding<'_>], domains: &FailureDomains) -> Self {
         Self::sum(groups.iter().map(|group| {
             (group.key.database(), (Stops::of(group, domains).rating(), !group.is_tolerant()))

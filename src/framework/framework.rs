@@ -56,6 +56,7 @@ pub enum ProfileError {
 
 impl Framework {
     /// Whether a plugin filters or scores in this profile.
+    #[cfg(feature = "kubernetes")]
     pub(crate) fn has_plugin(&self, name: &str) -> bool {
         self.filters.iter().any(|(filter, _)| filter == name)
             || self.scores.iter().any(|score| score.name == name)
