@@ -217,7 +217,8 @@ fn the_audit_may_list_exactly_what_it_reads() {
         }
     }
     let read = Kind::ALL.iter().filter(|kind| kind.need() != Need::Filed);
-    assert_eq!(allowed, read.map(|kind| (kind.group(), kind.plural())).collect());
+    let rules = [("", "limitranges"), ("", "resourcequotas")];
+    assert_eq!(allowed, read.map(|kind| (kind.group(), kind.plural())).chain(rules).collect());
 }
 
 #[test]
