@@ -76,14 +76,13 @@ impl NewDatabase {
 
         let is_numbered = path.is_file()
             && !is_experiment(path)
-            && workloads(&objects).next().is_some()
-            && workloads(&objects).all(|key| key.to_string().contains(PLACEHOLDER));
+            && named(&objects).all(|key| key.to_string().contains(PLACEHOLDER));
         let names = cluster.pods.iter().map(|pod| PodKey::new("", pod.metadata.namespace.clone()));
         Ok(Self {
             path: path.to_owned(),
             numbered: is_numbered.then(|| read_text(path)).transpose()?,
             namespace: ObjectMeta { name, labels, ..ObjectMeta::default() },
-            taken: workloads(cluster).chain(names).collect(),
+            taken: named(cluster).chain(names).collect(),
             objects,
             pods,
         })
@@ -92,7 +91,7 @@ impl NewDatabase {
     /// The copies whose names are free.
     pub(super) fn copies(&self) -> impl Iterator<Item = Result<Objects, SimulationError>> {
         let is_taken = |copy: &Objects| {
-            let mut keys = workloads(copy).chain(copy.namespaces.iter().map(Object::key));
+            let mut keys = named(copy).chain(copy.namespaces.iter().map(Object::key));
             keys.any(|key| self.taken.contains(&key))
         };
         let copies = (0..u32::MAX).map(|number| self.copy(number));
@@ -152,6 +151,12 @@ fn namespaced(all: Objects, bare: Vec<api::Pod>) -> Objects {
     objects.persistent_volume_claims = all.persistent_volume_claims;
     objects.persistent_volume_claims.retain(|claim| claim.spec.volume_name.is_empty());
     objects
+}
+
+/// What needs a name of its own in each copy.
+fn named(objects: &Objects) -> impl Iterator<Item = PodKey> {
+    let bare = objects.pods.iter().map(Object::key);
+    workloads(objects).chain(objects.jobs.iter().map(Object::key)).chain(bare)
 }
 
 fn workloads(objects: &Objects) -> impl Iterator<Item = PodKey> {

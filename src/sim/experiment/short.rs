@@ -11,7 +11,8 @@ use super::{Experiment, GROUP_NODES_MAX, NODES_MAX, NodeGroup, invalid, within};
 use crate::api::decode::{Format, decode};
 use crate::api::{self, Objects, ResourceList};
 use crate::model::{
-    CPU, MEMORY, Quantity, Str, Taint, Toleration, all_of, is_dns_subdomain, quoted,
+    CPU, EPHEMERAL_STORAGE, MEMORY, Quantity, Str, Taint, Toleration, all_of, is_dns_subdomain,
+    quoted,
 };
 use crate::placement::ZONE;
 use crate::sim::error::{ExperimentError, SimulationError};
@@ -20,6 +21,8 @@ use crate::sim::workloads::COUNT_MAX;
 /// The label with the name of a node's pool.
 pub(in crate::sim) const POOL: &str = "pool";
 const SIZE_MAX: u32 = 1_000;
+/// The ephemeral storage of a node: 100Gi, a usual size for the boot disk of a cloud machine.
+const EPHEMERAL_BYTES: i64 = 100 << 30;
 /// People enter the size of the machine, of which a real kubelet reserves a part.
 const ALLOCATABLE: &str = "node sizes are allocatable, with nothing reserved";
 
@@ -78,6 +81,8 @@ pub(super) struct Pool {
     cpu: Option<Quantity>,
     #[serde(default, deserialize_with = "api::optional_amount")]
     memory: Option<Quantity>,
+    #[serde(default, deserialize_with = "api::optional_amount")]
+    ephemeral_storage: Option<Quantity>,
     #[serde(default)]
     labels: BTreeMap<Str, Str>,
     #[serde(default)]
@@ -164,6 +169,9 @@ impl Pool {
             let missing = || invalid(file, &format!("{field}.{name}"), "none", "what a node has");
             allocatable.insert(name.into(), amount.clone().ok_or_else(missing)?);
         }
+        check_bytes(&self.ephemeral_storage, file, &format!("{field}.ephemeralStorage"))?;
+        let disk = self.ephemeral_storage.clone().unwrap_or(Quantity::from_units(EPHEMERAL_BYTES));
+        allocatable.insert(EPHEMERAL_STORAGE.into(), disk);
         if self.zones.values().all(|count| *count == 0) {
             let expected = "the nodes of each zone, such as {a: 3, b: 3, c: 2}";
             return Err(invalid(file, &format!("{field}.zones"), "no nodes", expected));
