@@ -1,6 +1,6 @@
 //! The free storage of drivers, which can differ from what they have published.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rustc_hash::FxHashMap;
 
@@ -11,10 +11,16 @@ use crate::model::{Labels, PodKey, Quantity, Str};
 use crate::scheduler::{Event, ObjectChange};
 use crate::snapshot::volumes::CapacityInfo;
 
+type Label = (Str, Str);
+
 /// A pool for each CSIStorageCapacity object. Its first value is the real size.
 #[derive(Debug, Default)]
 pub(super) struct DriverPools {
     pools: BTreeMap<PodKey, StoragePool>,
+    /// The pools of each class, each under one label that its nodes have, if it asks for any.
+    by_label: FxHashMap<Str, FxHashMap<Option<Label>, Vec<PodKey>>>,
+    /// The pools that may differ from what they have published.
+    changed: BTreeSet<PodKey>,
     /// The pool and the size of each volume.
     taken: FxHashMap<Str, (PodKey, i64)>,
 }
@@ -34,6 +40,11 @@ impl DriverPools {
     pub(super) fn add(&mut self, published: api::CsiStorageCapacity) {
         let info = CapacityInfo::new(&published);
         let left = published.capacity.as_ref().map(Quantity::value);
+        let filed = self.by_label.entry(info.class.clone()).or_default();
+        let labels = published.node_topology.iter().flat_map(|topology| &topology.match_labels);
+        let labels = labels.map(|(key, value)| Some((key.clone(), value.clone())));
+        let rarest = labels.min_by_key(|label| filed.get(label).map_or(0, Vec::len));
+        filed.entry(rarest.flatten()).or_default().push(published.key());
         self.pools.insert(published.key(), StoragePool { published, info, left });
     }
 
@@ -50,28 +61,26 @@ impl DriverPools {
         labels: &Labels,
         size: i64,
     ) -> Result<(), NoRoom> {
-        let mut of_class = self.pools.iter_mut().filter(|(_, pool)| *pool.info.class == *class);
-        let mut is_limited = false;
-        let found = of_class.find(|(_, pool)| {
-            is_limited = true;
-            pool.has(size) && pool.info.serves(labels)
-        });
-        match found {
-            Some((key, pool)) => {
-                pool.left = pool.left.map(|left| left - size);
-                self.taken.insert(volume.clone(), (key.clone(), size));
-            }
-            None if is_limited => return Err(NoRoom),
-            None => {}
-        }
+        let Some(filed) = self.by_label.get(class) else { return Ok(()) };
+        let own = labels.iter().map(|(key, value)| Some((key.clone(), value.clone())));
+        let keys = own.chain([None]).filter_map(|label| filed.get(&label)).flatten();
+        let suits = |pool: &StoragePool| pool.has(size) && pool.info.serves(labels);
+        let key = keys.filter(|key| suits(&self.pools[*key])).min().ok_or(NoRoom)?.clone();
+        self.taken.insert(volume.clone(), (key.clone(), size));
+        self.add_bytes(key, -size);
         Ok(())
     }
 
     /// Frees the storage of a deleted volume.
     pub(super) fn give_back(&mut self, volume: &str) {
         let Some((key, size)) = self.taken.remove(volume) else { return };
+        self.add_bytes(key, size);
+    }
+
+    fn add_bytes(&mut self, key: PodKey, bytes: i64) {
         if let Some(pool) = self.pools.get_mut(&key) {
-            pool.left = pool.left.map(|left| left + size);
+            pool.left = pool.left.map(|left| left + bytes);
+            self.changed.insert(key);
         }
     }
 }
@@ -91,19 +100,20 @@ impl StoragePool {
 impl Storage {
     /// Whether the published values are outdated.
     pub fn room_is_outdated(&self) -> bool {
-        self.room.pools.values().any(StoragePool::is_outdated)
+        self.room.changed.iter().any(|key| self.room.pools[key].is_outdated())
     }
 
     /// Publishes the free storage, with an error of this many bytes.
     pub fn publish_room(&mut self, error: i64) -> Vec<Event> {
         let mut pools = std::mem::take(&mut self.room.pools);
-        let outdated = pools.values_mut().filter(|pool| pool.is_outdated());
-        let events = outdated.map(|pool| {
+        let events = std::mem::take(&mut self.room.changed).into_iter().filter_map(|key| {
+            let pool = pools.get_mut(&key).filter(|pool| pool.is_outdated())?;
             let said = pool.left.map(|left| left.saturating_add(error).max(0));
             pool.published.capacity = said.map(Quantity::from_units);
             self.stamp(&mut pool.published);
             pool.info = CapacityInfo::new(&pool.published);
-            Event::Object(ObjectChange::CsiStorageCapacity(super::upsert(&pool.published)))
+            self.room.changed.extend(pool.is_outdated().then_some(key));
+            Some(Event::Object(ObjectChange::CsiStorageCapacity(super::upsert(&pool.published))))
         });
         let events = events.collect();
         self.room.pools = pools;
