@@ -76,11 +76,11 @@ profiles:
 #          - {name: InterPodAffinity, weight: 2}
 #          - {name: NodeResourcesBalancedAllocation, weight: 1}
 #          - {name: ImageLocality, weight: 1}
-          # The scores for databases. The first two prefer domains with few racks or members.
+          # The scores for databases. The first two keep members further apart than safety needs.
 #          - {name: DeclaredRack, weight: 10}
 #          - {name: QuorumSpread, weight: 10}
-          # The last three only choose among the nodes that are best for safety and for your wishes,
-          # unless you raise their weights. The first leaves scarce room to later members.
+          # All five only choose among the nodes that are best for safety and for your wishes,
+          # unless you raise their weights. The third leaves scarce room to later members.
 #          - {name: RoomReserve, weight: 5}
           # Spreads the primaries of all databases.
 #          - {name: PrimaryBalance, weight: 1}

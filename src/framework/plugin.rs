@@ -69,6 +69,11 @@ pub trait SetPlugin: Send + Sync {
         ScoreRole::Deciding
     }
 
+    /// The same for a role that depends on the cluster. This is what the framework asks for.
+    fn score_role_in(&self, pod: &PodInfo, _view: &View<'_>) -> ScoreRole {
+        self.score_role(pod)
+    }
+
     /// Nodes that are away for now, and for which the pod should rather wait than go to `node`.
     fn better_nodes(
         &self,
@@ -125,18 +130,30 @@ pub trait SetPlugin: Send + Sync {
     }
 }
 
-/// How a score counts. The nodes with the highest sum of all deciding scores *lead*.
+/// How a score counts. The nodes with the highest sum so far *lead*.
+///
+/// A member of a database is scored in steps, and each step scores only the nodes that lead:
+/// `Deciding`, `ScarceRoom`, `Margin`, `Background` with `AmongLeading`, and `AmongSimilar`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ScoreRole {
     /// Safety, or something that the user has asked for.
     Deciding,
-    /// A default of kube-scheduler that nobody has asked for. It counts for all nodes, but does not
-    /// decide which of them lead.
+    /// A default of kube-scheduler that nobody has asked for, such as an even load. For a pod of no
+    /// database, it counts on all nodes.
     Background,
     /// A preference of the scheduler. Only the leading nodes are scored, and the others get 0. So
     /// it never wins against a deciding score, whatever their weights.
     AmongLeading,
+    /// Room that later members will need.
+    ScarceRoom,
+    /// More distance between members than safety needs.
+    Margin,
+    /// Chooses between the nodes that are at most ten points behind, so their load is similar.
+    AmongSimilar,
+    /// A faster start, which is no reason to choose the place of a new volume. It does not count
+    /// for a member, and is `Background` for other pods.
+    Convenience,
 }
 
 /// What a filter compares with a pod. Reports find out by it which object is in the way.

@@ -1,11 +1,36 @@
 //! Scoring: computes, scales, weights and adds the scores of all plugins.
+//!
+//! kube-scheduler adds all scores up, so several small preferences can outweigh an important one.
+//! That is harmless for a pod that can move, but a volume keeps a member where it is. So members
+//! are scored in steps, each of which only chooses among the winners of the step before. The other
+//! nodes get no more points, so the highest total still wins.
+//!
+//! Weights alone cannot do this. Two preferred terms with the weights 80 and 100 differ by only 40
+//! points, and higher default weights would change the meaning of those that users have set.
+
+use std::borrow::Cow;
 
 use super::attempt::{CycleError, contained};
 use super::framework::{Framework, WeightedScore};
+use super::normalize::min_and_max;
 use super::plugin::{Prepared, SCORE_MAX, Score, ScoreRole};
 use crate::metrics;
 use crate::model::Str;
 use crate::snapshot::{NodeIndex, PodInfo, View};
+
+/// Nodes have a similar load if they are at most this far behind the best. A point of
+/// NodeResourcesFit is one percent of a node. With 5, a simulated fleet has about 6 % more fatal
+/// pairs of hosts, and no more databases fit.
+const SIMILAR_POINTS: i64 = 10;
+
+/// The steps for a member: the roles that score, and how far a node may be behind to be scored.
+const STEPS: [(&[ScoreRole], i64); 5] = [
+    (&[ScoreRole::Deciding], 0),
+    (&[ScoreRole::ScarceRoom], 0),
+    (&[ScoreRole::Margin], 0),
+    (&[ScoreRole::Background, ScoreRole::AmongLeading], 0),
+    (&[ScoreRole::AmongSimilar], SIMILAR_POINTS),
+];
 
 /// The scores of one plugin for the feasible nodes.
 #[derive(Clone, Debug)]
@@ -39,27 +64,39 @@ enum BriefScores {
     Each(Vec<u8>),
 }
 
-/// The nodes with the highest sum of the deciding scores.
-struct Leaders {
-    /// Their positions among all nodes that are scored.
-    positions: Vec<usize>,
-    /// The number of all nodes that are scored.
-    nodes: usize,
-}
-
 /// The weighted scores of some plugins, added up for each node.
 struct Totals<'a> {
-    nodes: &'a [NodeIndex],
-    /// Set if `nodes` are only the leading ones.
-    leaders: Option<&'a Leaders>,
+    /// The nodes that are still scored.
+    nodes: Cow<'a, [NodeIndex]>,
+    /// Their positions among all nodes. None while they are all.
+    positions: Option<Vec<usize>>,
+    /// What these nodes have got since they were chosen.
     sums: Vec<i64>,
-    /// What all nodes get besides `sums`.
+    /// What each of them has got besides `sums`.
     same: i64,
+    /// What all nodes had before that. Empty while no node has dropped out.
+    earlier: Vec<i64>,
     /// The scores of the last plugin. The next one reuses the memory.
     scores: Vec<i64>,
 }
 
+impl ScoreRole {
+    /// The position of its step. A role that does not count for members comes last.
+    pub(crate) fn step(self) -> usize {
+        STEPS.iter().take_while(|(roles, _)| !roles.contains(&self)).count()
+    }
+}
+
 impl BriefColumn {
+    /// The different scores of the nodes, before the weight.
+    pub(crate) fn distinct(&self) -> impl Iterator<Item = i64> {
+        let is_given = |score: &i64| match &self.scores {
+            BriefScores::Same(same) => *same == brief(*score),
+            BriefScores::Each(scores) => scores.contains(&brief(*score)),
+        };
+        (0..=SCORE_MAX).filter(is_given)
+    }
+
     /// What the plugin added to the total of a node, given by its index.
     pub fn at(&self, place: usize) -> i64 {
         let score = match &self.scores {
@@ -105,76 +142,111 @@ impl Framework {
         nodes: &[NodeIndex],
         mut keep: Keep<'_>,
     ) -> Result<Vec<i64>, CycleError> {
-        let mut deciding = Totals::new(nodes);
+        let roles = self.score_roles(pod, view)?;
+        let scores = || self.scores.iter().zip(roles.iter().map(|(_, role)| role));
+        let mut totals = Totals::new(nodes);
+        if is_scored_in_steps(pod, view, &roles) {
+            for (step, behind) in STEPS {
+                totals.keep_leaders(behind);
+                for (score, _) in scores().filter(|(_, role)| step.contains(role)) {
+                    totals.add(score, pod, view, &mut keep)?;
+                }
+            }
+            return Ok(totals.take_all());
+        }
+
         let mut background = Totals::new(nodes);
         let mut among_leading = Vec::new();
-        for score in &self.scores {
-            match score.role(pod)? {
-                ScoreRole::Deciding => deciding.add(score, pod, view, &mut keep)?,
-                ScoreRole::Background => background.add(score, pod, view, &mut keep)?,
-                ScoreRole::AmongLeading => among_leading.push(score),
-            }
-        }
-
-        let leaders = if among_leading.is_empty() { None } else { Leaders::of(&deciding.sums) };
-        match leaders {
-            None => {
-                for score in among_leading {
+        for (score, role) in scores() {
+            match role {
+                ScoreRole::Deciding => totals.add(score, pod, view, &mut keep)?,
+                ScoreRole::Background | ScoreRole::Convenience => {
                     background.add(score, pod, view, &mut keep)?;
                 }
-            }
-            Some(leaders) => {
-                let leading: Vec<_> = leaders.positions.iter().map(|at| nodes[*at]).collect();
-                let mut preferred = Totals { leaders: Some(&leaders), ..Totals::new(&leading) };
-                for score in among_leading {
-                    preferred.add(score, pod, view, &mut keep)?;
-                }
-                for (position, sum) in leaders.positions.iter().zip(preferred.sums) {
-                    background.sums[*position] += sum;
-                }
+                _ => among_leading.push(score),
             }
         }
-
-        let same = deciding.same + background.same;
-        let mut totals = background.sums;
-        totals.iter_mut().zip(&deciding.sums).for_each(|(total, sum)| *total += sum + same);
+        if !among_leading.is_empty() {
+            totals.keep_leaders(0);
+        }
+        for score in among_leading {
+            totals.add(score, pod, view, &mut keep)?;
+        }
+        let mut totals = totals.take_all();
+        totals.iter_mut().zip(background.take_all()).for_each(|(total, sum)| *total += sum);
         Ok(totals)
     }
-}
 
-impl WeightedScore {
-    fn role(&self, pod: &PodInfo) -> Result<ScoreRole, CycleError> {
-        if self.is_raised {
-            return Ok(ScoreRole::Deciding);
-        }
-        contained(&self.name, || self.plugin.score_role(pod))
+    /// The name of each score plugin, and its role for this pod.
+    pub(crate) fn score_roles(
+        &self,
+        pod: &PodInfo,
+        view: &View<'_>,
+    ) -> Result<Vec<(&Str, ScoreRole)>, CycleError> {
+        let roles = self.scores.iter().map(|WeightedScore { name, plugin, is_raised, .. }| {
+            let role = contained(name, || plugin.score_role_in(pod, view))?;
+            Ok((name, if *is_raised { ScoreRole::Deciding } else { role }))
+        });
+        roles.collect()
     }
 }
 
-impl Leaders {
-    /// None if all nodes have the same sum.
-    fn of(sums: &[i64]) -> Option<Self> {
-        let first = sums.first()?;
-        // Unlike `all`, this compares several sums at once.
-        if sums.iter().fold(0, |differences, sum| differences | (sum ^ first)) == 0 {
-            return None;
-        }
-        let highest = sums.iter().max();
-        let positions = (0..sums.len()).filter(|position| Some(&sums[*position]) == highest);
-        Some(Self { positions: positions.collect(), nodes: sums.len() })
-    }
-
-    /// A score for each node, from those of the leading ones.
-    fn for_all_nodes(&self, scores: &[i64]) -> Vec<i64> {
-        let mut all = vec![0; self.nodes];
-        self.positions.iter().zip(scores).for_each(|(position, score)| all[*position] = *score);
-        all
-    }
+/// A profile without the scores for databases adds up as kube-scheduler does, also for a member.
+fn is_scored_in_steps(pod: &PodInfo, view: &View<'_>, roles: &[(&Str, ScoreRole)]) -> bool {
+    let of_databases = [ScoreRole::ScarceRoom, ScoreRole::Margin, ScoreRole::AmongSimilar];
+    roles.iter().any(|(_, role)| of_databases.contains(role)) && !view.memberships(pod).is_empty()
 }
 
 impl<'a> Totals<'a> {
     fn new(nodes: &'a [NodeIndex]) -> Self {
-        Self { nodes, leaders: None, sums: vec![0; nodes.len()], same: 0, scores: Vec::new() }
+        Self {
+            nodes: nodes.into(),
+            positions: None,
+            sums: vec![0; nodes.len()],
+            same: 0,
+            earlier: Vec::new(),
+            scores: Vec::new(),
+        }
+    }
+
+    /// Stops scoring the nodes that are more than so many points behind the best.
+    fn keep_leaders(&mut self, behind: i64) {
+        // No plugin has told the nodes apart since the last call.
+        if self.scores.is_empty() {
+            return;
+        }
+        self.scores.clear();
+        let (lowest, highest) = min_and_max(&self.sums);
+        if lowest >= highest - behind {
+            return;
+        }
+
+        let mut leading = Vec::with_capacity(self.sums.len());
+        leading.extend((0..self.sums.len()).filter(|at| self.sums[*at] >= highest - behind));
+        self.earlier = self.take_all();
+        self.sums = vec![0; leading.len()];
+        self.nodes = leading.iter().map(|at| self.nodes[*at]).collect();
+        if let Some(positions) = &self.positions {
+            leading.iter_mut().for_each(|at| *at = positions[*at]);
+        }
+        self.positions = Some(leading);
+    }
+
+    /// Takes the totals out, also those of the nodes that have dropped out.
+    fn take_all(&mut self) -> Vec<i64> {
+        let same = std::mem::take(&mut self.same);
+        let mut sums = std::mem::take(&mut self.sums);
+        sums.iter_mut().for_each(|sum| *sum += same);
+        let Some(positions) = &self.positions else { return sums };
+        positions.iter().zip(sums).for_each(|(at, sum)| self.earlier[*at] += sum);
+        std::mem::take(&mut self.earlier)
+    }
+
+    /// A score for each node, from the scores of the nodes at these positions.
+    fn spread_out(&self, positions: &[usize], scores: &[i64]) -> Vec<i64> {
+        let mut all = vec![0; self.earlier.len()];
+        positions.iter().zip(scores).for_each(|(position, score)| all[*position] = *score);
+        all
     }
 
     fn add(
@@ -185,14 +257,15 @@ impl<'a> Totals<'a> {
         keep: &mut Keep<'_>,
     ) -> Result<(), CycleError> {
         let WeightedScore { name, plugin, weight, .. } = score;
-        let stage = match contained(name, || plugin.prepare_score(pod, view, self.nodes))? {
+        let stage = match contained(name, || plugin.prepare_score(pod, view, &self.nodes))? {
             Prepared::Skip => return Ok(()),
             Prepared::Reject(status) => return Err(CycleError::of_status(name, &status)),
             Prepared::Ready(stage) => stage,
         };
         let keep_raw = matches!(keep, Keep::All(_));
         let same = contained(name, || stage.same_for_all())?;
-        if let Some(score @ 0..=SCORE_MAX) = same.filter(|_| !keep_raw && self.leaders.is_none()) {
+        let needs_column = keep_raw || self.positions.is_some() && !matches!(keep, Keep::Nothing);
+        if let Some(score @ 0..=SCORE_MAX) = same.filter(|_| !needs_column) {
             self.same += weight * score;
             keep.same(name, *weight, score);
             return Ok(());
@@ -202,12 +275,12 @@ impl<'a> Totals<'a> {
         self.scores.resize(self.nodes.len(), 0);
         let raw = run_score(name, &*stage, &mut self.scores, keep_raw)?;
         add_weighted(&mut self.sums, &self.scores, *weight);
-        match self.leaders {
+        match &self.positions {
             _ if matches!(keep, Keep::Nothing) => {}
             None => keep.each(name, *weight, raw, &self.scores),
-            Some(leaders) => {
-                let raw = if keep_raw { leaders.for_all_nodes(&raw) } else { raw };
-                keep.each(name, *weight, raw, &leaders.for_all_nodes(&self.scores));
+            Some(positions) => {
+                let raw = if keep_raw { self.spread_out(positions, &raw) } else { raw };
+                keep.each(name, *weight, raw, &self.spread_out(positions, &self.scores));
             }
         }
         Ok(())

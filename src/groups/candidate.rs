@@ -23,6 +23,8 @@ pub struct MemberCandidate<'a> {
     pub(crate) software: Option<&'a Software>,
     /// How many pods its StatefulSet asks for.
     pub(crate) replicas: Option<u32>,
+    /// The `ordinals.start` of its StatefulSet.
+    pub(crate) first_ordinal: u32,
     /// The database that its StatefulSet forms with others.
     pub(crate) family: Option<&'a Family>,
 }

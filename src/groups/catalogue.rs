@@ -455,9 +455,9 @@ fn primary(candidate: MemberCandidate<'_>, definition: &Definition) -> Primary {
     if foreseen { Primary::Predicted } else { Primary::No }
 }
 
-/// StatefulSets count their pods from 0, operators that make pods themselves from 1.
+/// StatefulSets count their pods from their start, operators that make pods themselves from 1.
 fn first_ordinal(candidate: MemberCandidate<'_>) -> u32 {
-    u32::from(!is_of_stateful_set(candidate))
+    if is_of_stateful_set(candidate) { candidate.first_ordinal } else { 1 }
 }
 
 /// The number at the end of a pod's name.

@@ -84,6 +84,7 @@ impl Catalogue {
             runs_once: false,
             software: None,
             replicas: None,
+            first_ordinal: 0,
             family: None,
         });
         memberships.iter_mut().for_each(|one| one.member = member.name.clone());

@@ -20,6 +20,8 @@ pub(crate) struct Need {
     pub voter: bool,
     /// The first pod of a StatefulSet starts as the primary. A preset has its own say.
     pub is_led_by_first: bool,
+    /// Each member of this group starts as the primary of a shard.
+    pub has_only_primaries: bool,
     pub rack: Option<Str>,
     /// The name of the database, if that of the pod's workload does not show it.
     pub database: Option<Str>,
@@ -36,6 +38,7 @@ impl Need {
             terms: Terms::default(),
             voter: true,
             is_led_by_first: false,
+            has_only_primaries: false,
             rack: None,
             database: None,
         }

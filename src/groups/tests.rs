@@ -25,6 +25,7 @@ fn memberships(catalogue: &Catalogue, pod: &api::Pod) -> Vec<Membership> {
         runs_once: false,
         software: None,
         replicas: None,
+        first_ordinal: 0,
         family: None,
     })
 }

@@ -204,9 +204,15 @@ impl NodeTerms {
     }
 }
 
+/// Whether a node label names one machine. OpenEBS has `nodeid` and `nodename`.
+pub(crate) fn is_label_of_host(key: &str) -> bool {
+    matches!(key.rsplit('/').next(), Some("hostname" | "node" | "nodeid" | "nodename"))
+}
+
 impl NodeTerms {
     /// A label that every matching node has, with its possible values. If there are several, the
-    /// one with the fewest values. None if some term does not require it.
+    /// one with the fewest values, and of these one that names a host. None
+    /// if some term does not require it.
     pub fn demanded_label(&self) -> Option<(&Str, &[Str])> {
         let [Ok(only)] = self.0.as_slice() else {
             return None;
@@ -217,7 +223,7 @@ impl NodeTerms {
             }
             _ => None,
         });
-        demanded.min_by_key(|(_, values)| values.len())
+        demanded.min_by_key(|(key, values)| (values.len(), !is_label_of_host(key)))
     }
 
     /// Whether each valid term lists nodes, by their names or by the values of this label.

@@ -1,6 +1,7 @@
 //! Databases on failure domains: which hosts die together, how many members a domain may have, and
 //! what a placement risks.
 
+mod at_stake;
 mod availability;
 mod cluster;
 mod completion;
@@ -21,6 +22,7 @@ mod tests;
 mod units;
 mod unknown_levels;
 
+pub(crate) use at_stake::levels_at_stake;
 pub use availability::{Availability, State};
 pub use cluster::{ClusterStanding, LevelTotals, PrimarySpread, Survey, Totals};
 pub use completion::{Completion, MEMBERS_MAX, Room};

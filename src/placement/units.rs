@@ -113,7 +113,7 @@ impl Units {
         let is_one_rack = missing <= largest && sizes.values().all(|size| *size == largest);
         units.unplaced = Some(if is_one_rack { missing.min(1) } else { missing });
         units.size += u32::from(missing > 0 && is_one_rack);
-        units.tolerance = (factor - needed) / factor.div_ceil(units.size);
+        units.tolerance = racks_to_spare(factor, needed, units.size);
         (units.tolerance > 0).then_some(units)
     }
 
@@ -302,6 +302,11 @@ fn racks<'a>(group: &'a Group, to_come: Option<&'a Membership>) -> BTreeSet<&'a 
     let mut racks = group.racks();
     racks.extend(to_come.and_then(|membership| membership.rack.as_ref()));
     racks
+}
+
+/// How many of its racks a database can lose that spreads `factor` copies evenly over them.
+pub(super) fn racks_to_spare(factor: u32, needed: u32, racks: u32) -> u32 {
+    factor.saturating_sub(needed) / factor.div_ceil(racks.max(1)).max(1)
 }
 
 fn tolerance(group: &Group, definition: &Definition, size: u32) -> u32 {

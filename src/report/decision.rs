@@ -6,9 +6,8 @@ use super::figures::Cells;
 use super::headline::word;
 use super::screen::Screen;
 use super::table::table;
-use crate::analysis::explain::{Best, Explanation, TakenDomains};
+use crate::analysis::explain::{Avoided, Best, Explanation, TakenDomains};
 use crate::model::{Str, all_of, plain};
-use crate::plugins::registry;
 use crate::scheduler::Reasons;
 use crate::steps::printable;
 
@@ -47,7 +46,11 @@ pub(crate) fn decision_text(
 /// For example `zones a and b already have a member`.
 pub(super) fn have(TakenDomains { level, members }: &TakenDomains) -> String {
     let names = all_of(members.keys(), NAMES_SHOWN_MAX);
-    let what = if members.values().all(|count| *count == 1) { "a member" } else { "members" };
+    let what = if members.values().all(|count| *count == 1) {
+        "a member"
+    } else {
+        "members up to the limit"
+    };
     match members.len() {
         1 => format!("{} {names} already has {what}", word(level)),
         _ => format!("{}s {names} already have {what}", word(level)),
@@ -61,17 +64,16 @@ fn choice(report: &Explanation, node: &Str) -> String {
         return " The node was reserved for the pod, or its volume has failed on better ones."
             .to_owned();
     }
-    let next = others.iter().find(|other| other.total < first.total);
-    let lead = next.and_then(|next| {
-        let lead = |plugin: &&Str| score(first, plugin) - score(next, plugin);
-        let plugin = first.scores.keys().max_by_key(lead)?;
-        let summary = registry().find(plugin).map(|known| format!(", which {}", known.summary));
-        let summary = summary.unwrap_or_default();
-        Some(format!(" It leads {} mostly by the score of {plugin}{summary}.", next.node))
+    let avoided = report.avoided.iter().map(|Avoided { plugin, reason, nodes }| {
+        let nodes = all_of(nodes, NAMES_SHOWN_MAX);
+        match reason {
+            Some(reason) => format!(" The pod avoids {nodes} {reason} ({plugin})."),
+            None => format!(" {plugin} gives {nodes} a lower score."),
+        }
     });
     let is_tied = others.first().is_some_and(|second| second.total == first.total);
     let tie = if is_tied { " The seed decides between nodes with the same score." } else { "" };
-    lead.unwrap_or_default() + tie
+    avoided.collect::<String>() + tie
 }
 
 /// What keeps the pod out of each zone.
@@ -142,12 +144,14 @@ fn score(node: &Best, plugin: &str) -> i64 {
 
 /// What the scheduler has written on a pod when it placed it.
 pub(crate) fn recorded_text(reasons: &Reasons, screen: &Screen) -> String {
-    let Reasons { nodes, feasible, total, scores, next, .. } = reasons;
+    let Reasons { nodes, feasible, total, scores, next, avoided, .. } = reasons;
     let next = next.as_ref().map(|next| {
         format!(" Its node had the score {total}, and the next, {}, had {}.", next.node, next.total)
     });
     let passed = format!("When Quorate placed it, {feasible} of {nodes} nodes passed the filters.");
-    let text = format!("\n{}", screen.wrap("", &(passed + &next.unwrap_or_default())));
+    let avoided: String =
+        avoided.iter().map(|why| format!(" It avoided nodes {}.", printable(why))).collect();
+    let text = format!("\n{}", screen.wrap("", &(passed + &avoided + &next.unwrap_or_default())));
     if scores.is_empty() {
         return text;
     }

@@ -80,7 +80,10 @@ pub(super) fn schedule_among(
             }
             match queued.failed_on.is_empty() {
                 true => best(nodes, &totals, view, pod, seed),
-                false => best_again(nodes, &totals, view, queued, seed),
+                false => match best_after_failure(framework, nodes, view, queued, seed) {
+                    Ok(node) => node,
+                    Err(error) => return Verdict::Failed(error),
+                },
             }
         }
     };
@@ -93,21 +96,19 @@ pub(super) fn schedule_among(
     Verdict::Node(Decision { node: view.nodes().name(node).clone(), claims, reasons })
 }
 
-/// The best node for a pod that came to nothing on some: the best of the others, if there are any.
-/// Among equals it is another one each time: what was missing may be missing in a whole zone.
-fn best_again(
+/// The best node for a pod whose volumes have failed on some nodes: the best of the others, if any.
+/// Ties go to another node in each attempt, because the cause may affect a whole zone.
+fn best_after_failure(
+    framework: &Framework,
     nodes: &[NodeIndex],
-    totals: &[i64],
     view: &View<'_>,
     queued: &QueuedPod,
     seed: u64,
-) -> NodeIndex {
-    let is_fresh = |node: NodeIndex| !queued.failed_on.contains(view.nodes().name(node));
-    let all = nodes.iter().copied().zip(totals.iter().copied());
-    let (others, their_totals): (Vec<_>, Vec<_>) = all.filter(|(node, _)| is_fresh(*node)).unzip();
-    let seed = seed.wrapping_add(queued.attempts.into());
-    match others.is_empty() {
-        true => best(nodes, totals, view, &queued.pod, seed),
-        false => best(&others, &their_totals, view, &queued.pod, seed),
-    }
+) -> Result<NodeIndex, CycleError> {
+    let is_fresh = |node: &NodeIndex| !queued.failed_on.contains(view.nodes().name(*node));
+    let fresh: Vec<NodeIndex> = nodes.iter().copied().filter(is_fresh).collect();
+    let nodes = if fresh.is_empty() { nodes } else { &fresh };
+    // While a failed node was in the lead, the later steps did not score the others.
+    let totals = framework.score(&queued.pod, view, nodes, Keep::Nothing)?;
+    Ok(best(nodes, &totals, view, &queued.pod, seed.wrapping_add(queued.attempts.into())))
 }

@@ -12,6 +12,7 @@ use crate::framework::{ArgsError, BriefColumn, ProfileError};
 use crate::groups::Membership;
 use crate::model::Str;
 use crate::placement::{FailureDomains, GroupStanding, State, Topology, TopologyMemo, UnitKind};
+use crate::plugins::{ROOM_RESERVE, reason_to_avoid};
 use crate::snapshot::{NodeIndex, Overlay, PodInfo, View};
 
 /// The annotation of a binding, and then of its pod.
@@ -39,6 +40,9 @@ pub struct Reasons {
     /// The best of the other nodes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next: Option<RunnerUp>,
+    /// Why the pod has left other nodes to later members. Each completes "It avoided nodes …".
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub avoided: Vec<Str>,
     /// The replica groups of the pod, with itself on the node.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub groups: Vec<GroupReasons>,
@@ -131,7 +135,13 @@ impl Reasoning {
             let added = columns.map(|column| (column.plugin.clone(), column.at(place)));
             added.filter(|(_, score)| *score != 0).collect()
         });
+        let room = scored.columns.iter().filter(|column| column.plugin == ROOM_RESERVE);
+        let avoided = room.flat_map(BriefColumn::distinct);
         Reasons {
+            avoided: avoided
+                .filter_map(|score| reason_to_avoid(ROOM_RESERVE, score))
+                .map(Str::from)
+                .collect(),
             nodes: view.nodes().present().len(),
             feasible: scored.nodes.len(),
             total: place.map_or(0, |place| scored.totals[place]),
@@ -239,6 +249,7 @@ mod tests {
             total: 900,
             scores: (0..scores).map(score).collect(),
             next: Some(RunnerUp { node: "n2".into(), total: 800 }),
+            avoided: Vec::new(),
             groups: (0..groups).map(group).collect(),
         }
     }

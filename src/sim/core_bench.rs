@@ -174,6 +174,7 @@ impl CoreBench {
             events.extend(self.storage.fill(&order));
         }
         events.extend(self.storage.look_at(claim).events);
+        events.extend(self.storage.publish_room(0));
         events.into_iter().for_each(|event| self.scheduler.observe(self.now, event));
     }
 }

@@ -79,6 +79,7 @@ impl Groups {
             runs_once: pod.template.runs_once,
             software: pod.template.software.as_deref(),
             replicas: set.map(|set| set.replicas),
+            first_ordinal: set.map_or(0, |set| set.first),
             family: set.and_then(|set| self.families.of(&pod.key.namespace, &set.ties)),
         });
         self.declarations.withhold_votes(&mut found, &pod.labels);
@@ -413,6 +414,7 @@ impl Groups {
             runs_once: false,
             software: set.software.as_deref(),
             replicas: Some(set.replicas),
+            first_ordinal: set.first,
             family: self.families.of(&key.namespace, &set.ties),
         });
         self.declarations.withhold_votes(&mut found, &set.labels);

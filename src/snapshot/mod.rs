@@ -151,6 +151,8 @@ struct TopologyCache {
     without_driver: FxHashMap<Str, NodeSet>,
     /// How many more volumes each node takes. It is corrected when it is read.
     headroom: Vec<f32>,
+    /// By storage class.
+    storage: FxHashMap<Str, Arc<volumes::Reach>>,
 }
 
 impl Snapshot {
@@ -288,8 +290,9 @@ impl Snapshot {
         let old = self.owners.stateful_sets.insert(key.clone(), selector.clone());
         self.rollouts.insert(key.clone(), rollout::Rollout::of(set));
         let labels = labels_of(&self.namespaces, &set.metadata.namespace);
+        let first = self.groups.first_ordinal(&key);
         let is_new = self.groups.set_stateful_set(set, &labels);
-        if is_new && self.groups.reads_replicas(&key) {
+        if is_new && self.groups.reads_replicas(&key) || first != self.groups.first_ordinal(&key) {
             self.regroup_pods(&key.namespace, set.metadata.uid.clone());
         }
         let siblings = self.groups.take_changed_families();

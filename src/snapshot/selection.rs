@@ -2,7 +2,7 @@
 
 use super::volumes::VolumeInfo;
 use super::{NodeSet, View};
-use crate::model::{NodeTerms, Operator, Requirement, Str};
+use crate::model::{NodeTerms, Operator, Requirement, Str, is_label_of_host};
 
 impl View<'_> {
     /// The nodes whose label has one of these values.
@@ -24,6 +24,18 @@ impl View<'_> {
             });
             matching.collect()
         })
+    }
+
+    /// Of the labels that a node needs to match these terms, the one that tells most nodes apart.
+    pub(crate) fn rarest_label<'t>(&self, terms: &'t NodeTerms) -> Option<(&'t Str, &'t [Str])> {
+        let first = terms.demanded_label()?;
+        if is_label_of_host(first.0) {
+            return Some(first);
+        }
+        let all = terms.requirements().into_iter().flatten().flatten();
+        let lists = all.filter(|label| label.operator == Operator::In);
+        let rarest = lists.max_by_key(|label| self.topology(&label.key).len());
+        Some(rarest.map_or(first, |label| (&label.key, &label.values)))
     }
 
     /// The nodes that reach a volume.

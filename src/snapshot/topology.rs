@@ -76,12 +76,6 @@ impl TopologyColumn {
         (number != NO_DOMAIN).then_some(Domain(number))
     }
 
-    /// The domain of each node, in the order of the nodes.
-    #[inline]
-    pub(crate) fn of_nodes(&self) -> impl Iterator<Item = Option<Domain>> + '_ {
-        self.of_node.iter().map(|number| (*number != NO_DOMAIN).then_some(Domain(*number)))
-    }
-
     /// How many domains there are.
     pub fn len(&self) -> usize {
         self.values.len()

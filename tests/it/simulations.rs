@@ -41,13 +41,13 @@ fn fullest(report: &Value, level: &str, members: u64) -> u64 {
 
 /// The hash of all decisions in each simulation. A commit that changes a hash explains why.
 const DECISIONS: [(&str, &str); 7] = [
-    ("golden-databases", "1114c10f5bbb789a"),
+    ("golden-databases", "7e83798854f15997"),
     ("openb", "17fe090234bef1b0"),
     ("quickstart", "8113672afb239a3e"),
     ("sts-zonal-pv-corner", "e6bdafa23c020257"),
-    ("three-zones-skewed", "af15bdb27fa5d7ec"),
-    ("two-zones", "3772433d042ad1fc"),
-    ("vitess-750", "4374d6f59a1a002c"),
+    ("three-zones-skewed", "b19729fedebbf32b"),
+    ("two-zones", "07970deef487425b"),
+    ("vitess-750", "4101f33fb6a042e0"),
 ];
 
 #[test]
@@ -73,7 +73,7 @@ fn decisions_on_public_data_do_not_change_unnoticed() {
         let output = quorate(&["simulate", folder.to_str().unwrap(), "--output", "json"]);
         serde_json::from_slice::<Value>(&output.stdout).unwrap()["decisionsHash"].clone()
     });
-    assert_eq!(hashes, ["261c8068d97484f9", "40bc3a595a5e2d44"]);
+    assert_eq!(hashes, ["2be0205d7da0ee14", "40bc3a595a5e2d44"]);
 }
 
 #[test]

@@ -12,6 +12,7 @@ mod new_node;
 mod obstacles;
 mod owner;
 mod preemption;
+mod ranking;
 mod rollback;
 mod room;
 mod scheduler;
@@ -35,6 +36,8 @@ use serde::Serialize;
 
 pub(crate) use self::down::down_reason;
 pub(crate) use self::new_node::ClusterCopy;
+pub(crate) use self::ranking::Avoided;
+use self::ranking::Ranking;
 pub(crate) use self::spread::SpreadCount;
 pub use self::suggestion::SuggestedChange;
 pub(crate) use self::taken::TakenDomains;
@@ -44,7 +47,7 @@ pub use self::zones::Zone;
 use crate::analysis::replay::Replay;
 use crate::api::{self, Objects};
 use crate::config::EffectiveProfile;
-use crate::framework::{CycleError, Diagnosis, Filtered, Framework, Keep};
+use crate::framework::{CycleError, Diagnosis, Filtered, Framework};
 use crate::groups::Preset;
 use crate::model::Str;
 use crate::placement::DownReason;
@@ -107,6 +110,9 @@ pub struct Explanation {
     /// The domains that it avoids because they have members of its database.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) taken: Option<TakenDomains>,
+    /// Why the other nodes that fit have lost, in the order of preference.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) avoided: Vec<Avoided>,
     /// The nodes with the best scores, the best first.
     pub best: Vec<Best>,
     /// What helps a pod that waits or is down, the least destructive change first.
@@ -244,6 +250,7 @@ fn filters_and_scores(
     verdicts: &[StageVerdict],
     feasible: &[NodeIndex],
 ) -> Result<Explanation, CycleError> {
+    let Ranking { best, avoided } = Ranking::of(stages, view, pod, node, feasible)?;
     Ok(Explanation {
         schema: SCHEMA,
         namespace: pod.key.namespace.clone(),
@@ -260,7 +267,8 @@ fn filters_and_scores(
         warning: None,
         zones: Explanation::zones(view, pod, verdicts, feasible),
         taken: TakenDomains::of(view, pod, verdicts, feasible),
-        best: best(stages, view, (pod, node), feasible)?,
+        best,
+        avoided,
         unblock: Vec::new(),
     })
 }
@@ -339,32 +347,4 @@ fn stage(verdicts: &[StageVerdict], place: usize, view: &View<'_>) -> Stage {
             .map(|(reason, nodes)| Reason { reason: reason.clone(), nodes: nodes.len() })
             .collect(),
     }
-}
-
-/// Of equal nodes, that of the pod comes first.
-fn best(
-    (framework, profile): Stages<'_>,
-    view: &View<'_>,
-    (pod, node): (&PodInfo, Option<&Str>),
-    feasible: &[NodeIndex],
-) -> Result<Vec<Best>, CycleError> {
-    let mut columns = Vec::new();
-    let totals = framework.score(pod, view, feasible, Keep::All(&mut columns))?;
-    let name = |place: usize| view.nodes().name(feasible[place]);
-    let mut order: Vec<usize> = (0..feasible.len()).collect();
-    order.sort_by_key(|at| (std::cmp::Reverse(totals[*at]), Some(name(*at)) != node, name(*at)));
-    let weights: BTreeMap<&Str, i64> =
-        profile.score.iter().map(|(plugin, weight)| (plugin, *weight)).collect();
-    let shown = order.into_iter().take(BEST_SHOWN_MAX).map(|place| Best {
-        node: name(place).clone(),
-        total: totals[place],
-        scores: columns
-            .iter()
-            .map(|column| {
-                let weight = weights.get(&column.plugin).copied().unwrap_or(1);
-                (column.plugin.clone(), weight * column.normalized[place])
-            })
-            .collect(),
-    });
-    Ok(shown.collect())
 }

@@ -8,9 +8,8 @@ use super::verdicts::verdicts;
 use crate::api::{self, Change, ObjectMeta};
 use crate::framework::NewNode;
 use crate::groups::Catalogue;
-use crate::model::Str;
+use crate::model::{Str, is_label_of_host};
 use crate::placement::HOST;
-use crate::snapshot::volumes::is_label_of_host;
 use crate::snapshot::{Overlay, PodInfo, Snapshot};
 
 /// No real node has this name. Each trial replaces the node of the last one.

@@ -34,7 +34,7 @@ pub(super) struct CoreArgs {
     /// The number of pods that are on nodes at the start.
     #[arg(long, default_value_t = 20_000, value_parser = value_parser!(u32).range(..=1_000_000))]
     placed: u32,
-    /// With the shapes member and returning: other pods fill nine of ten nodes.
+    /// With the shapes member, local and returning: other pods fill nine of ten nodes.
     #[arg(long)]
     full: bool,
     /// The seed for choosing among nodes with the same score.
@@ -60,6 +60,8 @@ enum ShapeArg {
     Affinity,
     /// Members of new databases: a StatefulSet, a preset, and a new claim for a zonal volume.
     Member,
+    /// The same with local storage, which each node publishes with all its labels.
+    Local,
     /// Members that return to their zonal and local volumes, as after a zone outage.
     Returning,
 }
@@ -142,7 +144,7 @@ impl CoreArgs {
     fn cluster(&self) -> anyhow::Result<(Objects, Vec<Pod>)> {
         let [nodes, placed, pods] = [self.nodes, self.placed, self.pods].map(|n| n as usize);
         let plain = |shape| {
-            ensure!(!self.full, "--full: expected --shape member or returning");
+            ensure!(!self.full, "--full: expected --shape member, local or returning");
             Ok(Measured { shape, nodes, placed, pods }.build())
         };
         let members = |shape| {
@@ -157,6 +159,7 @@ impl CoreArgs {
             ShapeArg::Spread => plain(PodShape::Spread),
             ShapeArg::Affinity => plain(PodShape::Affinity),
             ShapeArg::Member => members(MemberShape::New),
+            ShapeArg::Local => members(MemberShape::Local),
             ShapeArg::Returning => members(MemberShape::Returning),
         }
     }

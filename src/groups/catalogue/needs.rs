@@ -159,7 +159,7 @@ impl Catalogue {
             member: base.member.clone(),
             rack,
             voter: need.voter,
-            primary: Primary::No,
+            primary: if need.has_only_primaries { Primary::Predicted } else { Primary::No },
             definition: self.stated(base, need),
         }
     }
@@ -205,6 +205,7 @@ fn server<'a>(candidate: MemberCandidate<'a>, preset: &'a str) -> Server<'a> {
         pod: candidate.name,
         workload: candidate.owner().map_or(candidate.name, workload),
         replicas: candidate.replicas,
+        first_ordinal: candidate.first_ordinal,
         has_claims: candidate.has_claims,
         preset,
     }

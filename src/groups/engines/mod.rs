@@ -112,6 +112,7 @@ impl Software {
             pod: "",
             workload,
             replicas: None,
+            first_ordinal: 0,
             has_claims: true,
             preset,
         };

@@ -153,18 +153,20 @@ fn cluster(server: &Server<'_>) -> Vec<Need> {
     };
     let own = shard_of(ordinal, size, masters, replicas);
     let pods = (0..size).filter(|other| shard_of(*other, size, masters, replicas) == own);
-    let pods: Vec<String> = pods.map(|ordinal| ordinal.to_string()).collect();
+    let first = server.first_ordinal;
+    let pods: Vec<String> = pods.map(|position| (first + position).to_string()).collect();
     let text = format!("pods {} have the same slots, as at creation", pods.join(" and "));
     let why = "A shard needs its master or one of its replicas.";
     let mut shard = guessed(&format!("shard-{own}"), Rule::Promotion, why, pods.len(), text);
-    shard.terms.next_master = Some((own + 1) % masters);
+    shard.terms.next_master = Some(first + (own + 1) % masters);
     if ordinal >= masters {
         return vec![shard];
     }
 
-    let text = format!("pods 0 to {} are the masters, as at creation", masters - 1);
+    let text = format!("pods {first} to {} are the masters, as at creation", first + masters - 1);
     let why = "A failover needs a majority of the masters.";
-    vec![guessed("masters", Rule::Majority, why, masters as usize, text), shard]
+    let masters = guessed("masters", Rule::Majority, why, masters as usize, text);
+    vec![Need { has_only_primaries: true, ..masters }, shard]
 }
 
 /// The first pods are the masters. Each takes its replicas from the others in order, after the

@@ -56,6 +56,8 @@ pub(in crate::groups) struct Server<'a> {
     pub workload: &'a str,
     /// How many pods its StatefulSet asks for.
     pub replicas: Option<u32>,
+    /// The `ordinals.start` of its StatefulSet.
+    pub first_ordinal: u32,
     pub has_claims: bool,
     /// The preset that knows the pod; empty if none does.
     pub preset: &'a str,
@@ -182,7 +184,7 @@ impl<'a> Server<'a> {
     }
 
     pub(super) fn ordinal(&self) -> Option<u32> {
-        ordinal(self.pod).filter(|_| self.pod != self.workload)
+        ordinal(self.pod).filter(|_| self.pod != self.workload)?.checked_sub(self.first_ordinal)
     }
 
     /// Where a label, or else the end of the workload's name, gives the pod one of these roles.

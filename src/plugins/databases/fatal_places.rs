@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::placement::{FailureDomains, HOST, LevelDomains, Quota, Units, levels_of};
+use crate::placement::{FailureDomains, HOST, LevelDomains, Quota, Units, levels_at_stake};
 use crate::plugins::growth::ZONES_WANTED;
 use crate::plugins::usable::eligible_once_ready;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
@@ -34,8 +34,10 @@ impl<'a> FatalPlaces<'a> {
     pub(crate) fn of(pod: &'a PodInfo, view: &View<'_>, domains: &'a FailureDomains) -> Self {
         let memberships = view.memberships(pod);
         let groups = memberships.iter().filter(|member| member.voter).filter_map(|membership| {
-            let units = Units::beside(&pod.uid, membership, &view.group(&membership.key));
-            let levels = levels_of(&membership.definition, domains).into_iter();
+            let group = view.group(&membership.key);
+            let units = Units::beside(&pod.uid, membership, &group);
+            let levels =
+                levels_at_stake(&pod.uid, &group, &membership.definition, domains).into_iter();
             let levels = levels.map(|(level, _)| level).collect();
             let max_members =
                 membership.definition.max_members.filter(|most| *most < units.tolerance);

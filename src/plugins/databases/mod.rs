@@ -1,10 +1,13 @@
 //! What only Quorate does: plugins that know which pods form a database. Among the nodes that fit,
 //! they prefer, in this order:
 //!
-//! 1. Safety: `quorum_spread` and `declared_rack`, and `claims_fit` so that the member can start.
+//! 1. Safety: the filters of `quorum_spread` and `declared_rack`, and `claims_fit` so that the
+//!    member can start.
 //! 2. What the user has asked for. The plugins of kube-scheduler score that.
-//! 3. Room for the members to come: `room_reserve`, and the look-ahead filters for pending pods.
-//! 4. Few failovers and fatal pairs of hosts: `primary_balance` and `copyset_width`.
+//! 3. Scarce room: `room_reserve`, and the look-ahead filters for pending pods.
+//! 4. A margin: the scores of `quorum_spread` and `declared_rack`.
+//! 5. An even load, by the scores of kube-scheduler. Between nodes with a similar load,
+//!    `primary_balance` and `copyset_width` decide.
 
 mod claims_fit;
 mod copyset_width;
@@ -25,8 +28,8 @@ mod topology_memo;
 pub(crate) use self::domain_limits::{refused_above_hosts, refused_by_required_levels};
 pub(crate) use self::fatal_places::FatalPlaces;
 pub(crate) use self::reach::{has_volume, reaching_claims_of};
+pub(crate) use self::room_reserve::NAME as ROOM_RESERVE;
 use crate::framework::Registration;
-use crate::snapshot::{ResourceId, View};
 
 /// In the order in which they run unless a profile says otherwise.
 pub(super) const PLUGINS: [Registration; 9] = [
@@ -44,7 +47,14 @@ pub(super) const PLUGINS: [Registration; 9] = [
 /// The filters that keep the members of a database apart.
 pub(crate) const SPREADING: [&str; 2] = [quorum_spread::NAME, declared_rack::NAME];
 
-/// The size of each host, by its index. Databases mostly run out of memory, so that is the measure.
-fn host_sizes<'a>(view: &View<'a>) -> &'a [i64] {
-    view.columns().allocatable(ResourceId::MEMORY)
+/// Why one of these plugins has given a node this score, and not the highest.
+pub(crate) fn reason_to_avoid(plugin: &str, score: i64) -> Option<&'static str> {
+    match plugin {
+        room_reserve::NAME => room_reserve::Scarcity::of_score(score).map(|rule| rule.reason()),
+        quorum_spread::NAME => Some("to stay away from the other members"),
+        declared_rack::NAME => Some("to keep its rack in one domain, on different hosts"),
+        primary_balance::NAME => Some("to stay away from the primaries of other databases"),
+        copyset_width::NAME => Some("so that fewer pairs of hosts stop a database"),
+        _ => None,
+    }
 }

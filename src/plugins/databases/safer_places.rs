@@ -6,7 +6,8 @@ use crate::framework::SaferPlaces;
 use crate::groups::Membership;
 use crate::model::Str;
 use crate::placement::{
-    FailureDomains, HOST, Quota, TopologyMemo, Unit, UnitKind, Units, ZONE, levels_of,
+    FailureDomains, HOST, LevelDomains, Quota, TopologyMemo, Unit, UnitKind, Units, ZONE,
+    levels_at_stake,
 };
 use crate::plugins::growth::{Growth, ZONES_WANTED};
 use crate::plugins::usable::{expected_zones, lost_hosts, new_claims, usable_nodes};
@@ -17,6 +18,7 @@ use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 struct Others<'a> {
     membership: &'a Membership,
     units: Units,
+    levels: Vec<&'a LevelDomains>,
 }
 
 /// None if `node` is as safe as any other for the groups that count members of this kind.
@@ -27,10 +29,11 @@ pub(super) fn safer_places(
     (memo, kind): (&TopologyMemo, UnitKind),
 ) -> Option<SaferPlaces> {
     let memberships = view.memberships(pod);
-    let crowded = crowded_groups((pod, &memberships), view, node, (memo, kind));
+    memberships.first()?;
+    let domains = memo.domains(view);
+    let crowded = crowded_groups(pod, voting(&memberships, view, kind), view, node, &domains);
     let definition = &crowded.first()?.membership.definition;
 
-    let domains = memo.domains(view);
     let usable = usable_nodes(pod, view);
     let mut limits = DomainLimits::with(pod, view, memo, kind, &usable);
     let safer =
@@ -39,7 +42,7 @@ pub(super) fn safer_places(
 
     let mut zones = expected_zones(pod, view, node);
     if !zones.is_empty()
-        && !crowded.iter().any(|group| group.gains_from(zones.len(), node, &domains, &usable))
+        && !crowded.iter().any(|group| group.gains_from(zones.len(), node, &usable))
     {
         zones.clear();
     }
@@ -77,11 +80,11 @@ pub(super) fn safer_places(
         protecting = growth.in_growing_zones(&nodes);
     }
 
-    let is_fatal_host = crowded.iter().any(|group| group.stops_with_host(node, &domains));
+    let is_fatal_host = crowded.iter().any(|group| group.stops_with_host(node));
     let lost_hosts = if is_fatal_host { lost_hosts(pod, view) } else { Vec::new() };
     let new_host = is_fatal_host && growth.may_add_host();
-    let other_zone = crowded.iter().any(|group| group.lacks_zone(node, &domains))
-        && growth.may_find_other_zone();
+    let other_zone =
+        crowded.iter().any(|group| group.lacks_zone(node)) && growth.may_find_other_zone();
     let has_new_node = !zones.is_empty() || !lost_hosts.is_empty() || new_host || other_zone;
     (!nodes.is_empty() || has_new_node).then_some(SaferPlaces {
         nodes,
@@ -101,18 +104,19 @@ pub(super) fn safer_places(
 
 /// The groups in which the pod would share a domain of `node` with another member.
 fn crowded_groups<'a>(
-    (pod, memberships): (&PodInfo, &'a [Membership]),
-    view: &'a View<'_>,
+    pod: &PodInfo,
+    memberships: impl Iterator<Item = &'a Membership>,
+    view: &View<'_>,
     node: NodeIndex,
-    (memo, kind): (&TopologyMemo, UnitKind),
+    domains: &'a FailureDomains,
 ) -> Vec<Others<'a>> {
-    voting(memberships, view, kind)
-        .map(|membership| Others {
-            membership,
-            units: Units::beside(&pod.uid, membership, &view.group_to_join(pod, membership)),
-        })
-        .filter(|group| group.is_crowded_at(node, &memo.domains(view)))
-        .collect()
+    let groups = memberships.map(|membership| {
+        let group = view.group_to_join(pod, membership);
+        let levels = levels_at_stake(&pod.uid, &group, &membership.definition, domains);
+        let levels = levels.into_iter().map(|(level, _)| level).collect();
+        Others { membership, units: Units::beside(&pod.uid, membership, &group), levels }
+    });
+    groups.filter(|group| group.is_crowded_at(node, domains)).collect()
 }
 
 /// The nodes that share no domain with a member of these groups.
@@ -145,20 +149,20 @@ impl Others<'_> {
 
     /// Whether a domain of the node would have more than `limit` members with the pod.
     fn exceeds(&self, limit: u32, node: NodeIndex, domains: &FailureDomains) -> bool {
-        let levels = levels_of(&self.membership.definition, domains).into_iter();
-        let mut levels = levels
-            .filter(|(level, _)| level.column.len() > 1 || [ZONE, HOST].contains(&&*level.key));
+        let mut levels = self
+            .levels
+            .iter()
+            .filter(|level| level.column.len() > 1 || [ZONE, HOST].contains(&&*level.key));
         let mut declared = domains.declared.iter().filter(|domain| domain.hosts.contains(node));
 
-        levels.any(|(level, _)| self.units.overfill_at(level, node, limit))
+        levels.any(|level| self.units.overfill_at(level, node, limit))
             || declared
                 .any(|domain| self.units.overfill(self.units.on(&domain.hosts).into_iter(), limit))
     }
 
     /// Whether the failure of the node alone would stop the group if it had the pod.
-    fn stops_with_host(&self, node: NodeIndex, domains: &FailureDomains) -> bool {
-        let mut levels = levels_of(&self.membership.definition, domains).into_iter();
-        levels.any(|(level, _)| {
+    fn stops_with_host(&self, node: NodeIndex) -> bool {
+        self.levels.iter().any(|level| {
             level.key == HOST && self.units.overfill_at(level, node, self.units.tolerance)
         })
     }
@@ -177,7 +181,7 @@ impl Others<'_> {
         let depth = |key: &Str| domains.levels.iter().position(|level| level.key == *key);
 
         let mut tipping = Vec::new();
-        for (level, _) in levels_of(definition, domains) {
+        for level in &self.levels {
             if depth(narrowest).is_some() && depth(&level.key) > depth(narrowest) {
                 continue;
             }
@@ -196,10 +200,9 @@ impl Others<'_> {
     }
 
     /// Whether the pod would make the zone of `node` fatal, although three zones are enough.
-    fn lacks_zone(&self, node: NodeIndex, domains: &FailureDomains) -> bool {
+    fn lacks_zone(&self, node: NodeIndex) -> bool {
         let Units { size, tolerance, .. } = self.units;
-        let mut levels = levels_of(&self.membership.definition, domains).into_iter();
-        levels.find(|(level, _)| level.key == ZONE).is_some_and(|(zones, _)| {
+        self.levels.iter().find(|level| level.key == ZONE).is_some_and(|zones| {
             self.units.overfill_at(zones, node, tolerance)
                 && !self.units.overfill_at(zones, node, tolerance.saturating_add(1))
                 && Quota::new(size, tolerance, ZONES_WANTED).feasible
@@ -207,16 +210,9 @@ impl Others<'_> {
     }
 
     /// Whether the zone of `node` would be closed to the pod if the cluster had `more` zones.
-    fn gains_from(
-        &self,
-        more: usize,
-        node: NodeIndex,
-        domains: &FailureDomains,
-        usable: &NodeSet,
-    ) -> bool {
+    fn gains_from(&self, more: usize, node: NodeIndex, usable: &NodeSet) -> bool {
         let definition = &self.membership.definition;
-        let mut levels = levels_of(definition, domains).into_iter();
-        levels.find(|(level, _)| level.key == ZONE).is_some_and(|(zones, _)| {
+        self.levels.iter().find(|level| level.key == ZONE).is_some_and(|zones| {
             let count = zones.count(usable).saturating_add(u32::try_from(more).unwrap_or(0));
             let quota = Quota::new(self.units.size, self.units.tolerance, count);
             self.units.overfill_at(zones, node, quota.at_most(definition.max_members).members_max)

@@ -1,11 +1,10 @@
-//! The storage that a pod's new volumes need, and how much of it the CSI drivers have left.
+//! The storage that a pod's new volumes need, and the static volumes that are free.
 
 use std::collections::BTreeMap;
 
 use crate::model::{Quantity, Str};
 use crate::plugins::usable::new_claims;
-use crate::snapshot::volumes::CapacityInfo;
-use crate::snapshot::{NodeIndex, PodInfo, View};
+use crate::snapshot::{PodInfo, View};
 
 /// The claims of a pod that need a new volume of one class.
 pub(super) struct NewVolumes<'a> {
@@ -14,11 +13,14 @@ pub(super) struct NewVolumes<'a> {
     pub bytes: i64,
 }
 
-/// Storage that a driver has published for a class.
-pub(super) struct FreeStorage {
-    /// The nodes that share it.
-    pub nodes: Vec<NodeIndex>,
-    pub bytes: i64,
+/// The static volumes that the largest new claim of a pod could get, by the index of the node.
+pub(super) struct FreeDisks {
+    /// How many claims of that class the pod has.
+    pub wanted: f32,
+    /// A disk that several nodes reach counts in equal parts for each.
+    pub counts: Vec<f32>,
+    /// The bytes of the smallest disk, which is the one that VolumeBinding takes.
+    pub smallest: Vec<f32>,
 }
 
 /// The new volumes of a pod, for each class whose driver publishes its capacity.
@@ -39,26 +41,29 @@ pub(super) fn new_volumes<'a>(pod: &'a PodInfo, view: &'a View<'a>) -> Vec<NewVo
     by_class.into_values().collect()
 }
 
-/// The free storage of a class, without the volumes that are decided but not yet created. A driver
-/// that publishes only the size of its largest volume has none here.
-pub(super) fn free_storage(class: &str, view: &View<'_>) -> Vec<FreeStorage> {
-    let volumes = view.volumes();
-    let free = volumes.capacities(class).filter_map(|capacity| {
-        let published = capacity.capacity.as_ref()?.value();
-        let bytes = published.saturating_sub(volumes.taken(capacity));
-        Some(FreeStorage { nodes: served_nodes(capacity, view), bytes })
-    });
-    free.collect()
-}
+impl FreeDisks {
+    /// None if drivers create all new volumes of the pod.
+    pub(super) fn of(pod: &PodInfo, view: &View<'_>) -> Option<Self> {
+        let volumes = view.volumes();
+        let is_static = |class| volumes.shown().class(class).is_some_and(|c| !c.creates_volumes());
+        let claims: Vec<_> =
+            new_claims(pod, view).filter(|claim| is_static(&claim.class)).collect();
+        let largest = claims.iter().max_by_key(|claim| &claim.size)?;
 
-fn served_nodes(capacity: &CapacityInfo, view: &View<'_>) -> Vec<NodeIndex> {
-    let mut nodes = match capacity.demanded_label() {
-        Some((key, [value])) => {
-            let column = view.topology(key);
-            column.find(value).map(|domain| column.nodes(domain).to_vec()).unwrap_or_default()
+        let mut disks = Self {
+            wanted: claims.iter().filter(|claim| claim.class == largest.class).count() as f32,
+            counts: vec![0.0; view.nodes().places()],
+            smallest: vec![f32::INFINITY; view.nodes().places()],
+        };
+        for volume in volumes.available_for(largest) {
+            // A volume that all nodes reach makes no difference between them.
+            volume.affinity.as_ref()?;
+            let nodes = view.nodes_reaching(volume).to_vec();
+            for node in nodes.iter().map(|node| node.index()) {
+                disks.counts[node] += 1.0 / nodes.len() as f32;
+                disks.smallest[node] = disks.smallest[node].min(volume.size.value() as f32);
+            }
         }
-        _ => view.nodes().present().to_vec(),
-    };
-    nodes.retain(|node| capacity.serves(&view.nodes().info(*node).labels));
-    nodes
+        Some(disks)
+    }
 }

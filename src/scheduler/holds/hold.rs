@@ -108,7 +108,7 @@ impl Hold {
     /// The name of the pod while the hold is raised, or while it is not.
     pub(super) fn name_of_pod(&self, is_raised: bool) -> Str {
         match is_raised {
-            true => format!("{}{RAISED_SUFFIX}", self.pod_name).into(),
+            true => [&self.pod_name, RAISED_SUFFIX].concat().into(),
             false => self.pod_name.clone(),
         }
     }

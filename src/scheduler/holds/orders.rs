@@ -93,18 +93,17 @@ impl Holds {
 
             let hands_over = second == Some(HoldState::Pending) && orders.keeps_room(pod_name);
             let is_nominated = hands_over || matches!(barrier, Barrier::Full);
-            let raised_name = hold.name_of_pod(true);
             let first = match hold.is_raised() {
                 true => {
                     let rank = (&**priority_class, RAISED_PRIORITY);
-                    orders.add(&raised_name, room, (model, rank), is_nominated)
+                    orders.add(&hold.name_of_pod(true), room, (model, rank), is_nominated)
                 }
                 false => orders.add(pod_name, room, (model, rank_of(model)), is_nominated),
             };
 
             // While a hold is raised or lowered, its earlier pod still keeps the room.
-            let is_kept =
-                [pod_name, &raised_name].iter().any(|name| orders.is_watched(name, &room.node));
+            let is_kept = orders.is_watched(pod_name, &room.node)
+                || orders.is_watched(&hold.name_of_pod(true), &room.node);
             hold.kept_since = is_kept.then(|| hold.kept_since.unwrap_or(now));
             hold.state = second.unwrap_or(first);
         }
@@ -138,8 +137,8 @@ impl Orders<'_> {
     }
 
     /// Whether the pod has this node, and the watch has shown that.
-    fn is_watched(&self, name: &str, node: &Str) -> bool {
-        let pod = self.keeper.get(&PodKey::new(self.namespace.clone(), name));
+    fn is_watched(&self, name: &Str, node: &Str) -> bool {
+        let pod = self.keeper.get(&PodKey::new(self.namespace.clone(), name.clone()));
         pod.is_some_and(|pod| {
             !pod.is_deleted && pod.nominated_node == *node && pod.watched_node == *node
         })

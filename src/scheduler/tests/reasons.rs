@@ -14,7 +14,11 @@ fn explaining(says_why: bool) -> Cluster {
         let name = format!("n{number}");
         let zone = format!("zone-{number}");
         let labels = [(HOST, &*name), (ZONE, &*zone)];
-        let node = node(&name).labels(&labels).allocatable(&[("cpu", "4"), ("pods", "10")]);
+        let node = node(&name).labels(&labels).allocatable(&[
+            ("cpu", "4"),
+            ("memory", "9Gi"),
+            ("pods", "10"),
+        ]);
         cluster.see_node(node.build());
     }
     cluster
@@ -62,6 +66,16 @@ fn a_binding_says_why_its_node_was_chosen() {
     let levels = vec![level(ZONE, node.replace('n', "zone-")), level(HOST, node.clone())];
     let group = GroupReasons { group: "default/db".to_owned(), rack: None, levels };
     assert_eq!(last.groups, [group]);
+}
+
+#[test]
+fn a_binding_names_the_scarce_room_that_it_has_left() {
+    let mut cluster = explaining(true);
+    let second = node("n4").labels(&[(HOST, "n4"), (ZONE, "zone-1")]);
+    cluster
+        .see_node(second.allocatable(&[("cpu", "4"), ("memory", "9Gi"), ("pods", "10")]).build());
+    let (_, reasons) = placed(&mut cluster, 1).remove(0);
+    assert!(reasons.unwrap().avoided[0].contains("a failure domain with little room"));
 }
 
 #[test]

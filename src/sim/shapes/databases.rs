@@ -3,8 +3,8 @@
 use super::{GROUP_SIZE, HOST, ZONE, ZONES, node};
 use crate::api::claim::ClaimTemplate;
 use crate::api::{self, Objects, ResourceList};
-use crate::model::{CPU, MEMORY, PODS, Quantity};
-use crate::testing::storage::{claim, class, csi_node, volume};
+use crate::model::{CPU, MEMORY, PODS, Quantity, Str};
+use crate::testing::storage::{capacity, claim, class, csi_node, volume};
 use crate::testing::{PodBuilder, pod, selector};
 
 const DRIVER: &str = "disk.example.com";
@@ -19,6 +19,9 @@ const MEMBERS_PER_NODE_MIN: usize = 64;
 pub(crate) enum MemberShape {
     /// All members of new databases. Each has a new claim for a zonal volume.
     New,
+    /// The same with local volumes. Each node publishes its storage, with all its labels as the
+    /// topology, as OpenEBS ZFS does by default.
+    Local,
     /// The members in the first zone, as after its outage. Half of the databases have zonal
     /// volumes, and the others local ones.
     Returning,
@@ -47,7 +50,7 @@ impl DatabaseCluster {
 
         let running = self.placed / GROUP_SIZE;
         let measured = match self.shape {
-            MemberShape::New => self.pods.div_ceil(GROUP_SIZE),
+            MemberShape::New | MemberShape::Local => self.pods.div_ceil(GROUP_SIZE),
             MemberShape::Returning => self.pods,
         };
         for number in 0..running + measured {
@@ -62,7 +65,7 @@ impl DatabaseCluster {
                 members_on[home] += 1;
 
                 let mut member = database.member(ordinal);
-                let is_new = is_measured && self.shape == MemberShape::New;
+                let is_new = is_measured && self.shape != MemberShape::Returning;
                 database.add_claim(ordinal, (!is_new).then_some(home), &mut objects);
                 if is_new || is_measured && ordinal == 0 {
                     pending.push(member);
@@ -75,6 +78,9 @@ impl DatabaseCluster {
 
         self.add_nodes(&members_on, &mut objects);
         objects.storage_classes.push(class(CLASS, DRIVER).build());
+        if self.shape == MemberShape::Local {
+            publish_local_storage(&mut objects);
+        }
         pending.truncate(self.pods);
         (objects, pending)
     }
@@ -104,6 +110,26 @@ impl DatabaseCluster {
             }
             objects.nodes.push(node);
         }
+    }
+}
+
+fn publish_local_storage(objects: &mut Objects) {
+    let mut driver = api::CsiDriver::default();
+    driver.metadata.name = DRIVER.into();
+    driver.spec.storage_capacity = true;
+    objects.csi_drivers.push(driver);
+    for (node, drivers) in objects.nodes.iter_mut().zip(&mut objects.csi_nodes) {
+        let api::ObjectMeta { name, labels, .. } = &mut node.metadata;
+        let common = [("beta.kubernetes.io/arch", "amd64"), ("kubernetes.io/os", "linux")];
+        let all: Vec<_> =
+            labels.iter().map(|(key, value)| (&**key, &**value)).chain(common).collect();
+        let mut storage = capacity(name, CLASS, (HOST, name), Some("100Ti"));
+        storage.node_topology = Some(selector(&all));
+        objects.csi_storage_capacities.push(storage);
+        for driver in &mut drivers.spec.drivers {
+            driver.topology_keys = all.iter().map(|(key, _)| (*key).into()).collect();
+        }
+        *labels = all.into_iter().map(|(key, value)| (Str::from(key), Str::from(value))).collect();
     }
 }
 

@@ -27,7 +27,7 @@ pub(super) struct Set {
     pub restarts_in_turn: bool,
     pub starts_in_order: bool,
     /// The ordinal of its first pod.
-    first: u32,
+    pub first: u32,
     claims: Vec<ClaimName>,
     /// The claim templates that have a data source, by name.
     sources: Vec<(Str, DataSource)>,

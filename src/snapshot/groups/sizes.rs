@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use crate::api::requests::Usage;
 use crate::snapshot::{NodeIndex, NodeSet, PerNode, PodInfo};
 
-/// What a member takes from its node, besides one pod slot.
+/// What a member takes from its node, besides one pod slot. A missing request has the default by
+/// which kube-scheduler scores.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct MemberSize {
     pub milli_cpu: i64,
@@ -19,10 +21,12 @@ pub(super) struct Sizes(BTreeMap<MemberSize, PerNode<u32>>);
 
 impl MemberSize {
     pub(crate) fn of(pod: &PodInfo) -> Self {
-        let requested = &pod.template.usage.requested;
+        let Usage { requested, non_zero_milli_cpu, non_zero_memory, .. } = &pod.template.usage;
+        // A sidecar without requests must not make a member larger than the gap that it fits in.
+        let or_default = |amount: i64, default: i64| if amount > 0 { amount } else { default };
         Self {
-            milli_cpu: requested.milli_cpu,
-            memory: requested.memory,
+            milli_cpu: or_default(requested.milli_cpu, *non_zero_milli_cpu),
+            memory: or_default(requested.memory, *non_zero_memory),
             ephemeral_storage: requested.ephemeral_storage,
             volumes: pod.volumes.len(),
         }

@@ -17,6 +17,11 @@ impl Groups {
             .any(|definition| definition.terms.engine.is_some())
     }
 
+    /// The `ordinals.start` of a StatefulSet.
+    pub(crate) fn first_ordinal(&self, set: &PodKey) -> u32 {
+        self.sets.get(set).map_or(0, |set| set.first)
+    }
+
     /// Forgets a StatefulSet. Returns its uid if it was known.
     pub(in crate::snapshot) fn remove_stateful_set(&mut self, name: &PodKey) -> Option<Str> {
         let set = self.take_set(name)?;

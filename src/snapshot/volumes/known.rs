@@ -36,7 +36,7 @@ impl Volumes {
     }
 
     pub fn capacity(&self, key: &PodKey) -> Option<&Arc<CapacityInfo>> {
-        self.capacities.get(self.capacity_classes.get(key)?)?.get(key)
+        self.capacities.get(key)
     }
 
     pub fn attachment(&self, name: &str) -> Option<&AttachmentInfo> {
@@ -68,7 +68,7 @@ impl Volumes {
     }
 
     pub fn capacity_keys(&self) -> impl Iterator<Item = &PodKey> {
-        self.capacity_classes.keys()
+        self.capacities.keys()
     }
 
     pub fn attachment_names(&self) -> impl Iterator<Item = &Str> {

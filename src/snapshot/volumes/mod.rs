@@ -3,6 +3,7 @@
 
 mod assumed;
 mod attached;
+mod capacities;
 mod claim;
 mod decision;
 mod disks;
@@ -25,13 +26,15 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use self::assumed::Assumed;
 use self::attached::Attached;
 pub use self::attached::{NodeAttached, VolumeId};
+use self::capacities::Capacities;
+pub(super) use self::capacities::Reach;
+pub(crate) use self::capacities::{FreeCapacity, FreeStorage};
 pub use self::claim::{BIND_COMPLETED, ClaimInfo, SELECTED_NODE};
 pub use self::decision::ClaimDecision;
 use self::disks::Disks;
 use self::places::Places;
 pub use self::storage::{AttachmentInfo, CapacityInfo, ClassInfo, DriverInfo, NodeDrivers};
 pub use self::view::VolumesView;
-pub(crate) use self::volume::is_label_of_host;
 pub use self::volume::{BOUND_BY_CONTROLLER, VolumeInfo, VolumeSource};
 pub use super::in_tree::{InTree, InTreePlugin};
 pub use super::pod_volumes::{Disk, Exclusive, PodVolume};
@@ -56,18 +59,15 @@ pub struct Volumes {
     classes: BTreeMap<Str, Arc<ClassInfo>>,
     drivers: BTreeMap<Str, Arc<DriverInfo>>,
     nodes: FxHashMap<Str, Arc<NodeDrivers>>,
-    /// By class, then by name, which makes the choice among several the same every time.
-    capacities: BTreeMap<Str, BTreeMap<PodKey, Arc<CapacityInfo>>>,
-    /// The class of each capacity object.
-    capacity_classes: FxHashMap<PodKey, Str>,
+    capacities: Capacities,
     /// The volumes of each class that nobody has, from small to large.
     available: FxHashMap<Str, BTreeMap<(Quantity, Str), Arc<VolumeInfo>>>,
     /// The volumes that are bound to a claim, or set aside for it.
     claimed: FxHashMap<PodKey, BTreeSet<Str>>,
     /// The claims that name a volume.
     naming: FxHashMap<Str, BTreeSet<PodKey>>,
-    /// By class, the number of claims and the sum of their sizes.
-    claim_sizes: FxHashMap<Str, (i128, i128)>,
+    /// By class, the number of claims of each size.
+    claim_sizes: FxHashMap<Str, BTreeMap<i64, i64>>,
     attached: Attached,
     places: Places,
     disks: Disks,
@@ -123,10 +123,12 @@ impl Volumes {
         self.attached.headroom.take_changed()
     }
 
-    /// The average size of the claims of a class, in bytes.
-    pub(crate) fn mean_claim_size(&self, class: &str) -> Option<i64> {
-        let (count, bytes) = self.claim_sizes.get(class)?;
-        i64::try_from(bytes / count).ok()
+    /// The average and the largest size of the claims of a class, in bytes.
+    pub(crate) fn mean_and_largest_claim(&self, class: &str) -> (f32, f32) {
+        let Some(sizes) = self.claim_sizes.get(class) else { return (0.0, 0.0) };
+        let bytes: f32 = sizes.iter().map(|(size, count)| *size as f32 * *count as f32).sum();
+        let largest = sizes.keys().next_back().map_or(0.0, |size| *size as f32);
+        (bytes / sizes.values().sum::<i64>() as f32, largest)
     }
 
     pub fn class(&self, name: &str) -> Option<&Arc<ClassInfo>> {
@@ -177,11 +179,15 @@ impl Volumes {
     }
 
     /// Adds a claim to the sizes of its class, or removes it if `change` is -1.
-    fn count_claim_size(&mut self, claim: &ClaimInfo, change: i128) {
-        let (count, bytes) = self.claim_sizes.entry(claim.class.clone()).or_default();
+    fn count_claim_size(&mut self, claim: &ClaimInfo, change: i64) {
+        let sizes = self.claim_sizes.entry(claim.class.clone()).or_default();
+        let size = claim.size.as_ref().map_or(0, Quantity::value);
+        let count = sizes.entry(size).or_default();
         *count += change;
-        *bytes += change * i128::from(claim.size.as_ref().map_or(0, Quantity::value));
         if *count == 0 {
+            sizes.remove(&size);
+        }
+        if sizes.is_empty() {
             self.claim_sizes.remove(&claim.class);
         }
     }
@@ -246,27 +252,21 @@ impl Volumes {
     }
 
     pub fn set_capacity(&mut self, capacity: CapacityInfo) -> Option<Arc<CapacityInfo>> {
-        let key = capacity.key.clone();
-        let class = capacity.class.clone();
-        let old = self.remove_capacity(&key);
-        self.capacity_classes.insert(key.clone(), class.clone());
-        self.capacities.entry(class).or_default().insert(key, Arc::new(capacity));
-        old
+        self.forget_published_promises(&capacity.key);
+        self.capacities.set(capacity)
     }
 
     pub fn remove_capacity(&mut self, key: &PodKey) -> Option<Arc<CapacityInfo>> {
+        self.forget_published_promises(key);
+        self.capacities.remove(key)
+    }
+
+    fn forget_published_promises(&mut self, key: &PodKey) {
         let claims = &self.claims;
         let claimed = &self.claimed;
         // The volume exists before the claim shows it, and the driver has counted it.
         let is_made = |claim: &PodKey| has_volume(claims, claim) || claimed.contains_key(claim);
         self.assumed.on_capacity(key, is_made);
-        let class = self.capacity_classes.remove(key)?;
-        let of_class = self.capacities.get_mut(&class)?;
-        let old = of_class.remove(key);
-        if of_class.is_empty() {
-            self.capacities.remove(&class);
-        }
-        old
     }
 
     pub fn set_attachment(&mut self, name: &Str, attachment: Option<AttachmentInfo>) {
@@ -293,12 +293,7 @@ impl Volumes {
     /// From now on others see the volumes as taken, the claims as belonging to the node, and the
     /// room as used.
     pub(super) fn assume(&mut self, pod: &Str, decisions: &[ClaimDecision]) {
-        let capacities = &self.capacities;
-        let classes = &self.capacity_classes;
-        let version = |key: &PodKey| {
-            let capacity = capacities.get(classes.get(key)?)?.get(key)?;
-            Some(capacity.resource_version.clone())
-        };
+        let version = |key: &PodKey| Some(self.capacities.get(key)?.resource_version.clone());
         self.assumed.insert(pod, decisions, version);
     }
 

@@ -49,7 +49,7 @@ pub struct CapacityInfo {
     pub resource_version: Str,
     pub class: Str,
     /// None where it can be reached from no node.
-    topology: Option<Selector>,
+    pub(super) topology: Option<Selector>,
     pub capacity: Option<Quantity>,
     pub volume_max: Option<Quantity>,
 }

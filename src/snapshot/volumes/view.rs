@@ -77,9 +77,30 @@ impl<'a> VolumesView<'a> {
             .filter(move |volume| !view.is_taken(volume))
     }
 
+    /// Those of them that also have the labels and the modes that the claim asks for.
+    pub(crate) fn available_for(
+        &self,
+        claim: &ClaimInfo,
+    ) -> impl Iterator<Item = &'a Arc<VolumeInfo>> {
+        self.available(claim).filter(move |volume| {
+            volume.can_serve(claim)
+                && claim.selector.iter().flatten().all(|selector| selector.matches(&volume.labels))
+                && claim.access_modes.iter().all(|mode| volume.access_modes.contains(mode))
+        })
+    }
+
     /// The room for volumes of a class, by name.
     pub fn capacities(&self, class: &str) -> impl Iterator<Item = &'a Arc<CapacityInfo>> {
-        self.volumes.capacities.get(class).into_iter().flat_map(BTreeMap::values)
+        self.volumes.capacities.of_class(class)
+    }
+
+    /// The capacity objects of which something may be [taken](Self::taken).
+    pub(super) fn promised(&self) -> impl Iterator<Item = &'a PodKey> {
+        let added = self.added.values().flatten().filter_map(|decision| match decision {
+            ClaimDecision::Provision { capacity, .. } => capacity.as_ref(),
+            ClaimDecision::Bind { .. } => None,
+        });
+        self.volumes.assumed.promised().chain(added)
     }
 
     /// How much of the room is taken by volumes that are decided and that it does not know of, in

@@ -3,7 +3,7 @@
 use super::claim::{ClaimInfo, class_of, mode_or_default, storage_of};
 use crate::api;
 use crate::api::storage::ClaimRef;
-use crate::model::{Labels, NodeTerms, PodKey, Quantity, Str};
+use crate::model::{Labels, NodeTerms, PodKey, Quantity, Str, is_label_of_host};
 use crate::snapshot::in_tree::InTree;
 
 /// Says on a volume that no person has chosen its claim.
@@ -89,6 +89,13 @@ impl VolumeInfo {
         })
     }
 
+    /// What even a volume that is set aside for the claim needs, besides its class and size.
+    pub(crate) fn can_serve(&self, claim: &ClaimInfo) -> bool {
+        self.mode == claim.mode
+            && self.attributes_class == claim.attributes_class
+            && !self.terminating
+    }
+
     /// Whether it is tied to one machine. Drivers have labels of their own for that.
     pub(crate) fn is_local(&self) -> bool {
         let label = self.affinity.as_ref().and_then(|terms| terms.demanded_label());
@@ -99,11 +106,6 @@ impl VolumeInfo {
     pub fn is_reached_from(&self, labels: &Labels) -> bool {
         self.affinity.as_ref().is_none_or(|terms| terms.matches("", labels).unwrap_or(false))
     }
-}
-
-/// Whether a node label names one machine. OpenEBS has `nodeid` and `nodename`.
-pub(crate) fn is_label_of_host(key: &str) -> bool {
-    matches!(key.rsplit('/').next(), Some("hostname" | "node" | "nodeid" | "nodename"))
 }
 
 impl VolumeSource {

@@ -3,6 +3,8 @@
 
 #[cfg(feature = "kubernetes")]
 mod live;
+mod regrets;
+mod reports;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -70,7 +72,15 @@ fn configuration(name: &str, mut profile: Value) -> String {
 
 #[test]
 fn early_members_leave_the_room_that_later_ones_need() {
-    for name in ["small-host", "small-host-short", "small-zone", "four-hosts", "large-member"] {
+    for name in [
+        "small-host",
+        "small-host-short",
+        "small-zone",
+        "four-hosts",
+        "large-member",
+        "large-hosts",
+        "pinned-racks",
+    ] {
         let file = case(&format!("{name}.yaml"));
         let output = quorate(&["simulate", &file, "--fail-on=risk", "--output=json"]);
         let report: Value = serde_json::from_slice(&output.stdout).unwrap();
@@ -131,14 +141,20 @@ fn a_full_fourth_zone_holds_back_no_member_of_five() {
 }
 
 #[test]
-fn a_common_region_does_not_let_a_wish_beat_the_spread() {
+fn a_wish_beats_the_margin_unless_the_rule_is_a_guess() {
     let mut nodes = ["a1", "a2", "b1", "b2", "c1"].map(|name| node(name, 16));
     for node in &mut nodes {
         node["metadata"]["labels"]["topology.kubernetes.io/region"] = json!("east");
     }
     nodes[4]["spec"] = json!({"taints": [{"key": "spot", "effect": "PreferNoSchedule"}]});
-    let placed = simulate(&[&list("region", nodes.into_iter().chain([postgresql("pg", 3)]))]);
-    assert_eq!(placed["pg-2"], "c1", "{placed:?}");
+    let on_spot = |set: Value| {
+        let placed = simulate(&[&list("region", nodes.clone().into_iter().chain([set]))]);
+        placed.values().filter(|node| *node == "c1").count()
+    };
+    assert_eq!(on_spot(postgresql("pg", 3)), 0);
+    // Seven members of a majority would also be safe as 3, 3 and 1.
+    let unknown = postgresql("pg", 7).to_string().replace("spilo", "other");
+    assert_eq!(on_spot(serde_json::from_str(&unknown).unwrap()), 2);
 }
 
 #[test]
@@ -159,15 +175,9 @@ fn a_missing_zone_label_is_no_reason_to_share_a_host() {
         for node in &mut nodes[labelled..] {
             node["metadata"]["labels"].as_object_mut().unwrap().remove(ZONE);
         }
-        let singles = (0..4).map(|number| postgresql(&format!("single{number}"), 1));
-        let items = nodes.into_iter().chain(singles).chain([postgresql("pg", 3)]);
+        let items = nodes.into_iter().chain([postgresql("pg", 3)]);
         let placed = simulate(&[&list("unlabelled", items)]);
-
-        let hosts = |prefix: &str| {
-            let members = placed.iter().filter(|(name, _)| name.starts_with(prefix));
-            members.map(|(_, node)| node).collect::<BTreeSet<_>>().len()
-        };
-        assert!(hosts("pg") == 3 && hosts("single") > 1, "{placed:?}");
+        assert_eq!(BTreeSet::from_iter(placed.values()).len(), 3, "{placed:?}");
     }
 }
 
@@ -182,7 +192,7 @@ fn cluster_with_wishes(seed: u64) -> (String, Wishes) {
     let mut items = Vec::new();
     let mut wishes = Wishes::new();
     for name in ["a1", "a2", "a3", "b1", "b2", "c1", "c2"] {
-        let mut node = node(name, 4 << rng.random_range(0..3));
+        let mut node = node(name, 6 << rng.random_range(0..3));
         let has = [(); 3].map(|()| rng.random_bool(0.4));
         node["metadata"]["labels"]["x"] = json!(has[0].to_string());
         node["metadata"]["labels"]["y"] = json!(has[1].to_string());
@@ -221,10 +231,16 @@ fn in_random_clusters_each_member_gets_the_best_node_of_the_safe_zones() {
     for seed in 0..200 {
         let (cluster, mut safe) = cluster_with_wishes(seed);
         let placed = simulate(&[&cluster]);
-        for (member, node) in placed.iter().filter(|(name, _)| name.starts_with("new-")) {
+        let members = placed.iter().filter(|(name, _)| name.starts_with("new-"));
+        let mut left = members.clone().count();
+        let mut zones = BTreeSet::new();
+        for (member, node) in members {
             assert_eq!(safe.get(node), safe.values().max(), "seed {seed}: {member} on {node}");
             had_choice += usize::from(safe.values().min() < safe.values().max());
-            safe.retain(|other, _| other[..1] != node[..1]);
+            // Only the last member has to leave the zone of the others.
+            zones.insert(&node[..1]);
+            left -= 1;
+            safe.retain(|other, _| left > 1 || zones != [&other[..1]].into());
         }
     }
     assert!(had_choice > 300, "{had_choice}");

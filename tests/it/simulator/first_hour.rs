@@ -20,7 +20,7 @@ fn verdict(line: &str) -> String {
 fn a_comparison_shows_what_differs_and_names_the_winner() {
     let line =
         format!("simulate {DATA}/mongodb-fleet.yaml --compare {DATA}/no-copysets.yaml,quorate");
-    let expected = "Quorate is best: 25.0% of host pairs would stop a database, against 72.2% with";
+    let expected = "Quorate is best: 25.0% of host pairs would stop a database, against 66.7% with";
     assert!(verdict(&line).starts_with(expected), "{}", verdict(&line));
     let table = text(&line);
     assert!(table.contains("fatal pairs") && !table.contains(" memory\n"), "{table}");
@@ -137,10 +137,10 @@ fn a_decision_has_a_plain_reason_and_a_column_for_each_score_that_differs() {
     check(line, 0, &["on db-c-0, because zones a and b already have a member."]);
 
     let line = format!("simulate {DATA}/cluster.yaml --why orders-1-1");
-    check(&line, 0, &["because zone eu-west-1", "mostly by the score of RoomReserve"]);
+    check(&line, 0, &["because zone eu-west-1", "NodeResourcesFit gives"]);
     let text = text(&line);
     let header = text.lines().find(|line| line.contains("best nodes")).unwrap();
-    assert!(header.contains("RoomReserve") && !header.contains("TaintToleration"), "{text}");
+    assert!(header.contains("NodeResourcesFit") && !header.contains("TaintToleration"), "{text}");
 
     // kube-scheduler does not know the database.
     let rival = self::text(&format!("{line} --compare kube-scheduler"));

@@ -4,7 +4,7 @@
 mod tests;
 
 use super::domain_limits::refused_by_required_levels;
-use super::storage::{free_storage, new_volumes};
+use super::storage::new_volumes;
 use super::topology_memo;
 use crate::config::{Base, Point};
 use crate::framework::{
@@ -48,14 +48,13 @@ impl SetPlugin for ClaimsFit {
         let mut short = NodeSet::default();
         // VolumeBinding has checked each claim alone.
         for volumes in new_volumes(pod, view).iter().filter(|volumes| volumes.count > 1) {
-            let mut too_little = NodeSet::default();
-            let mut enough = NodeSet::default();
-            for free in free_storage(volumes.class, view) {
-                let set = if free.bytes < volumes.bytes { &mut too_little } else { &mut enough };
-                free.nodes.into_iter().for_each(|node| set.insert(node));
+            let storage = view.free_storage(volumes.class);
+            for node in view.nodes().present().iter() {
+                let most = storage.on(node).filter_map(|pool| pool.bytes).max();
+                if most.is_some_and(|bytes| bytes < volumes.bytes) {
+                    short.insert(node);
+                }
             }
-            too_little.difference_with(&enough);
-            short.union_with(&too_little);
         }
         if short.is_empty() {
             return Prepared::Skip;

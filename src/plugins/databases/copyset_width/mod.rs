@@ -9,7 +9,6 @@ use std::collections::BTreeSet;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
-use super::host_sizes;
 use crate::config::{Base, Point};
 use crate::framework::{
     ArgsError, Instance, Normalize, Prepared, Registration, Score, ScoreRole, SetPlugin,
@@ -18,7 +17,7 @@ use crate::framework::{
 use crate::groups::MEMBERS_MAX;
 use crate::plugins::eligibility::eligible_nodes;
 use crate::snapshot::groups::SHARING_MAX;
-use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
+use crate::snapshot::{NodeIndex, NodeSet, PodInfo, ResourceId, View};
 
 pub const NAME: &str = "CopysetWidth";
 
@@ -111,13 +110,14 @@ impl SetPlugin for CopysetWidth {
     }
 
     fn score_role(&self, _: &PodInfo) -> ScoreRole {
-        ScoreRole::AmongLeading
+        ScoreRole::AmongSimilar
     }
 }
 
 impl<'a> ScatterWidth<'a> {
     fn of_average_host(width: u32, pod: &PodInfo, view: &View<'a>) -> Self {
-        let sizes = host_sizes(view);
+        // Databases mostly run out of memory, so that is the measure of a host.
+        let sizes = view.columns().allocatable(ResourceId::MEMORY);
         let usable = eligible_nodes(pod, view);
         let of_all: i128 = sizes.iter().map(|size| i128::from(*size)).sum();
         let unusable = usable.absent(sizes.len()).map(|node| i128::from(sizes[node.index()]));

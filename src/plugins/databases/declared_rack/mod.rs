@@ -10,7 +10,7 @@ use super::topology_memo;
 use crate::config::{Base, Point};
 use crate::framework::{
     Advice, BlockedPod, ClusterEvent, Hint, Instance, Normalize, Prepared, Proposal, ReadyFilter,
-    Registration, SaferPlaces, Score, SetPlugin,
+    Registration, SaferPlaces, Score, ScoreRole, SetPlugin,
 };
 use crate::placement::{HOST, LevelDomains, TopologyMemo, UnitKind};
 use crate::snapshot::{DomainSums, NodeIndex, NodeSet, PodInfo, View};
@@ -78,6 +78,10 @@ impl SetPlugin for DeclaredRack {
             hosts: domains.level(HOST).map(count),
             nodes,
         })
+    }
+
+    fn score_role(&self, _: &PodInfo) -> ScoreRole {
+        ScoreRole::Margin
     }
 
     fn safer_places(

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use crate::groups::{Membership, Mode, Rule};
 use crate::model::Str;
-use crate::placement::{FailureDomains, LevelDomains, Quota, Unit, UnitKind, Units, levels_of};
+use crate::placement::{FailureDomains, LevelDomains, Quota, Unit, UnitKind, Units};
 use crate::snapshot::{Domain, Group, NodeIndex, NodeSet, PodInfo, SizeSource, View};
 
 /// The domains of one level that may not take the pod, for one cause.
@@ -50,7 +50,7 @@ pub(super) struct GroupOfPod {
     /// The nodes of the other voters.
     pub hosts: NodeSet,
     /// The level by which the database itself keeps copies apart, and the number of copies.
-    own_level: Option<(Str, u32)>,
+    pub own_level: Option<(Str, u32)>,
     /// Whether the group is declared to have one member.
     is_single: bool,
 }
@@ -77,13 +77,13 @@ impl GroupOfPod {
         self: &Rc<Self>,
         view: &View<'_>,
         domains: &FailureDomains,
+        levels: &[(&LevelDomains, Mode)],
         usable: &NodeSet,
         has_room: &dyn Fn(&NodeIndex) -> bool,
     ) -> Vec<ClosedDomains> {
         let units = &self.units;
-        let levels = levels_of(&self.membership.definition, domains);
-        let mut closed = self.full_declared_domains(domains, &levels);
-        for (number, (level, mode)) in levels.into_iter().enumerate() {
+        let mut closed = self.full_declared_domains(domains, levels);
+        for (number, (level, mode)) in levels.iter().copied().enumerate() {
             let limit = self.limit(level, mode, usable);
             let close = |domains: &[Domain], cause: Cause| {
                 let mut nodes = NodeSet::default();

@@ -12,13 +12,13 @@ use std::cell::LazyCell;
 
 use self::closed::{Cause, ClosedDomains, GroupOfPod};
 pub(super) use self::reasons::advice;
-use self::shrinking::{CrowdedAfterShrinking, crowded_after_shrinking};
+use self::shrinking::{CrowdedAfterShrinking, ShrinkingSet};
 use super::reach::{has_volume, new_host_reaches, reaching_claims_of};
 use crate::framework::{
     ClusterEvent, Filter, Hint, Prepared, ReadyFilter, Refusals, Status, StorageEvent,
 };
-use crate::groups::Membership;
-use crate::placement::{FailureDomains, HOST, TopologyMemo, UnitKind};
+use crate::groups::{Membership, Mode};
+use crate::placement::{FailureDomains, HOST, TopologyMemo, UnitKind, levels_at_stake, levels_of};
 use crate::plugins::demands::demands;
 use crate::plugins::drivers::Drivers;
 use crate::plugins::eligibility::eligible_nodes;
@@ -37,21 +37,28 @@ pub struct DomainLimits {
     without_driver: NodeSet,
 }
 
+/// Computes the limits only if they can refuse a node. Each binding checks its one node again, and
+/// only a required limit refuses the last node.
+struct LimitFilter<F> {
+    limits: LazyCell<DomainLimits, F>,
+    has_required_level: bool,
+}
+
 /// The filter for the groups in which a pod votes and that count members of this kind.
 pub fn limit_domains<'a>(
-    pod: &PodInfo,
-    view: &View<'_>,
-    memo: &TopologyMemo,
+    pod: &'a PodInfo,
+    view: &'a View<'a>,
+    memo: &'a TopologyMemo,
     kind: UnitKind,
 ) -> Prepared<ReadyFilter<'a>> {
-    let limits = DomainLimits::of(pod, view, memo, kind);
-    if limits.levels.is_empty()
-        && limits.after_shrinking.is_empty()
-        && limits.without_driver.is_empty()
-    {
-        return Prepared::Skip;
-    }
-    Prepared::filter(limits)
+    let memberships = view.memberships(pod);
+    let required = voting(&memberships, view, kind).map(|group| {
+        let domains = memo.domains(view);
+        levels_of(&group.definition, &domains).iter().any(|(_, mode)| *mode == Mode::Required)
+    });
+    let Some(has_required_level) = required.max() else { return Prepared::Skip };
+    let limits = LazyCell::new(move || DomainLimits::of(pod, view, memo, kind));
+    Prepared::filter(LimitFilter { limits, has_required_level })
 }
 
 /// The nodes that `Required` levels refuse to the pod.
@@ -156,11 +163,10 @@ impl DomainLimits {
         for membership in counted {
             let group = view.group_to_join(pod, membership);
             let others = GroupOfPod::new(pod, membership, &group);
-            let mut closed = others.closed_domains(view, &domains, &usable, &has_room);
-            if kind == UnitKind::Voters {
-                for crowded in
-                    crowded_after_shrinking(pod, &others, &group, view, (&domains, &usable))
-                {
+            let at_stake = levels_at_stake(&pod.uid, &group, &membership.definition, &domains);
+            let mut closed = others.closed_domains(view, &domains, &at_stake, &usable, &has_room);
+            if let Some(set) = ShrinkingSet::of(pod, &others, &group, view) {
+                for crowded in set.crowded(&domains, &usable) {
                     match crowded.required(&others, &closed) {
                         Some(required) => closed.push(required),
                         None => after_shrinking.push(crowded),
@@ -211,16 +217,19 @@ impl DomainLimits {
     }
 }
 
-impl Filter for DomainLimits {
+impl<F: FnOnce() -> DomainLimits> Filter for LimitFilter<F> {
     fn filter(&self, nodes: &NodeSet, refusals: &mut Refusals) {
+        if nodes.len() < 2 && !self.has_required_level {
+            return;
+        }
         let mut open = nodes.clone();
-        let lacking: NodeSet = self.without_driver.intersection(nodes).collect();
+        let lacking: NodeSet = self.limits.without_driver.intersection(nodes).collect();
         if !lacking.is_empty() && !nodes.is_subset(&lacking) {
             refusals.refuse_set(&lacking, Status::unresolvable(NO_DRIVER));
             open.difference_with(&lacking);
         }
 
-        for level in self.kept(&open) {
+        for level in self.limits.kept(&open) {
             let mut refused = level.nodes.clone();
             refused.intersect_with(&open);
             if !refused.is_empty() {
@@ -229,7 +238,7 @@ impl Filter for DomainLimits {
             }
         }
 
-        for CrowdedAfterShrinking { nodes, size, .. } in &self.after_shrinking {
+        for CrowdedAfterShrinking { nodes, size, .. } in &self.limits.after_shrinking {
             let refused: NodeSet = nodes.intersection(&open).collect();
             if !refused.is_empty() && !open.is_subset(nodes) {
                 let reason = reasons::unsafe_after_shrinking(*size);

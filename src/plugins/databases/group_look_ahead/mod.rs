@@ -21,7 +21,7 @@ use crate::framework::{
 };
 use crate::groups::{Membership, Mode};
 use crate::placement::{
-    Completion, LevelDomains, Quota, Room, TopologyMemo, UnitKind, Units, levels_of,
+    Completion, LevelDomains, Quota, Room, TopologyMemo, UnitKind, Units, levels_at_stake,
 };
 use crate::plugins::eligibility::eligible_nodes;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
@@ -118,7 +118,7 @@ impl GroupLookAhead {
         let domains = self.memo.domains(view);
         let units = Units::beside(&pod.uid, membership, &group);
         let mut levels: Vec<(Room, Mode)> = Vec::new();
-        for (level, mode) in levels_of(&membership.definition, &domains) {
+        for (level, mode) in levels_at_stake(&pod.uid, &group, &membership.definition, &domains) {
             let quota = Quota::new(units.size, units.tolerance, level.count(&eligible));
             let quota = quota.at_most(membership.definition.max_members);
             levels.push((level_capacity(level, quota.members_max, &units, &eligible), mode));

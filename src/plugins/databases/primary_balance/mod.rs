@@ -4,14 +4,11 @@
 #[cfg(test)]
 mod tests;
 
-use super::{host_sizes, topology_memo};
+use super::topology_memo;
 use crate::config::{Base, Point};
-use crate::framework::{
-    Instance, Normalize, Prepared, Registration, SCORE_MAX, Score, ScoreRole, SetPlugin,
-};
+use crate::framework::{Instance, Normalize, Prepared, Registration, Score, ScoreRole, SetPlugin};
 use crate::groups::Primaries;
 use crate::placement::{LevelDomains, TopologyMemo};
-use crate::plugins::eligibility::eligible_nodes;
 use crate::snapshot::{DomainSums, NodeIndex, PodInfo, View};
 
 pub const NAME: &str = "PrimaryBalance";
@@ -32,15 +29,9 @@ pub struct PrimaryBalance {
 
 /// How crowded with primaries the domains of each node would be.
 struct Crowding<'a> {
-    /// The widest level comes first.
-    levels: Vec<PrimariesOfLevel>,
+    /// The primaries of each domain. The widest level comes first.
+    levels: Vec<DomainSums>,
     nodes: &'a [NodeIndex],
-}
-
-/// The primaries and the size of each domain of a level.
-struct PrimariesOfLevel {
-    primaries: DomainSums,
-    sizes: DomainSums,
 }
 
 impl SetPlugin for PrimaryBalance {
@@ -60,50 +51,29 @@ impl SetPlugin for PrimaryBalance {
             return Prepared::Skip;
         }
 
-        let usable = eligible_nodes(pod, view);
-        let host_sizes = host_sizes(view);
         let count = |level: &LevelDomains| {
             let mut primaries = DomainSums::new(level.column.clone());
             for (node, count) in view.snapshot().groups().primaries() {
                 primaries.add(*node, i64::from(*count));
             }
-            let mut sizes = DomainSums::new(level.column.clone());
-            usable.iter().for_each(|node| sizes.add(node, host_sizes[node.index()].max(1)));
-            PrimariesOfLevel { primaries, sizes }
+            primaries
         };
         let levels = self.memo.domains(view).levels.iter().map(count).collect();
         Prepared::score(Crowding { levels, nodes })
     }
 
     fn score_role(&self, _: &PodInfo) -> ScoreRole {
-        ScoreRole::AmongLeading
-    }
-}
-
-impl PrimariesOfLevel {
-    /// The primaries of the node's domain with the pod, for its size. 0 if the node has no domain.
-    fn density(&self, node: NodeIndex) -> f64 {
-        match self.sizes.at(node) {
-            0 => 0.0,
-            size => (self.primaries.at(node) + 1) as f64 / size as f64,
-        }
+        ScoreRole::AmongSimilar
     }
 }
 
 impl Score for Crowding<'_> {
     fn score(&self, scores: &mut [i64]) {
         for (depth, level) in self.levels.iter().enumerate() {
-            let densities: Vec<f64> = self.nodes.iter().map(|node| level.density(*node)).collect();
-            let least = densities.iter().copied().fold(f64::INFINITY, f64::min);
-            let most = densities.iter().copied().fold(0.0, f64::max);
-            if most <= least {
-                continue;
-            }
+            let mut primaries: Vec<i64> = self.nodes.iter().map(|node| level.at(*node)).collect();
+            Normalize::MinMax.apply(&mut primaries);
             // Hosts fail most often, so each level weighs more than all wider ones together.
-            let scale = (SCORE_MAX << depth) as f64 / (most - least);
-            for (density, score) in densities.iter().zip(&mut *scores) {
-                *score += ((density - least) * scale + 0.5) as i64;
-            }
+            scores.iter_mut().zip(primaries).for_each(|(score, count)| *score += count << depth);
         }
     }
 

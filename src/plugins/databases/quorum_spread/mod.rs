@@ -11,10 +11,10 @@ use super::topology_memo;
 use crate::config::{Base, Point};
 use crate::framework::{
     Advice, BlockedPod, ClusterEvent, Hint, Instance, Normalize, Prepared, Proposal, ReadyFilter,
-    Registration, SCORE_MAX, SaferPlaces, Score, SetPlugin,
+    Registration, SCORE_MAX, SaferPlaces, Score, ScoreRole, SetPlugin,
 };
 use crate::groups::{Membership, ordinal};
-use crate::placement::{FailureDomains, TopologyMemo, UnitKind};
+use crate::placement::{DownReason, FailureDomains, Health, TopologyMemo, UnitKind};
 use crate::snapshot::{DomainSums, NodeIndex, NodeSet, PodInfo, View};
 
 pub const NAME: &str = "QuorumSpread";
@@ -28,9 +28,19 @@ pub const REGISTRATION: Registration = Registration {
     build: |args| Ok(Instance::of_set(QuorumSpread { memo: topology_memo::of_args(args)? })),
 };
 
+/// How long a member may take to get ready. TiDB's operator waits as long before it adds another.
+const START_SECONDS: u32 = 300;
+
 #[derive(Debug, Default)]
 pub struct QuorumSpread {
     memo: TopologyMemo,
+}
+
+/// Another member of the pod's database.
+struct Other {
+    node: NodeIndex,
+    /// It does not work, and is not just starting or restarting.
+    has_failed: bool,
 }
 
 /// Counts the members that share domains with a node, those of wide domains more than others.
@@ -56,22 +66,24 @@ impl SetPlugin for QuorumSpread {
         nodes: &'a [NodeIndex],
     ) -> Prepared<Box<dyn Score + 'a>> {
         let memberships = view.memberships(pod);
-        let mut others: Vec<NodeIndex> = memberships
-            .iter()
-            .filter(|membership| kind_of(membership, view) == UnitKind::Voters)
-            .flat_map(|membership| {
-                let group = view.group_to_join(pod, membership);
-                let members = group.members.values().filter(|member| member.pod.uid != pod.uid);
-                members.map(|member| member.node).collect::<Vec<_>>()
-            })
-            .collect();
+        let mut others = other_members(pod, &memberships, view);
         if let [shard] = memberships.as_slice() {
-            others.extend(avoided_by_replica(pod, shard, view));
+            let avoided = avoided_by_replica(pod, shard, view).into_iter();
+            others.extend(avoided.map(|node| Other { node, has_failed: false }));
         }
         if others.is_empty() {
             return Prepared::Skip;
         }
         Prepared::score(MembersNearby::of(&self.memo.domains(view), &others, nodes))
+    }
+
+    /// The filter has left only safe nodes, so more distance is a margin. It is safety if the
+    /// filter had to guess the rule, or has counted on a member that may never return.
+    fn score_role_in(&self, pod: &PodInfo, view: &View<'_>) -> ScoreRole {
+        let memberships = view.memberships(pod);
+        let is_safety = memberships.iter().any(|group| group.definition.rule_is_guess)
+            || other_members(pod, &memberships, view).iter().any(|other| other.has_failed);
+        if is_safety { ScoreRole::Deciding } else { ScoreRole::Margin }
     }
 
     fn safer_places(
@@ -97,6 +109,26 @@ impl SetPlugin for QuorumSpread {
     }
 }
 
+fn other_members(pod: &PodInfo, memberships: &[Membership], view: &View<'_>) -> Vec<Other> {
+    let mut others = Vec::new();
+    for membership in memberships.iter().filter(|group| kind_of(group, view) == UnitKind::Voters) {
+        let group = view.group_to_join(pod, membership);
+        for member in group.members.values().filter(|member| member.pod.uid != pod.uid) {
+            let has_failed = match Health::of(view, &member.pod, member.node) {
+                Health::Down(DownReason::NodeNotReady | DownReason::NodeMissing) => true,
+                // Each member is unready at first, so only one that is much older has failed.
+                Health::Down(DownReason::NotReady) => {
+                    member.pod.start_failure.is_some()
+                        || pod.created.saturating_sub(member.pod.created) >= START_SECONDS
+                }
+                _ => false,
+            };
+            others.push(Other { node: member.node, has_failed });
+        }
+    }
+    others
+}
+
 /// A replica of a Redis Cluster avoids the nodes of all other shards, except that of the next
 /// master. So it prefers the zone of that master, and the masters stay spread if all replicas take
 /// over. If replicas only avoided each other, the last might be left with its own master's zone.
@@ -116,11 +148,16 @@ fn avoided_by_replica(pod: &PodInfo, shard: &Membership, view: &View<'_>) -> Vec
 }
 
 impl<'a> MembersNearby<'a> {
-    fn of(domains: &Arc<FailureDomains>, others: &[NodeIndex], nodes: &'a [NodeIndex]) -> Self {
+    fn of(domains: &Arc<FailureDomains>, others: &[Other], nodes: &'a [NodeIndex]) -> Self {
+        // A member that works weighs more than all failed ones together. So the replacement for a
+        // failed member goes to the zone of that member.
+        let working = 1 + others.iter().map(|other| i64::from(other.has_failed)).sum::<i64>();
         // Each level weighs more than all narrower ones together.
         let levels = domains.levels.iter().rev().enumerate().map(|(place, level)| {
             let mut sums = DomainSums::new(level.column.clone());
-            others.iter().for_each(|node| sums.add(*node, 1));
+            for Other { node, has_failed } in others {
+                sums.add(*node, if *has_failed { 1 } else { working });
+            }
             (sums, 1_i64 << place)
         });
         Self { levels: levels.collect(), nodes }

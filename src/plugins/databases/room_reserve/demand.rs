@@ -4,75 +4,52 @@ use super::free_room::{Amounts, FreeRoom};
 use crate::snapshot::groups::MemberSize;
 use crate::snapshot::{NodeSet, PodInfo, ResourceId, View};
 
-/// The number of large sizes for which gaps are kept.
-const LARGE_SIZES: usize = 2;
-/// Two sizes count as one if the smaller needs this share of each resource of the larger.
-const SIMILAR: f32 = 0.75;
-
 pub(super) struct Demand {
+    /// The load of the usable nodes, as a number of average members. Stateless pods count too,
+    /// because they also grow into the free room.
+    pub load: f32,
+    /// The same as a share of their CPU or memory, whichever is higher.
+    pub requested_share: f32,
     /// What the pod takes.
     pub own: Amounts,
     /// The average member.
     pub typical: Amounts,
-    /// The largest members.
+    /// The largest member, and the largest claim on local storage.
     pub large: Vec<Amounts>,
-}
-
-/// The sizes of the members on the `usable` nodes, and of the `unplaced` ones of the pod's
-/// database, each with their number.
-pub(super) fn sizes(
-    pod: &PodInfo,
-    unplaced: usize,
-    usable: &NodeSet,
-    view: &View<'_>,
-) -> Vec<(MemberSize, f32)> {
-    let placed = view.snapshot().groups().sizes_on(usable);
-    let placed = placed.map(|(size, count)| (size, count as f32));
-    placed.chain([(MemberSize::of(pod), unplaced as f32)]).collect()
 }
 
 impl Demand {
     pub(super) fn of(
         pod: &PodInfo,
-        sizes: &[(MemberSize, f32)],
         usable: &NodeSet,
         room: &FreeRoom<'_>,
         view: &View<'_>,
     ) -> Self {
+        let placed = view.snapshot().groups().sizes_on(usable);
+        let sizes = placed.chain([(MemberSize::of(pod), 1)]);
         let sizes: Vec<(Amounts, f32)> =
-            sizes.iter().map(|(size, count)| (room.of_size(*size), *count)).collect();
+            sizes.map(|(size, count)| (room.of_size(size), count as f32)).collect();
 
         let members: f32 = sizes.iter().map(|(_, count)| count).sum();
-        let typical = std::array::from_fn(|resource| {
+        let typical: Amounts = std::array::from_fn(|resource| {
             sizes.iter().map(|(size, count)| size[resource] * count).sum::<f32>() / members
         });
-        let sizes = sizes.into_iter().map(|(size, _)| size).collect();
-        Self { own: room.of_pod(pod), typical, large: largest(sizes, usable, view) }
+        // CPU and memory are compared as multiples of what the average member has.
+        let bulk = |cpu: f32, memory: f32| (cpu / typical[0]).max(memory / typical[1]);
+        let sizes = sizes.into_iter().map(|(size, _)| size);
+        let largest = sizes.max_by(|a, b| bulk(a[0], a[1]).total_cmp(&bulk(b[0], b[1])));
+        let large = largest.into_iter().chain(room.of_largest_claim()).collect();
+        let both = [ResourceId::CPU, ResourceId::MEMORY];
+        let [cpu, memory] = both.map(|id| sum(view.columns().requested(id), usable));
+        let [all_cpu, all_memory] = both.map(|id| sum(view.columns().allocatable(id), usable));
+        let load = members.max(bulk(cpu, memory));
+        let requested_share = (cpu / all_cpu).max(memory / all_memory);
+        Self { load, requested_share, own: room.of_pod(pod), typical, large }
     }
 }
 
-/// The sizes that take the largest share of the cluster's CPU, memory or ephemeral storage.
-fn largest(mut sizes: Vec<Amounts>, usable: &NodeSet, view: &View<'_>) -> Vec<Amounts> {
-    sizes.dedup();
-    if sizes.len() == 1 {
-        return sizes;
-    }
-    let usable = usable.to_vec();
-    let totals = [ResourceId::CPU, ResourceId::MEMORY, ResourceId::EPHEMERAL_STORAGE].map(|id| {
-        let offered = view.columns().allocatable(id);
-        let total = usable.iter().map(|node| offered[node.index()]).fold(0, i64::saturating_add);
-        total.max(1) as f32
-    });
-    let share = |size: &Amounts| {
-        size.iter().zip(totals).map(|(amount, total)| amount / total).fold(0.0, f32::max)
-    };
-
-    let mut large = Vec::new();
-    while large.len() < LARGE_SIZES
-        && let Some(&next) = sizes.iter().max_by(|a, b| share(a).total_cmp(&share(b)))
-    {
-        sizes.retain(|size| size.iter().zip(next).any(|(own, other)| *own < SIMILAR * other));
-        large.push(next);
-    }
-    large
+/// Mostly, nearly all nodes are usable, so the others are subtracted. Both sums wrap alike.
+fn sum(column: &[i64], usable: &NodeSet) -> f32 {
+    let all = column.iter().copied().fold(0, i64::wrapping_add);
+    usable.absent(column.len()).map(|node| column[node.index()]).fold(all, i64::wrapping_sub) as f32
 }

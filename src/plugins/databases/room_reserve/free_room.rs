@@ -2,9 +2,9 @@
 
 use std::borrow::Cow;
 
-use crate::plugins::databases::storage::{free_storage, new_volumes};
+use crate::plugins::databases::storage::{FreeDisks, new_volumes};
 use crate::snapshot::groups::MemberSize;
-use crate::snapshot::{NodeIndex, PodInfo, View};
+use crate::snapshot::{NodeIndex, PodInfo, ResourceId, View};
 
 /// No node runs more pods, and sums of places cannot overflow.
 const PLACES_MAX: f32 = 100_000.0;
@@ -18,29 +18,36 @@ const LOCAL_STORAGE: usize = 5;
 pub(super) struct FreeRoom<'a> {
     /// Empty for a resource that does not run out.
     columns: [Cow<'a, [f32]>; 6],
-    /// The local storage that the pod needs, in bytes.
+    /// Set if the pod takes static volumes. Local storage is then counted in disks, not in bytes.
+    pub disks: Option<FreeDisks>,
     own_storage: f32,
-    /// The same for a typical member, if its claims have the average size of their class.
     typical_storage: f32,
+    largest_claim: Option<f32>,
 }
 
 impl<'a> FreeRoom<'a> {
     /// The pod's volumes tell which attachments and which storage count.
-    pub(super) fn of(
-        pod: &PodInfo,
-        candidates: &[NodeIndex],
-        sizes: &[(MemberSize, f32)],
-        view: &View<'a>,
-    ) -> Self {
-        let [cpu, memory, mut ephemeral, slots] = free_on_nodes(view);
-        if sizes.iter().all(|(size, _)| size.ephemeral_storage <= 0) {
-            ephemeral = Cow::default();
-        }
+    pub(super) fn of(pod: &PodInfo, candidates: &[NodeIndex], view: &View<'a>) -> Self {
+        let [cpu, memory, ephemeral, slots] = free_on_nodes(view);
         let attachments = attachments(pod, candidates, view).into();
-
-        let columns = [cpu, memory, ephemeral, slots, attachments, Cow::default()];
-        let mut room = Self { columns, own_storage: 0.0, typical_storage: 0.0 };
-        room.add_local_storage(pod, view);
+        let mut room = Self {
+            columns: [cpu, memory, ephemeral, slots, attachments, Cow::default()],
+            disks: FreeDisks::of(pod, view),
+            own_storage: 0.0,
+            typical_storage: 0.0,
+            largest_claim: None,
+        };
+        if let Some(disks) = &room.disks {
+            room.columns[LOCAL_STORAGE] = disks.counts.clone().into();
+            room.own_storage = disks.wanted;
+            room.typical_storage = disks.wanted;
+        } else if let Some(new) = new_volumes(pod, view).iter().max_by_key(|new| new.bytes) {
+            let (mean, largest) = view.volumes().shown().mean_and_largest_claim(new.class);
+            room.columns[LOCAL_STORAGE] = view.free_storage(new.class).local_bytes().into();
+            room.own_storage = new.bytes as f32;
+            room.typical_storage = mean * new.count as f32;
+            room.largest_claim = Some(largest);
+        }
         room
     }
 
@@ -58,54 +65,36 @@ impl<'a> FreeRoom<'a> {
         [cpu, memory, ephemeral, 1.0, volumes as f32, self.typical_storage]
     }
 
-    /// How many members of a size fit on each node once `taken` is gone, with fractions.
-    pub(super) fn places(&self, size: &Amounts, taken: &Amounts) -> Vec<f32> {
-        let mut places = vec![PLACES_MAX; self.columns[0].len()];
-        for ((column, needed), taken) in self.columns.iter().zip(size).zip(taken) {
-            if *needed <= 0.0 {
-                continue;
-            }
-            let per_amount = needed.recip();
-            for (places, free) in places.iter_mut().zip(column.iter()) {
-                *places = places.min(((free - taken) * per_amount).max(0.0));
-            }
-        }
-        places
+    pub(super) fn of_largest_claim(&self) -> Option<Amounts> {
+        let mut amounts = Amounts::default();
+        amounts[LOCAL_STORAGE] = self.largest_claim?;
+        Some(amounts)
     }
 
-    /// How many members of a size fit on one node now, with fractions.
-    pub(super) fn places_on(&self, node: NodeIndex, size: &Amounts) -> f32 {
-        let needed = self.columns.iter().zip(size).filter(|(_, needed)| **needed > 0.0);
-        let places = needed.filter_map(|(column, needed)| Some(column.get(node.index())? / needed));
-        places.fold(PLACES_MAX, f32::min).max(0.0)
+    /// How many members of a size fit on a node once `taken` is gone, with fractions.
+    pub(super) fn places(&self, node: NodeIndex, size: &Amounts, taken: &Amounts) -> f32 {
+        let mut places = PLACES_MAX;
+        for ((column, needed), taken) in self.columns.iter().zip(size).zip(taken) {
+            if let Some(free) = column.get(node.index()).filter(|_| *needed > 0.0) {
+                places = places.min((free - taken) / needed);
+            }
+        }
+        places.max(0.0)
     }
 
     /// [`Self::places`] without fractions.
-    pub(super) fn whole_places(&self, size: &Amounts, taken: &Amounts) -> Vec<f32> {
+    pub(super) fn gaps(&self, node: NodeIndex, size: &Amounts, taken: &Amounts) -> f32 {
         /// An exact fit must not get lost in the rounding of floats.
         const SLACK: f32 = 1e-4;
-        let mut places = self.places(size, taken);
-        places.iter_mut().for_each(|places| *places = (*places + SLACK) as i32 as f32);
-        places
+        (self.places(node, size, taken) + SLACK) as i32 as f32
     }
 
-    /// Counts the class of which the pod needs most, on the nodes that have storage of their own.
-    fn add_local_storage(&mut self, pod: &PodInfo, view: &View<'_>) {
-        let classes = new_volumes(pod, view);
-        let Some(volumes) = classes.iter().max_by_key(|volumes| volumes.bytes) else { return };
-        let mut column: Vec<Option<f32>> = vec![None; view.nodes().places()];
-        for free in free_storage(volumes.class, view) {
-            let bytes = if free.nodes.len() == 1 { free.bytes as f32 } else { f32::INFINITY };
-            for node in free.nodes {
-                *column[node.index()].get_or_insert(0.0) += bytes;
-            }
-        }
-
-        let mean = view.volumes().shown().mean_claim_size(volumes.class);
-        self.own_storage = volumes.bytes as f32;
-        self.typical_storage = mean.map_or(0.0, |mean| mean as f32 * volumes.count as f32);
-        let unknown = f32::INFINITY;
-        self.columns[LOCAL_STORAGE] = column.iter().map(|free| free.unwrap_or(unknown)).collect();
+    /// The free share of a node's CPU or memory, whichever is less.
+    pub(super) fn free_share(&self, node: NodeIndex, view: &View<'_>) -> f32 {
+        let offered =
+            [ResourceId::CPU, ResourceId::MEMORY].map(|id| view.columns().allocatable(id));
+        let pairs = self.columns.iter().zip(offered);
+        pairs.map(|(free, all)| free[node.index()] / all[node.index()] as f32).fold(1.0, f32::min)
     }
 }
 

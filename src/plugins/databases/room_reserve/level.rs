@@ -1,60 +1,40 @@
-//! Adds up places by failure domain.
+//! Adds up places by failure domain, and finds out how many more quorums these hold.
 
 use std::sync::Arc;
 
-use super::free_room::{Amounts, FreeRoom};
 use crate::placement::{FailureDomains, HOST};
-use crate::plugins::floats::floor_to_integer;
 use crate::snapshot::{NodeIndex, NodeSet, TopologyColumn};
 
-/// With this many gaps in each domain, closing one changes no score.
-const GAPS_PLENTY: f32 = 256.0;
+/// The domains that the smallest majority needs to survive the loss of one.
+pub(super) const QUORUM: usize = 3;
 
 /// Places are added up as integers of this fraction, so that the order of nodes changes no sum.
 const UNITS_PER_PLACE: f32 = 1024.0;
 
 /// The domains of one level, as numbers.
-pub(super) struct Level {
-    /// None for the level on which each node is its own domain.
+pub(super) struct Level<'a> {
+    /// None if each node is its own domain.
     column: Option<Arc<TopologyColumn>>,
-    /// The number of domains that have a usable node.
-    pub usable_domains: f32,
-}
-
-/// The places of each node, ready to be added up.
-pub(super) struct CountedPlaces<'a> {
-    places: &'a [f32],
-    /// 0 for a node that members cannot use.
-    units: Vec<i64>,
     usable: &'a NodeSet,
 }
 
-impl<'a> CountedPlaces<'a> {
-    pub(super) fn new(places: &'a [f32], usable: &'a NodeSet) -> Self {
-        let in_units = |places: &f32| floor_to_integer(f64::from(places * UNITS_PER_PLACE));
-        let mut units: Vec<i64> = places.iter().map(in_units).collect();
-        usable.absent(places.len()).for_each(|node| units[node.index()] = 0);
-        Self { places, units, usable }
-    }
-
-    fn sum(&self, nodes: &[NodeIndex]) -> f32 {
-        nodes.iter().map(|node| self.units[node.index()]).sum::<i64>() as f32 / UNITS_PER_PLACE
-    }
-}
-
-impl Level {
-    /// The levels that have several usable domains, the widest first. The last one is the hosts.
-    pub(super) fn all(domains: &FailureDomains, usable: &NodeSet) -> Vec<Self> {
-        let wide = domains.levels.iter().filter(|level| level.key != HOST).map(|level| Self {
-            column: Some(level.column.clone()),
-            usable_domains: level.count(usable) as f32,
-        });
-        let hosts = Self { column: None, usable_domains: usable.len() as f32 };
-        wide.filter(|level| level.usable_domains > 1.0).chain([hosts]).collect()
+impl<'a> Level<'a> {
+    /// The levels that limit how many databases are safe, the widest first. Pairs need each of two
+    /// zones. A majority cannot survive these, and needs three racks or hosts instead.
+    pub(super) fn limiting(domains: &FailureDomains, usable: &'a NodeSet) -> Vec<Self> {
+        let mut levels = Vec::new();
+        for level in domains.levels.iter().filter(|level| level.key != HOST) {
+            let count = level.count(usable) as usize;
+            levels.extend((count > 1).then(|| Self { column: Some(level.column.clone()), usable }));
+            if count >= QUORUM {
+                return levels;
+            }
+        }
+        levels.push(Self { column: None, usable });
+        levels
     }
 
     /// The nodes without the label of the level share one more domain.
-    #[inline]
     pub(super) fn domain(&self, node: NodeIndex) -> usize {
         match &self.column {
             Some(column) => column.domain(node).map_or(column.len(), |domain| domain.index()),
@@ -62,46 +42,38 @@ impl Level {
         }
     }
 
-    /// The number of domains in a cluster of so many nodes.
-    pub(super) fn len(&self, nodes: usize) -> usize {
-        self.column.as_ref().map_or(nodes, |column| column.len() + 1)
-    }
-
-    /// Whether each domain has plenty of gaps for a size. A few nodes often show that.
-    pub(super) fn has_plenty_of(
+    /// The places of each domain. None if they hold more than `plenty` quorums.
+    pub(super) fn sums_if_scarce(
         &self,
-        size: &Amounts,
-        room: &FreeRoom<'_>,
-        usable: &NodeSet,
-    ) -> bool {
-        let Some(column) = &self.column else { return false };
-        let has_plenty = |domain| {
-            let mut gaps = 0.0;
-            column.nodes(domain).iter().filter(|node| usable.contains(**node)).any(|node| {
-                gaps += room.places_on(*node, size).floor();
-                gaps >= GAPS_PLENTY
-            })
-        };
-        usable.is_subset(column.holders()) && column.domains().all(has_plenty)
-    }
-
-    /// The places of each domain, from those of its usable nodes.
-    pub(super) fn sums(&self, counted: &CountedPlaces<'_>) -> Vec<f32> {
-        let Some(column) = &self.column else { return counted.places.to_vec() };
-        let mut unlabelled = counted.usable.clone();
-        unlabelled.difference_with(column.holders());
-        let sums = column.domains().map(|domain| counted.sum(column.nodes(domain)));
-        sums.chain([counted.sum(&unlabelled.to_vec())]).collect()
-    }
-
-    /// Adds the amount of its domain to each node.
-    pub(super) fn add_to_nodes(&self, of_domains: &[f32], of_nodes: &mut [f32]) {
-        let Some(column) = &self.column else {
-            return of_nodes.iter_mut().zip(of_domains).for_each(|(sum, amount)| *sum += amount);
-        };
-        let Some((unlabelled, labelled)) = of_domains.split_last() else { return };
-        for (sum, domain) in of_nodes.iter_mut().zip(column.of_nodes()) {
-            *sum += domain.and_then(|domain| labelled.get(domain.index())).unwrap_or(unlabelled);
+        plenty: f32,
+        places: impl Fn(NodeIndex) -> f32,
+    ) -> Option<Vec<f32>> {
+        let enough = (plenty * UNITS_PER_PLACE) as i64;
+        let mut sums: Vec<i64> = Vec::new();
+        let mut roomy_domains = 0;
+        for node in self.usable.iter() {
+            let domain = self.domain(node);
+            sums.resize(sums.len().max(domain + 1), 0);
+            let before = sums[domain];
+            sums[domain] += (places(node) * UNITS_PER_PLACE) as i64;
+            // In a large cluster, a part of the nodes often gives the answer.
+            roomy_domains += usize::from(before <= enough && enough < sums[domain]);
+            if roomy_domains == QUORUM {
+                return None;
+            }
         }
+        let sums: Vec<f32> = sums.iter().map(|units| *units as f32 / UNITS_PER_PLACE).collect();
+        (quorums_that_fit(&sums) <= plenty).then_some(sums)
     }
+}
+
+/// How many more databases fit if each needs a place in three domains, or in both if only two have
+/// room. Zones with 10, 10 and 2 places hold 2, and four zones with 3 places each hold 4.
+pub(super) fn quorums_that_fit(places: &[f32]) -> f32 {
+    let mut places: Vec<f32> = places.iter().copied().filter(|places| *places > 0.0).collect();
+    places.sort_unstable_by(|first, second| second.total_cmp(first));
+    let members = QUORUM.min(places.len());
+    // If each database has a member in each of the largest domains, the others limit the number.
+    let limit = |largest: usize| places[largest..].iter().sum::<f32>() / (members - largest) as f32;
+    (0..members).map(limit).reduce(f32::min).unwrap_or(0.0)
 }

@@ -1,7 +1,12 @@
-//! RoomReserve: a member with a choice leaves scarce room to the members that come later.
+//! RoomReserve: a member with a choice leaves scarce room to the members that have none.
 //!
-//! Room is counted in *places*: how many more members of some size fit on a node. The best node is
-//! the one where the pod costs the fewest places, and a place costs more where few are left.
+//! An even load fills a small zone as fast as a large one. But each quorum needs the small zone,
+//! and a PostgreSQL pair does not. A score that always prefers the most room is no answer: it fills
+//! the large hosts first, and overrules kube-scheduler where nothing is at stake.
+//!
+//! So this is a short list of [rules](Scarcity). Each one drops some nodes, unless that would leave
+//! none, and all nodes that remain get the same score. Room is counted in *places*: how many more
+//! members of some size fit.
 
 mod demand;
 mod free_room;
@@ -9,9 +14,9 @@ mod level;
 #[cfg(test)]
 mod tests;
 
-use self::demand::{Demand, sizes};
+use self::demand::Demand;
 use self::free_room::{Amounts, FreeRoom};
-use self::level::{CountedPlaces, Level};
+use self::level::{Level, QUORUM, quorums_that_fit};
 use super::topology_memo;
 use crate::config::{Base, Point};
 use crate::framework::{Instance, Prepared, Registration, SCORE_MAX, Score, ScoreRole, SetPlugin};
@@ -25,29 +30,49 @@ pub const NAME: &str = "RoomReserve";
 
 pub const REGISTRATION: Registration = Registration {
     name: NAME,
-    summary: "leaves small zones, small hosts and large gaps to the members that come later",
+    summary: "leaves small zones, large gaps and large disks to the members that come later",
     points: &[Point::Score],
     weight: 5,
     base: Base::Database,
     build: |args| Ok(Instance::of_set(RoomReserve { memo: topology_memo::of_args(args)? })),
 };
 
-/// The least that a pod costs, and that a domain has, in places. This keeps all ratios finite.
-const PLACES_MIN: f32 = 0.01;
+/// One amount counts as more than another from this factor on. In simulated fleets, 1.1 fits about
+/// as many databases but costs more of them their margin, and 1.5 fits fewer.
+const CLEARLY_MORE: f32 = 1.25;
+/// So many gaps for a large member are kept in each domain. From 2 to 5, simulated fleets fit about
+/// as many databases.
+const GAPS_KEPT: f32 = 3.0;
+/// A host is full if less than this share of its CPU or memory is not requested. A tenth of a usual
+/// host is about what a small database uses.
+const FULL_HOST: f32 = 0.1;
+/// From this load on, members may share a host to save room. With a half, a zone of one small host
+/// is full before the rule begins.
+const BUSY: f32 = 0.25;
 
 #[derive(Debug, Default)]
 pub struct RoomReserve {
     memo: TopologyMemo,
 }
 
-/// What the pod would cost.
-struct Costs<'a> {
-    /// By the index of the node.
-    costs: Vec<f32>,
-    widest: Level,
+/// Why the pod should avoid a node. The number is the score of that node.
+#[derive(Clone, Copy)]
+pub(super) enum Scarcity {
+    FullHost = 10,
+    SmallDomain = 20,
+    LargeDisk = 30,
+    LastGaps = 40,
+    LastPlaces = 50,
+    StrandedRoom = 60,
+}
+
+/// The nodes to score, each with the rule that has dropped it.
+struct Candidates<'a> {
     nodes: &'a [NodeIndex],
-    /// How many members of the database still need a node, with the pod.
-    members: usize,
+    dropped: Vec<Option<Scarcity>>,
+    /// The hosts of the other members of the pod's database.
+    with_member: NodeSet,
+    is_busy: bool,
 }
 
 impl SetPlugin for RoomReserve {
@@ -58,34 +83,70 @@ impl SetPlugin for RoomReserve {
         nodes: &'a [NodeIndex],
     ) -> Prepared<Box<dyn Score + 'a>> {
         let memberships = view.memberships(pod);
-        let Some(members) = memberships.iter().map(|group| unplaced(pod, group, view)).max() else {
+        if nodes.len() < 2 || memberships.is_empty() {
             return Prepared::Skip;
-        };
-        let usable = usable_now(pod, nodes, view);
-        let sizes = sizes(pod, members, &usable, view);
-        let room = FreeRoom::of(pod, nodes, &sizes, view);
-        let demand = Demand::of(pod, &sizes, &usable, &room, view);
-
-        let mut levels = Level::all(&self.memo.domains(view), &usable);
-        let mut costs = typical_costs(&demand, &room, &levels, &usable);
-        let widest = levels.swap_remove(0);
-        for size in demand.large.iter().filter(|size| !widest.has_plenty_of(size, &room, &usable)) {
-            add_costs_of_gaps(&mut costs, (size, &demand.own), &room, &widest, &usable);
         }
-        Prepared::score(Costs { costs, widest, nodes, members })
+        let usable = usable_now(pod, nodes, view);
+        let levels = Level::limiting(&self.memo.domains(view), &usable);
+        let room = FreeRoom::of(pod, nodes, view);
+        let demand = Demand::of(pod, &usable, &room, view);
+        let mut candidates = Candidates {
+            nodes,
+            dropped: vec![None; nodes.len()],
+            with_member: hosts_of_others(pod, &memberships, view),
+            is_busy: demand.requested_share >= BUSY,
+        };
+
+        let requests = &pod.template.usage.requested;
+        let has_requests = requests.milli_cpu > 0 || requests.memory > 0;
+        if !has_requests {
+            candidates.avoid(Scarcity::FullHost, |node| room.free_share(node, view) < FULL_HOST);
+        }
+
+        // Room is plenty while new quorums could take three times the load, so that it grows
+        // fourfold. Until then, a margin is worth more than a guess of the future.
+        let plenty = demand.load + QUORUM as f32;
+        let places = |node| room.places(node, &demand.typical, &Amounts::default());
+        let mut is_scarce = false;
+        for level in &levels {
+            let Some(sums) = level.sums_if_scarce(plenty, places) else { continue };
+            is_scarce = true;
+            // Beyond this, a domain has room that no quorum could use.
+            let needed = CLEARLY_MORE * quorums_that_fit(&sums);
+            candidates.avoid(Scarcity::SmallDomain, |node| sums[level.domain(node)] <= needed);
+        }
+        if let Some(disks) = &room.disks {
+            candidates.avoid_more(Scarcity::LargeDisk, |node| disks.smallest[node.index()]);
+        }
+        for large in &demand.large {
+            let gaps = |node| room.gaps(node, large, &Amounts::default());
+            for level in &levels {
+                let Some(sums) = level.sums_if_scarce(GAPS_KEPT, gaps) else { continue };
+                candidates.avoid(Scarcity::LastGaps, |node| {
+                    sums[level.domain(node)] <= GAPS_KEPT
+                        && room.gaps(node, large, &demand.own) < gaps(node)
+                });
+            }
+        }
+        // Five members with anti-affinity need five hosts, however much room the large ones have.
+        for kept in [1.0, 2.0].into_iter().filter(|_| is_scarce) {
+            let left = |node| room.gaps(node, &demand.typical, &demand.own);
+            candidates.avoid(Scarcity::LastPlaces, |node| left(node) < kept);
+        }
+        // A small member costs a whole place on a large host that has few attachments left. What a
+        // member without requests costs is not known.
+        if is_scarce && has_requests {
+            let lost = |node| places(node) - room.places(node, &demand.typical, &demand.own);
+            candidates.avoid_more(Scarcity::StrandedRoom, lost);
+        }
+
+        let has_dropped = candidates.dropped.iter().any(Option::is_some);
+        if has_dropped { Prepared::score(candidates) } else { Prepared::Skip }
     }
 
     fn score_role(&self, _: &PodInfo) -> ScoreRole {
-        ScoreRole::AmongLeading
+        ScoreRole::ScarceRoom
     }
-}
-
-/// How many members of a group still need a node, with the pod.
-fn unplaced(pod: &PodInfo, membership: &Membership, view: &View<'_>) -> usize {
-    let group = view.group(&membership.key);
-    let (size, _) = group.size(&membership.definition);
-    let placed = group.voters().filter(|member| member.pod.uid != pod.uid).count();
-    if membership.voter { (size as usize).saturating_sub(placed).max(1) } else { 1 }
 }
 
 /// The nodes that members like the pod can use, whether they are full or not.
@@ -100,74 +161,73 @@ fn usable_now(pod: &PodInfo, candidates: &[NodeIndex], view: &View<'_>) -> NodeS
     usable
 }
 
-/// The places for a typical member that the pod would take on each node, each as a share of the
-/// places in its domain. This is the average over all levels, scaled to a domain of the widest one.
-fn typical_costs(
-    demand: &Demand,
-    room: &FreeRoom<'_>,
-    levels: &[Level],
-    usable: &NodeSet,
-) -> Vec<f32> {
-    let before = room.places(&demand.typical, &Amounts::default());
-    let after = room.places(&demand.typical, &demand.own);
-    let counted = CountedPlaces::new(&before, usable);
-
-    let mut costs = vec![0.0; before.len()];
-    for level in levels {
-        let scale = levels[0].usable_domains / (level.usable_domains * levels.len() as f32);
-        let mut shares = level.sums(&counted);
-        shares.iter_mut().for_each(|places| *places = scale / places.max(PLACES_MIN));
-        level.add_to_nodes(&shares, &mut costs);
-    }
-    for ((cost, before), after) in costs.iter_mut().zip(&before).zip(&after) {
-        *cost *= (before - after).max(PLACES_MIN);
-    }
-    costs
+fn hosts_of_others(pod: &PodInfo, memberships: &[Membership], view: &View<'_>) -> NodeSet {
+    let groups: Vec<_> = memberships.iter().map(|group| view.group_to_join(pod, group)).collect();
+    let members = groups.iter().flat_map(|group| group.members.values());
+    members.filter(|member| member.pod.uid != pod.uid).map(|member| member.node).collect()
 }
 
-/// Adds the cost of the gaps for a large member that the pod would close. The last gap of a domain
-/// costs as much as all its room. The cost falls with the third power of the number of gaps, so it
-/// does not matter while there are many.
-fn add_costs_of_gaps(
-    costs: &mut [f32],
-    (large, own): (&Amounts, &Amounts),
-    room: &FreeRoom<'_>,
-    level: &Level,
-    usable: &NodeSet,
-) {
-    let before = room.whole_places(large, &Amounts::default());
-    let after = room.whole_places(large, own);
-    let mut gaps = vec![0.0; before.len()];
-    level.add_to_nodes(&level.sums(&CountedPlaces::new(&before, usable)), &mut gaps);
-    for (node, cost) in costs.iter_mut().enumerate() {
-        let gaps = gaps[node].max(1.0);
-        *cost += (before[node] - after[node]) / (gaps * gaps * gaps);
+impl Scarcity {
+    pub(super) fn of_score(score: i64) -> Option<Self> {
+        [
+            Self::FullHost,
+            Self::SmallDomain,
+            Self::LargeDisk,
+            Self::LastGaps,
+            Self::LastPlaces,
+            Self::StrandedRoom,
+        ]
+        .into_iter()
+        .find(|rule| *rule as i64 == score)
     }
-}
 
-impl Score for Costs<'_> {
-    /// A node that costs twice as much as necessary gets half the score.
-    ///
-    /// The members that still need a node will take the cheapest domains, one each. Which of these
-    /// the pod takes makes no difference, so each of them has a node with the full score.
-    fn score(&self, scores: &mut [i64]) {
-        let mut cheapest = vec![f32::INFINITY; self.widest.len(self.costs.len())];
-        for node in self.nodes {
-            let (cheapest, cost) =
-                (&mut cheapest[self.widest.domain(*node)], self.costs[node.index()]);
-            if cost < *cheapest {
-                *cheapest = cost;
-            }
+    /// Completes "The pod avoids these nodes …".
+    pub(super) fn reason(self) -> &'static str {
+        match self {
+            Self::FullHost => "because it has no requests, and would starve on a full host",
+            Self::SmallDomain => "to leave a failure domain with little room to later quorums",
+            Self::LargeDisk => "to leave the larger disks to larger claims",
+            Self::LastGaps => "to keep the last gaps for a large member",
+            Self::LastPlaces => "to leave a host's last room to members without a choice",
+            Self::StrandedRoom => "to spare the resource that runs out first there",
         }
-        let mut open: Vec<f32> = cheapest.iter().copied().filter(|cost| cost.is_finite()).collect();
-        let Some(last) = self.members.min(open.len()).checked_sub(1) else { return };
-        let (_, &mut last_taken, _) = open.select_nth_unstable_by(last, f32::total_cmp);
+    }
+}
 
-        let necessary: Vec<f32> =
-            cheapest.iter().map(|cost| SCORE_MAX as f32 * cost.min(last_taken)).collect();
-        for (node, score) in self.nodes.iter().zip(scores) {
-            let share = necessary[self.widest.domain(*node)] / self.costs[node.index()];
-            *score = i64::from((share + 0.5) as u8);
+impl Candidates<'_> {
+    fn remaining(&self) -> impl Iterator<Item = NodeIndex> {
+        let all = self.nodes.iter().zip(&self.dropped);
+        all.filter(|(_, rule)| rule.is_none()).map(|(node, _)| *node)
+    }
+
+    /// Drops the nodes to which a rule applies, unless it applies to all that remain.
+    fn avoid(&mut self, rule: Scarcity, applies: impl Fn(NodeIndex) -> bool) {
+        // A host of its own is the dearest part of a member's margin, so only a real need takes it.
+        let may_share = match rule {
+            Scarcity::FullHost => true,
+            Scarcity::LargeDisk => false,
+            _ => self.is_busy,
+        } || self.remaining().all(|node| self.with_member.contains(node));
+        let is_acceptable = |node: &NodeIndex| may_share || !self.with_member.contains(*node);
+        if self.remaining().filter(is_acceptable).all(&applies) {
+            return;
+        }
+        for (node, dropped) in self.nodes.iter().zip(&mut self.dropped) {
+            *dropped = dropped.or_else(|| applies(*node).then_some(rule));
+        }
+    }
+
+    /// Drops the nodes on which the pod takes clearly more of something than it has to.
+    fn avoid_more(&mut self, rule: Scarcity, taken: impl Fn(NodeIndex) -> f32) {
+        let least = self.remaining().map(&taken).fold(f32::INFINITY, f32::min);
+        self.avoid(rule, |node| taken(node) > CLEARLY_MORE * least);
+    }
+}
+
+impl Score for Candidates<'_> {
+    fn score(&self, scores: &mut [i64]) {
+        for (score, rule) in scores.iter_mut().zip(&self.dropped) {
+            *score = rule.map_or(SCORE_MAX, |rule| rule as i64);
         }
     }
 }

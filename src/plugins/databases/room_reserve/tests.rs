@@ -7,14 +7,16 @@ use crate::placement::{HOST, ZONE};
 use crate::plugins::fixture::{Scored, cluster, score, store};
 use crate::snapshot::Snapshot;
 use crate::snapshot::volumes::{CapacityInfo, DriverInfo, NodeDrivers};
-use crate::testing::storage::{capacity, claim, class, csi_node};
+use crate::testing::storage::{capacity, claim, class, csi_node, volume};
 use crate::testing::{NodeBuilder, PodBuilder, node, pod};
 
 /// A node whose zone is the first letter of its name.
 fn host(name: &str, cpus: &str) -> NodeBuilder {
-    node(name)
-        .labels(&[(HOST, name), (ZONE, &name[..1])])
-        .allocatable(&[("cpu", cpus), ("pods", "110")])
+    node(name).labels(&[(HOST, name), (ZONE, &name[..1])]).allocatable(&[
+        ("cpu", cpus),
+        ("memory", "1Ti"),
+        ("pods", "110"),
+    ])
 }
 
 /// `db-2` is the third member of the StatefulSet `db`, so that has at least three.
@@ -32,17 +34,13 @@ fn databases(
     snapshot
 }
 
-fn scores(pod: PodBuilder, snapshot: &Snapshot) -> Vec<i64> {
-    match score(&RoomReserve::default(), pod, snapshot) {
-        Scored::Scores { normalized, .. } => normalized,
-        other => panic!("{other:?}"),
-    }
-}
-
-/// The nodes with the full score.
+/// The nodes that no rule drops. Empty if the plugin has no say.
 #[track_caller]
 fn check(pod: PodBuilder, snapshot: &Snapshot, expected: &[&str]) {
-    let scores = scores(pod, snapshot);
+    let scores = match score(&RoomReserve::default(), pod, snapshot) {
+        Scored::Scores { normalized, .. } => normalized,
+        _ => Vec::new(),
+    };
     let nodes = snapshot.nodes().present().iter().zip(&scores);
     let best = nodes.filter(|(_, score)| **score == SCORE_MAX);
     let best: Vec<&str> = best.map(|(node, _)| &**snapshot.nodes().name(node)).collect();
@@ -53,78 +51,65 @@ fn small_zone() -> Snapshot {
     databases(["a1", "a2", "b1", "b2", "c1"].map(|name| host(name, "16")), [])
 }
 
-fn scale(snapshot: &mut Snapshot, replicas: u32) {
-    let set = serde_json::json!({
-        "metadata": {"name": "db", "namespace": "default", "uid": "db"},
-        "spec": {"replicas": replicas, "template": member("db-0", "1").build()},
-    });
-    snapshot.set_stateful_set(&serde_json::from_value(set).unwrap());
+#[test]
+fn a_small_zone_is_left_alone_once_its_room_is_scarce() {
+    check(member("db-0", "1"), &small_zone(), &[]);
+    check(member("db-0", "4"), &small_zone(), &["a1", "a2", "b1", "b2"]);
 }
 
 #[test]
-fn a_member_with_a_choice_leaves_the_small_zone_and_the_small_host() {
-    check(member("db-0", "1"), &small_zone(), &["a1", "a2", "b1", "b2"]);
-    let hosts = databases([host("a1", "32"), host("a2", "8")], []);
-    assert_eq!(scores(member("db-0", "1"), &hosts)[0], 100);
-    assert!(scores(member("db-0", "1"), &hosts)[1] <= 25);
-}
-
-#[test]
-fn the_first_member_may_take_any_zone_that_its_database_will_need() {
-    let mut snapshot = small_zone();
-    scale(&mut snapshot, 2);
-    check(member("db-0", "1"), &snapshot, &["a1", "a2", "b1", "b2"]);
-    scale(&mut snapshot, 3);
-    check(member("db-0", "1"), &snapshot, &["a1", "a2", "b1", "b2", "c1"]);
-}
-
-#[test]
-fn nodes_that_members_cannot_use_do_not_make_a_zone_large() {
-    let pod = PodInfo::new(&member("db-0", "1").build());
-    let tainted = host("c2", "64").taint("gpu", "", "NoSchedule");
-    for closed in [tainted, host("c2", "64").unschedulable()] {
-        let mut snapshot = small_zone();
-        snapshot.set_node(crate::snapshot::NodeInfo::new(&closed.build()));
-        let view = snapshot.view();
-        let nodes = ["a1", "c1"].map(|name| view.nodes().find(name).unwrap());
-        let plugin = RoomReserve::default();
-        let Prepared::Ready(stage) = plugin.prepare_score(&pod, &view, &nodes) else { panic!() };
-        let mut scores = [0; 2];
-        stage.score(&mut scores);
-        assert!(scores[0] == 100 && scores[1] < 80, "{scores:?}");
+fn members_share_a_host_for_room_only_in_a_busy_cluster() {
+    for (neighbour, expected) in [("1", &[][..]), ("12", &["a1", "b1"])] {
+        let web = pod("web").requests(&[("cpu", neighbour)]).on("a1");
+        let placed = [web, member("db-0", "4").on("a1"), member("db-1", "4").on("b1")];
+        let snapshot = databases([host("a1", "32"), host("b1", "32"), host("c1", "8")], placed);
+        check(member("db-2", "4"), &snapshot, expected);
     }
+}
+
+#[test]
+fn the_domains_without_the_largest_limit_the_quorums() {
+    assert_eq!(quorums_that_fit(&[10.0, 2.0, 10.0]), 2.0);
+    assert_eq!(quorums_that_fit(&[3.0; 4]), 4.0);
+    assert_eq!(quorums_that_fit(&[50.0, 2.0, 2.0, 2.0]), 3.0);
+    assert_eq!(quorums_that_fit(&[5.0, 0.0, 8.0]), 5.0);
 }
 
 #[test]
 fn the_last_gap_for_a_large_member_is_kept_while_the_cluster_has_such_a_member() {
-    let nodes = ["a1", "a2", "a3"].map(|name| host(name, "8"));
-    let placed = [member("large-0", "7").on("a1"), member("small-0", "2").on("a2")];
-    let mut snapshot = databases(nodes, placed);
-    check(member("db-0", "1"), &snapshot, &["a3"]);
-    let [_, beside_small, empty] = scores(member("db-0", "2"), &snapshot)[..] else { panic!() };
-    assert!(beside_small > empty, "{beside_small} {empty}");
+    let nodes = [host("a1", "8"), host("a2", "6"), host("b1", "8"), host("b2", "6")];
+    let nodes = nodes.into_iter().chain([host("b3", "9")]);
+    let mut snapshot = databases(nodes, [member("large-0", "7").on("b3")]);
+    check(member("db-0", "1"), &snapshot, &["a1", "a2", "b1", "b2"]);
+    check(member("db-0", "2"), &snapshot, &["a2", "b2", "b3"]);
 
     snapshot.remove_pod(&member("large-0", "7").build().metadata.uid);
-    check(member("db-0", "2"), &snapshot, &["a1", "a3"]);
+    check(member("db-0", "2"), &snapshot, &[]);
 }
 
 #[test]
 fn pod_slots_and_attachments_run_out_too() {
-    let few_slots = host("a1", "32").allocatable(&[("cpu", "32"), ("pods", "4")]);
+    let few_slots =
+        host("a1", "32").allocatable(&[("cpu", "32"), ("memory", "1Ti"), ("pods", "4")]);
     check(member("db-0", "1"), &databases([few_slots, host("a2", "16")], []), &["a2"]);
 
     let mut snapshot = databases([host("a1", "32"), host("a2", "16")], []);
-    let claims = ["data", "x", "y"].map(|name| claim(name).class("disks"));
-    store(&mut snapshot, [class("disks", "d")], [], claims);
-    for (name, limit) in [("a1", 5), ("a2", 4)] {
+    store(&mut snapshot, [class("disks", "d")], [], [claim("data").class("disks")]);
+    for (name, limit) in [("a1", 3), ("a2", 9)] {
         snapshot.volumes.set_node(NodeDrivers::new(&csi_node(name, &[("d", Some(limit))])));
     }
-    check(member("db-0", "1"), &snapshot, &["a1"]);
-    check(member("db-0", "1").claim("data"), &snapshot, &["a1"]);
-
-    let other = pod("other").claim("x").claim("y").on("a1").build();
-    snapshot.place(PodInfo::new(&other).into(), &"a1".into());
+    check(member("db-0", "1"), &snapshot, &[]);
     check(member("db-0", "1").claim("data"), &snapshot, &["a2"]);
+}
+
+#[test]
+fn a_host_keeps_its_last_static_disk() {
+    let mut snapshot = databases(["a1", "a2", "a3", "b1", "b2"].map(|name| host(name, "32")), []);
+    let disks = ["a1x", "a2x", "a2y", "b1x", "b1y", "b2x", "b2y", "a3x"]
+        .map(|name| volume(name).class("local").reached_from(HOST, &[&name[..2]]));
+    let by_hand = class("local", "kubernetes.io/no-provisioner");
+    store(&mut snapshot, [by_hand], disks, [claim("data").class("local")]);
+    check(member("db-0", "1").claim("data"), &snapshot, &["a2", "b1", "b2"]);
 }
 
 #[test]
@@ -140,6 +125,32 @@ fn the_host_with_little_local_storage_is_left_alone() {
         snapshot.volumes.set_capacity(CapacityInfo::new(&published));
     }
     check(member("db-0", "1").claim("data"), &snapshot, &["a2"]);
+
+    // The same objects get new amounts, and then each other's nodes.
+    for (small, large) in [("a2", "a1"), ("a1", "a2")] {
+        for (name, node, free) in [("a2", small, "100Gi"), ("a1", large, "500Gi")] {
+            let published = capacity(name, "local", (HOST, node), Some(free));
+            snapshot.volumes.set_capacity(CapacityInfo::new(&published));
+        }
+        check(member("db-0", "1").claim("data"), &snapshot, &[large]);
+    }
+}
+
+#[test]
+fn nodes_that_members_cannot_use_do_not_make_a_zone_large() {
+    let pod = PodInfo::new(&member("db-0", "4").build());
+    let tainted = host("c2", "64").taint("gpu", "", "NoSchedule");
+    for closed in [tainted, host("c2", "64").unschedulable()] {
+        let mut snapshot = small_zone();
+        snapshot.set_node(crate::snapshot::NodeInfo::new(&closed.build()));
+        let view = snapshot.view();
+        let nodes = ["a1", "c1"].map(|name| view.nodes().find(name).unwrap());
+        let plugin = RoomReserve::default();
+        let Prepared::Ready(stage) = plugin.prepare_score(&pod, &view, &nodes) else { panic!() };
+        let mut scores = [0; 2];
+        stage.score(&mut scores);
+        assert_eq!(scores, [SCORE_MAX, Scarcity::SmallDomain as i64]);
+    }
 }
 
 #[test]

@@ -70,8 +70,12 @@ impl SetPlugin for ImageLocality {
         })
     }
 
-    fn score_role(&self, _: &PodInfo) -> ScoreRole {
-        ScoreRole::Background
+    /// The host that has an image first would attract the first member of each new database. A
+    /// member that only restarts is down for less time where its image is.
+    fn score_role_in(&self, pod: &PodInfo, view: &View<'_>) -> ScoreRole {
+        let mut claims = view.snapshot().volumes.claims_of(pod).flatten();
+        let has_volume = claims.any(|claim| !claim.volume.is_empty());
+        if has_volume { ScoreRole::Background } else { ScoreRole::Convenience }
     }
 }
 

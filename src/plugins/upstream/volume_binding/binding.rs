@@ -9,7 +9,6 @@
 //! One that had it and has it no more was reset. One that never had it gets it, even if somebody
 //! else has changed the object since the decision: operators write to new claims, too.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use super::claims::{self, is_reached};
@@ -17,7 +16,7 @@ use super::plan::VolumePlan;
 use crate::framework::{Progress, Status, Write};
 use crate::model::{PodKey, Quantity, Str};
 use crate::planted::{Bug, planted};
-use crate::snapshot::volumes::{CapacityInfo, ClaimInfo, VolumeInfo};
+use crate::snapshot::volumes::{ClaimInfo, VolumeInfo};
 use crate::snapshot::{ClaimDecision, NodeInfo, PodInfo, Snapshot};
 
 /// How often kube-scheduler looks. Changes of claims and volumes are told at once, so that this is
@@ -46,7 +45,7 @@ pub(super) fn decisions(plan: &VolumePlan<'_>, node: &Str) -> Vec<ClaimDecision>
         written: false,
         class: claim.class.clone(),
         size: claim.size.as_ref().map_or(0, |size| size.value()),
-        capacity: capacity.map(|capacity| capacity.key.clone()),
+        capacity: capacity.map(|capacity| capacity.info.key.clone()),
     });
     bindings.chain(provisions).collect()
 }
@@ -180,11 +179,9 @@ fn select(
 fn check_capacity(claim: &ClaimInfo, node: &NodeInfo, snapshot: &Snapshot) -> Result<(), String> {
     let size = claim.size.as_ref().map_or(0, Quantity::value);
     let view = snapshot.view();
-    let volumes = view.volumes();
-    let has_room = |capacity: &Arc<CapacityInfo>| {
-        capacity.serves(&node.labels) && capacity.limit().is_some_and(|limit| limit >= size)
-    };
-    match volumes.capacities(&claim.class).any(has_room) {
+    let storage = view.free_storage(&claim.class);
+    let mut reached = view.nodes().find(&node.name).into_iter().flat_map(|node| storage.on(node));
+    match reached.any(|free| free.info.limit() >= Some(size)) {
         true => Ok(()),
         false => Err(format!(
             "node {:?} does not have enough free storage for PVC {:?} any more",

@@ -13,10 +13,10 @@ const CLASSES_MAX: usize = 64;
 pub(super) type Condition<'a> = (&'a Str, &'a [Str]);
 
 /// The classes of these nodes, in the order of their first nodes. No class has nodes both inside
-/// and outside of `set_apart`. None if there are too many.
+/// and outside of one of the `sets`. None if there are too many.
 pub(super) fn classes(
     nodes: &NodeSet,
-    set_apart: &NodeSet,
+    sets: &[NodeSet],
     conditions: &[Condition<'_>],
     view: &View<'_>,
 ) -> Option<Vec<NodeSet>> {
@@ -24,7 +24,7 @@ pub(super) fn classes(
         Some(NodeSet::split(classes, from_ref(by))).filter(|classes| classes.len() <= CLASSES_MAX)
     };
 
-    let mut classes = split(vec![nodes.clone()], set_apart)?;
+    let mut classes = sets.iter().try_fold(vec![nodes.clone()], split)?;
     for (key, values) in conditions {
         classes = split(classes, view.topology(key).holders())?;
         for value in *values {

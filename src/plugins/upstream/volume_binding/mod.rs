@@ -105,8 +105,6 @@ impl SetPlugin for VolumeBinding {
             Ok(Some(claims)) if !claims.late.is_empty() => Prepared::score(StorageScore {
                 planner: VolumePlanner::new(pod, claims, &Siblings::of(pod, view), view),
                 shape: &self.shape,
-                volumes: view.volumes(),
-                table: view.nodes(),
                 nodes,
             }),
             _ => Prepared::Skip,
@@ -137,7 +135,7 @@ impl SetPlugin for VolumeBinding {
 impl Filter for ClaimFilter<'_> {
     fn filter(&self, nodes: &NodeSet, refusals: &mut Refusals) {
         let check = |node: NodeIndex| {
-            self.planner.plan(self.view.nodes().info(node))?;
+            self.planner.plan(node)?;
             self.siblings.check(node)
         };
 
@@ -164,7 +162,12 @@ impl ClaimFilter<'_> {
         if nodes.len() < 2 {
             return None;
         }
-        classes(nodes, &self.siblings.kept_nodes(), &self.planner.conditions()?, self.view)
+        let conditions = self.planner.conditions()?;
+        let mut sets = vec![self.siblings.kept_nodes()];
+        for (_, room) in self.planner.counted_claims() {
+            sets.push(nodes.iter().filter(|node| room.find(*node).is_err()).collect());
+        }
+        classes(nodes, &sets, &conditions, self.view)
     }
 }
 
@@ -178,9 +181,8 @@ impl ReservePlugin for VolumeBinding {
         let Some(claims) = PodClaims::of(pod, view.volumes())? else {
             return Ok(Vec::new());
         };
-        let node = view.nodes().info(node);
         let plan = VolumePlanner::new(pod, claims, &Siblings::of(pod, view), view).plan(node)?;
-        Ok(binding::decisions(&plan, &node.name))
+        Ok(binding::decisions(&plan, view.nodes().name(node)))
     }
 }
 

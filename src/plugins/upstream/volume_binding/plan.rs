@@ -9,12 +9,13 @@ use super::siblings::{Siblings, is_lost};
 use super::{REASON_BIND_CONFLICT, REASON_NO_SPACE, REASON_NO_VOLUME, REASON_NODE_CONFLICT};
 use crate::framework::{Code, Status};
 use crate::model::Str;
-use crate::snapshot::volumes::{CapacityInfo, ClaimInfo, VolumeInfo, VolumeSource};
-use crate::snapshot::{NodeInfo, PodInfo, View, VolumesView};
+use crate::snapshot::volumes::{ClaimInfo, FreeCapacity, FreeStorage, VolumeInfo, VolumeSource};
+use crate::snapshot::{NodeIndex, NodeInfo, NodeTable, PodInfo, View, VolumesView};
 
 /// Plans for one pod, for any node.
 pub(super) struct VolumePlanner<'a> {
     volumes: VolumesView<'a>,
+    table: &'a NodeTable,
     bound: Vec<&'a Arc<ClaimInfo>>,
     /// Claims whose volume is to be made for a node already, with the node unless it is lost.
     selected: Vec<(LateClaim<'a>, Option<&'a Str>, AvailableCapacity<'a>)>,
@@ -30,7 +31,7 @@ pub(super) struct VolumePlan<'a> {
     /// Claims that get a volume that is there.
     pub(super) bindings: Vec<(&'a Arc<ClaimInfo>, &'a Arc<VolumeInfo>)>,
     /// Claims for which one is made, with the room it takes.
-    pub(super) provisions: Vec<(&'a Arc<ClaimInfo>, Option<&'a Arc<CapacityInfo>>)>,
+    pub(super) provisions: Vec<(&'a Arc<ClaimInfo>, Option<FreeCapacity<'a>>)>,
 }
 
 /// The volumes that may be bound to a claim, if a node reaches them.
@@ -45,14 +46,9 @@ struct Candidates<'a> {
 }
 
 /// Where there is room for a new volume. Nobody knows where the driver does not say.
-struct AvailableCapacity<'a> {
-    published: Option<PublishedCapacity<'a>>,
-}
-
-/// The room that a driver publishes, as far as the volume fits into it.
-struct PublishedCapacity<'a> {
-    capacities: Vec<&'a Arc<CapacityInfo>>,
-    by_label: ByLabel,
+pub(super) struct AvailableCapacity<'a> {
+    published: Option<FreeStorage<'a>>,
+    pub size: i64,
 }
 
 impl<'a> VolumePlanner<'a> {
@@ -74,7 +70,7 @@ impl<'a> VolumePlanner<'a> {
                     let is_split = has_siblings && is_split(node, &claims.bound, view);
                     split.extend(is_split.then_some(node));
                     let node = (!is_lost(node, pod, siblings, view)).then_some(node);
-                    selected.push((late, node, AvailableCapacity::new(&late, volumes)));
+                    selected.push((late, node, AvailableCapacity::new(&late, view)));
                 }
                 None => open.push(late),
             }
@@ -82,14 +78,21 @@ impl<'a> VolumePlanner<'a> {
         // Of equal ones the first stays first.
         open.sort_by_key(|late| size(late.claim));
         let open = open.into_iter().map(|late| {
-            (late, Candidates::new(late.claim, volumes), AvailableCapacity::new(&late, volumes))
+            (late, Candidates::new(late.claim, view), AvailableCapacity::new(&late, view))
         });
-        Self { volumes, bound: claims.bound, selected, split, open: open.collect() }
+        Self {
+            volumes,
+            table: view.nodes(),
+            bound: claims.bound,
+            selected,
+            split,
+            open: open.collect(),
+        }
     }
 
     /// What is done if the pod goes to this node.
-    pub(super) fn plan(&self, node: &NodeInfo) -> Result<VolumePlan<'a>, Status> {
-        let bound = self.check_bound(node)?;
+    pub(super) fn plan(&self, node: NodeIndex) -> Result<VolumePlan<'a>, Status> {
+        let bound = self.check_bound(self.table.info(node))?;
         let mut plan = VolumePlan::default();
         let late = self.plan_late(node, bound.is_none(), &mut plan)?;
         let reasons = [
@@ -104,17 +107,22 @@ impl<'a> VolumePlanner<'a> {
         Err(Status { code: Code::UnschedulableAndUnresolvable, reasons })
     }
 
-    /// Whether all new volumes are created without a look at existing ones or at free space.
+    /// Whether all new volumes are created without a look at existing ones.
     pub(super) fn only_provisions(&self) -> bool {
         self.selected.is_empty()
-            && self.open.iter().all(|(_, candidates, room)| {
-                candidates.set_aside.is_empty()
-                    && candidates.available.is_empty()
-                    && room.published.is_none()
+            && self.open.iter().all(|(_, candidates, _)| {
+                candidates.set_aside.is_empty() && candidates.available.is_empty()
             })
     }
 
-    /// The labels of a node that decide its plan. None if anything else about the node does.
+    /// The claims without a node whose drivers publish their storage.
+    pub(super) fn counted_claims(&self) -> Vec<(&'a Str, &AvailableCapacity<'a>)> {
+        let counted = self.open.iter().filter(|(.., room)| room.published.is_some());
+        counted.map(|(late, _, room)| (&late.claim.class, room)).collect()
+    }
+
+    /// The labels of a node that decide its plan, besides its free storage. None if anything else
+    /// about the node does.
     pub(super) fn conditions(&self) -> Option<Vec<Condition<'a>>> {
         if !self.only_provisions() {
             return None;
@@ -154,10 +162,11 @@ impl<'a> VolumePlanner<'a> {
     /// Plans for the claims without a volume. Gives the reason why not.
     fn plan_late(
         &self,
-        node: &NodeInfo,
+        index: NodeIndex,
         reaches_bound: bool,
         plan: &mut VolumePlan<'a>,
     ) -> Result<Option<&'static str>, Status> {
+        let node = self.table.info(index);
         // A node that is split from the pod's other volumes is given up for one that reaches them.
         let holds = |at: &&Str| !(reaches_bound && self.split.contains(at));
         let mut selected = self.selected.iter().filter_map(|(_, at, _)| *at).filter(holds);
@@ -176,7 +185,7 @@ impl<'a> VolumePlanner<'a> {
             if !late.class.creates_volumes() || !late.class.serves(&node.labels) {
                 return Ok(Some(REASON_BIND_CONFLICT));
             }
-            match room.find(node) {
+            match room.find(index) {
                 Ok(capacity) => plan.provisions.push((late.claim, capacity)),
                 Err(NoSpace) => return Ok(Some(REASON_NO_SPACE)),
             }
@@ -206,38 +215,26 @@ fn is_split(node: &str, bound: &[&Arc<ClaimInfo>], view: &View<'_>) -> bool {
 }
 
 impl<'a> Candidates<'a> {
-    fn new(claim: &'a ClaimInfo, volumes: VolumesView<'a>) -> Self {
+    fn new(claim: &'a ClaimInfo, view: &'a View<'a>) -> Self {
+        let volumes = view.volumes();
         let size = size(claim);
-        let suits = |volume: &&Arc<VolumeInfo>| {
-            volume.mode == claim.mode
-                && volume.attributes_class == claim.attributes_class
-                && !volume.terminating
-        };
         let set_aside = volumes.set_aside_for(claim).into_values();
         let set_aside = set_aside
             .filter(|volume| volume.class == claim.class && volume.size >= size)
-            .filter(suits);
+            .filter(|volume| volume.can_serve(claim));
         let mut candidates = Self {
             set_aside: set_aside.collect(),
             available: Vec::new(),
             by_label: ByLabel::default(),
             error: None,
         };
-        let selector = match &claim.selector {
-            Some(Ok(selector)) => Some(selector),
-            None => None,
-            Some(Err(error)) => {
-                candidates.error = Some(error.to_string());
-                return candidates;
-            }
-        };
-        let available = volumes.available(claim).filter(suits).filter(|volume| {
-            selector.is_none_or(|selector| selector.matches(&volume.labels))
-                && claim.access_modes.iter().all(|mode| volume.access_modes.contains(mode))
-        });
-        candidates.available = available.collect();
+        if let Some(Err(error)) = &claim.selector {
+            candidates.error = Some(error.to_string());
+            return candidates;
+        }
+        candidates.available = volumes.available_for(claim).collect();
         for (rank, volume) in candidates.available.iter().enumerate() {
-            let demanded = volume.affinity.as_ref().and_then(|terms| terms.demanded_label());
+            let demanded = volume.affinity.as_ref().and_then(|terms| view.rarest_label(terms));
             candidates.by_label.insert(demanded, rank);
         }
         candidates
@@ -267,45 +264,22 @@ impl<'a> Candidates<'a> {
 }
 
 /// There is not enough room on a node.
-struct NoSpace;
+pub(super) struct NoSpace;
 
 impl<'a> AvailableCapacity<'a> {
-    fn new(late: &LateClaim<'a>, volumes: VolumesView<'a>) -> Self {
-        let driver = volumes.shown().driver(&late.class.provisioner);
-        let published = driver.is_some_and(|driver| driver.storage_capacity);
-        let size = late.claim.size.as_ref().map(|size| size.value());
-        let Some(size) = size.filter(|_| published) else {
-            return Self { published: None };
-        };
-        let fitting = volumes.capacities(&late.class.name).filter(|capacity| {
-            capacity.limit().is_some_and(|limit| limit >= size) && has_left(capacity, size, volumes)
-        });
-        let capacities: Vec<_> = fitting.collect();
-        let mut by_label = ByLabel::default();
-        for (rank, capacity) in capacities.iter().enumerate() {
-            by_label.insert(capacity.demanded_label(), rank);
-        }
-        Self { published: Some(PublishedCapacity { capacities, by_label }) }
+    fn new(late: &LateClaim<'a>, view: &View<'a>) -> Self {
+        let driver = view.volumes().shown().driver(&late.class.provisioner);
+        let is_published = driver.is_some_and(|driver| driver.storage_capacity);
+        let counts = is_published && late.claim.size.is_some();
+        let published = counts.then(|| view.free_storage(&late.class.name));
+        Self { published, size: size(late.claim).value() }
     }
 
     /// The room for the volume on a node, where the driver publishes any.
-    fn find(&self, node: &NodeInfo) -> Result<Option<&'a Arc<CapacityInfo>>, NoSpace> {
-        let Some(PublishedCapacity { capacities, by_label }) = &self.published else {
-            return Ok(None);
-        };
-        let rank = by_label.first(&node.labels, |rank| capacities[rank].serves(&node.labels));
-        rank.map(|rank| Some(capacities[rank])).ok_or(NoSpace)
+    pub(super) fn find(&self, node: NodeIndex) -> Result<Option<FreeCapacity<'a>>, NoSpace> {
+        let Some(storage) = &self.published else { return Ok(None) };
+        storage.on(node).find(|free| free.volume_max >= Some(self.size)).map(Some).ok_or(NoSpace)
     }
-}
-
-/// Whether a volume still fits beside those that have been decided since the driver has last said
-/// how much room there is. Where it says only how large one volume can be, nobody knows.
-fn has_left(capacity: &CapacityInfo, size: i64, volumes: VolumesView<'_>) -> bool {
-    let Some(room) = &capacity.capacity else {
-        return true;
-    };
-    let taken = volumes.taken(capacity);
-    taken == 0 || room.value().saturating_sub(taken) >= size
 }
 
 fn size(claim: &ClaimInfo) -> crate::model::Quantity {

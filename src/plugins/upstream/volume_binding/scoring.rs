@@ -4,13 +4,12 @@ use super::plan::{VolumePlan, VolumePlanner};
 use crate::framework::Score;
 use crate::model::{Quantity, Str};
 use crate::plugins::upstream::shape::Shape;
-use crate::snapshot::{NodeIndex, NodeTable, VolumesView};
+use crate::snapshot::NodeIndex;
+use crate::snapshot::volumes::FreeCapacity;
 
 pub(super) struct StorageScore<'a> {
     pub(super) planner: VolumePlanner<'a>,
     pub(super) shape: &'a Shape,
-    pub(super) volumes: VolumesView<'a>,
-    pub(super) table: &'a NodeTable,
     pub(super) nodes: &'a [NodeIndex],
 }
 
@@ -23,16 +22,29 @@ struct OfClass<'a> {
 
 impl Score for StorageScore<'_> {
     fn score(&self, scores: &mut [i64]) {
-        if self.planner.only_provisions() {
-            return scores.fill(0);
+        let scores = scores.iter_mut().zip(self.nodes);
+        if !self.planner.only_provisions() {
+            // Whoever scores has passed the filters, so that there is a plan.
+            let of_plan = |plan: VolumePlan<'_>| self.mean(&self.by_class(&plan));
+            return scores.for_each(|(score, node)| {
+                *score = self.planner.plan(*node).map_or(0, of_plan);
+            });
         }
 
-        for (score, node) in scores.iter_mut().zip(self.nodes) {
-            // Whoever scores has passed the filters, so that there is a plan.
-            if let Ok(plan) = self.planner.plan(self.table.info(*node)) {
-                *score = self.mean(&self.by_class(&plan));
+        // A whole plan for each of thousands of nodes would take longer than all other scores.
+        let claims = self.planner.counted_claims();
+        let mut classes = Vec::new();
+        for (score, node) in scores {
+            classes.clear();
+            for (class, room) in &claims {
+                add_new_volume(&mut classes, class, room.size, room.find(*node).ok().flatten());
             }
+            *score = self.mean(&classes);
         }
+    }
+
+    fn same_for_all(&self) -> Option<i64> {
+        (self.planner.only_provisions() && self.planner.counted_claims().is_empty()).then_some(0)
     }
 }
 
@@ -40,17 +52,8 @@ impl StorageScore<'_> {
     /// Volumes that are there count alone; where there are none, those that are made.
     fn by_class<'p>(&self, plan: &VolumePlan<'p>) -> Vec<OfClass<'p>> {
         let mut classes: Vec<OfClass<'p>> = Vec::new();
-        if plan.bindings.is_empty() {
-            for (claim, capacity) in &plan.provisions {
-                let Some((info, room)) = capacity.and_then(|c| Some((c, c.capacity.as_ref()?)))
-                else {
-                    continue;
-                };
-                let one = of_class(&mut classes, &claim.class);
-                one.requested = one.requested.saturating_add(size(claim.size.as_ref()));
-                // All volumes of a class share one room, and the last one tells how much it is.
-                one.capacity = room.value().saturating_sub(self.volumes.taken(info));
-            }
+        for (claim, free) in plan.provisions.iter().filter(|_| plan.bindings.is_empty()) {
+            add_new_volume(&mut classes, &claim.class, size(claim.size.as_ref()), *free);
         }
         for (claim, volume) in &plan.bindings {
             let one = of_class(&mut classes, &volume.class);
@@ -65,8 +68,21 @@ impl StorageScore<'_> {
             return 0;
         }
         let sum: f64 = classes.iter().map(|one| self.shape.at(utilization(one))).sum();
-        (sum / classes.len() as f64).round() as i64
+        (sum / classes.len() as f64 + 0.5) as i64
     }
+}
+
+fn add_new_volume<'p>(
+    classes: &mut Vec<OfClass<'p>>,
+    class: &'p Str,
+    size: i64,
+    free: Option<FreeCapacity<'_>>,
+) {
+    let Some(bytes) = free.and_then(|free| free.bytes) else { return };
+    let sums = of_class(classes, class);
+    sums.requested = sums.requested.saturating_add(size);
+    // All volumes of a class share one room, and the last one tells how much it is.
+    sums.capacity = bytes;
 }
 
 fn of_class<'c, 'p>(classes: &'c mut Vec<OfClass<'p>>, class: &'p Str) -> &'c mut OfClass<'p> {
@@ -82,9 +98,11 @@ fn utilization(of: &OfClass<'_>) -> f64 {
     if of.capacity == 0 || of.requested > of.capacity {
         return 100.0;
     }
-    // Sizes go up to 64 bits, and so their hundredfold beyond.
-    let percent = i128::from(of.requested) * 100 / i128::from(of.capacity);
-    percent as f64
+    match of.requested.checked_mul(100) {
+        Some(hundredfold) => (hundredfold / of.capacity) as f64,
+        // 128 bits are slow to divide.
+        None => (i128::from(of.requested) * 100 / i128::from(of.capacity)) as f64,
+    }
 }
 
 fn size(size: Option<&Quantity>) -> i64 {

@@ -1,0 +1,125 @@
+//! Cases that were rebuilt from public reports, and the ordinals of members.
+
+use serde_json::{Value, json};
+
+use super::{case, list, node, postgresql, simulate, written};
+use crate::command::quorate;
+
+fn answer(arguments: &[&str]) -> Value {
+    let output = quorate(&[arguments, &["--output=json"]].concat());
+    serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"))
+}
+
+/// The zones of the pods with this prefix, by ordinal.
+fn zones(file: &str, prefix: &str, seed: u32) -> String {
+    let placed = simulate(&[file, &format!("--seed={seed}")]);
+    let mut pods: Vec<_> = placed.iter().filter(|(name, _)| name.starts_with(prefix)).collect();
+    pods.sort_by_key(|(name, _)| name.len());
+    pods.iter().map(|(_, node)| node.get(..1).unwrap_or("-")).collect()
+}
+
+fn counts(zones: &str) -> [usize; 3] {
+    ['a', 'b', 'c'].map(|zone| zones.matches(zone).count())
+}
+
+fn experiment(name: &str, mut fields: Value) -> String {
+    fields["apiVersion"] = json!("quorate.dev/v1alpha1");
+    fields["kind"] = json!("Experiment");
+    let zones = json!({"a": 2, "b": 2, "c": 1});
+    fields["pools"] = json!([{"name": "db", "zones": zones, "cpu": 8, "memory": "32Gi"}]);
+    written(name, &fields)
+}
+
+#[test]
+fn a_replacement_goes_to_the_zone_of_the_dead_member() {
+    for seed in 0..3 {
+        let placed = simulate(&[&case("replacement-tidb.json"), &format!("--seed={seed}")]);
+        assert!(["shop-pd-3", "shop-tikv-3"].iter().all(|pod| placed[*pod].starts_with('b')));
+    }
+}
+
+#[test]
+fn brokers_that_know_their_zones_share_a_host_to_keep_the_zones_even() {
+    assert_eq!(counts(&zones(&case("even-zones-kafka.json"), "events-brokers", 0)), [2, 2, 2]);
+}
+
+#[test]
+fn a_small_claim_leaves_the_large_disks() {
+    let report = answer(&["simulate", &case("disks-of-two-sizes.json")]);
+    assert_eq!([&report["placed"], &report["pending"]], [6, 0]);
+}
+
+#[test]
+fn twelve_members_in_any_order_stay_even_after_a_scale_down() {
+    let file = case("scale-down-twelve.json");
+    let etcd = std::fs::read_to_string(&file).unwrap().replace("cockroachdb/cockroach", "etcd");
+    for file in [file, written("twelve", &serde_json::from_str(&etcd).unwrap())] {
+        let zones = zones(&file, "store", 1);
+        assert_eq!(
+            [3, 6, 9].map(|size| counts(&zones[..size])),
+            [[1; 3], [2; 3], [3; 3]],
+            "{file}"
+        );
+    }
+}
+
+#[test]
+fn a_scale_down_counts_from_the_first_ordinal() {
+    assert_eq!(counts(&zones(&case("ordinals-start.yaml"), "ledger", 0)[..3]), [1, 0, 0]);
+}
+
+#[test]
+fn databases_have_primaries_wherever_their_ordinals_start() {
+    let mut late = postgresql("late", 2);
+    late["spec"]["ordinals"] = json!({"start": 7});
+    let cloud_native = json!({"apiVersion": "postgresql.cnpg.io/v1", "kind": "Cluster",
+        "metadata": {"name": "pg"}, "spec": {"instances": 2, "storage": {"size": "1Gi"}}});
+    let report = answer(&["--snapshot", &list("ordinals", [late, cloud_native])]);
+    assert_eq!(report["primaries"]["total"], 2, "{report}");
+
+    let redis = experiment("redis", json!({"databases": [{"engine": "redis-cluster"}]}));
+    let report = answer(&["bench", &redis, "--seeds=1", "--compare=quorate"]);
+    assert_ne!(report["clusters"][0]["runs"][0]["figures"]["primariesOnBusiestHost"], 0);
+}
+
+#[test]
+fn a_cached_image_does_not_gather_new_members() {
+    let mut nodes = ["a1", "a2", "a3"].map(|name| node(name, 32));
+    nodes[0]["status"]["images"] = json!([{"names": ["etcd:3"], "sizeBytes": 3_u64 << 30}]);
+    let sets = (0..6).map(|number| {
+        let text = postgresql(&format!("kv{number}"), 1).to_string();
+        serde_json::from_str(&text.replace("spilo-17:4.0", "etcd:3").replace("spilo", "kv"))
+            .unwrap()
+    });
+    let placed = simulate(&[&list("images", nodes.into_iter().chain(sets))]);
+    assert_eq!(placed.values().filter(|node| *node == "a1").count(), 2, "{placed:?}");
+}
+
+#[test]
+fn the_reason_to_leave_the_emptiest_node_is_one_sentence() {
+    let nodes = ["a1", "a2", "b1", "b2", "c1"].map(|name| node(name, 3));
+    let cluster = list("why", nodes.into_iter().chain([postgresql("pg", 3)]));
+    let text = String::from_utf8(quorate(&["simulate", &cluster, "--why=pg-2"]).stdout).unwrap();
+    let sentence = "The pod avoids c1 to leave a failure domain with little room to later quorums";
+    assert!(text.replace('\n', " ").contains(sentence), "{text}");
+}
+
+#[test]
+fn numbered_pods_keep_each_other_off_the_nodes_of_a_pool() {
+    let labels = json!({"tier": "cache"});
+    let term = json!({"labelSelector": {"matchLabels": labels}, "topologyKey": super::HOST});
+    let apart = json!({"requiredDuringSchedulingIgnoredDuringExecution": [term]});
+    let pod = json!({
+        "apiVersion": "v1", "kind": "Pod",
+        "metadata": {"name": "cache-$(number)", "labels": labels},
+        "spec": {
+            "affinity": {"podAntiAffinity": apart},
+            "containers": [{"name": "a", "resources": {"requests": {"ephemeral-storage": "50Mi"}}}],
+        },
+    });
+    let cluster = experiment("pool", json!({}));
+    assert_eq!(
+        answer(&["what-if", "add", &written("apart", &pod), "--snapshot", &cluster])["fit"],
+        5
+    );
+}
