@@ -129,7 +129,7 @@ enum Command {
     #[command(hide = true)]
     Conformance(conformance::ConformanceArgs),
     /// Orders databases like those of the input until the cluster is full, and compares how many
-    /// fit safely with each strategy. Without an input, it runs a built-in suite of clusters.
+    /// are unsafe or pending with each strategy. Without an input, it runs a built-in suite.
     Bench(bench::BenchArgs),
     /// Prints the completion script for a shell.
     Completion(completion::CompletionArgs),

@@ -2,6 +2,7 @@
 //! load.
 
 mod plot;
+mod verdict;
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -11,6 +12,7 @@ use minijinja::value::Serde;
 use serde::Serialize;
 
 use self::plot::Plot;
+use self::verdict::bad_share;
 use super::figures::{Cells, Series, csv_of_several};
 use super::page::{PageError, render};
 use super::screen::Screen;
@@ -21,79 +23,48 @@ use crate::sim::sweep::Statistics;
 
 const SCHEMA: &str = "quorate.dev/bench/v1";
 const FIT: &str = "fitSafely";
+const BAD: &str = "badAtLoad";
+const SAFE: &str = "safeAtLoad";
 const NAMES_SHOWN_MAX: usize = 3;
 
-/// A row of the table: its title, its figure, how to show a value, and whether to add the range.
-type Row = (&'static str, &'static str, fn(f64) -> String, bool);
+/// A row of a table: its title, its figure, and how to show a value.
+type Row<'a> = (&'a str, &'static str, fn(f64) -> String);
 
-const ROWS: [Row; 7] = [
-    ("load at the first bad one", "loadPpm", percent, true),
-    ("busiest host: primaries", "primariesOnBusiestHost", count, true),
-    ("busiest host: databases", "databasesOnBusiestHost", count, true),
-    ("fatal pairs of hosts", "fatalPairsPpm", percent, true),
-    ("decisions per second", "decisionsPerSecond", |value| format!("{value:.0}"), false),
-    ("one decision: median", "decisionP50Microseconds", milliseconds, false),
-    ("one decision: p99", "decisionP99Microseconds", milliseconds, false),
+const ROWS: [Row<'_>; 4] = [
+    ("load at first bad", "loadPpm", percent),
+    ("most primaries", "primariesOnBusiestHost", count),
+    ("most databases", "databasesOnBusiestHost", count),
+    ("fatal pairs", "fatalPairsPpm", percent),
+];
+const TIMES: [Row<'_>; 3] = [
+    ("decisions a second", "decisionsPerSecond", |value| format!("{value:.0}")),
+    ("decision: median", "decisionP50Microseconds", milliseconds),
+    ("decision: p99", "decisionP99Microseconds", milliseconds),
 ];
 
 #[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
 pub(crate) struct BenchReport {
     schema: &'static str,
     seeds: Range<u64>,
+    load_percent: u64,
     strategies: Vec<String>,
     /// One, or those of the built-in suite.
     clusters: Vec<ClusterResults>,
 }
 
 impl BenchReport {
-    pub fn new(seeds: Range<u64>, clusters: Vec<ClusterResults>) -> Self {
+    pub fn new(seeds: Range<u64>, load_percent: u64, clusters: Vec<ClusterResults>) -> Self {
         let runs = clusters.iter().take(1).flat_map(|cluster| &cluster.runs);
         let strategies = runs.filter(|run| run.seed == seeds.start).map(|run| run.strategy.clone());
-        Self { schema: SCHEMA, strategies: strategies.collect(), seeds, clusters }
-    }
-
-    /// Compares the first strategy with the best of the others, by the sum of their medians.
-    pub fn verdict(&self) -> String {
-        let total = |name: &String| self.clusters.iter().map(|own| fit(own, name)).sum::<f64>();
-        let Some((first, others)) = self.strategies.split_first() else { return String::new() };
-        let rival = others.iter().rev().max_by(|a, b| total(a).total_cmp(&total(b)));
-        let is_known = self.clusters.iter().all(|cluster| cluster.unknown.is_empty());
-        let fits = match (total(first), is_known) {
-            (1.0, true) => "1 database fits safely".to_owned(),
-            (1.0, false) => "1 database may fit safely".to_owned(),
-            (total, true) => format!("{total} databases fit safely"),
-            (total, false) => format!("{total} databases may fit safely"),
-        };
-        if self.strategies.iter().all(|name| total(name) == 0.0) {
-            let stops = if is_known { "stops" } else { "may stop" };
-            let cause = format!("one failure {stops} the first database, or it stays pending");
-            return format!("With each strategy, {cause}.");
-        }
-        let Some(rival) = rival else { return format!("With {first}, {fits}.") };
-
-        let [ours, theirs] = [first, rival].map(total);
-        let gain = |cluster: &ClusterResults| fit(cluster, first) / fit(cluster, rival).max(1.0);
-        let worst = self.clusters.iter().min_by(|a, b| gain(a).total_cmp(&gain(b)));
-        match worst.filter(|_| self.clusters.len() > 1) {
-            Some(worst) => format!(
-                "With {first}, {} databases fit safely than with {rival}; in the worst cluster, \
-                 {}, {}.",
-                change(ours / theirs.max(1.0)),
-                worst.name,
-                change(gain(worst))
-            ),
-            None if ours == theirs => format!("With {first}, {fits}, as many as with {rival}."),
-            None => {
-                let more = if ours > theirs { "more" } else { "fewer" };
-                format!("With {first}, {fits}: {} {more} than with {rival}.", (ours - theirs).abs())
-            }
-        }
+        Self { schema: SCHEMA, strategies: strategies.collect(), seeds, load_percent, clusters }
     }
 
     pub fn text(&self, screen: &Screen) -> String {
         let notes = [vec![self.source()], self.notes()].concat();
-        screen.headline(&self.verdict())
-            + &self.table().text(screen)
+        screen.headline(&self.headline())
+            + &screen.wrap("", &self.summary())
+            + &self.tables().iter().map(|table| table.text(screen)).collect::<String>()
             + "\n"
             + &screen.paragraphs(&notes)
     }
@@ -110,49 +81,80 @@ impl BenchReport {
     pub fn page(&self) -> Result<String, PageError> {
         let plots = self.clusters.iter().map(|cluster| Plot::of(cluster, &self.strategies));
         let values = context! {
-            headline => self.verdict(),
-            source => self.source(),
-            notes => Serde(self.notes()),
-            tables => Serde([self.table()]),
+            headline => self.headline(),
+            source => self.summary(),
+            notes => Serde([vec![self.source()], self.notes()].concat()),
+            tables => Serde(self.tables()),
             plots => Serde(plots.collect::<Vec<_>>()),
         };
         render("bench.html", values)
     }
 
-    fn table(&self) -> Cells {
-        let row = |(title, figure, show, with_range): (&str, _, _, _), clusters| {
-            let cells = self.strategies.iter().map(|name| {
-                let found = series(clusters, name).statistics(figure);
-                found.map_or("-".to_owned(), |found| cell(&found, show, with_range))
-            });
-            [plain(title)].into_iter().chain(cells).collect::<Vec<_>>()
+    /// For the suite, the two results have a table each, with a row for each cluster.
+    fn tables(&self) -> Vec<Cells> {
+        let table = |title: &str, rows| {
+            let names = self.strategies.iter().map(|name| plain(name).replace(' ', "\n"));
+            Cells {
+                title: title.into(),
+                header: [String::new()].into_iter().chain(names).collect(),
+                rows,
+            }
         };
-        let is_suite = self.clusters.len() > 1;
-        let fits = self.clusters.chunks(1).map(|cluster| {
-            let title = match is_suite {
-                true => format!("fit safely: {}", cluster[0].name),
-                false => "databases that fit safely".to_owned(),
-            };
-            row((&title, FIT, count as fn(f64) -> String, true), cluster)
+        let shares = |title: &str, clusters: &[ClusterResults]| {
+            self.row(title, |name| bad_share(clusters, name))
+        };
+        let medians = |(title, figure, show): Row<'_>, clusters: &[ClusterResults]| {
+            self.row(title, |name| {
+                Some(cell(&series(clusters, name).statistics(figure)?, show, clusters.len() == 1))
+            })
+        };
+        let all = &self.clusters;
+        let times = TIMES.map(|(title, figure, show)| {
+            self.row(title, |name| {
+                all.first()?.runs.iter().find(|run| run.strategy == name && !run.is_rival)?;
+                Some(show(series(all, name).statistics(figure)?.median))
+            })
         });
-        let never_safe =
-            self.clusters.chunks(1).filter(|cluster| !cluster[0].never_safe.is_empty());
-        let never_safe = never_safe.map(|cluster| {
-            let title = match is_suite {
-                true => format!("never safe: {}", cluster[0].name),
-                false => "others, which are never safe".to_owned(),
-            };
-            row((&title, "neverSafe", count, true), cluster)
-        });
-        let others = ROWS.map(|(title, figure, show, with_range)| {
-            row((title, figure, show, with_range && !is_suite), &self.clusters)
-        });
-        let names = self.strategies.iter().map(|name| plain(name));
-        Cells {
-            title: String::new(),
-            header: [String::new()].into_iter().chain(names).collect(),
-            rows: fits.chain(never_safe).chain(others).collect(),
+        let others = ROWS.map(|row| medians(row, all)).into_iter().chain(times);
+
+        let at_load = format!("at {}% load", self.load_percent);
+        if let [only] = all.as_slice() {
+            let mut rows = vec![
+                shares(&format!("bad {at_load}"), all),
+                medians(("fit safely", FIT, count), all),
+            ];
+            if !only.never_safe.is_empty() {
+                rows.push(medians(("never safe", "neverSafe", count), all));
+            }
+            return vec![table("", rows.into_iter().chain(others).collect())];
         }
+        let bad = all.chunks(1).map(|cluster| shares(&cluster[0].name, cluster));
+        let fit = all.chunks(1).map(|cluster| medians((&cluster[0].name, FIT, count), cluster));
+        vec![
+            table(&format!("Bad databases {at_load}"), bad.collect()),
+            table("Safe databases before the first bad one", fit.collect()),
+            table("All clusters", others.collect()),
+        ]
+    }
+
+    fn row(&self, title: &str, cell: impl Fn(&str) -> Option<String>) -> Vec<String> {
+        let cells = self.strategies.iter().map(|name| cell(name).unwrap_or_else(|| "-".to_owned()));
+        [plain(title)].into_iter().chain(cells).collect()
+    }
+
+    /// The capacity, and what neither result counts.
+    fn summary(&self) -> String {
+        let runs = series(&self.clusters, self.strategies.first().map_or("", String::as_str));
+        let [never, bad, safe] = ["neverSafeAtLoad", BAD, SAFE].map(|figure| runs.sum(figure));
+        if never == 0 {
+            return self.capacity();
+        }
+        format!(
+            "{} Neither result counts the {} of all databases that no placement protects, such as \
+             single instances, or a majority in two zones.",
+            self.capacity(),
+            percent(1e6 * never as f64 / (never + bad + safe) as f64)
+        )
     }
 
     fn source(&self) -> String {
@@ -164,13 +166,15 @@ impl BenchReport {
                 plain(name),
                 counted(databases.len(), "database")
             ),
-            all => format!("Filled {} built-in clusters with databases", all.len()),
+            all => {
+                format!("Filled {} built-in clusters with an assumed mix of databases", all.len())
+            }
         };
         format!(
-            "{what}, one at a time. A bad one is unsafe or pending. A fatal pair of hosts stops a \
-             database if both fail. The rows about hosts count the first {SPREAD_AT_PERCENT}% of \
-             the databases, and lower is better there. Medians and ranges of {seeds}. The rivals \
-             are Quorate's code with their rules, so their times are not kube-scheduler's."
+            "{what}, one at a time. A bad one is unsafe or pending. The most primaries and \
+             databases are those of the busiest host, and a fatal pair of hosts stops a database \
+             if both fail. These three rows count the first {SPREAD_AT_PERCENT}% of the databases. \
+             Medians and ranges of {seeds}. The rivals are Quorate's code with their rules."
         )
     }
 
@@ -201,18 +205,6 @@ fn series(clusters: &[ClusterResults], strategy: &str) -> Series {
     let runs = clusters.iter().flat_map(|cluster| &cluster.runs);
     let runs = runs.filter(|run| run.strategy == strategy).map(|run| run.figures.clone());
     Series { name: strategy.to_owned(), runs: runs.collect() }
-}
-
-/// The median number of databases that fit safely, rounded down.
-fn fit(cluster: &ClusterResults, strategy: &str) -> f64 {
-    let found = series(std::slice::from_ref(cluster), strategy).statistics(FIT);
-    found.map_or(0.0, |found| found.median.floor())
-}
-
-/// `12% more` for a ratio of 1.12.
-fn change(ratio: f64) -> String {
-    let percent = (100.0 * (ratio - 1.0)).round();
-    format!("{}% {}", percent.abs(), if percent < 0.0 { "fewer" } else { "more" })
 }
 
 fn cell(found: &Statistics, show: fn(f64) -> String, with_range: bool) -> String {

@@ -1,4 +1,4 @@
-//! `quorate bench`: how many databases fit safely with each strategy, and how fast it decides.
+//! `quorate bench`: how many databases each strategy leaves unsafe or pending, and how many fit.
 
 mod core;
 
@@ -31,8 +31,12 @@ pub struct BenchArgs {
     /// soft-spread, required, random. The verdict is about the first. A single one is compared
     /// with Quorate.
     #[arg(long, value_name = "LIST", value_delimiter = ',')]
-    #[arg(default_value = "quorate,kube-scheduler,hard-spread")]
+    #[arg(default_value = "quorate,kube-scheduler,hard-spread,soft-spread")]
     compare: Vec<String>,
+    /// The load at which unsafe and pending databases are counted, in percent of the nodes.
+    #[arg(long, value_name = "PERCENT", default_value_t = 75)]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..=100))]
+    load: u64,
     /// The seeds, which shuffle the orders and decide between equal nodes. Both 20 and 1..21 mean
     /// 1 to 20.
     #[arg(long, value_name = "N|A..B", default_value = "10")]
@@ -61,7 +65,7 @@ pub fn run(args: &BenchArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
         let strategies = args.strategies(&simulation, registry).context("--compare")?;
         let name = simulation.name.clone();
         let left_out = simulation.notes.left_out.first().cloned();
-        let bench = Bench::new(simulation, registry)?;
+        let bench = Bench::new(simulation, args.load, registry)?;
         if !bench.has_databases() {
             bail!("{name} has no database to order more of: {}", what_to_add(left_out));
         }
@@ -76,7 +80,7 @@ pub fn run(args: &BenchArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let results = results.collect::<Result<_, _>>();
     bar.finish_and_clear();
 
-    let report = &BenchReport::new(seeds, results?);
+    let report = &BenchReport::new(seeds, args.load, results?);
     match args.output {
         SimulationFormat::Text => print(&report.text(&screen()))?,
         SimulationFormat::Json => print_json(&WithVerdict { report, verdict: report.verdict() })?,

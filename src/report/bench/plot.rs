@@ -2,12 +2,11 @@
 
 use serde::Serialize;
 
-use crate::sim::bench::{BenchRun, ClusterResults};
+use crate::sim::bench::{BenchRun, ClusterResults, PPM_PER_PERCENT};
 
 /// The size of the plot, without its axes.
 const WIDTH: f64 = 720.0;
 const HEIGHT: f64 = 200.0;
-const PPM_PER_PERCENT: u64 = 10_000;
 
 #[derive(Serialize)]
 pub(super) struct Plot<'a> {

@@ -1,5 +1,6 @@
 //! What the failure domains of some nodes allow a replica group.
 
+use crate::groups::Rule;
 use crate::model::Str;
 use crate::placement::{FailureDomains, GroupStanding, UnitKind};
 use crate::snapshot::NodeSet;
@@ -11,11 +12,13 @@ pub(super) struct Level {
     pub domains: u32,
     /// The loosest constraint under which no domain stops the group. It is 1 if there is none.
     pub max_skew: u32,
+    /// Whether that constraint keeps the group safe, so that narrower levels need none.
+    pub is_enough: bool,
 }
 
 impl Level {
     pub fn even(&self) -> Self {
-        Self { max_skew: 1, ..self.clone() }
+        Self { max_skew: 1, is_enough: false, ..self.clone() }
     }
 
     /// The levels of a group on these nodes, the widest first.
@@ -27,10 +30,14 @@ impl Level {
             // A domain gets one member too many only if all others have at most `skew` fewer.
             let is_safe = |skew: &u32| (count - 1) * (tolerance + 1 - skew) + tolerance >= size;
             let counts_pods = group.units.kind == UnitKind::Voters;
+            let loosest = || (1..=tolerance).rev().filter(|_| counts_pods).find(is_safe);
+            let has_copy_in_each = group.pods.label_of_racks(&group.definition) == Some(&level.key)
+                && matches!(group.rule, Rule::Copies { factor, .. } if factor <= count);
             (count > 1).then(|| Self {
                 key: level.key.clone(),
                 domains: count,
-                max_skew: (1..=tolerance).rev().filter(|_| counts_pods).find(is_safe).unwrap_or(1),
+                max_skew: loosest().unwrap_or(1),
+                is_enough: loosest().is_some() || has_copy_in_each,
             })
         });
         levels.collect()

@@ -4,6 +4,7 @@
 mod level;
 mod load;
 mod plan;
+mod racks;
 mod run;
 mod strategy;
 pub(crate) mod suite;
@@ -19,7 +20,7 @@ use serde::Serialize;
 
 use self::load::Load;
 use self::plan::{Plan, Plans};
-pub(crate) use self::run::{BenchRun, OrderState, SPREAD_AT_PERCENT};
+pub(crate) use self::run::{BenchRun, OrderState, PPM_PER_PERCENT, SPREAD_AT_PERCENT};
 pub(crate) use self::strategy::Strategy;
 use super::capacity::PODS_MAX;
 use super::contender::Contender;
@@ -37,6 +38,8 @@ pub(crate) struct Bench {
     load: Load,
     /// Whether the input says in which order its databases come.
     is_ordered: bool,
+    /// The load at which bad databases are counted.
+    load_percent: u64,
 }
 
 /// One more database.
@@ -79,7 +82,11 @@ pub(crate) struct OrderedDatabase {
 impl Bench {
     /// Takes the databases off the cluster. Other pending pods get their nodes first, by the rules
     /// of kube-scheduler.
-    pub fn new(mut simulation: Simulation, registry: &Registry) -> Result<Self, SimulationError> {
+    pub fn new(
+        mut simulation: Simulation,
+        load_percent: u64,
+        registry: &Registry,
+    ) -> Result<Self, SimulationError> {
         let first = simulation.start_at_full_size()?;
         let plans = Plans::take(&mut simulation, &first);
         let rival = simulation.settings.stock_rival()?;
@@ -94,7 +101,7 @@ impl Bench {
         objects.jobs.clear();
 
         let load = Load::new(objects, &plans);
-        Ok(Self { simulation, plans, load, is_ordered: !first.is_empty() })
+        Ok(Self { simulation, plans, load, is_ordered: !first.is_empty(), load_percent })
     }
 
     pub fn has_databases(&self) -> bool {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::level::Level;
+use super::racks::Rack;
 use crate::api::{self, Object, ObjectMeta, Objects};
 use crate::groups::{GroupKey, ordinal};
 use crate::model::{PodKey, Str};
@@ -39,6 +40,7 @@ pub(super) struct Member {
     /// Names the pods of the database that a spread constraint would keep apart from it.
     pub peers: String,
     pub levels: Vec<Level>,
+    pub rack: Option<Rack>,
 }
 
 /// A pod with at least one replica group.
@@ -116,7 +118,16 @@ impl Plans {
             self.pools.push(usable);
             self.pools.len() - 1
         });
-        let members = members(&pods, &levels);
+        let mut members = members(&pods, &levels);
+        for Member { pod, levels, rack, .. } in &mut members {
+            let groups = view.memberships(&PodInfo::of_object(pod));
+            let usable = &self.pools[pool];
+            *rack = groups.iter().find_map(|group| Rack::of(pod, group, usable, view, domains));
+            // A constraint that counted it would let two voters share a zone.
+            if groups.iter().all(|group| !group.voter) {
+                levels.clear();
+            }
+        }
         Plan { namespace, cluster, members, objects: Objects::default(), pool }
     }
 
@@ -255,6 +266,7 @@ fn members(pods: &[PodWithGroups], levels: &BTreeMap<GroupKey, Vec<Level>>) -> V
             wave: 0,
             peers: peers.clone(),
             levels: levels.clone(),
+            rack: None,
         })
     });
     members.collect()

@@ -17,6 +17,7 @@ use crate::sim::error::SimulationError;
 use crate::sim::summary::Figures;
 use crate::snapshot::NodeSet;
 
+pub(crate) const PPM_PER_PERCENT: u64 = 10_000;
 /// The spread over hosts is measured after this share of the orders. On full nodes, no strategy
 /// has a choice.
 pub(crate) const SPREAD_AT_PERCENT: usize = 60;
@@ -30,6 +31,9 @@ pub(crate) struct BenchRun {
     pub strategy: String,
     pub figures: Figures,
     pub orders: Vec<PlacedOrder>,
+    /// The times of a rival are those of Quorate's code, and say nothing of kube-scheduler.
+    #[serde(skip)]
+    pub is_rival: bool,
     #[serde(skip)]
     pub(super) unknown: BTreeSet<String>,
 }
@@ -118,11 +122,15 @@ impl Bench {
 
         let spread = spread.unwrap_or_else(|| player.spread());
         let speed = speed(player.trial.take_decision_times());
-        let figures = capacity(&player.orders).into_iter().chain(spread).chain(speed);
+        let below =
+            orders.partition_point(|next| next.load_ppm <= self.load_percent * PPM_PER_PERCENT);
+        let figures = at_load(&player.orders, below).into_iter().chain(capacity(&player.orders));
+        let figures = figures.chain(spread).chain(speed);
         Ok(BenchRun {
             seed,
             strategy: contender.title().to_owned(),
             figures: figures.map(|(name, value)| (name.to_owned(), value)).collect(),
+            is_rival: !matches!(contender.strategy, Strategy::Database | Strategy::Required),
             orders: player.orders,
             unknown: player.unknown,
         })
@@ -224,6 +232,17 @@ impl<'a> Player<'a> {
             ("fatalPairsPpm", (1e6 * totals.pair_risk(&view).p_any_lost).round() as u64),
         ]
     }
+}
+
+/// Counts the first orders. Those that a run has given up on are pending.
+fn at_load(orders: &[PlacedOrder], first: usize) -> [(&'static str, u64); 3] {
+    let count = |state| orders.iter().take(first).filter(|order| order.state == state).count();
+    let [safe, never_safe] = [OrderState::Good, OrderState::NeverSafe].map(count);
+    [
+        ("safeAtLoad", safe as u64),
+        ("badAtLoad", (first - safe - never_safe) as u64),
+        ("neverSafeAtLoad", never_safe as u64),
+    ]
 }
 
 fn capacity(orders: &[PlacedOrder]) -> [(&'static str, u64); 6] {

@@ -79,14 +79,20 @@ impl Strategy {
         policies.push(requiring(existing.as_ref(), key));
     }
 
-    /// Spreads a member of the order with this number over all levels. A soft constraint never
-    /// replaces one that the pod has; a hard one does.
+    /// Gives a member of the order with this number what an expert would write. A soft constraint
+    /// never replaces one that the pod has; a hard one does.
     pub(super) fn constrain(self, pod: &mut api::Pod, member: &Member, order: usize) {
         let is_hard = match self {
             Self::SoftSpread => false,
             Self::HardSpread => true,
             _ => return,
         };
+        if let Some(rack) = &member.rack {
+            return rack.pin(pod, order);
+        }
+        if member.levels.is_empty() {
+            return;
+        }
         let label = (
             Str::from(GROUP),
             Str::from(format!("{order}-{:x}", xxh3_64(member.peers.as_bytes()))),
@@ -109,6 +115,9 @@ impl Strategy {
                 node_taints_policy: Some("Honor".into()),
                 ..TopologySpreadConstraint::default()
             });
+            if is_hard && level.is_enough {
+                break;
+            }
         }
     }
 }

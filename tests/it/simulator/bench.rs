@@ -36,8 +36,12 @@ fn state(order: &Value) -> &'static str {
 
 #[test]
 fn the_figures_follow_from_the_nodes_of_the_orders() {
-    let report = answer(&format!("bench {} --seeds 3", experiment("unequal.yaml", UNEQUAL)));
-    assert_eq!(report["strategies"], json!(["Quorate", "kube-scheduler", "hard spread"]));
+    let report =
+        answer(&format!("bench {} --seeds 3 --load 90", experiment("unequal.yaml", UNEQUAL)));
+    assert_eq!(
+        report["strategies"],
+        json!(["Quorate", "kube-scheduler", "hard spread", "soft spread"])
+    );
     let mut states: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
     for run in runs(&report) {
         let orders = list(&run["orders"]);
@@ -52,6 +56,11 @@ fn the_figures_follow_from_the_nodes_of_the_orders() {
             [&figures["fitSafely"], &figures["neverSafe"]],
             [&json!(safe), &json!(fit - safe)]
         );
+        let early = orders.iter().filter(|order| order["loadPpm"].as_u64() <= Some(900_000));
+        let count =
+            |states: &[&str]| early.clone().filter(|order| states.contains(&state(order))).count();
+        assert_eq!(figures["badAtLoad"], count(&["unsafe", "pending"]));
+        assert_eq!(figures["safeAtLoad"], count(&["good"]));
         assert_eq!(figures["loadPpm"], orders[fit.min(orders.len() - 1)]["loadPpm"]);
         assert!(figures["primariesOnBusiestHost"].as_u64().unwrap() > 0);
         let time = |name: &str| figures[name].as_u64().unwrap();
@@ -64,7 +73,7 @@ fn the_figures_follow_from_the_nodes_of_the_orders() {
 
     let orders = |at: usize| column(&runs(&report)[at]["orders"], "like");
     assert_eq!((orders(1), orders(2)), (orders(0), orders(0)), "the same for each strategy");
-    assert_ne!(orders(3), orders(0), "other orders with the next seed");
+    assert_ne!(orders(4), orders(0), "other orders with the next seed");
 }
 
 #[test]
@@ -148,11 +157,53 @@ fn what_cannot_be_measured_is_refused_with_a_reason() {
 #[test]
 #[ignore = "needs an optimized build"]
 fn the_built_in_suite_gives_the_headline_of_the_readme() {
-    let report = answer("bench");
-    assert_eq!(list(&report["clusters"]).len(), 6);
-    let readme =
-        include_str!("../../../README.md").split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(readme.contains(report["verdict"].as_str().unwrap()), "{}", report["verdict"]);
+    let readme = include_str!("../../../README.md");
+    let rows = [
+        "| Quorate |",
+        "| kube-scheduler |",
+        "hard spread constraints |",
+        "soft spread constraints |",
+    ];
+    for seeds in ["1..11", "11..21", "21..31"] {
+        let report = answer(&format!("bench --seeds {seeds}"));
+        let verdict = report["verdict"].as_str().unwrap();
+        assert!(!verdict.contains("a tie") && !verdict.contains("fits more in"), "{verdict}");
+        for (row, share) in rows.iter().zip(&numbers(verdict)[1..]) {
+            let range = numbers(readme.lines().find(|line| line.contains(row)).unwrap());
+            assert!((range[0]..=range[1]).contains(share), "{row} {verdict}");
+        }
+    }
+}
+
+fn numbers(text: &str) -> Vec<f64> {
+    text.split([' ', '%']).filter_map(|word| word.parse().ok()).collect()
+}
+
+#[test]
+fn the_hard_rival_counts_only_voters_and_pins_racks() {
+    let mongodb = "apiVersion: psmdb.percona.com/v1\nkind: PerconaServerMongoDB
+metadata: {name: docs}\nspec: {replsets: [{name: rs0, size: 3, resources: {requests: {cpu: 2}}}]}";
+    let set = |name: &str, replicas: u32, labels: Value| {
+        let main = json!({"name": "db", "resources": {"requests": {"cpu": 1}}});
+        let set = json!({"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": name},
+            "spec": {"replicas": replicas, "selector": {"matchLabels": labels},
+                "template": {"metadata": {"labels": labels}, "spec": {"containers": [main]}}}});
+        set.to_string()
+    };
+    let ring = |label: &str| format!("cassandra.datastax.com/{label}");
+    let racks = ["x", "y", "z"].map(|rack| {
+        set(rack, 2, json!({ring("cluster"): "ring", ring("datacenter"): "dc", ring("rack"): rack}))
+    });
+    let app = |label: &str| format!("app.kubernetes.io/{label}");
+    let labels = json!({app("name"): "percona-server-mongodb", app("instance"): "docs",
+        app("replset"): "rs0", app("component"): "nonVoting"});
+    let all = [mongodb, &set("docs-rs0-nv", 2, labels), &racks.join("\n---\n")].join("\n---\n");
+    let pools = "pools: [{name: db, zones: {a: 3, b: 3, c: 3}, cpu: 12, memory: 32Gi}]";
+    let fields = format!("{pools}\nmanifests: [{}]", written("bench-fair.yaml", &all));
+    let input = experiment("bench-expert.yaml", &fields);
+    let report = answer(&format!("bench {input} --seeds 1 --load 60 --compare hard-spread"));
+    let figures = &runs(&report)[1]["figures"];
+    assert!(figures["badAtLoad"] == 0 && figures["safeAtLoad"].as_u64() > Some(7), "{report}");
 }
 
 #[test]
