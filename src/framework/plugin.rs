@@ -74,6 +74,12 @@ pub trait SetPlugin: Send + Sync {
         self.score_role(pod)
     }
 
+    /// Why nodes get this score and not the highest, for `why`. The text completes "The pod avoids
+    /// these nodes …".
+    fn reason_to_avoid(&self, _score: i64) -> Option<&'static str> {
+        None
+    }
+
     /// Nodes that are away for now, and for which the pod should rather wait than go to `node`.
     fn better_nodes(
         &self,

@@ -177,6 +177,11 @@ impl Framework {
         Ok(totals)
     }
 
+    pub(crate) fn reason_to_avoid(&self, plugin: &Str, score: i64) -> Option<&'static str> {
+        let found = self.scores.iter().find(|weighted| weighted.name == *plugin)?;
+        contained(plugin, || found.plugin.reason_to_avoid(score)).ok()?
+    }
+
     /// The name of each score plugin, and its role for this pod.
     pub(crate) fn score_roles(
         &self,

@@ -63,7 +63,7 @@ pub(super) fn schedule_among(
         Ok(filtered) => filtered,
         Err(error) => return Verdict::Failed(error),
     };
-    let nodes = filtered.feasible.as_slice();
+    let nodes = &*without_failed(filtered.feasible, queued, view);
     let mut totals = Vec::new();
     let mut columns = Vec::new();
     let node = match nodes {
@@ -78,13 +78,10 @@ pub(super) fn schedule_among(
                 Ok(scores) => totals = scores,
                 Err(error) => return Verdict::Failed(error),
             }
-            match queued.failed_on.is_empty() {
-                true => best(nodes, &totals, view, pod, seed),
-                false => match best_after_failure(framework, nodes, view, queued, seed) {
-                    Ok(node) => node,
-                    Err(error) => return Verdict::Failed(error),
-                },
-            }
+            // After a failure, ties go to another node in each attempt, because the cause may
+            // affect a whole zone.
+            let retries = if queued.failed_on.is_empty() { 0 } else { queued.attempts };
+            best(nodes, &totals, view, pod, seed.wrapping_add(retries.into()))
         }
     };
     let claims = match framework.reserve(pod, view, node) {
@@ -92,23 +89,20 @@ pub(super) fn schedule_among(
         Err(error) => return Verdict::Failed(error),
     };
     let scored = Scored { nodes, totals: &totals, columns: &columns };
-    let reasons = reasoning.map(|why| Box::new(why.of(&queued.pod, view, node, &scored)));
+    let reasons =
+        reasoning.map(|why| Box::new(why.of(framework, &queued.pod, view, node, &scored)));
     Verdict::Node(Decision { node: view.nodes().name(node).clone(), claims, reasons })
 }
 
-/// The best node for a pod whose volumes have failed on some nodes: the best of the others, if any.
-/// Ties go to another node in each attempt, because the cause may affect a whole zone.
-fn best_after_failure(
-    framework: &Framework,
-    nodes: &[NodeIndex],
-    view: &View<'_>,
+/// Leaves out the nodes on which the pod or its volumes have failed, unless it has no others.
+fn without_failed(
+    mut nodes: Vec<NodeIndex>,
     queued: &QueuedPod,
-    seed: u64,
-) -> Result<NodeIndex, CycleError> {
+    view: &View<'_>,
+) -> Vec<NodeIndex> {
     let is_fresh = |node: &NodeIndex| !queued.failed_on.contains(view.nodes().name(*node));
-    let fresh: Vec<NodeIndex> = nodes.iter().copied().filter(is_fresh).collect();
-    let nodes = if fresh.is_empty() { nodes } else { &fresh };
-    // While a failed node was in the lead, the later steps did not score the others.
-    let totals = framework.score(&queued.pod, view, nodes, Keep::Nothing)?;
-    Ok(best(nodes, &totals, view, &queued.pod, seed.wrapping_add(queued.attempts.into())))
+    if !queued.failed_on.is_empty() && nodes.iter().any(is_fresh) {
+        nodes.retain(is_fresh);
+    }
+    nodes
 }

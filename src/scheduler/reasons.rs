@@ -8,11 +8,11 @@ use serde::{Deserialize, Serialize};
 
 use super::Scheduler;
 use crate::config::{EffectiveConfiguration, FieldPath, decode};
-use crate::framework::{ArgsError, BriefColumn, ProfileError};
+use crate::framework::{ArgsError, BriefColumn, Framework, ProfileError};
 use crate::groups::Membership;
 use crate::model::Str;
 use crate::placement::{FailureDomains, GroupStanding, State, Topology, TopologyMemo, UnitKind};
-use crate::plugins::{ROOM_RESERVE, reason_to_avoid};
+use crate::plugins::ROOM_RESERVE;
 use crate::snapshot::{NodeIndex, Overlay, PodInfo, View};
 
 /// The annotation of a binding, and then of its pod.
@@ -123,6 +123,7 @@ impl Reasoning {
     /// Why the pod goes to `node`, one of those that were scored.
     pub(super) fn of(
         &self,
+        framework: &Framework,
         pod: &Arc<PodInfo>,
         view: &View<'_>,
         node: NodeIndex,
@@ -136,12 +137,11 @@ impl Reasoning {
             added.filter(|(_, score)| *score != 0).collect()
         });
         let room = scored.columns.iter().filter(|column| column.plugin == ROOM_RESERVE);
-        let avoided = room.flat_map(BriefColumn::distinct);
+        let avoided = room.flat_map(|column| {
+            column.distinct().filter_map(|score| framework.reason_to_avoid(&column.plugin, score))
+        });
         Reasons {
-            avoided: avoided
-                .filter_map(|score| reason_to_avoid(ROOM_RESERVE, score))
-                .map(Str::from)
-                .collect(),
+            avoided: avoided.map(Str::from).collect(),
             nodes: view.nodes().present().len(),
             feasible: scored.nodes.len(),
             total: place.map_or(0, |place| scored.totals[place]),

@@ -8,7 +8,6 @@ use serde::Serialize;
 use super::{BEST_SHOWN_MAX, Best, Stages};
 use crate::framework::{CycleError, Keep, ScoreRole};
 use crate::model::Str;
-use crate::plugins::reason_to_avoid;
 use crate::snapshot::{NodeIndex, PodInfo, View};
 
 pub(super) struct Ranking {
@@ -57,8 +56,8 @@ impl Ranking {
             let gap = |column: &usize| points(*column, order[0]) - points(*column, at);
             let step = by_step.values().find(|step| step.iter().map(gap).sum::<i64>() > 0);
             if let Some(column) = step.and_then(|step| step.iter().copied().max_by_key(gap)) {
-                let reason =
-                    reason_to_avoid(&columns[column].plugin, columns[column].normalized[at]);
+                let reason = framework
+                    .reason_to_avoid(&columns[column].plugin, columns[column].normalized[at]);
                 lost.entry((column, reason)).or_default().push(name(at).clone());
             }
         }

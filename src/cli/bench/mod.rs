@@ -34,8 +34,7 @@ pub struct BenchArgs {
     #[arg(default_value = "quorate,kube-scheduler,hard-spread,soft-spread")]
     compare: Vec<String>,
     /// The load at which unsafe and pending databases are counted, in percent of the nodes.
-    #[arg(long, value_name = "PERCENT", default_value_t = 75)]
-    #[arg(value_parser = clap::value_parser!(u64).range(1..=100))]
+    #[arg(long, value_name = "PERCENT", default_value_t = 75, value_parser = percent)]
     load: u64,
     /// The seeds, which shuffle the orders and decide between equal nodes. Both 20 and 1..21 mean
     /// 1 to 20.
@@ -130,4 +129,9 @@ impl BenchArgs {
         }
         Ok(all)
     }
+}
+
+fn percent(text: &str) -> Result<u64, &'static str> {
+    let number = text.strip_suffix('%').unwrap_or(text).parse().ok();
+    number.filter(|number| (1..=100).contains(number)).ok_or("expected 1 to 100, such as 75 or 75%")
 }

@@ -46,15 +46,3 @@ pub(super) const PLUGINS: [Registration; 9] = [
 
 /// The filters that keep the members of a database apart.
 pub(crate) const SPREADING: [&str; 2] = [quorum_spread::NAME, declared_rack::NAME];
-
-/// Why one of these plugins has given a node this score, and not the highest.
-pub(crate) fn reason_to_avoid(plugin: &str, score: i64) -> Option<&'static str> {
-    match plugin {
-        room_reserve::NAME => room_reserve::Scarcity::of_score(score).map(|rule| rule.reason()),
-        quorum_spread::NAME => Some("to stay away from the other members"),
-        declared_rack::NAME => Some("to keep its rack in one domain, on different hosts"),
-        primary_balance::NAME => Some("to stay away from the primaries of other databases"),
-        copyset_width::NAME => Some("so that fewer pairs of hosts stop a database"),
-        _ => None,
-    }
-}

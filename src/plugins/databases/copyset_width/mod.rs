@@ -112,6 +112,10 @@ impl SetPlugin for CopysetWidth {
     fn score_role(&self, _: &PodInfo) -> ScoreRole {
         ScoreRole::AmongSimilar
     }
+
+    fn reason_to_avoid(&self, _: i64) -> Option<&'static str> {
+        Some("so that fewer pairs of hosts stop a database")
+    }
 }
 
 impl<'a> ScatterWidth<'a> {

@@ -84,6 +84,10 @@ impl SetPlugin for DeclaredRack {
         ScoreRole::Margin
     }
 
+    fn reason_to_avoid(&self, _: i64) -> Option<&'static str> {
+        Some("to keep its rack in one domain, on different hosts")
+    }
+
     fn safer_places(
         &self,
         pod: &PodInfo,

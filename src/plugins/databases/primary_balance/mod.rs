@@ -65,6 +65,10 @@ impl SetPlugin for PrimaryBalance {
     fn score_role(&self, _: &PodInfo) -> ScoreRole {
         ScoreRole::AmongSimilar
     }
+
+    fn reason_to_avoid(&self, _: i64) -> Option<&'static str> {
+        Some("to stay away from the primaries of other databases")
+    }
 }
 
 impl Score for Crowding<'_> {

@@ -86,6 +86,10 @@ impl SetPlugin for QuorumSpread {
         if is_safety { ScoreRole::Deciding } else { ScoreRole::Margin }
     }
 
+    fn reason_to_avoid(&self, _: i64) -> Option<&'static str> {
+        Some("to stay away from the other members")
+    }
+
     fn safer_places(
         &self,
         pod: &PodInfo,

@@ -57,7 +57,7 @@ pub struct RoomReserve {
 
 /// Why the pod should avoid a node. The number is the score of that node.
 #[derive(Clone, Copy)]
-pub(super) enum Scarcity {
+enum Scarcity {
     FullHost = 10,
     SmallDomain = 20,
     LargeDisk = 30,
@@ -147,6 +147,10 @@ impl SetPlugin for RoomReserve {
     fn score_role(&self, _: &PodInfo) -> ScoreRole {
         ScoreRole::ScarceRoom
     }
+
+    fn reason_to_avoid(&self, score: i64) -> Option<&'static str> {
+        Scarcity::of_score(score).map(Scarcity::reason)
+    }
 }
 
 /// The nodes that members like the pod can use, whether they are full or not.
@@ -168,7 +172,7 @@ fn hosts_of_others(pod: &PodInfo, memberships: &[Membership], view: &View<'_>) -
 }
 
 impl Scarcity {
-    pub(super) fn of_score(score: i64) -> Option<Self> {
+    fn of_score(score: i64) -> Option<Self> {
         [
             Self::FullHost,
             Self::SmallDomain,
@@ -182,7 +186,7 @@ impl Scarcity {
     }
 
     /// Completes "The pod avoids these nodes …".
-    pub(super) fn reason(self) -> &'static str {
+    fn reason(self) -> &'static str {
         match self {
             Self::FullHost => "because it has no requests, and would starve on a full host",
             Self::SmallDomain => "to leave a failure domain with little room to later quorums",
