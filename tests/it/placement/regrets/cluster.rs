@@ -112,6 +112,11 @@ impl Cluster {
         Vec::from_iter(names.collect::<BTreeSet<_>>())
     }
 
+    /// The large hosts have either two thirds of the room, or half of it.
+    fn small_and_large_host(&self) -> [u32; 2] {
+        if self.seed.is_multiple_of(2) { [12_000, 48_000] } else { [16_000, 32_000] }
+    }
+
     fn add_hosts(&mut self, random: &mut ChaCha8Rng) {
         let zones = self.value("zones");
         for (zone, count) in ('a'..).zip(zones.chars()) {
@@ -120,8 +125,7 @@ impl Cluster {
             for number in 0..count + in_pool {
                 let cpu = match self.value("hosts") {
                     "mixed" => 8_000 << random.random_range(0..3),
-                    "few-large" if number % 3 == 0 => 48_000,
-                    "few-large" => 12_000,
+                    "few-large" => self.small_and_large_host()[usize::from(number % 3 == 0)],
                     _ => 16_000,
                 };
                 let rack = match self.value("racks") {
@@ -184,7 +188,8 @@ impl Cluster {
             self.usable(is_in_pool).map(room).sum::<i64>()
         });
         let large = (self.value("requests") == "large-last").then(|| {
-            let cpu = if self.value("hosts") == "few-large" { 16_000 } else { 5_000 };
+            let [small, _] = self.small_and_large_host();
+            let cpu = if self.value("hosts") == "few-large" { small + 4_000 } else { 5_000 };
             left[0] -= 3 * i64::from(cpu);
             Database::new("large".into(), Etcd, 3, cpu)
         });
