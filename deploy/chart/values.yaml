@@ -62,6 +62,7 @@ ownPods:
 leaseHook: true
 
 # The configuration of the scheduler, as in docs/reference/config.md but without `apiVersion` and `kind`.
+# It can have `extenders` (docs/reference/extenders.md).
 config:
   leaderElection:
     # Only the replica that holds this Lease schedules. Do not change it without need: two releases
@@ -86,6 +87,15 @@ logLevel: info
 
 # More flags for `quorate run` (docs/reference/run.md), such as [--cache-audit-interval=10m].
 extraArgs: []
+
+# More containers beside the scheduler, such as an extender (deploy/README.md). They share its
+# ServiceAccount, and get its securityContext for the fields that they do not set. They can have no
+# readiness or startup probe.
+extraContainers: []
+# More volumes of the scheduler's pods, as in a pod.
+extraVolumes: []
+# More mounts of the scheduler's container, such as the files in the tlsConfig of an extender.
+extraVolumeMounts: []
 
 # The PriorityClass of the replicas. By default, the chart creates one with the name of the release,
 # which gets free room first and never preempts. A class that preempts, such as system-cluster-critical,
@@ -126,6 +136,8 @@ serviceAccount:
 rbac:
   # Create the roles and their bindings. To create them yourself, take them from `helm template`.
   create: true
+  # More rules of the ClusterRole, for extraContainers. Shadow mode leaves them out.
+  extraRules: []
 
 # When nodes are drained, stop only one replica at a time. This blocks the drain of the last ready
 # replica, also if the other one crashes or finds no node. By default, there is a budget only with the
@@ -251,3 +263,5 @@ networkPolicy:
   apiServerPorts: [443, 6443]
   # The networks from which the API server calls the extensions. By default, all pods can call them.
   apiServerCidrs: []
+  # More egress rules, to reach an extender or what a sidecar calls, such as [{ports: [{port: 8099}]}].
+  extraEgress: []

@@ -84,7 +84,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value }} pods wait because earlier bindings of their namespaces have no answer.'
+          summary: '{{ $value }} pods wait for an extender, or because earlier bindings of their namespaces have no answer.'
           runbook_url: docs/runbooks/QuoratePodsHeld.md
       - alert: QuoratePodsRejected
         expr: sum by (reason) (increase(quorate_kubelet_rejections_total[30m])) > 3

@@ -29,6 +29,17 @@
 {{- fail (printf "ownPods.labels: %s: keys under quorate.dev/ are reserved" $key) }}
 {{- end }}
 {{- end }}
+{{- range .Values.extraContainers }}
+{{- if or .readinessProbe .startupProbe }}
+{{- fail (printf "extraContainers: %s: a readiness or startup probe would make the whole replica unready. Use a livenessProbe" .name) }}
+{{- end }}
+{{- end }}
+{{- range list "webhook" "evictionGuard" }}
+{{- $hook := get $.Values . | default dict }}
+{{- if and $.Values.extraContainers $hook.enabled (eq (toString $hook.failurePolicy) "Fail") }}
+{{- fail (printf "extraContainers cannot be used with %s.failurePolicy=Fail: a sidecar that crashes would block pods that do not need it. Run it in a Deployment of its own" .) }}
+{{- end }}
+{{- end }}
 {{- $idle := include "quorate.valuesWithoutEffect" . }}
 {{- if and $idle .Release.IsInstall }}
 {{- fail (printf "\n%s" $idle) }}
@@ -50,6 +61,7 @@ the name of a value, its default, whether it has an effect, and what it needs fo
   (list "requiredLevel" "" (not ($v.shadow).enabled) "shadow.enabled=false")
   (list "shadow.schedulers" (list "default-scheduler") ($v.shadow).enabled "shadow.enabled")
   (list "serviceAccount.annotations" dict (dig "create" true ($v.serviceAccount | default dict)) "serviceAccount.create")
+  (list "rbac.extraRules" list (and (include "quorate.createsRoles" .) (not ($v.shadow).enabled)) "rbac.create, outside of shadow mode")
   (list "holds.namespace" "" (include "quorate.holdNamespace" .) "holds.enabled, outside of shadow mode")
   (list "ownPods.image" "" $hasOwnPods $ownPods)
   (list "ownPods.labels" dict $hasOwnPods $ownPods)
@@ -75,6 +87,7 @@ the name of a value, its default, whether it has an effect, and what it needs fo
   (list "monitoring.runbookBaseUrl" "" $v.monitoring.alerts "monitoring.alerts")
   (list "monitoring.labels" dict (or $v.monitoring.serviceMonitor $v.monitoring.alerts $v.monitoring.dashboard) "monitoring.serviceMonitor, monitoring.alerts or monitoring.dashboard")
   (list "networkPolicy.apiServerPorts" (list 443 6443) $v.networkPolicy.enabled "networkPolicy.enabled")
+  (list "networkPolicy.extraEgress" list $v.networkPolicy.enabled "networkPolicy.enabled")
   (list "networkPolicy.apiServerCidrs" list (and $v.networkPolicy.enabled $isExtended) (printf "networkPolicy.enabled, and %s" $extension))
 }}
 {{- $value := $v }}

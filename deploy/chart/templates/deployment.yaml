@@ -51,6 +51,10 @@ spec:
       automountServiceAccountToken: true
       {{- if and (include "quorate.isExtended" .) (.Values.extensions).hostNetwork }}
       hostNetwork: true
+      {{- if or .Values.config.extenders .Values.existingConfigMap }}
+      # The DNS server of a node does not know the Service of an extender.
+      dnsPolicy: ClusterFirstWithHostNet
+      {{- end }}
       {{- end }}
       {{- with ternary .Release.Name .Values.priorityClassName (kindIs "invalid" .Values.priorityClassName) }}
       priorityClassName: {{ . }}
@@ -131,6 +135,15 @@ spec:
             {{- if $certManager }}
             - { name: extension, mountPath: /etc/quorate-extension, readOnly: true }
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+        {{- /* Not init containers: the scheduler would wait for them to start. */}}
+        {{- range .Values.extraContainers }}
+        {{- $defaults := include "quorate.containerSecurity" $ | fromYaml }}
+        {{- $security := include "quorate.overridden" (list $defaults .securityContext) | fromYaml }}
+        {{- list (set (deepCopy .) "securityContext" $security) | toYaml | nindent 8 }}
+        {{- end }}
       volumes:
         {{- if $certManager }}
         - name: extension
@@ -145,4 +158,7 @@ spec:
         {{- if $certificate }}
         - name: certificate
           secret: { secretName: {{ $certificate }} }
+        {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}

@@ -35,4 +35,7 @@ spec:
     - ports:
         - { port: 53, protocol: UDP }
         - { port: 53 }
+    {{- with .Values.networkPolicy.extraEgress }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
 {{- end }}

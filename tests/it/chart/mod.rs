@@ -2,6 +2,7 @@
 
 mod alerts;
 mod defaults;
+mod extenders;
 mod holds;
 mod https;
 mod install;
