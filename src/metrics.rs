@@ -3,6 +3,7 @@
 
 mod admission;
 mod exposure;
+pub(crate) mod extenders;
 mod holds;
 mod repair;
 
@@ -87,6 +88,7 @@ struct Metrics {
     repair: repair::RepairMetrics,
     holds: holds::HoldMetrics,
     admission_reviews: IntCounterVec,
+    extenders: extenders::ExtenderMetrics,
 }
 
 /// All metrics that there are, and what they are called.
@@ -280,6 +282,7 @@ impl Metrics {
             repair: repair::RepairMetrics::new(&mut all),
             holds: holds::HoldMetrics::new(&mut all),
             admission_reviews: admission::register(&mut all),
+            extenders: extenders::ExtenderMetrics::new(&mut all),
             all,
         }
         .started_at_zero()

@@ -57,6 +57,6 @@ pub(crate) fn obstacle(view: &View<'_>, pod: &Pod) -> Option<String> {
     unsupported_field(&pod.spec).or_else(|| limits::excess(&pod.spec)).or_else(|| {
         let info = PodInfo::of_object(pod);
         let resource = extender_resource(view, &info)?;
-        Some(format!("{resource} needs a scheduler extender, which Quorate does not support"))
+        Some(format!("{resource} needs a scheduler extender, which Quorate does not have"))
     })
 }

@@ -44,6 +44,22 @@ pub struct NodeStatus {
     pub declared_features: Vec<Str>,
     #[serde(deserialize_with = "null_as_default", skip_serializing_if = "Vec::is_empty")]
     pub conditions: Vec<NodeCondition>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub node_info: Option<NodeSystemInfo>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct NodeSystemInfo {
+    #[serde(deserialize_with = "null_as_default")]
+    kubelet_version: Str,
+}
+
+impl Node {
+    /// Such as `v1.37.2`. Empty if it is not known.
+    pub(crate) fn kubelet_version(&self) -> &str {
+        self.status.node_info.as_ref().map_or("", |info| &info.kubelet_version)
+    }
 }
 
 /// A condition without the time of its heartbeat, so that a heartbeat is no change.

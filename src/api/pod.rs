@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::amounts::{ResourceList, ResourceRequirements, amounts};
+use super::features::SecurityContext;
 use super::meta::{ObjectMeta, is_false, optional_time, str_is_empty, text_map};
 use super::settings::{self, Variable};
 use super::volume::{Present, ResourceClaimRef, Volume, VolumeMount};
@@ -19,6 +20,9 @@ pub const DEFAULT_SCHEDULER: &str = "default-scheduler";
 pub(crate) const DEFAULT_SCHEDULERS: [&str; 2] =
     [DEFAULT_SCHEDULER, "gke.io/optimize-utilization-scheduler"];
 
+/// The annotation that tells commands that Quorate has asked an extender about a pod.
+pub(crate) const NEEDS_EXTENDER: &str = "quorate.dev/extenders";
+
 /// Whether a pod with this `schedulerName` has not asked for a scheduler.
 pub(crate) fn is_default_scheduler(name: &str) -> bool {
     name.is_empty() || DEFAULT_SCHEDULERS.contains(&name)
@@ -29,7 +33,7 @@ pub(crate) fn is_default_scheduler(name: &str) -> bool {
 pub struct Pod {
     #[serde(deserialize_with = "null_as_default")]
     pub metadata: ObjectMeta,
-    #[serde(deserialize_with = "null_as_default")]
+    #[serde(deserialize_with = "super::unknown_fields::checked_spec")]
     pub spec: PodSpec,
     #[serde(deserialize_with = "null_as_default")]
     pub status: PodStatus,
@@ -83,6 +87,14 @@ pub struct PodSpec {
     pub resource_claims: Vec<ResourceClaimRef>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub scheduling_group: Option<SchedulingGroup>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub pod_network: Option<Str>,
+    #[serde(deserialize_with = "SecurityContext::if_needed")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub security_context: Option<Box<SecurityContext>>,
+    /// The path of a rule of placement that Quorate does not know. This is no field of the API.
+    #[serde(rename = "quorate.dev/unknownField", skip_serializing_if = "Option::is_none")]
+    pub unknown_field: Option<Str>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -118,6 +130,11 @@ pub struct Container {
     pub volume_mounts: Vec<VolumeMount>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub readiness_probe: Option<Present>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub host_cgroup_namespace: Option<bool>,
+    #[serde(deserialize_with = "SecurityContext::if_needed")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub security_context: Option<Box<SecurityContext>>,
     /// Only the settings of databases are kept of this and the next two fields.
     #[serde(deserialize_with = "settings::variables", skip_serializing_if = "Vec::is_empty")]
     pub env: Vec<Variable>,
@@ -265,6 +282,8 @@ pub struct PodStatus {
     /// The actual resources of the whole pod.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resources: Option<ResourceRequirements>,
+    #[serde(deserialize_with = "null_as_default", skip_serializing_if = "Vec::is_empty")]
+    pub extra_node_allocatable_resources: Vec<ExtraResources>,
     #[serde(deserialize_with = "optional_time", skip_serializing_if = "Option::is_none")]
     pub start_time: Option<jiff::Timestamp>,
     #[serde(deserialize_with = "null_as_default", skip_serializing_if = "str_is_empty")]
@@ -316,6 +335,17 @@ pub struct ContainerWaiting {
     /// Such as `CrashLoopBackOff`.
     #[serde(deserialize_with = "null_as_default")]
     pub reason: Str,
+}
+
+/// The resources of a node that claims for devices have given to a container.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct ExtraResources {
+    /// Empty for the sum of the whole pod.
+    #[serde(deserialize_with = "null_as_default")]
+    pub(super) container_name: Str,
+    #[serde(deserialize_with = "amounts")]
+    pub(super) requests: ResourceList,
 }
 
 impl PodSpec {

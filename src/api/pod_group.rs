@@ -27,6 +27,15 @@ pub struct PodGroupSpec {
     pub parent_composite_pod_group_name: Option<Str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub priority: Option<i32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub disruption_mode: Option<DisruptionMode>,
+}
+
+/// The other mode is `single`, in which each pod can be evicted by itself.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct DisruptionMode {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) all: Option<super::Present>,
 }
 
 /// The API requires exactly one policy. The other one is `basic`, which has no fields: its pods are

@@ -64,7 +64,7 @@ pub fn without_pod_level(pod: &Pod) -> Resources {
 }
 
 /// The requests of a pending pod for the score of NodeResourcesFit: those of its containers, with
-/// defaults. As in kube-scheduler, pod-level resources do not count.
+/// defaults. As in kube-scheduler before 1.38, pod-level resources do not count.
 pub fn scored_requests(pod: &Pod) -> Resources {
     rounded(pod, Counting { default_cpu: true, default_memory: true, ..Counting::default() })
 }
@@ -93,6 +93,21 @@ pub fn usage(pod: &Pod) -> Usage {
     }
     let non_zero = rounded(pod, defaults);
     Usage { requested, non_zero_milli_cpu: non_zero.milli_cpu, non_zero_memory: non_zero.memory }
+}
+
+/// The sums in the status of a pod include its overhead. Up to 1.37, Kubernetes adds it again. None
+/// for a pod to which that makes no difference.
+pub(crate) fn usage_since_1_38(pod: &Pod) -> Option<Usage> {
+    if pod.spec.overhead.is_empty() || pod.status.resources.is_none() {
+        return None;
+    }
+    let mut pod = pod.clone();
+    let actual = pod.status.resources.as_mut().map(|resources| &mut resources.requests);
+    for (name, amount) in pod.status.allocated_resources.iter_mut().chain(actual).flatten() {
+        let overhead = pod.spec.overhead.get(name).map_or(0, Quantity::milli_value);
+        *amount = Quantity::from_milli(amount.milli_value().saturating_sub(overhead).max(0));
+    }
+    Some(usage(&pod))
 }
 
 /// The requests of a pod before rounding.
@@ -181,6 +196,15 @@ fn aggregate(pod: &Pod, counting: Counting, source: RequestSource) -> ResourceLi
         }
     }
     keep_larger(&mut sum, &initialising);
+    // The actual resources include those of claims. On a pending pod, they are left from a binding
+    // that has failed.
+    if counting.status && !matches!(source, RequestSource::Actual) && !pod.spec.node_name.is_empty()
+    {
+        let mut extras = pod.status.extra_node_allocatable_resources.iter();
+        if let Some(extra) = extras.find(|extra| extra.container_name.is_empty()) {
+            add(&mut sum, &extra.requests);
+        }
+    }
     sum
 }
 

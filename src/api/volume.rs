@@ -7,6 +7,7 @@ use serde::ser::SerializeMap;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::claim::ClaimTemplate;
+use super::features::ProjectedVolume;
 use super::meta::{is_false, str_is_empty};
 use crate::model::{Str, null_as_default};
 
@@ -49,6 +50,9 @@ pub struct Volume {
     pub empty_dir: Option<Present>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub host_path: Option<Present>,
+    #[serde(deserialize_with = "ProjectedVolume::if_needed")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub projected: Option<Box<ProjectedVolume>>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

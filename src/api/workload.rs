@@ -220,6 +220,6 @@ pub struct Ordinals {
 pub struct PodTemplate {
     #[serde(deserialize_with = "null_as_default")]
     pub metadata: ObjectMeta,
-    #[serde(deserialize_with = "null_as_default")]
+    #[serde(deserialize_with = "super::unknown_fields::checked_spec")]
     pub spec: PodSpec,
 }

@@ -32,13 +32,17 @@ use crate::analysis::audit::{Finding, FindingKind, audit};
 use crate::analysis::extenders::managed_requests;
 use crate::analysis::unserved::unserved;
 use crate::api::Object;
+use crate::config::extenders::GUIDE;
 use crate::framework::Registry;
-use crate::model::{PodKey, Str, all_of};
+use crate::model::{PodKey, Str, all_of, minor_release};
 use crate::report::{AdvisedCheck, CheckState, advised_text};
+use crate::snapshot::Extenders;
 use crate::steps::{Command, Step};
 
 /// The name of the JSON schema.
 const SCHEMA: &str = "quorate.dev/check/v1";
+/// The last minor release of Kubernetes whose scheduler was compared with Quorate.
+const NEWEST_RELEASE: u32 = 38;
 /// The number of objects that a line names.
 const NAMES_SHOWN_MAX: usize = 3;
 
@@ -72,7 +76,9 @@ pub fn run(args: &CheckArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let mistakes = cluster.objects.mistakes.clone();
     #[cfg(feature = "kubernetes")]
     let moves = cluster.objects.moves.clone();
-    let other_schedulers = schedulers::check(&cluster.objects);
+    let extenders = config.as_ref().map(Extenders::of).unwrap_or_default();
+    let other_schedulers = schedulers::check(&cluster.objects, &extenders);
+    let newer = cluster.objects.nodes.iter().find_map(|node| newer_release(node.kubelet_version()));
     let mut checks: Vec<AdvisedCheck> =
         ask_about(&args.scope, cluster, BTreeMap::new(), |question| {
             let forbidden = &question.view.snapshot().forbidden;
@@ -82,7 +88,7 @@ pub fn run(args: &CheckArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
                 let names = servers.iter().flat_map(|server| &server.profiles).cloned().collect();
                 profiles::check(servers)
                     .into_iter()
-                    .chain(databases::check(question, &names, &managed))
+                    .chain(databases::check(question, &names, &managed, &extenders))
             };
 
             #[cfg(feature = "kubernetes")]
@@ -102,7 +108,7 @@ pub fn run(args: &CheckArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
             let installation =
                 AdvisedCheck::unknown("installation", "only a running cluster shows it");
             let checks = [installation, policies, scheduler_names(&unserved)];
-            Ok(checks.into_iter().chain(of_cluster(&servers)).collect())
+            Ok(checks.into_iter().chain(newer).chain(of_cluster(&servers)).collect())
         })?;
 
     checks.extend(other_schedulers);
@@ -162,4 +168,20 @@ fn start_scheduler() -> Step {
         "start the scheduler, or follow the runbook QuorateNotScheduling to do without it. \
          A plain change of the pod template would restart healthy members",
     )
+}
+
+fn add_extender() -> String {
+    format!(
+        "add the extender to the configuration of Quorate, as {GUIDE} shows, or let the storage \
+         driver publish CSIStorageCapacity instead"
+    )
+}
+
+fn newer_release(version: &str) -> Option<AdvisedCheck> {
+    let minor = minor_release(version).filter(|minor| *minor > NEWEST_RELEASE)?;
+    let text = format!(
+        "Kubernetes 1.{minor} is newer than 1.{NEWEST_RELEASE}, the last release that this Quorate \
+         knows, so kube-scheduler may have other rules"
+    );
+    Some(AdvisedCheck::unknown("version", text))
 }

@@ -36,6 +36,9 @@ struct ConfigReport<'a> {
     /// Null without leader election.
     leader_election: Option<ElectionReport<'a>>,
     profiles: Vec<ProfileReport<'a>>,
+    /// The `urlPrefix` of each.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    extenders: Vec<&'a str>,
     notices: &'a [String],
 }
 
@@ -109,6 +112,7 @@ impl<'a> ConfigReport<'a> {
             pod_max_backoff_seconds: config.pod_max_backoff.as_secs(),
             leader_election: config.leader_election.as_ref().map(ElectionReport::of),
             profiles: config.profiles.iter().map(ProfileReport::of).collect(),
+            extenders: config.extenders().iter().map(|extender| &*extender.url_prefix).collect(),
             notices: &config.notices,
         }
     }

@@ -27,7 +27,8 @@ use super::terminal::{invocation, program};
 use crate::api::decode::InputGaps;
 use crate::api::wait::WaitRecord;
 use crate::api::{Objects, Pod, from_value, is_default_scheduler};
-use crate::config::notices::of_protection;
+use crate::config::EffectiveConfiguration;
+use crate::config::notices::{of_protection, of_uncalled_extenders};
 use crate::framework::{Framework, Registry};
 use crate::groups::{Catalogue, Preset, PresetError};
 #[cfg(feature = "kubernetes")]
@@ -461,11 +462,16 @@ pub(super) fn warn_of(notes: &Notes) {
     notes.warnings.iter().chain(&others).for_each(|note| warn(format_args!("{note}")));
 }
 
-/// Warns if a file for `--config` has profiles without database plugins.
-pub(super) fn warn_of_profiles(file: Option<&Path>, registry: &Registry) -> anyhow::Result<()> {
-    let warnings = of_protection(&PlacerSettings::read(file, registry)?.as_written()?);
+/// Warns if a file for `--config` has extenders, or profiles without database plugins.
+pub(super) fn checked_configuration(
+    file: Option<&Path>,
+    registry: &Registry,
+) -> anyhow::Result<EffectiveConfiguration> {
+    let configuration = PlacerSettings::read(file, registry)?.as_written()?;
+    let mut warnings = of_protection(&configuration);
+    warnings.extend(of_uncalled_extenders(&configuration));
     warn_of(&Notes { warnings, ..Notes::default() });
-    Ok(())
+    Ok(configuration)
 }
 
 pub(super) fn warn(what: Arguments<'_>) {

@@ -5,6 +5,7 @@ use std::str::FromStr;
 use std::thread::available_parallelism;
 
 use serde::Serialize;
+use serde_json::json;
 
 use super::{FOUND, Format, new_table, print, print_json, print_yaml, progress};
 use crate::config::{EffectiveConfiguration, SchedulerConfiguration, resolve};
@@ -25,6 +26,9 @@ pub struct FaultsArgs {
     /// With --faults: simulate databases, and run Quorate with repair.
     #[arg(long, hide = true, requires = "faults")]
     repair: bool,
+    /// With --faults: let all pods need an unreliable extender, and replay each process.
+    #[arg(long, hide = true, requires = "faults", conflicts_with = "repair")]
+    extenders: bool,
     /// Plant a bug, or `all` of them one after the other. Needs the cargo feature `planted`.
     #[arg(long, hide = true, requires = "faults", value_name = "BUG|all")]
     plant: Option<String>,
@@ -80,7 +84,11 @@ pub(super) fn run(
         anyhow::bail!("--faults and --seeds go together");
     };
     let registry = registry();
-    let configuration = resolve(&SchedulerConfiguration::default(), &registry.catalog())?;
+    let mut file = SchedulerConfiguration::default();
+    if args.extenders {
+        file.extenders = vec![json!({"urlPrefix": "http://model.invalid", "filterVerb": "filter"})];
+    }
+    let configuration = resolve(&file, &registry.catalog())?;
     let runner = Runner {
         faults,
         mode: CampaignMode { repair: args.repair, shrink: !args.no_shrink },
@@ -171,6 +179,10 @@ fn text(FaultsReport { campaign: report, repair }: &FaultsReport) -> String {
         table.trim_fmt(),
     );
     text.extend(repair.as_ref().map(repair_text));
+    if !report.extender.is_empty() {
+        let counts = report.extender.iter().map(|(what, times)| format!("{times} {what}"));
+        text += &format!("\nextender: {}\n", Vec::from_iter(counts).join(", "));
+    }
     for violation in &report.violations {
         text += &violation_text(violation);
     }

@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use anyhow::ensure;
 
-use super::cluster::{Cluster, require_nodes, snapshot, warn, warn_of_profiles};
+use super::cluster::{Cluster, checked_configuration, require_nodes, snapshot, warn};
 use super::planning::{PlanArgs, ask};
 use super::terminal::screen;
 use super::{FOUND, PageFormat, print, print_json, print_yaml, progress};
@@ -16,12 +16,12 @@ use crate::placement::map::Map;
 use crate::placement::{FailureDomains, MapHealth};
 use crate::report::page::{HtmlPage, Placement};
 use crate::report::{PlanCall, PlanText};
-use crate::snapshot::{Snapshot, View};
+use crate::snapshot::{Extenders, Snapshot, View};
 
 pub fn run(args: &PlanArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let Cluster { mut objects, forbidden, .. } = args.scope.read_for(args.selection())?;
     require_nodes(&forbidden, &objects.gaps)?;
-    warn_of_profiles(args.config.as_deref(), registry)?;
+    let configuration = checked_configuration(args.config.as_deref(), registry)?;
     ensure!(
         !args.spread_primaries || !objects.answers.is_empty(),
         "--spread-primaries: needs the answers of Patroni or CloudNativePG to --ask, and has none"
@@ -41,6 +41,8 @@ pub fn run(args: &PlanArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     copy.selected.clone_from(&today.selected);
     today.forbidden.clone_from(&forbidden);
     copy.forbidden = forbidden;
+    today.extenders = Extenders::of(&configuration);
+    copy.extenders.clone_from(&today.extenders);
     today.admission.has_dry_run = args.applies();
     copy.admission.has_dry_run = args.applies();
 

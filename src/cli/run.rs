@@ -18,7 +18,7 @@ use crate::config::{
     self, ConfigError, EffectiveConfiguration, EffectiveProfile, GoDuration, SchedulerConfiguration,
 };
 use crate::framework::Registry;
-use crate::kubernetes::{self, DaemonError, Options, RecordingOptions};
+use crate::kubernetes::{self, DaemonError, Options, RecordingOptions, check_extenders};
 use crate::model::Str;
 use crate::scheduler::recording::RecordingHeader;
 use crate::scheduler::{HoldSettings, PAUSE_IMAGE, PlaceholderSettings, Setup, topology};
@@ -102,7 +102,10 @@ pub fn run(args: RunArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let text = text.with_context(|| name.clone())?;
     let header = RecordingHeader::new(env!("CARGO_PKG_VERSION"), args.seed, text);
     let own_namespace = args.leader.leader_elect_own_namespace.clone();
-    let mut configuration = configuration(&header, args.leader, registry).context(name)?;
+    let mut configuration = configuration(&header, args.leader, registry).context(name.clone())?;
+    if args.shadow.is_none() {
+        check_extenders(configuration.extenders()).map_err(anyhow::Error::msg).context(name)?;
+    }
     match &args.shadow {
         Some(names) => take_names(&mut configuration, names),
         None => configuration.notices.extend(config::notices::competition(&configuration)),

@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use anyhow::{Context, bail};
 use serde::Serialize;
 
-use super::cluster::{Cluster, ScopeArgs, require_nodes, snapshot, warn, warn_of_profiles};
+use super::cluster::{Cluster, ScopeArgs, checked_configuration, require_nodes, snapshot, warn};
 use super::selection::SelectorArgs;
 use super::suggestion::suggestion;
 use super::terminal::screen;
@@ -28,7 +28,7 @@ use crate::placement::{FailureDomains, MapHealth, unknown_required_level};
 use crate::report::{Detail, recorded_text, waiting_text};
 use crate::scheduler::{ANNOTATION, topology};
 use crate::sim::placer::{Placer, PlacerSettings};
-use crate::snapshot::{Overlay, PodInfo, Snapshot};
+use crate::snapshot::{Extenders, Overlay, PodInfo, Snapshot};
 
 /// The name of the JSON schema for several pods.
 const SCHEMA: &str = "quorate.dev/why/v1";
@@ -86,7 +86,7 @@ struct WaitingReport {
 pub fn run(args: &WhyArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let Cluster { mut objects, has_volumes, forbidden, .. } = args.scope.read_with_events()?;
     require_nodes(&forbidden, &objects.gaps)?;
-    warn_of_profiles(args.config.as_deref(), registry)?;
+    let configuration = checked_configuration(args.config.as_deref(), registry)?;
     forget_replaced_claims(&mut objects);
     let pod_name = add_missing_pods(&mut objects, args.pod.as_deref())?;
     let classes = &objects.priority_classes;
@@ -94,6 +94,7 @@ pub fn run(args: &WhyArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let presets = super::preset_files::presets().all()?;
     let mut snapshot = snapshot(&objects, &presets)?;
     snapshot.forbidden = forbidden;
+    snapshot.extenders = Extenders::of(&configuration);
     if pod_name.is_none() {
         select(args, &objects, &mut snapshot)?;
     }

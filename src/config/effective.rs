@@ -11,8 +11,8 @@ use super::known::KnownPlugins;
 use super::merge::Merged;
 use super::types::{Base, LeaderElection, Plugin, PluginConfig, Profile, SchedulerConfiguration};
 use super::{
-    ConfigError, EffectiveConfiguration, EffectiveElection, EffectiveProfile, FieldPath,
-    GoDuration, PluginPoints, notices, validation,
+    ConfigError, EffectiveConfiguration, EffectiveElection, EffectiveProfile, Extender, FieldPath,
+    GoDuration, PluginPoints, extenders, notices, validation,
 };
 use crate::model::Str;
 
@@ -23,6 +23,7 @@ pub fn resolve(
 ) -> Result<EffectiveConfiguration, ConfigError> {
     let known = KnownPlugins::new(catalog);
     validation::validate(config, &known)?;
+    let extenders = extenders::read(&config.extenders)?;
     let mut profiles = Vec::new();
     for (index, profile) in config.profiles().iter().enumerate() {
         let path = FieldPath::root().field("profiles").index(index);
@@ -30,15 +31,25 @@ pub fn resolve(
         if let Some(first) = profiles.first() {
             require_same_queue_sort(first, &effective, &path)?;
         }
-        profiles.push(effective);
+        profiles.push(with_extenders(effective, &extenders));
     }
     Ok(EffectiveConfiguration {
         profiles,
         pod_initial_backoff: seconds(config.pod_initial_backoff_seconds()),
         pod_max_backoff: seconds(config.pod_max_backoff_seconds()),
         leader_election: election(&config.leader_election),
-        notices: notices::of_configuration(config),
+        notices: [notices::of_configuration(config), extenders::notices(&extenders)].concat(),
     })
+}
+
+/// As in kube-scheduler, the resources that extenders grant replace `ignoredResources`.
+fn with_extenders(mut profile: EffectiveProfile, all: &[Extender]) -> EffectiveProfile {
+    let ignored: Vec<&str> = extenders::ignored_resources(all).map(Str::as_str).collect();
+    if !ignored.is_empty() {
+        profile.args.entry("NodeResourcesFit".into()).or_default()["ignoredResources"] =
+            ignored.into();
+    }
+    EffectiveProfile { extenders: all.to_vec(), ..profile }
 }
 
 fn election(election: &LeaderElection) -> Option<EffectiveElection> {
@@ -79,6 +90,7 @@ fn resolve_profile(
         bind: vec![only_one(names(ExtensionPoint::Bind), path, ExtensionPoint::Bind)?],
         args: args(&profile.plugin_config, config.infrastructure.as_ref(), known),
         unsupported: unsupported(&merged, known),
+        extenders: Vec::new(),
         notices: Vec::new(),
     };
     effective.notices = notices::of_profile(profile, path, &effective, &merged);
@@ -94,8 +106,10 @@ fn runs_here(
     known: &KnownPlugins<'_>,
 ) -> bool {
     let prepared = match point {
-        ExtensionPoint::Filter => !merged.is_disabled_at(&plugin.name, ExtensionPoint::PreFilter),
-        ExtensionPoint::Score => !merged.is_disabled_at(&plugin.name, ExtensionPoint::PreScore),
+        ExtensionPoint::Filter => {
+            !merged.lacks_preparation(&plugin.name, ExtensionPoint::PreFilter)
+        }
+        ExtensionPoint::Score => !merged.lacks_preparation(&plugin.name, ExtensionPoint::PreScore),
         _ => true,
     };
     prepared && known.ours(&plugin.name).is_some()

@@ -45,6 +45,20 @@ impl ConfigError {
     pub fn invalid(path: FieldPath, value: &impl Serialize, expected: &str) -> ConfigError {
         ConfigError::Invalid { path, value: shown(value), expected: expected.to_owned() }
     }
+
+    /// Hides a value that may be a private key, also under a misspelled or misplaced field.
+    pub(super) fn without_keys(mut self) -> Self {
+        if let Self::Invalid { path, value, .. }
+        | Self::Rejected { path, value, .. }
+        | Self::UnknownField { path, value, .. } = &mut self
+        {
+            let text = format!("{path} {value}").to_lowercase();
+            if text.contains("tlsconfig") || text.contains("keydata") {
+                *value = "(hidden)".to_owned();
+            }
+        }
+        self
+    }
 }
 
 /// A value in an error message: JSON on one line, so that strings are in quotes.

@@ -21,10 +21,11 @@ pub(super) enum ExtensionPoint {
     PlacementGenerate,
     PlacementScore,
     PodGroupPostFilter,
+    PlacementFeasible,
 }
 
 impl ExtensionPoint {
-    pub(super) const ALL: [ExtensionPoint; 15] = [
+    pub(super) const ALL: [ExtensionPoint; 16] = [
         ExtensionPoint::PreEnqueue,
         ExtensionPoint::QueueSort,
         ExtensionPoint::PreFilter,
@@ -40,6 +41,7 @@ impl ExtensionPoint {
         ExtensionPoint::PlacementGenerate,
         ExtensionPoint::PlacementScore,
         ExtensionPoint::PodGroupPostFilter,
+        ExtensionPoint::PlacementFeasible,
     ];
 
     /// The name in the file.
@@ -60,6 +62,7 @@ impl ExtensionPoint {
             ExtensionPoint::PlacementGenerate => "placementGenerate",
             ExtensionPoint::PlacementScore => "placementScore",
             ExtensionPoint::PodGroupPostFilter => "podGroupPostFilter",
+            ExtensionPoint::PlacementFeasible => "placementFeasible",
         }
     }
 
@@ -81,6 +84,7 @@ impl ExtensionPoint {
             ExtensionPoint::PlacementGenerate => &plugins.placement_generate,
             ExtensionPoint::PlacementScore => &plugins.placement_score,
             ExtensionPoint::PodGroupPostFilter => &plugins.pod_group_post_filter,
+            ExtensionPoint::PlacementFeasible => &plugins.placement_feasible,
         }
     }
 

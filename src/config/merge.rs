@@ -38,10 +38,11 @@ impl<'a> Merged<'a> {
         overriding.into_iter().chain(from_multi_point).chain(added).collect()
     }
 
-    /// Whether `name` or `*` is disabled at `point`, and `name` is not enabled again.
-    pub(super) fn is_disabled_at(&self, name: &str, point: ExtensionPoint) -> bool {
+    /// Whether a plugin needs its preFilter or preScore, and the profile disables that.
+    pub(super) fn lacks_preparation(&self, name: &str, point: ExtensionPoint) -> bool {
         let own = point.of(self.plugins);
-        own.disables(name) && !own.enables(name)
+        // This is the only plugin of kube-scheduler that prepares nothing.
+        own.disables(name) && !own.enables(name) && name != "ImageLocality"
     }
 }
 

@@ -8,6 +8,7 @@ mod decode;
 mod defaults;
 mod effective;
 mod error;
+pub(crate) mod extenders;
 mod extension_point;
 mod known;
 mod merge;
@@ -27,6 +28,7 @@ pub use decode::decode;
 pub use defaults::{API_VERSION, KIND, SCHEDULER_NAME, UPSTREAM_API_VERSION, UPSTREAM_KIND};
 pub use effective::resolve;
 pub use error::ConfigError;
+pub use extenders::Extender;
 pub use path::FieldPath;
 pub use profile::{
     EffectiveConfiguration, EffectiveElection, EffectiveProfile, PluginPoints, Point,
@@ -54,7 +56,7 @@ pub fn parse(text: &str) -> Result<SchedulerConfiguration, ConfigError> {
     }
     let document = decode::parse_yaml(text)?;
     validation::check_version(&document)?;
-    decode(&document, &FieldPath::root())
+    decode(&document, &FieldPath::root()).map_err(ConfigError::without_keys)
 }
 
 /// Reads a configuration file and resolves it for the plugins of `catalog`.

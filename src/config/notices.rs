@@ -83,6 +83,15 @@ pub(crate) fn of_protection(config: &EffectiveConfiguration) -> Vec<String> {
     unprotected(config).iter().map(warning).collect()
 }
 
+/// A warning for commands. They call no extender, because a call can reserve disks.
+pub(crate) fn of_uncalled_extenders(config: &EffectiveConfiguration) -> Option<String> {
+    config.extenders().iter().any(super::Extender::has_verb).then(|| {
+        "the next node of a pod that needs an extender is not known: commands call no extender, \
+         and assume that it accepts every node"
+            .to_owned()
+    })
+}
+
 pub(crate) fn without_protection(profile: &Str) -> String {
     format!("the profile {profile} protects no database, because it lacks {PROTECTING_PLUGIN}")
 }
@@ -165,7 +174,7 @@ fn of_preparation(merged: &Merged<'_>, path: &FieldPath) -> Vec<String> {
         let enabled = merged.at(stage).into_iter().map(|plugin| &*plugin.name);
         let lost: Vec<&str> = enabled
             .filter(|name| merged.known.ours(name).is_some())
-            .filter(|name| merged.is_disabled_at(name, preparation))
+            .filter(|name| merged.lacks_preparation(name, preparation))
             .collect();
         if !lost.is_empty() {
             let path = path.field(preparation.name()).field("disabled");

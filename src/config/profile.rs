@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use super::Extender;
 use super::types::Base;
 use crate::model::Str;
 
@@ -50,6 +51,8 @@ pub struct EffectiveProfile {
     pub args: BTreeMap<Str, serde_json::Value>,
     /// Enabled plugins of kube-scheduler that Quorate does not have.
     pub unsupported: Vec<Str>,
+    /// In the order of the file. All profiles have the same.
+    pub extenders: Vec<Extender>,
     /// Settings without effect.
     pub notices: Vec<String>,
 }
@@ -79,4 +82,10 @@ pub struct EffectiveConfiguration {
     pub leader_election: Option<EffectiveElection>,
     /// Settings outside the profiles without effect.
     pub notices: Vec<String>,
+}
+
+impl EffectiveConfiguration {
+    pub(crate) fn extenders(&self) -> &[Extender] {
+        self.profiles.first().map_or(&[], |profile| &profile.extenders)
+    }
 }

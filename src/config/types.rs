@@ -36,7 +36,7 @@ pub struct SchedulerConfiguration {
     pub delay_cache_until_active: bool,
     #[serde(default)]
     pub profiles: Vec<Profile>,
-    /// Not decoded, because any entry is rejected.
+    /// As written. Each effective profile has them decoded.
     #[serde(default)]
     pub extenders: Vec<Value>,
     /// Failure domains that node labels do not describe. The plugins that use them decode them.
@@ -121,6 +121,7 @@ pub struct Plugins {
     pub placement_generate: PluginSet,
     pub placement_score: PluginSet,
     pub pod_group_post_filter: PluginSet,
+    pub placement_feasible: PluginSet,
 }
 
 /// Changes to the default plugins.

@@ -67,18 +67,7 @@ pub(super) fn validate(
         require_first(&mut names, &name, &name_path)?;
         validate_profile(profile, &path, known)?;
     }
-    match config.extenders.first() {
-        None => Ok(()),
-        Some(extender) => {
-            let path = root.field("extenders").index(0);
-            let expected = "supported; expected an empty list";
-            let url = extender.get("urlPrefix");
-            match url {
-                Some(url) => Err(ConfigError::invalid(path.field("urlPrefix"), url, expected)),
-                None => Err(ConfigError::invalid(path, extender, expected)),
-            }
-        }
-    }
+    Ok(())
 }
 
 fn validate_leader_election(
@@ -228,7 +217,7 @@ fn validate_type(args: &Value, path: &FieldPath, kind: &str) -> Result<(), Confi
     }
 }
 
-fn require(
+pub(super) fn require(
     holds: bool,
     path: FieldPath,
     value: &impl Serialize,
@@ -253,7 +242,7 @@ fn require_known(
 }
 
 /// Notes that `name` is used at `path`. Fails if it was used before.
-fn require_first(
+pub(super) fn require_first(
     seen: &mut BTreeMap<String, FieldPath>,
     name: &str,
     path: &FieldPath,

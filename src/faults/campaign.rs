@@ -54,6 +54,9 @@ pub struct CampaignReport {
     /// The first of them.
     pub violations: Vec<Violation>,
     pub injected: Injected,
+    /// How often the extender was asked, and what it has done.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub extender: BTreeMap<&'static str, u64>,
     pub decisions_hash: String,
 }
 
@@ -174,7 +177,11 @@ impl Campaign<'_> {
     ) -> Result<CampaignReport, ProfileError> {
         let mut injected = Injected::default();
         let mut hash = Xxh3::new();
+        let mut extender = BTreeMap::new();
         for outcome in results.values() {
+            for (what, times) in &outcome.extender {
+                *extender.entry(*what).or_default() += times;
+            }
             injected.add(&outcome.injected);
             hash.update(outcome.hash.as_bytes());
         }
@@ -195,6 +202,7 @@ impl Campaign<'_> {
             violated: broken.count(),
             violations: violations?,
             injected,
+            extender,
             decisions_hash: format!("{:016x}", hash.digest()),
         })
     }
@@ -213,8 +221,9 @@ impl Campaign<'_> {
         let faults = small.as_ref().map_or(outcome.faults, |small| small.scope.faults);
         let plant = self.bug.map(|bug| format!(" --plant {}", bug.name())).unwrap_or_default();
         let repair = if mode.repair { " --repair" } else { "" };
+        let extenders = if self.setup.has_extender() { " --extenders" } else { "" };
         let command = format!(
-            "quorate simulate --faults {faults}{repair} --seeds {seed}..{}{plant}",
+            "quorate simulate --faults {faults}{repair}{extenders} --seeds {seed}..{}{plant}",
             seed + 1
         );
         Ok(Some(Violation {

@@ -27,6 +27,7 @@
 //! | S23 | a hold keeps only room that its member can use, and counts twice only for a rival |
 //! | S24 | no placeholder can run, and an anchor keeps only a node that its member asked for |
 //! | S25 | the other scheduler strands no member on a volume that Quorate has ordered |
+//! | S26 | a pod goes only to a node of the latest answer of its extender |
 //! | T1 | a tenant whose pods make trouble delays nobody else |
 //! | L1 | once faults end, every pod that fits somewhere is bound, if need be after evictions |
 //! | L2 | no pod is lost: what waits in the API waits in the queue |

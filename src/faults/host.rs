@@ -13,7 +13,7 @@ use crate::api::Kind;
 use crate::lease::{self, Election};
 use crate::model::{Instant, Str};
 use crate::process::{
-    Ask, CallSlots, Feed, Heard, Process, ProcessStep, Reports, Standing, Statement,
+    Ask, CallSlots, Feed, Heard, Process, ProcessStep, Reports, Standing, Statement, Tap,
 };
 use crate::scheduler::{Effect, EffectId, Op, Outcome, Reply, Scheduler};
 use crate::watch::Failure;
@@ -69,12 +69,12 @@ impl ProcessHost {
         who: Who,
         clock: SkewedClock,
         now: Instant,
-        scheduler: Scheduler,
+        (scheduler, tap): (Scheduler, Option<Box<dyn Tap + Send>>),
         election: Option<Election>,
         seed: u64,
     ) -> Self {
         let Who { seat, incarnation } = who;
-        let process = Process::new(scheduler, CallSlots::default(), election.is_some(), None, now);
+        let process = Process::new(scheduler, CallSlots::default(), election.is_some(), tap, now);
         let feeds = Kind::WATCHED.iter().map(|kind| Feed::new(*kind, Some(AUDIT_EVERY)));
         Self {
             incarnation,

@@ -50,6 +50,9 @@ impl World<'_> {
         self.push(give_up, WorldEvent::GiveUp(who, effect.id));
         self.tell(|| format!("process {} sends {:?}", who.seat, effect.op));
         let Effect { id, op, .. } = effect;
+        if let Op::Repair(RepairOp::Consult { uid, nodes, .. }) = &op {
+            return self.consult(who, id, uid, nodes);
+        }
         if let Op::PatchCondition { condition, .. } = &op
             && condition.message.contains(STOPPED)
         {
@@ -264,6 +267,9 @@ impl World<'_> {
         let own = host.clock.read(now);
         if !host.answer(own, reply.clone()) {
             return;
+        }
+        if let Some(extender) = &mut self.extender {
+            extender.note_reply(who, &reply);
         }
         let mirror = self.checker.mirrors.get_mut(&who.seat);
         if let (Some(pod), Some(mirror)) = (&reply.pod, mirror) {

@@ -1,5 +1,7 @@
 //! What comes of a run.
 
+use std::collections::BTreeMap;
+
 use serde::Serialize;
 
 use super::checker::Broken;
@@ -13,6 +15,7 @@ pub struct RunOutcome {
     pub faults: FaultSet,
     pub injected: Injected,
     pub repair: RepairCounts,
+    pub extender: BTreeMap<&'static str, u64>,
     pub broken: Option<Broken>,
     /// Of everything that was written and decided.
     pub hash: String,

@@ -17,7 +17,9 @@ pub fn run(
     let timed = || timed::run(setup, seed, scope, traced);
     let ordinary = || play(setup, seed, scope, traced);
     match scope.faults {
-        faults if scope.repair || !timed::is_timed(seed, faults) => ordinary(),
+        faults if scope.repair || setup.has_extender() || !timed::is_timed(seed, faults) => {
+            ordinary()
+        }
         timed::ALONE => timed()?.then(ordinary),
         _ => ordinary()?.then(timed),
     }
@@ -34,11 +36,15 @@ fn play(
     let faults = plan.faults;
     let mut world = World::new(setup, plan, traced)?;
     world.run()?;
+    if let Some(text) = world.replay_difference.get() {
+        world.checker.report("R3", text.clone(), &[]);
+    }
     Ok(RunOutcome {
         faults,
         injected: world.injected,
         repair: world.checker.repair.counts,
         broken: world.checker.broken.clone(),
+        extender: world.extender.take().map(|model| model.counts).unwrap_or_default(),
         hash: world.hash(),
         trace: world.trace(),
     })

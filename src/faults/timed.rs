@@ -54,6 +54,7 @@ pub fn run(
         faults: ALONE,
         injected: beside.injected,
         repair: RepairCounts::default(),
+        extender: BTreeMap::new(),
         broken: broken.or_else(delayed),
         hash: without.hash() + &beside.hash(),
         trace: beside.trace(),

@@ -1,6 +1,7 @@
 //! The world of one run: API servers, processes, and what is under way between them, on one clock.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use rustc_hash::FxHashMap;
@@ -13,11 +14,13 @@ use super::dice::Dice;
 use super::events::Admission;
 use super::events::Stream;
 use super::events::{Who, WorldEvent};
+use super::extender::ExtenderModel;
 use super::fault::{FAULTS, Fault, Injected};
 use super::history::{History, StoredObject, Writer};
 use super::host::{ProcessHost, Turn};
 use super::lease::{LeaseObject, candidacy};
 use super::plan::RunPlan;
+use super::replays::Replayer;
 use super::replica::ServerReplica;
 use super::rival_memory::Rival;
 use super::scene::is_ready;
@@ -41,6 +44,12 @@ const TURN_MICROS: (u64, u64) = (50, 3_000);
 pub struct Setup<'a> {
     pub configuration: &'a EffectiveConfiguration,
     pub registry: &'a Registry,
+}
+
+impl Setup<'_> {
+    pub(super) fn has_extender(&self) -> bool {
+        !self.configuration.extenders().is_empty()
+    }
 }
 
 pub struct World<'a> {
@@ -74,6 +83,10 @@ pub struct World<'a> {
     /// The controller of volumes and the driver.
     pub(super) storage: Storage,
     pub(super) rival: Rival,
+    /// None if the configuration has none.
+    pub(super) extender: Option<ExtenderModel>,
+    /// The first difference in a replay. Only runs with an extender are replayed.
+    pub(super) replay_difference: Arc<OnceLock<String>>,
     /// Until then, pods may wait although they fit: see `let_pods_wait`.
     pub(super) may_wait_until: Instant,
     /// For the uid of each member of a move: when the phase Evicting was stored, and the target.
@@ -152,6 +165,8 @@ impl<'a> World<'a> {
             lease: LeaseObject::default(),
             storage: Storage::default(),
             rival: Rival::new(seed),
+            extender: setup.has_extender().then(|| ExtenderModel::new(seed)),
+            replay_difference: Arc::default(),
             evicting: BTreeMap::new(),
             may_wait_until: Instant::default(),
             under_way: Agenda::default(),
@@ -303,7 +318,16 @@ impl<'a> World<'a> {
         let mut setup = scheduler::Setup::of_chart(seed, start);
         setup.holds.take_if(|_| !self.plan.has_holds);
         setup.repair = self.plan.repaired().map(|workloads| workloads.repair_settings());
-        let scheduler = setup.scheduler(self.setup.configuration, self.setup.registry)?;
+        let build = || {
+            let mut scheduler =
+                setup.clone().scheduler(self.setup.configuration, self.setup.registry)?;
+            scheduler.call_extenders();
+            Ok::<_, ProfileError>(scheduler)
+        };
+        let difference = self.replay_difference.clone();
+        let second = self.extender.is_some().then(build).transpose()?;
+        let tap = second.map(|scheduler| Box::new(Replayer { scheduler, difference }) as _);
+        let scheduler = (build()?, tap);
         let Some(place) = self.seats.get_mut(seat).filter(|place| place.host.is_none()) else {
             return Ok(());
         };
@@ -373,6 +397,7 @@ impl<'a> World<'a> {
         for effect in effects {
             let wanted = Wanted { process: seat, effect: &effect, now: own };
             self.checker.wants(wanted, &self.history);
+            self.check_accepted(who, &effect.op);
             let at = now.plus(self.dice.network.micros(10, 1_000));
             self.push(at, WorldEvent::Send(who, Box::new(effect)));
         }

@@ -13,6 +13,9 @@ pub const UNSUPPORTED_FIELDS: &str = "UnsupportedFields";
 /// Nodes are reserved for pods of equal or higher priority.
 pub const NOMINATED_PODS: &str = "NominatedPods";
 
+/// A scheduler extender has refused nodes, or has failed.
+pub(crate) const EXTENDERS: &str = "Extenders";
+
 /// The PodGroup of the pod keeps it pending.
 pub const GANG_SCHEDULING: &str = "GangScheduling";
 
@@ -37,10 +40,15 @@ pub(super) fn hint(name: &str, event: &ClusterEvent<'_>) -> Option<Hint> {
 pub(super) fn advice(name: &str, blocked: &BlockedPod<'_>) -> Option<Advice> {
     match name {
         UNSUPPORTED_FIELDS => {
-            let text = "let kube-scheduler place the pod (schedulerName: default-scheduler), or \
-                        remove its resource claims";
-            let advice =
-                blocked.change_pod(Effort::PodField, text, |pod| pod.spec.resource_claims.clear());
+            let field = blocked.pod.spec.unknown_field.as_deref().unwrap_or("its resource claims");
+            let text = format!(
+                "let kube-scheduler place the pod (schedulerName: default-scheduler), or remove \
+                 {field}"
+            );
+            let advice = blocked.change_pod(Effort::PodField, text, |pod| {
+                pod.spec.resource_claims.clear();
+                pod.spec.unknown_field = None;
+            });
             let patch = Some(json!({"schedulerName": DEFAULT_SCHEDULER}));
             let cause = "Quorate does not support a field that it uses";
             Some(Advice { patch, ..advice.because(cause) })

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::attempt::{CycleError, contained};
-use super::builtin::UNSUPPORTED_FIELDS;
+use super::builtin::{EXTENDERS, UNSUPPORTED_FIELDS};
 use super::diagnosis::Diagnosis;
 use super::framework::Framework;
 use super::plugin::{Filter, Prepared, ReadyFilter};
@@ -97,6 +97,22 @@ impl Framework {
         left.insert(node);
         let run = self.run_filters(pod, view, prepared, &mut left, &mut self.no_refusals());
         run.is_err() || left.is_empty() || left.contains(node)
+    }
+
+    /// The nodes on which a pod fits, including the unsafe ones: an extender may refuse all others.
+    /// None if the attempt ends before it looks at any node.
+    pub(crate) fn nodes_for_extenders(&self, pod: &PodInfo, view: &View<'_>) -> Option<NodeSet> {
+        let mut prepared = self.prepare_filters(pod, view).ok()?;
+        if prepared.rejected.is_some() {
+            return None;
+        }
+        prepared.filters.retain(|(position, filter)| {
+            !filter.compares_nodes() && self.filters[*position].0 != EXTENDERS
+        });
+        let mut nodes = view.nodes().present().clone();
+        prepared.narrow(view, &mut nodes);
+        self.run_filters(pod, view, &prepared, &mut nodes, &mut self.no_refusals()).ok()?;
+        Some(nodes)
     }
 
     /// Whether the pod fits on this node.

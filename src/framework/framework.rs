@@ -8,6 +8,7 @@ use serde_json::Value;
 
 use super::advice::{Advice, BlockedPod, Proposal};
 use super::attempt::{CycleError, contained};
+use super::extenders::ExtenderFilter;
 use super::plugin::{
     BindPlugin, Binding, PreBindPlugin, PreEnqueuePlugin, Progress, QueueSortPlugin, ReservePlugin,
     SetPlugin, Subject,
@@ -16,7 +17,7 @@ use super::post_filter::{PostFilterPlugin, VictimPlugin};
 use super::registry::{ArgsError, Instance, Registry};
 use super::status::Status;
 use super::{ClusterEvent, Hint, builtin};
-use crate::config::EffectiveProfile;
+use crate::config::{Base, EffectiveProfile};
 use crate::model::{Instant, Str};
 use crate::snapshot::{ClaimDecision, NodeIndex, PodInfo, Snapshot, View};
 
@@ -120,6 +121,14 @@ impl Framework {
         for name in &profile.filter {
             let plugin = plugins.at("filter", name, |built| built.set)?;
             framework.filters.push((name.clone(), plugin));
+        }
+        if !profile.extenders.is_empty() {
+            let is_upstream =
+                |name: &&Str| registry.find(name).is_some_and(|plugin| plugin.base == Base::Parity);
+            let position = profile.filter.iter().take_while(is_upstream).count();
+            framework
+                .filters
+                .insert(position, (builtin::EXTENDERS.into(), Arc::new(ExtenderFilter)));
         }
         for name in &profile.post_filter {
             let built = plugins.at("postFilter", name, Some)?;

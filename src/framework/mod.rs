@@ -8,6 +8,7 @@ pub(crate) mod choice;
 mod cluster_event;
 mod deprecated;
 mod diagnosis;
+mod extenders;
 mod filtering;
 #[expect(clippy::module_inception, reason = "the module has the name of its main type")]
 mod framework;
@@ -29,6 +30,7 @@ pub(crate) use advice::NewNode;
 pub use advice::{Advice, BlockedPod, Effort, Proposal};
 pub(crate) use advice_steps::{clear_away, command_line, describe, describe_node, move_off};
 pub use attempt::CycleError;
+pub(crate) use builtin::EXTENDERS;
 pub use builtin::{GANG_SCHEDULING, NOMINATED_PODS, PREEMPTION, UNSUPPORTED_FIELDS};
 pub use cluster_event::{ChangedObject, ClusterEvent, Hint, StorageEvent};
 #[allow(deprecated, reason = "older plugins import them from here")]

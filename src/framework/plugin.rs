@@ -143,7 +143,7 @@ pub trait SetPlugin: Send + Sync {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ScoreRole {
-    /// Safety, or something that the user has asked for.
+    /// Something that the user has asked for.
     Deciding,
     /// A default of kube-scheduler that nobody has asked for, such as an even load. For a pod of no
     /// database, it counts on all nodes.
@@ -160,6 +160,8 @@ pub enum ScoreRole {
     /// A faster start, which is no reason to choose the place of a new volume. It does not count
     /// for a member, and is `Background` for other pods.
     Convenience,
+    /// Counts like `Deciding`, but before the scores of extenders, which have no upper limit.
+    Safety,
 }
 
 /// What a filter compares with a pod. Reports find out by it which object is in the way.

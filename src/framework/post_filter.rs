@@ -168,7 +168,16 @@ impl FailedAttempt<'_> {
             let protection = self.evictions.refused.get(&pod.uid)?.clone();
             Some((pod.uid.clone(), (Str::from(PREEMPTION), protection)))
         });
-        let mut all: BTreeMap<_, _> = refused.collect();
+        let groups = self.view.snapshot().pod_groups();
+        let inseparable = pods.iter().filter(|pod| !pod.terminating && groups.is_inseparable(pod));
+        let inseparable = inseparable.map(|pod| {
+            let protection = Protection {
+                reason: "node(s) had pods of a PodGroup with disruptionMode all".into(),
+                consequence: format!("Evicting {} would split its PodGroup.", pod.key).into(),
+            };
+            (pod.uid.clone(), (Str::from(PREEMPTION), protection))
+        });
+        let mut all: BTreeMap<_, _> = refused.chain(inseparable).collect();
         let leaving = &self.evictions.leaving;
         for (name, plugin) in self.victims {
             let stranded = self.is_stranded.then_some(self.pod);

@@ -16,7 +16,7 @@ use super::normalize::min_and_max;
 use super::plugin::{Prepared, SCORE_MAX, Score, ScoreRole};
 use crate::metrics;
 use crate::model::Str;
-use crate::snapshot::{NodeIndex, PodInfo, View};
+use crate::snapshot::{ExtenderAnswer, NodeIndex, PodInfo, View};
 
 /// Nodes have a similar load if they are at most this far behind the best. A point of
 /// NodeResourcesFit is one percent of a node. With 5, a simulated fleet has about 6 % more fatal
@@ -25,7 +25,7 @@ const SIMILAR_POINTS: i64 = 10;
 
 /// The steps for a member: the roles that score, and how far a node may be behind to be scored.
 const STEPS: [(&[ScoreRole], i64); 5] = [
-    (&[ScoreRole::Deciding], 0),
+    (&[ScoreRole::Safety, ScoreRole::Deciding], 0),
     (&[ScoreRole::ScarceRoom], 0),
     (&[ScoreRole::Margin], 0),
     (&[ScoreRole::Background, ScoreRole::AmongLeading], 0),
@@ -143,11 +143,25 @@ impl Framework {
         mut keep: Keep<'_>,
     ) -> Result<Vec<i64>, CycleError> {
         let roles = self.score_roles(pod, view)?;
-        let scores = || self.scores.iter().zip(roles.iter().map(|(_, role)| role));
+        let all = || self.scores.iter().zip(roles.iter().map(|(_, role)| role));
         let mut totals = Totals::new(nodes);
+        let answer = view.extender_answer(pod);
+        let is_early = |role: &ScoreRole| answer.is_some() && *role == ScoreRole::Safety;
+        if let Some(answer) = answer {
+            for (score, _) in all().filter(|(_, role)| is_early(role)) {
+                totals.add(score, pod, view, &mut keep)?;
+            }
+            totals.keep_leaders(0);
+            totals.add_extenders(answer, view);
+        }
+
+        let scores = || all().filter(|(_, role)| !is_early(role));
         if is_scored_in_steps(pod, view, &roles) {
-            for (step, behind) in STEPS {
-                totals.keep_leaders(behind);
+            for (number, (step, behind)) in STEPS.into_iter().enumerate() {
+                // The points of extenders belong to the first step.
+                if number > 0 {
+                    totals.keep_leaders(behind);
+                }
                 for (score, _) in scores().filter(|(_, role)| step.contains(role)) {
                     totals.add(score, pod, view, &mut keep)?;
                 }
@@ -159,7 +173,9 @@ impl Framework {
         let mut among_leading = Vec::new();
         for (score, role) in scores() {
             match role {
-                ScoreRole::Deciding => totals.add(score, pod, view, &mut keep)?,
+                ScoreRole::Safety | ScoreRole::Deciding => {
+                    totals.add(score, pod, view, &mut keep)?
+                }
                 ScoreRole::Background | ScoreRole::Convenience => {
                     background.add(score, pod, view, &mut keep)?;
                 }
@@ -190,7 +206,10 @@ impl Framework {
     ) -> Result<Vec<(&Str, ScoreRole)>, CycleError> {
         let roles = self.scores.iter().map(|WeightedScore { name, plugin, is_raised, .. }| {
             let role = contained(name, || plugin.score_role_in(pod, view))?;
-            Ok((name, if *is_raised { ScoreRole::Deciding } else { role }))
+            Ok((
+                name,
+                if *is_raised && role != ScoreRole::Safety { ScoreRole::Deciding } else { role },
+            ))
         });
         roles.collect()
     }
@@ -252,6 +271,18 @@ impl<'a> Totals<'a> {
         let mut all = vec![0; self.earlier.len()];
         positions.iter().zip(scores).for_each(|(position, score)| all[*position] = *score);
         all
+    }
+
+    /// The lowest score counts as 0, or a negative one could put a node behind those that have
+    /// dropped out.
+    fn add_extenders(&mut self, answer: &ExtenderAnswer, view: &View<'_>) {
+        let score = |node: &NodeIndex| answer.accepted.get(view.nodes().name(*node)).copied();
+        self.scores = self.nodes.iter().map(|node| score(node).unwrap_or(0)).collect();
+        let lowest = self.scores.iter().copied().min().unwrap_or(0);
+        for (sum, score) in self.sums.iter_mut().zip(&self.scores) {
+            // This leaves room for the points of all plugins.
+            *sum += score.saturating_sub(lowest).min(i64::MAX / 2);
+        }
     }
 
     fn add(

@@ -25,11 +25,15 @@ pub fn unsupported(spec: &api::PodSpec) -> Option<Unsupported<'_>> {
 
 /// The first unsupported field of a spec, and why it is not supported.
 pub fn unsupported_field(spec: &api::PodSpec) -> Option<String> {
-    unsupported(spec).map(|field| field.to_string())
+    unsupported(spec).map(|field| field.to_string()).or_else(|| {
+        let path = spec.unknown_field.as_ref()?;
+        Some(format!("{path}: this version of Quorate does not know the field"))
+    })
 }
 
-/// A request of a pod that only a scheduler extender can grant. No node has the resource, and it is
-/// well known, or pods run with it on at least two nodes. On one, a device plugin may have failed.
+/// A request of a pod that needs an extender which the configuration lacks. No node has the
+/// resource, and it is well known, or pods run with it on at least two nodes. On one, a device
+/// plugin may have failed.
 pub(crate) fn extender_resource<'a>(view: &View<'_>, pod: &'a PodInfo) -> Option<&'a str> {
     let names = pod.template.requests.iter().map(|(name, _)| name);
     names.filter(|name| is_extended_resource_name(name)).find(|name| {
@@ -37,6 +41,7 @@ pub(crate) fn extender_resource<'a>(view: &View<'_>, pod: &'a PodInfo) -> Option
         let offers = |node: &NodeIndex| view.node(*node).allocatable().get(name) > 0;
         let uses = |node: &&NodeIndex| view.node(**node).requested().get(name) > 0;
         !nodes.iter().any(offers)
+            && !view.snapshot().extenders.grant(name)
             && (EXTENDER_RESOURCES.contains(name) || nodes.iter().filter(uses).count() >= 2)
     })
 }

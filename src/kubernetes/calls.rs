@@ -69,7 +69,7 @@ impl CallSender {
             let pod = about_pod.then(|| answer.pod()).flatten();
             let (outcome, message) =
                 if lists_events { answer.scale_up() } else { (answer.outcome(), answer.message()) };
-            let reply = Reply { id, outcome, pod, message };
+            let reply = Reply { pod, message, ..Reply::new(id, outcome) };
             // There is no receiver if the daemon is ending.
             _ = replies.send(reply);
         };

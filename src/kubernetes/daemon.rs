@@ -30,6 +30,7 @@ use super::custom_resources::CustomResources;
 use super::driver::{Driver, DriverEnd, Inbox, Outbox};
 use super::elector::{Elector, LeaderSign, Standings};
 use super::exposure::Exposed;
+use super::extenders::ExtenderCalls;
 use super::extension::{self, ExtensionSettings, SHUTDOWN_DELAY, Surroundings};
 use super::feed::{FeedContext, FeedRunner, FeedSource};
 use super::health::Health;
@@ -44,14 +45,15 @@ use super::shadow::ShadowLog;
 use super::statuses::Statuses;
 use super::tasks::Tasks;
 use crate::api::Kind;
+use crate::config::extenders::without_tls;
 use crate::config::notices::PROTECTING_PLUGIN;
 use crate::lease::ElectionSettings;
 use crate::metrics;
 use crate::model::Str;
 use crate::placement::Topology;
 use crate::process::{CallSlots, Process, Tap};
-use crate::scheduler::Scheduler;
 use crate::scheduler::recording::{FirstLine, RecordingHeader};
+use crate::scheduler::{Reply, Scheduler};
 
 /// How many deliveries can wait for the scheduler. After that, the feeds keep only the newest state
 /// of each object.
@@ -168,6 +170,7 @@ async fn schedule(
 ) -> Result<String, DaemonError> {
     let clock = Clock::start();
     scheduler.start_time = jiff::Timestamp::now();
+    scheduler.call_extenders();
     let health = Arc::new(Health::default());
     let (tasks, mut died) = Tasks::new();
     let delay = if extension.is_some() { SHUTDOWN_DELAY } else { Duration::ZERO };
@@ -193,15 +196,10 @@ async fn schedule(
     }
 
     let (out, deliveries) = mpsc::channel(DELIVERIES_MAX);
-    let (answers, replies) = mpsc::unbounded_channel();
-    let calls = CallSender::new(clients.binding, clock, tenure.clone(), answers.clone());
-    let is_binding = Arc::new(AtomicBool::new(false));
-    let busy = is_binding.clone();
-    let reports =
-        ReportWriter::new(clients.reporting, clock, tenure.clone(), answers, instance(), busy);
-    let reports = Arc::new(reports);
+    let (outbox, replies) = outbox(&scheduler, [clients.binding, clients.reporting], clock, tenure);
+    let whole_nodes = outbox.extenders.whole_nodes.clone();
     if options.shadow.is_none() {
-        reports.start(&tasks);
+        outbox.reports.start(&tasks);
     }
     let optional_kinds = CustomResources::kinds_for(&scheduler);
     // A shadow is a standby that never leads.
@@ -211,7 +209,7 @@ async fn schedule(
         exposed: Exposed::new(options.topology.clone(), &scheduler.presets),
         process: Process::new(scheduler, CallSlots::default(), elects, tap, clock.now()),
         inbox: Inbox { deliveries, replies, questions: asked, standings: standings.clone(), stop },
-        outbox: Outbox { calls, reports, is_binding },
+        outbox,
         health: health.clone(),
         clock,
         shadow: options.shadow.map(|names| ShadowLog::new(names, options.topology.clone())),
@@ -219,8 +217,8 @@ async fn schedule(
     };
     let standings = standings.clone();
     let audit_every = options.audit_every;
-    let context =
-        FeedContext { client: clients.reading, out, health, clock, standings, audit_every };
+    let client = clients.reading;
+    let context = FeedContext { client, out, health, clock, standings, audit_every, whole_nodes };
     tasks.start("custom resources", CustomResources::new(optional_kinds, &context).run());
     start_feeds(&context, &tasks);
     let ended = tokio::select! {
@@ -228,6 +226,23 @@ async fn schedule(
         Some(task) = died.recv() => return Err(DaemonError::Died(task)),
     };
     candidate.finish(ended).await
+}
+
+/// All that carries out effects, and the channel of the replies.
+fn outbox(
+    scheduler: &Scheduler,
+    [binding, reporting]: [Client; 2],
+    clock: Clock,
+    tenure: &Arc<Tenure>,
+) -> (Outbox, mpsc::UnboundedReceiver<Reply>) {
+    let (answers, replies) = mpsc::unbounded_channel();
+    let calls = CallSender::new(binding.clone(), clock, tenure.clone(), answers.clone());
+    let configured = &scheduler.cache().snapshot.extenders.configured;
+    let extenders = ExtenderCalls::new(configured, binding, clock, tenure.clone(), answers.clone());
+    let is_binding = Arc::new(AtomicBool::new(false));
+    let busy = is_binding.clone();
+    let reports = ReportWriter::new(reporting, clock, tenure.clone(), answers, instance(), busy);
+    (Outbox { calls, extenders, reports: Arc::new(reports), is_binding }, replies)
 }
 
 impl ElectionHandle {
@@ -370,7 +385,10 @@ fn create_recording(
     scheduler: &Scheduler,
 ) -> Result<Recorder, DaemonError> {
     let first = FirstLine {
-        header: recording.header,
+        header: RecordingHeader {
+            config: recording.header.config.map(without_tls),
+            ..recording.header
+        },
         repair: scheduler.repair_settings().cloned(),
         holds: scheduler.hold_settings().cloned(),
         own_pods: scheduler.own_pod_template().clone(),

@@ -11,6 +11,7 @@ use super::calls::CallSender;
 use super::clock::Clock;
 use super::elector::{self, Standings};
 use super::exposure::{Exposed, SURVEY_TURN_MAX};
+use super::extenders::ExtenderCalls;
 use super::health::Health;
 use super::questions::Question;
 use super::reports::ReportWriter;
@@ -19,7 +20,7 @@ use super::shadow::ShadowLog;
 use super::statuses::Statuses;
 use crate::model::Instant;
 use crate::process::{Delivery, Process, ProcessStep, Statement};
-use crate::scheduler::{Effect, Event, Op, Reply};
+use crate::scheduler::{Effect, Event, Op, RepairOp, Reply};
 
 /// How many events are handled before the next decisions. Events that arrive together can exceed
 /// this.
@@ -40,6 +41,7 @@ pub(super) struct Inbox {
 /// The output.
 pub(super) struct Outbox {
     pub(super) calls: CallSender,
+    pub(super) extenders: Arc<ExtenderCalls>,
     pub(super) reports: Arc<ReportWriter>,
     /// Whether there are open calls, so that reports can leave them room.
     pub(super) is_binding: Arc<AtomicBool>,
@@ -250,6 +252,7 @@ impl Outbox {
             Op::DeletePod { pod, uid } => call("delete", requests::delete(pod, uid)),
             Op::Write { write } => call("write", requests::claim(write)),
             Op::GetPod { pod } => call("get", requests::get(pod)),
+            Op::Repair(RepairOp::Consult { .. }) => self.extenders.send(effect),
             Op::Repair(op) => {
                 let (what, written) = requests::repair(op, jiff::Timestamp::now());
                 call(what, written)

@@ -15,11 +15,12 @@ use tokio::sync::mpsc::{OwnedPermit, Sender};
 use super::clock::Clock;
 use super::connection::describe;
 use super::elector::{self, Standings};
+use super::extenders::WholeNodes;
 use super::health::Health;
 use super::pages::{PageLimit, read_page};
 use super::wire::{self, Raw};
 use crate::api::admission::UNREAD;
-use crate::api::{Change, CustomResource, Kind, ObjectMeta};
+use crate::api::{Change, CustomResource, Kind, ObjectChange, ObjectMeta};
 use crate::groups::ResourceKind;
 use crate::metrics;
 use crate::model::{Instant, Str};
@@ -57,6 +58,7 @@ pub(super) struct FeedContext {
     pub(super) standings: Standings,
     /// How often the cache is compared with a list; none for never.
     pub(super) audit_every: Option<Duration>,
+    pub(super) whole_nodes: Option<WholeNodes>,
 }
 
 /// A part of an answer.
@@ -89,7 +91,8 @@ pub(super) struct FeedRunner {
 }
 
 impl FeedRunner {
-    pub(super) fn new(source: FeedSource, context: FeedContext) -> Self {
+    pub(super) fn new(source: FeedSource, mut context: FeedContext) -> Self {
+        context.whole_nodes.take_if(|_| source.kind != Some(Kind::Node));
         let feed = match source.kind {
             Some(kind) => Feed::new(kind, context.audit_every),
             None => Feed::where_allowed(),
@@ -132,8 +135,15 @@ impl FeedRunner {
         let Ask { purpose, number, request } = ask;
         let kind = &*self.source.name;
         tracing::debug!(kind, ?purpose, ?request, "Sending a request.");
-        let answers =
-            answers(self.context.client.clone(), &self.source, request, self.page_limit.clone());
+        // The pages of an audit can be older than the watch.
+        let whole = self.context.whole_nodes.clone().filter(|_| matches!(purpose, Purpose::Watch));
+        let answers = answers(
+            self.context.client.clone(),
+            &self.source,
+            request,
+            self.page_limit.clone(),
+            whole,
+        );
         let place = match purpose {
             Purpose::Watch => &mut self.watching,
             Purpose::Newest => &mut self.newest,
@@ -171,6 +181,14 @@ impl FeedRunner {
         let Ok(permit) = permit else { return };
         self.unsent_bytes = 0;
         let mut delivery = self.feed.deliver();
+        if let Some(whole) = &self.context.whole_nodes {
+            // Unlike the lines of the watch, these also show what a new list lacks.
+            for event in &delivery.events {
+                if let Event::Object(ObjectChange::Node(Change::Delete { key, uid })) = event {
+                    whole.remove(&key.name, uid);
+                }
+            }
+        }
         let is_listed = delivery.told.synced && !self.feed.watch().is_absent();
         if std::mem::replace(&mut self.is_listed, is_listed) != is_listed {
             delivery.events.extend(mark_of_rules(&self.source.name, is_listed));
@@ -252,12 +270,16 @@ fn answers(
     source: &FeedSource,
     request: Request,
     limit: PageLimit,
+    whole: Option<WholeNodes>,
 ) -> BoxStream<'static, Incoming> {
     let FeedSource { kind, name, path, fields } = source.clone();
     if matches!(request, Request::List { .. }) {
         let page = async move {
-            let page = read_page(&client, kind, &path, fields, (&request, &limit)).await;
-            match page {
+            let page = read_page(&client, &path, fields, (&request, &limit)).await;
+            if let (Some(whole), Ok(text)) = (&whole, &page) {
+                wire::raw_items(text).into_iter().for_each(|node| whole.set(node));
+            }
+            match page.and_then(|text| wire::read_page(kind, &text)) {
                 Ok(page) => {
                     metrics::watch_unreadable(&name, page.unreadable.len());
                     Incoming::of(Heard::Page(page))
@@ -274,7 +296,15 @@ fn answers(
     let lines = move |opened: Result<_, kube::Error>| match opened {
         Ok(events) => {
             let name = name.clone();
-            let events = StreamExt::map(events, move |event| read_event(kind, &name, event));
+            let whole = whole.clone();
+            let events = StreamExt::map(events, move |event: Result<WatchEvent<Raw>, _>| {
+                if let Some(whole) = &whole
+                    && let Ok(WatchEvent::Added(node) | WatchEvent::Modified(node)) = &event
+                {
+                    whole.set(node);
+                }
+                read_event(kind, &name, event)
+            });
             let opened = once(ready(Incoming::of(Heard::Opened)));
             opened.chain(events).chain(once(ready(Incoming::of(Heard::Ended)))).boxed()
         }

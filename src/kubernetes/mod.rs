@@ -15,6 +15,7 @@ mod driver;
 mod dry_run;
 mod elector;
 mod exposure;
+mod extenders;
 mod extension;
 mod feed;
 mod health;
@@ -46,6 +47,7 @@ pub(crate) use daemon::run_extended;
 pub use daemon::{Candidacy, DaemonError, Https, Options, RecordingOptions, run};
 pub(crate) use dry_run::try_change_on;
 pub use dry_run::{Tried, try_change};
+pub(crate) use extenders::check_extenders;
 pub(crate) use extension::{ExtensionSettings, GuardSettings, WebhookSettings};
 pub(crate) use installation::{
     AutoscalerPod, Autoscalers, DryRun, ExistingHold, ExtensionPart, LargestMember, OwnPodSetup,

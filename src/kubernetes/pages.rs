@@ -7,8 +7,7 @@ use futures::AsyncReadExt;
 use kube::Client;
 
 use super::wire;
-use crate::api::Kind;
-use crate::watch::{Page, Request};
+use crate::watch::Request;
 
 /// The largest page that is read. Normal pages have 2 to 10 MB.
 const PAGE_BYTES_MAX: usize = 24 << 20;
@@ -38,11 +37,10 @@ impl PageLimit {
 /// the next page.
 pub(super) async fn read_page(
     client: &Client,
-    kind: Option<Kind>,
     path: &str,
     fields: Option<&'static str>,
     (request, usual): (&Request, &PageLimit),
-) -> Result<Page, kube::Error> {
+) -> Result<String, kube::Error> {
     let mut request = request.clone();
     let is_paged = matches!(request, Request::List { limit: Some(2..), .. });
     if let Request::List { limit: Some(limit), .. } = &mut request {
@@ -63,8 +61,7 @@ pub(super) async fn read_page(
             if let (true, Request::List { limit: Some(limit), .. }) = (is_paged, &request) {
                 usual.note(*limit, text.len());
             }
-            let text = String::from_utf8(text).map_err(kube::Error::FromUtf8)?;
-            return wire::read_page(kind, &text);
+            return String::from_utf8(text).map_err(kube::Error::FromUtf8);
         }
         if let Request::List { limit: Some(limit), .. } = &mut request {
             *limit = (*limit / FEWER).max(1);

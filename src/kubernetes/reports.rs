@@ -285,7 +285,7 @@ impl ReportWriter {
         let pod = answer.pod();
         let message = answer.message();
         // There is no receiver if the daemon is ending.
-        _ = self.replies.send(Reply { id, outcome, pod, message });
+        _ = self.replies.send(Reply { pod, message, ..Reply::new(id, outcome) });
     }
 
     fn state(&self) -> MutexGuard<'_, WriterState> {

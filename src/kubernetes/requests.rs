@@ -11,6 +11,7 @@ use serde::Serialize;
 use serde_json::json;
 
 pub(super) use self::repair::{node_lease, repair};
+use crate::api::pod::NEEDS_EXTENDER;
 use crate::api::policy::PolicyCondition;
 use crate::api::wait::WAIT;
 use crate::framework::Write;
@@ -53,14 +54,15 @@ pub(super) fn bind(
     node: &str,
     reasons: Option<&Reasons>,
 ) -> Written {
-    let reasons = reasons.and_then(Reasons::annotation);
+    let mark = reasons.filter(|why| why.extenders).map(|_| (NEEDS_EXTENDER.into(), "true".into()));
+    let reasons = reasons.and_then(Reasons::annotation).map(|text| (ANNOTATION.to_owned(), text));
     let binding = Binding {
         metadata: ObjectMeta {
             name: Some(pod.name.to_string()),
             namespace: Some(pod.namespace.to_string()),
             uid: Some(uid.to_owned()),
             resource_version: Some(resource_version.to_owned()),
-            annotations: reasons.map(|text| [(ANNOTATION.to_owned(), text)].into()),
+            annotations: reasons.map(|reasons| mark.into_iter().chain([reasons]).collect()),
             ..ObjectMeta::default()
         },
         target: ObjectReference {
@@ -139,6 +141,9 @@ pub(super) fn condition(pod: &PodKey, uid: &str, condition: &Condition, now: Tim
     });
     if let Some(wait) = &condition.wait {
         patch["metadata"]["annotations"] = json!({WAIT: wait});
+    }
+    if condition.needs_extender {
+        patch["metadata"]["annotations"][NEEDS_EXTENDER] = json!("true");
     }
     let path = pod_path(pod) + "/status";
     write(Method::PATCH, &path, STRATEGIC_MERGE_PATCH, &patch)
@@ -397,6 +402,7 @@ mod tests {
                 observed_generation: 3,
                 transition,
                 wait: None,
+                needs_extender: false,
             };
             let mut expected = json!({
                 "type": "PodScheduled", "status": "False", "reason": "Unschedulable",

@@ -111,6 +111,11 @@ pub(super) fn read_page(kind: Option<Kind>, text: &str) -> Result<Page, kube::Er
     Ok(page)
 }
 
+/// The objects of a page as they were sent.
+pub(super) fn raw_items(text: &str) -> Vec<&RawValue> {
+    serde_json::from_str::<ListReply<'_>>(text).ok().and_then(|page| page.items).unwrap_or_default()
+}
+
 /// The size of the object in a line.
 pub(super) fn length(event: &WatchEvent<Raw>) -> usize {
     match event {
@@ -141,7 +146,7 @@ pub(super) fn stream_event(
     })
 }
 
-fn named(raw: &RawValue) -> ObjectMeta {
+pub(super) fn named(raw: &RawValue) -> ObjectMeta {
     from_json(raw.get()).map(|MetadataOnly { metadata }| metadata).unwrap_or_default()
 }
 

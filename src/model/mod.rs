@@ -51,6 +51,7 @@ pub use sorting::{CollectSorted, OrderBy};
 pub use taint::{
     CORDONED, NO_EXECUTE, NO_SCHEDULE, PREFER_NO_SCHEDULE, Taint, Toleration, first_untolerated,
 };
+pub(crate) use version::minor_release;
 pub use version::{is_newer, is_older};
 
 /// An immutable text that is cheap to clone. Names and labels occur many times in a cluster.

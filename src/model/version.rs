@@ -1,4 +1,9 @@
-//! Compares resource versions. Kubernetes guarantees that they can be compared as numbers.
+//! Versions of Kubernetes and of objects. The latter can be compared as numbers.
+
+/// The 37 of `v1.37.2-eks-1a2b3c`.
+pub(crate) fn minor_release(version: &str) -> Option<u32> {
+    version.strip_prefix("v1.")?.split('.').next()?.parse().ok()
+}
 
 /// Whether a resource version is newer than another one. If one is not a number, it counts as
 /// newer, because reading a state twice is safe and missing one is not.

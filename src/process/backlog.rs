@@ -196,6 +196,7 @@ mod tests {
                 observed_generation: 1,
                 transition: true,
                 wait: None,
+                needs_extender: false,
             },
         }
     }

@@ -10,7 +10,7 @@ use crate::api::Kind;
 use crate::lease::{self, Term};
 use crate::model::Instant;
 use crate::planted::{Bug, planted};
-use crate::scheduler::{Credit, Effect, Event, Op, Outcome, Reply, Scheduler};
+use crate::scheduler::{Credit, Effect, Event, Op, Outcome, RepairOp, Reply, Scheduler};
 use crate::watch::SILENCE_MAX;
 
 /// The process turns at least this often while it is well.
@@ -251,7 +251,8 @@ impl Process {
     fn advance(&mut self, now: Instant, credit: Credit, out: &mut Vec<Effect>) -> Option<Instant> {
         let (effects, wake) = self.decide(now, credit);
         for effect in effects {
-            match is_report(&effect) {
+            // Extenders have their own limits. A slow one takes no slot, and delays no shutdown.
+            match is_report(&effect) || matches!(effect.op, Op::Repair(RepairOp::Consult { .. })) {
                 true => out.push(effect),
                 false => self.calls.add(effect),
             }

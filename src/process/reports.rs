@@ -148,6 +148,7 @@ mod tests {
                 observed_generation: 1,
                 transition: true,
                 wait: None,
+                needs_extender: false,
             },
         });
         assert!(matches!(reports.next(true), Some(ReportJob::Condition(_))));

@@ -15,6 +15,7 @@
 
 mod backoff;
 mod gang;
+mod held;
 mod origin;
 mod pod;
 #[cfg(test)]
@@ -261,34 +262,6 @@ impl Queue {
         }
         self.move_to(uid, Section::Failing((until, self.turns)));
         metrics::queue_incoming("backoff", "ScheduleAttemptFailure");
-    }
-
-    /// Holds the last pod from `pop`. It was not tried, and keeps its place.
-    pub fn hold(&mut self, uid: &str, origin: Origin) {
-        let Some(queued) = self.pods.get_mut(uid) else {
-            return;
-        };
-        queued.attempts = queued.attempts.saturating_sub(1);
-        self.move_to_held(uid, origin);
-    }
-
-    /// Notes that an event has reported that the pod is held.
-    pub fn note_held_reported(&mut self, uid: &str) {
-        if let Some(queued) = self.pods.get_mut(uid) {
-            queued.is_held_reported = true;
-        }
-    }
-
-    /// Activates held pods, as many as each namespace and controller has room for.
-    pub fn release(&mut self, room_of: impl Fn(&Origin) -> u32) {
-        let released: Vec<(SortKey, Str)> = self
-            .held
-            .iter()
-            .flat_map(|(origin, pods)| pods.iter().take(room_of(origin) as usize).cloned())
-            .collect();
-        for (key, uid) in released {
-            self.move_to(&uid, Section::Active(key));
-        }
     }
 
     /// Notes that the outcome of a binding is unknown.

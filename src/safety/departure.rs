@@ -198,6 +198,7 @@ pub(crate) fn is_displaceable(view: &View<'_>, pod: &PodInfo, priority: i32) -> 
         && template.priority <= priority
         && template.pod_group.is_none()
         && pod.volumes.is_empty()
+        && !view.snapshot().extenders.have_a_say(pod)
         && !template.mobility.is_protected
         && (!template.mobility.has_local_data || has_only_scratch_space(view, pod))
         && admission::of_successor(view, pod) == Ok(None);

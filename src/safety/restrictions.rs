@@ -45,6 +45,10 @@ pub(crate) enum Restriction {
     OtherMaster,
     #[error("it is not known whether the new node has each resource that the member requests")]
     Devices,
+    #[error("the next node of the member is not known, because it depends on an extender")]
+    Extender,
+    #[error("the PodGroup of the member may only be evicted as a whole")]
+    PodGroup,
     #[error("{0}")]
     Admission(Doubt),
 }
@@ -70,6 +74,8 @@ impl Restriction {
             Self::NewVolume => "newVolume",
             Self::OtherMaster => "otherMaster",
             Self::Devices => "devices",
+            Self::Extender => "extender",
+            Self::PodGroup => "podGroup",
             Self::Admission(_) => "admission",
         }
     }
@@ -119,6 +125,8 @@ pub(crate) fn restrictions(
         (Restriction::NoVolume, has_no_volume && !has_local_data),
         (Restriction::NewVolume, new_volumes),
         (Restriction::Devices, view.snapshot().gaps.devices.contains_key(&pod.key)),
+        (Restriction::Extender, view.snapshot().extenders.have_a_say(pod)),
+        (Restriction::PodGroup, view.snapshot().pod_groups().is_inseparable(pod)),
     ];
     let found = all.into_iter().filter_map(|(restriction, applies)| applies.then_some(restriction));
     found.chain(of_successor(view, pod).unwrap_or(None).map(Restriction::Admission)).collect()

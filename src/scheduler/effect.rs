@@ -62,11 +62,11 @@ pub enum Op {
     PatchCondition { pod: PodKey, uid: Str, condition: Condition },
     /// POST an event. Best effort, no reply.
     Record { note: Note },
-    /// A call of repair or of holds. It needs a role of its own.
+    /// A call of repair or of holds, which needs a role of its own, or a question to extenders.
     Repair(RepairOp),
 }
 
-/// The operations of repair and of holds.
+/// The operations of repair, of holds and for extenders. Unlike [`Op`], this type can grow.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum RepairOp {
@@ -133,6 +133,15 @@ pub enum RepairOp {
         member: PodKey,
         node: Str,
     },
+    /// GET the pod, and let extenders filter and score these nodes for it. The reply has their
+    /// answer, or an error as its message.
+    Consult {
+        pod: PodKey,
+        uid: Str,
+        /// Their positions in the configuration, in the order of the calls.
+        extenders: Vec<usize>,
+        nodes: Vec<Str>,
+    },
 }
 
 impl RepairOp {
@@ -167,6 +176,9 @@ pub struct Condition {
     /// The annotation `quorate.dev/wait`, which the same call writes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait: Option<Str>,
+    /// Whether it also writes the annotation `quorate.dev/extenders`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_extender: bool,
 }
 
 /// An event about a pod, as events.k8s.io/v1 has it.

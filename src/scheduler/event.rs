@@ -7,6 +7,7 @@ use crate::api;
 pub use crate::api::{Change, Kind, ObjectChange, Watched};
 use crate::lease::Term;
 use crate::model::Str;
+use crate::snapshot::ExtenderAnswer;
 pub use crate::watch::Audit;
 
 /// Something that happened outside the core.
@@ -53,12 +54,15 @@ pub struct Reply {
     /// Why it was not done, in the words of the API server.
     #[serde(default, skip_serializing_if = "str::is_empty")]
     pub message: Str,
+    /// The answer to a question to extenders.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub extenders: Option<Box<ExtenderAnswer>>,
 }
 
 impl Reply {
     /// An answer that carries nothing but its outcome.
     pub fn new(id: EffectId, outcome: Outcome) -> Self {
-        Self { id, outcome, pod: None, message: Str::default() }
+        Self { id, outcome, pod: None, message: Str::default(), extenders: None }
     }
 
     /// Why the call has failed, for people.

@@ -119,6 +119,13 @@ impl Scheduler {
             return Some(1);
         }
         let gang = groups.gang(pod)?;
+        // The nodes that fit a pod depend on those before it, and one step cannot wait for calls.
+        if gang.waiting.iter().any(|member| self.needs_extenders(member)) {
+            let reason =
+                "a PodGroup with a minCount is not supported for pods that need an extender";
+            self.refuse_member(queued, UNSCHEDULABLE, reason, None, now);
+            return Some(1);
+        }
         let failed = self.gangs.failed.get(&group).map(|failed| failed.rests_until);
         if let Some(until) = failed.filter(|until| *until > now) {
             self.queue.wait_until(&pod.uid, GANG_SCHEDULING.into(), until, now);

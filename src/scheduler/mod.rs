@@ -11,6 +11,7 @@ pub mod cycle;
 pub mod effect;
 pub mod event;
 mod evictions;
+mod extenders;
 mod gangs;
 mod holds;
 mod intake;
@@ -50,6 +51,7 @@ pub use self::effect::{
 };
 pub use self::event::{Audit, Change, Event, Kind, ObjectChange, Reply, Watched};
 use self::evictions::Evictions;
+use self::extenders::Consultations;
 use self::gangs::Gangs;
 pub(crate) use self::holds::HoldSettings;
 use self::holds::Holds;
@@ -81,7 +83,7 @@ use crate::model::{Instant, Str};
 use crate::placement::TopologyMemo;
 use crate::planted::{Bug, planted};
 use crate::queue::{BackoffLimits, Lengths, Queue, QueuedPod};
-use crate::snapshot::{PodInfo, View};
+use crate::snapshot::{Extenders, PodInfo, View};
 
 /// How many pods one `advance` decides at most, so that events are not kept waiting.
 pub const DECISIONS_MAX: u32 = 64;
@@ -111,6 +113,7 @@ pub struct Scheduler {
     holds: Holds,
     keeper: Keeper,
     gangs: Gangs,
+    consultations: Consultations,
     patience: Patience,
     domains: TopologyMemo,
     specs: Specs,
@@ -151,6 +154,7 @@ impl Scheduler {
         let presets = knows_groups.then(|| registry.presets().catalogue());
         let mut cache = Cache::default();
         cache.snapshot.set_presets(presets);
+        cache.snapshot.extenders = Extenders::of(configuration);
         Ok(Self {
             cache,
             presets: registry.presets().clone(),
@@ -170,6 +174,7 @@ impl Scheduler {
             waste: Waste::default(),
             holds: Holds::default(),
             gangs: Gangs::default(),
+            consultations: Consultations::default(),
             patience: Patience::default(),
             domains: TopologyMemo::new(topology(configuration)?),
             specs: Specs::default(),
@@ -239,6 +244,9 @@ impl Scheduler {
             };
         }
         self.attempts = self.attempts.wrapping_add(decisions);
+        if may_write && credit.binds > 0 {
+            self.send_questions(now);
+        }
         let may_hold = may_write && self.synced && pause.is_none();
         // Without credit, the API server is busy or the cache may be out of date.
         let may_repair = may_hold && credit.binds > 0;
@@ -285,7 +293,8 @@ impl Scheduler {
     }
 
     pub fn queue_lengths(&self) -> Lengths {
-        self.queue.lengths()
+        let lengths = self.queue.lengths();
+        Lengths { held: lengths.held + self.consultations.parked(), ..lengths }
     }
 
     /// Whether a pod waits a while for a better node.
@@ -330,10 +339,27 @@ impl Scheduler {
         if let Some(decisions) = self.schedule_in_group(queued, load, now) {
             return decisions;
         }
+        if !self.needs_extenders(pod) {
+            self.decide(queued, framework, load, now);
+        } else if self.has_answer(queued, &framework, now) {
+            self.decide(queued, framework, load, now);
+            self.end_deciding(&pod.uid, now);
+        }
+        1
+    }
+
+    /// Chooses a node for a pod, and binds the pod or puts it back.
+    fn decide(
+        &mut self,
+        queued: &QueuedPod,
+        framework: Arc<Framework>,
+        load: &mut Load,
+        now: Instant,
+    ) {
+        let pod = &queued.pod;
         tracing::debug!(pod = %pod.key, attempt = queued.attempts, "A pod is being scheduled.");
         if let Some(decision) = self.decide_after_failed_volumes(queued, &framework, now) {
-            self.bind(queued, framework, decision, load, now);
-            return 1;
+            return self.bind(queued, framework, decision, load, now);
         }
         let attempt = metrics::time_attempt();
         let view = self.cache.snapshot.view();
@@ -344,8 +370,7 @@ impl Scheduler {
             Verdict::Node(decision) => {
                 if self.waits_for_better(pod, &framework, &decision, now) {
                     attempt.end("unschedulable", &pod.template.scheduler_name);
-                    self.note_pending_for_repair(queued, now);
-                    return 1;
+                    return self.note_pending_for_repair(queued, now);
                 }
                 self.bind(queued, framework, decision, load, now);
             }
@@ -360,7 +385,6 @@ impl Scheduler {
                 self.fail(pod, &error, now);
             }
         }
-        1
     }
 
     /// Reserves the node and starts the binding: at once, unless its room has to be secured first

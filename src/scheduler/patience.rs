@@ -125,6 +125,8 @@ impl Scheduler {
     /// A pod has a node, or is gone.
     pub(super) fn forget_wait(&mut self, uid: &Str, now: Instant) {
         self.patience.forget(uid);
+        self.consultations.forget(uid);
+        self.cache.snapshot.extenders.answers.remove(uid);
         self.stop_asking(uid, now);
     }
 
@@ -205,8 +207,10 @@ impl Scheduler {
         }
         let plan = Command::quorate("plan").namespace(&pod.key.namespace);
         let (_, refusal) = self.answer_for(pod);
-        let refusal =
-            refusal.map(|refusal| format!(" {}.", refusal.describe())).unwrap_or_default();
+        let view = &self.cache.snapshot.view();
+        let fatal = FatalPlaces::of(pod, view, &self.domains.domains(view)).nodes(view);
+        let refusal = refusal.map(|refusal| format!(" {}.", refusal.describe()));
+        let refusal: String = refusal.into_iter().chain(self.safer_refusal(pod, &fatal)).collect();
         let text = format!(
             "no safer node takes the pod.{refusal} With the pod on node {node}, the failure of one \
              domain stops its database. When there is room, see how to move it: {plan}"

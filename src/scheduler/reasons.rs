@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Scheduler;
 use crate::config::{EffectiveConfiguration, FieldPath, decode};
-use crate::framework::{ArgsError, BriefColumn, Framework, ProfileError};
+use crate::framework::{ArgsError, BriefColumn, EXTENDERS, Framework, ProfileError};
 use crate::groups::Membership;
 use crate::model::Str;
 use crate::placement::{FailureDomains, GroupStanding, State, Topology, TopologyMemo, UnitKind};
@@ -43,6 +43,9 @@ pub struct Reasons {
     /// Why the pod has left other nodes to later members. Each completes "It avoided nodes …".
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub avoided: Vec<Str>,
+    /// Whether extenders have accepted the node.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub extenders: bool,
     /// The replica groups of the pod, with itself on the node.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub groups: Vec<GroupReasons>,
@@ -131,9 +134,12 @@ impl Reasoning {
     ) -> Reasons {
         let place = scored.nodes.iter().position(|other| *other == node);
         let place = place.filter(|_| !scored.totals.is_empty());
+        let extenders = view.extender_answer(pod).is_some();
         let columns = scored.columns.iter();
         let scores = place.map(|place| {
             let added = columns.map(|column| (column.plugin.clone(), column.at(place)));
+            let rest = scored.totals[place] - added.clone().map(|(_, score)| score).sum::<i64>();
+            let added = added.chain(extenders.then(|| (EXTENDERS.into(), rest)));
             added.filter(|(_, score)| *score != 0).collect()
         });
         let room = scored.columns.iter().filter(|column| column.plugin == ROOM_RESERVE);
@@ -146,6 +152,7 @@ impl Reasoning {
             feasible: scored.nodes.len(),
             total: place.map_or(0, |place| scored.totals[place]),
             scores: scores.unwrap_or_default(),
+            extenders,
             next: scored.next(node, view),
             groups: self.groups(pod, view, node),
         }
@@ -250,6 +257,7 @@ mod tests {
             scores: (0..scores).map(score).collect(),
             next: Some(RunnerUp { node: "n2".into(), total: 800 }),
             avoided: Vec::new(),
+            extenders: false,
             groups: (0..groups).map(group).collect(),
         }
     }

@@ -237,6 +237,7 @@ pub fn replay<R: BufRead>(
     if let Some(settings) = reader.holds.take() {
         scheduler.turn_on_holds(settings);
     }
+    scheduler.call_extenders();
     scheduler.keeper.template = reader.own_pods.clone();
     if let Some(time) = reader.started {
         scheduler.start_time = time;

@@ -88,7 +88,7 @@ impl Scheduler {
     }
 
     pub(super) fn report_lengths(&self, load: &Load) {
-        let lengths = self.queue.lengths();
+        let lengths = self.queue_lengths();
         metrics::pending_pods("active", lengths.active);
         metrics::pending_pods("backoff", lengths.backoff);
         metrics::pending_pods("unschedulable", lengths.unschedulable);

@@ -11,6 +11,9 @@ use crate::planted::{Bug, planted};
 impl Scheduler {
     /// Takes in the answer to an effect.
     pub(super) fn on_reply(&mut self, mut reply: Reply, now: Instant) {
+        if self.on_extender_reply(&mut reply, now) {
+            return;
+        }
         let Some(call) = self.binder.calls.end(&reply, now) else {
             if let Some(pod) = reply.pod.clone() {
                 self.on_answered_pod(&pod.metadata.uid.clone(), pod, now);

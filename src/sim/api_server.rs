@@ -189,6 +189,7 @@ mod tests {
             observed_generation: 1,
             transition: true,
             wait: None,
+            needs_extender: false,
         };
         Op::PatchCondition { pod: key(), uid: "default/a".into(), condition }
     }

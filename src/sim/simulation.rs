@@ -141,6 +141,7 @@ impl Simulation {
     pub(crate) fn note_warnings(&mut self) {
         self.notes.warn(warnings::of_policies(&self.objects, &self.topology));
         self.notes.warn(notices::of_protection(&self.configuration));
+        self.notes.warn(Vec::from_iter(notices::of_uncalled_extenders(&self.configuration)));
     }
 
     /// Replaces the strategies of the experiment.

@@ -3,6 +3,7 @@
 mod anchors;
 mod asking;
 mod bystanders;
+mod extenders;
 mod histories;
 mod holds;
 mod leaving;
@@ -12,6 +13,7 @@ mod one_answer;
 mod passing;
 mod placeholders;
 mod proofs;
+mod releases;
 mod repair;
 mod retrying;
 mod securing;

@@ -151,6 +151,7 @@ impl Snapshot {
                     new.labels = old.labels.clone();
                 }
                 self.node_times.insert(new.name.clone(), NodeTimes::of(&node));
+                self.note_release(&node);
                 // Most updates are heartbeats.
                 if self.node(&new.name) == Some(&new) {
                     return Applied::Nothing;

@@ -45,12 +45,16 @@ impl Budgets {
 
     /// Whether the eviction of each pod breaks a budget, if the pods before it are evicted too.
     pub fn are_broken_by(&self, pods: &[Arc<PodInfo>]) -> Vec<bool> {
+        self.are_broken_in_release(pods, false)
+    }
+
+    pub(super) fn are_broken_in_release(&self, pods: &[Arc<PodInfo>], is_1_38: bool) -> Vec<bool> {
         let mut evicted: BTreeMap<&PodKey, u32> = BTreeMap::new();
         let breaks_one = |pod: &Arc<PodInfo>| {
             let mut is_broken = false;
             // Each budget counts the pod, also after one that is broken.
             for (key, budget) in self.of_namespace(&pod.key.namespace) {
-                if budget.covers(pod) {
+                if budget.covers(pod, is_1_38) {
                     let count = evicted.entry(key).or_default();
                     *count += 1;
                     is_broken |= *count > budget.object.status.disruptions_allowed.unwrap_or(0);
@@ -130,10 +134,11 @@ impl Budget {
     }
 
     /// Whether preemption counts the eviction of a pod. Unlike the Eviction API, kube-scheduler
-    /// ignores empty selectors and pods without labels.
-    fn covers(&self, pod: &PodInfo) -> bool {
-        !pod.labels.is_empty()
-            && !self.selector.as_ref().is_some_and(Selector::is_everything)
+    /// ignores empty selectors and pods without labels before 1.38.
+    fn covers(&self, pod: &PodInfo, is_1_38: bool) -> bool {
+        let is_empty =
+            pod.labels.is_empty() || self.selector.as_ref().is_some_and(Selector::is_everything);
+        (is_1_38 || !is_empty)
             && self.selects(pod)
             && !self.object.status.disrupted_pods.contains_key(&pod.key.name)
     }

@@ -1,6 +1,7 @@
 //! What the spec and the annotations of a pod say about a restart on another node.
 
 use crate::api::autoscaler::{DO_NOT_DISRUPT, is_marked};
+use crate::api::pod::NEEDS_EXTENDER;
 use crate::api::{Pod, Volume};
 
 const SAFE_TO_EVICT: &str = "cluster-autoscaler.kubernetes.io/safe-to-evict";
@@ -28,6 +29,8 @@ pub(crate) struct Mobility {
     pub has_probe: bool,
     /// Its operator is about to restart it.
     pub will_restart: bool,
+    /// Quorate has asked an extender about it.
+    pub needs_extender: bool,
 }
 
 impl Mobility {
@@ -49,11 +52,12 @@ impl Mobility {
             has_host_path: spec.volumes.iter().any(|volume| volume.host_path.is_some()),
             has_probe: main.is_some_and(|main| main.readiness_probe.is_some()),
             will_restart: annotation(RESTART) == Some("true"),
+            needs_extender: annotation(NEEDS_EXTENDER) == Some("true"),
         }
     }
 
     pub(crate) fn reads_annotation(key: &str) -> bool {
-        [SAFE_TO_EVICT, RESTART].contains(&key) || DO_NOT_EVICT.contains(&key)
+        [SAFE_TO_EVICT, RESTART, NEEDS_EXTENDER].contains(&key) || DO_NOT_EVICT.contains(&key)
     }
 }
 

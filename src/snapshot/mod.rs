@@ -9,6 +9,7 @@ mod columns;
 pub(crate) mod container_sizes;
 mod declarations;
 mod drivers;
+mod extenders;
 pub mod groups;
 mod identity;
 mod in_tree;
@@ -32,6 +33,7 @@ mod pod_volumes;
 mod pods;
 mod policies;
 mod priorities;
+mod release;
 mod rollout;
 mod selection;
 mod start_failure;
@@ -51,6 +53,8 @@ pub(crate) use allowance::Allowance;
 pub use apply::{Applied, Replaced};
 pub use budgets::{Budget, Budgets};
 pub use columns::{Columns, ResourceId};
+pub use extenders::ExtenderAnswer;
+pub(crate) use extenders::Extenders;
 pub use groups::{Group, Groups, Member, SizeSource};
 pub(crate) use identity::Identity;
 #[doc(hidden)] // Its name in the first release.
@@ -93,6 +97,7 @@ pub struct Snapshot {
     pub(crate) time: jiff::Timestamp,
     nodes: NodeTable,
     node_times: FxHashMap<Str, node_times::NodeTimes>,
+    nodes_since_1_38: FxHashSet<Str>,
     /// The nodes that the holds of a dump keep for restarting members, by member.
     old_nodes: BTreeMap<PodKey, Str>,
     pods: Pods,
@@ -108,6 +113,7 @@ pub struct Snapshot {
     budgets: Budgets,
     pod_groups: PodGroups,
     pub volumes: Volumes,
+    pub(crate) extenders: Extenders,
     pub(crate) node_pools: node_pools::NodePools,
     pub(crate) admission: admission_rules::AdmissionRules,
     /// The kinds that the API server has refused to list, such as `statefulsets.apps`.
@@ -182,6 +188,7 @@ impl Snapshot {
     /// Removes a node. Its pods keep counting until they are gone themselves.
     pub fn remove_node(&mut self, name: &str) -> Option<Arc<NodeInfo>> {
         self.node_times.remove(name);
+        self.nodes_since_1_38.remove(name);
         let old = self.nodes.unset(self.nodes.find(name)?);
         self.forget_topology();
         old

@@ -9,6 +9,7 @@ use crate::model::Str;
 impl Snapshot {
     /// Puts a pod on a node. A pod of the same uid leaves its place first.
     pub fn place(&mut self, pod: Arc<PodInfo>, node_name: &Str) {
+        let pod = self.as_counted_on(pod, node_name);
         let placed = self.pods.get(&pod.uid).filter(|old| self.nodes.name(old.node) == node_name);
         if let Some(node) = placed.filter(|old| count_alike(&old.pod, &pod)).map(|old| old.node) {
             return self.update_in_place(pod, node);

@@ -110,6 +110,16 @@ impl PodGroups {
         Some(format!("PodGroup {:?}: {what}", key.name))
     }
 
+    /// Whether the group of a pod may only be evicted as a whole, and has other pods on nodes.
+    /// Quorate evicts single pods, so it leaves such a pod alone.
+    pub(crate) fn is_inseparable(&self, pod: &PodInfo) -> bool {
+        pod.pod_group().is_some_and(|key| {
+            let mode = self.specs.get(&key).and_then(|spec| spec.disruption_mode.as_ref());
+            mode.is_some_and(|mode| mode.all.is_some())
+                && self.members.get(&key).is_some_and(|members| members.placed > 1)
+        })
+    }
+
     /// The group of a pod, if more of its pods must be placed before this pod can get a node alone.
     pub fn gang(&self, pod: &PodInfo) -> Option<Gang> {
         let key = pod.pod_group()?;

@@ -85,6 +85,8 @@ pub struct Template {
     pub scored_requests: Option<Resources>,
     /// What the pod takes away from its node.
     pub usage: Usage,
+    /// The same from Kubernetes 1.38 on, for the few pods for which it can differ.
+    pub(crate) usage_since_1_38: Option<Box<Usage>>,
     pub terms: PodTerms,
     pub host_ports: Vec<HostPort>,
 }
@@ -239,6 +241,7 @@ impl Template {
             requests: requests::requests(pod),
             scored_requests: pending.then(|| requests::scored_requests(pod)),
             usage: requests::usage(pod),
+            usage_since_1_38: requests::usage_since_1_38(pod).map(Box::new),
             terms: PodTerms::compile(pod.spec.affinity.as_ref(), &pod.metadata.namespace),
             host_ports: host_ports(&pod.spec),
         }

@@ -158,14 +158,17 @@ impl<'a> View<'a> {
     /// Whether the eviction of each pod breaks a budget, if the pods before it are evicted too.
     pub(crate) fn breaks_budgets(&self, pods: &[Arc<PodInfo>]) -> Vec<bool> {
         let budgets = self.snapshot.budgets();
-        let Some(disrupted) = &self.disrupted else { return budgets.are_broken_by(pods) };
+        let is_1_38 = self.snapshot.has_rules_of_1_38();
+        let Some(disrupted) = &self.disrupted else {
+            return budgets.are_broken_in_release(pods, is_1_38);
+        };
         let namespaces: BTreeSet<&Str> = pods.iter().map(|pod| &pod.key.namespace).collect();
         let down = namespaces.into_iter().flat_map(|namespace| {
             let later = disrupted.range(PodKey::new(namespace.clone(), Str::default())..);
             later.map(|(_, pod)| pod).take_while(move |pod| pod.key.namespace == *namespace)
         });
         let all: Vec<_> = down.filter(|pod| !pod.unready).chain(pods).cloned().collect();
-        budgets.are_broken_by(&all).split_off(all.len() - pods.len())
+        budgets.are_broken_in_release(&all, is_1_38).split_off(all.len() - pods.len())
     }
 
     /// This view after `kubectl cordon` of these nodes, which also taints them.

@@ -320,6 +320,7 @@ impl Sequence {
             observed_generation: 1,
             transition: false,
             wait: None,
+            needs_extender: false,
         };
         let patch = json!({
             "metadata": {"uid": uid},

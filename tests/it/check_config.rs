@@ -78,8 +78,8 @@ fn bad_input_ends_with_2_and_one_line_that_names_file_field_and_value() {
         ),
         (
             "extenders",
-            "extenders: [{urlPrefix: 'http://x'}]",
-            "extenders[0].urlPrefix: \"http://x\" is not supported",
+            "extenders: [{bindVerb: bind}]",
+            "extenders[0].bindVerb: \"bind\" is not supported",
         ),
         ("syntax", "profiles: [", "not readable as YAML: "),
     ];

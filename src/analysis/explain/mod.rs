@@ -196,6 +196,9 @@ pub(crate) fn explain_with_copy(
     let down = down.or(attempt.pod.terminal.then_some(DownReason::NotReady));
 
     let replaced = successors::advice(question, &attempt, down, copy)?;
+    let replaced = replaced.or_else(|| {
+        Some(vec![scheduler::extender(question, &attempt.pod, attempt.feasible.len())?])
+    });
     let mut unblock = replaced.unwrap_or_else(|| match question.node.zip(down) {
         Some((node, reason)) => down::changes(question, &attempt.pod, node, reason),
         None => suggestions(question, &attempt, copy),

@@ -5,12 +5,13 @@ use std::collections::BTreeSet;
 use serde_json::json;
 use strsim::normalized_damerau_levenshtein as similarity;
 
+use super::delays::last_refusal;
 use super::edit::{edited, stateful_set};
 use super::{ExplainQuestion, SuggestedChange, holds};
 use crate::analysis::unserved::is_unserved;
 use crate::api::{DEFAULT_SCHEDULER, is_default_scheduler};
 use crate::config::SCHEDULER_NAME;
-use crate::framework::describe;
+use crate::framework::{EXTENDERS, describe, extender_resource};
 use crate::groups::admission::NAMESPACE_LABEL;
 use crate::snapshot::PodInfo;
 use crate::steps::{Action, Command, Step};
@@ -111,4 +112,25 @@ pub(super) fn devices(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<S
         let step = Step::inspect("read what its scheduler says", describe("pod", &pod.key));
         SuggestedChange::new("DynamicResources", cause, vec![step], 0)
     })
+}
+
+/// What Quorate has reported about a pending pod that needs an extender. None if the filters
+/// explain the pod without it.
+pub(super) fn extender(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    nodes: usize,
+) -> Option<SuggestedChange> {
+    let view = question.view;
+    let matters = question.node.is_none()
+        && view.snapshot().extenders.have_a_say(pod)
+        && (nodes > 0 || extender_resource(view, pod).is_some());
+    let message = matters.then(|| last_refusal(question, pod))??;
+    let cause = format!(
+        "its next node is not known, because it depends on an extender. Quorate reports: {}",
+        message.trim_end_matches('.')
+    );
+    let text = "read the events of the pod, and the log of the extender";
+    let step = Step::inspect(text, describe("pod", &pod.key));
+    Some(SuggestedChange::new(EXTENDERS, cause, vec![step], nodes))
 }

@@ -40,7 +40,7 @@ impl SpreadCount {
             !taint.is_passing() && has_untolerated_taint(std::slice::from_ref(taint), &pod.spec)
         };
         let counts = counted_nodes(pod, view).into_iter().map(|(constraint, nodes)| {
-            let query = constraint.counted(pod);
+            let query = constraint.counted(pod, view);
             let is_counted = |other: &PodInfo| {
                 !other.terminating
                     && query.iter().any(|query| query.matches(other, view.namespaces()))

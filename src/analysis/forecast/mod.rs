@@ -220,6 +220,14 @@ impl Forecast<'_> {
             let reason =
                 format!("an extender or a DeviceClass decides which nodes have {resource}");
             self.doubts.insert(old.key.clone(), reason);
+        } else if view.snapshot().extenders.have_a_say(old) {
+            self.doubts.insert(old.key.clone(), "its next node depends on an extender".to_owned());
+        }
+        // Quorate keeps such a pod pending, but another scheduler may know the field.
+        if !self.scheduling.schedulers.is_quorate(old)
+            && let Some(path) = next.spec.unknown_field.take()
+        {
+            self.doubts.insert(old.key.clone(), format!("Quorate does not know its field {path}"));
         }
         let created = u32::try_from(view.snapshot().time.as_second()).unwrap_or(0);
         let new = Arc::new(PodInfo { created, ..for_filters(view, &next) });

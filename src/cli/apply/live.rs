@@ -17,7 +17,7 @@ use crate::groups::{Catalogue, GroupKey, Preset};
 use crate::kubernetes::{Changes, LeftOut, Listing, Reach, Session, list_objects};
 use crate::model;
 use crate::safety::Readiness;
-use crate::snapshot::Snapshot;
+use crate::snapshot::{Extenders, Snapshot};
 use crate::waiting::in_words;
 
 /// How soon a signal is noticed.
@@ -32,6 +32,7 @@ pub(super) struct Live<'a> {
     presets: Vec<Preset>,
     /// The databases of the first plan. Labels of pods can change during a move.
     selected: Option<BTreeSet<String>>,
+    extenders: Extenders,
     start: Instant,
     /// The last answers of each database. Empty without `--ask`.
     answers: RefCell<Vec<Answer>>,
@@ -80,6 +81,7 @@ impl<'a> Live<'a> {
             registry,
             presets,
             selected,
+            extenders: first.view.snapshot().extenders.clone(),
             start: Instant::now(),
             answers: RefCell::new(answers.to_vec()),
             readiness: RefCell::default(),
@@ -207,6 +209,7 @@ impl<'a> Live<'a> {
     fn snapshot(&self, objects: &Objects) -> anyhow::Result<Snapshot> {
         let mut snapshot = Snapshot::from_objects(objects, Some(Catalogue::new(&self.presets)?));
         snapshot.selected.clone_from(&self.selected);
+        snapshot.extenders.clone_from(&self.extenders);
         snapshot.admission.has_dry_run = true;
         Ok(snapshot)
     }

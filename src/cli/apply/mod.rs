@@ -25,6 +25,7 @@ use crate::model::all_of;
 use crate::moves::Remainder;
 use crate::report::sentence;
 use crate::safety::Restriction;
+use crate::snapshot::PodInfo;
 use crate::steps::Step;
 
 /// The number of pods or databases that a message names.
@@ -140,8 +141,21 @@ impl Task {
         }
         let salt = jiff::Timestamp::now().to_string();
         let running = RunningMove::new(shown, planned, question, &salt);
+        let running =
+            running.filter(|running| running.roles.is_some() || !is_only_proposed(shown, question));
         running.map_or(Self::LeaveToPerson, |running| Self::Make(running.into()))
     }
+}
+
+/// No consent makes up for an extender that may refuse the new node, or for a PodGroup that would
+/// lose one of its pods.
+fn is_only_proposed(shown: &Move, question: &PlanQuestion<'_>) -> bool {
+    let snapshot = question.view.snapshot();
+    let mut pods = question.pods.iter().filter(|pod| pod.metadata.namespace == shown.namespace);
+    let pod = pods.find(|pod| pod.metadata.name == shown.pod).map(PodInfo::of_object);
+    pod.is_some_and(|pod| {
+        snapshot.extenders.have_a_say(&pod) || snapshot.pod_groups().is_inseparable(&pod)
+    })
 }
 
 /// Names the move, and gets the consent that it needs.

@@ -2,22 +2,23 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::NAMES_SHOWN_MAX;
+use super::{NAMES_SHOWN_MAX, add_extender};
 use crate::analysis::audit::AuditQuestion;
 use crate::api::{Object, is_default_scheduler};
 use crate::config::SCHEDULER_NAME;
+use crate::config::extenders::GUIDE;
 use crate::groups::admission::NAMESPACE_LABEL;
 use crate::model::{PodKey, Str, all_of};
 use crate::report::AdvisedCheck;
-use crate::snapshot::{PodInfo, View};
+use crate::snapshot::{Extenders, PodInfo, View};
 use crate::steps::Step;
 
 /// The provisioners that create no volume without their own scheduler or extender.
-const NEEDS_SCHEDULER: [(&str, &str); 4] = [
-    ("csi-baremetal", "csi-baremetal"),
-    ("lvm.hwameistor.io", "HwameiStor"),
-    ("disk.hwameistor.io", "HwameiStor"),
-    ("local.csi.aliyun.com", "Open-Local"),
+const NEEDS_SCHEDULER: [(&str, Obstacle); 4] = [
+    ("csi-baremetal", Obstacle::StorageWithExtender("csi-baremetal")),
+    ("lvm.hwameistor.io", Obstacle::StorageWithScheduler("HwameiStor")),
+    ("disk.hwameistor.io", Obstacle::StorageWithScheduler("HwameiStor")),
+    ("local.csi.aliyun.com", Obstacle::StorageWithExtender("Open-Local")),
 ];
 
 /// What keeps Quorate from placing a database.
@@ -28,6 +29,7 @@ enum Obstacle {
     /// The same, but it does not matter, because all nodes reach these volumes.
     SharedImmediateClass(Str),
     StorageWithScheduler(&'static str),
+    StorageWithExtender(&'static str),
     /// The pods request this resource of an extender.
     Extender(Str),
     /// The pods name this scheduler, which is neither kube-scheduler nor Quorate.
@@ -42,6 +44,7 @@ pub(super) fn check(
     question: &AuditQuestion<'_>,
     names: &BTreeSet<Str>,
     managed: &BTreeMap<PodKey, Str>,
+    configured: &Extenders,
 ) -> Vec<AdvisedCheck> {
     let view = question.view;
     let mut found: BTreeMap<(Obstacle, bool), BTreeSet<String>> = BTreeMap::new();
@@ -56,6 +59,12 @@ pub(super) fn check(
 
         let mut obstacles = of_storage(&pod, view);
         obstacles.extend(managed.get(&object.key()).cloned().map(Obstacle::Extender));
+        let is_granted = managed.get(&object.key()).is_some_and(|name| configured.grant(name));
+        if is_granted || configured.have_a_say(&pod) {
+            obstacles.retain(|obstacle| {
+                !matches!(obstacle, Obstacle::Extender(_) | Obstacle::StorageWithExtender(_))
+            });
+        }
         if !uses_quorate && !is_default_scheduler(scheduler) {
             obstacles.push(Obstacle::ThirdScheduler(scheduler.clone()));
         }
@@ -80,8 +89,8 @@ fn of_storage(pod: &PodInfo, view: &View<'_>) -> Vec<Obstacle> {
     let mut obstacles = Vec::new();
     for claim in volumes.claims_of(pod).flatten() {
         let Some(class) = volumes.class(&claim.class) else { continue };
-        let product = NEEDS_SCHEDULER.iter().find(|(driver, _)| class.provisioner == *driver);
-        obstacles.extend(product.map(|(_, product)| Obstacle::StorageWithScheduler(product)));
+        let product = NEEDS_SCHEDULER.into_iter().find(|(driver, _)| class.provisioner == *driver);
+        obstacles.extend(product.map(|(_, obstacle)| obstacle));
         if !class.waits_for_consumer {
             let reaching = volumes.volume(&claim.volume).map(|volume| view.nodes_reaching(volume));
             obstacles.push(
@@ -117,22 +126,28 @@ impl Obstacle {
             ),
             Self::StorageWithScheduler(product) => (
                 "storage",
-                format!("{product} needs its own scheduler or extender to place {databases}"),
+                format!("{product} needs its own scheduler to place {databases}"),
                 "leave them to that scheduler, or use other storage".to_owned(),
+            ),
+            Self::StorageWithExtender(product) => (
+                "storage",
+                format!("{product} needs its scheduler extender to place {databases}"),
+                format!("add it to the configuration of Quorate, as {GUIDE} shows"),
             ),
             Self::Extender(resource) => (
                 "extenders",
                 format!(
-                    "these databases request {resource} from a scheduler extender, which Quorate \
-                     does not support: {databases}"
+                    "these databases request {resource} from a scheduler extender: {databases}"
                 ),
-                "let the storage driver publish CSIStorageCapacity instead".to_owned(),
+                add_extender(),
             ),
             Self::ThirdScheduler(scheduler) => (
                 "other schedulers",
                 format!("the scheduler {scheduler} places {databases}"),
-                "before you switch them, find out whether their storage needs that scheduler"
-                    .to_owned(),
+                format!(
+                    "before you switch them, find out whether their storage needs that scheduler, \
+                     or only its extender ({GUIDE})"
+                ),
             ),
             Self::NoField(title) => (
                 "operators",

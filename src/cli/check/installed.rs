@@ -73,6 +73,7 @@ impl<'a> Installed<'a> {
         }
 
         checks.insert(0, AdvisedCheck::good("API server", &*self.running.version));
+        checks.extend(super::newer_release(&self.running.version));
         checks
             .extend(definitions::check(self.objects.definitions.as_deref(), self.objects.repairs));
         checks.extend(self.objects.trials.iter().map(trials::check));

@@ -1,19 +1,19 @@
 //! The checks of other parts of scheduling that get in the way of Quorate.
 
-use super::NAMES_SHOWN_MAX;
+use super::{NAMES_SHOWN_MAX, add_extender};
 use crate::analysis::extenders::renamed;
 use crate::api::{Node, Object, Objects};
 use crate::config::SCHEDULER_NAME;
 use crate::framework::extender_resource;
 use crate::model::{Str, all_of};
 use crate::report::AdvisedCheck;
-use crate::snapshot::{PodInfo, Snapshot};
+use crate::snapshot::{Extenders, PodInfo, Snapshot};
 use crate::steps::{CLOSED_KEY, Step};
 
 const STORK_OPT_OUT: &str = "stork.libopenstorage.org/disable-admission-controller";
 
 /// Returns only problems.
-pub(super) fn check(objects: &Objects) -> Vec<AdvisedCheck> {
+pub(super) fn check(objects: &Objects, configured: &Extenders) -> Vec<AdvisedCheck> {
     let renamed = renamed(objects, SCHEDULER_NAME).into_iter().map(|(scheduler, pods)| {
         let text = format!(
             "these pods name {scheduler}, although their StatefulSet names {SCHEDULER_NAME}: {}",
@@ -26,7 +26,7 @@ pub(super) fn check(objects: &Objects) -> Vec<AdvisedCheck> {
         ));
         AdvisedCheck::problem("other schedulers", text, step)
     });
-    renamed.chain(extenders(objects)).chain(closed_nodes(objects)).collect()
+    renamed.chain(extenders(objects, configured)).chain(closed_nodes(objects)).collect()
 }
 
 /// The taints of a move, which stay if its command is killed.
@@ -42,8 +42,8 @@ fn closed_nodes(objects: &Objects) -> Option<AdvisedCheck> {
     Some(AdvisedCheck::problem("closed nodes", text, step))
 }
 
-/// Pods that wait for Quorate, and need an extender.
-fn extenders(objects: &Objects) -> Option<AdvisedCheck> {
+/// Pods that wait for Quorate, and need an extender that it does not have.
+fn extenders(objects: &Objects, configured: &Extenders) -> Option<AdvisedCheck> {
     let waiting = objects.pods.iter().filter(|pod| {
         pod.spec.scheduler_name == SCHEDULER_NAME
             && pod.spec.node_name.is_empty()
@@ -56,18 +56,15 @@ fn extenders(objects: &Objects) -> Option<AdvisedCheck> {
         .filter_map(|pod| {
             let info = PodInfo::of_object(pod);
             let resource = extender_resource(&snapshot.view(), &info)?;
-            Some(format!("{} ({resource})", pod.key()))
+            (!configured.have_a_say(&info)).then(|| format!("{} ({resource})", pod.key()))
         })
         .collect();
     needing.first()?;
 
     let text = format!(
-        "these pods need a scheduler extender, which Quorate does not support: {}",
+        "these pods need a scheduler extender, which Quorate does not have: {}",
         all_of(needing, NAMES_SHOWN_MAX)
     );
-    let step = Step::manual(
-        "leave them to the scheduler that has the extender, or let the storage driver publish \
-         CSIStorageCapacity instead",
-    );
+    let step = Step::manual(add_extender());
     Some(AdvisedCheck::problem("extenders", text, step))
 }

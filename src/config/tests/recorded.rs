@@ -104,17 +104,10 @@ fn recorded_configurations_resolve_as_in_kube_scheduler() {
 #[test]
 fn real_files_resolve_as_in_kube_scheduler() {
     let all = recorded();
-    for (name, text) in FILES.into_iter().filter(|(name, _)| *name != "extenders") {
+    for (name, text) in FILES {
         let recorded = all.iter().find(|recorded| recorded.config == name).unwrap();
         compare(recorded, text);
     }
-}
-
-#[test]
-fn a_real_file_with_extenders_is_rejected() {
-    let (_, text) = FILES[6];
-    let error = load(text, &CATALOG).unwrap_err().to_string();
-    assert!(error.starts_with("extenders[0].urlPrefix: \"http://localhost:8099\" "), "{error}");
 }
 
 #[test]

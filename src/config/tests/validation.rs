@@ -99,14 +99,23 @@ fn leader_election_has_the_values_of_the_file_or_the_defaults() {
 }
 
 #[test]
-fn extenders_are_rejected() {
-    check(
-        "extenders: [{urlPrefix: 'http://localhost:8099', filterVerb: filter}]",
-        "extenders[0].urlPrefix: \"http://localhost:8099\" is not supported; expected an empty \
-         list",
-    );
-    check("extenders: [7]", "extenders[0]: 7 is not supported; expected an empty list");
-    loaded("extenders: []").unwrap();
+fn an_invalid_extender_is_named_and_its_key_is_not() {
+    for (fields, expected) in [
+        ("bindVerb: bind", "bindVerb: \"bind\" is not supported: "),
+        ("preemptVerb: preempt", "preemptVerb: \"preempt\" is not supported: "),
+        ("prioritizeVerb: p", "weight: 0 is not positive"),
+        ("filterVerb: f, urlPrefix: 'localhost:80'", "urlPrefix: \"localhost:80\" is not a URL"),
+        ("urlPrefix: 'http://a:SECRET@x'", "urlPrefix: "),
+        ("managedResources: [{name: cpu}]", "managedResources[0].name: "),
+        ("managedResources: [{name: a.io/b}, {name: a.io/b}]", "managedResources[1].name: "),
+        ("tlsConfig: {keyData: SECRET!}", "tlsConfig.keyData: (hidden): expected PEM"),
+        ("tlsConfig: {key: SECRET}", "tlsConfig.key: unknown field"),
+        ("tls: {keyData: SECRET}", "tls: unknown field"),
+    ] {
+        let error = loaded(&format!("extenders: [{{{fields}}}]")).unwrap_err().to_string();
+        assert!(error.starts_with(&format!("extenders[0].{expected}")), "{error}");
+        assert!(!error.contains("SECRET"), "{error}");
+    }
 }
 
 #[test]

@@ -26,7 +26,8 @@ use tower::retry::RetryLayer;
 use tower_http::decompression::DecompressionLayer;
 
 use self::login::Login;
-pub(super) use self::problem::describe;
+pub(super) use self::pool::{Pool, pool_for};
+pub(super) use self::problem::{describe, last_cause};
 use self::proxy::Dialer;
 pub(super) use self::tls::identity;
 use self::transport::Transport;

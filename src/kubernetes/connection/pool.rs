@@ -1,16 +1,19 @@
 //! The sockets of a client.
 
+use std::sync::Arc;
+
 use hyper_rustls::{FixedServerNameResolver, HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy;
 use hyper_util::rt::TokioExecutor;
 use rustls::ClientConfig;
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use tower::BoxError;
 
 use super::proxy::Dialer;
 use crate::kubernetes::permit::GuardedBody;
 
 /// Open sockets, which are used again.
-pub(super) type Pool = legacy::Client<HttpsConnector<Dialer>, GuardedBody>;
+pub(in crate::kubernetes) type Pool = legacy::Client<HttpsConnector<Dialer>, GuardedBody>;
 
 /// `server_name` is the name in the certificate, if it is not the one in the URL.
 pub(super) fn pool(
@@ -25,4 +28,17 @@ pub(super) fn pool(
     }
     let connector = builder.enable_http1().wrap_connector(dialer);
     Ok(legacy::Builder::new(TokioExecutor::new()).build(connector))
+}
+
+/// The sockets for a server that is not the API server, so it gets no login.
+pub(in crate::kubernetes) fn pool_for(
+    server: &kube::Config,
+    certificate: Option<Arc<CertifiedKey>>,
+) -> Result<Pool, String> {
+    let mut tls = super::tls::client_config(server)?;
+    let dialer = Dialer::new(&server.cluster_url, None, &tls)?;
+    if let Some(certificate) = certificate {
+        tls.client_auth_cert_resolver = Arc::new(SingleCertAndKey::from(certificate));
+    }
+    pool(dialer, tls, server.tls_server_name.as_deref()).map_err(|error| error.to_string())
 }

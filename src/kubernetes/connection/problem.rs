@@ -45,7 +45,7 @@ pub(super) fn next_step(error: &Error) -> &'static str {
 }
 
 /// The innermost cause, such as `Connection refused`. The outer ones name layers of libraries.
-pub(super) fn last_cause(error: &(dyn StdError + 'static)) -> String {
+pub(in crate::kubernetes) fn last_cause(error: &(dyn StdError + 'static)) -> String {
     let causes = successors(Some(error), |&error| error.source()).take(CAUSES_MAX);
     causes.last().map(ToString::to_string).unwrap_or_default()
 }

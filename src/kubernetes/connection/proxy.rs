@@ -23,7 +23,7 @@ const SOCKS_PORT: u16 = 1080;
 type Stream = MaybeHttpsStream<TokioIo<TcpStream>>;
 
 #[derive(Clone)]
-pub(super) struct Dialer {
+pub(in crate::kubernetes) struct Dialer {
     proxy: Option<Intercept>,
     /// For a proxy that speaks HTTPS.
     tls: ClientConfig,

@@ -21,6 +21,8 @@ pub(in crate::kubernetes) fn repair(op: &RepairOp, now: Timestamp) -> (&'static 
             ("fence_eviction", fence_eviction(pod, uid, token, now))
         }
         RepairOp::ReadLease { node } => ("read_node_lease", node_lease(node)),
+        // This is all that the API server sees of a question to extenders.
+        RepairOp::Consult { pod, .. } => ("get", super::get(pod)),
         RepairOp::FindScaleUp { pod, uid } => {
             let path = format!(
                 "/api/v1/namespaces/{}/events?limit=100&fieldSelector=involvedObject.uid%3D{}",

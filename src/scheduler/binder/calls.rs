@@ -13,13 +13,15 @@ use crate::planted::{Bug, planted};
 use crate::queue::Origin;
 use crate::scheduler::effect::{CALL_DEADLINE, Effect, EffectId, Op, Outcome};
 use crate::scheduler::event::Reply;
-use crate::snapshot::PodInfo;
+use crate::snapshot::{Extenders, PodInfo};
 
 /// Everything that the scheduler writes to the API server goes through here.
 #[derive(Debug)]
 pub struct OpenCalls {
     /// The schedulerNames of our profiles.
     pub(super) profiles: BTreeSet<Str>,
+    /// Tells which pods get the mark of extenders together with their condition.
+    pub(in crate::scheduler) extenders: Extenders,
     outbox: Vec<Effect>,
     last_id: u64,
     open: BTreeMap<EffectId, OpenCall>,
@@ -44,6 +46,7 @@ impl OpenCalls {
     pub(super) fn new(profiles: BTreeSet<Str>) -> Self {
         Self {
             profiles,
+            extenders: Extenders::default(),
             outbox: Vec::new(),
             last_id: 0,
             open: BTreeMap::new(),
@@ -88,7 +91,12 @@ impl OpenCalls {
     }
 
     /// Adds an effect to the outbox.
-    pub(super) fn emit(&mut self, op: Op, answer_within: Duration, now: Instant) -> EffectId {
+    pub(in crate::scheduler) fn emit(
+        &mut self,
+        op: Op,
+        answer_within: Duration,
+        now: Instant,
+    ) -> EffectId {
         self.last_id += 1;
         let id = EffectId(self.last_id);
         let (epoch, not_after) = self.leadership.limits(now, CALL_DEADLINE);

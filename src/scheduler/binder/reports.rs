@@ -60,6 +60,8 @@ impl OpenCalls {
             observed_generation: pod.generation,
             transition: pod.unscheduled.is_none(),
             wait: wait.map(WaitRecord::text),
+            needs_extender: pod.annotation_bytes <= OTHER_ANNOTATIONS_MAX
+                && !self.extenders.needed_by(pod).is_empty(),
         };
         let written = pod.unscheduled.as_deref();
         if is_new_wait || written != Some(&(condition.reason.clone(), condition.message.clone())) {

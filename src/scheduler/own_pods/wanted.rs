@@ -269,5 +269,6 @@ fn unschedulable() -> Condition {
         observed_generation: 0,
         transition: true,
         wait: None,
+        needs_extender: false,
     }
 }

@@ -151,7 +151,10 @@ impl Scheduler {
 
     /// A pod has not got a node.
     pub(super) fn note_pending_for_repair(&mut self, queued: &QueuedPod, now: Instant) {
-        if let Some(repair) = &mut self.repair {
+        // An extender could refuse the room that repair makes.
+        if !self.needs_extenders(&queued.pod)
+            && let Some(repair) = &mut self.repair
+        {
             repair.rounds.note_pending(queued, now);
         }
     }

@@ -19,6 +19,7 @@ use crate::scheduler::{
 };
 use crate::sim::api_server::ApiServer;
 use crate::sim::rules::lease_version;
+use crate::snapshot::ExtenderAnswer;
 use crate::testing::storage::{claim, class, volume};
 use crate::testing::{NodeBuilder, PodBuilder, node, pod};
 
@@ -49,6 +50,8 @@ pub struct Site {
     pub promises_nodes: bool,
     /// Its last word for each placeholder, if that is a refusal.
     pub refusal: &'static str,
+    /// What the extenders give a node. None is a refusal.
+    pub extender: fn(&str) -> Option<i64>,
     /// The objects that exist now.
     stored: BTreeMap<(Option<Kind>, PodKey), ObjectChange>,
     pub now: Instant,
@@ -107,6 +110,7 @@ impl Site {
             repair,
             promises_nodes: false,
             refusal: "",
+            extender: |_| Some(0),
             stored: BTreeMap::new(),
             now: Instant::default(),
         };
@@ -182,6 +186,7 @@ impl Site {
     pub fn change_leader(&mut self) {
         self.scheduler =
             scheduler(&self.configuration, self.repair.clone(), self.placeholders.clone());
+        self.scheduler.call_extenders();
         let listed = self.stored.values().cloned().map(Event::Object);
         listed.chain([Event::Synced]).for_each(|event| self.scheduler.observe(self.now, event));
     }
@@ -279,6 +284,17 @@ impl Site {
             let reason = self.promises_nodes.then(|| "TriggeredScaleUp".into());
             let reply = Reply::new(effect.id, Outcome::Applied(reason));
             return self.answer(Reply { message: self.refusal.into(), ..reply });
+        }
+        if let Op::Repair(RepairOp::Consult { nodes, .. }) = &effect.op {
+            let mut answer = Box::new(ExtenderAnswer::default());
+            for node in nodes.iter().cloned() {
+                match (self.extender)(&node) {
+                    Some(score) => _ = answer.accepted.insert(node, score),
+                    None => answer.refused.entry("no disk".into()).or_default().push(node),
+                }
+            }
+            let reply = Reply::new(effect.id, Outcome::Applied(None));
+            return self.answer(Reply { extenders: Some(answer), ..reply });
         }
         let (result, deleted) = self.api.call_gracefully(&effect.op);
         deleted.into_iter().for_each(|pod| self.neighbours.stop(&pod, self.now));

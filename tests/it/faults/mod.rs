@@ -64,6 +64,15 @@ fn with_repair_every_promise_holds_and_moves_reach_each_step() {
 
 #[test]
 #[ignore = "needs an optimized build"]
+fn with_an_unreliable_extender_every_promise_holds() {
+    let report = check_holds("all --extenders", 0..40);
+    for what in ["placements", "refusals", "errors", "delays", "takeovers"] {
+        assert!(report["extender"][what].as_u64() > Some(0), "{what}");
+    }
+}
+
+#[test]
+#[ignore = "needs an optimized build"]
 fn each_fault_strikes_alone_and_no_other_with_it() {
     for (_, name, _) in FAULTS {
         assert_eq!(struck(&check_holds(name, 0..12)), [name]);

@@ -83,7 +83,7 @@ impl SetPlugin for QuorumSpread {
         let memberships = view.memberships(pod);
         let is_safety = memberships.iter().any(|group| group.definition.rule_is_guess)
             || other_members(pod, &memberships, view).iter().any(|other| other.has_failed);
-        if is_safety { ScoreRole::Deciding } else { ScoreRole::Margin }
+        if is_safety { ScoreRole::Safety } else { ScoreRole::Margin }
     }
 
     fn reason_to_avoid(&self, _: i64) -> Option<&'static str> {

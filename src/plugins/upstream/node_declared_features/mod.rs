@@ -95,10 +95,22 @@ fn required_features(spec: &api::PodSpec) -> Vec<&'static str> {
         .flat_map(|container| &container.volume_mounts)
         .any(|mount| !mount.bind_mount_options.is_empty());
     let own_users_on_host_network = spec.host_network && spec.host_users == Some(false);
+    let contexts = || containers().flat_map(|container| &container.security_context);
+    let oci_profile =
+        contexts().chain(&spec.security_context).any(|context| context.has_oci_profile());
+    let host_cgroups = containers().any(|container| container.host_cgroup_namespace.is_some());
+    let pid_limit = spec.resources.as_ref().is_some_and(|pod| pod.limits.contains_key("pids"));
+    let mut projected = spec.volumes.iter().flat_map(|volume| &volume.projected);
     let uses = [
         (restarts_all, RESTART_ALL_CONTAINERS),
         (own_users_on_host_network, USER_NAMESPACES_ON_HOST_NETWORK),
         (bind_options, BIND_MOUNT_OPTIONS),
+        (projected.any(|volume| volume.has_ml_dsa_certificate()), "PodCertificateMLDSA"),
+        (host_cgroups, "CgroupNamespacesSupport"),
+        (contexts().any(|context| context.has_cgroup_options()), "CgroupOptions"),
+        (spec.pod_network.as_deref() == Some("Isolated"), "NetworkIsolatedPods"),
+        (pid_limit, "PerPodPIDLimit"),
+        (oci_profile, "SecurityProfileOCI"),
     ];
     uses.into_iter().filter(|(used, _)| *used).map(|(_, name)| name).collect()
 }

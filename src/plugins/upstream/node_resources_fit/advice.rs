@@ -4,6 +4,7 @@ use serde_json::json;
 
 use super::NodeResourcesFit;
 use crate::api::Container;
+use crate::config::extenders::GUIDE;
 use crate::framework::extender_resource;
 use crate::framework::{Advice, BlockedPod, Effort, NewNode, Proposal};
 use crate::model::{CPU, EPHEMERAL_STORAGE, MEMORY, Quantity};
@@ -75,8 +76,10 @@ fn too_large(plugin: &NodeResourcesFit, blocked: &BlockedPod<'_>) -> Proposal {
             .adding(blocked.better_node(Some("request less".to_owned())));
     };
     if extender_resource(blocked.view, blocked.pod) == Some(name) {
-        let text = "use a scheduler that knows its driver, which Quorate cannot be, or for storage \
-                    let the driver publish CSIStorageCapacity instead (capacity tracking)";
+        let text = format!(
+            "give Quorate the extender ({GUIDE}), or for storage let the driver publish \
+             CSIStorageCapacity instead (capacity tracking). Devices need kube-scheduler"
+        );
         return Advice::new(Effort::Node, text, 1)
             .because(format!(
                 "it requests {name}, which needs a scheduler extender or a DeviceClass"

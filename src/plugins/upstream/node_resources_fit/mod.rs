@@ -10,6 +10,8 @@ mod tests;
 use self::args::NodeResourcesFitArgs;
 use self::filtering::{FitFilter, Ignored};
 use self::scoring::{AllocationScore, ScoringRule, Strategy};
+use crate::api::requests::non_zero_requests;
+use crate::api::{Pod, PodSpec};
 use crate::config::{Base, Point};
 use crate::framework::{
     Advice, BlockedPod, ClusterEvent, Hint, Instance, Prepared, Proposal, ReadyFilter,
@@ -57,7 +59,11 @@ impl SetPlugin for NodeResourcesFit {
         view: &'a View<'a>,
         nodes: &'a [NodeIndex],
     ) -> Prepared<Box<dyn Score + 'a>> {
-        let requests = pod.template.scored_requests.as_ref().unwrap_or(&pod.template.requests);
+        let has_pod_level = pod.spec.resources.is_some() && view.snapshot().has_rules_of_1_38();
+        let of_pod = has_pod_level
+            .then(|| non_zero_requests(&Pod { spec: PodSpec::clone(&pod.spec), ..Pod::default() }));
+        let requests = of_pod.as_ref().or(pod.template.scored_requests.as_ref());
+        let requests = requests.unwrap_or(&pod.template.requests);
         let resources = scored(&self.strategy.resources, requests, view, Taken::NonZero);
         Prepared::score(AllocationScore { rule: &self.strategy.rule, resources, nodes })
     }

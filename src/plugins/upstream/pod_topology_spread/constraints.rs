@@ -11,7 +11,7 @@ use crate::model::{
     LabelSelector, Labels, Operator, PodKey, Requirement, Selector, SelectorError, Str,
     compile_optional,
 };
-use crate::snapshot::{MapSelector, NamespaceScope, Owners, PodInfo, PodQuery};
+use crate::snapshot::{MapSelector, NamespaceScope, Owners, PodInfo, PodQuery, View};
 
 pub const DO_NOT_SCHEDULE: &str = "DoNotSchedule";
 pub const SCHEDULE_ANYWAY: &str = "ScheduleAnyway";
@@ -79,10 +79,12 @@ impl PodTopologySpread {
 }
 
 impl Constraint {
-    /// The pods that are counted. None for the selector of everything: it has always counted no
-    /// pod, though the incoming pod matches it.
-    pub fn counted(&self, pod: &PodInfo) -> Option<PodQuery> {
-        if self.selector.is_everything() || self.selector.is_nothing() {
+    /// The pods that are counted. Before 1.38, an empty selector counts no pod, although the
+    /// incoming pod matches it.
+    pub fn counted(&self, pod: &PodInfo, view: &View<'_>) -> Option<PodQuery> {
+        if (self.selector.is_everything() && !view.snapshot().has_rules_of_1_38())
+            || self.selector.is_nothing()
+        {
             return None;
         }
         let namespace = BTreeSet::from([pod.key.namespace.clone()]);

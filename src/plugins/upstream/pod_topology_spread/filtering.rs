@@ -93,7 +93,7 @@ fn count(
 ) -> Counted {
     let counts = |node| eligible.is_none_or(|nodes| nodes.contains(node));
     let mut pods = DomainSums::new(column.clone());
-    if let Some(query) = constraint.counted(pod) {
+    if let Some(query) = constraint.counted(pod, view) {
         for (node, count) in view.matching_placed(&query).as_slice() {
             if counts(*node) {
                 pods.add(*node, count.staying().into());

@@ -158,7 +158,7 @@ impl SpreadCounter<'_, '_> {
     /// The matching pods of every node, whatever the policies say, and the number of nodes.
     fn by_node(&self, constraint: &Constraint, vacant: &mut NodeSet) -> (Vec<u32>, usize) {
         let mut counts = vec![0; self.view.nodes().places()];
-        if let Some(query) = constraint.counted(self.pod) {
+        if let Some(query) = constraint.counted(self.pod, self.view) {
             for (node, count) in self.view.matching(&query).as_slice() {
                 counts[node.index()] = count.staying();
                 vacant.remove(*node);
@@ -181,7 +181,7 @@ impl SpreadCounter<'_, '_> {
             }
         }
         let mut counts = vec![0_u32; column.len() + 1];
-        if let Some(query) = constraint.counted(self.pod) {
+        if let Some(query) = constraint.counted(self.pod, self.view) {
             let left_out: Vec<_> = self.inclusion.left_out(constraint).collect();
             for (node, count) in self.view.matching(&query).as_slice() {
                 let slot = slots.slot(*node);

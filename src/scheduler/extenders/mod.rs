@@ -1,0 +1,205 @@
+//! Asks scheduler extenders about a pod, and schedules other pods in the meantime.
+//!
+//! kube-scheduler calls extenders in the middle of its cycle, so a slow one stops all pods. Here, a
+//! question is an effect. The pod is parked without any room, and once the reply is there, an
+//! ordinary cycle runs in the cluster as it is then.
+//!
+//! ```text
+//!  popped ─▶ in line ─▶ asked ─▶ answered ─▶ cycle
+//!               ▲                    │ the pod would preempt or wait
+//!               └────────────────────┘
+//! ```
+//!
+//! Some extenders reserve a disk on each node of a question. So the first one has only the nodes
+//! that fit. Full and closed nodes are added in a second one, and only if they matter.
+
+mod lines;
+mod nodes;
+
+use std::time::Duration;
+
+use rustc_hash::FxHashMap;
+
+use self::lines::{Lines, Ticket};
+use super::effect::{CALL_DEADLINE, Op, RepairOp};
+use super::{Reply, Scheduler};
+use crate::framework::{EXTENDERS, Framework};
+use crate::metrics;
+use crate::model::{Instant, Str};
+use crate::queue::QueuedPod;
+use crate::snapshot::{ExtenderAnswer, NodeSet, PodInfo};
+
+/// An answer that has waited longer for its cycle is dropped. Deckhouse keeps a reservation for 60
+/// seconds, and a call may take 30.
+const ANSWER_AGE_MAX: Duration = Duration::from_secs(30);
+
+/// The pending pods that need extenders.
+#[derive(Debug, Default)]
+pub(super) struct Consultations {
+    /// Off in commands and simulations, which place pods as if each node were accepted.
+    is_on: bool,
+    /// The attempts that have begun, by uid.
+    open: FxHashMap<Str, Attempt>,
+    lines: Lines,
+    /// When refused pods are tried again, by uid.
+    retries: FxHashMap<Str, Instant>,
+}
+
+#[derive(Debug)]
+struct Attempt {
+    ticket: Ticket,
+    /// The nodes of the second question. Those of the first are chosen when it is sent.
+    second: Option<Vec<Str>>,
+    /// None while the pod is parked.
+    reply: Option<(Instant, Result<ExtenderAnswer, Str>)>,
+}
+
+impl Consultations {
+    /// Drops what is kept for a pod that has a node, or is gone.
+    pub(super) fn forget(&mut self, uid: &str) {
+        if let Some(attempt) = self.open.remove(uid) {
+            self.lines.leave(&attempt.ticket);
+        }
+        self.retries.remove(uid);
+    }
+
+    /// How many pods wait for an extender.
+    pub(super) fn parked(&self) -> usize {
+        self.lines.len()
+    }
+}
+
+impl Scheduler {
+    /// From now on, the shell has to answer [`RepairOp::Consult`].
+    pub(crate) fn call_extenders(&mut self) {
+        self.consultations.is_on = true;
+        self.binder.calls.extenders = self.cache.snapshot.extenders.clone();
+    }
+
+    pub(super) fn needs_extenders(&self, pod: &PodInfo) -> bool {
+        self.consultations.is_on && !self.cache.snapshot.extenders.needed_by(pod).is_empty()
+    }
+
+    /// Whether the snapshot has the answer for a cycle. If not, the pod is parked or put back.
+    pub(super) fn has_answer(
+        &mut self,
+        queued: &QueuedPod,
+        framework: &Framework,
+        now: Instant,
+    ) -> bool {
+        let pod = &queued.pod;
+        let mut attempt = self.consultations.open.remove(&pod.uid).unwrap_or_else(|| {
+            let extenders = self.cache.snapshot.extenders.needed_by(pod);
+            let ticket = self.consultations.lines.ticket(pod, extenders);
+            Attempt { ticket, second: None, reply: None }
+        });
+        match attempt.reply.take() {
+            None => {}
+            Some((at, _)) if now.since(at) > ANSWER_AGE_MAX => attempt.second = None,
+            Some((_, Err(error))) => {
+                // This is no refusal, so the pod keeps the room that is held for it.
+                metrics::time_attempt().end("error", &pod.template.scheduler_name);
+                self.binder.calls.report_failure(pod, "SchedulerError", &error, now);
+                self.queue.fail(&pod.uid, now);
+                return false;
+            }
+            Some((_, Ok(answer))) => {
+                self.begin_deciding(pod, answer, now);
+                let is_first = attempt.second.is_none();
+                attempt.second =
+                    is_first.then(|| self.second_question(queued, framework)).flatten();
+                if attempt.second.is_none() {
+                    return true;
+                }
+                self.cache.snapshot.extenders.deciding = None;
+            }
+        }
+        self.queue.park(&pod.uid);
+        self.consultations.lines.join(&attempt.ticket);
+        self.consultations.open.insert(pod.uid.clone(), attempt);
+        false
+    }
+
+    fn begin_deciding(&mut self, pod: &PodInfo, mut answer: ExtenderAnswer, now: Instant) {
+        for error in &answer.skipped {
+            self.binder.calls.record(pod, "Warning", "ExtenderSkipped", "Scheduling", error, now);
+        }
+        // A node that has just joined has not reported its disks yet. Its refusal would end the
+        // wait of the member for which an autoscaler has added it.
+        let view = self.cache.snapshot.view();
+        for names in answer.refused.values_mut() {
+            names.retain(|name| !nodes::is_starting(name, pod, &view));
+        }
+        let extenders = &mut self.cache.snapshot.extenders;
+        extenders.answers.insert(pod.uid.clone(), answer);
+        extenders.deciding = Some(pod.uid.clone());
+    }
+
+    /// The cycle is over. If another answer could help the pod, it is tried again after a back-off.
+    pub(super) fn end_deciding(&mut self, uid: &Str, now: Instant) {
+        let extenders = &mut self.cache.snapshot.extenders;
+        extenders.deciding = None;
+        let Some((answer, queued)) = extenders.answers.get(uid).zip(self.queue.get(uid)) else {
+            return;
+        };
+        // If an attempt that an event has caused set a timer too, the timers would multiply.
+        let has_timer = self.consultations.retries.get(uid).is_some_and(|at| *at > now);
+        if !has_timer && (!answer.refused.is_empty() || queued.rejectors.contains(EXTENDERS)) {
+            let at = now.plus(self.queue.backoff(queued.attempts.max(1)));
+            self.consultations.retries.insert(uid.clone(), at);
+            self.queue.retry_at(uid, at);
+        }
+    }
+
+    /// Sends the questions whose turn has come.
+    pub(super) fn send_questions(&mut self, now: Instant) {
+        for _ in 0..super::DECISIONS_MAX {
+            let Some(ticket) = self.consultations.lines.next() else { return };
+            let uid = ticket.uid.clone();
+            let Some(queued) = self.queue.get(&uid) else { continue };
+            let second = self.consultations.open.get(&uid).and_then(|open| open.second.clone());
+            let nodes = second.unwrap_or_else(|| self.first_question(queued));
+            if nodes.is_empty() {
+                self.resume(&uid, Ok(ExtenderAnswer::default()), now);
+                continue;
+            }
+
+            // The shell reads the pod, and then calls each extender up to twice.
+            let extenders = ticket.extenders.clone();
+            let configured = &self.cache.snapshot.extenders.configured;
+            let calls: Duration = extenders.iter().map(|at| 2 * configured[*at].timeout()).sum();
+            let op = RepairOp::Consult { pod: queued.pod.key.clone(), uid, extenders, nodes };
+            let id = self.binder.calls.emit(Op::Repair(op), CALL_DEADLINE + calls, now);
+            self.consultations.lines.note_sent(ticket, id);
+        }
+    }
+
+    /// Returns whether the reply is one to a question.
+    pub(super) fn on_extender_reply(&mut self, reply: &mut Reply, now: Instant) -> bool {
+        let Some(ticket) = self.consultations.lines.note_reply(reply.id) else { return false };
+        let answer = reply.extenders.take().map(|answer| *answer);
+        let error = || match reply.message.is_empty() {
+            true => "the extenders have not answered in time".into(),
+            false => reply.message.clone(),
+        };
+        self.resume(&ticket.uid, answer.ok_or_else(error), now);
+        true
+    }
+
+    fn resume(&mut self, uid: &str, reply: Result<ExtenderAnswer, Str>, now: Instant) {
+        if let Some(attempt) = self.consultations.open.get_mut(uid) {
+            attempt.reply = Some((now, reply));
+            self.queue.put_back(uid);
+        }
+    }
+
+    /// A sentence for the event of an unsafe member, if an extender has refused a node that is not
+    /// one of the `fatal` ones.
+    pub(super) fn safer_refusal(&self, pod: &PodInfo, fatal: &NodeSet) -> Option<String> {
+        let view = self.cache.snapshot.view();
+        view.extender_answer(pod)?.refused.iter().find_map(|(reason, names)| {
+            let node = view.nodes_named(names).iter().find(|node| !fatal.contains(*node))?;
+            Some(format!(" An extender has refused node {}: {reason}.", view.nodes().name(node)))
+        })
+    }
+}

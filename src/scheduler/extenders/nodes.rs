@@ -1,0 +1,136 @@
+//! The nodes about which extenders are asked.
+
+use std::collections::BTreeMap;
+
+use xxhash_rust::xxh3::xxh3_64_with_seed;
+
+use crate::framework::Framework;
+use crate::model::Str;
+use crate::placement::ZONE;
+use crate::plugins::drivers::Drivers;
+use crate::plugins::eligibility::eligible_nodes;
+use crate::plugins::reaching_claims_of;
+use crate::plugins::usable::usable_nodes;
+use crate::queue::QueuedPod;
+use crate::scheduler::Scheduler;
+use crate::scheduler::cycle::{self, Verdict};
+use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
+use crate::waiting::{closed_nodes, is_about_to_open};
+
+/// kube-scheduler sends as many in a cluster of 5,000 nodes, and TopoLVM reads at most 10 MiB.
+const NODES_MAX: usize = 500;
+
+impl Scheduler {
+    /// The nodes on which the pod fits now.
+    pub(super) fn first_question(&self, queued: &QueuedPod) -> Vec<Str> {
+        let pod = &queued.pod;
+        let view = self.cache.snapshot.view();
+        // After a failed volume, the pod may leave the node that its claim still names.
+        let view =
+            if queued.failed_on.is_empty() { view } else { view.without_selected_nodes(pod) };
+        let framework = self.frameworks.get(&pod.template.scheduler_name);
+        let nodes = framework.and_then(|framework| framework.nodes_for_extenders(pod, &view));
+        names(self.in_turns(&nodes.unwrap_or_default(), queued), &view)
+    }
+
+    /// The nodes of the first question, and those on which the pod might preempt or for which it
+    /// might wait. None if the first answer is enough.
+    pub(super) fn second_question(
+        &self,
+        queued: &QueuedPod,
+        framework: &Framework,
+    ) -> Option<Vec<Str>> {
+        let pod = &queued.pod;
+        let view = &self.cache.snapshot.view();
+        let answer = view.extender_answer(pod)?;
+        let is_member = !view.memberships(pod).is_empty();
+        let mut wanted = match cycle::schedule(framework, queued, view, self.seed, None) {
+            Verdict::Node(decision) => {
+                let node = view.nodes().find(&decision.node)?;
+                framework.safer_places(pod, view, node, &closed_nodes(view))?.1.nodes
+            }
+            Verdict::Unschedulable(_) => {
+                let mut nodes = framework.nodes_for_extenders(pod, view)?;
+                nodes.union_with(&with_victims(pod, view));
+                if is_member || pod.has_claims() {
+                    let drivers = Drivers::of(pod, view);
+                    let opens = |node: &NodeIndex| is_about_to_open(*node, pod, &drivers, view);
+                    nodes.union_with(&usable_nodes(pod, view).iter().filter(opens).collect());
+                }
+                nodes
+            }
+            Verdict::Failed(_) => return None,
+        };
+        let accepted = view.nodes_named(answer.accepted.keys());
+        let refused = view.nodes_named(answer.refused.values().flatten());
+        wanted.difference_with(&accepted);
+        wanted.difference_with(&refused);
+        if wanted.is_empty() {
+            return None;
+        }
+
+        // csi-baremetal drops a reservation whose node is missing, so the old nodes stay if there
+        // is room. A member may also wait for any other node, once the wanted ones are refused.
+        let mut nodes = self.in_turns(&wanted, queued);
+        let rest = nodes.split_off(nodes.len().min(NODES_MAX / 2));
+        nodes
+            .extend(self.in_turns(&accepted, queued).into_iter().chain(rest).chain(refused.iter()));
+        if is_member {
+            nodes.extend(self.in_turns(&usable_nodes(pod, view), queued));
+        }
+        Some(names(nodes, view))
+    }
+
+    /// Orders nodes so that any first part has all zones, and another part comes first in each
+    /// attempt. Nodes on which room is kept for the pod lead.
+    fn in_turns(&self, nodes: &NodeSet, queued: &QueuedPod) -> Vec<NodeIndex> {
+        let pod = &queued.pod;
+        let view = self.cache.snapshot.view();
+        let name = |node: &NodeIndex| view.nodes().name(*node);
+        let seed = xxh3_64_with_seed(pod.uid.as_bytes(), queued.attempts.into());
+        let mut nodes = nodes.to_vec();
+        nodes.sort_by_cached_key(|node| xxh3_64_with_seed(name(node).as_bytes(), seed));
+
+        let zones = view.topology(&ZONE.into());
+        let nominated = self.cache.nominated_node(pod);
+        let mut taken = BTreeMap::new();
+        let turns = nodes.into_iter().map(|node| {
+            let turn = *taken.entry(zones.domain(node)).and_modify(|turn| *turn += 1).or_insert(1);
+            let is_kept = name(&node) == nominated || self.holds.has(&pod.key, name(&node));
+            (if is_kept { 0 } else { turn }, node)
+        });
+        let mut turns: Vec<(usize, NodeIndex)> = turns.collect();
+        turns.sort_by_key(|(turn, _)| *turn);
+        turns.into_iter().map(|(_, node)| node).collect()
+    }
+}
+
+/// Whether a node has just joined, and does not take the pod yet.
+pub(super) fn is_starting(name: &str, pod: &PodInfo, view: &View<'_>) -> bool {
+    let snapshot = view.snapshot();
+    let opens = |node| is_about_to_open(node, pod, &Drivers::of(pod, view), view);
+    snapshot.is_new_node(name)
+        && snapshot.node(name).is_some_and(|node| !node.is_cordoned())
+        && view.nodes().find(name).is_some_and(opens)
+}
+
+fn with_victims(pod: &PodInfo, view: &View<'_>) -> NodeSet {
+    if pod.spec.preemption_policy.as_deref() == Some("Never") {
+        return NodeSet::default();
+    }
+    let mut nodes = view.nodes_with_pods_below(pod.template.priority);
+    nodes.intersect_with(&eligible_nodes(pod, view));
+    reaching_claims_of(pod, nodes, view)
+}
+
+/// The first different nodes, as many as a question takes.
+fn names(nodes: Vec<NodeIndex>, view: &View<'_>) -> Vec<Str> {
+    let mut chosen = NodeSet::default();
+    for node in nodes {
+        if chosen.len() == NODES_MAX {
+            break;
+        }
+        chosen.insert(node);
+    }
+    chosen.iter().map(|node| view.nodes().name(node).clone()).collect()
+}

@@ -1,0 +1,96 @@
+//! Which pods need a scheduler extender, and what the extenders have last said about each.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rustc_hash::FxHashMap;
+use serde::{Deserialize, Serialize};
+
+use super::{NodeSet, PodInfo, View};
+use crate::config::extenders::ignored_resources;
+use crate::config::{EffectiveConfiguration, Extender};
+use crate::model::Str;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Extenders {
+    pub configured: Vec<Extender>,
+    /// The `schedulerName`s to which they apply.
+    profiles: BTreeSet<Str>,
+    /// By the uid of the pending pod. Only the leader has any.
+    pub answers: FxHashMap<Str, ExtenderAnswer>,
+    /// The uid of the pod whose attempt runs now. It may use only accepted nodes. Between attempts,
+    /// only refusals count, or a pod would lose its hold on a node about which nobody has asked.
+    pub deciding: Option<Str>,
+}
+
+/// What all extenders of a pod have said together.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct ExtenderAnswer {
+    /// The nodes that all have accepted, each with its weighted score.
+    pub(crate) accepted: BTreeMap<Str, i64>,
+    /// The other nodes of the question, by the reason.
+    pub(crate) refused: BTreeMap<Str, Vec<Str>>,
+    /// The errors that do not keep the pod pending.
+    pub(crate) skipped: Vec<Str>,
+}
+
+impl Extenders {
+    pub(crate) fn of(configuration: &EffectiveConfiguration) -> Self {
+        let profiles = configuration.profiles.iter().map(|profile| profile.scheduler_name.clone());
+        Self {
+            configured: configuration.extenders().to_vec(),
+            profiles: profiles.collect(),
+            ..Self::default()
+        }
+    }
+
+    /// The positions of the extenders to call for a pod, in the order of the calls.
+    pub(crate) fn needed_by(&self, pod: &PodInfo) -> Vec<usize> {
+        let is_needed = |index: &usize| {
+            let extender = &self.configured[*index];
+            let managed = &extender.managed_resources;
+            extender.has_verb()
+                && self.profiles.contains(&pod.template.scheduler_name)
+                && (managed.is_empty() || managed.iter().any(|resource| names(pod, &resource.name)))
+        };
+        let mut needed: Vec<usize> = (0..self.configured.len()).filter(is_needed).collect();
+        needed.sort_by_key(|index| self.configured[*index].ignorable);
+        needed
+    }
+
+    /// Whether the next node of a pod depends on an extender. Without a configuration, a command
+    /// knows this from the mark that the daemon has left on the pod.
+    pub(crate) fn have_a_say(&self, pod: &PodInfo) -> bool {
+        pod.template.mobility.needs_extender || !self.needed_by(pod).is_empty()
+    }
+
+    pub(crate) fn grant(&self, resource: &str) -> bool {
+        ignored_resources(&self.configured).any(|name| name == resource)
+    }
+}
+
+/// Whether a resource is among the requests or limits of a pod. A bound pod has only their sum.
+fn names(pod: &PodInfo, resource: &str) -> bool {
+    let containers = pod.spec.containers.iter().chain(&pod.spec.init_containers);
+    let mut lists = containers
+        .flat_map(|container| [&container.resources.requests, &container.resources.limits]);
+    pod.template.requests.get(resource) > 0 || lists.any(|list| list.contains_key(resource))
+}
+
+impl<'a> View<'a> {
+    pub(crate) fn extender_answer(&self, pod: &PodInfo) -> Option<&'a ExtenderAnswer> {
+        self.snapshot().extenders.answers.get(&pod.uid)
+    }
+
+    /// Takes out the nodes that an extender has refused to a pod.
+    pub(crate) fn remove_refused(&self, pod: &PodInfo, nodes: &mut NodeSet) {
+        if let Some(answer) = self.extender_answer(pod) {
+            nodes.difference_with(&self.nodes_named(answer.refused.values().flatten()));
+        }
+    }
+
+    /// Those of the nodes that still exist.
+    pub(crate) fn nodes_named<'n>(&self, names: impl IntoIterator<Item = &'n Str>) -> NodeSet {
+        let found = names.into_iter().filter_map(|name| self.nodes().find(name));
+        found.filter(|node| self.nodes().present().contains(*node)).collect()
+    }
+}
