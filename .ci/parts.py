@@ -13,7 +13,8 @@ from fnmatch import fnmatch
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
-PARTS = "lints unit long data browser chart storage holds moves live timed busy judge drills"
+PARTS = """lints unit long data browser chart storage holds moves live timed busy extenders e2e
+    judge drills"""
 
 # The part of a test that needs no control plane, by the reason for which it is ignored.
 BY_NEED = {
@@ -44,20 +45,30 @@ BY_PATH = {
     "docs/start.md docs/development/plugins.md": "live",
     "*.md docs/* LICENSE .github/* .gitignore Dockerfile .dockerignore": "",
     "src/scheduler/* src/process/* src/waiting/* src/cache/* src/queue/* src/watch/* src/lease/*": (
-        "unit long storage holds moves live timed busy"
+        "unit long storage holds moves live timed busy extenders e2e"
     ),
-    "src/kubernetes/* src/metrics*": "lints long chart storage holds moves live timed busy",
+    "src/kubernetes/* src/metrics*": (
+        "lints long chart storage holds moves live timed busy extenders e2e"
+    ),
     "src/plugin* src/framework/* src/snapshot/* src/config/* src/api/* src/model/*": (
-        "unit long data storage holds moves live"
+        "unit long data storage holds moves live extenders e2e"
     ),
-    "src/moves/* src/safety/* src/analysis/* src/steps/*": "unit long browser holds moves live",
+    "src/moves/* src/safety/* src/analysis/* src/steps/*": (
+        "unit long browser holds moves live extenders"
+    ),
     "src/groups/* src/placement/* config/presets/*": "unit long data chart moves live judge",
-    "src/sim/* src/offline/* src/faults/* src/planted.rs simulations/*": "unit long data live",
+    "src/sim/* src/offline/* src/faults/* src/planted.rs simulations/*": (
+        "unit long data live extenders"
+    ),
     "src/report/*": "long browser",
-    "src/cli/*": "lints long chart moves live",
-    "deploy/* config/*": "chart storage holds moves live timed busy drills",
+    "src/cli/*": "lints long chart moves live extenders",
+    "deploy/* config/*": "chart storage holds moves live timed busy e2e drills",
     "tests/promtool/* tests/compatibility/*": "chart",
-    "tests/csi/*": "storage",
+    "tests/csi/*": "storage extenders",
+    "tests/control-plane/e2e/*": "lints e2e",
+    "tests/upstream/e2e.py": "e2e",
+    "tests/upstream/cluster.py tests/upstream/objects.py tests/upstream/run": "extenders e2e",
+    "tests/upstream/*": "extenders",
     "tests/judge/*": "long judge",
     "tests/nodes/*": "drills",
     "tests/memory.rs tests/conformance/* tests/data/* fuzz/*": "long data",
