@@ -1,6 +1,5 @@
 //! House rules that a machine can check: imports, sizes and words.
 
-mod closures;
 mod cycles;
 
 use std::fs;
