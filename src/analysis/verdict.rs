@@ -1,5 +1,8 @@
-//! The verdict on a cluster: how each database stands, and what is not known or left out. All
-//! commands show this one.
+//! The verdict on a cluster: one rating for each database. All commands show this verdict.
+//!
+//! Counting replica groups would mislead: a MongoDB with ten shards is one database, and is at risk
+//! if one shard is. So a database gets the rating of its worst group. A database whose pods the
+//! input does not show counts as unknown, because omitting it would make the cluster look safe.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,17 +10,18 @@ use crate::placement::map::Map;
 use crate::placement::{FailureDomains, GroupStanding, MapHealth, Rating, Stops};
 use crate::snapshot::View;
 
-/// Why nothing is said about a database that is left out.
+/// The reason that reports give if the input declares a database, but does not show its pods.
 pub(crate) const LEFT_OUT: &str = "its pods are not known";
 
 /// The rating of each database, which is that of its worst part.
 pub(crate) struct Verdict {
-    /// By name, with whether that part can never lose a member.
+    /// By `namespace/name`: the rating of the database's worst group, and whether that group could
+    /// not lose a member even when complete.
     ratings: BTreeMap<String, (Rating, bool)>,
 }
 
 impl Verdict {
-    /// A database that the input declares without showing its pods is unknown.
+    /// Rates the databases of a map. One that the input declares without its pods is rated unknown.
     pub(crate) fn of(map: &Map, health: &MapHealth) -> Self {
         let left_out = health.left_out.iter().map(|name| (name.clone(), (Rating::Unknown, false)));
         Self::sum(left_out.chain(map.databases.iter().map(|part| {
@@ -26,7 +30,7 @@ impl Verdict {
         })))
     }
 
-    /// The same for some groups, without a map.
+    /// Rates the databases of these groups directly, for callers that have no map.
     #[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
     pub(crate) fn of_groups(groups: &[GroupStanding<'_>], domains: &FailureDomains) -> Self {
         Self::sum(groups.iter().map(|group| {
@@ -58,8 +62,9 @@ impl Verdict {
     }
 }
 
-/// The databases that are left out, whose rule is a guess, or about which something else is not
-/// known, however they are rated. The groups are in the state `Now`.
+/// The names of the databases with any uncertainty, whatever their rating: their pods are not in
+/// the input, their rule is a guess, or another fact is missing. `groups` must have been computed
+/// with `State::Now`.
 pub(crate) fn unknown_databases(
     view: &View<'_>,
     domains: &FailureDomains,

@@ -1,6 +1,10 @@
 //! Updates the snapshot with what the API server shows, and with decisions that it does not show
 //! yet.
 //!
+//! A binding takes time to appear in the watch. With the watch alone, the next pod would be given
+//! the same room. So a pod is *assumed*: it counts on its node from the decision on. No timeout
+//! ends this, because a binding that got no response can still succeed.
+//!
 //! The states of a pod:
 //!
 //! ```text
@@ -40,11 +44,11 @@ pub struct Cache {
     pub(crate) requests: NamespaceRequests,
     pods: FxHashMap<Str, CachedPod>,
     names: FxHashSet<PodByName>,
-    /// Pods that are deleted or finished according to an answer, but not yet according to the
-    /// watch.
+    /// The uids of pods that an API response has shown as deleted or finished, while the watch
+    /// still shows them.
     told_gone: FxHashMap<PodKey, Str>,
-    /// Nominated nodes that are no longer reserved, by the uid of the pod: the last one, and the
-    /// one that the API server showed at that time.
+    /// Nominations that Quorate has ended, by pod uid, so that a stale `nominatedNodeName` reserves
+    /// no room. Each entry has the ended node, and the node in the pod's status at that time.
     ended_nominations: FxHashMap<Str, [Str; 2]>,
     /// Nodes that Quorate has nominated and the API server does not show yet, by the uid of the
     /// pod.
@@ -54,7 +58,7 @@ pub struct Cache {
     sharing: Sharing,
 }
 
-/// A pod, which is found by its name.
+/// Hashes and compares a pod by namespace and name, so that a set can serve as an index.
 #[derive(Debug)]
 struct PodByName(Arc<PodInfo>);
 
@@ -69,7 +73,7 @@ struct CachedPod {
 /// The state of a pod.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PodState {
-    /// It is pending.
+    /// The pod is not bound, and Quorate has not chosen a node for it.
     Pending,
     /// Quorate has chosen a node, and the API server does not show it yet.
     Assumed { node: Str },
@@ -101,7 +105,7 @@ pub enum PodChange {
 impl Cache {
     /// Handles a pod from the API server. An earlier pod with the same name must have been removed.
     pub fn set_pod(&mut self, pod: &api::Pod) -> PodChange {
-        // An answer may be newer than the watch.
+        // Ignore an older version of the pod: an API response can overtake the watch.
         let known = self.pods.get(&pod.metadata.uid).map(|entry| &entry.info.resource_version);
         if known.is_some_and(|known| is_older(&pod.metadata.resource_version, known)) {
             return PodChange::Nothing;
@@ -145,8 +149,8 @@ impl Cache {
         PodChange::Changed { old, new }
     }
 
-    /// Notes that a pod is deleted or finished according to an answer, so that a slow watch does
-    /// not bring it back.
+    /// Notes that an API response has shown a pod as deleted or finished, so that a lagging watch
+    /// does not add it again.
     pub fn note_gone(&mut self, key: PodKey, uid: Str) {
         self.told_gone.insert(key, uid);
     }
@@ -156,7 +160,7 @@ impl Cache {
         self.told_gone.get(key).is_some_and(|gone| **gone == *uid)
     }
 
-    /// The watch no longer shows the pod.
+    /// Drops the note of `note_gone`, once the watch has caught up.
     pub fn forget_gone(&mut self, key: &PodKey) {
         self.told_gone.remove(key);
     }
@@ -253,7 +257,7 @@ impl Cache {
         }
     }
 
-    /// The other scheduler has not bound the pod.
+    /// Stops counting a pod on the node that another scheduler chose but did not bind it to.
     pub(crate) fn end_promise(&mut self, uid: &str) {
         if let Some(entry) = self.promised.remove(uid).and_then(|_| self.pods.get(uid)) {
             self.snapshot.remove_pod(uid);
@@ -271,7 +275,8 @@ impl Cache {
         }
     }
 
-    /// The binding has failed and can no longer succeed.
+    /// Makes an assumed pod pending again, and frees its room and volumes. Call this only when its
+    /// binding can no longer succeed.
     pub fn forget(&mut self, uid: &str) {
         let Some(entry) = self.pods.get_mut(uid) else {
             return;

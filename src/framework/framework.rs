@@ -1,4 +1,9 @@
-//! A profile with its plugins.
+//! Builds the plugins of a scheduler profile, and calls them at each extension point. The loops for
+//! filters and scores are in `filtering.rs` and `scoring.rs`.
+//!
+//! If a plugin's panic ended the process, one odd pod would crash the scheduler after each restart.
+//! So `contained` turns a panic into an error for that pod alone. If a plugin panics when asked
+//! whether an event helps, the answer is yes: a needless attempt is better than a forgotten pod.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -21,7 +26,7 @@ use crate::config::{Base, EffectiveProfile};
 use crate::model::{Instant, Str};
 use crate::snapshot::{ClaimDecision, NodeIndex, PodInfo, Snapshot, View};
 
-/// A profile that can make decisions.
+/// The plugins of one scheduler profile, by extension point and in the order in which they run.
 pub struct Framework {
     pub scheduler_name: Str,
     pub(super) pre_enqueue: Vec<(Str, Arc<dyn PreEnqueuePlugin>)>,
@@ -63,13 +68,13 @@ impl Framework {
             || self.scores.iter().any(|score| score.name == name)
     }
 
-    /// What a plugin compares with pods.
+    /// What the filter plugin of this name checks, such as taints or volumes.
     pub fn subject(&self, plugin: &Str) -> Subject {
         let mut filters = self.filters.iter();
         filters.find(|(name, _)| name == plugin).map_or(Subject::Other, |(_, one)| one.subject())
     }
 
-    /// The plugin that compares this with pods.
+    /// The name of the first filter plugin that checks this subject.
     pub fn plugin_about(&self, subject: Subject) -> Option<&Str> {
         self.filters.iter().find(|(_, one)| one.subject() == subject).map(|(name, _)| name)
     }
@@ -80,7 +85,7 @@ impl Framework {
         self.proposals(plugin, blocked).into_iter().map(Advice::from).collect()
     }
 
-    /// [`Self::advice`] with its steps.
+    /// Like [`Self::advice`], with the steps that carry out each piece of advice.
     pub(crate) fn proposals(&self, plugin: &Str, blocked: &BlockedPod<'_>) -> Vec<Proposal> {
         let filters = self.filters.iter().filter(|(name, _)| name == plugin);
         let filters = filters.map(|(name, one)| contained(name, || one.proposals(blocked)));
@@ -122,6 +127,8 @@ impl Framework {
             let plugin = plugins.at("filter", name, |built| built.set)?;
             framework.filters.push((name.clone(), plugin));
         }
+        // Extenders filter after kube-scheduler's plugins, but before the database plugins. Those
+        // keep the safest of the remaining nodes, so they must see what the extenders leave.
         if !profile.extenders.is_empty() {
             let is_upstream =
                 |name: &&Str| registry.find(name).is_some_and(|plugin| plugin.base == Base::Parity);
@@ -223,7 +230,7 @@ impl Framework {
                 .any(|(name, plugin)| contained(name, || plugin.may_help(event)).unwrap_or(true))
     }
 
-    /// Whether some of these plugins may allow preemption after an event.
+    /// Whether a plugin that has protected victims from preemption may allow it after this event.
     fn helps_preemption(&self, rejectors: &BTreeSet<Str>, event: &ClusterEvent<'_>) -> bool {
         let mut protecting = self.victims.iter().filter(|(name, _)| rejectors.contains(name));
         protecting.any(|(name, one)| {
@@ -234,7 +241,7 @@ impl Framework {
     /// Whether an event may help a pod that these plugins have rejected.
     pub fn hint(&self, rejectors: &BTreeSet<Str>, pod: &PodInfo, event: &ClusterEvent<'_>) -> Hint {
         if rejectors.is_empty() {
-            // Without nodes, no plugin was asked.
+            // No plugin rejected the pod, as in a cluster without nodes, so any event may help.
             return Hint::Queue;
         }
         if self.helps_preemption(rejectors, event)
@@ -270,7 +277,8 @@ struct PluginInstances<'a> {
 }
 
 impl PluginInstances<'_> {
-    /// The plugin at one extension point.
+    /// Returns a plugin's implementation of one extension point, and builds the plugin on first
+    /// use.
     fn at<T>(
         &mut self,
         point: &'static str,

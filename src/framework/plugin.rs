@@ -1,4 +1,11 @@
 //! The extension points that a plugin can implement.
+//!
+//! They follow kube-scheduler's, with two differences. First, a plugin is not called for each node.
+//! It prepares a filter or a score for one pod, which then handles a whole set of nodes. So it can
+//! reject a zone with one set operation, and keeps its state in its own type.
+//!
+//! Second, a plugin does no I/O, because the simulators run it too. To change an object, it returns
+//! a [`Write`], which the scheduler sends.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -29,7 +36,7 @@ pub struct ReadyFilter<'a> {
 }
 
 impl<'a> Prepared<ReadyFilter<'a>> {
-    /// A filter that can accept any node.
+    /// Wraps a filter that does not limit the pod to a list of node names in advance.
     pub fn filter(filter: impl Filter + 'a) -> Self {
         Self::Ready(ReadyFilter { filter: Box::new(filter), narrowed: None })
     }
@@ -69,7 +76,8 @@ pub trait SetPlugin: Send + Sync {
         ScoreRole::Deciding
     }
 
-    /// The same for a role that depends on the cluster. This is what the framework asks for.
+    /// Like [`Self::score_role`], for a role that depends on the cluster. The framework calls only
+    /// this method, which calls the simpler one by default.
     fn score_role_in(&self, pod: &PodInfo, _view: &View<'_>) -> ScoreRole {
         self.score_role(pod)
     }
@@ -80,7 +88,8 @@ pub trait SetPlugin: Send + Sync {
         None
     }
 
-    /// Nodes that are away for now, and for which the pod should rather wait than go to `node`.
+    /// The nodes among `away` for which the pod should wait instead of going to `node`. `away` has
+    /// the nodes that are unavailable for now, for example because they are cordoned.
     fn better_nodes(
         &self,
         _pod: &PodInfo,
@@ -91,8 +100,8 @@ pub trait SetPlugin: Send + Sync {
         None
     }
 
-    /// Like [`Self::better_nodes`], but also nodes that are full, and zones without nodes. This is
-    /// what the framework asks for.
+    /// Like [`Self::better_nodes`], but can also name full nodes, and zones without nodes. The
+    /// framework calls this method. By default, only a pod with an unbound claim waits.
     fn safer_places(
         &self,
         pod: &PodInfo,
@@ -119,7 +128,7 @@ pub trait SetPlugin: Send + Sync {
         Hint::Queue
     }
 
-    /// What its filter compares with a pod.
+    /// What the filter checks, such as taints or volumes. Reports use this to explain a rejection.
     fn subject(&self) -> Subject {
         Subject::Other
     }
@@ -130,13 +139,14 @@ pub trait SetPlugin: Send + Sync {
         Vec::new()
     }
 
-    /// The advice with its steps. This is what the framework asks for.
+    /// Like [`Self::advice`], with the steps that carry it out. The framework calls this method.
     fn proposals(&self, blocked: &BlockedPod<'_>) -> Vec<Proposal> {
         self.advice(blocked).into_iter().map(Proposal::from).collect()
     }
 }
 
-/// How a score counts. The nodes with the highest sum so far *lead*.
+/// When a score counts. In a single weighted sum, several small preferences could outvote safety.
+/// So scores are added in steps, and the nodes with the highest sum so far are said to *lead*.
 ///
 /// A member of a database is scored in steps, and each step scores only the nodes that lead:
 /// `Deciding`, `ScarceRoom`, `Margin`, `Background` with `AmongLeading`, and `AmongSimilar`.
@@ -151,20 +161,20 @@ pub enum ScoreRole {
     /// A preference of the scheduler. Only the leading nodes are scored, and the others get 0. So
     /// it never wins against a deciding score, whatever their weights.
     AmongLeading,
-    /// Room that later members will need.
+    /// A score that saves room which members of later databases will need.
     ScarceRoom,
-    /// More distance between members than safety needs.
+    /// A score that keeps the members of a database further apart than safety needs.
     Margin,
     /// Chooses between the nodes that are at most ten points behind, so their load is similar.
     AmongSimilar,
-    /// A faster start, which is no reason to choose the place of a new volume. It does not count
-    /// for a member, and is `Background` for other pods.
+    /// A score for a faster start, such as a cached image. It is ignored for a member of a
+    /// database, whose volume outlasts that gain. For other pods, it counts like `Background`.
     Convenience,
     /// Counts like `Deciding`, but before the scores of extenders, which have no upper limit.
     Safety,
 }
 
-/// What a filter compares with a pod. Reports find out by it which object is in the way.
+/// What a filter checks. Reports use it to find the object that keeps a pod pending.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Subject {
     /// Whether the node is cordoned.
@@ -190,26 +200,26 @@ pub struct BetterNodes {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct SaferPlaces {
-    /// They may be full or away. The pod may preempt others there.
+    /// The safer nodes. They may be full or unavailable, and the pod may preempt others there.
     pub nodes: NodeSet,
     /// Zones that have no node yet, but are expected to get one.
     pub zones: Vec<Str>,
-    /// Deleted nodes whose successors would be safer.
+    /// The names of deleted nodes whose replacements would be safer for the pod.
     pub(crate) lost_hosts: Vec<Str>,
     /// A node of its own would be safer, and an autoscaler may add one.
     pub(crate) new_host: bool,
-    /// The same for a node in a zone that no object names.
+    /// A new node would be safer if it were in a zone that the cluster's objects do not name yet.
     pub(crate) other_zone: bool,
     /// Whether a new volume would tie the pod to its place.
     pub is_pinned: bool,
     /// Those of `nodes` to which the pod could not move later.
     pub out_of_reach: NodeSet,
-    /// Whether the places only spread the members more evenly, or are safer once the database is
-    /// scaled down. As many failures stop it either way, so the pod only preempts there. For a
-    /// scale-down, it also waits if an autoscaler can add a node there.
+    /// True if these places only spread the members more evenly, or help after a scale-down, but do
+    /// not make the database safer now. The pod then may preempt there, but does not wait, unless
+    /// an autoscaler can add a node that protects a scale-down.
     pub is_precaution: bool,
-    /// Those of `nodes` with which fewer failures stop the database, or which protect a scale-down
-    /// and can be added to.
+    /// Those of `nodes` with which fewer failures stop the database. Nodes that only help after a
+    /// scale-down are included if an autoscaler can add a node to their domain.
     pub(crate) protecting: NodeSet,
     /// How long the pod waits at most.
     pub patience: Duration,
@@ -287,7 +297,7 @@ pub trait PreEnqueuePlugin: Send + Sync {
         Vec::new()
     }
 
-    /// The advice with its steps. This is what the framework asks for.
+    /// Like [`Self::advice`], with the steps that carry it out. The framework calls this method.
     fn proposals(&self, blocked: &BlockedPod<'_>) -> Vec<Proposal> {
         self.advice(blocked).into_iter().map(Proposal::from).collect()
     }
@@ -340,7 +350,8 @@ pub enum Progress {
     Fail(Status),
 }
 
-/// A change of an object that is valid for one version of it.
+/// A write to a volume or a claim. It succeeds only if the object still has this
+/// `resource_version`, so it is safe to repeat.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Write {
     /// Sets `spec.claimRef` of a volume.

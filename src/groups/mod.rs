@@ -1,8 +1,14 @@
-//! Replica groups: the pods among which a quorum is counted, and by which rule.
+//! Finds out which pods form a database, and how many of them it needs.
 //!
-//! Each group is one requirement of a database. A pod's groups are found by presets, one data file
-//! per operator, by the engine that its image shows, by policies of the cluster's own, or, where
-//! none knows the pod, from its owners and labels.
+//! Kubernetes does not record this, and "one StatefulSet, one majority" is often wrong. A database
+//! can span several StatefulSets, and Kafka needs both a majority of its controllers and enough
+//! brokers for its data. So each such requirement is a *group*: a set of pods, its *members*, with
+//! a quorum [`Rule`]. The members that count for the rule are *voters*. A pod can be in several
+//! groups.
+//!
+//! A pod's groups come from a user's placement policy, from a *preset* (a data file that describes
+//! an operator or chart), or from the database *engine* that its image shows. If none of these
+//! knows the pod, its group is guessed from its owners and labels.
 
 pub mod admission;
 mod candidate;

@@ -1,11 +1,16 @@
 //! Quorum rules: how many members a group can lose while it still serves.
+//!
+//! The size alone does not tell. Of five members, etcd can lose two and PostgreSQL four, but a
+//! store that needs two of three copies can lose only one. Each rule turns a size into this number,
+//! the *tolerance*.
 
 use serde::{Deserialize, Serialize};
 
-/// The most spare parts that a piece of data has under erasure coding.
+/// The most members that a group with erasure coding is assumed to be able to lose. Four is MinIO's
+/// highest default parity.
 const SPARES_MAX: u32 = 4;
 
-/// How a group counts.
+/// Which of its members a group needs in order to serve.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Rule {
@@ -16,7 +21,7 @@ pub enum Rule {
     /// Each piece of data has `factor` copies, and the database needs `needed` of them. Nothing
     /// shows which members have the same data, so any of them could.
     Copies { factor: u32, needed: u32 },
-    /// Each piece of data is cut into parts with spare ones among them, which lie on all members.
+    /// Each object is split into data and parity blocks, which are spread over all members.
     ErasureCoding,
     /// More than half of all masters have to be there; the other members do not vote.
     MastersMajority,
@@ -34,7 +39,7 @@ pub enum RuleError {
     UnwantedFactor,
 }
 
-/// The name of a rule, as files write it. Two had other names before.
+/// The name of a rule in a preset or a policy. The aliases keep older files valid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub enum RuleName {
@@ -49,7 +54,8 @@ pub enum RuleName {
 }
 
 impl Rule {
-    /// The rule that a file names, with the numbers beside it.
+    /// Builds a rule from the fields of a file. `copies` needs both numbers, and other rules take
+    /// none.
     pub fn from_parts(
         name: RuleName,
         factor: Option<u32>,
@@ -93,7 +99,7 @@ impl Rule {
         }
     }
 
-    /// What people call it.
+    /// The name of the rule in reports.
     pub fn name(self) -> &'static str {
         match self {
             Self::Majority => "majority",

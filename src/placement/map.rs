@@ -1,7 +1,12 @@
-//! What a picture of a cluster shows: the hosts with their failure domains, and on which of them
-//! each database has its members.
+//! The data from which reports draw a cluster: the hosts with their failure domains, and the hosts
+//! on which each database has its members.
 //!
-//! A database stops if hosts fail that together have more than `can_lose` of its units.
+//! A `GroupStanding` borrows from the snapshot and uses its node indexes, so it cannot be handed to
+//! a web page or another program. A map holds the results as plain values with a versioned JSON
+//! form.
+//!
+//! A *unit* is a voter, or a rack or host by which a database keeps its copies apart. A database
+//! stops if the failed hosts together have more than `can_lose` of its units.
 
 use std::collections::BTreeMap;
 
@@ -26,7 +31,7 @@ pub struct Map {
     pub hosts: Vec<Host>,
     /// Power feeds, switches and other domains from a file of kind Infrastructure.
     pub declared: Vec<DomainOnMap>,
-    /// By namespace and name.
+    /// The databases, sorted by namespace and name.
     pub databases: Vec<Database>,
 }
 
@@ -59,7 +64,7 @@ pub struct Database {
     pub size: u32,
     /// How many units it can lose now.
     pub can_lose: u32,
-    /// What it can lose: `voters`, `racks` or `hosts`.
+    /// What `can_lose` counts: `voters`, `racks` or `hosts`.
     pub unit: &'static str,
     /// Whether it can lose a unit when it has all of them.
     pub is_tolerant: bool,
@@ -80,7 +85,7 @@ pub struct PlacedMember {
     pub pod: Str,
     /// The index of its host.
     pub host: usize,
-    /// Members with the same number belong to the same unit.
+    /// The number of the voter, rack or host that it counts as. Members that share one count once.
     pub unit: usize,
     pub is_primary: bool,
 }
@@ -93,11 +98,11 @@ pub struct StoppingDomains {
     pub domains: Vec<Str>,
 }
 
-/// The level of domains that have no label.
+/// The level name for domains that an Infrastructure file declares, such as power feeds.
 pub const DECLARED: &str = "declared";
 
 impl Map {
-    /// The map with the databases of this namespace; none for all.
+    /// Builds the map with the databases of one namespace, or of all if `namespace` is None.
     pub fn of(view: &View<'_>, domains: &FailureDomains, namespace: Option<&str>) -> Self {
         Self::in_state(view, domains, namespace, State::Now)
     }
@@ -188,7 +193,7 @@ fn units(kind: UnitKind, voters: &[&Member]) -> Vec<usize> {
     }
 }
 
-/// Equal values get the same number.
+/// Numbers the distinct values in order of appearance: `b, a, b` gives `0, 1, 0`.
 fn numbers<T: Ord>(values: impl Iterator<Item = T>) -> Vec<usize> {
     let mut known = BTreeMap::new();
     let numbers = values.map(|value| {

@@ -1,4 +1,8 @@
 //! What is down or not known in a [`Map`], and the rating of each database that follows from it.
+//!
+//! A map shows where members are, so by itself it would make a well spread database look safe even
+//! if facts about it are missing. Other programs construct maps, and new fields would break their
+//! code. So the health is a separate value, which lists only what differs from the normal case.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +19,7 @@ use crate::snapshot::View;
 #[serde(rename_all = "camelCase")]
 pub struct MapHealth {
     pub(crate) down_hosts: BTreeSet<Str>,
-    /// By name, without those that are well.
+    /// The health of each group, by name. Groups with nothing to report are left out.
     pub(crate) databases: BTreeMap<String, DatabaseHealth>,
     /// Only the databases that a user has selected were looked at.
     #[serde(skip)]
@@ -35,11 +39,11 @@ pub struct DatabaseHealth {
     pub down: BTreeMap<Str, DownMember>,
     /// The voters whose failure would change nothing, because they or their racks are down.
     pub counted_as_lost: BTreeSet<Str>,
-    /// What is not known, a clause each.
+    /// One phrase for each thing that is not known about the database.
     pub unknown: Vec<String>,
     /// What clients see if the group lacks members.
     pub outage: Outage,
-    /// The groups of other databases without which it does not serve.
+    /// The groups of other databases that this one needs in order to serve.
     pub depends_on: Vec<String>,
 }
 
@@ -78,7 +82,7 @@ impl MapHealth {
         Self { down_hosts, databases, is_of_selection, left_out }
     }
 
-    /// The health that belongs to [`Map::of`] with the same arguments.
+    /// The health of the map that [`Map::of`] returns for the same arguments.
     pub fn of_namespace(
         view: &View<'_>,
         domains: &FailureDomains,
@@ -87,7 +91,7 @@ impl MapHealth {
         Self::of(view, &ClusterStanding::of_namespace(view, domains, namespace).groups)
     }
 
-    /// Keeps what is not known, and forgets what is down.
+    /// Treats all hosts and members as working, but keeps the notes about what is not known.
     pub(crate) fn only_unknown(mut self) -> Self {
         self.down_hosts.clear();
         for health in self.databases.values_mut() {
@@ -107,8 +111,9 @@ impl MapHealth {
         self.database(database).serves == Some(false)
     }
 
-    /// Reads back what [`Stops`](super::Stops) has put into a map. Other programs build maps from
-    /// their fields, so a map cannot carry the rating itself.
+    /// Rates a database from the fields that [`Stops`](super::Stops) has filled in the map. The
+    /// result must agree with `Stops::rating`. The map has no field for it, because adding one
+    /// would break programs that construct maps.
     pub(crate) fn rating(&self, map: &Map, database: &Database) -> Rating {
         let health = self.database(&database.name);
         if database.is_down {

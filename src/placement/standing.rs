@@ -1,4 +1,13 @@
-//! How one group stands: what each level allows it, what it has there, and whose loss stops it.
+//! The *standing* of a replica group: how its members are spread over failure domains, and which of
+//! these domains it cannot afford to lose.
+//!
+//! Counting pods in each zone is not enough. A database that keeps one copy in each rack loses only
+//! one copy with all pods of a rack. So this module counts *units*: voters, racks or hosts,
+//! whichever the database keeps its copies apart by. Members that are down matter too: an etcd of
+//! five can lose two, but only one more if one is down.
+//!
+//! For each *level* (zone, rack, host), the units in each domain are compared with what the group
+//! can still lose. `stops.rs` draws the conclusions.
 
 mod relations;
 
@@ -18,8 +27,7 @@ use crate::groups::{Definition, GroupKey, Mode, Rule};
 use crate::model::{Str, Taint};
 use crate::snapshot::{Domain, Group, Member, NodeSet, PodInfo, SizeSource, View};
 
-/// How a group stands. Where the database keeps copies apart by racks or hosts, these are counted
-/// instead of voters.
+/// The spread and health of one group, and the failure domains whose loss would stop it.
 #[derive(Clone, Debug)]
 pub struct GroupStanding<'a> {
     pub key: GroupKey,
@@ -34,25 +42,25 @@ pub struct GroupStanding<'a> {
     /// How many voters are on nodes.
     pub placed: u32,
     pub rule: Rule,
-    /// What is counted in domains, and how many of these the group can lose when it has all.
+    /// The group's units (voters, racks or hosts), and how many it can lose when it is complete.
     pub units: Units,
-    /// How many of them the group can lose now.
+    /// How many more units the group can lose, given those that are already missing or down.
     pub tolerance: u32,
     pub levels: Vec<LevelStanding>,
-    /// The declared domains whose loss stops the group.
+    /// The domains from an Infrastructure file, such as power feeds, whose loss stops the group.
     pub lost_by_declared: Vec<Str>,
     pub availability: Availability,
     /// What is not known about the group.
     pub gaps: Vec<Gap>,
     /// Why the database may serve although the group lacks members.
     pub(crate) doubt: Option<Gap>,
-    /// The groups of the databases without which it does not serve, also indirectly.
+    /// The groups of other databases that it needs, directly or not, as Kafka needs ZooKeeper.
     pub(crate) dependencies: Vec<GroupStanding<'a>>,
     /// Whether the cluster has a single node.
     pub(super) has_only_host: bool,
 }
 
-/// One group at one level.
+/// How a group is spread over the domains of one level, such as the zones.
 #[derive(Clone, Debug)]
 pub struct LevelStanding {
     pub key: Str,
@@ -60,9 +68,9 @@ pub struct LevelStanding {
     pub quota: Quota,
     /// How many domains the group could use.
     pub domains: u32,
-    /// The most in one domain.
+    /// The largest number of the group's units in one domain.
     pub members_max: u32,
-    /// The domains that have any.
+    /// The domains that have units of the group, each with their number.
     pub members: Vec<DomainMembers>,
     /// The domains whose loss stops the group.
     pub lost_by: Vec<Str>,
@@ -77,7 +85,8 @@ pub struct DomainMembers {
 }
 
 impl<'a> GroupStanding<'a> {
-    /// Looks at one group; none if it has neither members nor a size, or only helps another.
+    /// Computes the present standing of a group. None if it has neither members nor a size, or if
+    /// its pods only assist a database, as a backup host does.
     pub fn of(view: &View<'a>, domains: &FailureDomains, key: &GroupKey) -> Option<Self> {
         Self::in_state(view, domains, key, State::Now)
     }
@@ -100,7 +109,8 @@ impl<'a> GroupStanding<'a> {
         Some(standing)
     }
 
-    /// A doubt counts as a gap only if a verdict depends on it.
+    /// Reports a doubt about the group's rule as an unknown, but only if it decides whether the
+    /// loss of some domain stops the database.
     fn add_open_doubt(&mut self, domains: &FailureDomains) {
         let is_new =
             |doubt: &&Gap| !matches!(doubt, Gap::Forbidden(_)) && !self.gaps.contains(doubt);
@@ -110,7 +120,7 @@ impl<'a> GroupStanding<'a> {
         }
     }
 
-    /// Without what other databases mean to the group.
+    /// Computes the standing of a group without the databases that it depends on.
     fn alone(
         view: &View<'a>,
         domains: &FailureDomains,
@@ -140,7 +150,8 @@ impl<'a> GroupStanding<'a> {
             State::Now => availability.lost,
             State::Placement => units.missing(&group, &definition),
         });
-        // A group must not drop out of the figures of risk when its last member goes down.
+        // Usually only working units can be lost. If the group is down already, count all units, or
+        // a group without any working member would seem to be at risk from no domain.
         let exposed = if availability.lost > units.tolerance { &units } else { &availability.up };
 
         let levels = levels.into_iter().map(|(level, mode)| {
@@ -211,14 +222,15 @@ impl GroupStanding<'_> {
         full
     }
 
-    /// A pending pod as a member. It has the node of another one, which has the same kinds of
-    /// labels. None if the group has no other voter on a node.
+    /// Represents a pending pod as a member. A member needs a node, so it borrows that of a voter,
+    /// which has the same kinds of labels. None if no voter has a node, or the pod is not in the
+    /// group.
     pub(crate) fn stand_in_for(&self, view: &View<'_>, pod: &Arc<PodInfo>) -> Option<Member> {
         let membership = view.memberships(pod).into_iter().find(|one| one.key == self.key)?;
         Some(Member { pod: pod.clone(), node: self.pods.voters().next()?.node, membership })
     }
 
-    /// What risk figures are made of.
+    /// The input for risk figures: the working units on each host, and how many can be lost.
     pub fn hosts(&self) -> GroupHosts {
         GroupHosts { units: self.availability.up.by_host(), tolerance: self.tolerance }
     }
@@ -230,15 +242,15 @@ impl GroupStanding<'_> {
         voters
     }
 
-    /// The levels that offer the group several domains, where it is tolerant: what `lost_by` has
-    /// there depends on the placement.
+    /// The levels at which placement matters, because the group can use several domains there. A
+    /// group that can lose no member has no such level.
     pub fn spread_levels(&self) -> impl Iterator<Item = &LevelStanding> {
         self.levels.iter().filter(|level| self.is_tolerant() && level.domains > 1)
     }
 
-    /// The levels that were given up, because the rule asks for the impossible there or because
-    /// other nodes had no room. A `Required` level counts only if members break it, for example
-    /// because they have followed their volumes.
+    /// The levels at which the group is not spread as it should be: a domain has more members than
+    /// its limit, or there are too few domains for a safe spread. A `Required` level counts only in
+    /// the first case, which can arise when members return to their volumes.
     pub fn degraded(&self) -> impl Iterator<Item = &LevelStanding> {
         self.spread_levels().filter(|level| {
             let is_given_up = level.mode != Mode::Required && !level.quota.feasible;
@@ -275,7 +287,7 @@ impl LevelStanding {
         }
     }
 
-    /// What a domain has; none if nothing.
+    /// The group's units in this domain. None if it has none there.
     pub fn members_in(&self, domain: Domain) -> Option<&DomainMembers> {
         self.members.iter().find(|there| there.domain == domain)
     }
@@ -300,7 +312,7 @@ fn node_racks(
 
 /// The domains of a level that have more than `tolerance` of these units.
 fn lost_by(level: &LevelDomains, units: &Units, tolerance: u32) -> Vec<Str> {
-    // Everything is lost with the only domain of a level, which says nothing of a placement.
+    // If the cluster has only one zone, say, no placement survives its loss, so it is not reported.
     if level.column.len() < 2 {
         return Vec::new();
     }
@@ -312,9 +324,9 @@ fn lost_by(level: &LevelDomains, units: &Units, tolerance: u32) -> Vec<Str> {
         .collect()
 }
 
-/// The levels that a group is spread over, the widest first, with what happens where one cannot
-/// be kept. If a policy names one that does not exist, all others count too: a misspelled level
-/// must not hide a risk.
+/// The levels over which a group is spread, the widest first, each with its mode, such as
+/// `Required`. If a policy names a level that the cluster lacks, all levels of the cluster are
+/// used, so that a typo does not hide a risk.
 pub fn levels_of<'a>(
     definition: &Definition,
     domains: &'a FailureDomains,
@@ -328,7 +340,7 @@ pub fn levels_of<'a>(
         return all.map(|level| (level, mode(&level.key).unwrap_or(Mode::Preferred))).collect();
     };
 
-    // A level that only the defaults name follows the next wider one.
+    // Add the levels that only the default rules name, each after the next wider level.
     let mut next = 0;
     for level in all {
         if let Some(position) = named.iter().position(|(other, _)| other.key == level.key) {
@@ -341,8 +353,8 @@ pub fn levels_of<'a>(
     named
 }
 
-/// The nodes that members of a group could run on, as far as taints tell: those without taints
-/// that keep pods away, and those with no other such taints than nodes that members stand on.
+/// Estimates from taints which nodes the group can use. A taint counts as tolerated if a member
+/// already runs on a node that has it.
 fn eligible(view: &View<'_>, group: &Group) -> NodeSet {
     let nodes = view.nodes();
     let borne: BTreeSet<(&Str, &Str)> = group
@@ -360,7 +372,7 @@ fn eligible(view: &View<'_>, group: &Group) -> NodeSet {
     eligible
 }
 
-/// The taints that keep pods away for good.
+/// The `NoSchedule` and `NoExecute` taints, without temporary ones.
 fn hard(taints: &[Taint]) -> impl Iterator<Item = &Taint> {
     taints.iter().filter(|taint| !taint.is_passing() && is_hard(&taint.effect))
 }

@@ -1,8 +1,9 @@
 //! Which single failures stop a database. Every command, figure and status asks [`Stops::of`].
 //!
-//! Counting the members in each domain is not enough. A database also stops with one that it
-//! needs, such as Kafka with its ZooKeeper, and a domain only *may* stop it if its rule is in
-//! doubt. Callers that each apply some of these rules contradict each other.
+//! Counting the members in each domain is not enough. Kafka also stops if its ZooKeeper does, and
+//! an outage is not certain if the quorum rule is in doubt. If each report handled these cases
+//! itself, the reports would contradict each other. So this module lists the stopping domains of a
+//! group and its dependencies once, and marks whether each is certain and avoidable.
 
 use std::collections::BTreeSet;
 
@@ -14,17 +15,18 @@ use crate::snapshot::NodeSet;
 /// The failure domains that stop one group, and what is not known about it.
 pub(crate) struct Stops<'g> {
     group: &'g GroupStanding<'g>,
-    /// Its own come first, the widest level first. Then come those of each dependency.
+    /// The domains that stop the group itself, the widest level first, and then those that stop
+    /// each database that it depends on.
     all: Vec<Stop<'g>>,
 }
 
 /// A domain whose loss takes more members than a group can lose.
 #[derive(Clone, Copy)]
 pub(crate) struct Stop<'g> {
-    /// The node label, or [`DECLARED`].
+    /// The node label that defines the domain, or [`DECLARED`] for one from an Infrastructure file.
     pub level: &'g str,
     pub domain: &'g Str,
-    /// The group that lacks members then: the one that was asked about, or one that it needs.
+    /// The group that would have too few members: the examined group, or one that it depends on.
     pub short: &'g GroupStanding<'g>,
     /// Whether some placement survives each loss at this level.
     pub is_avoidable: bool,
@@ -35,7 +37,7 @@ pub(crate) struct Stop<'g> {
     pub surplus: u32,
 }
 
-/// How a database stands, the worst first.
+/// How safe a database is. Worse ratings sort first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Rating {
     Down,
@@ -50,7 +52,8 @@ pub(crate) enum Rating {
 }
 
 impl<'g> Stops<'g> {
-    /// A level with a single domain is left out: its loss stops everything.
+    /// Collects the domains whose loss stops the group or a database that it needs. A level with a
+    /// single domain is left out, because no placement survives that loss.
     pub(crate) fn of(group: &'g GroupStanding<'g>, domains: &FailureDomains) -> Self {
         let needed = std::iter::once(group).chain(&group.dependencies);
         let all =
@@ -58,7 +61,8 @@ impl<'g> Stops<'g> {
         Self { group, all: all.collect() }
     }
 
-    /// For a group that can use only these nodes, for example because of a node selector.
+    /// Recomputes which stops are avoidable if the group can use only these nodes, for example
+    /// because of a node selector.
     pub(crate) fn confined_to(mut self, usable: &NodeSet, domains: &FailureDomains) -> Self {
         let units = &self.group.units;
         for stop in self.all.iter_mut().filter(|stop| stop.short.key == self.group.key) {
@@ -77,17 +81,19 @@ impl<'g> Stops<'g> {
         &self.all
     }
 
-    /// The domains that may stop a group that is built to lose a member.
+    /// The domains that may stop the group. Empty if it could not lose a member even when complete,
+    /// because then its placement is not to blame.
     pub(crate) fn possible(&self) -> impl Iterator<Item = &Stop<'g>> + Clone {
         self.all.iter().filter(|_| self.group.is_tolerant())
     }
 
-    /// Those of them that take the group's own members, so that moving these can help.
+    /// Like `possible`, without the domains that stop a dependency. Moving the group's own members
+    /// can only help against these.
     pub(crate) fn own(&self) -> impl Iterator<Item = &Stop<'g>> + Clone {
         self.possible().filter(|stop| stop.short.key == self.group.key)
     }
 
-    /// Those that are known to stop it, each once, and level by level.
+    /// The domains that are certain to stop the group, without duplicates, the widest level first.
     pub(crate) fn certain(&self) -> Vec<Stop<'g>> {
         let mut seen = BTreeSet::new();
         let is_new = |stop: &Stop<'g>| stop.is_certain && seen.insert((stop.level, stop.domain));
@@ -96,19 +102,21 @@ impl<'g> Stops<'g> {
         found
     }
 
-    /// The place of a stop's level, the widest first. Declared domains come last.
+    /// A sort key for the level of a stop: the widest is first, and declared domains are last.
     pub(crate) fn rank(&self, stop: &Stop<'_>) -> usize {
         self.group.levels.iter().take_while(|level| level.key != stop.level).count()
     }
 
-    /// What is not known, a clause each. Only a group in the state `Now` shows all of it.
+    /// One phrase for each thing that is not known about the group. The list is complete only if
+    /// the standing was computed with `State::Now`.
     pub(crate) fn unknown(&self) -> Vec<String> {
         let GroupStanding { key, definition, gaps, .. } = self.group;
         let guess = || format!("the rule of {} is a guess", key.cluster);
         gaps.iter().map(ToString::to_string).chain(definition.rule_is_guess.then(guess)).collect()
     }
 
-    /// The doubt that decides whether one domain stops the database.
+    /// The first unknown fact that leaves it open whether the loss of some domain stops the
+    /// database.
     pub(super) fn open_doubt(&self) -> Option<&'g Gap> {
         let open = self.all.iter().filter(|stop| !stop.is_certain).map(|stop| stop.short);
         open.filter(|short| !short.is_stateless_guess()).find_map(|short| short.doubt.as_ref())

@@ -1,5 +1,9 @@
 //! The scheduling queue: which pod is next, which ones wait, and which events wake them.
 //!
+//! With a single list, pods that fit nowhere would be tried again and again, ahead of pods that
+//! fit. So, as in kube-scheduler, a rejected pod is set aside until an event may help it, and its
+//! back-off grows with each rejection.
+//!
 //! ```text
 //!            pop                     refused
 //!  Active ─────────▶ in a cycle ────────────────▶ Unschedulable
@@ -10,8 +14,9 @@
 //!  Gated
 //! ```
 //!
-//! A pod is held if its namespace or its controller has too many open bindings. It keeps its place
-//! in the order. An attempt is one step of the scheduler, so no event can arrive during it.
+//! A pod is *held* back while its namespace or its controller has too many open bindings, so that
+//! one tenant cannot use up all API calls. It keeps its place in the order. No event can arrive
+//! during an attempt, so the queue does not have to remember events for the pod being tried.
 
 mod backoff;
 mod gang;
@@ -38,10 +43,16 @@ use crate::planted::{Bug, planted};
 use crate::snapshot::PodInfo;
 
 /// How long an unschedulable pod waits for an event before it is tried again.
+///
+/// This rescues a pod whose plugin has overlooked a helpful event. Five minutes is kube-scheduler's
+/// default.
 pub const UNSCHEDULABLE_MAX: Duration = Duration::from_secs(5 * 60);
 
 /// The longest back-off after an attempt or a binding that failed. The pod itself is valid, and
 /// should be bound soon after the problem is solved.
+///
+/// The value is a judgement. With the default back-off it gives pauses of 1, 2 and 4 seconds, and a
+/// lower one would send more retries to an API server that is already failing.
 pub const FAILED_BACKOFF_MAX: Duration = Duration::from_secs(4);
 
 /// The pending pods.
@@ -62,14 +73,16 @@ pub struct Queue {
     unschedulable: BTreeMap<Refusers, BTreeSet<(Place, Str)>>,
     /// When pods that wait for a better node are tried again.
     patient: BTreeSet<(Instant, Str)>,
-    /// Counts new pods and attempts. Pods for which the time is the same keep this order.
+    /// A sequence number that grows with each new pod and each unsuccessful attempt. It orders pods
+    /// that have the same timestamp.
     turns: u64,
 }
 
-/// The sort key, smallest first: the key of the queueSort plugin, then the turn.
+/// The position of an active pod, smallest first: the key of the queueSort plugin, then the pod's
+/// sequence number.
 type SortKey = ((i64, u64), u64);
 
-/// A time, then the turn.
+/// The position of a pod in a list that is sorted by time. Its sequence number breaks ties.
 type Place = (Instant, u64);
 
 /// The number of pods in each queue.
@@ -125,7 +138,8 @@ impl Queue {
             metrics::queue_incoming("active", "UnscheduledPodAdd");
         } else {
             self.move_to(&uid, Section::Gated);
-            // Gated pods are in the same queue of kube-scheduler as unschedulable ones.
+            // kube-scheduler's metric counts a new gated pod as unschedulable, so this one does
+            // too.
             metrics::queue_incoming("unschedulable", "UnscheduledPodAdd");
         }
     }
@@ -160,7 +174,7 @@ impl Queue {
                     None => self.wake(&pod.uid, event, now),
                 }
             }
-            // The order may depend on the change.
+            // Insert the pod again, because the update may have changed its sort key.
             (Section::Active(_), None) => self.activate(&pod.uid),
             (Section::Held(origin, _), None) => {
                 let origin = origin.clone();
@@ -210,8 +224,8 @@ impl Queue {
         metrics::queue_incoming("unschedulable", "ScheduleAttemptFailure");
     }
 
-    /// Puts back a pod for which others are being evicted. Until then, no event wakes it. Its
-    /// back-off grows if the API server refuses the evictions again and again.
+    /// Puts back a pod that is preempting others. No event wakes it until `note_evicted` is called.
+    /// It keeps its count of failures, so its back-off grows if evictions are refused repeatedly.
     pub fn refuse_until_evicted(&mut self, uid: &str, rejectors: BTreeSet<Str>, now: Instant) {
         let failed = self.pods.get(uid).map_or(0, |queued| queued.failed);
         self.refuse(uid, rejectors, now);
@@ -221,8 +235,8 @@ impl Queue {
         }
     }
 
-    /// All pods that make room for this one are leaving. It is tried again if there was an event
-    /// that may help.
+    /// Notes that all victims of this pod's preemption are terminating. The pod is retried at once
+    /// if a helpful event arrived during the evictions.
     pub fn note_evicted(&mut self, uid: &str) {
         let missed = self.pods.get_mut(uid).and_then(|queued| queued.missed.take());
         if missed == Some(true) {
@@ -230,8 +244,8 @@ impl Queue {
         }
     }
 
-    /// Puts back a pod that waits for a better node. It is tried again then, if no event wakes it
-    /// before.
+    /// Puts back a pod that waits for a better node. It is tried again at `until`, or earlier if an
+    /// event wakes it.
     pub fn wait_until(&mut self, uid: &Str, plugin: Str, until: Instant, now: Instant) {
         self.refuse(uid, [plugin].into(), now);
         self.retry_at(uid, until);
@@ -278,12 +292,13 @@ impl Queue {
         }
     }
 
-    /// Puts back a pod that was not tried. It is next again.
+    /// Returns a pod that was popped but not tried to its old position in the active queue.
     pub fn put_back(&mut self, uid: &str) {
         self.activate(uid);
     }
 
-    /// Tries a pod next among those of its priority, unless it waits for more than an event.
+    /// Moves a pod ahead of all others of its priority. This does nothing if the pod is gated, held
+    /// back, being scheduled, or backing off after an error.
     pub(crate) fn put_first(&mut self, uid: &str) {
         let Some(queued) = self.pods.get(uid) else { return };
         if matches!(
@@ -294,15 +309,16 @@ impl Queue {
         }
     }
 
-    /// Tries a pod again at once that waits for an event.
+    /// Makes an unschedulable pod active at once, without an event or a back-off.
     pub fn retry(&mut self, uid: &str) {
         if let Some(Section::Unschedulable(_)) = self.pods.get(uid).map(|queued| &queued.section) {
             self.activate(uid);
         }
     }
 
-    /// Wakes the pods that the event may help. `may_help` decides by schedulerName and plugins for
-    /// a whole group, and `hint` for each pod.
+    /// Wakes the unschedulable pods that the event may help. `may_help` is asked once for all pods
+    /// that the same plugins of a profile have rejected. If it agrees, `hint` is asked for each
+    /// pod.
     pub fn on_event(
         &mut self,
         event: &ClusterEvent<'_>,
@@ -317,9 +333,10 @@ impl Queue {
         let waiting = refused.filter(|((name, plugins), _)| may_help(name, plugins));
         let helped = |uid: &Str| self.pods.get(uid).is_some_and(|pod| hint(pod) == Hint::Queue);
         let woken = waiting.flat_map(|(_, pods)| pods).filter(|(_, uid)| helped(uid)).cloned();
-        // Pods of different groups keep their common order.
+        // Sort the pods by the time of their last attempt, whichever plugins rejected them.
         let woken: BTreeSet<(Place, Str)> = woken.collect();
-        // The last pod that leaves for a pod wakes it.
+        // A pod that is preempting remembers helpful events for later. It need not remember
+        // removals, because the removal of its last victim will wake it anyway.
         let counts = !matches!(event, ClusterEvent::PodRemoved(_));
         for (_, uid) in woken {
             match self.pods.get_mut(&uid).and_then(|queued| queued.missed.as_mut()) {
@@ -359,7 +376,7 @@ impl Queue {
         self.pods.is_empty()
     }
 
-    /// Moves pods that have waited long enough.
+    /// Queues the pods for another attempt whose back-off or waiting time has ended.
     fn flush(&mut self, now: Instant) {
         let over = |waiting: &BTreeSet<(Place, Str)>, after: Duration| -> Vec<Str> {
             let over = waiting.iter().take_while(|((since, _), _)| since.plus(after) <= now);
@@ -402,8 +419,8 @@ impl Queue {
         }
     }
 
-    /// The waiting time of a pod starts at the end of its last attempt. If it started now, newer
-    /// pods would come first.
+    /// Moves a pod to the active queue. It is sorted by the end of its last attempt and not by the
+    /// present time, so that pods which have arrived since do not overtake it.
     fn activate(&mut self, uid: &str) {
         if let Some(queued) = self.pods.get(uid) {
             self.move_to(uid, Section::Active(self.sort_key(queued)));

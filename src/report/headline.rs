@@ -1,4 +1,9 @@
-//! The answer in one sentence: how many databases a single failure would stop.
+//! The first line of a report: how many databases a single failure would stop.
+//!
+//! That count alone could mislead, because it is also 0 if the databases are down already or too
+//! little is known. So the headline names those that are down, then those at risk, then the unknown
+//! ones. It says that none would stop only if no working database is at risk or unknown, and adds a
+//! condition if a quorum rule was guessed.
 
 use std::collections::BTreeSet;
 
@@ -23,7 +28,7 @@ pub(crate) fn headline_now(map: &Map, health: &MapHealth) -> String {
     let within = within(map.namespace.as_deref());
     let all = verdict.databases();
     let database = if health.is_of_selection { "selected database" } else { "database" };
-    // So many databases, as the subject of a sentence.
+    // Builds the subject of a sentence, such as "2 of 6 databases" or "The only database".
     let some = |count: usize| match all {
         1 if health.is_of_selection => format!("The {database}"),
         1 => format!("The only database{within}"),
@@ -58,7 +63,8 @@ pub(crate) fn headline_now(map: &Map, health: &MapHealth) -> String {
     sentences.join(" ")
 }
 
-/// What a single failure would do to the databases that work; none if it would stop none.
+/// The sentence about the working databases that a single failure would stop. None if there are
+/// none.
 fn risk(
     map: &Map,
     at_risk: usize,
@@ -96,7 +102,7 @@ fn risk(
     })
 }
 
-/// `host, rack or zone`
+/// Joins the names of levels for a sentence, as in `host, rack or zone`.
 fn failure(levels: Vec<&str>) -> String {
     match levels.len() {
         0 => "failure domain".to_owned(),
@@ -122,7 +128,7 @@ fn levels(map: &Map) -> Vec<&str> {
     host.into_iter().chain(labels).chain(declared).collect()
 }
 
-/// What people call one domain of a level.
+/// The word that reports use for a domain of this level, such as `zone`.
 pub(super) fn word(level: &str) -> &str {
     if level == DECLARED { "declared domain" } else { level_word(level) }
 }

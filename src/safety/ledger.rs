@@ -1,4 +1,11 @@
-//! The evictions that the guard has allowed or refused lately. All replicas share this record.
+//! The eviction guard's record of the evictions that it has recently allowed or refused.
+//!
+//! The guard is a webhook that refuses an eviction if it would stop a database. Judging each one by
+//! the watch alone is not enough: if two of three etcd members are evicted at once, each request
+//! sees two healthy others. So an allowed eviction leaves a *reservation*, and its pod counts as
+//! gone. All replicas of Quorate share the record through a ConfigMap.
+//!
+//! Refusals are recorded too, so that the guard can stop blocking a drain after a time limit.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -7,21 +14,25 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::Str;
 
-/// How long a pod counts as gone after its eviction was allowed. By then, every replica has seen
-/// its deletion, or a budget has refused it.
+/// How long a pod counts as gone after its eviction was allowed. This is a judgement: all replicas
+/// must see the deletion within it, but other members may be blocked for as long if the eviction
+/// fails.
 const RESERVATION_MILLIS: i64 = 30_000;
-/// A pod that a budget keeps leaves the turn to the other members for as long again.
+/// How long a reservation is remembered. In the second half of this time, its pod no longer counts
+/// as gone, and cannot reserve again while a PodDisruptionBudget blocks it. So others get a turn.
 const RESERVATION_KEPT_MILLIS: i64 = 2 * RESERVATION_MILLIS;
-/// If nobody repeats an eviction for this long, its refusals start again.
+/// A refusal is forgotten if the eviction is not retried for this long. A later drain then has to
+/// wait for the whole time limit again.
 const REFUSAL_KEPT_MILLIS: i64 = 15 * 60_000;
-/// Repeated refusals are written at most this often.
+/// A repeated refusal is recorded at most this often, so that not every retry causes a write.
 const REFUSAL_PRECISION_MILLIS: i64 = 60_000;
 
-/// The record fits into a ConfigMap, and no namespace can fill it.
+/// Keeps the record below the 1 MiB that a ConfigMap can hold.
 const ENTRIES_MAX: usize = 4_000;
+/// A tenth of the total, so that one namespace cannot block the evictions of all others.
 const NAMESPACE_ENTRIES_MAX: usize = 400;
 
-/// Times are milliseconds since 1970.
+/// The recent reservations and refusals. All times are milliseconds since 1970.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
 #[serde(default)]
 pub(crate) struct Ledger {
@@ -30,12 +41,14 @@ pub(crate) struct Ledger {
     refused: Entries<Refusal>,
 }
 
-/// By namespace and uid.
+/// One entry for each pod, by namespace and then by uid.
 type Entries<T> = BTreeMap<Str, BTreeMap<Str, T>>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Deserialize, Serialize)]
 struct Refusal {
+    /// When the eviction was first refused. The time limit counts from here.
     first: i64,
+    /// When it was last refused, to within `REFUSAL_PRECISION_MILLIS`.
     last: i64,
     /// See [`Attempt::others`]. Earlier releases do not write it.
     #[serde(default)]
@@ -66,10 +79,10 @@ pub(super) struct Attempt<'a> {
     pub ruling: Ruling,
     /// The PodDisruptionBudget that seems to refuse the eviction.
     pub budget: Option<Str>,
-    /// A hash of the other members that work. If it changes, the time starts again: a member has
-    /// returned, or one has just been let go.
+    /// A hash of the other members that work. It changes if one returns or is evicted, and the time
+    /// limit then starts again.
     pub others: u64,
-    /// Only a drain is worth a stopped database.
+    /// Whether the pod's node is being drained. Only then do refusals have a time limit.
     pub is_drain: bool,
 }
 
@@ -93,10 +106,13 @@ impl Ledger {
         current.map(|(uid, _)| uid.clone()).collect()
     }
 
-    /// Records an attempt. An eviction passes only with a reservation, also if its member is down:
-    /// another replica may already see it as ready.
+    /// Records an attempt and returns the final answer. Each eviction that passes needs a
+    /// reservation, even if its member is down, because another replica may already see that member
+    /// as ready.
     pub(super) fn enter(&mut self, attempt: Attempt<'_>, now: i64, limit: Limit) -> Outcome {
         let Attempt { namespace, uid, ruling, budget, others, is_drain } = attempt;
+        // The API server checks budgets after the guard. If each retry of a pod that its budget
+        // blocks renewed the reservation, the other members could never be evicted.
         let was_allowed = self.reserved.get(namespace).is_some_and(|pods| pods.contains_key(uid));
         if let Some(budget) = budget.filter(|_| was_allowed) {
             let reason = format!("PodDisruptionBudget {budget} does not allow this eviction");
@@ -108,19 +124,9 @@ impl Ledger {
                 let (Limit::After(limit), true) = (limit, is_drain) else {
                     return Outcome::Ruled(Ruling::Refuse(reason));
                 };
-                let known = self.refused.get(namespace).and_then(|pods| pods.get(uid)).copied();
-                let known = known.filter(|known| known.others.is_none_or(|old| old == others));
-                let first = known.map_or(now, |known| known.first);
-                if known.is_none_or(|known| age(known.last, now) >= REFUSAL_PRECISION_MILLIS) {
-                    insert(
-                        &mut self.refused,
-                        namespace,
-                        uid,
-                        Refusal { first, last: now, others: Some(others) },
-                    );
-                }
-                if now.saturating_sub(first) < i64::try_from(limit.as_millis()).unwrap_or(i64::MAX)
-                {
+                let first_refused = self.record_refusal(namespace, uid, others, now);
+                let limit_millis = i64::try_from(limit.as_millis()).unwrap_or(i64::MAX);
+                if now.saturating_sub(first_refused) < limit_millis {
                     return Outcome::Ruled(Ruling::Refuse(reason));
                 }
                 Outcome::Overdue(reason)
@@ -136,9 +142,24 @@ impl Ledger {
         }
         Outcome::Ruled(Ruling::Refuse("too many evictions are in progress".to_owned()))
     }
+
+    /// Records a refusal. Returns since when the pod's eviction has been refused while the same
+    /// other members were working.
+    fn record_refusal(&mut self, namespace: &Str, uid: &Str, others: u64, now: i64) -> i64 {
+        let recorded = self.refused.get(namespace).and_then(|pods| pods.get(uid)).copied();
+        let ongoing = recorded.filter(|refusal| refusal.others.is_none_or(|old| old == others));
+        let first = ongoing.map_or(now, |refusal| refusal.first);
+        let is_write_due =
+            ongoing.is_none_or(|refusal| age(refusal.last, now) >= REFUSAL_PRECISION_MILLIS);
+        if is_write_due {
+            let refusal = Refusal { first, last: now, others: Some(others) };
+            insert(&mut self.refused, namespace, uid, refusal);
+        }
+        first
+    }
 }
 
-/// The clocks of replicas differ, so a time can be in the future.
+/// The distance between two times. `at` can be in the future, because the replicas' clocks differ.
 fn age(at: i64, now: i64) -> i64 {
     now.saturating_sub(at).saturating_abs()
 }
@@ -148,7 +169,7 @@ fn retain<T>(entries: &mut Entries<T>, keep: impl Fn(&T) -> bool) {
     entries.retain(|_, pods| !pods.is_empty());
 }
 
-/// Returns false if there is no room.
+/// Adds or replaces a pod's entry. Returns false if a new entry would exceed a size limit.
 fn insert<T>(entries: &mut Entries<T>, namespace: &Str, uid: &Str, entry: T) -> bool {
     let total: usize = entries.values().map(BTreeMap::len).sum();
     let pods = entries.entry(namespace.clone()).or_default();

@@ -1,4 +1,11 @@
-//! One scheduling cycle: a pod and a view in, a verdict out.
+//! One scheduling cycle: filters the nodes for a pod, scores those that fit, and picks the best.
+//!
+//! The cycle only reads a view of the cluster, and its caller reserves the node. Ties are broken by
+//! a hash of the seed, the pod and the node, so a decision can be reproduced.
+//!
+//! Always taking the best node could loop for ever: if a volume cannot be provisioned there, the
+//! node still has the best score at the next attempt. So the cycle avoids the nodes on which the
+//! pod has failed, as long as another one fits.
 
 use super::reasons::{Reasoning, Reasons, Scored};
 pub use crate::framework::choice::{best, highest};
@@ -12,19 +19,19 @@ use crate::snapshot::{ClaimDecision, NodeIndex, NodeSet, PodInfo, View};
 #[derive(Debug)]
 pub enum Verdict {
     Node(Decision),
-    /// No node will do.
+    /// No node passes the filters.
     Unschedulable(Diagnosis),
     /// A plugin failed.
     Failed(CycleError),
 }
 
-/// The best node.
+/// The node that a cycle has chosen for a pod.
 #[derive(Debug)]
 pub struct Decision {
     pub node: Str,
-    /// What becomes of the pod's claims there.
+    /// How the pod's unbound claims get their volumes on this node.
     pub claims: Vec<ClaimDecision>,
-    /// Why it is the best, where somebody wants to know.
+    /// Why this node was chosen. None unless the caller has asked for an explanation.
     pub reasons: Option<Box<Reasons>>,
 }
 
@@ -39,7 +46,7 @@ pub fn schedule(
     schedule_among(framework, queued, (view, view.nodes().present()), seed, reasoning)
 }
 
-/// The same with only these nodes.
+/// Like [`schedule`], but considers only the nodes in `among`.
 pub(super) fn schedule_among(
     framework: &Framework,
     queued: &QueuedPod,
@@ -49,7 +56,8 @@ pub(super) fn schedule_among(
 ) -> Verdict {
     let pod = &*queued.pod;
     let _timer = metrics::time_algorithm();
-    // The nomination for a node where the pod's claims could not be made ready may still be there.
+    // A nominated node that fits is taken without a look at the others. If the pod has already
+    // failed on that node, ignore the nomination, or the pod would go there again.
     let is_over = queued.failed_on.contains(&pod.nominated_node);
     let filtered = match is_over {
         true => framework.filter_among(

@@ -1,4 +1,12 @@
-//! What events about objects do to cache, queue and bindings.
+//! Applies changes of Kubernetes objects to the cache, the queue and the open bindings.
+//!
+//! Retrying all pending pods after each change would waste most attempts: a new volume does not
+//! help a pod that lacks CPU. So a change first updates the cache, and then becomes a
+//! `ClusterEvent`. The plugins that rejected a pod say whether this event may help, and only then
+//! is the pod *woken*, that is, queued for another attempt.
+//!
+//! News about a pod comes from the watch and from responses to Quorate's own calls. Either can be
+//! ahead of the other, so an older update must not undo a newer one.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -16,7 +24,7 @@ use crate::queue::{Queue, QueuedPod};
 use crate::snapshot::{Applied, NodeInfo, PodInfo, Replaced};
 
 impl Scheduler {
-    /// Takes in a change of one object.
+    /// Applies the creation, update or deletion of one object.
     pub(super) fn on_change(&mut self, change: ObjectChange, now: Instant) {
         self.audits.note(&change);
         self.holds.note_change();
@@ -52,10 +60,10 @@ impl Scheduler {
         }
     }
 
-    /// Wakes those whom a change may help.
+    /// Retries the pending pods that may fit after this change of the snapshot.
     fn wake_after(&mut self, applied: &Applied, now: Instant) {
         let event = match applied {
-            // Groups are found again before the next decision.
+            // For a changed policy, `find_groups` wakes the pods at the start of the next turn.
             Applied::Nothing | Applied::Policy => return,
             Applied::Node { old: Some(old), new: Some(new) } => {
                 ClusterEvent::NodeUpdated { old, new }
@@ -87,7 +95,8 @@ impl Scheduler {
         self.wake(&event, now);
     }
 
-    /// Wakes those whom it helps that a node is no longer where it was.
+    /// Retries the pending pods that may fit because a node was deleted or relabelled. The pods on
+    /// that node may then no longer count in their old zone, for example for anti-affinity.
     fn wake_after_move(&mut self, old: &NodeInfo, new: Option<&NodeInfo>, now: Instant) {
         if new.is_some_and(|new| new.labels == old.labels) {
             return;
@@ -97,8 +106,8 @@ impl Scheduler {
         wake(&self.frameworks, &mut self.queue, &event, now);
     }
 
-    /// Takes in what the watch shows of a pod. Of one that an answer has shown to be gone or to
-    /// have ended it has nothing new to tell but the end.
+    /// Applies a pod event from the watch. If an API response has already shown that the pod is
+    /// deleted or finished, updates of it are stale and are ignored.
     pub(super) fn on_pod(&mut self, change: Change<api::Pod>, now: Instant) {
         let key = change.key();
         match &change {
@@ -111,14 +120,15 @@ impl Scheduler {
         }
     }
 
-    /// Takes in a pod from wherever it is told of.
+    /// Applies a change of a pod, whether it comes from the watch or from an API response.
     pub(super) fn change_pod(&mut self, change: &Change<api::Pod>, now: Instant) {
         self.audits.touch(Kind::Pod, &change.key());
         match change {
             Change::Upsert(pod) => {
                 let key = pod.key();
                 self.note_kubelet(pod, now);
-                // The name has a new owner, and the end of the old one was not seen.
+                // The pod was recreated under the same name, and the deletion of the old one was
+                // missed. Remove the old pod first, or it would keep using room.
                 if self.cache.uid_of(&key).is_some_and(|uid| *uid != pod.metadata.uid) {
                     let gone = self.cache.remove_pod(&key, "");
                     self.on_pod_change(gone, now);
@@ -156,7 +166,8 @@ impl Scheduler {
             PodChange::Changed { old, new } => {
                 if new.terminating {
                     self.evictions.cancel(&new.uid);
-                    // It may be a victim itself, whose binding is not shown yet.
+                    // A pod that still looks pending can be a victim of preemption, because the
+                    // watch may not have shown its binding yet.
                     let ended = self.evictions.note_leaving(&new.uid, &mut self.binder.calls, now);
                     self.end_rounds(ended, now);
                 }
@@ -181,7 +192,7 @@ impl Scheduler {
                     None => self.recheck_unsecured(&pod.node_name, now),
                 }
             }
-            // Most updates are of the status.
+            // Most updates change only parts of the status that matter to no other pod.
             PodChange::Updated { old, new } if !new.concerns_others(&old) => {}
             PodChange::Updated { old, new } => {
                 if new.terminating {
@@ -210,14 +221,15 @@ impl Scheduler {
                 if held {
                     self.wake_after_removal(&pod, now);
                 } else if !pod.volumes.is_empty() {
-                    // Siblings may have left a node to a pod that waited for its volume there.
+                    // Other pods of its controller may have been kept off a node because this
+                    // pending pod had its volume there. They can use that node now.
                     self.wake(&ClusterEvent::WaitingPodRemoved(&pod), now);
                 }
             }
         }
     }
 
-    /// A pod that waits is ours if one of our profiles has its schedulerName.
+    /// Queues a pending pod if its `schedulerName` is that of one of Quorate's profiles.
     fn enqueue(&mut self, pod: &Arc<PodInfo>, now: Instant) {
         if !self.frameworks.contains_key(&pod.template.scheduler_name) {
             return;
@@ -240,15 +252,16 @@ impl Scheduler {
         let gate = self.gate(new);
         let event = ClusterEvent::WaitingPodUpdated { old, new };
         let rejectors = self.queue.get(&new.uid).map(|queued| &queued.rejectors);
-        // Our own status writes come back as changes, too; they help nobody.
+        // Quorate's own writes to the pod's status come back through the watch. They must not cause
+        // another attempt, so only changes that affect placement count.
         let rejectors = rejectors.filter(|_| old.differs_for_placement(new));
         let hint = rejectors.map_or(Hint::Skip, |names| framework.hint(names, new, &event));
         let gate = gate.map(|(plugin, status)| self.note_gate(new, plugin, &status));
         self.queue.update(new, gate, (event.label(), hint), now);
     }
 
-    /// A pod, whoever schedules it, has another node than the one that was set aside for it: the
-    /// room there is free.
+    /// Retries pending pods if a pod of any scheduler has lost its nominated node, which frees the
+    /// room there. `node` is its new nominated node, or the node to which it is bound.
     fn on_nomination(&mut self, old: &Arc<PodInfo>, node: &Str, now: Instant) {
         if !old.nominated_node.is_empty() && old.nominated_node != *node {
             self.wake_after_removal(old, now);
@@ -261,13 +274,14 @@ impl Scheduler {
         framework.pre_enqueue(pod).or_else(|| self.group_gate(pod))
     }
 
-    /// Notes why the pod does not enter the queue; returns who keeps it out.
+    /// Records why a plugin keeps the pod out of the queue, and returns the plugin's name.
     pub(super) fn note_gate(&mut self, pod: &PodInfo, plugin: Str, status: &Status) -> Str {
         self.note_refusal(pod, &plugin, &status.message());
         plugin
     }
 
-    /// The API server shows a pod on a node.
+    /// Ends all that is in progress for a pod once the API server shows it as bound. `assumed` is
+    /// the node that Quorate had chosen for it, if any.
     fn on_landed(&mut self, pod: &Arc<PodInfo>, assumed: Option<&Str>, now: Instant) {
         self.evictions.cancel(&pod.uid);
         self.waste.forget(&pod.uid);
@@ -291,24 +305,26 @@ impl Scheduler {
             let assumed = assumed.map(|node| &**node);
             tracing::warn!(pod = %pod.key, node = %pod.node_name, assumed,
                 "Another scheduler bound the pod to another node.");
-            // If it was a victim, it no longer takes the room that its preemptor needs.
+            // If the pod was to be preempted on the node that Quorate chose, that is now needless.
             let ended = self.evictions.note_moved(&pod.uid);
             self.end_rounds(ended, now);
-            // What was set aside for it there is free.
+            // The room and the volumes that were reserved on the chosen node are free again.
             self.wake_after_removal(pod, now);
             self.free_claims(ours.as_ref(), now);
         }
         self.wake(&ClusterEvent::PodPlaced(pod), now);
     }
 
-    /// Finds groups again where policies have changed, but not before everything has been listed.
+    /// Assigns the pods to databases again if a placement policy has changed. This reads all pods,
+    /// so it waits until the first lists are complete.
     pub(super) fn find_groups(&mut self, now: Instant) {
         if self.synced && self.cache.snapshot.find_groups() {
             self.wake(&ClusterEvent::PolicyChanged, now);
         }
     }
 
-    /// Room has become free: a pod left its node, or its reservation was given up.
+    /// Retries the pending pods that may fit now that this pod has left its node, or has lost its
+    /// reservation.
     pub(super) fn wake_after_removal(&mut self, pod: &Arc<PodInfo>, now: Instant) {
         self.wake(&ClusterEvent::PodRemoved(pod), now);
     }

@@ -1,8 +1,17 @@
-//! The scheduler: a pure state machine. `observe` takes in what happened, `advance` decides and
-//! returns what is to be done.
+//! The scheduler: it chooses a node for each pending pod, and gets the pod bound there.
+//!
+//! A scheduler races with watches that lag, calls that get no answer, and other schedulers. If it
+//! made calls and read the clock itself, a bug that depends on their timing could not be
+//! reproduced. So it is a state machine without I/O: `observe` receives events, and `advance`
+//! returns *effects*, the API calls that its caller must send. The same input always gives the same
+//! effects. One call of `advance` is a *turn*.
 //!
 //! The main path: `observe` puts events into cache and queue; `advance` pops a pod, [`cycle`]
 //! filters and scores, the cache assumes the node, and the [`binder`] brings the pod there.
+//!
+//! A *member* is a pod of a database. A *hold* is a gated pod with a nominated node, which makes
+//! kube-scheduler leave room for a member there. A *placeholder* is a pod that makes an autoscaler
+//! add a node, and an *anchor* is one that keeps it from removing a node.
 
 mod audited;
 mod auditing;
@@ -85,10 +94,12 @@ use crate::planted::{Bug, planted};
 use crate::queue::{BackoffLimits, Lengths, Queue, QueuedPod};
 use crate::snapshot::{Extenders, PodInfo, View};
 
-/// How many pods one `advance` decides at most, so that events are not kept waiting.
+/// After this many decisions, `advance` takes no more pods from the queue. The number is a
+/// judgement: events wait while a turn runs, but each turn has a fixed cost for checking the holds
+/// and bindings.
 pub const DECISIONS_MAX: u32 = 64;
 
-/// Decides where pods go, and brings them there.
+/// Chooses nodes for pending pods, and binds the pods to them.
 pub struct Scheduler {
     /// The profiles, by schedulerName.
     frameworks: BTreeMap<Str, Arc<Framework>>,
@@ -103,7 +114,7 @@ pub struct Scheduler {
     /// The date of `Instant(0)`.
     pub(crate) start_time: jiff::Timestamp,
     synced: bool,
-    /// When room that drivers had promised can be used again.
+    /// When storage that Quorate has counted as used by new volumes next counts as free again.
     promises_end: Option<Instant>,
     rejections: Rejections,
     nominations: Nominations,
@@ -120,19 +131,20 @@ pub struct Scheduler {
     repair: Option<Repair>,
     placeholders: Option<Placeholders>,
     audits: Audits,
-    /// None where bindings need not say why.
+    /// Produces the explanation that is stored with each binding. None if that is turned off.
     reasoning: Option<Reasoning>,
     pub(crate) on_decision: Option<OnDecision>,
-    /// How often a pod was tried, with any result. The number wraps around.
+    /// The number of scheduling attempts for all pods, with any result. It wraps around.
     pub(crate) attempts: u32,
     decisions: Xxh3,
 }
 
-/// Sees each pod with its chosen node, in the cluster from which that node was chosen.
+/// A callback for each decision. It gets the pod, the chosen node, and the cluster as it was before
+/// the pod counted on that node.
 type OnDecision = Box<dyn Fn(&Framework, &View<'_>, &PodInfo, &Str) + Send + Sync>;
 
 impl Scheduler {
-    /// A scheduler that knows nothing yet.
+    /// Creates a scheduler with an empty cache. `seed` breaks ties between equally good nodes.
     pub fn new(
         configuration: &EffectiveConfiguration,
         registry: &Registry,
@@ -143,7 +155,7 @@ impl Scheduler {
             let framework = Framework::new(profile, registry)?;
             frameworks.insert(profile.scheduler_name.clone(), Arc::new(framework));
         }
-        // All profiles order the queue alike, which the configuration makes sure of.
+        // Validation ensures that all profiles sort the queue alike, so the first one can do it.
         let first = frameworks.values().next().ok_or(ProfileError::None)?;
         let backoff = BackoffLimits {
             initial: configuration.pod_initial_backoff,
@@ -188,7 +200,7 @@ impl Scheduler {
         })
     }
 
-    /// Takes in what happened.
+    /// Updates the scheduler's state with an event. Pods are only scheduled in `advance`.
     pub fn observe(&mut self, at: Instant, event: Event) {
         match event {
             Event::Object(change) => self.on_change(change, at),
@@ -199,8 +211,9 @@ impl Scheduler {
         }
     }
 
-    /// Decides what can be decided now and adds what is to be done to `out`. Returns when to call
-    /// again at the latest, if nothing happens before.
+    /// Runs one turn: continues open bindings, schedules pending pods, and adds the resulting API
+    /// calls to `out`. `credit` limits how many calls may start. Returns when to call again if no
+    /// event arrives before.
     pub fn advance(
         &mut self,
         now: Instant,
@@ -229,6 +242,8 @@ impl Scheduler {
             }
             self.queue.release(|origin| load.room_of(origin));
         }
+        // No pod is scheduled until the first lists are complete (`synced`), because a node whose
+        // pods are not listed yet would look empty.
         let mut decisions = 0;
         while decisions < DECISIONS_MAX && self.synced && self.binder.has_room(&load, now) {
             let Some(mut queued) = self.queue.pop(now) else {
@@ -248,7 +263,8 @@ impl Scheduler {
             self.send_questions(now);
         }
         let may_hold = may_write && self.synced && pause.is_none();
-        // Without credit, the API server is busy or the cache may be out of date.
+        // Repair and placeholders can wait. They pause while the caller allows no new bindings,
+        // which means that the API server is busy or the cache may be out of date.
         let may_repair = may_hold && credit.binds > 0;
         let repair = may_repair.then(|| self.advance_repair(now)).flatten();
         let placeholders = may_repair.then(|| self.order_placeholders(now)).flatten();
@@ -256,7 +272,7 @@ impl Scheduler {
         self.report_lengths(&load);
         self.patience.report(self.cache.snapshot.time);
         self.binder.calls.hand_out(out);
-        // The next renewal of the lease is what moves a standby on.
+        // A replica that may not write needs no timer: it gets an event when it has the lease.
         let wakes = may_write
             .then(|| [self.next_wake(now, &load), promise, repair, placeholders, own_pods]);
         wakes.into_iter().flatten().flatten().min()
@@ -302,12 +318,12 @@ impl Scheduler {
         self.queue.is_patient()
     }
 
-    /// Whether holds may have ended that no turn has looked at yet.
+    /// Whether the checks of holds are paused, so that some holds may no longer be needed.
     pub(crate) fn has_unchecked_holds(&self, now: Instant) -> bool {
         self.holds.paused_until(now).is_some()
     }
 
-    /// How many pods have a node and are not yet shown there.
+    /// How many pods have a chosen node, but are not bound yet according to the watch.
     pub fn in_flight(&self) -> usize {
         self.binder.len()
     }
@@ -319,7 +335,7 @@ impl Scheduler {
         self.binder.in_doubt(&self.cache.snapshot.volumes) + self.evictions.in_doubt()
     }
 
-    /// One cycle, for a pod or for all pods of its group. Returns how many decisions were made.
+    /// Schedules a pod, or all pods of its gang together. Returns how many decisions were made.
     fn schedule_one(&mut self, queued: &QueuedPod, load: &mut Load, now: Instant) -> u32 {
         let pod = &queued.pod;
         let Some(framework) = self.frameworks.get(&pod.template.scheduler_name).cloned() else {
@@ -348,7 +364,7 @@ impl Scheduler {
         1
     }
 
-    /// Chooses a node for a pod, and binds the pod or puts it back.
+    /// Chooses a node for a pod, and starts its binding or returns the pod to the queue.
     fn decide(
         &mut self,
         queued: &QueuedPod,
@@ -387,8 +403,8 @@ impl Scheduler {
         }
     }
 
-    /// Reserves the node and starts the binding: at once, unless its room has to be secured first
-    /// or there is no room for its call.
+    /// Counts the pod on its node and starts the binding. The binding is delayed if a hold must
+    /// first protect the room from other schedulers, or if too many calls are open.
     fn bind(
         &mut self,
         queued: &QueuedPod,
@@ -410,7 +426,7 @@ impl Scheduler {
             *nominated != decision.node && self.cache.snapshot.is_nominated(&pod.uid, nominated);
         self.cache.assume(&pod.uid, &decision.node, &decision.claims);
         if gives_up {
-            // Others may have the room that was kept for it, even if the binding fails.
+            // The pod was nominated for another node. Pending pods can now use the room there.
             self.wake_after_removal(pod, now);
         }
         self.count_holds();

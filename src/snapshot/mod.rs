@@ -1,5 +1,11 @@
-//! The picture of a cluster that decisions are made on: nodes as columns, pods as compact records,
-//! and counters that are corrected with every change instead of being counted anew.
+//! The state of a cluster, in the form that plugins and reports read.
+//!
+//! Going through all pods and nodes for each decision would be too slow in a large cluster. So each
+//! node has an index, and its properties are stored in *columns*: arrays with one entry for each
+//! node. Counts, such as the pods that match a selector, are updated with each change.
+//!
+//! Preemption and forecasts ask what would happen if some pods moved. They need no copy for that: a
+//! [`View`] combines the snapshot with an [`Overlay`] of hypothetical changes.
 
 mod admission_rules;
 mod allowance;
@@ -89,8 +95,8 @@ use crate::model::{Labels, PodKey, Str};
 
 /// A cluster, as far as placement depends on it.
 ///
-/// Questions about topology and matching pods are answered from memory where they were asked
-/// before; the answers sit behind a `RefCell`, because asking does not change the cluster.
+/// Lookups of topology and of matching pods are cached. The caches are in a `RefCell`, so that
+/// readers need only a shared reference.
 #[derive(Debug, Default)]
 pub struct Snapshot {
     /// The present, for comparisons with the times that objects state.
@@ -98,7 +104,8 @@ pub struct Snapshot {
     nodes: NodeTable,
     node_times: FxHashMap<Str, node_times::NodeTimes>,
     nodes_since_1_38: FxHashSet<Str>,
-    /// The nodes that the holds of a dump keep for restarting members, by member.
+    /// For a cluster that was read from a dump: the node on which room is held for each restarting
+    /// member.
     old_nodes: BTreeMap<PodKey, Str>,
     pods: Pods,
     terms: TermIndex,
@@ -106,7 +113,7 @@ pub struct Snapshot {
     namespaces: Namespaces,
     terminating_namespaces: BTreeSet<Str>,
     pub owners: Owners,
-    /// By the name of the StatefulSet.
+    /// What each StatefulSet would recreate its pods from, by its namespace and name.
     rollouts: BTreeMap<PodKey, rollout::Rollout>,
     groups: Groups,
     policies: Policies,
@@ -123,41 +130,42 @@ pub struct Snapshot {
     pub(crate) rendered: BTreeSet<Str>,
     /// The names of the PriorityClasses in a dump. No watch shows them.
     pub(crate) priority_classes: BTreeSet<Str>,
-    /// What the files of a command leave open.
+    /// What is not known about the cluster because the input files of a command do not show it.
     pub(crate) gaps: api::decode::InputGaps,
     /// If set, only these databases are shown. The names have their namespaces.
     pub(crate) selected: Option<BTreeSet<String>>,
     topology: RefCell<TopologyCache>,
-    /// Columns of domains that are named with the domains they lie in.
+    /// Cached results of `topology_path`, by the list of label keys.
     paths: RefCell<FxHashMap<Vec<Str>, Arc<TopologyColumn>>>,
     matches: RefCell<MatchCounts>,
-    /// The pods for which nodes were set aside, by the node's name.
+    /// The pending pods that are nominated for each node, by the node's name.
     nominated: BTreeMap<Str, BTreeMap<Str, Arc<PodInfo>>>,
     /// The pods that wait for a node, by their controller.
     waiting: BTreeMap<Manager, BTreeMap<Str, Arc<PodInfo>>>,
     waiting_by_uid: FxHashMap<Str, Arc<PodInfo>>,
-    /// The volumes whose changes a tool would revert. Only commands know them.
+    /// The volumes that a GitOps tool manages, which would undo a patch. The daemon leaves this
+    /// empty.
     pub(crate) gitops_volumes: BTreeMap<Str, api::gitops::GitOps>,
-    /// For each protocol and port that is taken: on which nodes, under which address.
+    /// For each protocol and host port in use, the nodes and host IPs on which it is taken.
     ports: FxHashMap<(Str, i32), Vec<(NodeIndex, Str)>>,
 }
 
-/// How many topology keys are kept as columns. Clusters have a handful; what is above comes of pods
-/// that name keys at random.
+/// How many topology columns are cached before the cache is cleared. Pods can name any label as a
+/// topology key, so memory needs a limit. 64 is a judgement, far above the handful in normal use.
 const TOPOLOGY_KEYS_MAX: usize = 64;
 
-/// What is known of topology, until a node's labels change.
+/// Cached lookups about nodes. They are dropped when a node is added, removed or relabelled.
 #[derive(Debug, Default)]
 struct TopologyCache {
     columns: FxHashMap<Str, Arc<TopologyColumn>>,
-    /// The label keys of all nodes. Pods may name any others, which all have this one column.
+    /// The label keys that some node has. All other keys share the empty column `nowhere`.
     keys: Option<FxHashSet<Str>>,
     nowhere: Arc<TopologyColumn>,
-    /// By driver, until a CSINode changes.
+    /// The nodes that lack each CSI driver. They are cached until a CSINode changes.
     without_driver: FxHashMap<Str, NodeSet>,
-    /// How many more volumes each node takes. It is corrected when it is read.
+    /// How many more volumes each node can attach. It is brought up to date when it is read.
     headroom: Vec<f32>,
-    /// By storage class.
+    /// For each storage class, which storage the nodes can reach.
     storage: FxHashMap<Str, Arc<volumes::Reach>>,
 }
 
@@ -194,22 +202,22 @@ impl Snapshot {
         old
     }
 
-    /// The pod of this uid, if it stands on a node.
+    /// The pod with this uid, if it is bound to a node or assumed on one.
     pub fn pod(&self, uid: &str) -> Option<&Arc<PodInfo>> {
         self.pods.get(uid).map(|placed| &placed.pod)
     }
 
-    /// The node that the pod of this uid stands on.
+    /// The node on which the pod with this uid is bound or assumed.
     pub fn node_of(&self, uid: &str) -> Option<NodeIndex> {
         self.pods.get(uid).map(|placed| placed.node)
     }
 
-    /// How many pods stand on nodes.
+    /// How many pods are bound to nodes or assumed on them.
     pub fn pods_len(&self) -> usize {
         self.pods.len()
     }
 
-    /// All pods that stand on nodes, with their node, in no particular order.
+    /// All bound or assumed pods with their nodes, in no particular order.
     pub fn pods(&self) -> impl Iterator<Item = (&Arc<PodInfo>, NodeIndex)> {
         self.pods.iter().map(|placed| (&placed.pod, placed.node))
     }
@@ -258,8 +266,8 @@ impl Snapshot {
         &self.budgets
     }
 
-    /// Finds replica groups from now on by these presets and the policies of the cluster; none
-    /// without presets.
+    /// Sets the presets that, together with the cluster's policies, assign pods to databases. With
+    /// None, no databases are recognized.
     pub fn set_presets(&mut self, presets: Option<Catalogue>) {
         self.policies.set_presets(presets);
         self.find_groups();
@@ -276,7 +284,8 @@ impl Snapshot {
         has_changed
     }
 
-    /// Finds replica groups from now on by this catalogue; none without one.
+    /// Replaces the rules that assign pods to groups, and assigns all pods again. With None, no pod
+    /// is in a group.
     pub fn set_catalogue(&mut self, catalogue: Option<Catalogue>) {
         let namespaces = &self.namespaces;
         self.groups.set_catalogue(catalogue, |name| labels_of(namespaces, name));
@@ -289,7 +298,7 @@ impl Snapshot {
         }
     }
 
-    /// Takes in a StatefulSet. Returns whether more than its status has changed.
+    /// Adds or updates a StatefulSet. Returns whether more than its status has changed.
     pub fn set_stateful_set(&mut self, set: &api::StatefulSet) -> bool {
         self.set_controller(&set.metadata);
         let key = api::Object::key(set);
@@ -325,8 +334,8 @@ impl Snapshot {
         self.rollouts.get(&PodKey::new(pod.key.namespace.clone(), set.name.clone()))
     }
 
-    /// Whether the next pod may have another template. A pod without a revision has a controller
-    /// that keeps none, or comes from a manifest.
+    /// Whether the pod's replacement may have another spec, as during a rolling update. This is
+    /// false for a pod without a revision label, which gives nothing to compare.
     pub(crate) fn may_change_template(&self, pod: &PodInfo) -> bool {
         let next = self.rollout_of(pod).map(|rollout| rollout.revision_of(&pod.key.name));
         pod.labels.get(REVISION).is_some_and(|revision| Some(revision) != next)
@@ -347,7 +356,8 @@ impl Snapshot {
         &self.namespaces
     }
 
-    /// A pod waits for a node. Its claims may tell its siblings where it will have to go.
+    /// Records a pending pod, so that the other pods of its controller can leave it room where its
+    /// volumes are.
     pub fn set_waiting(&mut self, pod: &Arc<PodInfo>) {
         let siblings = self.waiting.entry(manager(pod)).or_default();
         siblings.insert(pod.uid.clone(), pod.clone());
@@ -359,7 +369,7 @@ impl Snapshot {
         self.groups.set_waiting(pod, &labels_of(&self.namespaces, &pod.key.namespace));
     }
 
-    /// A pod does not wait any more.
+    /// Removes a pod from the records of pending pods.
     pub fn unset_waiting(&mut self, pod: &PodInfo) {
         if let Some(old) = self.waiting_by_uid.remove(&pod.uid) {
             self.volumes.count_pending(&old, false);
@@ -375,18 +385,18 @@ impl Snapshot {
         }
     }
 
-    /// Takes what has been decided for a pod's claims for granted: other pods see the volumes as
-    /// taken, the claims as belonging to the node, and the room as used.
+    /// Counts the decisions about a pod's claims before the API server shows them. Other pods then
+    /// see the volumes as taken, the claims as tied to the node, and the storage as used.
     pub fn assume_claims(&mut self, uid: &Str, decisions: &[ClaimDecision]) {
         self.volumes.assume(uid, decisions);
     }
 
-    /// Nothing came of what was decided for a pod's claims.
+    /// Undoes `assume_claims` for a pod whose binding has failed, or that is deleted.
     pub fn forget_claims(&mut self, uid: &str) {
         self.volumes.forget(uid);
     }
 
-    /// The pod is on its node, and so its claims are what was decided.
+    /// Notes that a pod is bound, so the decisions about its claims have been carried out.
     pub fn settle_claims(&mut self, uid: &str) {
         self.volumes.settle(uid);
     }
@@ -396,7 +406,7 @@ impl Snapshot {
         View::new(self, Overlay::default())
     }
 
-    /// A view of the cluster as it would be.
+    /// A view of the cluster with the hypothetical changes of `overlay`.
     pub fn view_with(&self, overlay: Overlay) -> View<'_> {
         View::new(self, overlay)
     }
@@ -406,7 +416,8 @@ impl Snapshot {
         self.paths.get_mut().clear();
     }
 
-    /// The domains of the last key, each named with those of the other keys that it lies in.
+    /// Each node's domain for the last key, prefixed with its domains for the other keys. So rack
+    /// `r1` in zone `a` is `a/r1`, and differs from rack `r1` in zone `b`.
     fn topology_path(&self, keys: &[Str]) -> Arc<TopologyColumn> {
         let mut paths = self.paths.borrow_mut();
         if let Some(column) = paths.get(keys) {
@@ -455,7 +466,8 @@ impl Snapshot {
         NodeCounts::gather(found, PodCount::add)
     }
 
-    /// Searches the smallest known set of pods among which all matching ones are.
+    /// Visits the pods that match a query. To avoid reading all pods, it searches the smallest
+    /// index that applies: the pods with one of the required labels, or those of the namespace.
     fn visit_matching<'a>(&'a self, query: &PodQuery, mut visit: impl FnMut(&'a PlacedPod)) {
         let check = |placed: &'a PlacedPod| {
             if query.matches(&placed.pod, &self.namespaces) {
@@ -488,7 +500,7 @@ fn labels_of(namespaces: &Namespaces, name: &str) -> Labels {
     namespaces.get(name).cloned().unwrap_or_default()
 }
 
-/// A node's domain of the last key, after those of the keys before that the node has.
+/// Joins a node's values for these labels, as in `zone-a/rack-1`. None if it lacks the last label.
 fn path_name(labels: &Labels, keys: &[Str]) -> Option<Str> {
     labels.get(keys.last()?)?;
     let parts: Vec<&str> = keys.iter().filter_map(|key| labels.get(key)).map(|v| &**v).collect();

@@ -1,6 +1,10 @@
 //! Whether a member waits for a safer failure domain, and until when. `docs/policies.md` has the
 //! rule.
 //!
+//! Suppose that the third member of an etcd fits only in the zone of the first. If it is placed at
+//! once, its new volume ties it to that zone for good, although a node in the third zone may be a
+//! minute away. If it waits for ever, the database lacks a member. So it waits for a limited time.
+//!
 //! The answer depends only on the objects of a snapshot and on its time. So the daemon, its
 //! successor, the commands and the simulators agree. The other files collect the facts from which
 //! [`rule`] decides.
@@ -27,33 +31,33 @@ use crate::model::Str;
 use crate::placement::FailureDomains;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
-/// A pending pod in its cluster.
+/// The input for deciding whether a pending member waits for a safer node.
 #[derive(Clone, Copy)]
 pub(crate) struct Question<'a> {
     pub framework: &'a Framework,
     pub view: &'a View<'a>,
     pub domains: &'a FailureDomains,
     pub pod: &'a PodInfo,
-    /// The node of the member's previous pod, as its hold shows.
+    /// The node on which the member ran before it restarted, if room is still held for it there.
     pub old_node: Option<&'a Str>,
     /// An autoscaler has promised a node, which the pod's annotation may not show yet.
     pub is_promised: bool,
-    /// The last word of the autoscaler, if that is a refusal.
+    /// The autoscaler's refusal to add a node, if that is its latest answer.
     pub refusal: Option<&'a NodeRefusal>,
-    /// Counts as the creation of a pod that states none, or a later one.
+    /// When Quorate first saw the pod. It replaces a creation time that is missing or later.
     pub first_seen: Timestamp,
 }
 
 /// What a member does instead of taking a node at once.
 #[derive(Clone, Debug)]
 pub(crate) struct Delay {
-    /// The plugin that knows safer places.
+    /// The name of the plugin that has found safer nodes or zones for the member.
     pub plugin: Str,
     /// The nodes on which the member first tries to preempt. Empty if it is too late for that.
     pub preempts_on: NodeSet,
     /// When the member stops waiting for its victims.
     pub preempts_until: Timestamp,
-    /// What it does if preemption does not help. None if it takes the node.
+    /// How the member waits if preemption does not help. None if it then takes the available node.
     pub wait: Option<Wait>,
     /// With the member on the node, the failure of one domain stops its database.
     pub is_unsafe: bool,
@@ -64,14 +68,14 @@ pub(crate) struct Delay {
 pub(crate) struct Wait {
     pub record: WaitRecord,
     pub room: Room,
-    /// The node that the member takes afterwards.
+    /// The less safe node that the member takes if the wait ends without a better one.
     pub instead: NodeIndex,
-    /// When the answer can change although no object does.
+    /// When to decide again, because the passing of time alone can change the answer.
     pub next_look: Timestamp,
 }
 
 impl<'a> Question<'a> {
-    /// The question of a command, which knows only the objects.
+    /// Builds the input from stored objects alone, for commands, which lack the daemon's memory.
     pub(crate) fn new(
         framework: &'a Framework,
         view: &'a View<'a>,
@@ -84,7 +88,8 @@ impl<'a> Question<'a> {
         Self { framework, view, domains, pod, old_node, is_promised: false, refusal, first_seen }
     }
 
-    /// `node` is the best one that takes the pod now. None if no place would be safer.
+    /// Decides whether the pod preempts or waits instead of going to `node`, the best node that
+    /// fits now. None if no other place would be safer.
     pub(crate) fn decide(&self, node: NodeIndex) -> Option<Delay> {
         let Self { framework, view, pod, .. } = *self;
         let (plugin, safer) = framework.safer_places(pod, view, node, &closed_nodes(view))?;
@@ -126,9 +131,9 @@ impl<'a> Question<'a> {
         Some(Delay { plugin, preempts_on, preempts_until, wait, is_unsafe: safer.is_unsafe })
     }
 
-    /// Whether the member can have its old node. If that node is unknown, a member that may have
-    /// run before counts as restarting, unless room for it is in sight. Otherwise, each rolling
-    /// update of a badly placed database would stall.
+    /// Whether the member is merely restarting and still fits on its old node, so that it need not
+    /// wait. If that node is unknown, any member that may have run before counts, unless safer room
+    /// is expected. Otherwise, each rolling update of a badly placed database would stall.
     fn only_restarts(&self, old_node: Option<&Str>, room: &Room) -> bool {
         let Self { framework, view, pod, .. } = *self;
         let Some(name) = old_node else {

@@ -1,4 +1,7 @@
-//! The rule for a member that fits only on unsafe nodes. The first row that applies decides.
+//! How long a member waits if it fits only on nodes where one failure would stop its database.
+//!
+//! One fixed timeout would be too short for a node that is starting, and too long for a database
+//! that is down without the member. So the first row that applies decides:
 //!
 //! | the member | then | decided by |
 //! |---|---|---|
@@ -15,9 +18,11 @@ use crate::groups::PATIENCE_DEFAULT;
 use crate::model::later;
 use crate::snapshot::NODE_START_MAX;
 
-/// The usual wait. `helm install --wait` gives up after five minutes.
+/// The usual wait, three minutes. It has to end well before `helm install --wait` gives up, which
+/// is after five.
 pub(super) const SHORT_WAIT: Duration = PATIENCE_DEFAULT;
-/// The longest wait while room is on its way.
+/// The longest wait while safer room is expected, for example on a starting node. It is the 15
+/// minutes that Cluster Autoscaler gives a node to start.
 pub(crate) const LONG_WAIT: Duration = NODE_START_MAX;
 
 #[derive(Clone, Copy, Debug)]
@@ -26,15 +31,16 @@ pub(super) struct Facts {
     pub created: Timestamp,
     /// When its wait began. This is earlier if it shares the wait of another member.
     pub since: Timestamp,
-    /// What a policy sets in place of both default times.
+    /// The waiting time that a policy sets. It replaces both `SHORT_WAIT` and `LONG_WAIT`.
     pub patience: Option<Duration>,
-    /// From when a database that has data does not serve without the member.
+    /// From this time on, a database that already has data needs the member to serve, so the wait
+    /// ends.
     pub needed_from: Option<Timestamp>,
-    /// The member can have its old node.
+    /// The member is only restarting and can return to its old node, so it does not wait.
     pub only_restarts: bool,
     /// The member could use a domain in which fewer failures stop its database.
     pub has_safer_domain: bool,
-    /// Until when room there counts as on its way.
+    /// Until when room is expected to appear in a safer domain, for example on a starting node.
     pub room_expected_until: Option<Timestamp>,
 }
 
@@ -50,8 +56,9 @@ impl Facts {
         Some(self.needed_from.map_or(end, |time| end.min(time)))
     }
 
-    /// Victims that leave are room on its way. Preemption comes before all rows, so even a member
-    /// that would not wait gives its victims the short time.
+    /// Until when the member may preempt in a safer domain and wait for its victims to leave. This
+    /// is as long as it would wait for a starting node, but at least `SHORT_WAIT` from its
+    /// creation.
     pub(super) fn end_of_preemption(&self) -> Timestamp {
         let least = later(self.created, SHORT_WAIT);
         let with_victims = Self { room_expected_until: Some(Timestamp::MAX), ..*self };

@@ -1,4 +1,8 @@
-//! Groups that are weak whatever their placement: they have too few hosts, or can lose no member.
+//! Audit findings for groups that lack redundancy: their members are on too few hosts, or their
+//! quorum rule lets them lose no member.
+//!
+//! The check for crowded failure domains does not explain these cases. An etcd of two members stops
+//! with either of them, however far apart they are, so it needs another member and not a move.
 
 use super::remedies::Remedies;
 use super::report::{Finding, FindingKind, Severity};
@@ -6,22 +10,26 @@ use super::words;
 use crate::groups::{Applies, Outage};
 use crate::placement::{GroupStanding, HOST, UnitKind};
 
-/// What is wrong with a group whose copies of the same data need more hosts than it has.
+/// Reports a database that keeps each copy of its data on a different host, but whose members are
+/// on fewer hosts than it needs for that.
 pub(super) fn too_few_hosts(group: &GroupStanding<'_>, remedies: &Remedies<'_>) -> Option<Finding> {
-    let there = group.units.placed();
-    if group.units.kind != UnitKind::Hosts || there >= group.units.size || !group.is_tolerant() {
+    let used_hosts = group.units.placed();
+    let needed_hosts = group.units.size;
+    if group.units.kind != UnitKind::Hosts || used_hosts >= needed_hosts || !group.is_tolerant() {
         return None;
     }
-    let hosts = group.levels.iter().find(|level| &*level.key == HOST).map_or(0, |one| one.domains);
-    let (kind, remedy) = match hosts < group.units.size {
-        true => (FindingKind::Infeasible, remedies.feasible(group, HOST, hosts)),
+    let host_level = group.levels.iter().find(|level| &*level.key == HOST);
+    let usable_hosts = host_level.map_or(0, |level| level.domains);
+    // Moving a member helps only if the cluster has enough hosts that the group can use.
+    let (kind, remedy) = match usable_hosts < needed_hosts {
+        true => (FindingKind::Infeasible, remedies.feasible(group, HOST, usable_hosts)),
         false => (FindingKind::QuorumInDomain, "move a member to another host".to_owned().into()),
     };
     Some(Finding {
         text: format!(
             "the database stops if one of its {} fails: it needs members on {} different hosts",
-            words::units(group, there),
-            group.units.size,
+            words::units(group, used_hosts),
+            needed_hosts,
         ),
         remedy,
         takes_quorum: true,
@@ -29,7 +37,8 @@ pub(super) fn too_few_hosts(group: &GroupStanding<'_>, remedies: &Remedies<'_>) 
     })
 }
 
-/// What is wrong with a group of several members that can lose none.
+/// Reports a group that cannot lose any member. A group of one is reported only if its loss does
+/// something other than stop the database, which is obvious for a single instance.
 pub(super) fn untolerant(group: &GroupStanding<'_>, remedies: &Remedies<'_>) -> Option<Finding> {
     let terms = &group.definition.terms;
     if group.units.size == 1 && terms.outage != Outage::Stops {
@@ -43,7 +52,8 @@ pub(super) fn untolerant(group: &GroupStanding<'_>, remedies: &Remedies<'_>) -> 
     if group.units.size < 2 || group.units.tolerance > 0 {
         return None;
     }
-    // Beside another group of the same pods that tolerates a loss, nobody expects this.
+    // A requirement that applies only in some setups is easy to overlook: the same pods may have a
+    // quorum that survives a loss, while their data has one copy. So its severity is higher.
     let (severity, kind) = match terms.applies {
         Applies::Always => (Severity::Low, FindingKind::Untolerant),
         _ => (Severity::Medium, FindingKind::SinglePoint),

@@ -1,4 +1,9 @@
-//! What stands in a file of recorded scheduling decisions: one case a line.
+//! The format of the files with kube-scheduler's recorded decisions. Each line is one JSON
+//! [`Case`].
+//!
+//! Comparing only the chosen node would prove little, because kube-scheduler breaks ties at random.
+//! So a case records the result of each stage. To keep the files small, nodes are given by their
+//! index in the case's list of nodes, and empty fields are left out.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,10 +16,10 @@ use crate::framework::Code;
 use crate::model::Str;
 use crate::snapshot::Snapshot;
 
-/// Why some nodes are refused: the code, the reasons, and their positions.
+/// A status code, its reasons, and the indexes of the nodes that a filter has refused with them.
 pub type RefusedNodes = (Code, BTreeSet<Str>, Vec<usize>);
 
-/// A cluster, and pods of which each is decided alone.
+/// A cluster and some pending pods. Each pod is scheduled as if the other ones did not exist.
 #[derive(Debug, Deserialize)]
 pub struct Case {
     pub id: Str,
@@ -23,9 +28,10 @@ pub struct Case {
     pub pending: Vec<Pending>,
 }
 
-macro_rules! define {
+// Generates `Objects` from the table in `api/kinds.rs`, with one list for each watched kind.
+macro_rules! define_objects {
     (watched { $($kind:ident: $list:ident, $($row:expr),+;)+ } $($rest:tt)*) => {
-        /// The objects on which our decisions depend; others are recorded, too.
+        /// The objects of the cluster. Kinds that Quorate does not watch are ignored.
         #[derive(Debug, Default, Deserialize)]
         #[serde(rename_all = "camelCase", default)]
         pub struct Objects {
@@ -33,7 +39,7 @@ macro_rules! define {
         }
 
         impl Objects {
-            /// The cluster that the objects describe. Nodes get their positions as indexes.
+            /// Builds the cluster. Nodes are added in order, so they keep their recorded indexes.
             pub fn snapshot(&self) -> Snapshot {
                 let mut snapshot = Snapshot::default();
                 $(for object in &self.$list {
@@ -45,7 +51,7 @@ macro_rules! define {
     };
 }
 
-with_kinds!(define);
+with_kinds!(define_objects);
 
 /// A pod with the recorded decision.
 #[derive(Debug, Deserialize)]
@@ -54,25 +60,35 @@ pub struct Pending {
     pub expect: Expect,
 }
 
-/// A recorded decision. Nodes are positions among the objects; absent means empty.
+/// What kube-scheduler has decided for one pod at each stage. Quorate is expected to agree.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
 pub struct Expect {
+    /// Why the pod was kept out of the queue, for example by a scheduling gate.
     pub pre_enqueue: Option<RecordedRejection>,
+    /// Why the pod was rejected before any node was checked.
     pub pre_filter: Option<RecordedRejection>,
+    /// The names of the nodes to which PreFilter has limited the pod. They need not exist.
     pub narrowed: Option<BTreeSet<Str>>,
+    /// The nodes that each filter has refused, by the name of the plugin.
     pub refused: BTreeMap<Str, Vec<RefusedNodes>>,
+    /// The results that differ from `refused` once nominated pods count: node, plugin, code,
+    /// reasons.
     pub with_nominated: Vec<(usize, Str, Code, BTreeSet<Str>)>,
+    /// The nodes that have passed all filters.
     pub feasible: Vec<usize>,
     pub scores: BTreeMap<Str, Scores>,
+    /// The weighted sum of the scores for each feasible node.
     pub total: Option<Column>,
+    /// The pod's nominated node, if it still fits. kube-scheduler takes it without scoring.
     pub host: Option<usize>,
     pub message: Option<String>,
     pub unschedulable_plugins: BTreeSet<Str>,
     pub error: Option<String>,
     pub score_error: Option<String>,
     pub post_filter: Option<PostFilter>,
-    /// What kube-scheduler saved itself; an answer that did not is compared all the same.
+    /// The plugins that kube-scheduler has skipped are not compared, since skipping only saves
+    /// work. These two fields exist so that `deny_unknown_fields` accepts them.
     #[serde(rename = "skipFilter")]
     _skip_filter: IgnoredAny,
     #[serde(rename = "skipScore")]
@@ -84,11 +100,11 @@ pub struct Expect {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct PostFilter {
     pub code: Code,
-    /// Missing if it depends on chance.
+    /// The status message. None if it depends on kube-scheduler's random choices.
     pub message: Option<String>,
     #[serde(default)]
     pub candidates: Vec<RecordedCandidate>,
-    /// The best candidates.
+    /// The indexes of the nodes that tie for best, any of which may be nominated.
     #[serde(default)]
     pub nominated: BTreeSet<usize>,
     #[serde(default)]
@@ -100,16 +116,16 @@ pub struct PostFilter {
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct RecordedCandidate {
     pub node: usize,
-    /// Namespaces and names.
+    /// The pods to evict, each with its namespace and name.
     pub victims: BTreeSet<Str>,
     #[serde(default)]
     pub pdb_violations: usize,
 }
 
-/// A plugin rejects the whole pod.
+/// A rejection of the pod itself, which holds for all nodes.
 #[derive(Debug, Deserialize)]
 pub struct RecordedRejection {
-    /// Empty where several do together.
+    /// The name of the plugin. Empty if only several plugins together reject the pod.
     #[serde(default)]
     pub plugin: Str,
     pub code: Code,
@@ -121,11 +137,11 @@ pub struct RecordedRejection {
 #[derive(Debug, Deserialize)]
 pub struct Scores {
     pub raw: Column,
-    /// Absent where equal to `raw`.
+    /// The scores after normalization. None if they equal `raw`.
     pub normalized: Option<Column>,
 }
 
-/// One number a node, or one for all of them.
+/// A score for each feasible node. If all are equal, the file has the number only once.
 #[derive(Debug, Deserialize)]
 #[serde(untagged)]
 pub enum Column {
@@ -134,10 +150,10 @@ pub enum Column {
 }
 
 impl Column {
-    pub fn expand(&self, nodes: usize) -> Vec<i64> {
+    pub fn expand(&self, node_count: usize) -> Vec<i64> {
         match self {
-            Self::Same(number) => vec![*number; nodes],
-            Self::Each(numbers) => numbers.clone(),
+            Self::Same(score) => vec![*score; node_count],
+            Self::Each(scores) => scores.clone(),
         }
     }
 }

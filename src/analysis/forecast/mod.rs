@@ -1,7 +1,10 @@
-//! Which pods come back after they have left their nodes, where, and after what wait.
+//! Predicts what happens to pods after a drain or a failure: which come back, where, and when.
 //!
-//! Controllers create the new pods, and the scheduler of each pod places it. Pods that are
-//! preempted on the way come back in the same manner.
+//! Checking that each pod fits somewhere is not enough. The pods compete for the same room, preempt
+//! others, and may have to start in order. So a forecast plays it through: controllers create the
+//! new pods, and each pod's scheduler places it. Preempted pods come back in the same way. The real
+//! order of events is not known, so each seed plays one possible order. A pod moves between four
+//! lists:
 //!
 //! ```text
 //!  removed ─▶ queue ─▶ starting ─▶ ready again
@@ -31,12 +34,15 @@ use crate::safety::admission::{QuotaChanges, Refusal};
 use crate::snapshot::{Disrupted, NodeIndex, NodeSet, Overlay, PodInfo, Snapshot, View};
 use crate::waiting::Landing;
 
-/// After this many retries, it is not known whether a pod that was refused comes back.
+/// How many retries of stuck pods a forecast makes in all. After that, their fate is reported as
+/// unknown. Each pod that leaves or starts can retry all stuck ones, so the work could grow
+/// quadratically. The value is a judgement between running time and unknown answers.
 const RETRIES_MAX: usize = 2_000;
-/// A pod may take this long to stop, so a shorter wait can end before other pods are created.
+/// A wait up to this long can end before other evicted pods are recreated, because those may take
+/// as long to stop: it is Kubernetes' default termination grace period.
 const SHORT_WAIT_SECONDS: u64 = 30;
 
-/// A cluster as it is, with those who create and place its pods.
+/// The input of a forecast: the present cluster, and models of its controllers and schedulers.
 #[derive(Clone, Copy)]
 pub(crate) struct Scheduling<'a> {
     pub view: &'a View<'a>,
@@ -46,17 +52,19 @@ pub(crate) struct Scheduling<'a> {
     pub schedulers: Schedulers<'a>,
 }
 
-/// One way in which things can go on.
+/// One possible course of events after pods have left their nodes.
 pub(crate) struct Forecast<'a> {
     scheduling: Scheduling<'a>,
     /// The nodes that are cordoned or lost.
     closed: NodeSet,
-    /// The nodes on which a pod would run.
+    /// The nodes that are ready and have not failed, so that a pod which is bound there starts.
     working: NodeSet,
-    /// The pods that have left or moved. A `copy` has these changes instead.
+    /// The pods that have left or moved. If `copy` is set, they are changed in that snapshot
+    /// instead.
     changes: Overlay,
     copy: Option<Snapshot>,
-    /// Decides ties and the order of pods. Without it, names and priorities do.
+    /// Randomizes ties between nodes and the order of pods. If None, nodes are chosen by name, and
+    /// pods are scheduled by priority.
     chance: Option<ChaCha8Rng>,
     /// Applied to the spec of each new pod.
     edit: fn(&mut PodSpec),
@@ -72,7 +80,8 @@ pub(crate) struct Forecast<'a> {
     quotas: QuotaChanges,
     /// The pods of which it is not known whether they come back, each with the reason.
     doubts: BTreeMap<PodKey, String>,
-    /// Whether these pods stay away. Otherwise, they come back as if there were no doubt.
+    /// Whether the pods in `doubts` are assumed to stay pending. Otherwise, they are placed as
+    /// usual.
     is_pessimistic: bool,
     retries: usize,
     placements: usize,
@@ -135,7 +144,8 @@ impl<'a> Scheduling<'a> {
 }
 
 impl Forecast<'_> {
-    /// The cordoned nodes have failed, so that even a pod that tolerates their taints cannot run.
+    /// Treats the cordoned nodes as failed, so that even a pod that tolerates their taints cannot
+    /// run there.
     pub(crate) fn with_failed_nodes(mut self) -> Self {
         self.working.difference_with(&self.closed);
         self
@@ -155,12 +165,12 @@ impl Forecast<'_> {
         Self { is_pessimistic, ..self }
     }
 
-    /// Goes on from where earlier steps have led.
+    /// Continues from the moved pods and the quota usage that an earlier forecast has left.
     pub(crate) fn after(self, changes: Overlay, quotas: QuotaChanges) -> Self {
         Self { changes, quotas, ..self }
     }
 
-    /// What [`Self::after`] takes.
+    /// Returns the moved pods and the quota usage, from which [`Self::after`] can continue.
     pub(crate) fn into_changes(self) -> (Overlay, QuotaChanges) {
         (self.changes, self.quotas)
     }
@@ -188,7 +198,8 @@ impl Forecast<'_> {
         self.chance.iter_mut().for_each(|chance| items.shuffle(chance));
     }
 
-    /// Whether, by chance, the schedulers are faster than something else that is due.
+    /// Tosses a coin for whether queued pods are scheduled before the caller's next step, such as
+    /// an eviction. Always false with seed 0 or an empty queue.
     pub(crate) fn overtakes(&mut self) -> bool {
         !self.queue.is_empty() && self.chance.as_mut().is_some_and(|chance| chance.random_bool(0.5))
     }
@@ -202,7 +213,8 @@ impl Forecast<'_> {
         self.quotas.release(self.scheduling.view, pod);
         self.starting.retain(|(other, _)| other.old.uid != pod.uid);
         Arc::make_mut(&mut self.absent).insert(pod.key.clone(), pod.clone());
-        // Its anti-affinity, or its place in a spread, may have kept a pod of its namespace out.
+        // The removed pod may have blocked others of its namespace, by anti-affinity or topology
+        // spread.
         self.retry(|other| other.key.namespace == pod.key.namespace);
     }
 
@@ -223,7 +235,8 @@ impl Forecast<'_> {
         } else if view.snapshot().extenders.have_a_say(old) {
             self.doubts.insert(old.key.clone(), "its next node depends on an extender".to_owned());
         }
-        // Quorate keeps such a pod pending, but another scheduler may know the field.
+        // Quorate keeps a pod with an unknown scheduling field pending. Another scheduler may know
+        // the field, so its pod is placed without the field, and the result is marked as uncertain.
         if !self.scheduling.schedulers.is_quorate(old)
             && let Some(path) = next.spec.unknown_field.take()
         {
@@ -235,7 +248,8 @@ impl Forecast<'_> {
         true
     }
 
-    /// Schedules the pods that exist by now. None if there are none. By chance, some are slower.
+    /// Schedules the queued pods, or returns None if there are none. With a seed other than 0, a
+    /// random part of them is left for a later call.
     pub(crate) fn advance(&mut self) -> Option<Vec<Event>> {
         let mut due = std::mem::take(&mut self.queue);
         if due.is_empty() {
@@ -256,7 +270,8 @@ impl Forecast<'_> {
         Some(events)
     }
 
-    /// Like [`Self::advance`], but otherwise lets time pass: slow pods start, or else waits end.
+    /// Like [`Self::advance`], but lets time pass if the queue is empty: starting pods become
+    /// ready, or, if there are none, members stop waiting for safer nodes.
     pub(crate) fn wait(&mut self) -> Option<Vec<Event>> {
         if self.queue.is_empty() && !self.starting.is_empty() {
             let started = std::mem::take(&mut self.starting);
@@ -273,7 +288,7 @@ impl Forecast<'_> {
         self.stuck.iter().map(|(pod, obstacle)| (&pod.old, obstacle))
     }
 
-    /// Those of them whose successors the API server refuses.
+    /// The stuck pods whose replacements the API server would not admit, for example over a quota.
     pub(crate) fn refused(&self) -> impl Iterator<Item = (&Arc<PodInfo>, &Refusal)> {
         self.stuck().filter_map(|(pod, obstacle)| match obstacle {
             Obstacle::NotAdmitted(refusal) => Some((pod, refusal)),
@@ -311,7 +326,7 @@ impl Forecast<'_> {
         Some(Event::Returns { pod: old, landing: Box::new(landing) })
     }
 
-    /// Each new pod gets as healthy as the old one was.
+    /// Finishes the start of these pods. Each is ready only if the pod that it replaces was.
     fn start(&mut self, pods: Vec<(Successor, NodeIndex)>) -> Vec<Event> {
         let mut events = Vec::new();
         for (Successor { old, new, .. }, node) in pods {

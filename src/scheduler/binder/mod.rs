@@ -1,8 +1,13 @@
-//! Brings pods to the nodes that were chosen for them: bindings, the writes that their claims need
-//! first, the calls to the API server with their limits, and the right to write.
+//! Binds pods to their chosen nodes: prepares their claims, posts the bindings, and limits the
+//! calls.
 //!
-//! The binder reads the cache and never changes it. What a step means for cache and queue it
-//! returns as an [`Update`], and the scheduler applies that.
+//! Treating a timeout as a failure would be wrong. The API server may still carry out the POST,
+//! after the pod's room has gone to another pod. So the pod keeps its room until a *fence* settles
+//! the outcome. A fence is a patch that changes the pod's `resourceVersion`, after which the old
+//! POST can no longer succeed. `binding.rs` shows all states.
+//!
+//! The binder only reads the cache. It returns changes of the cache and the queue as an [`Update`],
+//! which the scheduler applies.
 
 pub mod binding;
 mod bindings;
@@ -31,16 +36,16 @@ use crate::model::{Instant, PodKey, Str};
 use crate::planted::{Bug, planted};
 use crate::snapshot::{PodInfo, Volumes};
 
-/// Sees pods onto their nodes.
+/// The bindings in progress, and their open calls to the API server.
 pub struct Binder {
     pub calls: OpenCalls,
     bindings: Bindings,
     lost_writes: LostWrites,
 }
 
-/// What a step of a binding means for cache and queue.
+/// A change that the scheduler must make to its cache and queue after a step of a binding.
 pub enum Update {
-    /// Nobody knows whether the pod is bound. `no_answer` if that is because a POST got none.
+    /// It is unknown whether the pod is bound. `no_answer` is true if its POST got no response.
     InDoubt { uid: Str, no_answer: bool },
     /// The pod is not bound and will not be: its room is free.
     GivenUp { binding: Box<OpenBinding>, requeue: Requeue },
@@ -63,7 +68,7 @@ impl Binder {
         self.step(&uid, BindingStep::Prepare, cache, now)
     }
 
-    /// Starts to bind a pod as soon as there is room for its call.
+    /// Stores a binding, which starts as soon as the limits on open API calls allow it.
     pub fn start_later(&mut self, binding: OpenBinding) {
         self.bindings.insert(binding);
     }
@@ -79,7 +84,8 @@ impl Binder {
         self.bindings.get(uid).filter(|binding| binding.state == BindingState::Securing)
     }
 
-    /// Lets such a binding check its node again and start, as soon as there is room for its call.
+    /// Releases a binding whose room is now secured. It checks its node again and starts as soon as
+    /// the limits on open API calls allow it.
     pub fn begin(&mut self, uid: &str, now: Instant) {
         if let Some(binding) = self.bindings.get_mut(uid) {
             binding.state = BindingState::Reserved;
@@ -87,8 +93,8 @@ impl Binder {
         }
     }
 
-    /// Takes in the answer to a call. `pod` is the pod that the answer carried, as the cache has it
-    /// now.
+    /// Handles the response to an API call. If the response contained a pod, `pod` is the cache's
+    /// current version of it.
     pub fn on_reply(
         &mut self,
         call: &OpenCall,
@@ -120,8 +126,8 @@ impl Binder {
         given_up.or_else(|| is_in_doubt.then(|| Update::InDoubt { uid: uid.clone(), no_answer }))
     }
 
-    /// The bindings that go on now: their pause is over, their claims may be ready, or the watch
-    /// has not shown them for too long. [`Self::due_posts`] has those that are posted again.
+    /// The bindings whose next step is due: a pause has ended, claims may be ready, or the watch is
+    /// late in confirming them. [`Self::due_posts`] returns those whose next step is a POST.
     pub fn due(&mut self, now: Instant) -> Vec<(Str, BindingStep)> {
         self.bindings.tick(now);
         let due = self.bindings.awake();
@@ -129,7 +135,7 @@ impl Binder {
         due.collect()
     }
 
-    /// The bindings that are posted for the first time or again now, as many as there is room for.
+    /// The uids of the pods whose bindings are to be posted now, within the limits on open calls.
     pub fn due_posts(&self, load: &mut Load, now: Instant) -> Vec<Str> {
         let mut due = Vec::new();
         for binding in self.bindings.awake() {
@@ -163,7 +169,8 @@ impl Binder {
         self.give_up(uid, requeue, cache, now)
     }
 
-    /// Ends a binding. If a POST may still be carried out, a fence settles that first.
+    /// Abandons a binding. If an earlier POST may still succeed, the pod keeps its room, and is
+    /// first patched so that this POST must fail.
     fn give_up(
         &mut self,
         uid: &Str,
@@ -172,7 +179,8 @@ impl Binder {
         now: Instant,
     ) -> Option<Update> {
         let binding = self.bindings.get_mut(uid)?;
-        // A pod that has to change first gets another version.
+        // No fence is needed if the pod is not retried, or only after it has changed: its new
+        // `resourceVersion` then makes the old POST fail.
         let needs_no_fence = matches!(requeue, Requeue::No | Requeue::OnceChanged);
         if !needs_no_fence && binding.copy_may_land(cache) {
             binding.step(BindingStep::Fence, &mut self.calls, cache, now);
@@ -212,7 +220,7 @@ impl Binder {
         })
     }
 
-    /// Gives up such a binding if its pod no longer fits.
+    /// Checks the node of an unstarted binding again, and abandons it if the pod no longer fits.
     pub fn recheck(&mut self, uid: &Str, cache: &Cache, now: Instant) -> Option<Update> {
         let requeue = self.bindings.get(uid)?.recheck_place(cache)?;
         self.give_up(uid, requeue, cache, now)
@@ -237,7 +245,7 @@ impl Binder {
         self.bindings.len()
     }
 
-    /// The bindings that wait for this claim look at it again.
+    /// Wakes the bindings that wait for this claim, so that they check whether it is ready.
     pub fn note_claim_changed(&mut self, claim: &PodKey) {
         self.bindings.note_claim_changed(claim);
     }
@@ -261,11 +269,12 @@ impl Binder {
         next.map(|next| next.max(self.calls.paused_until))
     }
 
-    /// When a binding goes on, if nothing happens before.
+    /// When the next step of any binding is due, if no event arrives before.
     pub fn next_wake(&self, load: &Load, now: Instant) -> Option<Instant> {
         let next_room = self.next_room(load, now);
         let wakes = self.bindings.awake().filter_map(|binding| match binding.state {
-            // Without room, or while a write has no answer, the next answer moves things on.
+            // A binding that waits for a free call slot or for the result of a write needs no
+            // timer, because the next response wakes the scheduler.
             BindingState::Reserved | BindingState::Waiting { then: Again::Post, .. } => {
                 let has_room = load.full_of(&binding.pod).is_none();
                 Some(binding.post_due()?.max(next_room.filter(|_| has_room)?))

@@ -1,4 +1,8 @@
-//! Secures the room of a pod before its binding writes anything.
+//! Protects a pod's room on its node from other schedulers, before its binding writes anything.
+//!
+//! kube-scheduler does not see Quorate's decisions. So Quorate creates a *hold*: a gated pod with a
+//! nominated node, for which kube-scheduler leaves room. A *rival* is a pending pod of another
+//! scheduler that could take this room.
 //!
 //! A new volume ties its member to a node or a zone for good. If kube-scheduler fills the node
 //! while the volume is created, the member is stranded. A hold alone does not prevent that:
@@ -32,21 +36,24 @@ use crate::snapshot::PodInfo;
 /// How long a binding of kube-scheduler takes to show up. It is one call, and a second covers that
 /// on a busy API server. kube-scheduler itself looks at new claims only once a second.
 const ARRIVES_WITHIN: Duration = Duration::from_secs(1);
-/// In a burst, kube-scheduler decides faster than its limit of 50 calls a second lets it bind. This
-/// is enough for a backlog of 1,500 pods.
+/// The longest wait for kube-scheduler's bindings. In a burst, it decides faster than its limit of
+/// 50 calls a second lets it bind. 30 seconds cover a backlog of 1,500 pods.
 const BACKLOG_MAX: Duration = Duration::from_secs(30);
-/// How often the line is looked at if nothing happens, because old holds give way in time.
+/// How often pods that wait for a hold are retried without an event. The number of holds is
+/// limited, and an old one can be replaced as time passes. A second is a judgement: it adds no more
+/// delay than `ARRIVES_WITHIN` does.
 const LINE_PAUSE: Duration = Duration::from_secs(1);
 
 /// The pods that have a node, and whose room is not secured yet.
 #[derive(Debug, Default)]
 pub(super) struct Securing {
     line: Line,
-    /// Those that have a hold, by uid. None until the hold keeps the room, or has failed.
+    /// The pods that have a hold, by uid, each with its wait for other schedulers' bindings. The
+    /// wait is None until the hold has taken effect or has failed.
     held: BTreeMap<Str, Option<Arrivals>>,
 }
 
-/// The wait for the bindings that were under way when a hold began to keep its room.
+/// The wait for bindings that other schedulers had decided before a hold took effect.
 #[derive(Clone, Copy, Debug)]
 struct Arrivals {
     since: Instant,
@@ -54,14 +61,15 @@ struct Arrivals {
 }
 
 impl Scheduler {
-    /// Whether a pod that counts on its new node needs a hold before its binding begins.
+    /// Whether a pod needs a hold before its binding begins. If holds are enabled, it does when it
+    /// gets a new volume, or when a pending pod of another scheduler could take its room.
     pub(in crate::scheduler) fn must_secure(&self, pod: &PodInfo, decision: &Decision) -> bool {
         self.holds.settings.is_some()
             && !planted(Bug::ClaimBeforeHold)
             && (!decision.claims.is_empty() || !self.rivals_of(pod, &decision.node).is_empty())
     }
 
-    /// Gets a hold for a pod whose binding waits for that.
+    /// Reuses the pod's hold on its chosen node, or puts the pod in line for a new hold.
     pub(in crate::scheduler) fn begin_securing(&mut self, pod: &PodInfo, now: Instant) {
         self.holds.securing.held.remove(&pod.uid);
         // A member that restarts or has preempted has its hold already, and does not queue.
@@ -71,8 +79,9 @@ impl Scheduler {
         }
     }
 
-    /// A pod that had been a rival since `first_seen` is bound. If it is older than a hold, its
-    /// scheduler may still be sending what it has decided before that hold.
+    /// Notes that another scheduler has bound a pod that was pending since `first_seen`. This
+    /// extends the wait of each hold that is newer than the pod, because more such bindings may
+    /// follow.
     pub(in crate::scheduler) fn note_arrival(&mut self, first_seen: Instant, now: Instant) {
         let waits = self.holds.securing.held.values_mut().flatten();
         for wait in waits.filter(|wait| first_seen <= wait.since) {
@@ -80,8 +89,9 @@ impl Scheduler {
         }
     }
 
-    /// Another scheduler has taken room on a node, maybe that of pods which have no hold yet. These
-    /// leave now, or a member that has its volume there would find the node full.
+    /// Checks the unstarted bindings to a node again after another scheduler has bound a pod there.
+    /// Pods without a hold, and then those of low priority, give up first. Otherwise, their
+    /// reservations could keep out a member whose volume is on this node.
     pub(in crate::scheduler) fn recheck_unsecured(&mut self, node: &Str, now: Instant) {
         let unstarted = self.binder.unstarted_on(node).map(|binding| {
             let pod = &binding.pod;
@@ -89,7 +99,9 @@ impl Scheduler {
         });
         for (has_hold, _, uid) in unstarted.collect::<BTreeSet<_>>() {
             if has_hold {
-                // A member that waits holds only its second choice. It counts again if it fits.
+                // A member that waits for a safer node holds room here only as a fallback. That
+                // hold must not displace this pod, so it stops counting until it is found to fit
+                // again.
                 let is_wait = |room: &HeldRoom| room.purpose == Purpose::Wait && room.node == *node;
                 for hold in self.holds.table.values_mut().filter(|hold| is_wait(&hold.room)) {
                     hold.uncount(&mut self.cache.snapshot);
@@ -126,8 +138,9 @@ impl Scheduler {
                 continue;
             }
 
-            // An old hold saves no wait before a new volume. The room has just opened, and rivals
-            // can be on their way to the share of another pod that Quorate is binding there.
+            // Before a new volume, the wait starts now even if the hold is old. The room has only
+            // just become free, and another scheduler may be binding pods to the part that this
+            // hold does not cover.
             let starts_now = earlier.is_none() && !binding.claims.is_empty();
             let since = hold.kept_since.max(earlier.map(|wait| wait.since));
             let since = since.filter(|_| !starts_now).unwrap_or(now);
@@ -158,8 +171,8 @@ impl Scheduler {
         due.chain((!line.is_empty()).then(|| now.plus(LINE_PAUSE))).min()
     }
 
-    /// Whether the watch has shown all that happened during a wait. Silence proves nothing, because
-    /// a watch can lag. Without a hold, there is no write to look for.
+    /// Whether the pod watch has caught up with the end of a wait. A silent watch may just be
+    /// lagging, so it must show a write to the hold's pod. Without such a pod, the answer is true.
     fn has_seen(&mut self, uid: &str, wait: Arrivals) -> bool {
         let hold = self.hold_of_binding(uid);
         let hold = hold.filter(|hold| matches!(hold.state, HoldState::Set { .. }));
@@ -167,25 +180,29 @@ impl Scheduler {
         self.keeper.is_watched_past(&pod, wait.end())
     }
 
-    /// Whether a hold keeps its room, or has failed to.
+    /// Whether the outcome of a hold is known: it has taken effect, or it has failed for good.
     fn is_settled(&self, hold: &Hold) -> bool {
         match hold.state {
             HoldState::Pending => false,
             HoldState::Set { .. } => hold.kept_since.is_some(),
-            // If a raised hold is refused, an ordinary one comes next.
+            // If a hold with a raised priority is refused, one with the normal priority is tried
+            // next.
             HoldState::Failed(_) if hold.is_raised() => false,
-            // A watch that does not show the hold would not show the pods that take its room.
+            // If the hold's pod exists but the watch has not shown it, keep waiting: the lagging
+            // watch would also miss the pods that take the room.
             HoldState::Failed(_) => {
                 !self.holds.pod_of(hold).is_some_and(|pod| self.keeper.is_ahead_of_watch(&pod))
             }
         }
     }
 
-    /// Holds the room of a binding that waits for that. The error is the limit that prevents it.
+    /// Creates or reuses a hold for a pod's binding. The error is the limit on holds that is
+    /// reached.
     fn hold_for_binding(&mut self, uid: &Str, now: Instant) -> Result<(), Slot> {
         let Some(binding) = self.binder.securing(uid) else { return Ok(()) };
         if self.cache.snapshot.node(&binding.node).is_none() {
-            // The binding finds that out itself.
+            // The node is deleted. Let the binding begin, so that its own check of the node ends
+            // it.
             self.binder.begin(uid, now);
             return Ok(());
         }
@@ -197,7 +214,8 @@ impl Scheduler {
         let room = match (self.hold_of_binding(uid), slot) {
             (None, Slot::Free | Slot::InPlaceOf(_)) => new,
             (None, limit) => return Err(limit),
-            // Only a hold for a volume is raised, and outlasts a binding that fails.
+            // Turn the existing hold into one for a volume. Only that kind can get a higher
+            // priority, and stays if the binding fails.
             (Some(old), Slot::Free) if purpose == Purpose::Volume && old.is_for_pending() => new,
             (Some(old), _) if covers(&old.model, &pod) => {
                 self.holds.securing.held.entry(uid.clone()).or_default();
@@ -210,8 +228,8 @@ impl Scheduler {
         Ok(())
     }
 
-    /// The hold on the node of a binding that waits for it. It has the name of an earlier pod if
-    /// the controller gives each successor another one.
+    /// The hold for a pod on its chosen node, while its binding waits to begin. If the controller
+    /// gives replacement pods new names, the hold can be stored under the previous pod's name.
     fn hold_of_binding(&self, uid: &str) -> Option<&Hold> {
         let binding = self.binder.securing(uid)?;
         let key = &binding.pod.key;
@@ -229,8 +247,9 @@ impl Scheduler {
 }
 
 impl Arrivals {
-    /// Whether kube-scheduler still owes its answer for a pod that is older than the hold. It
-    /// either binds a new pod, or marks it as unschedulable.
+    /// Whether kube-scheduler may still bind this pod without having seen the hold: the pod is
+    /// older than the hold, is not marked as unschedulable, and appeared less than `BACKLOG_MAX`
+    /// ago.
     fn expects(&self, rival: &Rival, now: Instant) -> bool {
         is_default_scheduler(&rival.pod.template.scheduler_name)
             && rival.pod.unscheduled.is_none()

@@ -1,7 +1,12 @@
 //! Limits how many members of a database a failure domain may have. QuorumSpread applies this rule
 //! to voters, and DeclaredRack to declared racks.
 //!
-//! If no node keeps all limits, those of the widest level that is not required are given up first.
+//! A *level* is a kind of failure domain, such as zone, rack or host. An etcd of five members can
+//! lose two, so a domain that already has two is *closed* to the next member.
+//!
+//! Hard limits would leave pods pending that kube-scheduler would run, and a mere score could be
+//! outvoted. So this is a filter that relaxes. If no node keeps all limits, it drops those that are
+//! not `Required`, from the widest level on: members share a zone before they share a host.
 
 mod closed;
 mod reasons;
@@ -29,22 +34,25 @@ const NO_DRIVER: &str = "node(s) without the CSI driver of the pod's volumes";
 /// The domains that may not take a pod.
 #[derive(Default)]
 pub struct DomainLimits {
-    /// The widest level comes first.
+    /// The closed domains of each level, the widest level first.
     levels: Vec<ClosedDomains>,
-    /// Avoided only among the nodes that `levels` leave.
+    /// Domains that would have too many members after a scale-down. They are avoided only if
+    /// `levels` leave another node.
     after_shrinking: Vec<CrowdedAfterShrinking>,
-    /// The pod would not start on these nodes, however safe they are.
+    /// Nodes that lack the CSI driver of the pod's volumes. It would not start there.
     without_driver: NodeSet,
 }
 
-/// Computes the limits only if they can refuse a node. Each binding checks its one node again, and
-/// only a required limit refuses the last node.
+/// A filter that computes the limits lazily. Before each binding, the filters run again on the
+/// chosen node alone. Only a `Required` limit can refuse a lone node, so otherwise that work is
+/// saved.
 struct LimitFilter<F> {
     limits: LazyCell<DomainLimits, F>,
     has_required_level: bool,
 }
 
-/// The filter for the groups in which a pod votes and that count members of this kind.
+/// Prepares the filter for the groups in which the pod votes. `kind` selects the groups that count
+/// single voters, or those that count whole racks.
 pub fn limit_domains<'a>(
     pod: &'a PodInfo,
     view: &'a View<'a>,
@@ -66,7 +74,8 @@ pub fn refused_by_required_levels(pod: &PodInfo, view: &View<'_>, memo: &Topolog
     required_levels(pod, view, memo).flat_map(|level| level.nodes.to_vec()).collect()
 }
 
-/// The same without the level of hosts. A new node beside these would be refused too.
+/// The nodes that `Required` levels wider than a host refuse to the pod. A new node in the same
+/// zone or rack would be refused too.
 pub fn refused_above_hosts(pod: &PodInfo, view: &View<'_>, memo: &TopologyMemo) -> NodeSet {
     let wider = required_levels(pod, view, memo).filter(|level| level.level != HOST);
     wider.flat_map(|level| level.nodes.to_vec()).collect()
@@ -82,7 +91,7 @@ fn required_levels(
     levels.filter(|level| level.is_required)
 }
 
-/// Those of the nodes that keep the most limits of the pod's groups.
+/// Those of `nodes` that the limits allow, after optional limits were dropped until one remains.
 pub(super) fn safest_among(
     nodes: &NodeSet,
     pod: &PodInfo,
@@ -136,8 +145,9 @@ impl DomainLimits {
 
     /// The limits of all groups of the pod, once the nodes in `away` are back.
     ///
-    /// Each group may leave a node although together they leave none. So their limits form one
-    /// list, from the widest level on, and within a level in the order of the groups.
+    /// A pod can be in two groups whose limits each allow some node, but no common one. So all
+    /// limits are relaxed as one list, from the widest level on, and within a level in the order of
+    /// the groups.
     pub fn with(
         pod: &PodInfo,
         view: &View<'_>,
@@ -153,7 +163,8 @@ impl DomainLimits {
         let domains = memo.domains(view);
         let mut usable = eligible_nodes(pod, view);
         usable.union_with(away);
-        // Only groups with racks need the demands, which are slow to get in a view with an overlay.
+        // Free resources are looked up lazily. Only groups with racks need them, and they are slow
+        // to compute in a view with hypothetical changes.
         let demands = LazyCell::new(|| demands(pod.template.requests.iter(), view));
         let has_room =
             |node: &NodeIndex| demands.iter().all(|demand| demand.left(*node) >= demand.request);
@@ -201,7 +212,8 @@ impl DomainLimits {
             && breaks_fewer(self.after_shrinking.iter().map(|level| &level.nodes), node, other)
     }
 
-    /// The limits that are kept if the pod has to go to one of these nodes.
+    /// The limits to enforce among these nodes. Optional ones are dropped, the widest first, until
+    /// a node remains.
     fn kept(&self, nodes: &NodeSet) -> Vec<&ClosedDomains> {
         let (unlabelled, mut kept): (Vec<_>, Vec<_>) = self
             .levels
@@ -263,8 +275,9 @@ fn breaks_fewer<'a>(
     breaks.clone().all(|(own, others)| others || !own) && breaks.any(|(own, others)| others && !own)
 }
 
-/// A required level gives way if it refuses all nodes that reach the volumes of the pod. Keeping
-/// the member from its data would protect nothing. The level of hosts stays if a new host helps.
+/// Makes a `Required` level optional if it refuses all nodes that can reach the pod's volumes:
+/// keeping a member from its data would protect nothing. The limit per host stays required if a new
+/// host could reach the volumes.
 fn let_return_to_volume(levels: &mut [ClosedDomains], pod: &PodInfo, view: &View<'_>) {
     if !levels.iter().any(|level| level.is_required) || !has_volume(pod, view) {
         return;
@@ -282,8 +295,8 @@ fn let_return_to_volume(levels: &mut [ClosedDomains], pod: &PodInfo, view: &View
     }
 }
 
-/// The kept limits together with the one that refuses nodes without a label. None if the pod would
-/// then have no node, or would have to share a host with another member.
+/// Adds `unlabelled`, which refuses the nodes that lack a level's label, to the limits in `kept`.
+/// None if that would leave the pod no node, or force it onto the host of another member.
 ///
 /// Only limits of the same level are given up for it, so a missing rack label never crowds a zone.
 fn avoiding<'a>(

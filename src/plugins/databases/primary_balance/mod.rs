@@ -1,5 +1,10 @@
 //! PrimaryBalance: the primaries of all databases are spread over hosts and domains, so that no
 //! failure makes many of them fail over at once.
+//!
+//! Spreading each database by itself does not achieve this: ten well spread databases can all have
+//! their primary on one host. So a pod that is or will probably be a primary prefers the domains
+//! with the fewest primaries. A failover is less harmful than an outage, so this score comes last,
+//! and only chooses between nodes with a similar load.
 
 #[cfg(test)]
 mod tests;

@@ -1,4 +1,10 @@
-//! QuorumSpread: no failure domain may take the quorum of a replica group.
+//! QuorumSpread: places members so that the failure of one zone, rack or host leaves a quorum.
+//!
+//! A topology spread constraint evens out pods, but does not know how many a database can lose. Of
+//! three members in zones as 2/1, an etcd stops with the first zone, while a PostgreSQL cluster
+//! promotes its last member. So the filter, in `domain_limits`, takes its limits from the
+//! database's quorum rule. The score then prefers nodes that share the fewest domains with other
+//! members.
 
 #[cfg(test)]
 mod tests;
@@ -28,7 +34,9 @@ pub const REGISTRATION: Registration = Registration {
     build: |args| Ok(Instance::of_set(QuorumSpread { memo: topology_memo::of_args(args)? })),
 };
 
-/// How long a member may take to get ready. TiDB's operator waits as long before it adds another.
+/// An unready member counts as failed if it is this much older than the pod being placed. The value
+/// is a judgement: it should outlast a normal start, but not the time after which an operator adds
+/// a replacement.
 const START_SECONDS: u32 = 300;
 
 #[derive(Debug, Default)]
@@ -43,7 +51,8 @@ struct Other {
     has_failed: bool,
 }
 
-/// Counts the members that share domains with a node, those of wide domains more than others.
+/// Scores a node by how many other members share its failure domains. A shared zone counts for more
+/// than a shared rack or host.
 struct MembersNearby<'a> {
     levels: Vec<(DomainSums, i64)>,
     nodes: &'a [NodeIndex],
@@ -55,7 +64,7 @@ impl SetPlugin for QuorumSpread {
         pod: &'a PodInfo,
         view: &'a View<'a>,
     ) -> Prepared<ReadyFilter<'a>> {
-        // Groups of declared racks are for DeclaredRack.
+        // The DeclaredRack plugin handles the databases that assign their members to racks.
         limit_domains(pod, view, &self.memo, UnitKind::Voters)
     }
 
@@ -77,8 +86,8 @@ impl SetPlugin for QuorumSpread {
         Prepared::score(MembersNearby::of(&self.memo.domains(view), &others, nodes))
     }
 
-    /// The filter has left only safe nodes, so more distance is a margin. It is safety if the
-    /// filter had to guess the rule, or has counted on a member that may never return.
+    /// Usually the filter ensures safety, and this score only adds a margin. But the filter may be
+    /// wrong if the quorum rule is a guess or a member has failed. Then this score comes first.
     fn score_role_in(&self, pod: &PodInfo, view: &View<'_>) -> ScoreRole {
         let memberships = view.memberships(pod);
         let is_safety = memberships.iter().any(|group| group.definition.rule_is_guess)
@@ -133,9 +142,9 @@ fn other_members(pod: &PodInfo, memberships: &[Membership], view: &View<'_>) -> 
     others
 }
 
-/// A replica of a Redis Cluster avoids the nodes of all other shards, except that of the next
-/// master. So it prefers the zone of that master, and the masters stay spread if all replicas take
-/// over. If replicas only avoided each other, the last might be left with its own master's zone.
+/// The nodes that a replica of a Redis Cluster stays away from: those of the other shards, except
+/// that of the next shard's master. With masters in zones a, b and c, the replicas thus prefer b, c
+/// and a. If they only avoided each other, the last might be left with its own master's zone.
 fn avoided_by_replica(pod: &PodInfo, shard: &Membership, view: &View<'_>) -> Vec<NodeIndex> {
     let Some(next) = shard.definition.terms.next_master else { return Vec::new() };
     let mut nodes = Vec::new();
@@ -181,7 +190,8 @@ impl Score for MembersNearby<'_> {
         }
     }
 
-    /// Members that all nodes have nearby, as in a common region, make no difference.
+    /// Gives the best score to the node with the fewest members nearby. The minimum is subtracted
+    /// first, so that a domain which all nodes share, such as a region, makes no difference.
     fn normalize(&self, scores: &mut [i64]) {
         let common = scores.iter().copied().min().unwrap_or(0);
         if common > 0 {

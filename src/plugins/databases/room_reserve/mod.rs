@@ -40,14 +40,15 @@ pub const REGISTRATION: Registration = Registration {
 /// One amount counts as more than another from this factor on. In simulated fleets, 1.1 fits about
 /// as many databases but costs more of them their margin, and 1.5 fits fewer.
 const CLEARLY_MORE: f32 = 1.25;
-/// So many gaps for a large member are kept in each domain. From 2 to 5, simulated fleets fit about
-/// as many databases.
+/// A gap is room for one large member on a single node. The last gaps of a domain, up to this
+/// number, are kept free of smaller pods. With 2 to 5, simulated fleets fit about as many
+/// databases.
 const GAPS_KEPT: f32 = 3.0;
 /// A host is full if less than this share of its CPU or memory is not requested. A tenth of a usual
 /// host is about what a small database uses.
 const FULL_HOST: f32 = 0.1;
-/// From this load on, members may share a host to save room. With a half, a zone of one small host
-/// is full before the rule begins.
+/// Once this share of CPU or memory is requested, two members of a database may share a host to
+/// save room. With 0.5, a zone of one small host would be full before that begins.
 const BUSY: f32 = 0.25;
 
 #[derive(Debug, Default)]
@@ -103,21 +104,24 @@ impl SetPlugin for RoomReserve {
             candidates.avoid(Scarcity::FullHost, |node| room.free_share(node, view) < FULL_HOST);
         }
 
-        // Room is plenty while new quorums could take three times the load, so that it grows
-        // fourfold. Until then, a margin is worth more than a guess of the future.
+        // Room is plentiful while databases that each need three domains could still add three
+        // times the present load. As long as it is, no domain is spared for later databases.
         let plenty = demand.load + QUORUM as f32;
         let places = |node| room.places(node, &demand.typical, &Amounts::default());
         let mut is_scarce = false;
         for level in &levels {
             let Some(sums) = level.sums_if_scarce(plenty, places) else { continue };
             is_scarce = true;
-            // Beyond this, a domain has room that no quorum could use.
+            // A quorum needs three domains, so the small ones limit how many more fit. Prefer a
+            // domain that has clearly more room than all those quorums could use.
             let needed = CLEARLY_MORE * quorums_that_fit(&sums);
             candidates.avoid(Scarcity::SmallDomain, |node| sums[level.domain(node)] <= needed);
         }
         if let Some(disks) = &room.disks {
             candidates.avoid_more(Scarcity::LargeDisk, |node| disks.smallest[node.index()]);
         }
+        // A large member needs its room on one node. If a zone has one such node left, a small pod
+        // there costs the zone that member. With ten left, it hardly matters.
         for large in &demand.large {
             let gaps = |node| room.gaps(node, large, &Amounts::default());
             for level in &levels {
@@ -128,13 +132,15 @@ impl SetPlugin for RoomReserve {
                 });
             }
         }
-        // Five members with anti-affinity need five hosts, however much room the large ones have.
+        // Leave each host room for one more typical member, or better two. Five members with
+        // anti-affinity need five hosts, however much room the large ones have.
         for kept in [1.0, 2.0].into_iter().filter(|_| is_scarce) {
             let left = |node| room.gaps(node, &demand.typical, &demand.own);
             candidates.avoid(Scarcity::LastPlaces, |node| left(node) < kept);
         }
-        // A small member costs a whole place on a large host that has few attachments left. What a
-        // member without requests costs is not known.
+        // Avoid hosts on which the pod wastes room: if it takes the last volume attachment of a
+        // large host, no member can use the CPU there. Without requests, the waste cannot be
+        // computed.
         if is_scarce && has_requests {
             let lost = |node| places(node) - room.places(node, &demand.typical, &demand.own);
             candidates.avoid_more(Scarcity::StrandedRoom, lost);
@@ -206,7 +212,8 @@ impl Candidates<'_> {
 
     /// Drops the nodes to which a rule applies, unless it applies to all that remain.
     fn avoid(&mut self, rule: Scarcity, applies: impl Fn(NodeIndex) -> bool) {
-        // A host of its own is the dearest part of a member's margin, so only a real need takes it.
+        // A rule may force the pod onto the host of another member only if the cluster is busy, or
+        // if the other hosts are full. Saving a large disk is never worth that.
         let may_share = match rule {
             Scarcity::FullHost => true,
             Scarcity::LargeDisk => false,
@@ -221,7 +228,8 @@ impl Candidates<'_> {
         }
     }
 
-    /// Drops the nodes on which the pod takes clearly more of something than it has to.
+    /// Drops the nodes on which `taken`, such as the size of the disk that the pod would get, is
+    /// more than `CLEARLY_MORE` times that of the best remaining node.
     fn avoid_more(&mut self, rule: Scarcity, taken: impl Fn(NodeIndex) -> f32) {
         let least = self.remaining().map(&taken).fold(f32::INFINITY, f32::min);
         self.avoid(rule, |node| taken(node) > CLEARLY_MORE * least);

@@ -1,33 +1,38 @@
-//! Required terms: of the incoming pod towards placed ones, and of placed pods towards it.
+//! The filter for required pod affinity and anti-affinity.
+//!
+//! A node must satisfy the pod's affinity, the pod's anti-affinity, and the anti-affinity of
+//! existing pods against it. A term has the same result on all nodes of a topology domain, such as
+//! a zone. So the matching pods are counted once for each domain, and each check becomes a set of
+//! nodes.
 
 use super::key_sums::KeySums;
 use super::{REASON_AFFINITY, REASON_ANTI_AFFINITY, REASON_EXISTING};
 use crate::framework::{Filter, Refusals, Status};
 use crate::snapshot::{AffinityTerm, NodeSet, PodInfo, PodQuery, TermKind, View};
 
-/// The nodes that required terms leave to a pod.
+/// The nodes that required affinity and anti-affinity allow or forbid for one pod.
 pub struct AffinityFilter {
-    /// The nodes that lie with the pods which the pod wants to be with; none if it wants nobody.
+    /// The nodes that satisfy the pod's affinity. None if it has no required affinity.
     matching_affinity: Option<NodeSet>,
-    /// The nodes that lie with pods which the pod wants to be away from.
+    /// The nodes that the pod's own anti-affinity forbids.
     excluded_by_own_terms: NodeSet,
-    /// The nodes that lie with pods which want to be away from this one.
+    /// The nodes that the anti-affinity of existing pods forbids for this pod.
     excluded_by_others: NodeSet,
 }
 
 impl AffinityFilter {
-    /// None if nothing is required of any node.
+    /// None if no required term applies to the pod, so that the filter can be skipped.
     pub fn new(pod: &PodInfo, view: &View<'_>) -> Option<Self> {
         let affinity = &pod.template.terms.required_affinity;
-        let anti = &pod.template.terms.required_anti_affinity;
+        let anti_affinity = &pod.template.terms.required_anti_affinity;
         let excluded_by_others = excluded_by_others(pod, view);
-        if excluded_by_others.is_none() && affinity.is_empty() && anti.is_empty() {
+        if excluded_by_others.is_none() && affinity.is_empty() && anti_affinity.is_empty() {
             return None;
         }
         Some(Self {
             matching_affinity: (!affinity.is_empty())
                 .then(|| matching_affinity(pod, affinity, view)),
-            excluded_by_own_terms: excluded_by_own_terms(anti, view),
+            excluded_by_own_terms: excluded_by_own_terms(anti_affinity, view),
             excluded_by_others: excluded_by_others.unwrap_or_default(),
         })
     }
@@ -35,87 +40,93 @@ impl AffinityFilter {
 
 impl Filter for AffinityFilter {
     fn filter(&self, nodes: &NodeSet, refusals: &mut Refusals) {
-        let mut left = nodes.clone();
+        // As in kube-scheduler, a node is refused only for the first check that it fails.
+        let mut remaining = nodes.clone();
         if let Some(matching_affinity) = &self.matching_affinity {
-            let mut apart = left.clone();
-            apart.difference_with(matching_affinity);
-            refusals.refuse_set(&apart, Status::unresolvable(REASON_AFFINITY));
-            left.difference_with(&apart);
+            let mut unmatched = remaining.clone();
+            unmatched.difference_with(matching_affinity);
+            // Preemption only removes pods, so it cannot supply one that the affinity needs.
+            refusals.refuse_set(&unmatched, Status::unresolvable(REASON_AFFINITY));
+            remaining.difference_with(&unmatched);
         }
-        let away_from = [
+        let exclusions = [
             (&self.excluded_by_own_terms, REASON_ANTI_AFFINITY),
             (&self.excluded_by_others, REASON_EXISTING),
         ];
-        for (nodes, reason) in away_from {
-            let mut near = nodes.clone();
-            near.intersect_with(&left);
-            refusals.refuse_set(&near, Status::unschedulable(reason));
-            left.difference_with(&near);
+        for (excluded, reason) in exclusions {
+            let mut conflicting = excluded.clone();
+            conflicting.intersect_with(&remaining);
+            refusals.refuse_set(&conflicting, Status::unschedulable(reason));
+            remaining.difference_with(&conflicting);
         }
     }
 }
 
-/// The nodes from which required anti-affinity keeps the pod, be it its own or that of placed pods.
+/// The nodes that required anti-affinity forbids for the pod: its own, or that of existing pods.
 pub fn excluded_by_anti_affinity(pod: &PodInfo, view: &View<'_>) -> NodeSet {
     let mut nodes = excluded_by_own_terms(&pod.template.terms.required_anti_affinity, view);
     nodes.union_with(&excluded_by_others(pod, view).unwrap_or_default());
     nodes
 }
 
-/// The question which pods a term of an incoming pod speaks of.
+/// The query for the pods that match a term's namespaces and label selector.
 pub fn query(term: &AffinityTerm) -> PodQuery {
     PodQuery::new(term.scope.clone(), term.selector.clone())
 }
 
-/// The nodes with which required affinity is content: under every key they lie in a domain with a
-/// pod that all the terms speak of. If there is no such pod anywhere, the first of its kind may go
-/// wherever the keys are.
+/// The nodes that satisfy the pod's required affinity. For each topology key, the node's domain
+/// must contain a pod that matches all terms.
 fn matching_affinity(pod: &PodInfo, terms: &[AffinityTerm], view: &View<'_>) -> NodeSet {
-    let wanted = PodQuery {
+    let all_terms = PodQuery {
         all_of: terms.iter().map(|term| (term.scope.clone(), term.selector.clone())).collect(),
     };
-    let pods = view.matching(&wanted);
-    let mut sums = KeySums::new(view);
+    let pods = view.matching(&all_terms);
+    let mut pods_by_domain = KeySums::new(view);
     for term in terms {
         let counts = pods.as_slice().iter();
         let counts = counts.map(|(node, count)| (*node, count.pods.into()));
-        sums.add(&term.topology_key, counts);
+        pods_by_domain.add(&term.topology_key, counts);
     }
-    let first = sums.is_zero();
-    if first && !wanted.matches(pod, view.namespaces()) {
+    // Pods with affinity to each other could never start if the first one needed a match. So if no
+    // domain has a match and the pod matches its own terms, any node with all topology keys will
+    // do.
+    let is_first_pod = pods_by_domain.is_zero();
+    if is_first_pod && !all_terms.matches(pod, view.namespaces()) {
         return NodeSet::default();
     }
     let mut matching_affinity = view.nodes().present().clone();
-    for sums in sums.iter() {
-        if first {
-            matching_affinity.intersect_with(sums.column().holders());
+    for domains in pods_by_domain.iter() {
+        if is_first_pod {
+            matching_affinity.intersect_with(domains.column().holders());
         } else {
-            let mut near = NodeSet::default();
-            sums.add_nodes_above(0, &mut near);
-            matching_affinity.intersect_with(&near);
+            let mut with_match = NodeSet::default();
+            domains.add_nodes_above(0, &mut with_match);
+            matching_affinity.intersect_with(&with_match);
         }
     }
     matching_affinity
 }
 
+/// The nodes that share a domain with a pod that matches one of these anti-affinity terms.
 fn excluded_by_own_terms(terms: &[AffinityTerm], view: &View<'_>) -> NodeSet {
-    let mut sums = KeySums::new(view);
+    let mut pods_by_domain = KeySums::new(view);
     for term in terms {
         let pods = view.matching(&query(term));
         let counts = pods.as_slice().iter();
         let counts = counts.map(|(node, count)| (*node, count.pods.into()));
-        sums.add(&term.topology_key, counts);
+        pods_by_domain.add(&term.topology_key, counts);
     }
-    sums.above_zero()
+    pods_by_domain.above_zero()
 }
 
-/// None if no placed pod hates this one on a node that has the key.
+/// The nodes that share a domain with an existing pod whose anti-affinity matches this pod. None if
+/// there are no such nodes.
 fn excluded_by_others(pod: &PodInfo, view: &View<'_>) -> Option<NodeSet> {
-    let mut sums = KeySums::new(view);
+    let mut pods_by_domain = KeySums::new(view);
     let kind = TermKind::RequiredAntiAffinity;
-    view.terms_towards(kind, pod, |term, carriers| {
-        let pods = carriers.iter().map(|(node, pods)| (*node, pods.weight));
-        sums.add(&term.topology_key, pods);
+    view.terms_towards(kind, pod, |term, pods_with_term| {
+        let pods = pods_with_term.iter().map(|(node, pods)| (*node, pods.weight));
+        pods_by_domain.add(&term.topology_key, pods);
     });
-    (!sums.is_zero()).then(|| sums.above_zero())
+    (!pods_by_domain.is_zero()).then(|| pods_by_domain.above_zero())
 }
