@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::{fields, json, path, read};
 
 /// The releases that have a dump, a Move, presets and a timeline.
-const RELEASES: [&str; 3] = ["e0ed4b8", "1ead4f7", "9183ded6"];
+const RELEASES: [&str; 4] = ["e0ed4b8", "1ead4f7", "9183ded6", "53e1ed0b"];
 
 /// Unpacks an archive of a release into a folder of its own.
 fn unpacked(release: &str, archive: &str, folder: &str) -> PathBuf {
@@ -78,6 +78,23 @@ fn a_stored_wait_goes_on_where_it_was() {
 }
 
 #[test]
+fn an_interrupted_rebuild_keeps_its_marks_and_is_finished() {
+    let file = "tests/compatibility/53e1ed0b/rebuild.json";
+    let old: Value = serde_json::from_str(&read("53e1ed0b", "rebuild.json")).unwrap();
+    let again = json(&format!("dump --snapshot {file}"));
+    assert!(is_within(&old["items"], &again["items"]), "{again}");
+
+    let plan = json(&format!("plan --snapshot {file} -o json"));
+    let commands = plan["moves"][0]["commands"].as_array().unwrap();
+    let changes: Vec<&str> = commands
+        .iter()
+        .map(|command| command.as_str().unwrap())
+        .filter(|line| !line.starts_with("kubectl wait") && !line.contains("rollout status"))
+        .collect();
+    assert_eq!(changes, read("53e1ed0b", "rebuild-changes.txt").lines().collect::<Vec<_>>());
+}
+
+#[test]
 fn stored_answers_decide_the_verdict() {
     let file = "tests/compatibility/9183ded6/answers.json";
     let report = json(&format!("--snapshot {file} --if-lost zone=c -o json"));
@@ -107,7 +124,7 @@ fn a_dump_gets_the_same_verdict() {
 
 #[test]
 fn preset_files_are_read_and_find_their_databases() {
-    for (release, expected) in RELEASES.into_iter().zip([7, 8, 8]) {
+    for (release, expected) in RELEASES.into_iter().zip([7, 8, 8, 8]) {
         let file = format!("tests/compatibility/{release}/dump.json");
         let folder = unpacked(release, "inputs.tar.gz", "presets").join("config/presets");
         let mut count = 0;

@@ -111,6 +111,12 @@ fn the_chart_with_waits_upgrades_and_keeps_its_moves() {
     check_chart_with_repair("9183ded6");
 }
 
+#[test]
+#[ignore = "needs the control plane"]
+fn the_chart_with_its_own_priority_class_upgrades_and_keeps_its_moves() {
+    check_chart_with_repair("53e1ed0b");
+}
+
 fn check_chart_with_repair(release: &str) {
     let plane = install(
         release,

@@ -10,6 +10,9 @@
 //! `placeholder.json` are pods that its scheduler asked for, completed as a cluster stores them.
 //! The daemon of 9183ded6 wrote the wait in `waiting.json` on a real API server, and `answers.json`
 //! is its dump of a Redis Cluster that has answered.
+//! `rebuild.json` is the dump by 53e1ed0b of an etcd whose rebuild has stopped after the deletion
+//! of the claim, with the patches of its plan applied offline. `rebuild-changes.txt` has the
+//! changes with which it finishes that rebuild.
 //! `.ci/api` writes and checks `plugin-api.txt`.
 
 mod files;
@@ -24,7 +27,7 @@ use serde_json::Value;
 
 use crate::command::{quorate, tested_presets};
 
-const RELEASES: [&str; 5] = ["1a58461", "81d88c8", "e0ed4b8", "1ead4f7", "9183ded6"];
+const RELEASES: [&str; 6] = ["1a58461", "81d88c8", "e0ed4b8", "1ead4f7", "9183ded6", "53e1ed0b"];
 
 fn path(release: &str, file: &str) -> String {
     format!("{}/tests/compatibility/{release}/{file}", env!("CARGO_MANIFEST_DIR"))
@@ -125,7 +128,7 @@ fn all_metrics_exist() {
 
 #[test]
 fn recordings_replay_to_the_same_calls() {
-    for release in ["1a58461", "81d88c8", "1ead4f7", "9183ded6"] {
+    for release in ["1a58461", "81d88c8", "1ead4f7", "9183ded6", "53e1ed0b"] {
         let report =
             json(&format!("replay tests/compatibility/{release}/recording.jsonl --output json"));
         assert!(report["effects"] == 2 && report["divergence"].is_null(), "{release}: {report}");

@@ -27,7 +27,7 @@ mod second {
     }
 }
 
-/// 1ead4f7 and 9183ded6 have the same example.
+/// 1ead4f7, 9183ded6 and 53e1ed0b have the same example.
 #[allow(dead_code, reason = "its `main` is the whole program; its own test runs")]
 mod third {
     include!("e0ed4b8/custom_plugin.rs.in");
