@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use quorate::analysis::conformance::ConformanceReport;
 use quorate::metrics;
+use quorate::plugin::{NodeIndex, PodInfo, View};
 
 use crate::command::quorate;
 
@@ -13,8 +14,10 @@ use crate::command::quorate;
 const FOREIGN: [&str; 2] = ["target", ".git"];
 /// The pages directly in `docs/` can be read in one sitting.
 const MANUAL_WORDS_MAX: usize = 8_499;
+/// Those in `docs/reference/`.
+const REFERENCE_WORDS_MAX: usize = 30_000;
 /// Those in `docs/` and at the top level.
-const ALL_WORDS_MAX: usize = 55_000;
+const ALL_WORDS_MAX: usize = 49_000;
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -102,12 +105,22 @@ fn a_broken_link_is_found() {
     assert_eq!(anchors(text).into_iter().collect::<Vec<_>>(), ["a-b-c", "d-e"]);
 }
 
+/// The words of the pages directly in a folder.
+fn words_in(folder: &str) -> usize {
+    let folder = root().join(folder);
+    let pages = documents().into_iter().filter(|page| page.parent() == Some(&folder));
+    pages.map(|page| fs::read_to_string(page).unwrap().split_whitespace().count()).sum()
+}
+
+#[test]
+fn the_reference_is_short() {
+    let words = words_in("docs/reference");
+    assert!(words <= REFERENCE_WORDS_MAX, "{words} words: cut a topic, not words from sentences");
+}
+
 #[test]
 fn the_manual_is_short() {
-    let manual = root().join("docs");
-    let pages = documents().into_iter().filter(|page| page.parent() == Some(&manual));
-    let words = pages.map(|page| fs::read_to_string(page).unwrap().split_whitespace().count());
-    let words: usize = words.sum();
+    let words = words_in("docs");
     assert!(words <= MANUAL_WORDS_MAX, "{words} words: move details to docs/reference");
 }
 
@@ -228,4 +241,25 @@ fn the_table_of_conformance_has_all_fields_of_the_report() {
             assert!(row[2].contains(&format!("`{part}`")), "{field}: {part} is missing");
         }
     }
+}
+
+#[expect(dead_code, reason = "this sample of the plugin guide only has to compile")]
+/// The name of the database and the node, for each other member that is already placed.
+fn other_members(pod: &PodInfo, view: &View<'_>) -> Vec<(String, NodeIndex)> {
+    let mut found = Vec::new();
+    for membership in view.memberships(pod) {
+        let group = view.group(&membership.key);
+        for member in group.members.values().filter(|member| member.pod.uid != pod.uid) {
+            found.push((membership.key.database(), member.node));
+        }
+    }
+    found
+}
+
+#[test]
+fn the_sample_of_the_plugin_guide_is_the_one_that_is_compiled() {
+    let guide = read("docs/development/plugins.md");
+    let sample = guide.split("```").find(|block| block.contains("fn other_members")).unwrap();
+    let (_imports, function) = sample.split_once("\n\n").unwrap();
+    assert!(include_str!("docs.rs").contains(function));
 }

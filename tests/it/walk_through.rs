@@ -53,7 +53,7 @@ fn shell(home: &Path, line: &str) -> Command {
 /// Runs a step, and returns what it has printed or written to its file.
 fn check(home: &Path, step: &Step) -> String {
     let output = shell(home, step.line).output().unwrap();
-    // 1 means that the command has found an exposed database.
+    // 1 means that the command has found an unsafe database.
     assert!(matches!(output.status.code(), Some(0 | 1)), "{}: {output:?}", step.line);
 
     let result = match step.line.split_once(" > ") {
@@ -85,8 +85,8 @@ fn the_simulator_prints_what_its_page_and_the_readme_show() {
     let manual = include_str!("../../docs/simulate.md");
     assert!(manual.contains(include_str!("../../simulations/small.yaml")));
     let scheduling = include_str!("../../docs/scheduling.md");
-    assert!(scheduling.contains(include_str!("../../simulations/primaries.yaml")));
-    for steps in [manual, scheduling, include_str!("../../README.md")].map(steps_of) {
+    let moves = include_str!("../../docs/move.md");
+    for steps in [manual, scheduling, moves, include_str!("../../README.md")].map(steps_of) {
         assert!(!steps.is_empty(), "the commands were not found");
         steps.iter().for_each(|step| _ = check(Path::new(env!("CARGO_MANIFEST_DIR")), step));
     }
