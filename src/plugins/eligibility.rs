@@ -68,7 +68,7 @@ pub fn eligible_nodes(pod: &PodInfo, view: &View<'_>) -> NodeSet {
     if let Some(unmatched) = nodes_without_affinity(pod, view) {
         nodes.difference_with(&unmatched);
     }
-    view.remove_refused(pod, &mut nodes);
+    nodes.difference_with(&view.refused_by_extenders(pod));
     nodes
 }
 

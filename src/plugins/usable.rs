@@ -36,7 +36,7 @@ pub(crate) fn eligible_once_ready(pod: &PodInfo, view: &View<'_>) -> NodeSet {
 pub(crate) fn usable_nodes(pod: &PodInfo, view: &View<'_>) -> NodeSet {
     let table = view.nodes();
     let mut nodes = eligible_once_ready(pod, view);
-    view.remove_refused(pod, &mut nodes);
+    nodes.difference_with(&view.refused_by_extenders(pod));
     nodes.difference_with(&excluded_by_anti_affinity(pod, view));
 
     let demands = demands(pod.template.requests.iter(), view);

@@ -81,11 +81,9 @@ impl<'a> View<'a> {
         self.snapshot().extenders.answers.get(&pod.uid)
     }
 
-    /// Takes out the nodes that an extender has refused to a pod.
-    pub(crate) fn remove_refused(&self, pod: &PodInfo, nodes: &mut NodeSet) {
-        if let Some(answer) = self.extender_answer(pod) {
-            nodes.difference_with(&self.nodes_named(answer.refused.values().flatten()));
-        }
+    pub(crate) fn refused_by_extenders(&self, pod: &PodInfo) -> NodeSet {
+        let answer = self.extender_answer(pod).into_iter();
+        self.nodes_named(answer.flat_map(|answer| answer.refused.values().flatten()))
     }
 
     /// Those of the nodes that still exist.

@@ -52,6 +52,20 @@ class Extenders(unittest.TestCase):
         self.check({"filterVerb": "f", "bindVerb": "b"}, "bindVerb")
         self.check({"filterVerb": "f", "preemptVerb": "p"}, "preemptVerb")
 
+    def test_image_locality_scores_without_pre_score(self) -> None:
+        none = {"disabled": [{"name": "*"}]}
+        plugins = {"preScore": none, "score": none | {"enabled": [{"name": "ImageLocality"}]}}
+        file = self.write(
+            "images.json",
+            {
+                "apiVersion": "kubescheduler.config.k8s.io/v1",
+                "kind": "KubeSchedulerConfiguration",
+                "profiles": [{"schedulerName": "images", "plugins": plugins}],
+            },
+        )
+        scores = json.loads(output("check-config", file, "-o", "json"))["profiles"][0]["score"]
+        self.assertEqual([score["name"] for score in scores], ["ImageLocality"])
+
     def test_simulate_ignores_the_managed_resource(self) -> None:
         config = self.write("config.json", configuration(self.extender.config))
         dump = {"apiVersion": "v1", "kind": "List", "items": [node("n1"), pod("p", limits=DISK)]}

@@ -54,6 +54,23 @@ class Protocol(Trial):
         self.start()
         self.check_bound("p", "n2")
 
+    def test_a_refused_pod_is_offered_the_node_as_it_is_now(self) -> None:
+        def with_disk(call: Call) -> Json:
+            items = call.body["Nodes"]["items"]
+            ready = [item for item in items if item["metadata"]["annotations"]["disk"] == "ready"]
+            return {"nodes": {"items": ready}}
+
+        host = node("n1", annotations={"disk": "missing"})
+        self.add(host, pod("p"))
+        extender = self.serve(Extender(with_disk, nodeCacheCapable=False))
+        self.start()
+        self.check_pending("p", "Unschedulable", "")
+        self.cluster.call("PATCH", path_of(host), {"metadata": {"annotations": {"disk": "ready"}}})
+        earlier = len(extender.calls)
+        self.check_bound("p", "n1")
+        # One call may have been on its way.
+        self.assertLessEqual(len(extender.calls), earlier + 2)
+
     def test_the_condition_quotes_a_refusal(self) -> None:
         self.add_choice()
         self.serve(Extender(accepts()))

@@ -62,7 +62,7 @@ impl Scheduler {
             Verdict::Failed(_) => return None,
         };
         let accepted = view.nodes_named(answer.accepted.keys());
-        let refused = view.nodes_named(answer.refused.values().flatten());
+        let refused = view.refused_by_extenders(pod);
         wanted.difference_with(&accepted);
         wanted.difference_with(&refused);
         if wanted.is_empty() {

@@ -225,11 +225,13 @@ impl Scheduler {
         let view = self.cache.snapshot.view();
         let queued = self.queue.get(&heir.uid)?;
         let framework = self.frameworks.get(&heir.template.scheduler_name)?;
+        // An extender can refuse a node for a moment, such as while it reserves a disk there.
+        let is_refused = || view.refused_by_extenders(heir).contains(node);
         let is_unusable = !closed_nodes(&view).contains(node)
             && match view.snapshot().node_of(&heir.uid) {
                 Some(chosen) => chosen != node || !covers(heir, &hold.model),
                 None if queued.is_gated() => true,
-                None => hold.is_counted() && !framework.fits(heir, &view, node),
+                None => hold.is_counted() && !is_refused() && !framework.fits(heir, &view, node),
             };
         Some(queued.first_seen.max(hold.vacant_since?).plus(TAKEN_WITHIN)).filter(|_| is_unusable)
     }

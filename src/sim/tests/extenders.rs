@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::holds::{SECOND, events};
+use super::holds::{SECOND, events, local_disks, with_disk};
 use super::site::{MINUTE, Site, host, member, ready};
 use super::waiting::{fill_zone_c, minutes_waited, third, two_members};
 use crate::api::MovePhase;
@@ -152,4 +152,19 @@ fn repair_only_proposes_the_move() {
     site.pass(30 * MINUTE);
     assert_eq!((site.phases(), site.evicted()), (vec![MovePhase::Proposed], vec![]));
     assert!(format!("{:?}", site.moves).contains("extender"));
+}
+
+#[test]
+fn a_restarting_member_keeps_its_place_while_its_node_is_refused() {
+    let mut site = extend(local_disks(), &[Value::Null]);
+    site.extender = |_| None;
+    site.delete("db-1");
+    site.pass(20 * SECOND);
+    site.set(with_disk(1).uid("successor"));
+    site.pass(2 * MINUTE);
+    assert_eq!(site.node_of("db-1"), "");
+
+    site.extender = |_| Some(0);
+    site.pass(11 * SECOND);
+    assert_eq!(site.node_of("db-1"), "b1");
 }

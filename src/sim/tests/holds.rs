@@ -43,7 +43,7 @@ pub fn with_disk(ordinal: u32) -> PodBuilder {
 }
 
 /// Each member has a local disk on a full node.
-fn local_disks() -> Site {
+pub fn local_disks() -> Site {
     full(|site| {
         for (ordinal, node) in (0..).zip(NODES) {
             let name = format!("data-{ordinal}");
