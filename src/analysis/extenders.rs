@@ -2,8 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::api::pod::NEEDS_EXTENDER;
 use crate::api::{Object, Objects, Pod, ResourceList, is_default_scheduler};
 use crate::model::{PodKey, Str, is_extended_resource_name};
+use crate::snapshot::{Extenders, PodInfo};
+
+/// Marks pods as the daemon does. Those that are older than an extender have no mark yet.
+pub(crate) fn mark_pods(pods: &mut [Pod], extenders: &Extenders) {
+    for pod in pods.iter_mut().filter(|pod| extenders.have_a_say(&PodInfo::of_object(pod))) {
+        pod.metadata.annotations.insert(NEEDS_EXTENDER.into(), "true".into());
+    }
+}
 
 /// The pods that run although no node has a resource that they request, each with that resource.
 /// Their scheduler leaves it to an extender.

@@ -31,9 +31,10 @@ use super::{FOUND, Format, check_config, print, print_json, print_yaml};
 use crate::analysis::audit::{Finding, FindingKind, audit};
 use crate::analysis::extenders::managed_requests;
 use crate::analysis::unserved::unserved;
-use crate::api::Object;
+use crate::api::{Object, Objects};
 use crate::config::extenders::GUIDE;
 use crate::framework::Registry;
+use crate::groups::Catalogue;
 use crate::model::{PodKey, Str, all_of, minor_release};
 use crate::report::{AdvisedCheck, CheckState, advised_text};
 use crate::snapshot::Extenders;
@@ -68,6 +69,9 @@ struct CheckReport<'a> {
 pub fn run(args: &CheckArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     args.scope.refuse_manifests_without_dump()?;
     let config = args.config.as_ref().map(|file| check_config::read(file, registry)).transpose()?;
+    if let Some(objects) = args.scope.cluster.only_policies()? {
+        return show(args, vec![policy_files(objects)]);
+    }
     #[cfg_attr(not(feature = "kubernetes"), expect(unused_mut))]
     let mut servers = Vec::from_iter(config.as_ref().map(Server::of_file));
     let cluster = args.scope.read()?;
@@ -99,6 +103,7 @@ pub fn run(args: &CheckArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
                 checks.extend(installed.extensions(question));
                 checks.extend(installed.orphaned(&moves));
                 checks.extend([policies, scheduler_names(&installed.overdue(unserved))]);
+                servers.iter_mut().for_each(|file| file.take_lease_of(installed.servers()));
                 servers.extend(installed.servers());
                 checks.extend(installed.autoscalers(&servers));
                 checks.extend(of_cluster(&servers));
@@ -112,7 +117,10 @@ pub fn run(args: &CheckArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
         })?;
 
     checks.extend(other_schedulers);
+    show(args, checks)
+}
 
+fn show(args: &CheckArgs, mut checks: Vec<AdvisedCheck>) -> anyhow::Result<ExitCode> {
     let invocation = args.scope.invocation();
     checks.iter_mut().for_each(|check| check.connect(&invocation));
     match args.output {
@@ -123,6 +131,22 @@ pub fn run(args: &CheckArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
 
     let has_problem = checks.iter().any(|advised| advised.check.state == CheckState::Problem);
     Ok(if has_problem { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
+}
+
+/// What can be said about policies without a cluster.
+fn policy_files(objects: Objects) -> AdvisedCheck {
+    let Objects { placement_policies, cluster_placement_policies, mut mistakes, .. } = objects;
+    let (_, refused) =
+        Catalogue::default().with_policies(&placement_policies, &cluster_placement_policies);
+    for (source, _, error) in refused {
+        mistakes.push(format!("{}: {error}", source.name().cloned().unwrap_or_default()));
+    }
+    if mistakes.is_empty() {
+        let text = "all fields are valid. To see whether their labels match any nodes and pods, \
+                    add a dump";
+        return AdvisedCheck::unknown("policies", text);
+    }
+    AdvisedCheck::problem("policies", mistakes.join("; "), Step::manual("correct the file"))
 }
 
 /// Policies that are invalid or have no effect.

@@ -20,10 +20,13 @@ use serde_json::json;
 #[cfg(feature = "kubernetes")]
 use self::connection::ConnectionArgs;
 use self::manifests::ManifestArgs;
+pub(super) use self::manifests::has_kubeconfig;
 use super::demo;
+use super::preset_files::registry;
 use super::progress;
 use super::selection::Selection;
 use super::terminal::{invocation, program};
+use crate::analysis::extenders::mark_pods;
 use crate::api::decode::InputGaps;
 use crate::api::wait::WaitRecord;
 use crate::api::{Objects, Pod, from_value, is_default_scheduler};
@@ -36,11 +39,10 @@ use crate::kubernetes::Connection;
 use crate::model::{Str, all_of, later};
 use crate::offline::infrastructure::{absent_levels, read_topology};
 use crate::placement::{HOST, Topology};
-use crate::plugins::registry;
 use crate::report::{Invocation, input_notes};
 use crate::sim::input::{Input, Notes};
 use crate::sim::placer::PlacerSettings;
-use crate::snapshot::{Snapshot, View};
+use crate::snapshot::{Extenders, Snapshot, View};
 use crate::steps::printable;
 use crate::waiting::LONG_WAIT;
 
@@ -59,8 +61,8 @@ const DUMPS_SHOWN_MAX: usize = 3;
 #[derive(Debug, clap::Args)]
 pub struct ClusterArgs {
     /// A dump, an experiment or manifests: a file, a folder, a tar or zip archive, or - for
-    /// standard input. Repeat the flag to add more, such as a policy to try. By default, the
-    /// command reads the running cluster.
+    /// standard input. Paths can also stand without this flag. Give several to add more, such as a
+    /// policy to try. By default, the command reads the running cluster.
     #[arg(long, value_name = "FILE|FOLDER")]
     snapshot: Vec<PathBuf>,
     /// Read the built-in demo cluster.
@@ -185,10 +187,23 @@ impl ScopeArgs {
         Ok(topology)
     }
 
-    /// The default profile of Quorate, with the declared failure domains.
-    pub(super) fn default_profile(&self, view: &View<'_>) -> anyhow::Result<Framework> {
+    /// Reads the cluster of a Quorate that has this configuration.
+    pub(super) fn read_configured(&self, file: Option<&Path>) -> anyhow::Result<Cluster> {
+        let mut cluster = self.read()?;
+        let Some(file) = file else { return Ok(cluster) };
+        let settings = PlacerSettings::read(Some(file), &registry())?;
+        mark_pods(&mut cluster.objects.pods, &Extenders::of(&settings.as_written()?));
+        Ok(Cluster { configuration: Some(file.to_owned()), ..cluster })
+    }
+
+    /// The first profile of a configuration or of the shipped one, with the declared domains.
+    pub(super) fn profile(
+        &self,
+        file: Option<&Path>,
+        view: &View<'_>,
+    ) -> anyhow::Result<Framework> {
         let registry = registry();
-        let mut settings = PlacerSettings::read(None, &registry)?;
+        let mut settings = PlacerSettings::read(file, &registry)?;
         if let Some(file) = &self.infrastructure {
             settings.declare(file, view)?;
         }
@@ -207,15 +222,12 @@ impl ScopeArgs {
             check_dump(&mut cluster, &source)?;
         }
 
-        let objects = &cluster.objects;
-        let mut namespaces = objects.pods.iter().map(|pod| &pod.metadata.namespace);
-        if let Some(name) = self.namespace.as_deref()
-            && !objects.namespaces.iter().any(|one| *one.metadata.name == *name)
-            && !namespaces.any(|one| **one == *name)
-            && cluster.forbidden.iter().all(|kind| &**kind != "namespaces")
-        {
-            bail!("--namespace: there is no namespace {name} in {source}");
-        }
+        require_namespace(
+            self.namespace.as_deref(),
+            &cluster.objects,
+            &cluster.forbidden,
+            &source,
+        )?;
         Ok(cluster)
     }
 
@@ -395,6 +407,25 @@ fn time_of_file(pods: &[Pod], now: Timestamp) -> Timestamp {
         });
     let newest = pods.iter().filter_map(|pod| pod.metadata.creation_timestamp).max();
     newest.filter(|_| ends.any(|end| end < now)).unwrap_or(now)
+}
+
+/// A misspelled namespace has no databases, so it would pass each check.
+fn require_namespace(
+    namespace: Option<&str>,
+    objects: &Objects,
+    forbidden: &[Str],
+    source: &str,
+) -> anyhow::Result<()> {
+    let Some(name) = namespace else { return Ok(()) };
+    let mut members = (objects.pods.iter().map(|pod| &pod.metadata))
+        .chain(objects.stateful_sets.iter().map(|set| &set.metadata))
+        .chain(objects.deployments.iter().map(|deployment| &deployment.metadata))
+        .chain(objects.custom_resources.iter().map(|resource| &resource.metadata));
+    let may_exist = objects.namespaces.iter().any(|it| it.metadata.name == name)
+        || members.any(|meta| meta.namespace == name)
+        || forbidden.iter().any(|kind| kind == "namespaces");
+    ensure!(may_exist, "--namespace: there is no namespace {name} in {source}");
+    Ok(())
 }
 
 pub(super) fn lacks_nodes(forbidden: &[Str]) -> bool {

@@ -21,7 +21,7 @@ use crate::plugins::registry;
 #[group(skip)]
 pub struct FaultsArgs {
     /// Simulate faults: `all`, `none`, or a list of names.
-    #[arg(long, hide = true, group = "input", requires = "seeds", value_name = "LIST")]
+    #[arg(long, hide = true, conflicts_with = "input", requires = "seeds", value_name = "LIST")]
     pub faults: Option<FaultSet>,
     /// With --faults: simulate databases, and run Quorate with repair.
     #[arg(long, hide = true, requires = "faults")]

@@ -9,8 +9,7 @@ const GROUPS: [Group; 3] = [
         &[
             ("run", "Run the scheduler in a cluster"),
             ("simulate", "Place pods offline, and show why each gets its node"),
-            ("bench", "Compare how many databases fit safely, and how fast"),
-            ("check-config", "Check a configuration, and list its plugins and weights"),
+            ("bench", "Compare how many databases each scheduler leaves at risk"),
         ],
     ),
     (
@@ -19,16 +18,13 @@ const GROUPS: [Group; 3] = [
             ("audit", "Show which databases one failure would stop (the default)"),
             ("why", "Show why a pod waits, or why it is on its node"),
             ("what-if", "Show what a failure, a drain or more databases would do"),
-            ("check", "Check whether Quorate works here, also before the installation"),
+            ("check", "Check a cluster, an installation, a configuration or a policy"),
             ("assumptions", "Show what a database needs, and what of this is assumed"),
         ],
     ),
     (
         "Make databases safe",
-        &[
-            ("fix", "Show the changes that protect one database"),
-            ("plan", "Show the fewest moves for all databases; --apply makes them"),
-        ],
+        &[("plan", "Show the fewest moves for all databases; --apply makes them")],
     ),
 ];
 
@@ -36,7 +32,8 @@ const GROUPS: [Group; 3] = [
 pub(super) fn overview(command: &clap::Command, program: &str) -> String {
     let mut text = format!(
         "A Kubernetes scheduler for databases. Try `{program} simulate --demo`.\n\n\
-         Usage: {program} [COMMAND] [OPTIONS]\n"
+         Usage: {program} [COMMAND] [FILE|FOLDER]... [OPTIONS]\n\
+         Give a dump, manifests or an experiment, or it reads the running cluster.\n"
     );
     for (title, commands) in GROUPS {
         text += &format!("\n{title}:\n");

@@ -2,6 +2,7 @@
 
 #[cfg(feature = "kubernetes")]
 mod apply;
+mod arguments;
 mod assumptions;
 mod audit;
 mod bench;
@@ -16,6 +17,7 @@ mod dump;
 #[cfg(feature = "kubernetes")]
 mod extension;
 mod faults;
+mod file_kind;
 mod fix;
 mod format;
 mod help;
@@ -105,7 +107,8 @@ enum Command {
     Plan(planning::PlanArgs),
     /// Shows what a database needs, what of this is read or assumed, and how to correct it.
     Assumptions(assumptions::AssumptionsArgs),
-    /// Checks whether Quorate works in a cluster, before or after its installation.
+    /// Checks whether Quorate works in a cluster, before or after its installation. With only a
+    /// configuration or policies as arguments, checks these files.
     #[command(mut_arg("manifests", |flag| flag.hide(true)))]
     #[command(mut_arg("example_zones", |flag| flag.hide(true)))]
     Check(check::CheckArgs),
@@ -118,6 +121,7 @@ enum Command {
     #[cfg(feature = "kubernetes")]
     Run(run::RunArgs),
     /// Checks a configuration file and prints the plugins that run at each extension point.
+    #[command(hide = true)]
     CheckConfig(check_config::CheckConfigArgs),
     /// Lists the database operators and engines that Quorate knows.
     Presets(presets::PresetsArgs),
@@ -128,7 +132,7 @@ enum Command {
     /// Compares the decisions of Quorate with recorded decisions of kube-scheduler.
     #[command(hide = true)]
     Conformance(conformance::ConformanceArgs),
-    /// Orders databases like those of the input until the cluster is full, and compares how many
+    /// Adds databases like those of the input until the cluster is full, and compares how many
     /// are unsafe or pending with each strategy. Without an input, it runs a built-in suite.
     Bench(bench::BenchArgs),
     /// Prints the completion script for a shell.
@@ -145,7 +149,9 @@ impl Cli {
         let command = Self::command().bin_name(terminal::program());
         let overview = help::overview(&command, &terminal::program());
         let command = command.override_help(overview);
-        let matches = matches(&command, std::env::args_os().collect());
+        let args = arguments::with_flags(&command, &Vec::from_iter(std::env::args_os()));
+        let args = args.unwrap_or_else(|error| std::process::exit(program::refuse(&error).into()));
+        let matches = matches(&command, args);
         let cli = matches.and_then(|matches| Self::from_arg_matches(&matches));
         cli.unwrap_or_else(|error| error.exit())
     }

@@ -19,14 +19,14 @@ use crate::framework::Registry;
 /// }
 /// ```
 pub fn main(registry: Registry) -> ExitCode {
-    match Cli::read().run_with(&registry) {
-        Ok(code) => code,
-        Err(error) => {
-            // Standard error may be closed.
-            _ = writeln!(io::stderr(), "quorate: {}", line(&error));
-            ExitCode::from(BAD_INPUT)
-        }
-    }
+    Cli::read().run_with(&registry).unwrap_or_else(|error| refuse(&error).into())
+}
+
+/// Prints an error, and returns the exit code for it.
+pub(super) fn refuse(error: &anyhow::Error) -> u8 {
+    // Standard error may be closed.
+    _ = writeln!(io::stderr(), "quorate: {}", line(error));
+    BAD_INPUT
 }
 
 /// The error and its causes on one line, each cause once. Control characters, for example in the

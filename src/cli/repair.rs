@@ -24,7 +24,7 @@ pub(super) struct RepairFlags {
     repair_placeholder_namespace: Option<Str>,
     /// The image of these pods.
     #[arg(long, value_name = "IMAGE", value_parser = image, default_value = PAUSE_IMAGE,
-        requires = "repair_placeholder_namespace", conflicts_with = "shadow")]
+        hide = true, requires = "repair_placeholder_namespace", conflicts_with = "shadow")]
     repair_placeholder_image: Str,
     /// The PriorityClass of these pods. It should never preempt.
     #[arg(long, value_name = "NAME", value_parser = name,

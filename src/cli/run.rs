@@ -13,12 +13,15 @@ use super::https::HttpsFlags;
 use super::leader::{LeaderFlags, candidacy, duration};
 use super::own_pods::OwnPodFlags;
 use super::repair::{RepairFlags, namespace};
+use crate::api::DEFAULT_SCHEDULER;
 use crate::api::hold::{DEFAULT_HOLD_NAMESPACE, DEFAULT_HOLD_PRIORITY_CLASS};
 use crate::config::{
     self, ConfigError, EffectiveConfiguration, EffectiveProfile, GoDuration, SchedulerConfiguration,
 };
 use crate::framework::Registry;
-use crate::kubernetes::{self, DaemonError, Options, RecordingOptions, check_extenders};
+use crate::kubernetes::{
+    self, Connection, DaemonError, Options, RecordingOptions, check_extenders,
+};
 use crate::model::Str;
 use crate::scheduler::recording::RecordingHeader;
 use crate::scheduler::{HoldSettings, PAUSE_IMAGE, PlaceholderSettings, Setup, topology};
@@ -35,6 +38,9 @@ pub struct RunArgs {
     /// pod.
     #[arg(long, value_name = "FILE")]
     kubeconfig: Option<PathBuf>,
+    /// The context of the kubeconfig. With it, ~/.kube/config is read if no other file is named.
+    #[arg(long, value_name = "NAME")]
+    context: Option<String>,
     /// The configuration file: a SchedulerConfiguration, or a KubeSchedulerConfiguration of
     /// kube-scheduler.
     #[arg(long, value_name = "FILE")]
@@ -79,7 +85,7 @@ pub struct RunArgs {
     #[arg(long, value_name = "NAME", value_parser = super::repair::name)]
     placeholder_priority_class: Option<Str>,
     /// The image of these pods.
-    #[arg(long, value_name = "IMAGE", value_parser = super::repair::image,
+    #[arg(long, hide = true, value_name = "IMAGE", value_parser = super::repair::image,
         default_value = PAUSE_IMAGE, requires = "placeholder_priority_class")]
     placeholder_image: Str,
     #[command(flatten)]
@@ -128,7 +134,8 @@ pub fn run(args: RunArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
         Setup { seed: args.seed, start: jiff::Timestamp::now(), holds, repair, own_pods }
             .scheduler(&configuration, registry)?
             .with_reasons(topology(&configuration)?);
-    announce(&configuration);
+    let connection = Connection::of_daemon(args.kubeconfig.clone(), args.context)?;
+    announce(&configuration, &connection, args.shadow.is_some());
     if let Some(settings) = scheduler.repair_settings() {
         tracing::info!(dryRun = settings.dry_run, "Repair is on.");
     }
@@ -147,7 +154,8 @@ pub fn run(args: RunArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
         topology: topology(&configuration)?,
     };
     let first_name = names(&configuration).into_iter().next().unwrap_or_default();
-    match kubernetes::run_extended(scheduler, options, args.extension.settings(first_name)) {
+    let extension = args.extension.settings(first_name);
+    match kubernetes::run_extended(scheduler, connection, options, extension) {
         Ok(decisions_hash) => {
             tracing::info!(decisionsHash = decisions_hash, "Stopped.");
             Ok(ExitCode::SUCCESS)
@@ -177,8 +185,10 @@ fn configuration(
 
 /// In shadow mode, copies the first profile for each of the named schedulers.
 fn take_names(configuration: &mut EffectiveConfiguration, names: &str) {
+    let names = names.split(',').map(str::trim).filter(|name| !name.is_empty());
+    // The program is called kube-scheduler, but its pods name default-scheduler.
     let names: BTreeSet<&str> =
-        names.split(',').map(str::trim).filter(|name| !name.is_empty()).collect();
+        names.map(|name| if name == "kube-scheduler" { DEFAULT_SCHEDULER } else { name }).collect();
     let Some(first) = configuration.profiles.first().filter(|_| !names.is_empty()).cloned() else {
         return;
     };
@@ -206,8 +216,14 @@ fn audit_interval(text: &str) -> Result<GoDuration, String> {
     Ok(interval)
 }
 
-fn announce(configuration: &EffectiveConfiguration) {
+/// Whoever has aimed the daemon at the wrong cluster must see this in its first line.
+fn announce(configuration: &EffectiveConfiguration, connection: &Connection, is_shadow: bool) {
     let version = env!("CARGO_PKG_VERSION");
+    let server = connection.server();
+    match is_shadow {
+        true => tracing::info!(server, writes = false, "This is a shadow. It writes nothing."),
+        false => tracing::info!(server, writes = true, "This scheduler binds and preempts pods."),
+    }
     for notice in configuration.notices.iter().chain(&config::notices::of_protection(configuration))
     {
         tracing::warn!("{notice}");

@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::{Context, bail};
-use clap::ValueEnum;
+use clap::{ArgGroup, ValueEnum};
 
 pub(super) use self::compare::contenders;
 pub(super) use self::input::InputArgs;
@@ -22,16 +22,16 @@ use super::{
 };
 use crate::framework::Registry;
 use crate::report::{SimulationView, csv};
-use crate::sim::contender::Contender;
 use crate::sim::placer::Placer;
 use crate::sim::report::SimulationReport;
 use crate::sim::simulation::Simulation;
+use crate::sim::strategy::{Contender, Contest, Strategy};
 use crate::sim::summary::Summary;
 use crate::sim::sweep::{Shard, Strategies};
-use crate::sim::timeline::{FILE_NAME, Options, Scenario, Strategy};
+use crate::sim::timeline::{FILE_NAME, Options, Scenario};
 
 #[derive(Debug, clap::Args)]
-#[command(group = clap::ArgGroup::new("input").args(["experiment", "snapshot", "demo"]))]
+#[command(group = ArgGroup::new("input").args(["experiment", "snapshot", "demo"]).multiple(true))]
 #[command(mut_arg("config", |flag| flag.conflicts_with_all(["merge", "faults"])))]
 #[command(mut_arg("infrastructure", |flag| flag.conflicts_with("faults")))]
 #[command(mut_arg("demo", |flag| flag.help(
@@ -55,10 +55,12 @@ pub struct SimulateArgs {
     #[arg(long, value_name = "N|A..B", conflicts_with = "seed")]
     seeds: Option<SeedRange>,
     /// With --seeds: run only one of several parts, such as 0/4, and print it for --merge.
-    #[arg(long, requires = "seeds", conflicts_with = "faults", value_name = "INDEX/COUNT")]
+    #[arg(long, hide = true, value_name = "INDEX/COUNT")]
+    #[arg(requires = "seeds", conflicts_with = "faults")]
     shard: Option<Shard>,
     /// Print the result of a sweep from the output of all its shards. `-` is standard input.
-    #[arg(long, group = "input", num_args = 1.., value_name = "FILE")]
+    #[arg(long, hide = true, num_args = 1.., value_name = "FILE")]
+    #[arg(conflicts_with_all = ["input", "faults"])]
     #[arg(conflicts_with_all = ["seed", "seeds", "timeline", "fill", "compare", "infrastructure"])]
     merge: Vec<PathBuf>,
     /// Play this timeline, such as simulations/service-catalog, on the cluster. By default the
@@ -69,9 +71,9 @@ pub struct SimulateArgs {
     #[arg(long, value_name = "PERCENT", conflicts_with = "faults")]
     #[arg(value_parser = percent)]
     fill: Option<u32>,
-    /// What to compare: files with configurations, quorate, kube-scheduler, random, exact. With a
-    /// timeline, instead of the last two: soft-spread, hard-spread, descheduler, repair, required,
-    /// required-repair. Replaces the list of the experiment.
+    /// What to compare: files with configurations, quorate, kube-scheduler, hard-spread,
+    /// soft-spread, required, random, exact. With a timeline, instead of the last two: descheduler,
+    /// repair, required-repair. Replaces the list of the experiment.
     #[arg(long, value_name = "LIST", value_delimiter = ',', conflicts_with = "faults")]
     compare: Option<Vec<String>>,
     #[command(flatten)]
@@ -110,6 +112,9 @@ pub fn run(args: &SimulateArgs, registry: &Registry) -> anyhow::Result<ExitCode>
 
     let (mut simulation, is_dump) = args.read(registry)?;
     let timeline = args.timeline_file();
+    if timeline.is_some() && simulation.namespace.is_some() {
+        simulation.notes.warn(["a timeline counts the databases of all namespaces".to_owned()]);
+    }
     let strategies = match &timeline {
         Some(file) => Strategies::Timeline {
             file,
@@ -151,12 +156,13 @@ impl SimulateArgs {
         &self,
         simulation: &mut Simulation,
         registry: &Registry,
-    ) -> anyhow::Result<Vec<Contender<Placer>>> {
+    ) -> anyhow::Result<Vec<Contender>> {
         if self.fill.is_some() {
             bail!("--fill: expected a timeline, such as --timeline simulations/service-catalog");
         }
         if let Some(names) = &self.compare {
-            simulation.compare = contenders(names, simulation, registry).context("--compare")?;
+            simulation.compare =
+                contenders(names, Contest::Placement, simulation, registry).context("--compare")?;
         } else if self.anew || self.source.cluster.is_demo() {
             simulation.compare_with(&[Placer::Parity]);
         }
@@ -168,12 +174,14 @@ impl SimulateArgs {
         &self,
         simulation: &Simulation,
         registry: &Registry,
-    ) -> anyhow::Result<Vec<Contender<Strategy>>> {
+    ) -> anyhow::Result<Vec<Contender>> {
         let Some(names) = &self.compare else {
-            let all = if self.why.is_some() { &[Strategy::Database][..] } else { &Strategy::ALL };
-            return Ok(all.iter().copied().map(Contender::built_in).collect());
+            let all = Contest::Timeline.strategies();
+            let all = all.filter(|it| self.why.is_none() || *it == Strategy::Database);
+            return Ok(all.map(Contender::built_in).collect());
         };
-        let mut all = contenders(names, simulation, registry).context("--compare")?;
+        let mut all =
+            contenders(names, Contest::Timeline, simulation, registry).context("--compare")?;
         if self.why.is_none() && all.iter().all(|it| it.own.is_none()) {
             all.sort_by_key(|it| it.strategy);
         }
@@ -228,7 +236,7 @@ impl SimulateArgs {
     fn play(
         &self,
         scenario: &Scenario<'_>,
-        strategies: &[Contender<Strategy>],
+        strategies: &[Contender],
         is_dump: bool,
         registry: &Registry,
     ) -> anyhow::Result<bool> {
@@ -246,7 +254,7 @@ impl SimulateArgs {
         let mut judged: Vec<_> = rows().filter(|(it, _)| it.own.is_some()).collect();
         if judged.is_empty() {
             // `Required` keeps members pending on purpose, so it decides only in a selection.
-            let is_selection = strategies.len() < Strategy::ALL.len();
+            let is_selection = strategies.len() < Contest::Timeline.strategies().count();
             judged.extend(rows().rfind(|(it, _)| is_selection || !it.strategy.is_strict()));
         }
         Ok(judged.iter().any(|(_, row)| self.fails(row.pending, &row.summary)))
@@ -315,14 +323,17 @@ impl SimulateArgs {
         match &self.timeline {
             Some(folder) if folder.is_dir() => Some(folder.join(FILE_NAME)),
             Some(file) => Some(file.clone()),
-            None => {
-                Some(self.source.experiment.as_ref()?.join(FILE_NAME)).filter(|file| file.exists())
-            }
+            None => self
+                .source
+                .experiment
+                .iter()
+                .map(|it| it.join(FILE_NAME))
+                .find(|file| file.exists()),
         }
     }
 }
 
-fn percent(text: &str) -> Result<u32, &'static str> {
+pub(super) fn percent(text: &str) -> Result<u32, &'static str> {
     let number = text.strip_suffix('%').unwrap_or(text).trim().parse().ok();
     number.filter(|it| (1..=100).contains(it)).ok_or("expected a percentage from 1 to 100")
 }

@@ -6,8 +6,8 @@ use super::terminal::screen;
 use super::{SimulationFormat, WithVerdict, print, print_json, print_yaml, progress};
 use crate::framework::Registry;
 use crate::report::{csv, timeline};
-use crate::sim::contender::Contender;
-use crate::sim::timeline::{Scenario, Strategy, StrategyReport, TimelineReport};
+use crate::sim::strategy::Contender;
+use crate::sim::timeline::{Scenario, StrategyReport, TimelineReport};
 
 /// `plan` is the command that plans moves for the same cluster.
 pub(super) fn show(
@@ -30,7 +30,7 @@ pub(super) fn show(
 
 pub(super) fn play(
     scenario: &Scenario<'_>,
-    strategies: &[Contender<Strategy>],
+    strategies: &[Contender],
     registry: &Registry,
 ) -> anyhow::Result<Vec<StrategyReport>> {
     let days = u64::from(scenario.days()) * strategies.len() as u64;

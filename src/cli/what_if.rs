@@ -4,6 +4,7 @@ mod add;
 mod lose;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::ensure;
@@ -58,6 +59,9 @@ struct DrainArgs {
     fail_on: Vec<DrainGate>,
     #[command(flatten)]
     scope: ScopeArgs,
+    /// The configuration of Quorate, with its weights and extenders. By default the shipped one.
+    #[arg(long, value_name = "FILE")]
+    config: Option<PathBuf>,
     /// The format of the output.
     #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
     output: Format,
@@ -113,7 +117,7 @@ fn copy_of(cluster: &mut Cluster) -> Snapshot {
 }
 
 fn drain_nodes(args: &DrainArgs) -> anyhow::Result<ExitCode> {
-    let mut cluster = args.scope.read()?;
+    let mut cluster = args.scope.read_configured(args.config.as_deref())?;
     require_nodes(&cluster.forbidden, &cluster.objects.gaps)?;
     let objects = &cluster.objects;
     let is_foreign_dump =
@@ -125,7 +129,7 @@ fn drain_nodes(args: &DrainArgs) -> anyhow::Result<ExitCode> {
     let copy = (pods.count() > VARIED_PODS_MAX).then(|| copy_of(&mut cluster));
 
     let report = ask_about(&args.scope, cluster, BTreeMap::new(), |question| {
-        let quorate = args.scope.default_profile(question.view)?;
+        let quorate = args.scope.profile(args.config.as_deref(), question.view)?;
         Ok(drain_with(question, Some(&quorate), &nodes, copy)?)
     })?;
     let drained = Drained { schema: DRAIN_SCHEMA, report: &report };

@@ -26,7 +26,7 @@ use crate::offline::expand::missing_pods_within_limits;
 use crate::placement::map::Map;
 use crate::placement::{FailureDomains, MapHealth, unknown_required_level};
 use crate::report::{Detail, recorded_text, waiting_text};
-use crate::scheduler::{ANNOTATION, topology};
+use crate::scheduler::{ANNOTATION, Reasons, topology};
 use crate::sim::placer::{Placer, PlacerSettings};
 use crate::snapshot::{Extenders, Overlay, PodInfo, Snapshot};
 
@@ -128,7 +128,7 @@ pub fn run(args: &WhyArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
                     let detail = Detail { report: &report, map: &map, is_verbose: args.verbose };
                     let health = MapHealth::of_namespace(&view, &domains, Some(&report.namespace));
                     print(&detail.text_for(&health, &invocation, &screen()))?;
-                    print(&origin_of_scores(args, pod))?;
+                    print(&origins(args, pod, &report))?;
                 }
             }
         }
@@ -152,17 +152,40 @@ pub fn run(args: &WhyArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
+/// What Quorate has written on a pod when it placed it.
+fn recorded_reasons(pod: &api::Pod) -> Option<Reasons> {
+    let text = pod.metadata.annotations.get(ANNOTATION).filter(|_| !pod.spec.node_name.is_empty());
+    text.and_then(|text| serde_json::from_str(text).ok())
+}
+
+/// What is known about the decision for the node of a pod, and where its reasons are.
+fn origin_of_node(pod: &api::Pod) -> String {
+    let node = &pod.spec.node_name;
+    match recorded_reasons(pod) {
+        Some(Reasons { feasible, nodes, .. }) => format!(
+            "Quorate chose {node} when {feasible} of {nodes} nodes passed the filters. Its reasons \
+             are in the annotation {ANNOTATION}, and --verbose shows them."
+        ),
+        None => format!(
+            "The pod has no record of why it got {node}, so this shows where it could go now. When \
+             Quorate places a pod, it writes its reasons into the annotation {ANNOTATION}."
+        ),
+    }
+}
+
 /// Says where the scores of `--verbose` come from, and adds those that the scheduler has recorded.
-fn origin_of_scores(args: &WhyArgs, pod: &api::Pod) -> String {
+/// Without the flag, it says where the reasons for the node of a running pod are.
+fn origins(args: &WhyArgs, pod: &api::Pod, report: &Explanation) -> String {
     if !args.verbose {
-        return String::new();
+        return match report.node.is_some() && report.down.is_none() {
+            true => format!("\n{}", screen().wrap("", &origin_of_node(pod))),
+            false => String::new(),
+        };
     }
     let note = "This assumes the default configuration and the cluster as it is now. If you have \
                 changed a weight, add --config.";
     let note = args.config.is_none().then(|| format!("\n{}", screen().wrap("", note)));
-    let recorded =
-        pod.metadata.annotations.get(ANNOTATION).filter(|_| !pod.spec.node_name.is_empty());
-    let recorded = recorded.and_then(|text| serde_json::from_str(text).ok());
+    let recorded = recorded_reasons(pod);
     note.into_iter().chain(recorded.map(|reasons| recorded_text(&reasons, &screen()))).collect()
 }
 

@@ -23,6 +23,8 @@ mod tests;
 
 use std::io::{self, Read};
 
+use serde_json::Value;
+
 pub use crate::model::GoDuration;
 pub use decode::decode;
 pub use defaults::{API_VERSION, KIND, SCHEDULER_NAME, UPSTREAM_API_VERSION, UPSTREAM_KIND};
@@ -41,12 +43,23 @@ pub use types::{
 /// The maximum size of a ConfigMap.
 pub const TEXT_BYTES_MAX: usize = 1 << 20;
 
-/// Reads the text of a file. Stops when it is too long.
+/// Reads the text of a file, or of the configuration in a ConfigMap. Stops when it is too long.
 pub fn read(source: impl Read) -> io::Result<String> {
     // In UTF-16, a text takes up to twice as many bytes.
     let mut bytes = Vec::new();
     source.take(2 * TEXT_BYTES_MAX as u64 + 2).read_to_end(&mut bytes)?;
-    crate::model::decode_file(bytes)
+    let text = crate::model::decode_file(bytes)?;
+    let document = decode::parse_yaml(&text).unwrap_or_default();
+    Ok(in_config_map(&document).map_or(text, str::to_owned))
+}
+
+/// The text of the only configuration in a ConfigMap, which is where a cluster keeps it.
+pub(crate) fn in_config_map(document: &Value) -> Option<&str> {
+    let files = document["data"].as_object().filter(|_| document["kind"] == "ConfigMap")?;
+    let mut found = files.values().filter_map(Value::as_str).filter(|text| {
+        decode::parse_yaml(text).is_ok_and(|it| it["kind"] == KIND || it["kind"] == UPSTREAM_KIND)
+    });
+    found.next().filter(|_| found.next().is_none())
 }
 
 /// Reads a configuration file, YAML or JSON.

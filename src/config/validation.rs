@@ -22,6 +22,13 @@ pub(super) fn check_version(document: &Value) -> Result<(), ConfigError> {
     if !document.is_object() {
         return Err(ConfigError::invalid(root, document, "a mapping"));
     }
+    if document["kind"] == "ConfigMap" {
+        let expected = "exactly one readable configuration. To take one out, use `kubectl get \
+                        configmap NAME -o jsonpath='{.data.KEY}'`";
+        let keys =
+            Vec::from_iter(document["data"].as_object().into_iter().flat_map(|it| it.keys()));
+        return Err(ConfigError::invalid(root.field("data"), &keys, expected));
+    }
     let text = |field: &str, expected: &str| match document.get(field) {
         None | Some(Value::Null) => {
             let path = root.field(field);

@@ -216,7 +216,8 @@ pub struct SaferPlaces {
     pub out_of_reach: NodeSet,
     /// True if these places only spread the members more evenly, or help after a scale-down, but do
     /// not make the database safer now. The pod then may preempt there, but does not wait, unless
-    /// an autoscaler can add a node that protects a scale-down.
+    /// an autoscaler can add a node in a zone where the pod would make the database safer after
+    /// its number of members is reduced.
     pub is_precaution: bool,
     /// Those of `nodes` with which fewer failures stop the database. Nodes that only help after a
     /// scale-down are included if an autoscaler can add a node to their domain.

@@ -125,6 +125,9 @@ pub struct Replacement {
     /// What it can destroy. With it, a person has to replace even a volume that is lost.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub caution: Option<Str>,
+    /// A further caution for the member with the ordinal 0, which founds the database.
+    #[serde(default, rename = "cautionForFirst", skip_serializing_if = "Option::is_none")]
+    pub caution_for_first: Option<Str>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub commands: Vec<Str>,
     /// What no command does, or what happens after the commands.

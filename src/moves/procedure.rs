@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::orders::is_not_paused;
 use super::placeholders::Placeholders;
 use super::{Move, volumes};
-use crate::groups::{Preset, ReplaceAction, Replacement, VerifiedBy};
+use crate::groups::{Preset, ReplaceAction, Replacement, VerifiedBy, ordinal};
 use crate::model::Str;
 use crate::placement::{GroupStanding, Health};
 use crate::safety::{Blocker, Grant, Restriction, has_unknown_copies, is_lost};
@@ -260,8 +260,7 @@ impl Procedure<'_> {
         if self.departure().commands.is_empty() {
             return Some("Quorate knows no commands for this".to_owned());
         }
-        let caution = self.replacement().and_then(|procedure| procedure.caution.as_deref());
-        let caution = caution.map(str::to_owned);
+        let caution = self.caution();
         if is_lost(self.view, pod) {
             return caution;
         }
@@ -473,6 +472,13 @@ impl Procedure<'_> {
             return Some(REJOIN_REDIS_CLUSTER);
         }
         self.member.pod.template.software.as_ref()?.engine()?.rejoining
+    }
+
+    fn caution(&self) -> Option<String> {
+        let Replacement { caution, caution_for_first, .. } = self.replacement()?;
+        let is_first = ordinal(&self.member.pod.key.name) == Some(0);
+        let texts = caution.iter().chain(caution_for_first.iter().filter(|_| is_first));
+        Some(Vec::from_iter(texts.cloned()).join(". ")).filter(|text| !text.is_empty())
     }
 
     fn replacement(&self) -> Option<&Replacement> {

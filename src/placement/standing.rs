@@ -68,7 +68,7 @@ pub struct LevelStanding {
     pub quota: Quota,
     /// How many domains the group could use.
     pub domains: u32,
-    /// The largest number of the group's units in one domain.
+    /// The largest number of the group's units (voters, racks or hosts) in one domain.
     pub members_max: u32,
     /// The domains that have units of the group, each with their number.
     pub members: Vec<DomainMembers>,

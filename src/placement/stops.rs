@@ -88,7 +88,7 @@ impl<'g> Stops<'g> {
     }
 
     /// Like `possible`, without the domains that stop a dependency. Moving the group's own members
-    /// can only help against these.
+    /// helps only against the domains that remain.
     pub(crate) fn own(&self) -> impl Iterator<Item = &Stop<'g>> + Clone {
         self.possible().filter(|stop| stop.short.key == self.group.key)
     }

@@ -198,12 +198,17 @@ pub(crate) fn csv<'a>(
     csv_of_several(runs.map(|(strategy, seed, figures)| (simulation, strategy, seed, figures)))
 }
 
+/// Scripts may read columns by position, so new figures stand behind the others, which are sorted.
+const LAST_COLUMNS: [&str; 4] = ["badAtLoad", "safeAtLoad", "neverSafeAtLoad", "neverSafe"];
+
 /// The same with the name of a simulation in each run.
 pub(super) fn csv_of_several<'a, 'b>(
     runs: impl Iterator<Item = (&'a str, &'b str, u64, Figures)>,
 ) -> Result<String, csv::Error> {
     let runs: Vec<_> = runs.collect();
     let figures: BTreeSet<&String> = runs.iter().flat_map(|(.., own)| own.keys()).collect();
+    let mut figures = Vec::from_iter(figures);
+    figures.sort_by_key(|name| LAST_COLUMNS.iter().position(|last| last == name));
     let mut bytes = Vec::new();
     let mut writer =
         csv::WriterBuilder::new().quote_style(csv::QuoteStyle::NonNumeric).from_writer(&mut bytes);

@@ -14,6 +14,8 @@ use crate::steps::printable;
 
 /// A longer name is cut off in the map.
 const NAME_COLUMNS_MAX: usize = 32;
+/// Names are cut down to this if the map would otherwise have no domains.
+const NAME_COLUMNS_MIN: usize = 18;
 /// The last column needs at least this much.
 const STOPS_COLUMNS_MIN: usize = 16;
 /// If a domain has more members, the map shows their number.
@@ -73,9 +75,10 @@ pub fn grid(map: &Map, health: &MapHealth, databases: &[&Database], screen: &Scr
     let stops_columns = stops_columns.clamp(STOPS.len(), STOPS_COLUMNS_MIN);
     let waits = databases.iter().any(|database| !database.waiting.is_empty());
     let waiting_columns = if waits { WAITING.len() + 2 } else { 0 };
+    let room = screen.columns.saturating_sub(waiting_columns + 6 + stops_columns);
+    let columns = GridRows { map, health, databases }.columns(room, name_columns);
+    let name_columns = name_columns.min((room - width(&columns.headers)).max(NAME_COLUMNS_MIN));
     let other_columns = name_columns + waiting_columns + 6;
-    let room = screen.columns.saturating_sub(other_columns + stops_columns);
-    let columns = GridRows { map, health, databases }.columns(room);
 
     let mut text = String::new();
     let indent = " ".repeat(name_columns + 4);
@@ -199,8 +202,9 @@ fn hosts(map: &Map, level: &Str, domain: &Str) -> BTreeSet<usize> {
 }
 
 impl<'a> GridRows<'a> {
-    /// The narrowest level that fits. Hosts only if no label defines a level.
-    fn columns(self, room: usize) -> GridColumns<'a> {
+    /// The narrowest level that fits into `room` beside the names, or else the widest that fits
+    /// beside shorter names. Hosts only if no label defines a level.
+    fn columns(self, room: usize, name_columns: usize) -> GridColumns<'a> {
         let hosts = &self.map.hosts;
         let mut levels = Vec::new();
         for level in (0..self.map.levels.len()).rev() {
@@ -214,7 +218,10 @@ impl<'a> GridRows<'a> {
             let down = self.health.down_hosts.iter().map(|name| &**name).collect();
             levels.push(self.fill(&names, &down));
         }
-        levels.into_iter().find_map(|columns| columns.within(room)).unwrap_or_default()
+        let [usual, most] = [name_columns, NAME_COLUMNS_MIN].map(|own| room.saturating_sub(own));
+        let found = levels.iter_mut().position(|columns| columns.fit_into(usual));
+        let found = found.or_else(|| levels.iter().rposition(|own| width(&own.headers) <= most));
+        found.map(|level| levels.swap_remove(level)).unwrap_or_default()
     }
 
     /// One column for each domain, in the order of their names. `domains` has that of each host.
@@ -294,12 +301,12 @@ impl GridColumns<'_> {
         }
     }
 
-    /// These columns if there is enough room, perhaps with shorter names.
-    fn within(mut self, room: usize) -> Option<Self> {
+    /// Shortens the names if necessary, and tells whether there is enough room then.
+    fn fit_into(&mut self, room: usize) -> bool {
         if width(&self.headers) > room {
             self.shorten();
         }
-        (width(&self.headers) <= room).then_some(self)
+        width(&self.headers) <= room
     }
 
     /// Moves what all names start with into the line above: `node-1` and `node-2` become `1` and

@@ -12,10 +12,8 @@ use super::page::{PageError, render};
 use super::screen::Screen;
 use super::verdict;
 use crate::model::plain;
-use crate::sim::contender::BuiltIn;
-use crate::sim::placer::Placer;
+use crate::sim::strategy::Strategy;
 use crate::sim::sweep::SweepReport;
-use crate::sim::timeline::Strategy;
 
 /// A plot has so many places for dots.
 const PLACES: f64 = 200.0;
@@ -137,10 +135,10 @@ impl<'a> SweepView<'a> {
 
 /// The name in texts of a strategy in a sweep.
 pub(crate) fn title(name: &str) -> &str {
-    match Placer::named(name) {
+    match Strategy::named(name) {
         // A sweep does not keep whether the search has ended.
-        Some(Placer::Exact) => "best found",
-        Some(placer) => placer.title(),
-        None => Strategy::named(name).map_or(name, |strategy| strategy.title()),
+        Some(Strategy::Exact) => "best found",
+        Some(strategy) => strategy.title(),
+        None => name,
     }
 }

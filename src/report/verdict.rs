@@ -1,26 +1,33 @@
-//! The first sentence of a simulation. If strategies differ, it names the best one. It has at most
-//! 25 words.
+//! The first sentence of a simulation. If strategies differ, it names the best one and the measure.
+//! It has about 25 words at most.
 
 use super::figures::{EXPOSED, Series, Unit};
 use crate::model::{all_of, counted};
-use crate::sim::contender::BuiltIn;
-use crate::sim::timeline::Strategy;
+use crate::sim::strategy::Strategy;
 
-/// What ranks placements, the most important first. Lower is better.
-const CRITERIA: [&str; 6] =
-    ["neverStarted", EXPOSED, "pending", "lostByTwoHostsPpm", "primariesMax", "nodesUsed"];
+/// What ranks placements, the most important first: a figure and its measure. Lower is better.
+const CRITERIA: [(&str, &str); 6] = [
+    ("neverStarted", "databases started"),
+    (EXPOSED, "single failures"),
+    ("pending", "pending pods"),
+    ("lostByTwoHostsPpm", "fatal pairs"),
+    ("primariesMax", "primary balance"),
+    ("nodesUsed", "nodes used"),
+];
 
 /// None without databases.
 pub(super) fn of_placement(all: &[Series]) -> Option<String> {
     let first = all.first().filter(|first| first.most("databases") > 0)?;
     let mut best: Vec<&Series> = all.iter().collect();
     let mut decided = None;
-    for figure in CRITERIA {
+    let mut measures: Vec<&str> = Vec::new();
+    for (figure, measure) in CRITERIA {
         let least = best.iter().copied().min_by_key(|series| series.sum(figure))?;
         let is_equal = |series: &&Series| shown(series, figure) == shown(least, figure);
         let losers = best.iter().copied().filter(|series| !is_equal(series));
         let rival = losers.min_by_key(|series| series.sum(figure));
         decided = decided.or(rival.map(|rival| (figure, rival)));
+        measures.extend(rival.map(|_| measure));
         best.retain(is_equal);
     }
 
@@ -48,7 +55,8 @@ pub(super) fn of_placement(all: &[Series]) -> Option<String> {
     };
     let theirs = shown(rival, figure);
     let caveat = caveat(winner, figure).unwrap_or_default();
-    Some(format!("{names} best: {result}, against {theirs} with {}.{caveat}", rival.name))
+    let by = measures.join(", then ");
+    Some(format!("{names} best by {by}: {result}, against {theirs} with {}.{caveat}", rival.name))
 }
 
 /// For one strategy, or for several with the same result.
@@ -98,13 +106,15 @@ pub(super) fn of_hours(all: &[Series]) -> Option<String> {
 
     let winner = all.iter().min_by_key(tenths)?;
     let losers = all.iter().filter(|series| tenths(series) > tenths(&winner));
+    let is_close = losers.clone().any(|series| tenths(&series)[0] == tenths(&winner)[0]);
+    let by = if is_close { "downtime, then exposure" } else { "downtime" };
     let rival =
         losers.min_by_key(|series| (is_quorate(series) == is_quorate(winner), tenths(series)));
     let [stopped, exposed] = hours(winner)?;
     let result = format!("{who} are stopped {stopped} and exposed {exposed} hours");
     let sentence = match rival.and_then(|rival| Some((rival, hours(rival)?))) {
         Some((rival, [stopped, exposed])) => format!(
-            "{} is best: {result}, against {stopped} and {exposed} with {}.",
+            "{} is best by {by}: {result}, against {stopped} and {exposed} with {}.",
             winner.name, rival.name
         ),
         None if all.len() > 1 => format!("With each strategy, {result}."),
@@ -112,7 +122,7 @@ pub(super) fn of_hours(all: &[Series]) -> Option<String> {
     };
     let counts = [("neverStarted", "would not run"), ("unknown", "may be at risk")];
     let caveat = counts.into_iter().find(|(figure, _)| winner.most(figure) > 0);
-    let caveat = caveat.map(|(figure, what)| format!(" {} {what}.", shown(winner, figure)));
+    let caveat = caveat.map(|(figure, what)| format!(" {} {what}.", subject(winner, figure)));
     Some(sentence + &caveat.unwrap_or_default())
 }
 
@@ -126,7 +136,13 @@ fn caveat(series: &Series, told: &str) -> Option<String> {
     ];
     let mut others = states.into_iter().filter(|(figure, _)| *figure != told);
     let (figure, what) = others.find(|(figure, _)| series.most(figure) > 0)?;
-    Some(format!(" {} {what}.", shown(series, figure)))
+    Some(format!(" {} {what}.", subject(series, figure)))
+}
+
+/// The databases that a figure counts: `1 database` or `0–2 databases`.
+fn subject(series: &Series, figure: &str) -> String {
+    let is_one = series.statistics(figure).is_some_and(|found| found.min == 1 && found.max == 1);
+    format!("{} database{}", shown(series, figure), if is_one { "" } else { "s" })
 }
 
 /// The median of a share. Of a count, the range, so that a bad seed is not hidden.

@@ -32,17 +32,23 @@ pub struct Detail<'a> {
     pub is_verbose: bool,
 }
 
-/// All pods that wait or are down. Pods with the same cause are in one paragraph.
+/// All pods that wait or are down. Pods with the same cause are in one paragraph. Those that wait
+/// for another pod come last.
 pub fn waiting_text(pods: &[Explanation], invocation: &Invocation, screen: &Screen) -> String {
-    let mut by_cause: BTreeMap<(bool, &str, &str), Vec<&Explanation>> = BTreeMap::new();
+    let mut by_cause: BTreeMap<(bool, bool, &str, &str), Vec<&Explanation>> = BTreeMap::new();
     for report in pods {
         let cause = report.unblock.first().map_or("", |change| &change.cause);
-        by_cause.entry((report.down.is_some(), &report.namespace, cause)).or_default().push(report);
+        let key = (report.awaits.is_some(), report.down.is_some(), &*report.namespace, cause);
+        by_cause.entry(key).or_default().push(report);
     }
 
     let mut text = warnings(pods, screen) + &headline(pods, screen);
     let mut by_command: FxHashMap<&str, &Explanation> = FxHashMap::default();
     for same in by_cause.into_values() {
+        if let Some(line) = followers(&same, pods) {
+            text += &format!("\n{}", screen.wrap("", &line));
+            continue;
+        }
         let command = same[0].unblock.first().and_then(|change| change.command.as_deref());
         let command = command.filter(|_| same[0].unblock[0].steps.iter().any(changes_cluster));
         let earlier = command.and_then(|command| by_command.get(command).copied());
@@ -59,6 +65,17 @@ pub fn waiting_text(pods: &[Explanation], invocation: &Invocation, screen: &Scre
         }
     }
     text
+}
+
+/// One line for pods that only wait for one of `all`. None if that one has a node that works: it
+/// may then wait for them in turn.
+fn followers(pods: &[&Explanation], all: &[Explanation]) -> Option<String> {
+    let first = pods.first()?;
+    let awaited = first.awaits.as_ref()?;
+    let cause = all.iter().find(|own| own.namespace == first.namespace && own.pod == *awaited)?;
+    let names = all_of(pods.iter().map(|report| &report.pod), NAMES_SHOWN_MAX);
+    (cause.node.is_none() || cause.is_stuck())
+        .then(|| format!("{}/{names} will be created once {awaited} is ready.", first.namespace))
 }
 
 fn warnings(pods: &[Explanation], screen: &Screen) -> String {

@@ -2,9 +2,9 @@
 
 use serde::Serialize;
 
-use super::contender::Contender;
 use super::databases::Databases;
 use super::placer::Placer;
+use super::strategy::Contender;
 use super::summary::{Figures, Summary};
 use crate::placement::map::Map;
 
@@ -43,7 +43,7 @@ impl StrategyResult {
         Self { profile, name, placed, pending, proven: None, summary, databases, map }
     }
 
-    pub(super) fn of(self, contender: &Contender<Placer>) -> Self {
+    pub(super) fn of(self, contender: &Contender) -> Self {
         Self { name: contender.title().to_owned(), ..self }
     }
 

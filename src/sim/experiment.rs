@@ -18,6 +18,7 @@ use self::taints::check_taints;
 use super::error::ExperimentError;
 use super::placer::Placer;
 use super::scaling::Scaling;
+use super::strategy::Strategy;
 use super::workloads::{COUNT_MAX, Workload};
 use crate::api::storage::{CsiNodeDriver, CsiNodeSpec};
 use crate::api::{self, NodeSpec, NodeStatus, ObjectMeta, ResourceList};
@@ -70,7 +71,10 @@ pub struct Experiment {
     #[serde(default)]
     pub arrivals: Arrivals,
     /// Other strategies to place the same pods.
-    #[serde(default)]
+    #[serde(default, rename = "compare")]
+    pub(crate) strategies: Vec<Strategy>,
+    /// The schedulers of these strategies.
+    #[serde(skip)]
     pub compare: Vec<Placer>,
     /// Many similar workloads.
     #[serde(default)]
@@ -148,7 +152,8 @@ impl Experiment {
 
     /// Reads the text of an experiment. Errors contain the path.
     pub fn parse(text: &str, file: &Path) -> Result<Self, ExperimentError> {
-        let experiment: Self = parse_document(text, file)?;
+        let mut experiment: Self = parse_document(text, file)?;
+        experiment.compare = experiment.strategies.iter().copied().map(Placer::of).collect();
         experiment.validate(file)?;
         Ok(experiment)
     }

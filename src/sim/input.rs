@@ -87,8 +87,8 @@ impl Input {
         Ok(Self { warnings, ..Self::of_objects(path.to_owned(), objects) })
     }
 
-    /// Reads the path after `simulate`. It is an experiment, unless it has objects that Quorate
-    /// reads. So a mistake in an experiment gets the error of an experiment.
+    /// Reads the only path after `simulate`. It is an experiment, unless it has objects that
+    /// Quorate reads. So a mistake in an experiment gets the error of an experiment.
     pub fn of_argument(path: &Path) -> Result<Self, SimulationError> {
         let is_pipe = path.exists() && !path.is_file() && !path.is_dir();
         if is_pipe || path.join(experiment::FILE_NAME).exists() {

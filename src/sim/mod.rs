@@ -6,7 +6,6 @@ pub mod api_server;
 pub(crate) mod bench;
 pub(crate) mod capacity;
 pub mod compare;
-pub(crate) mod contender;
 pub(crate) mod controllers;
 pub mod core_bench;
 pub mod databases;
@@ -24,6 +23,8 @@ pub mod rules;
 pub mod scaling;
 pub mod shapes;
 pub mod simulation;
+mod spread;
+pub(crate) mod strategy;
 pub(crate) mod summary;
 pub(crate) mod sweep;
 #[cfg(test)]

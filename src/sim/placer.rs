@@ -1,4 +1,4 @@
-//! The strategies that place pods in a simulation.
+//! The schedulers that place pods in a simulation, and their configurations.
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -6,15 +6,15 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-use super::contender::BuiltIn;
 use super::error::SimulationError;
+use super::strategy::Strategy;
 use crate::config::{Base, EffectiveConfiguration, PluginPoints, Profile, SchedulerConfiguration};
 use crate::framework::{Framework, Registry};
 use crate::groups::Presets;
 use crate::offline::infrastructure::read_declared;
 use crate::snapshot::View;
 
-/// A strategy.
+/// The scheduler of a strategy, without the constraints or the policy that the strategy adds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Placer {
@@ -44,21 +44,20 @@ impl Placer {
 
     /// The name of the strategy.
     pub fn name(self) -> &'static str {
-        match self {
-            Self::Database => "database",
-            Self::Parity => "parity",
-            Self::Random => "random",
-            Self::Exact => "exact",
-        }
+        Strategy::from(self).name()
     }
 
     /// The name of the strategy in texts for users.
     pub fn title(self) -> &'static str {
-        match self {
-            Self::Database => "Quorate",
-            Self::Parity => "kube-scheduler",
-            Self::Random => "random",
-            Self::Exact => "best possible",
+        Strategy::from(self).title()
+    }
+
+    pub(super) fn of(strategy: Strategy) -> Self {
+        match strategy {
+            Strategy::Random => Self::Random,
+            Strategy::Exact => Self::Exact,
+            _ if strategy.is_quorate() => Self::Database,
+            _ => Self::Parity,
         }
     }
 
@@ -70,12 +69,14 @@ impl Placer {
     }
 }
 
-impl BuiltIn for Placer {
-    const ALL: &[Self] = &Placer::ALL;
-    const QUORATE: Self = Self::Database;
-
-    fn names(self) -> [&'static str; 2] {
-        [self.name(), self.title()]
+impl From<Placer> for Strategy {
+    fn from(placer: Placer) -> Self {
+        match placer {
+            Placer::Database => Self::Database,
+            Placer::Parity => Self::Parity,
+            Placer::Random => Self::Random,
+            Placer::Exact => Self::Exact,
+        }
     }
 }
 
@@ -83,7 +84,9 @@ impl FromStr for Placer {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        Self::named(text)
+        Self::ALL
+            .into_iter()
+            .find(|placer| Strategy::named(text) == Some((*placer).into()))
             .ok_or_else(|| format!("expected {}", Self::ALL.map(Self::name).join(", ")))
     }
 }

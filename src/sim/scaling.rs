@@ -64,6 +64,12 @@ pub struct Scaled<'a> {
 }
 
 impl Scaling {
+    pub(super) fn owns(&self, pod: &api::Pod) -> bool {
+        let owner = pod.metadata.controller();
+        pod.metadata.namespace == self.namespace
+            && owner.is_some_and(|it| it.kind == "StatefulSet" && it.name == self.stateful_set)
+    }
+
     /// Sets the StatefulSet to its largest size, so that all pods can be created, and stores its
     /// real size.
     pub fn widen<'a>(
@@ -86,14 +92,8 @@ impl Scaling {
 impl Scaled<'_> {
     /// Takes the pods of the StatefulSet out of the list, except for those of its first size.
     pub fn hold_back(&mut self, objects: &mut Objects, pending: &mut Vec<api::Pod>) {
-        let key = self.set.key();
         self.store_size(objects);
-        let is_own = |pod: &api::Pod| {
-            let owner = pod.metadata.controller();
-            pod.metadata.namespace == key.namespace
-                && owner.is_some_and(|o| &*o.kind == "StatefulSet" && o.name == key.name)
-        };
-        self.pods = pending.iter().filter(|pod| is_own(pod)).cloned().collect();
+        self.pods = pending.iter().filter(|pod| self.scaling.owns(pod)).cloned().collect();
         let later: Vec<PodKey> = self.pods.iter().skip(self.replicas).map(Object::key).collect();
         pending.retain(|pod| !later.contains(&pod.key()));
     }

@@ -12,13 +12,13 @@ pub(super) use self::play::Stage;
 use self::play::is_request_for_room;
 use super::anew::start_over;
 use super::compare::StrategyResult;
-use super::contender::Contender;
 use super::error::SimulationError;
 use super::experiment::Run;
 use super::input::{Input, Notes};
 use super::placer::{Placer, PlacerSettings};
 use super::report::{RefusedPolicy, RunReport, Simulated, SimulationReport};
 use super::scaling::Scaling;
+use super::strategy::{Contender, Strategy};
 use super::summary::Summary;
 use crate::analysis::extenders::forget_managed_resources;
 use crate::analysis::warnings;
@@ -41,8 +41,10 @@ pub struct Simulation {
     pub(crate) configuration: EffectiveConfiguration,
     pub(crate) topology: Topology,
     /// The strategies to compare, unless the command line has others.
-    pub(crate) compare: Vec<Contender<Placer>>,
+    pub(crate) compare: Vec<Contender>,
     pub(crate) notes: Notes,
+    /// Only its databases are judged and placed anew. The other pods still take room.
+    pub(crate) namespace: Option<Str>,
     /// How the databases stood before they were taken off their nodes.
     today: Option<Summary>,
     scale: Vec<Scaling>,
@@ -82,7 +84,8 @@ impl Simulation {
         let mut simulation = Self::of_objects(name, objects, configuration, 0, registry)?;
         simulation.notes = notes;
         if let Some((experiment, _)) = experiment {
-            simulation.compare_with(&experiment.compare);
+            simulation.compare =
+                experiment.strategies.iter().copied().map(Contender::built_in).collect();
             simulation.seed = experiment.seed;
             simulation.interval = Some(experiment.arrivals.interval());
             simulation.runs = experiment.runs();
@@ -120,6 +123,7 @@ impl Simulation {
             settings,
             compare: Vec::new(),
             notes: Notes::default(),
+            namespace: None,
             today: None,
             scale: Vec::new(),
             objects,
@@ -152,18 +156,27 @@ impl Simulation {
     /// Takes all databases off their nodes, so that they are placed as on their first day.
     pub(crate) fn place_anew(&mut self) {
         forget_managed_resources(&mut self.objects);
-        let cluster =
+        let mut cluster =
             Snapshot::from_objects(&self.objects, Some(self.settings.presets.catalogue()));
+        self.select(&mut cluster);
         let view = cluster.view();
         let members = self.objects.pods.iter().filter(|pod| {
             let pod = PodInfo::of_object(pod);
             let is_fixed = pod.terminal || pod.is_of("Node") || pod.is_of("DaemonSet");
-            !is_fixed && !view.memberships(&pod).is_empty()
+            let is_selected = self.namespace.as_ref().is_none_or(|name| pod.key.namespace == *name);
+            is_selected && !is_fixed && !view.memberships(&pod).is_empty()
         });
         let members: BTreeSet<_> = members.map(Object::key).collect();
         self.today = (!members.is_empty()).then(|| Summary::of(&cluster, &self.topology).0);
         self.objects.answers.clear();
         self.notes.defaults.extend(start_over(&mut self.objects, &members));
+    }
+
+    /// Limits what is said about a snapshot to the databases of the namespace.
+    fn select(&self, cluster: &mut Snapshot) {
+        let Some(namespace) = &self.namespace else { return };
+        let groups = cluster.groups().iter().filter(|(key, _)| key.namespace == *namespace);
+        cluster.selected = Some(groups.map(|(key, _)| key.database()).collect());
     }
 
     /// Creates all missing pods, also those of the steps of `scale`, and takes the databases off
@@ -191,11 +204,11 @@ impl Simulation {
     ) -> Result<SimulationReport, SimulationError> {
         let main = self.main();
         let configuration = self.configuration_of(&main)?;
-        let reports = self.run_all(&configuration, self.seed, registry, &mut progress)?;
+        let reports = self.run_all(&main, self.seed, registry, &mut progress)?;
         let mut compare = Vec::new();
         for contender in self.contenders() {
             compare.push(match contender.name() == main.name() {
-                true => StrategyResult::of_runs(main.strategy, &reports).of(&main),
+                true => StrategyResult::of_runs(Placer::of(main.strategy), &reports).of(&main),
                 false => self.result_of(&contender, self.seed, registry, &mut progress)?,
             });
         }
@@ -218,29 +231,30 @@ impl Simulation {
 
     /// The strategy whose pods the report lists: the first configuration to compare, or else that
     /// of the simulation.
-    pub(crate) fn main(&self) -> Contender<Placer> {
+    pub(crate) fn main(&self) -> Contender {
         let first = self.compare.iter().find(|it| it.own.is_some());
         first.cloned().unwrap_or_else(|| Contender::built_in(self.placer()))
     }
 
     /// The strategies that [`Self::run`] reports on. Quorate is one of them, unless the user
     /// compares a configuration with something else.
-    pub(crate) fn contenders(&self) -> Vec<Contender<Placer>> {
+    pub(crate) fn contenders(&self) -> Vec<Contender> {
         if self.main().own.is_some() {
             let own = (self.compare.len() == 1).then(|| Contender::built_in(self.placer()));
             return self.compare.iter().cloned().chain(own).collect();
         }
-        let rivals = self.compare.iter().flat_map(|it| [it.strategy, Placer::Database]);
-        let placers: BTreeSet<Placer> = rivals.chain([self.placer()]).collect();
-        placers.into_iter().map(Contender::built_in).collect()
+        let rivals = self.compare.iter().flat_map(|it| [it.strategy, Strategy::Database]);
+        let all = rivals.chain([self.placer().into()]);
+        let sorted: BTreeSet<_> = all.map(|strategy| (Placer::of(strategy), strategy)).collect();
+        sorted.into_iter().map(|(_, strategy)| Contender::built_in(strategy)).collect()
     }
 
     /// kube-scheduler has its own defaults, unless the configuration of the simulation is for it.
     pub(crate) fn configuration_of(
         &self,
-        contender: &Contender<Placer>,
+        contender: &Contender,
     ) -> Result<EffectiveConfiguration, SimulationError> {
-        match (&contender.own, contender.strategy) {
+        match (&contender.own, Placer::of(contender.strategy)) {
             (Some((_, configuration)), _) => Ok(configuration.clone()),
             (None, placer) if placer == self.placer() => Ok(self.configuration.clone()),
             (None, Placer::Parity) => self.settings.stock_rival(),
@@ -251,22 +265,23 @@ impl Simulation {
     /// The result of one strategy with this seed.
     pub(super) fn result_of(
         &self,
-        contender: &Contender<Placer>,
+        contender: &Contender,
         seed: u64,
         registry: &Registry,
         progress: &mut dyn FnMut(&Run, RunProgress),
     ) -> Result<StrategyResult, SimulationError> {
-        if contender.strategy == Placer::Exact {
+        if contender.strategy == Strategy::Exact {
             return self.exact(seed, registry);
         }
-        let runs = self.run_all(&self.configuration_of(contender)?, seed, registry, progress)?;
-        Ok(StrategyResult::of_runs(contender.strategy, &runs).of(contender))
+        let runs = self.run_all(contender, seed, registry, progress)?;
+        Ok(StrategyResult::of_runs(Placer::of(contender.strategy), &runs).of(contender))
     }
 
     /// Adds all that the results depend on to a hash, except for the seed.
     pub(super) fn hash_input(&self, hash: &mut Xxh3) {
         let Self { configuration, scale, interval, runs, .. } = self;
         hash.update(format!("{configuration:?} {scale:?} {interval:?} {runs:?}").as_bytes());
+        hash.update(self.namespace.as_deref().unwrap_or_default().as_bytes());
         self.objects.changes().for_each(|change| hash.update(format!("{change:?}").as_bytes()));
     }
 
@@ -312,14 +327,13 @@ impl Simulation {
 
     fn run_all(
         &self,
-        configuration: &EffectiveConfiguration,
+        contender: &Contender,
         seed: u64,
         registry: &Registry,
         progress: &mut dyn FnMut(&Run, RunProgress),
     ) -> Result<Vec<RunReport>, SimulationError> {
-        let run_once = |run: &Run| {
-            self.run_once(run, configuration, seed, registry, |state| progress(run, state))
-        };
+        let run_once =
+            |run: &Run| self.run_once(run, contender, seed, registry, |state| progress(run, state));
         self.runs.iter().map(run_once).collect()
     }
 }

@@ -146,7 +146,9 @@ class Listing:
 def broken(release: Path, lines: set[str]) -> list[str]:
     """A type that is not exported may grow if the notes for an upgrade from the release name it."""
     page = (FOLDER / "../../docs/reference/upgrading.md").read_text()
-    notes = page.partition(f"\n## From {release.parent.name}\n")[2].partition("\n## ")[0]
+    # An upgrade takes the steps of its own release and of all newer ones, which stand above it.
+    above, _, below = page.partition(f"\n## From {release.parent.name}\n")
+    notes = above.partition("\n## From ")[2] + below.partition("\n## ")[0] if below else ""
     exported = {line.split("::")[-1] for line in lines if line.startswith("use ")}
 
     def is_announced(line: str) -> bool:

@@ -220,7 +220,8 @@ fn check_finds_pods_whose_scheduler_nobody_runs() {
 fn the_page_of_a_simulation_compares_quorate_with_kube_scheduler() {
     let (page, code) = run(&["simulate", "simulations/quickstart", "--output", "html"]);
     assert_eq!(code, 0);
-    let headline = "Quorate is best: one failure would stop 1 of 5 databases, against 3 with";
+    let headline =
+        "Quorate is best by single failures: one failure would stop 1 of 5 databases, against 3";
     assert!(page.contains(headline), "{}", page.chars().take(2000).collect::<String>());
 }
 

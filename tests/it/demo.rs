@@ -76,7 +76,7 @@ fn the_simulation_shows_the_databases_of_the_audit_twice_and_counts_the_marks() 
     let stopped: BTreeSet<String> =
         stopped.map(|(_, name)| name.split('/').take(2).collect()).collect();
     let verdict = format!("would stop none of 6 databases, against {} with", stopped.len());
-    assert!(text.lines().next().unwrap().contains(&verdict), "{text}");
+    assert!(Vec::from_iter(text.lines().take(2)).join(" ").contains(&verdict), "{text}");
 }
 
 #[test]

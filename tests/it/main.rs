@@ -77,6 +77,7 @@ mod life;
 mod live_cluster;
 #[cfg(feature = "kubernetes")]
 mod main_job;
+mod narrow_screens;
 mod neighbours;
 mod one_verdict;
 #[cfg(feature = "kubernetes")]

@@ -367,3 +367,25 @@ fn two_placements_show_which_pods_move() {
         "db/orders-1: a2 → b1"
     );
 }
+
+#[test]
+#[ignore = "needs Chromium"]
+fn a_phone_shows_the_whole_table_of_bench_and_what_blue_outlines_mean() {
+    let mut browser = Browser::start("phone");
+    let fits = "[...document.querySelectorAll('.table')]
+        .every((table) => table.scrollWidth <= table.clientWidth)";
+    for (line, check) in [
+        ("bench simulations/bench/four-hosts.yaml --seeds 2 -o=html", fits),
+        (
+            "simulate simulations/quickstart -o=html",
+            "!document.querySelector('#moved-legend').hidden",
+        ),
+    ] {
+        let output = crate::command::quorate(&line.split(' ').collect::<Vec<_>>());
+        assert!(output.status.success(), "{line}");
+        let file = folder().join("phone.html");
+        std::fs::write(&file, output.stdout).unwrap();
+        browser.open(&file, "", 400);
+        assert_eq!(browser.value(check), true, "{line}");
+    }
+}

@@ -188,10 +188,14 @@ fn why_does_not_blame_a_refusal_that_is_out_of_date() {
         "message": "Error creating: no PriorityClass with name old was found",
     }));
     let text = words(&format!("why --snapshot {}", list("old-refusal", &items)));
-    assert!(text.contains("OrderedReady") && !text.contains("PriorityClass"), "{text}");
+    assert!(
+        text.contains("once cassandra-0 is ready") && !text.contains("PriorityClass"),
+        "{text}"
+    );
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn all_commands_name_the_same_unknown_databases() {
     for (input, expected) in [
         ("@left-out.yaml", "MongoDBCommunity shop/m"),

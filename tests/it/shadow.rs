@@ -29,7 +29,8 @@ fn start_shadow(plane: &ControlPlane) -> Process {
     let kubeconfig = plane.kubeconfig(QUORATE);
     let mut shadow = plane.start_quorate(&[
         "run",
-        "--shadow=default-scheduler",
+        "--shadow=kube-scheduler",
+        "--context=test",
         "--kubeconfig",
         kubeconfig.to_str().unwrap(),
         "--http-port",
@@ -39,7 +40,9 @@ fn start_shadow(plane: &ControlPlane) -> Process {
         "--log-level",
         "quorate=debug",
     ]);
-    shadow.wait_for_line("All kinds are listed.", SOON);
+    shadow.wait_for_line("none has the schedulerName default-scheduler", SOON);
+    let first = &shadow.lines()[0];
+    assert!(first.contains("It writes nothing") && first.contains("(context test)"), "{first}");
     shadow
 }
 

@@ -321,7 +321,7 @@ fn bad_input_is_refused_in_one_line() {
         check(&[&Day::new("bad", &[1], &events).edit("timeline.yaml", old, new).folder], expected);
     }
 
-    check(&[CATALOG, "--compare", "exact"], "expected parity, soft-spread");
+    check(&[CATALOG, "--compare", "exact"], "expected simulate without a timeline");
     check(&["simulations/quickstart", "--compare", "repair"], "--timeline");
     check(&["simulations/quickstart", "--fill", "70"], "--timeline");
 }

@@ -154,7 +154,7 @@ fn errors_name_the_mistake_on_one_short_line() {
     for (arguments, expected) in [
         (&["--snapshot", "simulations/demo/nodes.yaml"][..], "nodes.yaml has no pods."),
         (&["--accept", "README.md", "--snapshot", DEMO], "the reason`: expected mapping start at"),
-        (&["check-config", "deploy/rbac.yaml"], "only single YAML document expected"),
+        (&["check-config", "deploy/rbac.yaml"], "is a dump or a manifest"),
         (&["what-if", "lose", "b", "--snapshot", DEMO], "\"b\": expected KEY=VALUE, such as"),
         (&["fix", "shop/quue", "--snapshot", DEMO], "\"shop/quue\": try shop/queue\n"),
         (&["why", "shop/queue-server", "--snapshot", DEMO], "server\": try shop/queue-server-0, "),

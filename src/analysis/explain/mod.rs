@@ -105,6 +105,9 @@ pub struct Explanation {
     /// A fault of its policy, which comes before any other cause.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) warning: Option<String>,
+    /// The pod that must be ready before this one is created, if that is its first obstacle.
+    #[serde(skip)]
+    pub(crate) awaits: Option<Str>,
     /// What keeps the pod out of each zone.
     pub zones: Vec<Zone>,
     /// The domains that it avoids because they have members of its database.
@@ -226,7 +229,10 @@ pub(crate) fn explain_with_copy(
     let stages = (framework, question.profile);
     let explanation =
         filters_and_scores(stages, view, (&info, question.node), &verdicts, &feasible)?;
-    Ok(Explanation { down, unblock, ..explanation })
+    let in_order = unblock.first().filter(|first| first.plugin == uncreated::IN_ORDER);
+    let awaits = in_order.and_then(|_| uncreated::awaited(question, &info));
+    let awaits = awaits.map(|pod| pod.metadata.name.clone());
+    Ok(Explanation { down, awaits, unblock, ..explanation })
 }
 
 /// Why a scheduler has chosen this node, in the cluster that it saw.
@@ -268,6 +274,7 @@ fn filters_and_scores(
         stages: (0..verdicts.len()).map(|place| stage(verdicts, place, view)).collect(),
         spread: SpreadCount::all(pod, view),
         warning: None,
+        awaits: None,
         zones: Explanation::zones(view, pod, verdicts, feasible),
         taken: TakenDomains::of(view, pod, verdicts, feasible),
         best,

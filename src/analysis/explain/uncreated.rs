@@ -13,6 +13,8 @@ use crate::steps::{Command, Step};
 
 /// The reason of such events, and the name of this obstacle in reports.
 pub(super) const FAILED_CREATE: &str = "FailedCreate";
+/// The obstacle of a pod that waits for a lower ordinal.
+pub(super) const IN_ORDER: &str = "podManagementPolicy";
 /// What messages of controllers have before the answer of the API server.
 const INTRODUCTIONS: &[&str] = &["failed error: ", "Error creating: "];
 /// The value of a new PriorityClass. Pods without a class have 0, and system pods 2 billion.
@@ -71,6 +73,7 @@ pub(super) fn held_back(
             Step::inspect("look at the events of the StatefulSet", describe("statefulset", &set));
         return Some(SuggestedChange::new("StatefulSet", cause, vec![step], nodes));
     };
+    let has_node = !first.spec.node_name.is_empty();
     let first = first.key();
 
     let name = &first.name;
@@ -78,16 +81,20 @@ pub(super) fn held_back(
         "it does not exist yet: with podManagementPolicy OrderedReady, StatefulSet {set} creates \
          it only when {name} is ready"
     );
-    let text = format!(
-        "find out why {name} is not ready. If it waits for a quorum of the later pods, this never \
-         ends: the StatefulSet then has to be created again with podManagementPolicy Parallel"
-    );
+    let text = match has_node {
+        true => format!(
+            "find out why {name} is not ready. If it waits for a quorum of the later pods, this \
+             never ends: the StatefulSet then has to be created again with podManagementPolicy \
+             Parallel"
+        ),
+        false => format!("find out why {name} has no node"),
+    };
     let steps = vec![Step::inspect(text, describe("pod", &first))];
-    Some(SuggestedChange::new("podManagementPolicy", cause, steps, nodes))
+    Some(SuggestedChange::new(IN_ORDER, cause, steps, nodes))
 }
 
 /// The first pod with a lower ordinal that is not ready, if the StatefulSet starts pods in order.
-fn awaited<'a>(question: &ExplainQuestion<'a>, pod: &PodInfo) -> Option<&'a Pod> {
+pub(super) fn awaited<'a>(question: &ExplainQuestion<'a>, pod: &PodInfo) -> Option<&'a Pod> {
     stateful_set(question)?;
     let unready: Vec<&Pod> = siblings(question).filter(|other| !other.is_ready()).collect();
     let lower =

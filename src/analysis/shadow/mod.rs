@@ -33,6 +33,8 @@ const SECOND_TRY_AFTER: Duration = Duration::from_secs(3);
 pub(crate) struct Shadow {
     /// The schedulers that are shadowed.
     names: Vec<Str>,
+    /// Whether any pod has named one of them. If not, the names are probably misspelled.
+    pub(crate) has_seen_pod: bool,
     domains: TopologyMemo,
     /// The uids of their pending pods.
     pending: BTreeSet<Str>,
@@ -78,6 +80,7 @@ impl Shadow {
     pub(crate) fn new(names: Vec<Str>, topology: Topology) -> Self {
         Self {
             names,
+            has_seen_pod: false,
             domains: TopologyMemo::new(topology),
             pending: BTreeSet::new(),
             new_claims: BTreeSet::new(),
@@ -158,6 +161,7 @@ impl Shadow {
             self.pending.remove(uid);
             return;
         }
+        self.has_seen_pod = true;
         if node.is_empty() {
             self.pending.insert(uid.clone());
             return;

@@ -175,10 +175,6 @@ impl Decoder {
         let shape: Shape<'_> = serde_json::from_str(json).unwrap_or_default();
         let kind = shape.kind.as_str().or(item_kind.map(|implied| implied.kind));
         match error {
-            // The API server chooses the name, so the object does not exist yet.
-            DecodeError::NameMissing { kind, .. } if shape.metadata["generateName"].is_string() => {
-                self.file.warnings.push(format!("{place}: skipped a {kind} with generateName"));
-            }
             DecodeError::NotAnObject { .. } => self.file.skipped.push(error),
             _ if kind.is_some_and(|kind| !is_needed(kind)) => self.file.skipped.push(error),
             _ => return Err(error),

@@ -8,6 +8,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use serde_json::value::RawValue;
+use xxhash_rust::xxh3::xxh3_64;
 
 use super::error::{DecodeError, ObjectName, TextLocation};
 use super::gaps::InputGaps;
@@ -274,6 +275,17 @@ fn reader_of(group: Option<&str>, kind: &str) -> Option<Add> {
     READERS.iter().find(is_it).map(|(_, _, add)| *add)
 }
 
+/// The API server adds random characters to `generateName`. Here they are a hash, so that
+/// each command gives an object the same name.
+fn generated_name(text: &str, place: &TextLocation) -> Option<Str> {
+    let object: Value = serde_json::from_str(text).ok()?;
+    let prefix = object["metadata"]["generateName"].as_str().filter(|it| !it.is_empty())?;
+    let hash = xxh3_64(format!("{place}{text}").as_bytes()).to_le_bytes();
+    // Digits would be read as the ordinal of a member.
+    let letters = hash.iter().map(|byte| char::from(b'a' + byte % 26));
+    Some(String::from_iter(prefix.chars().chain(letters)).into())
+}
+
 fn add<T: ListedKind>(
     objects: &mut Objects,
     text: &str,
@@ -289,7 +301,9 @@ fn add<T: ListedKind>(
         meta.namespace = DEFAULT_NAMESPACE.into();
     }
     if meta.name.is_empty() {
-        return Err(DecodeError::NameMissing { place, kind: T::KIND });
+        let name = generated_name(text.get(..length).unwrap_or_default(), &place);
+        meta.name =
+            name.ok_or_else(|| DecodeError::NameMissing { place: place.clone(), kind: T::KIND })?;
     }
     objects.register(T::KIND, object.key(), place)?;
     if [PlacementPolicy::KIND, ClusterPlacementPolicy::KIND].contains(&T::KIND) {

@@ -50,8 +50,11 @@ pub(super) fn run(
     answers: &[Answer],
 ) -> anyhow::Result<ExitCode> {
     // Without answers, only a person at a terminal can agree to a rebuild.
-    let is_offered =
-        |moved: &Move| moved.is_automatic() && !(moved.is_rebuild() && answers.is_empty());
+    let is_offered = |moved: &Move| {
+        moved.is_automatic()
+            && !(moved.is_rebuild() && answers.is_empty())
+            && (moved.partner.is_some() || !is_only_proposed(moved, question))
+    };
     let automatic = shown.moves.iter().zip(moves).filter(|(moved, _)| is_offered(moved));
     let restricted = automatic.filter_map(|(Move { namespace, pod, .. }, planned)| {
         let risks = Some(planned.restrictions()).filter(|risks| !risks.is_empty())?;

@@ -7,18 +7,19 @@ use std::process::ExitCode;
 use anyhow::{Context, bail, ensure};
 
 use super::faults::SeedRange;
-use super::simulate::{InputArgs, contenders};
+use super::simulate::{InputArgs, contenders, percent};
 use super::terminal::screen;
 use super::{SimulationFormat, WithVerdict, print, print_json, print_yaml, progress};
 use crate::framework::Registry;
 use crate::report::bench::BenchReport;
-use crate::sim::bench::{Bench, Strategy, suite};
-use crate::sim::contender::{BuiltIn, Contender};
+use crate::sim::bench::{Bench, suite};
 use crate::sim::simulation::Simulation;
+use crate::sim::strategy::{Contender, Contest, Strategy};
 
 const SEEDS_MAX: u64 = 1_000;
 
 #[derive(Debug, clap::Args)]
+#[command(disable_help_subcommand = true)]
 pub struct BenchArgs {
     #[command(subcommand)]
     what: Option<What>,
@@ -35,9 +36,9 @@ pub struct BenchArgs {
     compare: Vec<String>,
     /// The load at which unsafe and pending databases are counted, in percent of the nodes.
     #[arg(long, value_name = "PERCENT", default_value_t = 75, value_parser = percent)]
-    load: u64,
-    /// The seeds, which shuffle the orders and decide between equal nodes. Both 20 and 1..21 mean
-    /// 1 to 20.
+    load: u32,
+    /// The seeds, which shuffle the databases and decide between equal nodes. Both 20 and 1..21
+    /// mean 1 to 20.
     #[arg(long, value_name = "N|A..B", default_value = "10")]
     seeds: SeedRange,
     /// The format of the output.
@@ -48,6 +49,7 @@ pub struct BenchArgs {
 #[derive(Debug, clap::Subcommand)]
 enum What {
     /// Measures the scheduling code on thousands of generated nodes, on one thread.
+    #[command(hide = true)]
     Core(core::CoreArgs),
 }
 
@@ -64,22 +66,22 @@ pub fn run(args: &BenchArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
         let strategies = args.strategies(&simulation, registry).context("--compare")?;
         let name = simulation.name.clone();
         let left_out = simulation.notes.left_out.first().cloned();
-        let bench = Bench::new(simulation, args.load, registry)?;
+        let bench = Bench::new(simulation, args.load.into(), registry)?;
         if !bench.has_databases() {
-            bail!("{name} has no database to order more of: {}", what_to_add(left_out));
+            bail!("{name} has no database to copy: {}", what_to_add(left_out));
         }
         orders += strategies.len() * bench.count_orders(seeds.clone());
         benches.push((bench, strategies));
     }
 
-    let bar = progress::bar(orders as u64, "{bar:40} {pos}/{len} orders, {eta} left");
+    let bar = progress::bar(orders as u64, "{bar:40} {pos}/{len} databases, {eta} left");
     let results = benches.iter().map(|(bench, strategies)| {
         bench.run(strategies, seeds.clone(), registry, &|done| bar.inc(done as u64))
     });
     let results = results.collect::<Result<_, _>>();
     bar.finish_and_clear();
 
-    let report = &BenchReport::new(seeds, args.load, results?);
+    let report = &BenchReport::new(seeds, args.load.into(), results?);
     match args.output {
         SimulationFormat::Text => print(&report.text(&screen()))?,
         SimulationFormat::Json => print_json(&WithVerdict { report, verdict: report.verdict() })?,
@@ -119,9 +121,9 @@ impl BenchArgs {
         &self,
         simulation: &Simulation,
         registry: &Registry,
-    ) -> anyhow::Result<Vec<Contender<Strategy>>> {
-        let mut all = contenders(&self.compare, simulation, registry)?;
-        let quorate = Contender::built_in(Strategy::QUORATE);
+    ) -> anyhow::Result<Vec<Contender>> {
+        let mut all = contenders(&self.compare, Contest::Bench, simulation, registry)?;
+        let quorate = Contender::built_in(Strategy::Database);
         match all.as_slice() {
             [only] if only.own.is_some() => all.push(quorate),
             [only] if only.strategy != quorate.strategy => all.insert(0, quorate),
@@ -129,9 +131,4 @@ impl BenchArgs {
         }
         Ok(all)
     }
-}
-
-fn percent(text: &str) -> Result<u64, &'static str> {
-    let number = text.strip_suffix('%').unwrap_or(text).parse().ok();
-    number.filter(|number| (1..=100).contains(number)).ok_or("expected 1 to 100, such as 75 or 75%")
 }

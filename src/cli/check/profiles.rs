@@ -39,6 +39,21 @@ impl Server {
         }
     }
 
+    /// The manifests move the Lease into Quorate's own namespace with a flag, so the file does not
+    /// show where it is. A running Quorate whose Lease has that name is the one to get the file.
+    #[cfg(feature = "kubernetes")]
+    pub(super) fn take_lease_of(&mut self, mut running: impl Iterator<Item = Self>) {
+        let Some(lease) = self.lease.as_mut().filter(|it| it.namespace == "kube-system") else {
+            return;
+        };
+        let same = |other: Self| {
+            other.lease.filter(|it| it.name == lease.name && !other.profiles.is_empty())
+        };
+        if let Some(actual) = running.find_map(same) {
+            *lease = actual;
+        }
+    }
+
     /// Other schedulers usually name their Lease after themselves.
     fn serves(&self, name: &Str) -> bool {
         let is_named_after = |lease: &PodKey| {
@@ -138,5 +153,18 @@ mod tests {
         assert_eq!(states(&[kube, ("kube-scheduler", "quorate")]), [Problem]);
         assert_eq!(states(&[("stork", ""), ("quorate", "stork")]), [Problem]);
         assert_eq!(states(&[("first", "quorate"), ("second", "quorate")]), [Problem]);
+    }
+
+    #[test]
+    #[cfg(feature = "kubernetes")]
+    fn a_file_does_not_compete_with_the_installation_that_will_get_it() {
+        let catalog = crate::plugins::registry().catalog();
+        let mut file =
+            Server::of_file(&crate::config::resolve(&Default::default(), &catalog).unwrap());
+        let installed =
+            Server { lease: Some(PodKey::new("quorate-system", "quorate")), ..file.clone() };
+        assert_eq!(check(&[file.clone(), installed.clone()]).len(), 1);
+        file.take_lease_of([installed.clone()].into_iter());
+        assert!(check(&[file, installed]).is_empty());
     }
 }

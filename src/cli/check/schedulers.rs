@@ -2,6 +2,7 @@
 
 use super::{NAMES_SHOWN_MAX, add_extender};
 use crate::analysis::extenders::renamed;
+use crate::api::pod::NEEDS_EXTENDER;
 use crate::api::{Node, Object, Objects};
 use crate::config::SCHEDULER_NAME;
 use crate::framework::extender_resource;
@@ -26,7 +27,8 @@ pub(super) fn check(objects: &Objects, configured: &Extenders) -> Vec<AdvisedChe
         ));
         AdvisedCheck::problem("other schedulers", text, step)
     });
-    renamed.chain(extenders(objects, configured)).chain(closed_nodes(objects)).collect()
+    let others = [extenders(objects, configured), failing_calls(objects), closed_nodes(objects)];
+    renamed.chain(others.into_iter().flatten()).collect()
 }
 
 /// The taints of a move, which stay if its command is killed.
@@ -66,5 +68,20 @@ fn extenders(objects: &Objects, configured: &Extenders) -> Option<AdvisedCheck> 
         all_of(needing, NAMES_SHOWN_MAX)
     );
     let step = Step::manual(add_extender());
+    Some(AdvisedCheck::problem("extenders", text, step))
+}
+
+/// Pods that need an extender, and whose last attempt has ended with an error.
+fn failing_calls(objects: &Objects) -> Option<AdvisedCheck> {
+    let marked =
+        objects.pods.iter().filter(|pod| pod.metadata.annotations.contains_key(NEEDS_EXTENDER));
+    let failed = marked.filter_map(|pod| {
+        let error = pod.condition("PodScheduled").filter(|it| it.reason == "SchedulerError")?;
+        (pod.spec.node_name.is_empty() && !pod.is_terminal()).then(|| (pod.key(), &error.message))
+    });
+    let (pods, errors): (Vec<_>, Vec<_>) = failed.unzip();
+    let pods = all_of(pods, NAMES_SHOWN_MAX);
+    let text = format!("these pods wait after an error: {pods}. The first is: {}", errors.first()?);
+    let step = Step::manual("check that the extender runs, and that Quorate can reach it");
     Some(AdvisedCheck::problem("extenders", text, step))
 }

@@ -84,14 +84,10 @@ impl ConnectionArgs {
             list_objects(connection, reach, &crate::cli::preset_files::presets())?;
         let mut objects = cluster.objects;
 
-        let (forbidden, absent): (Vec<_>, Vec<_>) =
-            cluster.left_out.iter().partition(|kind| kind.is_forbidden());
-        let mut forbidden: Vec<_> = forbidden.into_iter().map(LeftOut::resource).collect();
+        // A kind that is not installed has no objects, so nothing is missing.
+        let forbidden = cluster.left_out.iter().filter(|kind| kind.is_forbidden());
+        let mut forbidden: Vec<_> = forbidden.map(LeftOut::resource).collect();
         forbidden.extend(only_namespace.is_some().then(|| "pods of other namespaces".into()));
-        let absent: Vec<&str> = absent.iter().map(|kind| kind.plural()).collect();
-        if !absent.is_empty() {
-            warn(format_args!("skipped {}: not installed", absent.join(", ")));
-        }
 
         if with_events {
             let events = list_events(connection, only_namespace)?;

@@ -2,30 +2,56 @@
 
 use std::path::{Path, PathBuf};
 
-use super::{Cluster, ClusterArgs, require_nodes, warn, warned};
+use super::{Cluster, ClusterArgs, require_namespace, require_nodes, warn, warned};
+use crate::api::Objects;
+use crate::cli::file_kind::FileKind;
 use crate::cli::selection::Selection;
-use crate::cli::{preset_files, progress};
+use crate::cli::{demo, preset_files, progress};
 use crate::model::all_of;
 use crate::sim::input::{Input, unjudged};
 use crate::sim::simulation::Simulation;
+use crate::sim::strategy::Strategy;
 
 const NAMES_SHOWN_MAX: usize = 3;
 
 impl ClusterArgs {
-    /// The input of a simulation, which places the pending pods itself. None for the demo.
-    pub(in crate::cli) fn input(&self) -> anyhow::Result<Option<Input>> {
-        if self.demo {
+    /// The input of a simulation, which places the pending pods itself. `paths` are its arguments
+    /// without a flag. None for the demo.
+    pub(in crate::cli) fn input(
+        &self,
+        paths: &[PathBuf],
+        namespace: Option<&str>,
+    ) -> anyhow::Result<Option<Input>> {
+        let input = match (paths, self.snapshot.as_slice()) {
+            _ if self.demo => {
+                require_namespace(namespace, &demo::cluster()?, &[], &self.source())?;
+                return Ok(None);
+            }
+            ([], []) => return self.live_input(namespace).map(Some),
+            ([path], []) => Input::of_argument(path)?,
+            (paths, more) => Input::read(&[paths, more].concat(), true)?,
+        };
+        require_namespace(namespace, &input.objects, &[], &input.path.to_string_lossy())?;
+        Ok(Some(warned(input)))
+    }
+
+    /// The files, if they have policies and no cluster.
+    pub(in crate::cli) fn only_policies(&self) -> anyhow::Result<Option<Objects>> {
+        let is_policy = |path: &PathBuf| FileKind::of(path) == Some(FileKind::Policies);
+        if !self.has_snapshot() || !self.snapshot.iter().all(is_policy) {
             return Ok(None);
         }
-        if self.has_snapshot() {
-            return Ok(Some(warned(Input::read(&self.snapshot, true)?)));
-        }
-        let mut cluster = self.read_with(None, false, None)?;
+        Ok(Some(Input::read(&self.snapshot, true)?.objects).filter(|it| it.pods.is_empty()))
+    }
+
+    fn live_input(&self, namespace: Option<&str>) -> anyhow::Result<Input> {
+        let mut cluster = self.read_with(namespace, false, None)?;
         require_nodes(&cluster.forbidden, &cluster.objects.gaps)?;
-        self.ask(&mut cluster, None, Selection::default())?;
+        require_namespace(namespace, &cluster.objects, &cluster.forbidden, &self.source())?;
+        self.ask(&mut cluster, namespace, Selection::default())?;
         // The name of a context can have slashes, which a path would cut.
         let input = Input::of_objects(self.source().replace('/', ":").into(), cluster.objects);
-        Ok(Some(Input { notes: cluster.notes, ..input }))
+        Ok(Input { notes: cluster.notes, ..input })
     }
 
     pub(in crate::cli) fn is_demo(&self) -> bool {
@@ -55,7 +81,8 @@ pub(super) fn read(paths: &[PathBuf], infrastructure: Option<&Path>) -> anyhow::
         simulation.declare(file)?;
     }
     simulation.note_warnings();
-    let objects = simulation.settled(&simulation.configuration, &registry, None)?;
+    let objects =
+        simulation.settled(&simulation.configuration, Strategy::Database, &registry, None)?;
     Ok(Cluster {
         notes: simulation.notes,
         seed: Some(simulation.seed),

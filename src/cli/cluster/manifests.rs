@@ -131,7 +131,7 @@ fn warn_if_unserved(rendered: &Objects, cluster: &Cluster) {
 }
 
 /// Whether kubectl would find a cluster without a flag.
-fn has_kubeconfig() -> bool {
+pub(in crate::cli) fn has_kubeconfig() -> bool {
     let is_set = |name| env::var_os(name).is_some_and(|value| !value.is_empty());
     let in_home = env::home_dir().is_some_and(|home| home.join(".kube/config").exists());
     cfg!(feature = "kubernetes")

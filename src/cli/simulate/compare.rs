@@ -2,22 +2,23 @@
 
 use std::path::Path;
 
-use anyhow::bail;
+use anyhow::{anyhow, bail};
 
+use crate::api::DEFAULT_SCHEDULER;
 use crate::framework::Registry;
-use crate::sim::contender::{BuiltIn, Contender};
 use crate::sim::simulation::Simulation;
-use crate::sim::timeline::Strategy;
+use crate::sim::strategy::{Contender, Contest, Strategy};
 
 /// In the order of the names, each once.
-pub(in crate::cli) fn contenders<S: BuiltIn>(
+pub(in crate::cli) fn contenders(
     names: &[String],
+    contest: Contest,
     simulation: &Simulation,
     registry: &Registry,
-) -> anyhow::Result<Vec<Contender<S>>> {
-    let mut all: Vec<Contender<S>> = Vec::new();
+) -> anyhow::Result<Vec<Contender>> {
+    let mut all: Vec<Contender> = Vec::new();
     for name in names {
-        let new = contender(name.trim(), simulation, registry)?;
+        let new = contender(name.trim(), contest, simulation, registry)?;
         if all.iter().all(|known| known.name() != new.name()) {
             all.push(new);
         }
@@ -25,28 +26,26 @@ pub(in crate::cli) fn contenders<S: BuiltIn>(
     Ok(all)
 }
 
-fn contender<S: BuiltIn>(
+fn contender(
     name: &str,
+    contest: Contest,
     simulation: &Simulation,
     registry: &Registry,
-) -> anyhow::Result<Contender<S>> {
-    if let Some(strategy) = S::named(name) {
-        return Ok(Contender::built_in(strategy));
-    }
+) -> anyhow::Result<Contender> {
     let mut configuration = simulation.configuration.clone();
     configuration.profiles.retain(|profile| profile.scheduler_name == name);
+    // A configuration of kube-scheduler has a profile of this name, with the weights of its user.
+    let is_profile = name == DEFAULT_SCHEDULER && !configuration.profiles.is_empty();
+    if let Some(strategy) = Strategy::named(name).filter(|_| !is_profile) {
+        let admitted = contest.admit(strategy).map_err(|reason| anyhow!("{name}: {reason}"))?;
+        return Ok(Contender::built_in(admitted));
+    }
     if configuration.profiles.is_empty() {
-        if Strategy::named(name).is_some() {
-            bail!("{name}: expected simulate with a --timeline for this strategy");
-        }
         if !name.contains(['.', '/']) && !Path::new(name).exists() {
-            let known: Vec<&str> = S::ALL.iter().map(|strategy| strategy.names()[0]).collect();
-            bail!(
-                "{name}: expected {}, a file with a configuration, or a profile",
-                known.join(", ")
-            );
+            let known = contest.names();
+            bail!("{name}: expected {known}, a file with a configuration, or a profile");
         }
         configuration = simulation.settings.alternative(Path::new(name), registry)?;
     }
-    Ok(Contender { strategy: S::QUORATE, own: Some((name.to_owned(), configuration)) })
+    Ok(Contender { strategy: Strategy::Database, own: Some((name.to_owned(), configuration)) })
 }

@@ -9,27 +9,26 @@ use crate::cli::{Format, print, print_json, print_yaml, progress, why};
 use crate::framework::Registry;
 use crate::model::all_of;
 use crate::report::decision_text;
-use crate::sim::contender::Contender;
-use crate::sim::placer::Placer;
 use crate::sim::probe::Probe;
 use crate::sim::simulation::Simulation;
-use crate::sim::timeline::{Scenario, Strategy};
+use crate::sim::strategy::{Contender, Strategy};
+use crate::sim::timeline::Scenario;
 
 const NAMES_SHOWN_MAX: usize = 3;
 
 pub(super) fn in_placement(
     simulation: &Simulation,
-    contender: &Contender<Placer>,
+    contender: &Contender,
     (pod, output): (&str, Format),
     registry: &Registry,
 ) -> anyhow::Result<()> {
-    if contender.strategy == Placer::Exact {
+    if contender.strategy == Strategy::Exact {
         bail!("exact has no scores: expected another strategy first in --compare");
     }
     progress::phase("Placing the pods");
     let probe = Probe::new(pod);
     let configuration = simulation.configuration_of(contender)?;
-    let objects = simulation.settled(&configuration, registry, Some(&probe))?;
+    let objects = simulation.settled(&configuration, contender.strategy, registry, Some(&probe))?;
     let decision = only_decision(probe)?;
 
     let names = all_of(objects.pods.iter().map(|it| it.metadata.key()), NAMES_SHOWN_MAX);
@@ -43,7 +42,7 @@ pub(super) fn in_placement(
 
 pub(super) fn in_timeline(
     scenario: &Scenario<'_>,
-    contender: &Contender<Strategy>,
+    contender: &Contender,
     (pod, output): (&str, Format),
     registry: &Registry,
 ) -> anyhow::Result<()> {
@@ -57,7 +56,7 @@ pub(super) fn in_timeline(
     };
     // Only with Quorate does a second scheduler run.
     let is_of_other = contender.strategy.is_quorate() && is_default_scheduler(&decision.profile);
-    let placed_by = if is_of_other { Placer::Parity.title() } else { contender.title() };
+    let placed_by = if is_of_other { Strategy::Parity.title() } else { contender.title() };
     show(&decision, Some(placed_by), output)
 }
 

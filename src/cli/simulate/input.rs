@@ -2,24 +2,27 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::cli::cluster::{ClusterArgs, warned};
+use crate::cli::cluster::ClusterArgs;
 use crate::cli::{demo, progress};
 use crate::framework::Registry;
 use crate::sim::input::Input;
 use crate::sim::simulation::Simulation;
 
 #[derive(Debug, clap::Args)]
-#[command(mut_arg("snapshot", |flag| flag.help(
-    "In place of that argument. Repeat the flag to combine inputs, such as a dump and manifests"
-)))]
+#[command(mut_arg("snapshot", |flag| flag.help("The same as that argument")))]
 pub(in crate::cli) struct InputArgs {
-    /// An experiment, such as simulations/small.yaml, a dump, or manifests. The schedulerName of
-    /// the pods does not matter.
-    #[arg(value_name = "FILE|FOLDER", conflicts_with_all = ["snapshot", "demo"])]
+    /// Any mix of an experiment, such as simulations/small.yaml, dumps, manifests, policies and a
+    /// configuration. The schedulerName of the pods does not matter.
+    #[arg(value_name = "FILE|FOLDER", conflicts_with = "demo")]
     #[cfg_attr(feature = "kubernetes", arg(conflicts_with = "ConnectionArgs"))]
-    pub experiment: Option<PathBuf>,
+    pub experiment: Vec<PathBuf>,
     #[command(flatten)]
     pub cluster: ClusterArgs,
+    /// Judge only the databases of this namespace. Other pods still take room.
+    #[arg(long, short, value_name = "NAME")]
+    namespace: Option<String>,
+    #[arg(long, short = 'A', hide = true, conflicts_with = "namespace")]
+    all_namespaces: bool,
     /// A configuration of Quorate or of kube-scheduler. It replaces that of an experiment.
     #[arg(long, value_name = "FILE")]
     pub config: Option<PathBuf>,
@@ -33,10 +36,7 @@ impl InputArgs {
     /// Also returns whether the input shows a cluster as it is.
     pub fn read(&self, registry: &Registry) -> anyhow::Result<(Simulation, bool)> {
         progress::phase("Reading the input");
-        let input = match &self.experiment {
-            Some(path) => Some(warned(Input::of_argument(path)?)),
-            None => self.cluster.input()?,
-        };
+        let input = self.cluster.input(&self.experiment, self.namespace.as_deref())?;
         let is_dump = input.as_ref().is_some_and(Input::is_dump);
         let configuration = self.config.as_deref();
         let mut simulation = match input {
@@ -46,13 +46,14 @@ impl InputArgs {
         if let Some(file) = &self.infrastructure {
             simulation.declare(file)?;
         }
+        simulation.namespace = self.namespace.as_deref().map(Into::into);
         simulation.note_warnings();
         Ok((simulation, is_dump))
     }
 
     /// Whether an argument says what to read.
     pub fn is_given(&self) -> bool {
-        self.experiment.is_some() || !self.cluster.flags().is_empty()
+        !self.experiment.is_empty() || self.namespace.is_some() || !self.cluster.flags().is_empty()
     }
 
     /// The flags that select the same cluster again.
@@ -60,6 +61,7 @@ impl InputArgs {
         let flag = |name: &str, path: &Path| [name.to_owned(), path.display().to_string()];
         let experiment = self.experiment.iter().flat_map(|path| flag("--snapshot", path));
         let declared = self.infrastructure.iter().flat_map(|file| flag("--infrastructure", file));
-        experiment.chain(self.cluster.flags()).chain(declared).collect()
+        let namespace = self.namespace.iter().map(|name| format!("--namespace={name}"));
+        experiment.chain(self.cluster.flags()).chain(declared).chain(namespace).collect()
     }
 }

@@ -1,6 +1,7 @@
 //! `quorate what-if lose`: what a loss stops, what happens next, and which nodes to add.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use serde::Serialize;
@@ -33,6 +34,9 @@ pub(super) struct LoseArgs {
     lost: Vec<String>,
     #[command(flatten)]
     scope: ScopeArgs,
+    /// The configuration of Quorate, with its weights and extenders. By default the shipped one.
+    #[arg(long, value_name = "FILE")]
+    config: Option<PathBuf>,
     /// Search for the nodes to add also in a cluster with over 300 pods. This can take minutes.
     #[arg(long)]
     find_nodes: bool,
@@ -64,14 +68,14 @@ struct Consequences {
 pub(super) fn run(args: &LoseArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let scope = &args.scope;
     let lost = &losses(&args.lost)?;
-    let cluster = scope.read()?;
+    let cluster = scope.read_configured(args.config.as_deref())?;
     let is_real = cluster.seed.is_none();
     let is_too_large = cluster.objects.pods.len() > QUICK_PODS_MAX && !args.find_nodes;
     // Without the right to list nodes, their room is not known.
     let has_nodes = !lacks_nodes(&cluster.forbidden) && !cluster.objects.gaps.lacks_nodes;
     let searched = (!is_too_large && has_nodes).then(|| cluster.clone());
 
-    let Consequences { if_lost, members, unknown, hosts } = consequences(scope, cluster, lost)?;
+    let Consequences { if_lost, members, unknown, hosts } = consequences(args, cluster, lost)?;
     let Some(if_lost) = &if_lost else { return Ok(ExitCode::SUCCESS) };
     if matches!(args.output, Format::Text) {
         print(&loss_text(if_lost, scope.namespace.as_deref(), is_real, &screen()))?;
@@ -116,7 +120,7 @@ pub(super) fn run(args: &LoseArgs, registry: &Registry) -> anyhow::Result<ExitCo
 }
 
 fn consequences(
-    scope: &ScopeArgs,
+    LoseArgs { scope, config, .. }: &LoseArgs,
     mut cluster: Cluster,
     lost: &[Loss],
 ) -> anyhow::Result<Consequences> {
@@ -127,7 +131,8 @@ fn consequences(
         let domains = &FailureDomains::of(view, question.topology);
         let groups = &ClusterStanding::of_namespace(view, domains, question.namespace).groups;
         let hosts = lost_hosts(question, domains)?;
-        let sequel = recovery(question, (domains, groups), &scope.default_profile(view)?, copy)?;
+        let sequel =
+            recovery(question, (domains, groups), &scope.profile(config.as_deref(), view)?, copy)?;
         let mut if_lost = if_lost(question, domains, groups)?;
         if let Some(if_lost) = &mut if_lost {
             if_lost.unknown.extend(sequel.endangered);

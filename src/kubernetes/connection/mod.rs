@@ -122,6 +122,21 @@ impl Connection {
         Ok(Self(Arc::new(Shared { config, context, dialer, tls, login, timeout })))
     }
 
+    /// The daemon writes, so it never falls back to the current context of `~/.kube/config`. It
+    /// reads that file only for a context that the user has named.
+    pub(crate) fn of_daemon(
+        kubeconfig: Option<PathBuf>,
+        context: Option<String>,
+    ) -> Result<Self, ConnectError> {
+        let ignores_home = context.is_none();
+        Self::new(&ConnectOptions { kubeconfig, context, ignores_home, ..Default::default() })
+    }
+
+    /// The address of the server without a password, and the context.
+    pub(crate) fn server(&self) -> String {
+        server_name(&self.0.config, self.0.context.as_deref())
+    }
+
     /// The namespace of the context.
     pub(crate) fn namespace(&self) -> &str {
         &self.0.config.default_namespace
@@ -156,8 +171,7 @@ impl Connection {
 
     /// An error that names the server and the context.
     pub(super) fn error(&self, action: &str, problem: String) -> ConnectError {
-        let server = server_name(&self.0.config, self.0.context.as_deref());
-        ConnectError::Server { action: action.to_owned(), server, problem }
+        ConnectError::Server { action: action.to_owned(), server: self.server(), problem }
     }
 
     /// The same for a request that has failed, with what to do next.
@@ -168,14 +182,12 @@ impl Connection {
 
 impl std::fmt::Debug for Connection {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(&server_name(&self.0.config, self.0.context.as_deref()))
+        f.write_str(&self.server())
     }
 }
 
 impl Clients {
-    pub(super) async fn new(kubeconfig: Option<PathBuf>) -> Result<Self, ConnectError> {
-        let options = ConnectOptions { kubeconfig, ignores_home: true, ..Default::default() };
-        let connection = Connection::new(&options)?;
+    pub(super) async fn new(connection: Connection) -> Result<Self, ConnectError> {
         connection.log_in().await?;
 
         let client = || connection.client(Purpose::Control);

@@ -218,10 +218,7 @@ fn outputs_that_were_appended_or_mixed_with_messages_are_read() {
 
     let others =
         "---\nkind: ConfigMap\ndata: {a: 1, a: 2}\n---\nkind: Job\nmetadata: {generateName: j}\n";
-    check(
-        format!("{}{others}---\n{}", pod("a"), pod("b")),
-        &["a Job with generateName", "duplicate"],
-    );
+    check(format!("{}{others}---\n{}", pod("a"), pod("b")), &["duplicate"]);
     let page =
         format!(r#"{{"kind": "List", "metadata": {{"continue": "x"}}, "items": [{a}, {b}]}}"#);
     check(page, &["the list is incomplete"]);

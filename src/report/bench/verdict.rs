@@ -17,7 +17,7 @@ impl BenchReport {
         let Some((first, others)) = self.strategies.split_first() else { return String::new() };
         let Some(ours) = share(first) else {
             return format!(
-                "Up to {load}% load, no database was ordered that a placement protects."
+                "Up to {load}% load, no placement protects any of the requested databases."
             );
         };
         let others = others.iter().filter_map(|name| {

@@ -1,12 +1,9 @@
 //! The benchmark: orders databases like those of a cluster until it is full, with each strategy
 //! and seed. All strategies get the same orders on the same nodes.
 
-mod level;
 mod load;
 mod plan;
-mod racks;
 mod run;
-mod strategy;
 pub(crate) mod suite;
 
 use std::collections::BTreeSet;
@@ -21,12 +18,11 @@ use serde::Serialize;
 use self::load::Load;
 use self::plan::{Plan, Plans};
 pub(crate) use self::run::{BenchRun, OrderState, PPM_PER_PERCENT, SPREAD_AT_PERCENT};
-pub(crate) use self::strategy::Strategy;
 use super::capacity::PODS_MAX;
-use super::contender::Contender;
 use super::error::SimulationError;
 use super::input::Notes;
 use super::simulation::Simulation;
+use super::strategy::{Contender, Strategy};
 use crate::framework::Registry;
 use crate::model::Str;
 
@@ -90,7 +86,7 @@ impl Bench {
         let first = simulation.start_at_full_size()?;
         let plans = Plans::take(&mut simulation, &first);
         let rival = simulation.settings.stock_rival()?;
-        simulation.objects = simulation.settled(&rival, registry, None)?;
+        simulation.objects = simulation.settled(&rival, Strategy::Parity, registry, None)?;
         // The other pods keep their nodes and do not come back, so all strategies start alike.
         let objects = &mut simulation.objects;
         objects.pods.retain(|pod| !pod.spec.node_name.is_empty());
@@ -116,7 +112,7 @@ impl Bench {
     /// Runs on all cores. Calls `progress` with the number of orders that are done.
     pub fn run(
         &self,
-        strategies: &[Contender<Strategy>],
+        strategies: &[Contender],
         seeds: Range<u64>,
         registry: &Registry,
         progress: &(dyn Fn(usize) + Sync),

@@ -2,16 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::level::Level;
-use super::racks::Rack;
 use crate::api::{self, Object, ObjectMeta, Objects};
-use crate::groups::{GroupKey, ordinal};
 use crate::model::{PodKey, Str};
-use crate::placement::{FailureDomains, GroupStanding, State};
-use crate::plugins::eligibility::eligible_nodes;
+use crate::placement::FailureDomains;
 use crate::sim::databases::{add_pods, picture_with};
 use crate::sim::simulation::Simulation;
-use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
+use crate::sim::spread::{Database, Spread, owner};
+use crate::snapshot::{NodeIndex, NodeSet};
 
 pub(super) struct Plans {
     pub all: Vec<Plan>,
@@ -37,37 +34,25 @@ pub(super) struct Member {
     pub pod: api::Pod,
     /// A pod is created once all pods of earlier waves have a node.
     pub wave: u32,
-    /// Names the pods of the database that a spread constraint would keep apart from it.
-    pub peers: String,
-    pub levels: Vec<Level>,
-    pub rack: Option<Rack>,
+    pub spread: Spread,
 }
-
-/// A pod with at least one replica group.
-type PodWithGroups = (api::Pod, Vec<GroupKey>);
 
 impl Plans {
     /// Takes the pending databases out of a simulation. Those of the `first` StatefulSets come
     /// first, and the others follow by name.
     pub fn take(simulation: &mut Simulation, first: &[PodKey]) -> Self {
-        let Simulation { objects, settings, topology, .. } = simulation;
+        let Simulation { objects, settings, topology, namespace, .. } = simulation;
         let mut picture = picture_with(objects, objects.pods.iter(), &settings.presets);
         add_pods(&mut picture, objects.pods.iter().filter(|pod| pod.spec.node_name.is_empty()));
         let view = picture.view();
         let domains = FailureDomains::of(&view, topology);
 
-        let mut databases: BTreeMap<(Str, Str), Vec<PodWithGroups>> = BTreeMap::new();
-        for pod in std::mem::take(&mut objects.pods) {
-            let memberships = view.memberships(&PodInfo::of_object(&pod));
-            let keys: Vec<GroupKey> = memberships.into_iter().map(|own| own.key).collect();
-            match keys.first().filter(|_| pod.spec.node_name.is_empty()) {
-                Some(key) => {
-                    let name = (key.namespace.clone(), key.cluster.clone());
-                    databases.entry(name).or_default().push((pod, keys));
-                }
-                None => objects.pods.push(pod),
-            }
-        }
+        let pending = objects.pods.iter().filter(|pod| pod.spec.node_name.is_empty());
+        let mut databases = Database::all(pending, &view, &domains);
+        databases.retain(|it| namespace.as_ref().is_none_or(|name| it.namespace == *name));
+        let members = databases.iter().flat_map(|database| &database.members);
+        let taken: BTreeSet<PodKey> = members.map(|(pod, _)| pod.key()).collect();
+        objects.pods.retain(|pod| !taken.contains(&pod.key()));
 
         let names = view.nodes().present().iter().map(|at| (at, view.nodes().name(at).clone()));
         let mut plans = Self {
@@ -76,10 +61,7 @@ impl Plans {
             node_names: names.collect(),
             shared: BTreeMap::new(),
         };
-        for ((namespace, cluster), pods) in databases {
-            let plan = plans.plan(namespace, cluster, pods, &view, &domains);
-            plans.all.push(plan);
-        }
+        databases.into_iter().for_each(|database| plans.add(database));
         plans.take_objects(objects);
 
         let places: BTreeMap<&PodKey, usize> = first.iter().zip(0..).collect();
@@ -90,45 +72,14 @@ impl Plans {
         plans
     }
 
-    fn plan(
-        &mut self,
-        namespace: Str,
-        cluster: Str,
-        mut pods: Vec<PodWithGroups>,
-        view: &View<'_>,
-        domains: &FailureDomains,
-    ) -> Plan {
-        pods.sort_by_cached_key(|(pod, _)| (owner(pod), ordinal(&pod.metadata.name), pod.key()));
-        let mut usable = NodeSet::default();
-        for (pod, _) in &pods {
-            usable.union_with(&eligible_nodes(&PodInfo::of_object(pod), view));
-        }
-        let usable: NodeSet =
-            usable.iter().filter(|node| !view.nodes().info(*node).unschedulable).collect();
-
-        let keys: BTreeSet<&GroupKey> = pods.iter().flat_map(|(_, keys)| keys).collect();
-        let levels = keys.into_iter().map(|key| {
-            let standing = GroupStanding::in_state(view, domains, key, State::Placement);
-            let levels = standing.map(|group| Level::all(&group, domains, &usable));
-            (key.clone(), levels.unwrap_or_default())
-        });
-        let levels: BTreeMap<GroupKey, Vec<Level>> = levels.collect();
-
+    fn add(&mut self, Database { namespace, cluster, members, usable }: Database) {
         let pool = self.pools.iter().position(|known| *known == usable).unwrap_or_else(|| {
             self.pools.push(usable);
             self.pools.len() - 1
         });
-        let mut members = members(&pods, &levels);
-        for Member { pod, levels, rack, .. } in &mut members {
-            let groups = view.memberships(&PodInfo::of_object(pod));
-            let usable = &self.pools[pool];
-            *rack = groups.iter().find_map(|group| Rack::of(pod, group, usable, view, domains));
-            // A constraint that counted it would let two voters share a zone.
-            if groups.iter().all(|group| !group.voter) {
-                levels.clear();
-            }
-        }
-        Plan { namespace, cluster, members, objects: Objects::default(), pool }
+        let members = members.into_iter().map(|(pod, spread)| Member { pod, wave: 0, spread });
+        let members = members.collect();
+        self.all.push(Plan { namespace, cluster, members, objects: Objects::default(), pool });
     }
 
     /// Moves the workloads and the claims of the databases from the cluster to their plans.
@@ -247,40 +198,9 @@ impl Plan {
     }
 }
 
-/// A pod can have one constraint for each level. It is about the first group that has all pods of
-/// the workload. A Redis Cluster has no such group, so its pods are spread evenly.
-fn members(pods: &[PodWithGroups], levels: &BTreeMap<GroupKey, Vec<Level>>) -> Vec<Member> {
-    let workloads = pods.chunk_by(|(first, _), (second, _)| owner(first) == owner(second));
-    let members = workloads.flat_map(|workload| {
-        let (first, keys) = &workload[0];
-        let shared = keys.iter().find(|key| workload.iter().all(|(_, own)| own.contains(key)));
-        let (peers, levels) = match shared {
-            Some(key) => (key.part.to_string(), levels[key].clone()),
-            None => (
-                first.metadata.name.to_string(),
-                levels[&keys[0]].iter().map(Level::even).collect(),
-            ),
-        };
-        workload.iter().map(move |(pod, _)| Member {
-            pod: pod.clone(),
-            wave: 0,
-            peers: peers.clone(),
-            levels: levels.clone(),
-            rack: None,
-        })
-    });
-    members.collect()
-}
-
 pub(super) fn claims_of(pod: &api::Pod) -> impl Iterator<Item = PodKey> {
     let claims = pod.spec.volumes.iter().filter_map(|own| own.persistent_volume_claim.as_ref());
     claims.map(|claim| PodKey::new(pod.metadata.namespace.clone(), claim.claim_name.clone()))
-}
-
-/// The kind and the key of a pod's controller.
-fn owner(pod: &api::Pod) -> Option<(Str, PodKey)> {
-    let owner = pod.metadata.controller()?;
-    Some((owner.kind.clone(), PodKey::new(pod.metadata.namespace.clone(), owner.name.clone())))
 }
 
 /// Each later round has namespaces of its own. No real namespace has a dot in its name.

@@ -5,15 +5,16 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::{Bench, Order, Strategy};
+use super::{Bench, Order};
 use crate::api::Object;
 use crate::framework::Registry;
 use crate::groups::GroupKey;
 use crate::model::{PodKey, Str};
 use crate::placement::{ClusterStanding, Gap, GroupStanding, Rating, State, Stops};
 use crate::sim::capacity::Trial;
-use crate::sim::contender::Contender;
 use crate::sim::error::SimulationError;
+use crate::sim::spread::require_level;
+use crate::sim::strategy::{Contender, Strategy};
 use crate::sim::summary::Figures;
 use crate::snapshot::NodeSet;
 
@@ -96,7 +97,7 @@ struct Player<'a> {
 impl Bench {
     pub(super) fn run_once(
         &self,
-        contender: &Contender<Strategy>,
+        contender: &Contender,
         seed: u64,
         registry: &Registry,
         progress: &dyn Fn(usize),
@@ -130,7 +131,7 @@ impl Bench {
             seed,
             strategy: contender.title().to_owned(),
             figures: figures.map(|(name, value)| (name.to_owned(), value)).collect(),
-            is_rival: !matches!(contender.strategy, Strategy::Database | Strategy::Required),
+            is_rival: !contender.strategy.is_quorate(),
             orders: player.orders,
             unknown: player.unknown,
         })
@@ -140,14 +141,17 @@ impl Bench {
 impl<'a> Player<'a> {
     fn new(
         bench: &'a Bench,
-        contender: &Contender<Strategy>,
+        contender: &Contender,
         seed: u64,
         registry: &Registry,
     ) -> Result<Self, SimulationError> {
         let Bench { simulation, plans, .. } = bench;
         let mut cluster = simulation.objects.clone();
-        contender.strategy.add_policy(&mut cluster, plans);
-        let configuration = contender.configuration(simulation)?;
+        if contender.strategy.requires_level() {
+            let members = plans.all.iter().flat_map(|plan| &plan.members);
+            require_level(&mut cluster, members.map(|member| &member.spread));
+        }
+        let configuration = simulation.configuration_of(contender)?;
         let mut trial = Trial::with(simulation, &configuration, cluster, seed, registry)?;
         trial.time_decisions();
 
@@ -179,7 +183,7 @@ impl<'a> Player<'a> {
 
         let mut waves: BTreeMap<u32, Vec<_>> = BTreeMap::new();
         for (mut pod, member) in pods.into_iter().zip(&plan.members) {
-            self.strategy.constrain(&mut pod, member, self.orders.len());
+            member.spread.constrain(&mut pod, self.strategy, self.orders.len());
             waves.entry(member.wave).or_default().push(pod);
         }
         let is_placed = waves.into_values().all(|pods| self.trial.schedule(pods));

@@ -39,6 +39,10 @@ impl NewDatabase {
         simulation: &mut Simulation,
     ) -> Result<Self, SimulationError> {
         let mut input = Input::read(&[path.to_owned()], true)?;
+        let Objects { nodes, pods, .. } = &input.objects;
+        if !nodes.is_empty() && pods.iter().any(|pod| !pod.spec.node_name.is_empty()) {
+            return Err(refusal(path, "this is a whole cluster: give the new database first"));
+        }
         let bare = std::mem::take(&mut input.objects.pods);
         input.derive(&simulation.settings.presets.all().unwrap_or_default())?;
         let Input { mut objects, notes, .. } = input;

@@ -22,6 +22,7 @@ use crate::sim::databases::{add_pods, picture_with};
 use crate::sim::error::SimulationError;
 use crate::sim::input::immediate_claims;
 use crate::sim::simulation::{Simulation, Stage};
+use crate::sim::strategy::Strategy;
 use crate::sim::volumes::Storage;
 use crate::sim::world::SimulatedCluster;
 use crate::snapshot::{PodInfo, Snapshot, View};
@@ -96,7 +97,8 @@ impl<'a> Trial<'a> {
         seed: u64,
         registry: &Registry,
     ) -> Result<Self, SimulationError> {
-        let mut stage = simulation.stage(cluster, configuration, seed, registry)?;
+        let mut stage =
+            simulation.stage(cluster, configuration, Strategy::Database, seed, registry)?;
         stage.world.run(|_| {});
         let pods = || stage.world.api.pods();
         let judge = picture_with(&stage.objects, pods(), &simulation.settings.presets);

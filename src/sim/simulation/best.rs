@@ -10,6 +10,7 @@ use crate::sim::error::SimulationError;
 use crate::sim::exact::{self, ExactError};
 use crate::sim::experiment::Run;
 use crate::sim::placer::Placer;
+use crate::sim::strategy::{Contender, Strategy};
 use crate::sim::summary::Summary;
 use crate::sim::volumes::Storage;
 use crate::snapshot::PodInfo;
@@ -28,7 +29,7 @@ impl Simulation {
         if self.settings.declares_infrastructure() {
             return Err(ExactError::Infrastructure.into());
         }
-        let quorate = self.settings.with(Placer::Database)?;
+        let quorate = Contender::built_in(Strategy::Database);
         let mut results = Vec::new();
         let mut is_proven = true;
         for run in &self.runs {
@@ -52,7 +53,8 @@ impl Simulation {
     ) -> Result<StrategyResult, SimulationError> {
         let configuration = self.settings.with(Placer::Exact)?;
         let profile = configuration.profiles.first().ok_or(ProfileError::None)?;
-        let (mut objects, pods, _) = self.expand(self.objects_of(run), &profile.scheduler_name)?;
+        let (mut objects, pods, _) =
+            self.expand(self.objects_of(run), &profile.scheduler_name, Strategy::Exact)?;
         let mut storage = Storage::new(&objects);
         storage.settle(&pods);
         storage.store_in(&mut objects);
@@ -61,11 +63,13 @@ impl Simulation {
         let infos: Vec<_> = pods.iter().map(|pod| Arc::new(PodInfo::of_object(pod))).collect();
         let filters = Framework::new(profile, registry)?;
         let (pending, is_proven) = exact::search(&filters, &self.topology, &mut picture, &infos)?;
+        self.select(&mut picture);
         let databases = Databases::of(&picture, &self.topology, seed);
 
         let left = pods.iter().zip(&infos).filter(|(_, info)| picture.pod(&info.uid).is_none());
         let left: Vec<_> = left.map(|(pod, _)| pod).collect();
         add_pods(&mut picture, left.into_iter());
+        self.select(&mut picture);
         let (summary, map) = Summary::of(&picture, &self.topology);
         Ok(StrategyResult {
             profile: Placer::Exact,

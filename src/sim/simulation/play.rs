@@ -1,5 +1,7 @@
 //! One run of a simulation: the scheduler places the pending pods of a cluster.
 
+use std::collections::BTreeMap;
+
 use super::{RunProgress, Simulation};
 use crate::api::hold::HOLD;
 use crate::api::moves::PLACEHOLDER_LABEL;
@@ -9,6 +11,7 @@ use crate::framework::{ProfileError, Registry};
 use crate::model::{Instant, NO_SCHEDULE, PodKey, Str, Taint};
 use crate::offline::admission::admit;
 use crate::offline::expand::missing_pods;
+use crate::placement::FailureDomains;
 use crate::scheduler::{Event, Setup};
 use crate::sim::databases::{Databases, add_pods, picture_with};
 use crate::sim::error::SimulationError;
@@ -17,6 +20,8 @@ use crate::sim::input::immediate_claims;
 use crate::sim::probe::Probe;
 use crate::sim::report::RunReport;
 use crate::sim::scaling::Scaled;
+use crate::sim::spread::{Database, require_level};
+use crate::sim::strategy::{Contender, Strategy};
 use crate::sim::summary::Summary;
 use crate::sim::volumes::Storage;
 use crate::sim::world::{MessageDelays, SimulatedCluster};
@@ -41,6 +46,7 @@ impl Simulation {
         &self,
         objects: Objects,
         configuration: &EffectiveConfiguration,
+        strategy: Strategy,
         seed: u64,
         registry: &Registry,
     ) -> Result<Stage<'_>, SimulationError> {
@@ -50,7 +56,7 @@ impl Simulation {
         let mut world = SimulatedCluster::new(scheduler, MessageDelays::default(), seed);
 
         let profile = &configuration.profiles.first().ok_or(ProfileError::None)?.scheduler_name;
-        let (mut objects, pods, scaled) = self.expand(objects, profile)?;
+        let (mut objects, pods, scaled) = self.expand(objects, profile, strategy)?;
         objects.pods.drain(..).for_each(|pod| world.list_pod(pod));
         for change in objects.changes().filter(|change| !Storage::keeps(change)) {
             world.list(Event::Object(change));
@@ -74,13 +80,14 @@ impl Simulation {
     pub(super) fn run_once(
         &self,
         run: &Run,
-        configuration: &EffectiveConfiguration,
+        contender: &Contender,
         seed: u64,
         registry: &Registry,
         mut progress: impl FnMut(RunProgress),
     ) -> Result<RunReport, SimulationError> {
+        let configuration = self.configuration_of(contender)?;
         let Stage { mut world, mut objects, pending, mut scaled, .. } =
-            self.stage(self.objects_of(run), configuration, seed, registry)?;
+            self.stage(self.objects_of(run), &configuration, contender.strategy, seed, registry)?;
         world.run(|world| {
             let lengths = world.scheduler.queue_lengths();
             let waiting = lengths.active + lengths.backoff + lengths.unschedulable + lengths.gated;
@@ -93,6 +100,7 @@ impl Simulation {
         let steps = scaled.iter_mut().flat_map(|set| set.run(&mut world, count)).collect();
 
         let mut picture = picture_with(&objects, world.api.pods(), presets);
+        self.select(&mut picture);
         let databases = Databases::of(&picture, &self.topology, seed);
         let mut report = RunReport::new(run, &world, &pending, &objects.replica_sets, databases);
         report.steps = steps;
@@ -102,6 +110,7 @@ impl Simulation {
             picture = picture_with(&objects, world.api.pods(), presets);
         }
         add_pods(&mut picture, world.api.pods().filter(|pod| pod.spec.node_name.is_empty()));
+        self.select(&mut picture);
         let (summary, map) = Summary::of(&picture, &self.topology);
         Ok(RunReport { summary, map: Some(map), ..report })
     }
@@ -110,11 +119,12 @@ impl Simulation {
     pub(crate) fn settled(
         &self,
         configuration: &EffectiveConfiguration,
+        strategy: Strategy,
         registry: &Registry,
         probe: Option<&Probe>,
     ) -> Result<Objects, SimulationError> {
         let Stage { mut world, mut objects, pending, scaled, .. } =
-            self.stage(self.objects.clone(), configuration, self.seed, registry)?;
+            self.stage(self.objects.clone(), configuration, strategy, self.seed, registry)?;
         probe.iter().for_each(|probe| probe.attach(&mut world.scheduler, configuration));
         world.run(|_| {});
         for mut set in scaled {
@@ -152,6 +162,7 @@ impl Simulation {
         &self,
         mut objects: Objects,
         profile: &Str,
+        strategy: Strategy,
     ) -> Result<Cluster<'_>, SimulationError> {
         let start = objects.time();
         objects.nodes.iter_mut().for_each(taint_if_down);
@@ -167,6 +178,7 @@ impl Simulation {
         let holds: Vec<_> = pods.extract_if(.., |pod| is_request_for_room(pod)).collect();
         // Pods with a node are pending again if they are evicted.
         pods.iter_mut().for_each(|pod| pod.spec.scheduler_name = profile.clone());
+        self.add_rules(strategy, &mut objects, &mut pods);
         let (mut pending, placed): (Vec<_>, Vec<_>) =
             pods.into_iter().partition(|pod| pod.spec.node_name.is_empty());
         objects.pods = placed;
@@ -181,6 +193,33 @@ impl Simulation {
         objects.gaps.immediate_claims.extend(immediate);
         scaled.iter_mut().for_each(|set| set.hold_back(&mut objects, &mut pending));
         Ok((objects, pending, scaled))
+    }
+
+    /// Adds the spread constraints or the policy of a strategy.
+    fn add_rules(&self, strategy: Strategy, objects: &mut Objects, pods: &mut [api::Pod]) {
+        if !strategy.adds_constraints() && !strategy.requires_level() {
+            return;
+        }
+        let mut picture = picture_with(objects, pods.iter(), &self.settings.presets);
+        add_pods(&mut picture, pods.iter().filter(|pod| pod.spec.node_name.is_empty()));
+        let view = picture.view();
+        let databases =
+            Database::all(pods.iter(), &view, &FailureDomains::of(&view, &self.topology));
+        if strategy.requires_level() {
+            let members = databases.iter().flat_map(|database| &database.members);
+            return require_level(objects, members.map(|(_, spread)| spread));
+        }
+
+        let mut pods: BTreeMap<PodKey, _> = pods.iter_mut().map(|pod| (pod.key(), pod)).collect();
+        for (number, database) in databases.into_iter().enumerate() {
+            for (member, mut spread) in database.members {
+                let Some(pod) = pods.get_mut(&member.key()) else { continue };
+                if self.scale.iter().any(|scaling| scaling.owns(pod)) {
+                    spread.tighten();
+                }
+                spread.constrain(pod, strategy, number);
+            }
+        }
     }
 }
 

@@ -8,19 +8,18 @@ use xxhash_rust::xxh3::Xxh3;
 
 use super::{SHARD_SCHEMA, Shard, ShardReport, Subject, SweepRun};
 use crate::framework::Registry;
-use crate::sim::contender::{BuiltIn, Contender};
 use crate::sim::error::SimulationError;
-use crate::sim::placer::Placer;
 use crate::sim::simulation::Simulation;
+use crate::sim::strategy::Contender;
 use crate::sim::summary::Figures;
-use crate::sim::timeline::{Options, Scenario, Strategy};
+use crate::sim::timeline::{Options, Scenario};
 
 /// The strategies of a sweep.
 pub(crate) enum Strategies<'a> {
     /// They place the pending pods once.
-    Placers(Vec<Contender<Placer>>),
+    Placers(Vec<Contender>),
     /// They play a timeline.
-    Timeline { file: &'a Path, options: Options, strategies: Vec<Contender<Strategy>> },
+    Timeline { file: &'a Path, options: Options, strategies: Vec<Contender> },
 }
 
 /// A simulation with its seeds and strategies.
@@ -104,7 +103,7 @@ impl<'a> Sweep<'a> {
 }
 
 /// Also adds the configurations of the user to the hash.
-fn names<S: BuiltIn>(contenders: &[Contender<S>], hash: &mut Xxh3) -> Vec<String> {
+fn names(contenders: &[Contender], hash: &mut Xxh3) -> Vec<String> {
     for own in contenders.iter().filter_map(|contender| contender.own.as_ref()) {
         hash.update(format!("{own:?}").as_bytes());
     }

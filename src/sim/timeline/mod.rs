@@ -3,11 +3,11 @@
 //! `file` reads a timeline, `draw` turns it into a `script`, and a `world` plays the script with
 //! one strategy while its judge counts.
 
+mod constraints;
 mod draw;
 mod file;
 mod plans;
 mod script;
-mod strategy;
 mod world;
 
 use std::path::{Path, PathBuf};
@@ -19,16 +19,14 @@ pub(crate) use self::file::FILE_NAME;
 use self::file::Timeline;
 use self::plans::Offer;
 use self::script::{Script, Scripted};
-pub(crate) use self::strategy::Strategy;
-pub(super) use self::strategy::{DOMAINS_MIN, requiring};
 pub(crate) use self::world::{DatabaseTimes, OutageReport, StrategyReport, TimelineReport};
 use self::world::{Schedulers, World};
-use super::contender::Contender;
 use super::error::SimulationError;
 use super::experiment::invalid;
 use super::input::add_missing;
 use super::probe::Probe;
 use super::simulation::Simulation;
+use super::strategy::Contender;
 use crate::api::{self, ObjectMeta, Objects};
 use crate::framework::Registry;
 use crate::model::{Instant, quoted};
@@ -132,7 +130,7 @@ impl<'a> Scenario<'a> {
     /// Plays the timeline with one strategy. Calls `progress` after each day.
     pub fn play(
         &self,
-        contender: &Contender<Strategy>,
+        contender: &Contender,
         registry: &Registry,
         probe: Option<&Probe>,
         progress: &dyn Fn(),

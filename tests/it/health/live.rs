@@ -63,7 +63,7 @@ fn a_forbidden_kind_is_unknown_only_if_it_is_installed() {
 
     let output = audit_ending_with(0);
     assert!(words(&output.stdout).contains("✓ shop/ledger"), "{output:?}");
-    assert!(words(&output.stderr).ends_with("placementpolicies: not installed"), "{output:?}");
+    assert!(!words(&output.stderr).contains("placementpolicies"), "{output:?}");
 
     install(&plane.cluster());
     let text = words(&audit_ending_with(1).stdout);

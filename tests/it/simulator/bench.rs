@@ -145,9 +145,9 @@ fn each_format_has_all_strategies_and_names_stay_text() {
 #[test]
 fn what_cannot_be_measured_is_refused_with_a_reason() {
     let empty = experiment("bench-empty.yaml", super::POOL);
-    check(&format!("bench {empty}"), 2, &["has no database to order more of"]);
+    check(&format!("bench {empty}"), 2, &["has no database to copy"]);
     check("bench --demo --compare repair", 2, &["repair: expected simulate with a --timeline"]);
-    check("bench --demo --compare exact", 2, &["exact: expected database, parity, hard-spread"]);
+    check("bench --demo --compare exact", 2, &["exact: expected simulate without a timeline"]);
     check("bench --demo --seeds 1001", 2, &["at most 1000"]);
     let large = format!("{}\ndatabases: [{{engine: etcd, cpu: 99}}]", super::POOL);
     let large = experiment("bench-large.yaml", &large);

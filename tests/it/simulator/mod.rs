@@ -2,7 +2,9 @@
 
 mod bench;
 mod capacity;
+mod extenders;
 mod first_hour;
+mod inputs;
 mod random;
 
 use std::fs;
@@ -230,7 +232,7 @@ fn the_verdict_of_a_timeline_counts_the_databases_that_are_not_known() {
     let day = written("calm.yaml", "{apiVersion: quorate.dev/v1alpha1, kind: Timeline, days: 1}");
     let line = format!("simulate {cluster} --timeline {day} --compare quorate");
     for line in [format!("{line} --seeds 2"), line] {
-        check(&line, 0, &["hours. 4 may be at risk."]);
+        check(&line, 0, &["hours. 4 databases may be at risk."]);
     }
     check(&format!("simulate {cluster} --compare parity"), 0, &["4 of 4 databases may be at risk"]);
 }
@@ -243,7 +245,8 @@ fn a_timeline_on_a_dump_starts_with_its_databases_and_names_what_it_assumes() {
         days.replace("topology.kubernetes.io/zone, duration: 4h", "zone, duration: 1d, at: 1d");
     let line = format!("simulate pinned.json --timeline {}", written("days.yaml", &days));
     let expected = [
-        "is best: your databases are stopped",
+        "is best by downtime",
+        ": your databases are stopped",
         "5 drains, 1 upgrade, 1 outage and no autoscaler",
         "each strategy: team1",
         "plan --snapshot pinned.json",

@@ -65,6 +65,7 @@ part("size").textContent = size(placements[0]);
 part("findings").hidden = data.advice.length === 0;
 // The advice of a plan has its moves already.
 part("moves").hidden = data.moves.length === 0 || data.advice.length > 0;
+part("moved-legend").hidden = data.moves.length === 0;
 if (data.apply) drawApply(part("apply"), data.apply);
 drawMoves(part("moves-list"), data.moves);
 document.body.classList.toggle("large", isLarge(placements[0].map));

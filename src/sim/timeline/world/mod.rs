@@ -34,7 +34,6 @@ pub(super) use self::schedulers::Schedulers;
 use self::workloads::Slot;
 use super::file::{Timeline, Times};
 use super::script::{Script, Scripted};
-use super::strategy::Strategy;
 use crate::api::{self, Change, ObjectChange};
 use crate::groups::GroupKey;
 use crate::model::{Instant, PodKey, Str};
@@ -42,6 +41,7 @@ use crate::placement::Topology;
 use crate::scheduler::Event;
 use crate::sim::agenda::Agenda;
 use crate::sim::api_server::ApiServer;
+use crate::sim::strategy::Strategy;
 use crate::sim::volumes::Order;
 use crate::snapshot::Snapshot;
 

@@ -12,10 +12,10 @@ use crate::placement::Topology;
 use crate::sim::databases::{Databases, add_pods};
 use crate::sim::input::Notes;
 use crate::sim::input::immediate_claims;
+use crate::sim::strategy::Strategy;
 use crate::sim::summary::{Figures, Summary};
 use crate::sim::timeline::script::EXISTING;
 use crate::sim::timeline::script::Script;
-use crate::sim::timeline::strategy::Strategy;
 
 pub(crate) const SCHEMA: &str = "quorate.dev/simulate-timeline/v1";
 

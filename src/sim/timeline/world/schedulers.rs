@@ -15,12 +15,11 @@ use crate::queue::UNSCHEDULABLE_MAX;
 use crate::scheduler::{
     Credit, Event, Op, Outcome, RepairOp, RepairSettings, Reply, Scheduler, Setup,
 };
-use crate::sim::contender::Contender;
 use crate::sim::error::SimulationError;
 use crate::sim::placer::{Placer, PlacerSettings};
 use crate::sim::probe::Probe;
 use crate::sim::rules::{Ruling, lease_version, rule};
-use crate::sim::timeline::strategy::Strategy;
+use crate::sim::strategy::Contender;
 
 /// As in the daemon.
 const CREDIT: Credit = Credit { binds: 32 };
@@ -46,7 +45,7 @@ struct Running {
 
 impl Schedulers {
     pub fn new(
-        contender: &Contender<Strategy>,
+        contender: &Contender,
         settings: &PlacerSettings,
         registry: &Registry,
         seed: u64,

@@ -14,9 +14,8 @@ use crate::api;
 use crate::model::{Instant, Str};
 use crate::placement::Topology;
 use crate::plugins::registry;
-use crate::sim::contender::Contender;
 use crate::sim::placer::PlacerSettings;
-use crate::sim::timeline::strategy::Strategy;
+use crate::sim::strategy::{Contender, Strategy};
 use crate::sim::timeline::world::{Schedulers, World};
 
 /// After the deletion of the databases, Cluster Autoscaler gets time to remove their nodes.

@@ -1,0 +1,270 @@
+//! Runs leader election: sends its calls, and tells the other tasks whether this process leads.
+//!
+//! Earlier releases have their Lease in `kube-system`, where managed clusters allow no write. A
+//! Lease that simply moved would give an upgrade two leaders. So a candidate uses a Lease in its
+//! own namespace only while the configured one does not exist, and checks this before each call.
+
+use std::future::pending;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use jiff::Timestamp;
+use k8s_openapi::api::coordination::v1::Lease as Object;
+use kube::Client;
+use tokio::sync::{oneshot, watch};
+
+use crate::kubernetes::answer::{HttpAnswer, ask};
+use crate::kubernetes::clock::Clock;
+use crate::kubernetes::lease::{self, LeaseName};
+use crate::kubernetes::permit::{Permit, Tenure};
+use crate::lease::{
+    Election, ElectionSettings, ElectionStep, LeaseAnswer, LeaseCall, LeaseRequest,
+};
+use crate::metrics;
+use crate::model::Str;
+use crate::process::Standing;
+
+/// Changes of the leadership; none without leader election.
+pub(super) type Standings = Option<watch::Receiver<Standing>>;
+
+/// A candidate for a lease.
+pub(super) struct Elector {
+    election: Election,
+    place: LeaseName,
+    /// Stands in for `place`, until a Lease is seen there.
+    own: Option<LeaseName>,
+    client: Client,
+    clock: Clock,
+    /// The last known Lease object.
+    object: Option<Object>,
+    open: Option<Pin<Box<dyn Future<Output = Answered> + Send>>>,
+    tenure: Arc<Tenure>,
+    standing: watch::Sender<Standing>,
+    /// The last holder that was logged.
+    holder: String,
+    sign: LeaderSign,
+    lease_duration: Duration,
+    /// The last version of the Lease that was seen.
+    version: Str,
+}
+
+/// Shows whether some replica leads. A change of leaders does not interrupt it.
+#[derive(Clone)]
+pub(super) struct LeaderSign {
+    clock: Clock,
+    until: Arc<AtomicU64>,
+}
+
+/// The answer to a call, with its number.
+struct Answered {
+    number: u64,
+    answer: LeaseAnswer,
+    object: Option<Object>,
+    /// The call was for the own Lease, and was not sent because the configured one exists.
+    is_redirected: bool,
+}
+
+impl LeaderSign {
+    /// For a process without leader election.
+    pub(super) fn always(clock: Clock) -> Self {
+        Self { clock, until: Arc::new(AtomicU64::new(u64::MAX)) }
+    }
+
+    /// Whether a leader has renewed the Lease within its duration.
+    pub(super) fn is_recent(&self) -> bool {
+        self.clock.now().0 < self.until.load(Ordering::Relaxed)
+    }
+}
+
+impl Elector {
+    pub(super) fn new(
+        settings: ElectionSettings,
+        (place, own): (LeaseName, Option<LeaseName>),
+        client: Client,
+        clock: Clock,
+        tenure: Arc<Tenure>,
+    ) -> Self {
+        metrics::leader(&place.name, false);
+        Self {
+            sign: LeaderSign { clock, until: Arc::default() },
+            lease_duration: settings.lease_duration,
+            version: Str::default(),
+            election: Election::new(settings),
+            place,
+            own,
+            client,
+            clock,
+            object: None,
+            open: None,
+            tenure,
+            standing: watch::Sender::new(Standing::Standby),
+            holder: String::new(),
+        }
+    }
+
+    pub(super) fn sign(&self) -> LeaderSign {
+        self.sign.clone()
+    }
+
+    pub(super) fn standings(&self) -> watch::Receiver<Standing> {
+        self.standing.subscribe()
+    }
+
+    /// Runs until the lease is lost or the candidate is asked to resign. Returns whether it has
+    /// released the lease.
+    pub(super) async fn run(mut self, mut resign: oneshot::Receiver<()>) -> bool {
+        let mut resigned = false;
+        loop {
+            let step = self.election.next(self.clock.now(), rand::random());
+            self.tell(&step);
+            match step {
+                ElectionStep::Send(call) => self.send(call),
+                ElectionStep::Wait(until) => tokio::select! {
+                    biased;
+                    _ = &mut resign, if !resigned => {
+                        resigned = true;
+                        self.election.resign(self.clock.now());
+                    }
+                    answered = next(&mut self.open) => self.take(answered),
+                    () = self.clock.sleep_until(until) => {}
+                },
+                ElectionStep::Lost => return false,
+                ElectionStep::Ended { released } => return released,
+            }
+        }
+    }
+
+    /// Starts a call. A call that is still running is given up.
+    fn send(&mut self, call: LeaseCall) {
+        let LeaseCall { number, request, deadline } = call;
+        if request == LeaseRequest::Get && self.election.term().is_some() {
+            metrics::leader_slowpath(&self.place.name);
+        }
+        let now = Timestamp::now();
+        let place = self.own.as_ref().unwrap_or(&self.place);
+        let written = lease::write(place, &request, self.object.as_ref(), now);
+        let look =
+            self.own.is_some().then(|| lease::write(&self.place, &LeaseRequest::Get, None, now));
+        let failed =
+            Answered { number, answer: LeaseAnswer::Failed, object: None, is_redirected: false };
+        let (written, look) = match written.and_then(|written| Ok((written, look.transpose()?))) {
+            Ok(requests) => requests,
+            Err(error) => {
+                tracing::error!(%error, "The lease could not be encoded.");
+                return self.take(failed);
+            }
+        };
+        let client = self.client.clone();
+        let clock = self.clock;
+        self.open = Some(Box::pin(async move {
+            let is_read = request == LeaseRequest::Get;
+            if let Some(look) = look {
+                match read(&ask(&client, look, None, clock.point(deadline)).await) {
+                    (LeaseAnswer::Missing, _) => {}
+                    (answer @ LeaseAnswer::Found(_), object) => {
+                        let answer = if is_read { answer } else { LeaseAnswer::Failed };
+                        return Answered { number, answer, object, is_redirected: true };
+                    }
+                    _ => return failed,
+                }
+            }
+            // The election ignores late answers to lease calls.
+            let unlimited = Arc::new(Tenure::unlimited());
+            let permit = Permit::in_any_term(clock, &unlimited, deadline);
+            let permit = (!is_read).then_some(&permit);
+            let (answer, object) =
+                read(&ask(&client, written, permit, clock.point(deadline)).await);
+            Answered { number, answer, object, is_redirected: false }
+        }));
+    }
+
+    fn take(&mut self, answered: Answered) {
+        self.open = None;
+        let Answered { number, answer, object, is_redirected } = answered;
+        // A leader then sees another holder, and ends.
+        if is_redirected {
+            self.own = None;
+            tracing::info!(lease = %self.place, "This Lease exists, so it is used instead.");
+        }
+        self.object = object.or(self.object.take());
+        let is_renewed = match &answer {
+            LeaseAnswer::Found(lease) => {
+                std::mem::replace(&mut self.version, lease.resource_version.clone()) != self.version
+            }
+            _ => false,
+        };
+
+        let now = self.clock.now();
+        self.election.answered(now, number, answer, rand::random());
+        if is_renewed && !self.election.holder().is_empty() {
+            self.sign.until.store(now.plus(self.lease_duration).0, Ordering::Relaxed);
+        }
+    }
+
+    /// Tells the other tasks about a change, before anything else happens.
+    fn tell(&mut self, step: &ElectionStep) {
+        let term = self.election.term();
+        self.tenure.set(term);
+        let standing = Standing::after(step, term);
+        let before = *self.standing.borrow();
+        if before != standing {
+            self.standing.send_replace(standing);
+        }
+        if self.holder != self.election.holder() {
+            self.holder = self.election.holder().to_owned();
+            tracing::info!(holder = self.holder, "The lease has a new holder.");
+        }
+        let lease = &*self.place.name;
+        match (before, standing) {
+            (Standing::Standby, Standing::Leading(term)) => {
+                metrics::leader(lease, true);
+                tracing::info!(epoch = term.epoch.0, "This process is the leader.");
+            }
+            (Standing::Leading(_), Standing::Standby | Standing::Lost) => {
+                metrics::leader(lease, false);
+                tracing::info!("This process is no longer the leader.");
+            }
+            _ => {}
+        }
+    }
+}
+
+/// Waits until this process leads. Waits forever without leader election.
+pub(super) async fn leads(standings: &mut Standings) {
+    let leads = |standing: &Standing| matches!(standing, Standing::Leading(_));
+    if let Some(standings) = standings
+        && standings.wait_for(leads).await.is_ok()
+    {
+        return;
+    }
+    pending().await
+}
+
+/// Waits until the leadership changes. Waits forever without leader election.
+pub(super) async fn changed(standings: &mut Standings) {
+    if let Some(standings) = standings
+        && standings.changed().await.is_ok()
+    {
+        return;
+    }
+    pending().await
+}
+
+/// Translates an answer, and logs a failure.
+fn read(reply: &HttpAnswer) -> (LeaseAnswer, Option<Object>) {
+    let (answer, object) = lease::read(reply);
+    if answer == LeaseAnswer::Failed {
+        let outcome = reply.outcome();
+        tracing::warn!(?outcome, "Failed to read or write the lease.");
+    }
+    (answer, object)
+}
+
+async fn next(open: &mut Option<Pin<Box<dyn Future<Output = Answered> + Send>>>) -> Answered {
+    match open {
+        Some(open) => open.await,
+        None => pending().await,
+    }
+}
