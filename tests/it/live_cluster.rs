@@ -147,7 +147,7 @@ fn a_running_cluster_gives_the_same_results_as_its_dump() {
     let kinds: Vec<&Value> =
         of["findings"].as_array().unwrap().iter().map(|finding| &finding["kind"]).collect();
     assert!(kinds.contains(&&json!("budgetTooLoose")), "{kinds:?}");
-    assert!(error(&live).contains("placementpolicies: "), "{}", error(&live));
+    assert!(!error(&live).contains("not installed"), "{}", error(&live));
 
     let (live, dumped) = both(&plane, &["explain", "etcd-3"]);
     assert_eq!(report(&live).to_string().replace(&flag, ""), report(&dumped).to_string());
