@@ -33,9 +33,18 @@ pub struct PodGroupSpec {
 
 /// The other mode is `single`, in which each pod can be evicted by itself.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(from = "serde_json::Value")]
 pub struct DisruptionMode {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) all: Option<super::Present>,
+}
+
+/// Kubernetes 1.36 has a string here, and later releases have an object.
+impl From<serde_json::Value> for DisruptionMode {
+    fn from(mode: serde_json::Value) -> Self {
+        let is_all = mode == "PodGroup" || mode["all"].is_object();
+        Self { all: is_all.then_some(super::Present) }
+    }
 }
 
 /// The API requires exactly one policy. The other one is `basic`, which has no fields: its pods are
