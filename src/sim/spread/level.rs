@@ -9,6 +9,8 @@ use crate::snapshot::NodeSet;
 #[derive(Clone)]
 pub(super) struct Level {
     pub key: Str,
+    /// How many levels of the cluster are wider.
+    pub depth: usize,
     pub domains: u32,
     /// The loosest constraint under which no domain stops the group. It is 1 if there is none.
     pub max_skew: u32,
@@ -26,7 +28,8 @@ impl Level {
         let size = group.units.size;
         let tolerance = group.units.tolerance;
         let levels = group.levels.iter().filter_map(|level| {
-            let count = domains.level(&level.key)?.count(usable);
+            let depth = domains.levels.iter().position(|it| it.key == level.key)?;
+            let count = domains.levels[depth].count(usable);
             // A domain gets one member too many only if all others have at most `skew` fewer.
             let is_safe = |skew: &u32| (count - 1) * (tolerance + 1 - skew) + tolerance >= size;
             let counts_pods = group.units.kind == UnitKind::Voters;
@@ -35,6 +38,7 @@ impl Level {
                 && matches!(group.rule, Rule::Copies { factor, .. } if factor <= count);
             (count > 1).then(|| Self {
                 key: level.key.clone(),
+                depth,
                 domains: count,
                 max_skew: loosest().unwrap_or(1),
                 is_enough: loosest().is_some() || has_copy_in_each,

@@ -24,7 +24,7 @@ use crate::snapshot::{NodeSet, PodInfo, View};
 const GROUP: &str = "quorate.dev/bench-group";
 
 /// A majority survives the loss of a zone or a rack only if there are three.
-pub(super) const DOMAINS_MIN: usize = 3;
+const DOMAINS_MIN: u32 = 3;
 
 /// The pods of one database, by workload and ordinal. There is at least one.
 pub(super) struct Database {
@@ -41,6 +41,7 @@ pub(super) struct Spread {
     peers: String,
     levels: Vec<Level>,
     rack: Option<Rack>,
+    nodes_may_fail: bool,
 }
 
 /// A pod with at least one replica group.
@@ -114,6 +115,7 @@ fn members(
                 peers: peers.clone(),
                 levels: if is_voter { levels.clone() } else { Vec::new() },
                 rack: rack.map(|rack| if is_new { rack } else { rack.unpinned() }),
+                nodes_may_fail: false,
             };
             members.push((pod.clone(), spread));
         }
@@ -126,6 +128,12 @@ impl Spread {
     /// scaled needs the strictest one.
     pub fn tighten(&mut self) {
         self.levels.iter_mut().for_each(|level| *level = level.even());
+    }
+
+    /// For a timeline, in which any database may be scaled, and nodes are drained or removed.
+    pub fn lasting(mut self) -> Self {
+        self.tighten();
+        Self { nodes_may_fail: true, ..self }
     }
 
     /// Gives a member of the database with this number the constraints of a strategy. A soft
@@ -153,12 +161,16 @@ impl Spread {
                 continue;
             }
             constraints.retain(|other| other.topology_key != level.key);
+            // A zone must still count when its nodes are tainted or gone. Otherwise, its members
+            // would move into the other zones for good.
+            let keeps_domains = self.nodes_may_fail && is_hard && level.key != HOST;
             constraints.push(TopologySpreadConstraint {
                 max_skew: if is_hard { level.max_skew.cast_signed() } else { 1 },
                 topology_key: level.key.clone(),
                 when_unsatisfiable: if is_hard { "DoNotSchedule" } else { "ScheduleAnyway" }.into(),
                 label_selector: Some(selector.clone()),
-                node_taints_policy: Some("Honor".into()),
+                node_taints_policy: (!self.nodes_may_fail).then(|| "Honor".into()),
+                min_domains: keeps_domains.then(|| level.domains.min(DOMAINS_MIN).cast_signed()),
                 ..TopologySpreadConstraint::default()
             });
             if is_hard && level.is_enough {
@@ -168,22 +180,22 @@ impl Spread {
     }
 }
 
-/// Does what the chart's `requiredLevel` does, for the widest level at which a majority survives.
+/// Does what the chart's `requiredLevel` does.
 pub(super) fn require_level<'a>(cluster: &mut Objects, members: impl Iterator<Item = &'a Spread>) {
-    let mut levels = members.flat_map(|member| &member.levels);
-    let widest = levels.find(|level| level.domains as usize >= DOMAINS_MIN);
-    let key = widest.map_or(HOST.into(), |level| level.key.clone());
     let policies = &mut cluster.cluster_placement_policies;
     let defaults = policies.iter().position(|policy| !policy.spec.has_selector());
     let existing = defaults.map(|at| policies.remove(at));
-    policies.push(requiring(existing.as_ref(), key));
+    policies.push(requiring(existing.as_ref(), members));
 }
 
-/// The defaults of a cluster, with this level required.
-pub(super) fn requiring(
+/// The defaults of a cluster, which then require the widest level at which a majority survives.
+pub(super) fn requiring<'a>(
     existing: Option<&ClusterPlacementPolicy>,
-    key: Str,
+    members: impl Iterator<Item = &'a Spread>,
 ) -> ClusterPlacementPolicy {
+    let levels = members.flat_map(|member| &member.levels);
+    let widest = levels.filter(|level| level.domains >= DOMAINS_MIN).min_by_key(|it| it.depth);
+    let key = widest.map_or(HOST.into(), |level| level.key.clone());
     let mut policy = existing.cloned().unwrap_or_default();
     if existing.is_none() {
         policy.metadata.name = "quorate-defaults".into();

@@ -3,7 +3,6 @@
 //! `file` reads a timeline, `draw` turns it into a `script`, and a `world` plays the script with
 //! one strategy while its judge counts.
 
-mod constraints;
 mod draw;
 mod file;
 mod plans;
@@ -102,6 +101,7 @@ impl<'a> Scenario<'a> {
         let domains = FailureDomains::of(&rules.view(), &simulation.topology);
         script.levels = domains.levels.iter().map(|level| level.key.clone()).collect();
         Demand::new(&mut script, &mut rules, file, fill_percent, seed).draw(&timeline, &offers)?;
+        script.find_spreads(rules, &simulation.topology);
         // A pod of a timeline is ready only when it works, as if it had a probe.
         let containers = script.replicas.iter_mut().flat_map(|one| &mut one.pod.spec.containers);
         containers.for_each(|container| container.readiness_probe = Some(api::Present));

@@ -9,8 +9,11 @@ use crate::analysis::audit::level_word;
 use crate::api::decode::Objects;
 use crate::api::{self, Object, ObjectChange};
 use crate::groups::{GroupKey, Membership, Presets};
-use crate::model::{Instant, Str};
+use crate::model::{Instant, PodKey, Str};
 use crate::offline::expand::claims_of_set;
+use crate::placement::{FailureDomains, Topology};
+use crate::sim::databases::add_pods;
+use crate::sim::spread::{Database, Spread};
 use crate::snapshot::{PodInfo, Snapshot};
 
 /// The plan of the workloads that the cluster has before the timeline starts.
@@ -32,6 +35,8 @@ pub(super) struct Script {
     /// The node labels of the failure domains, the widest first.
     pub levels: Vec<Str>,
     pub presets: Presets,
+    /// The number of each member's database, and the constraints that strategies give the member.
+    pub spreads: BTreeMap<PodKey, (usize, Spread)>,
 }
 
 /// The pods of one order, or of a controller that the cluster has from the start.
@@ -120,6 +125,7 @@ impl Script {
             presets: Presets::default(),
             missing_levels: Vec::new(),
             levels: Vec::new(),
+            spreads: BTreeMap::new(),
         };
         for mut pods in by_owner.into_values() {
             pods.sort_by_cached_key(|pod| (pod.metadata.name.len(), pod.metadata.name.clone()));
@@ -175,6 +181,19 @@ impl Script {
         let objects = objects.changes().collect();
         self.workloads.push(Workload { plan, objects, replicas: first..self.replicas.len() });
         workload
+    }
+
+    /// Call this after the last workload. It judges each database at its largest size.
+    pub fn find_spreads(&mut self, mut rules: Snapshot, topology: &Topology) {
+        let members = self.replicas.iter().filter(|it| it.is_member()).map(|it| &it.pod);
+        add_pods(&mut rules, members.clone());
+        let view = rules.view();
+        let databases = Database::all(members, &view, &FailureDomains::of(&view, topology));
+        for (number, database) in databases.into_iter().enumerate() {
+            for (pod, spread) in database.members {
+                self.spreads.insert(pod.key(), (number, spread.lasting()));
+            }
+        }
     }
 
     /// The node label of a level, which may be a word such as `zone`.

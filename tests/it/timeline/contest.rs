@@ -1,5 +1,7 @@
 //! What the family of months needs from a timeline, and cases that Quorate must not lose.
 
+use serde_json::json;
+
 use super::{CATALOG, COUNTED, Day, ZONE, blocker, mysql, number, times};
 
 const MONTHS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/simulations/months");
@@ -53,6 +55,25 @@ fn the_rival_spreads_a_database_of_several_stateful_sets_over_racks() {
 
     let row = day.play("hard-spread");
     assert_eq!((number(&row, "databaseSeconds"), times(&row)), (COUNTED, [0; 3]));
+}
+
+#[test]
+fn the_rival_gives_each_rack_of_a_ring_its_own_zone() {
+    let day = Day::new("ring", &[2, 2, 2], &ordered("ring.yaml", 3, 2, "zonal"));
+    let racks = ["a", "b", "c"].map(|rack| {
+        let labels = json!({"cassandra.datastax.com/cluster": "ring",
+            "cassandra.datastax.com/datacenter": "dc", "cassandra.datastax.com/rack": rack});
+        let spec = json!({"containers": [{"name": "main", "image": "cassandra",
+            "resources": {"requests": {"cpu": "100m"}}}]});
+        json!({"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": rack},
+            "spec": {"selector": {"matchLabels": labels},
+                "template": {"metadata": {"labels": labels}, "spec": spec}}})
+    });
+    let row = day
+        .write("ring.yaml", &json!({"kind": "List", "items": racks}).to_string())
+        .play("hard-spread");
+    assert!(number(&row, "databaseSeconds") > 2 * COUNTED);
+    assert_eq!(times(&row), [0; 3]);
 }
 
 #[test]

@@ -41,6 +41,7 @@ use crate::placement::Topology;
 use crate::scheduler::Event;
 use crate::sim::agenda::Agenda;
 use crate::sim::api_server::ApiServer;
+use crate::sim::spread::requiring;
 use crate::sim::strategy::Strategy;
 use crate::sim::volumes::Order;
 use crate::snapshot::Snapshot;
@@ -283,8 +284,9 @@ impl<'a> World<'a> {
         self.list_storage(cluster);
 
         // The judge does not get this policy, because it has one rule for all strategies.
-        let existing = self.cluster.policies().defaults();
-        if let Some(policy) = self.strategy.required_defaults(existing, self.script) {
+        if self.strategy.requires_level() {
+            let members = self.script.spreads.values().map(|(_, spread)| spread);
+            let policy = requiring(self.cluster.policies().defaults(), members);
             self.schedulers.observe(self.now, Event::upsert(policy));
         }
     }

@@ -171,6 +171,9 @@ impl<'a> World<'a> {
             set_ready(&mut pod, host.is_up());
             self.slots[index].data_at = host.is_up().then(|| pod.spec.node_name.clone());
         }
+        if let Some((number, spread)) = self.script.spreads.get(&replica.pod.key()) {
+            spread.constrain(&mut pod, self.strategy, *number);
+        }
         for claim in replica.claims.iter().cloned().chain(ephemeral_claims(&pod)) {
             self.create_claim(claim);
         }
@@ -200,7 +203,6 @@ impl<'a> World<'a> {
 
         if let Some(membership) = replica.memberships.first() {
             pod.spec.scheduler_name = self.schedulers.for_members.clone();
-            self.strategy.constrain(&mut pod, membership, self.script);
             remove_role(&mut pod, membership);
         }
         pod
