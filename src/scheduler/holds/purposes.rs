@@ -129,7 +129,7 @@ impl Scheduler {
                 let is_expected = snapshot.is_nominated(uid, node) || chosen == Some(index);
                 let end = is_expected.then_some(latest).or_else(|| self.waste.end_of_probe(uid));
                 // The pod of a hold names its first purpose, which is all that a new leader sees.
-                end.or_else(|| self.end_behind_taint(hold, heir?))
+                end.or_else(|| self.end_while_refused(hold, heir?))
             }
             // The volume is on its way, and so is a successor of the pod that was deleted.
             Purpose::Volume if heir.is_none() => {
@@ -144,7 +144,7 @@ impl Scheduler {
                     None if *purpose == Purpose::Start => self.awaits_start(hold, heir?, index),
                     None => self.will_try_again(heir?, node),
                 };
-                is_needed.then_some(latest).or_else(|| self.end_behind_taint(hold, heir?))
+                is_needed.then_some(latest).or_else(|| self.end_while_refused(hold, heir?))
             }
             Purpose::Restart => {
                 let is_adopted = hold.model.template.owner.is_none();
@@ -188,18 +188,19 @@ impl Scheduler {
         })
     }
 
-    /// When the hold ends if its node has got a taint while the member's first volume was created
-    /// there. Without the taint, kube-scheduler would fill the node before a new hold is set.
-    fn end_behind_taint(&self, hold: &Hold, pod: &PodInfo) -> Option<Instant> {
+    /// When the hold ends if a taint or an extender keeps a member from the node on which its first
+    /// volume was created. Once that passes, kube-scheduler would be faster than a new hold.
+    fn end_while_refused(&self, hold: &Hold, pod: &PodInfo) -> Option<Instant> {
         let snapshot = &self.cache.snapshot;
         let node = snapshot.node(&hold.room.node)?;
         let waits = hold.room.purpose != Purpose::Start
-            && has_untolerated_taint(&node.taints, &pod.spec)
             && !node.taints.iter().any(Taint::is_leaving)
             && snapshot.node_of(&pod.uid).is_none()
             && !self.has_nominated_room(pod)
             && self.has_volume_on(pod, &node.name)
-            && !may_have_run(pod, &snapshot.view());
+            && !may_have_run(pod, &snapshot.view())
+            && (has_untolerated_taint(&node.taints, &pod.spec)
+                || self.awaits_extenders(pod, &node.name));
         waits.then(|| hold.changed.plus(LONG_WAIT))
     }
 

@@ -3,14 +3,16 @@
 use serde_json::{Value, json};
 
 use super::holds::{SECOND, events, local_disks, with_disk};
+use super::securing::app;
 use super::site::{MINUTE, Site, host, member, ready};
 use super::waiting::{fill_zone_c, minutes_waited, third, two_members};
 use crate::api::MovePhase;
 use crate::config::{SchedulerConfiguration, resolve};
 use crate::placement::ZONE;
 use crate::plugins::registry;
-use crate::scheduler::{Op, RepairOp, RepairSettings};
+use crate::scheduler::{Event, Op, RepairOp, RepairSettings};
 use crate::testing::pod;
+use crate::testing::storage::claim;
 
 /// Adds one extender for each list of managed resources.
 fn extend(mut site: Site, managed: &[Value]) -> Site {
@@ -167,4 +169,27 @@ fn a_restarting_member_keeps_its_place_while_its_node_is_refused() {
     site.extender = |_| Some(0);
     site.pass(11 * SECOND);
     assert_eq!(site.node_of("db-1"), "b1");
+}
+
+#[test]
+fn a_member_keeps_the_room_at_its_new_volume_for_a_while_if_the_node_is_refused() {
+    for (minutes, expected) in [(14, "a1"), (16, "")] {
+        let mut site = extend(Site::with_one_node("3"), &[Value::Null]);
+        let created = site.ago(0);
+        site.set(with_disk(0).with(|pod| pod.metadata.creation_timestamp = created));
+        site.pass_selecting(1);
+        site.set(app("batch", "2"));
+        site.extender = |_| None;
+        site.refuses = |op| matches!(op, Op::Bind { .. });
+        site.add_volume(0, &["a"]);
+        let mut data = claim("data-0").class("disks").bound_to("data-0").build();
+        data.metadata.creation_timestamp = created;
+        site.see(Event::upsert(data));
+        site.pass(minutes * MINUTE);
+
+        site.refuses = |_| false;
+        site.extender = |_| Some(0);
+        site.pass(MINUTE);
+        assert_eq!(site.shown_on("default", "db-0"), expected);
+    }
 }
