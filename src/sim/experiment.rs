@@ -9,8 +9,8 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 
 pub(super) use self::short::POOL;
@@ -70,12 +70,12 @@ pub struct Experiment {
     pub trace: Option<Trace>,
     #[serde(default)]
     pub arrivals: Arrivals,
-    /// Other strategies to place the same pods.
-    #[serde(default, rename = "compare")]
-    pub(crate) strategies: Vec<Strategy>,
-    /// The schedulers of these strategies.
-    #[serde(skip)]
+    /// The schedulers of other strategies to place the same pods.
+    #[serde(default, deserialize_with = "placers")]
     pub compare: Vec<Placer>,
+    /// These strategies. Some differ only in the constraints that they add.
+    #[serde(skip)]
+    pub(crate) strategies: Vec<Strategy>,
     /// Many similar workloads.
     #[serde(default)]
     pub workloads: Vec<Workload>,
@@ -85,6 +85,10 @@ pub struct Experiment {
     /// Runs with only a part of the nodes. By default, one run with all nodes.
     #[serde(default)]
     pub runs: Vec<Run>,
+}
+
+fn placers<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<Placer>, D::Error> {
+    Ok(Vec::deserialize(from)?.into_iter().map(Placer::of).collect())
 }
 
 /// Equal nodes with the names `<name>-<number>`.
@@ -153,7 +157,9 @@ impl Experiment {
     /// Reads the text of an experiment. Errors contain the path.
     pub fn parse(text: &str, file: &Path) -> Result<Self, ExperimentError> {
         let mut experiment: Self = parse_document(text, file)?;
-        experiment.compare = experiment.strategies.iter().copied().map(Placer::of).collect();
+        // serde cannot fill two fields from one key. The line above has refused a wrong name.
+        let document: Value = serde_saphyr::from_str(text).unwrap_or_default();
+        experiment.strategies = Vec::deserialize(&document["compare"]).unwrap_or_default();
         experiment.validate(file)?;
         Ok(experiment)
     }
