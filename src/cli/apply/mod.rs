@@ -53,7 +53,7 @@ pub(super) fn run(
     let is_offered = |moved: &Move| {
         moved.is_automatic()
             && !(moved.is_rebuild() && answers.is_empty())
-            && (moved.partner.is_some() || !is_only_proposed(moved, question))
+            && !is_only_proposed(moved, question)
     };
     let automatic = shown.moves.iter().zip(moves).filter(|(moved, _)| is_offered(moved));
     let restricted = automatic.filter_map(|(Move { namespace, pod, .. }, planned)| {
@@ -144,19 +144,18 @@ impl Task {
         }
         let salt = jiff::Timestamp::now().to_string();
         let running = RunningMove::new(shown, planned, question, &salt);
-        let running =
-            running.filter(|running| running.roles.is_some() || !is_only_proposed(shown, question));
+        let running = running.filter(|_| !is_only_proposed(shown, question));
         running.map_or(Self::LeaveToPerson, |running| Self::Make(running.into()))
     }
 }
 
 /// No consent makes up for an extender that may refuse the new node, or for a PodGroup that would
-/// lose one of its pods.
+/// lose one of its pods. A change of roles evicts nothing.
 fn is_only_proposed(shown: &Move, question: &PlanQuestion<'_>) -> bool {
     let snapshot = question.view.snapshot();
     let mut pods = question.pods.iter().filter(|pod| pod.metadata.namespace == shown.namespace);
     let pod = pods.find(|pod| pod.metadata.name == shown.pod).map(PodInfo::of_object);
-    pod.is_some_and(|pod| {
+    pod.filter(|_| shown.partner.is_none()).is_some_and(|pod| {
         snapshot.extenders.have_a_say(&pod) || snapshot.pod_groups().is_inseparable(&pod)
     })
 }
