@@ -21,6 +21,7 @@ use serde_json::json;
 use self::connection::ConnectionArgs;
 use self::manifests::ManifestArgs;
 pub(super) use self::manifests::has_kubeconfig;
+use super::config_file::{ConfigFile, settings_of};
 use super::demo;
 use super::preset_files::registry;
 use super::progress;
@@ -41,7 +42,6 @@ use crate::offline::infrastructure::{absent_levels, read_topology};
 use crate::placement::{HOST, Topology};
 use crate::report::{Invocation, input_notes};
 use crate::sim::input::{Input, Notes};
-use crate::sim::placer::PlacerSettings;
 use crate::snapshot::{Extenders, Snapshot, View};
 use crate::steps::printable;
 use crate::waiting::LONG_WAIT;
@@ -109,7 +109,7 @@ pub struct Cluster {
     /// The seed with which a simulation has placed the pods; none for a real cluster.
     pub seed: Option<u64>,
     /// The configuration of that simulation, if it is not the shipped one.
-    pub configuration: Option<PathBuf>,
+    pub(super) configuration: Option<ConfigFile>,
     pub notes: Notes,
 }
 
@@ -188,10 +188,10 @@ impl ScopeArgs {
     }
 
     /// Reads the cluster of a Quorate that has this configuration.
-    pub(super) fn read_configured(&self, file: Option<&Path>) -> anyhow::Result<Cluster> {
+    pub(super) fn read_configured(&self, file: Option<&ConfigFile>) -> anyhow::Result<Cluster> {
         let mut cluster = self.read()?;
         let Some(file) = file else { return Ok(cluster) };
-        let settings = PlacerSettings::read(Some(file), &registry())?;
+        let settings = settings_of(Some(file), &registry())?;
         mark_pods(&mut cluster.objects.pods, &Extenders::of(&settings.as_written()?));
         Ok(Cluster { configuration: Some(file.to_owned()), ..cluster })
     }
@@ -199,11 +199,11 @@ impl ScopeArgs {
     /// The first profile of a configuration or of the shipped one, with the declared domains.
     pub(super) fn profile(
         &self,
-        file: Option<&Path>,
+        file: Option<&ConfigFile>,
         view: &View<'_>,
     ) -> anyhow::Result<Framework> {
         let registry = registry();
-        let mut settings = PlacerSettings::read(file, &registry)?;
+        let mut settings = settings_of(file, &registry)?;
         if let Some(file) = &self.infrastructure {
             settings.declare(file, view)?;
         }
@@ -387,6 +387,7 @@ impl ClusterArgs {
 pub(super) fn warned(mut input: Input) -> Input {
     let texts = input.warnings.iter().chain(&input.objects.mistakes);
     texts.for_each(|text| warn(format_args!("{text}")));
+    files::warn_of_settings(&input.objects);
     if input.is_dump() {
         input.objects.read_at = Some(time_of_file(&input.objects.pods, Timestamp::now()));
         input.notes.warn(warnings::of_dump(&input.objects, &input.path));
@@ -495,10 +496,10 @@ pub(super) fn warn_of(notes: &Notes) {
 
 /// Warns if a file for `--config` has extenders, or profiles without database plugins.
 pub(super) fn checked_configuration(
-    file: Option<&Path>,
+    file: Option<&ConfigFile>,
     registry: &Registry,
 ) -> anyhow::Result<EffectiveConfiguration> {
-    let configuration = PlacerSettings::read(file, registry)?.as_written()?;
+    let configuration = settings_of(file, registry)?.as_written()?;
     let mut warnings = of_protection(&configuration);
     warnings.extend(of_uncalled_extenders(&configuration));
     warn_of(&Notes { warnings, ..Notes::default() });

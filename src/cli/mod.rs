@@ -10,6 +10,7 @@ mod check;
 mod check_config;
 mod cluster;
 mod completion;
+mod config_file;
 mod conformance;
 mod crds;
 mod demo;

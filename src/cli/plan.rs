@@ -21,7 +21,7 @@ use crate::snapshot::{Extenders, Snapshot, View};
 pub fn run(args: &PlanArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let Cluster { mut objects, forbidden, .. } = args.scope.read_for(args.selection())?;
     require_nodes(&forbidden, &objects.gaps)?;
-    let configuration = checked_configuration(args.config.as_deref(), registry)?;
+    let configuration = checked_configuration(args.config.as_ref(), registry)?;
     ensure!(
         !args.spread_primaries || !objects.answers.is_empty(),
         "--spread-primaries: needs the answers of Patroni or CloudNativePG to --ask, and has none"

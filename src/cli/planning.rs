@@ -1,18 +1,17 @@
 //! The flags of `quorate plan`, and the question that they ask about a cluster.
 
-use std::path::PathBuf;
-
 use anyhow::Context;
 
 use super::PageFormat;
 use super::cluster::ScopeArgs;
+use super::config_file::{ConfigFile, settings_of};
 use super::selection::{Selection, SelectorArgs};
 use crate::analysis::plan::{PlanQuestion, Schedulers};
 use crate::api::Pod;
 use crate::framework::{Framework, Registry};
 use crate::groups::Preset;
 use crate::scheduler::topology;
-use crate::sim::placer::{Placer, PlacerSettings};
+use crate::sim::placer::Placer;
 use crate::snapshot::Snapshot;
 
 #[derive(Debug, clap::Args)]
@@ -34,8 +33,8 @@ pub struct PlanArgs {
     #[arg(long, short)]
     pub(super) verbose: bool,
     /// The configuration of Quorate. It applies to pods whose schedulerName is one of its profiles.
-    #[arg(long, value_name = "FILE")]
-    pub(super) config: Option<PathBuf>,
+    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath)]
+    pub(super) config: Option<ConfigFile>,
     /// The format of the output.
     #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
     pub(super) output: PageFormat,
@@ -58,7 +57,7 @@ impl PlanArgs {
     /// The arguments that ask for the same plan again, apart from those for the cluster.
     pub(super) fn arguments(&self) -> Vec<String> {
         let namespace = self.scope.namespace.iter().map(|name| format!("--namespace={name}"));
-        let config = self.config.iter().map(|file| format!("--config={}", file.display()));
+        let config = self.config.iter().map(|file| format!("--config={}", file.path.display()));
         let flags = self.selection().arguments().into_iter().chain(namespace).chain(config);
         let flags = flags.chain(self.spread_primaries.then(|| "--spread-primaries".to_owned()));
         std::iter::once("plan".to_owned()).chain(flags).collect()
@@ -82,7 +81,7 @@ pub(super) fn ask<T>(
     answer: impl FnOnce(&PlanQuestion<'_>) -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
     let view = cluster.view();
-    let mut settings = PlacerSettings::read(args.config.as_deref(), registry)?;
+    let mut settings = settings_of(args.config.as_ref(), registry)?;
     if let Some(file) = &args.scope.infrastructure {
         settings.declare(file, &view)?;
     }

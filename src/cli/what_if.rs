@@ -4,7 +4,6 @@ mod add;
 mod lose;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::ensure;
@@ -12,6 +11,7 @@ use serde::Serialize;
 
 use super::audit::ask_about;
 use super::cluster::{Cluster, ScopeArgs, require_nodes};
+use super::config_file::{ConfigFile, settings_of};
 use super::selection::{node_name, selector};
 use super::terminal::screen;
 use super::{FOUND, Format, preset_files, print, print_json, print_yaml};
@@ -60,8 +60,8 @@ struct DrainArgs {
     #[command(flatten)]
     scope: ScopeArgs,
     /// The configuration of Quorate, with its weights and extenders. By default the shipped one.
-    #[arg(long, value_name = "FILE")]
-    config: Option<PathBuf>,
+    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath)]
+    config: Option<ConfigFile>,
     /// The format of the output.
     #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
     output: Format,
@@ -101,8 +101,8 @@ fn simulation_of(
     let Cluster { mut objects, configuration, seed, notes, .. } = cluster;
     forget_managed_resources(&mut objects);
     let seed = seed.unwrap_or(0);
-    let mut simulation =
-        Simulation::of_objects(String::new(), objects, configuration.as_deref(), seed, registry)?;
+    let settings = settings_of(configuration.as_ref(), registry)?;
+    let mut simulation = Simulation::with_settings(String::new(), objects, settings, seed)?;
     simulation.notes = notes;
     if let Some(file) = &scope.infrastructure {
         simulation.declare(file)?;
@@ -117,7 +117,7 @@ fn copy_of(cluster: &mut Cluster) -> Snapshot {
 }
 
 fn drain_nodes(args: &DrainArgs) -> anyhow::Result<ExitCode> {
-    let mut cluster = args.scope.read_configured(args.config.as_deref())?;
+    let mut cluster = args.scope.read_configured(args.config.as_ref())?;
     require_nodes(&cluster.forbidden, &cluster.objects.gaps)?;
     let objects = &cluster.objects;
     let is_foreign_dump =
@@ -129,7 +129,7 @@ fn drain_nodes(args: &DrainArgs) -> anyhow::Result<ExitCode> {
     let copy = (pods.count() > VARIED_PODS_MAX).then(|| copy_of(&mut cluster));
 
     let report = ask_about(&args.scope, cluster, BTreeMap::new(), |question| {
-        let quorate = args.scope.profile(args.config.as_deref(), question.view)?;
+        let quorate = args.scope.profile(args.config.as_ref(), question.view)?;
         Ok(drain_with(question, Some(&quorate), &nodes, copy)?)
     })?;
     let drained = Drained { schema: DRAIN_SCHEMA, report: &report };

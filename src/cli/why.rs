@@ -1,13 +1,13 @@
 //! `quorate why`, also called `quorate explain`: why a pod waits, or why it is on its node.
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::{Context, bail};
 use serde::Serialize;
 
 use super::cluster::{Cluster, ScopeArgs, checked_configuration, require_nodes, snapshot, warn};
+use super::config_file::{ConfigFile, settings_of};
 use super::selection::SelectorArgs;
 use super::suggestion::suggestion;
 use super::terminal::screen;
@@ -27,7 +27,7 @@ use crate::placement::map::Map;
 use crate::placement::{FailureDomains, MapHealth, unknown_required_level};
 use crate::report::{Detail, recorded_text, waiting_text};
 use crate::scheduler::{ANNOTATION, Reasons, topology};
-use crate::sim::placer::{Placer, PlacerSettings};
+use crate::sim::placer::Placer;
 use crate::snapshot::{Extenders, Overlay, PodInfo, Snapshot};
 
 /// The name of the JSON schema for several pods.
@@ -45,8 +45,8 @@ pub struct WhyArgs {
     #[command(flatten)]
     selector: SelectorArgs,
     /// A configuration of Quorate or of kube-scheduler.
-    #[arg(long, value_name = "FILE")]
-    config: Option<PathBuf>,
+    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath)]
+    config: Option<ConfigFile>,
     /// Show what each plugin rejects, the best nodes, and the scores that Quorate has recorded.
     #[arg(long, short)]
     verbose: bool,
@@ -86,7 +86,7 @@ struct WaitingReport {
 pub fn run(args: &WhyArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let Cluster { mut objects, has_volumes, forbidden, .. } = args.scope.read_with_events()?;
     require_nodes(&forbidden, &objects.gaps)?;
-    let configuration = checked_configuration(args.config.as_deref(), registry)?;
+    let configuration = checked_configuration(args.config.as_ref(), registry)?;
     forget_replaced_claims(&mut objects);
     let pod_name = add_missing_pods(&mut objects, args.pod.as_deref())?;
     let classes = &objects.priority_classes;
@@ -302,7 +302,7 @@ fn needs_help(snapshot: &Snapshot, pod: &api::Pod) -> bool {
 
 impl<'a> SchedulerProfiles<'a> {
     fn read(args: &WhyArgs, snapshot: &Snapshot, registry: &'a Registry) -> anyhow::Result<Self> {
-        let mut settings = PlacerSettings::read(args.config.as_deref(), registry)?;
+        let mut settings = settings_of(args.config.as_ref(), registry)?;
         if let Some(file) = &args.scope.infrastructure {
             settings.declare(file, &snapshot.view())?;
         }

@@ -50,16 +50,23 @@ pub fn read(source: impl Read) -> io::Result<String> {
     source.take(2 * TEXT_BYTES_MAX as u64 + 2).read_to_end(&mut bytes)?;
     let text = crate::model::decode_file(bytes)?;
     let document = decode::parse_yaml(&text).unwrap_or_default();
-    Ok(in_config_map(&document).map_or(text, str::to_owned))
+    match in_config_map(&document)[..] {
+        [] => Ok(text),
+        [only] => Ok(only.to_owned()),
+        _ => Err(io::Error::other("the ConfigMap has several configurations; save one as a file")),
+    }
 }
 
-/// The text of the only configuration in a ConfigMap, which is where a cluster keeps it.
-pub(crate) fn in_config_map(document: &Value) -> Option<&str> {
-    let files = document["data"].as_object().filter(|_| document["kind"] == "ConfigMap")?;
-    let mut found = files.values().filter_map(Value::as_str).filter(|text| {
-        decode::parse_yaml(text).is_ok_and(|it| it["kind"] == KIND || it["kind"] == UPSTREAM_KIND)
-    });
-    found.next().filter(|_| found.next().is_none())
+/// The configurations in a ConfigMap, which is where a cluster keeps them. One with broken YAML
+/// counts too, so that it is refused rather than ignored.
+pub(crate) fn in_config_map(document: &Value) -> Vec<&str> {
+    let files = document["data"].as_object().filter(|_| document["kind"] == "ConfigMap");
+    let texts = files.into_iter().flat_map(|files| files.values()).filter_map(Value::as_str);
+    let is_configuration = |text: &&str| match decode::parse_yaml(text) {
+        Ok(file) => file["kind"] == KIND || file["kind"] == UPSTREAM_KIND,
+        Err(_) => text.contains(KIND),
+    };
+    texts.filter(is_configuration).collect()
 }
 
 /// Reads a configuration file, YAML or JSON.

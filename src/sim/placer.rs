@@ -1,6 +1,7 @@
 //! The schedulers that place pods in a simulation, and their configurations.
 
 use std::fs::File;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
@@ -31,6 +32,7 @@ pub enum Placer {
 }
 
 /// A configuration that can be used with several bases.
+#[derive(Clone, Debug)]
 pub struct PlacerSettings {
     written: SchedulerConfiguration,
     /// The path of the file; none for the shipped configuration.
@@ -101,6 +103,9 @@ impl PlacerSettings {
             return Ok(Self { written: SchedulerConfiguration::default(), path, catalog, presets });
         };
         let failed = |source| SimulationError::ReadConfiguration { path: file.to_owned(), source };
+        if file.is_dir() {
+            return Err(failed(io::Error::other("expected a file, not a folder")));
+        }
         let text = File::open(file).and_then(crate::config::read).map_err(failed)?;
         let failed = |source| SimulationError::Configuration { path: file.to_owned(), source };
         let written = crate::config::parse(&text).map_err(failed)?;

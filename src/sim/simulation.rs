@@ -113,7 +113,15 @@ impl Simulation {
         seed: u64,
         registry: &Registry,
     ) -> Result<Self, SimulationError> {
-        let settings = PlacerSettings::read(configuration, registry)?;
+        Self::with_settings(name, objects, PlacerSettings::read(configuration, registry)?, seed)
+    }
+
+    pub(crate) fn with_settings(
+        name: String,
+        objects: Objects,
+        settings: PlacerSettings,
+        seed: u64,
+    ) -> Result<Self, SimulationError> {
         let configuration = settings.as_written()?;
         Ok(Self {
             name,

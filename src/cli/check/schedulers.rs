@@ -82,6 +82,6 @@ fn failing_calls(objects: &Objects) -> Option<AdvisedCheck> {
     let (pods, errors): (Vec<_>, Vec<_>) = failed.unzip();
     let pods = all_of(pods, NAMES_SHOWN_MAX);
     let text = format!("these pods wait after an error: {pods}. The first is: {}", errors.first()?);
-    let step = Step::manual("check that the extender runs, and that Quorate can reach it");
+    let step = Step::manual("if the error names an extender, check that Quorate can reach it");
     Some(AdvisedCheck::problem("extenders", text, step))
 }

@@ -7,6 +7,7 @@ use crate::api::Objects;
 use crate::cli::file_kind::FileKind;
 use crate::cli::selection::Selection;
 use crate::cli::{demo, preset_files, progress};
+use crate::config;
 use crate::model::all_of;
 use crate::sim::input::{Input, unjudged};
 use crate::sim::simulation::Simulation;
@@ -75,7 +76,7 @@ pub(super) fn read(paths: &[PathBuf], infrastructure: Option<&Path>) -> anyhow::
     if input.experiment.is_none() {
         warn(format_args!("Quorate places these pods. For their own scheduler, use --manifests"));
     }
-    let configuration = input.configuration();
+    let configuration = input.configuration().map(|path| path.into_os_string().into());
     let mut simulation = Simulation::of_input(input, None, &registry)?;
     if let Some(file) = infrastructure {
         simulation.declare(file)?;
@@ -99,4 +100,13 @@ fn warn_of_new_resources(input: &Input) -> anyhow::Result<()> {
         warn(format_args!("the dump has no pods of {names}. To place them, use --manifests"));
     }
     Ok(())
+}
+
+/// A folder can have several configurations, so none of them is taken for granted.
+pub(super) fn warn_of_settings(objects: &Objects) {
+    for kind in [config::KIND, config::UPSTREAM_KIND] {
+        if objects.other.contains_key(kind) {
+            warn(format_args!("a {kind} among the objects counts only if --config names its file"));
+        }
+    }
 }

@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use super::simulation_of;
 use crate::cli::cluster::{ScopeArgs, require_nodes};
+use crate::cli::config_file::ConfigFile;
 use crate::cli::terminal::screen;
 use crate::cli::{Format, print, print_json, print_yaml, progress};
 use crate::framework::Registry;
@@ -32,8 +33,8 @@ pub(super) struct AddArgs {
     #[command(flatten)]
     scope: ScopeArgs,
     /// The configuration of the scheduler. By default that of the experiment, or the shipped one.
-    #[arg(long, value_name = "FILE")]
-    config: Option<PathBuf>,
+    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath)]
+    config: Option<ConfigFile>,
     /// The format of the output.
     #[arg(long, short, value_enum, value_name = "FORMAT", default_value_t)]
     output: Format,

@@ -1,7 +1,6 @@
 //! `quorate what-if lose`: what a loss stops, what happens next, and which nodes to add.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
 use std::process::ExitCode;
 
 use serde::Serialize;
@@ -12,6 +11,7 @@ use crate::analysis::recovery::{LostMember, Recovery, recovery};
 use crate::analysis::verdict::unknown_databases;
 use crate::cli::audit::{ask_about, losses};
 use crate::cli::cluster::{Cluster, ScopeArgs, lacks_nodes, warn};
+use crate::cli::config_file::ConfigFile;
 use crate::cli::terminal::screen;
 use crate::cli::{Format, print, print_json, print_yaml, progress};
 use crate::framework::Registry;
@@ -35,8 +35,8 @@ pub(super) struct LoseArgs {
     #[command(flatten)]
     scope: ScopeArgs,
     /// The configuration of Quorate, with its weights and extenders. By default the shipped one.
-    #[arg(long, value_name = "FILE")]
-    config: Option<PathBuf>,
+    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath)]
+    config: Option<ConfigFile>,
     /// Search for the nodes to add also in a cluster with over 300 pods. This can take minutes.
     #[arg(long)]
     find_nodes: bool,
@@ -68,7 +68,7 @@ struct Consequences {
 pub(super) fn run(args: &LoseArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
     let scope = &args.scope;
     let lost = &losses(&args.lost)?;
-    let cluster = scope.read_configured(args.config.as_deref())?;
+    let cluster = scope.read_configured(args.config.as_ref())?;
     let is_real = cluster.seed.is_none();
     let is_too_large = cluster.objects.pods.len() > QUICK_PODS_MAX && !args.find_nodes;
     // Without the right to list nodes, their room is not known.
@@ -132,7 +132,7 @@ fn consequences(
         let groups = &ClusterStanding::of_namespace(view, domains, question.namespace).groups;
         let hosts = lost_hosts(question, domains)?;
         let sequel =
-            recovery(question, (domains, groups), &scope.profile(config.as_deref(), view)?, copy)?;
+            recovery(question, (domains, groups), &scope.profile(config.as_ref(), view)?, copy)?;
         let mut if_lost = if_lost(question, domains, groups)?;
         if let Some(if_lost) = &mut if_lost {
             if_lost.unknown.extend(sequel.endangered);

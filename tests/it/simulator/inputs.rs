@@ -1,9 +1,12 @@
 //! All commands read the same files in the same way, and know the same strategies.
 
 use std::fs;
+use std::io::{self, Write};
 use std::path::Path;
 use std::process::Command;
 
+use quorate::sim::experiment::Experiment;
+use quorate::sim::placer::Placer;
 use serde_json::{Value, json};
 
 use super::{POOL, answer, check, column, experiment, run, written};
@@ -106,10 +109,49 @@ fn a_file_of_the_wrong_kind_is_named_with_the_flag_that_takes_it() {
         (format!("simulate --demo {WEIGHT} {WEIGHT}"), "the command has one already"),
         (format!("simulate --demo --compare quorate {WEIGHT}"), "to --compare after a comma"),
         (format!("what-if add ../../../simulations/demo {FULL_ZONE}"), "the new database first"),
+        ("simulate --demo --compare ../first-hour".to_owned(), "expected a file, not a folder"),
         ("audit missing.json".to_owned(), "failed to read missing.json"),
     ] {
         check(&line, 2, &[expected]);
     }
+}
+
+#[test]
+fn a_configuration_among_other_objects_is_not_ignored_silently() {
+    let mixed = super::input(WEIGHT) + "\n---\n" + &super::input("pg.yaml");
+    let mixed = written("mixed.yaml", &mixed.replace("$(number)", ""));
+    check(&format!("simulate {mixed}"), 0, &["counts only if --config names its file"]);
+
+    let good = super::input(WEIGHT);
+    for (data, expected) in [
+        (json!({"a": good, "b": good}), "has several configurations"),
+        (json!({"a": good + "\n]"}), "line"),
+    ] {
+        let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "data": data});
+        let map = written("odd-map.json", &map.to_string());
+        check(&format!("simulate {FULL_ZONE} {map}"), 2, &[expected]);
+    }
+}
+
+#[test]
+fn a_configuration_can_come_from_a_pipe() {
+    for line in ["why", "plan", "what-if lose zone=a", "what-if drain -l kubernetes.io/hostname"] {
+        let line = format!("{line} {FULL_ZONE} --config /dev/stdin");
+        let (reader, mut writer) = io::pipe().unwrap();
+        writer.write_all(super::input(WEIGHT).as_bytes()).unwrap();
+        drop(writer);
+        let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
+        let piped =
+            command.args(line.split(' ')).current_dir(super::DATA).stdin(reader).output().unwrap();
+        assert!(matches!(piped.status.code(), Some(0 | 1)), "{line}: {piped:?}");
+    }
+}
+
+#[test]
+fn a_program_that_deserializes_an_experiment_gets_its_strategies() {
+    let document = json!({"apiVersion": "", "kind": "", "compare": ["parity", "random"]});
+    let experiment: Experiment = serde_json::from_value(document).unwrap();
+    assert_eq!(experiment.compare, [Placer::Parity, Placer::Random]);
 }
 
 #[test]
