@@ -104,8 +104,8 @@ fn the_audit_and_the_daemon_read_the_declared_size() {
     // With the default permissions, everything works, and the size is the number of pods.
     let port = free_port();
     let mut daemon = plane.start_quorate(&["run", &format!("--http-port={port}")]);
-    let told = daemon.wait_for_line("Not allowed to watch", SOON);
-    assert!(told.contains("clusters.postgresql.cnpg.io"), "{told}");
+    let told = daemon.wait_for_line("clusters.postgresql.cnpg.io", SOON);
+    assert!(told.contains("Not allowed to watch"), "{told}");
     wait_for("readiness", SOON, || (get(port, "/readyz")?.0 == 200).then_some(()));
     cluster.create(&pod(NAMESPACE, "other").request("cpu", "1m").scheduler("quorate").build());
     cluster.wait_until_bound(NAMESPACE, "other", SOON);

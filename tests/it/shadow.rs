@@ -53,8 +53,7 @@ fn finish(plane: &ControlPlane, shadow: &mut Process) -> String {
     let is_noise = |line: &&String| line.contains("The cache differed") || line.contains("=Some(");
     assert_eq!(lines.iter().find(is_noise), None);
     let mut written = plane.audit();
-    written
-        .retain(|entry| entry.user == ACCOUNT && !["get", "list", "watch"].contains(&&*entry.verb));
+    written.retain(|entry| entry.user == ACCOUNT && entry.is_write());
     assert_eq!(written.len(), 0, "{written:#?}");
     lines.into_iter().rfind(|line| line.contains("The totals of the shadow mode.")).unwrap()
 }

@@ -152,7 +152,7 @@ fn is_by(entry: &AuditEntry, replica: &str) -> bool {
 
 /// Whether the request is a write that is not for the lease.
 fn writes(entry: &AuditEntry) -> bool {
-    !matches!(entry.verb.as_str(), "get" | "list" | "watch") && entry.resource != "leases"
+    entry.is_write() && entry.resource != "leases"
 }
 
 /// Pauses the leader for longer than the lease duration.

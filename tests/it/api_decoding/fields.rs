@@ -95,7 +95,7 @@ impl Report {
     }
 
     fn kept(&mut self, fields: &Fields, text: &Value, ours: &Value, path: &str) {
-        if is_default(text) || is_filtered(path) {
+        if is_default(text) || is_filtered(path) || may_be_dropped(path, text) {
             return;
         }
         if ours.is_null() {
@@ -130,6 +130,13 @@ impl Report {
 /// Of these fields of a container, only the settings of databases are kept.
 fn is_filtered(path: &str) -> bool {
     ["].env", "].command", "].args"].iter().any(|field| path.ends_with(field))
+}
+
+/// These are kept only if they use a feature that not every kubelet has.
+fn may_be_dropped(path: &str, text: &Value) -> bool {
+    let has_feature = |word: &&str| text.to_string().contains(*word);
+    (path.ends_with(".securityContext") || path.ends_with("].projected"))
+        && !["\"OCI\"", "\"mountMode\"", "\"MLDSA"].iter().any(has_feature)
 }
 
 fn joined(path: &str, name: &str) -> String {

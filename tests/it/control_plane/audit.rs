@@ -56,6 +56,12 @@ pub struct AuditEntry {
 }
 
 impl AuditEntry {
+    /// A review of one's own rights is a POST too, but the API server stores nothing.
+    pub fn is_write(&self) -> bool {
+        !matches!(&*self.verb, "get" | "list" | "watch")
+            && self.resource != "selfsubjectaccessreviews"
+    }
+
     /// Whether this is a POST of a Binding, successful or not.
     pub fn is_binding(&self) -> bool {
         self.verb == "create" && self.resource == "pods" && self.subresource == "binding"
