@@ -90,7 +90,7 @@ fn members(
     let keys: BTreeSet<&GroupKey> = pods.iter().flat_map(|(_, keys)| keys).collect();
     let levels = keys.into_iter().map(|key| {
         let standing = GroupStanding::in_state(view, domains, key, State::Placement);
-        (key, standing.map(|group| Level::all(&group, domains, usable)).unwrap_or_default())
+        (key, standing.map(|group| Level::all(&group, domains, usable, view)).unwrap_or_default())
     });
     let levels: BTreeMap<&GroupKey, Vec<Level>> = levels.collect();
     let is_new = pods.iter().all(|(pod, _)| pod.spec.node_name.is_empty());
@@ -156,7 +156,7 @@ impl Spread {
         let selector = LabelSelector { match_labels: [label].into(), ..LabelSelector::default() };
 
         let constraints = &mut pod.spec.topology_spread_constraints;
-        for level in &self.levels {
+        for level in self.levels.iter().filter(|level| level.values > 1) {
             if !is_hard && constraints.iter().any(|other| other.topology_key == level.key) {
                 continue;
             }
@@ -170,7 +170,9 @@ impl Spread {
                 when_unsatisfiable: if is_hard { "DoNotSchedule" } else { "ScheduleAnyway" }.into(),
                 label_selector: Some(selector.clone()),
                 node_taints_policy: (!self.nodes_may_fail).then(|| "Honor".into()),
-                min_domains: keeps_domains.then(|| level.domains.min(DOMAINS_MIN).cast_signed()),
+                min_domains: i32::try_from(level.values.min(DOMAINS_MIN as usize))
+                    .ok()
+                    .filter(|_| keeps_domains),
                 ..TopologySpreadConstraint::default()
             });
             if is_hard && level.is_enough {

@@ -58,6 +58,13 @@ fn the_rival_spreads_a_database_of_several_stateful_sets_over_racks() {
 }
 
 #[test]
+fn the_rival_places_all_members_if_the_names_of_racks_repeat_in_each_zone() {
+    let file = Day::new("repeated-racks", &[1], "").folder + "/timeline.yaml";
+    let report = super::json(&["--demo", "--timeline", &file, "--compare", "hard-spread"]);
+    assert_eq!(number(&report["compare"][0], "pending"), 0);
+}
+
+#[test]
 fn the_rival_gives_each_rack_of_a_ring_its_own_zone() {
     let day = Day::new("ring", &[2, 2, 2], &ordered("ring.yaml", 3, 2, "zonal"));
     let racks = ["a", "b", "c"].map(|rack| {
