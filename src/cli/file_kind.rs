@@ -52,9 +52,8 @@ impl FileKind {
         let is_ours = document["apiVersion"].as_str().is_none_or(|it| it.starts_with("quorate."));
         match document["kind"].as_str() {
             Some(config::KIND | config::UPSTREAM_KIND) => Some(Self::Configuration),
-            Some("ConfigMap") => {
-                config::in_config_map(document).first().map(|_| Self::Configuration)
-            }
+            _ if !config::in_config_map(document).is_empty() => Some(Self::Configuration),
+            Some("ConfigMap") => None,
             Some("Infrastructure") if is_ours => Some(Self::Infrastructure),
             Some("Timeline") if is_ours => Some(Self::Timeline),
             Some("Experiment") if is_ours => Some(Self::Experiment),

@@ -60,6 +60,11 @@ pub fn read(source: impl Read) -> io::Result<String> {
 /// The configurations in a ConfigMap, which is where a cluster keeps them. One with broken YAML
 /// counts too, so that it is refused rather than ignored.
 pub(crate) fn in_config_map(document: &Value) -> Vec<&str> {
+    // `kubectl get` prints a list, unless it is given a name.
+    let are_maps = |items: &&Vec<Value>| items.iter().all(|item| item["kind"] == "ConfigMap");
+    if let Some(maps) = document["items"].as_array().filter(are_maps) {
+        return maps.iter().flat_map(in_config_map).collect();
+    }
     let files = document["data"].as_object().filter(|_| document["kind"] == "ConfigMap");
     let texts = files.into_iter().flat_map(|files| files.values()).filter_map(Value::as_str);
     let is_configuration = |text: &&str| match decode::parse_yaml(text) {

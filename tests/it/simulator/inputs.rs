@@ -80,11 +80,12 @@ fn each_command_finds_the_same_databases_in_each_form_of_a_cluster() {
 fn a_file_gets_the_flag_of_its_kind_also_in_a_config_map() {
     let weights = super::input(WEIGHT);
     let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "data": {"a.yaml": weights}});
+    let list = written("config-maps.json", &json!({"kind": "List", "items": [map]}).to_string());
     let map = written("config-map.json", &map.to_string());
     let why = |files: &str| answer(&format!("simulate {FULL_ZONE} {files} --why pay-0-0"));
     let expected = why(&format!("--config {WEIGHT}"));
     assert_ne!(why(""), expected);
-    for file in [WEIGHT, &map] {
+    for file in [WEIGHT, &map, &list] {
         assert_eq!(why(file), expected);
         assert_eq!(answer(&format!("check {file}")), answer(&format!("check-config {WEIGHT}")));
     }
