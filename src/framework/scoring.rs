@@ -7,6 +7,9 @@
 //!
 //! Weights alone cannot do this. Two preferred terms with the weights 80 and 100 differ by only 40
 //! points, and higher default weights would change the meaning of those that users have set.
+//!
+//! A weight therefore counts only within its step. RoomReserve is alone in its own, and database
+//! plugins that share a step have equal weights.
 
 use std::borrow::Cow;
 
