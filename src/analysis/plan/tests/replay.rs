@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use super::*;
 use crate::model::PodKey;
+use crate::placement::Stops;
 use crate::scheduler::{Event, ObjectChange, Scheduler};
-use crate::sim::databases::Databases;
 use crate::sim::world::{MessageDelays, SimulatedCluster};
 
 /// The databases that have their quorum.
@@ -91,10 +91,14 @@ fn replay(seed: u64) -> usize {
             objects.pods[place].spec.volumes.clear();
         }
     }
-    let databases = Databases::of(&snapshot(&objects), &Topology::default(), 0);
-    // A plan cannot help databases that are down.
+    let picture = snapshot(&objects);
+    let view = picture.view();
+    let domains = FailureDomains::of(&view, &Topology::default());
+    let mut groups = ClusterStanding::of(&view, &domains).groups;
+    // A plan cannot help databases that are down. It also counts the stops that are not certain.
     let running = running(&objects);
-    let lost = databases.lost.iter().filter(|one| running.contains(&*one.group)).count();
+    groups.retain(|group| running.contains(&group.key.to_string()));
+    let lost: usize = groups.iter().map(|group| Stops::of(group, &domains).own().count()).sum();
     assert_eq!(lost, plan.after.stops, "cluster {seed}");
     plan.moves.len()
 }
