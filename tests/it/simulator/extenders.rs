@@ -45,7 +45,7 @@ fn check_and_why_quote_the_error_of_an_extender() {
                 "reason": "SchedulerError", "message": "connection refused"}]);
         }
     });
-    check(&format!("check {dump}"), 1, &["db-0-2", "connection refused", "the extender runs"]);
+    check(&format!("check {dump}"), 1, &["db-0-2", "connection refused", "Quorate can reach it"]);
     let why = String::from_utf8(run(&format!("why db-0-2 {dump} -o json")).stdout).unwrap();
     assert!(why.contains("next node is not known") && why.contains("connection refused"), "{why}");
 }
