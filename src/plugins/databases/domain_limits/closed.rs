@@ -27,6 +27,9 @@ pub(super) struct ClosedDomains {
 pub(super) enum Cause {
     /// The domains have reached the limit.
     Full,
+    /// The domains have as many members as the group can lose. They may get more, because the level
+    /// has too few domains, but only after the others: a new one may come for the last member.
+    Crowded,
     /// The domains have reached the limit of the group after a scale-down to this size.
     FullAfterShrinking(u32),
     /// The domains are kept for racks that have no member yet.
@@ -109,6 +112,11 @@ impl GroupOfPod {
                 let fatal = self.full_at(limit + 1, &members);
                 becoming_fatal.extend(full.iter().filter(|domain| !fatal.contains(domain)));
             }
+            let mut crowded = Vec::new();
+            let has_copies = self.own_level.iter().any(|(key, _)| *key == level.key);
+            if (1..limit).contains(&units.tolerance) && level.column.len() > 1 && !has_copies {
+                crowded = self.full_at(units.tolerance, &members);
+            }
             let all = [
                 close(
                     &reserved_for_racks(units, level, &members, usable, has_room),
@@ -116,6 +124,7 @@ impl GroupOfPod {
                 ),
                 close(&full, Cause::Full),
                 close(&becoming_fatal, Cause::Full),
+                ClosedDomains { limit: units.tolerance, ..close(&crowded, Cause::Crowded) },
             ];
             closed.extend(all.into_iter().filter(|domains| !domains.nodes.is_empty()));
 

@@ -39,6 +39,8 @@ pub struct DomainLimits {
     /// Domains that would have too many members after a scale-down. They are avoided only if
     /// `levels` leave another node.
     after_shrinking: Vec<CrowdedAfterShrinking>,
+    /// Domains that are [crowded](Cause::Crowded), but within their limit. They are avoided last.
+    crowded: Vec<ClosedDomains>,
     /// Nodes that lack the CSI driver of the pod's volumes. It would not start there.
     without_driver: NodeSet,
 }
@@ -189,7 +191,13 @@ impl DomainLimits {
 
         let_return_to_volume(&mut levels, pod, view);
         levels.sort_by_key(|level| level.position);
-        Self { levels, after_shrinking, without_driver: Drivers::of(pod, view).missing_on() }
+        let crowded = levels.extract_if(.., |level| level.cause == Cause::Crowded).collect();
+        Self {
+            levels,
+            after_shrinking,
+            crowded,
+            without_driver: Drivers::of(pod, view).missing_on(),
+        }
     }
 
     /// Leaves out the levels with domains that are narrower than those of `key`.
@@ -250,13 +258,18 @@ impl<F: FnOnce() -> DomainLimits> Filter for LimitFilter<F> {
             }
         }
 
-        for CrowdedAfterShrinking { nodes, size, .. } in &self.limits.after_shrinking {
+        let mut avoid = |nodes: &NodeSet, reason: &dyn Fn() -> String| {
             let refused: NodeSet = nodes.intersection(&open).collect();
             if !refused.is_empty() && !open.is_subset(nodes) {
-                let reason = reasons::unsafe_after_shrinking(*size);
-                refusals.refuse_set(&refused, Status::unschedulable(reason));
+                refusals.refuse_set(&refused, Status::unschedulable(reason()));
                 open.difference_with(&refused);
             }
+        };
+        for CrowdedAfterShrinking { nodes, size, .. } in &self.limits.after_shrinking {
+            avoid(nodes, &|| reasons::unsafe_after_shrinking(*size));
+        }
+        for level in &self.limits.crowded {
+            avoid(&level.nodes, &|| level.reason());
         }
     }
 

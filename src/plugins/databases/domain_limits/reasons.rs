@@ -72,7 +72,7 @@ impl ClosedDomains {
                 self.some_names()
             ),
             Cause::FullAfterShrinking(size) => unsafe_after_shrinking(size),
-            Cause::Full => {
+            Cause::Full | Cause::Crowded => {
                 let (plural, have) =
                     if self.names.len() == 1 { ("", "has") } else { ("s", "have") };
                 let what = match (units.kind, self.limit) {
