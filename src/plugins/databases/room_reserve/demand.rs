@@ -1,5 +1,7 @@
 //! The members to come. They are expected to be like those that the cluster has.
 
+use std::collections::BTreeMap;
+
 use super::free_room::{Amounts, FreeRoom};
 use crate::snapshot::groups::MemberSize;
 use crate::snapshot::{NodeSet, PodInfo, ResourceId, View};
@@ -25,8 +27,24 @@ impl Demand {
         room: &FreeRoom<'_>,
         view: &View<'_>,
     ) -> Self {
-        let placed = view.snapshot().groups().sizes_on(usable);
-        let sizes = placed.chain([(MemberSize::of(pod), 1)]);
+        let mut counts: BTreeMap<MemberSize, u32> =
+            view.snapshot().groups().sizes_on(usable).collect();
+        let both = [ResourceId::CPU, ResourceId::MEMORY];
+        let [mut cpu, mut memory] = both.map(|id| sum(view.columns().requested(id), usable));
+        // A forecast moves pods only in its view. It has to count as the daemon will afterwards.
+        for (other, _, comes) in view.changes().filter(|(_, node, _)| usable.contains(*node)) {
+            let sign = if comes { 1 } else { -1 };
+            let requests = &other.template.usage.requested;
+            cpu = cpu.wrapping_add(requests.milli_cpu.wrapping_mul(sign.into()));
+            memory = memory.wrapping_add(requests.memory.wrapping_mul(sign.into()));
+            if !view.memberships(other).is_empty() {
+                let count = counts.entry(MemberSize::of(other)).or_default();
+                *count = count.saturating_add_signed(sign);
+            }
+        }
+        let [cpu, memory] = [cpu as f32, memory as f32];
+        let sizes =
+            counts.into_iter().filter(|(_, count)| *count > 0).chain([(MemberSize::of(pod), 1)]);
         let sizes: Vec<(Amounts, f32)> =
             sizes.map(|(size, count)| (room.of_size(size), count as f32)).collect();
 
@@ -39,9 +57,8 @@ impl Demand {
         let sizes = sizes.into_iter().map(|(size, _)| size);
         let largest = sizes.max_by(|a, b| bulk(a[0], a[1]).total_cmp(&bulk(b[0], b[1])));
         let large = largest.into_iter().chain(room.of_largest_claim()).collect();
-        let both = [ResourceId::CPU, ResourceId::MEMORY];
-        let [cpu, memory] = both.map(|id| sum(view.columns().requested(id), usable));
-        let [all_cpu, all_memory] = both.map(|id| sum(view.columns().allocatable(id), usable));
+        let [all_cpu, all_memory] =
+            both.map(|id| sum(view.columns().allocatable(id), usable) as f32);
         let load = members.max(bulk(cpu, memory));
         let requested_share = (cpu / all_cpu).max(memory / all_memory);
         Self { load, requested_share, own: room.of_pod(pod), typical, large }
@@ -49,7 +66,7 @@ impl Demand {
 }
 
 /// Mostly, nearly all nodes are usable, so the others are subtracted. Both sums wrap alike.
-fn sum(column: &[i64], usable: &NodeSet) -> f32 {
+fn sum(column: &[i64], usable: &NodeSet) -> i64 {
     let all = column.iter().copied().fold(0, i64::wrapping_add);
-    usable.absent(column.len()).map(|node| column[node.index()]).fold(all, i64::wrapping_sub) as f32
+    usable.absent(column.len()).map(|node| column[node.index()]).fold(all, i64::wrapping_sub)
 }

@@ -5,8 +5,8 @@ use crate::api;
 use crate::groups::Catalogue;
 use crate::placement::{HOST, ZONE};
 use crate::plugins::fixture::{Scored, cluster, score, store};
-use crate::snapshot::Snapshot;
 use crate::snapshot::volumes::{CapacityInfo, DriverInfo, NodeDrivers};
+use crate::snapshot::{Overlay, Snapshot};
 use crate::testing::storage::{capacity, claim, class, csi_node, volume};
 use crate::testing::{NodeBuilder, PodBuilder, node, pod};
 
@@ -65,6 +65,21 @@ fn members_share_a_host_for_room_only_in_a_busy_cluster() {
         let snapshot = databases([host("a1", "32"), host("b1", "32"), host("c1", "8")], placed);
         check(member("db-2", "4"), &snapshot, expected);
     }
+}
+
+#[test]
+fn a_member_that_a_forecast_has_removed_does_not_count() {
+    let mut snapshot = databases([host("a1", "8")], [member("large-0", "7").on("a1")]);
+    let pod = PodInfo::new(&member("db-0", "1").build());
+    let figures = |view: &View<'_>| {
+        let room = FreeRoom::of(&pod, &[], view);
+        let demand = Demand::of(&pod, view.nodes().present(), &room, view);
+        (demand.load, demand.requested_share, demand.typical, demand.large)
+    };
+    let uid = member("large-0", "7").build().metadata.uid;
+    let forecast = figures(&snapshot.view().with(Overlay::without(snapshot.pod(&uid))));
+    snapshot.remove_pod(&uid);
+    assert_eq!(forecast, figures(&snapshot.view()));
 }
 
 #[test]
