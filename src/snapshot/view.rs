@@ -30,6 +30,8 @@ pub struct View<'a> {
     new_claims: Vec<Arc<ClaimInfo>>,
     /// The pods that are supposed to be down, although the status of their budgets counts them.
     disrupted: Option<Arc<Disrupted>>,
+    /// Shuffles equally important victims of a preemption. Without it, their uids decide.
+    victim_seed: Option<u64>,
 }
 
 /// Pods by their namespaces and names.
@@ -51,7 +53,15 @@ impl<'a> View<'a> {
         let come = overlay.added.iter().map(|(pod, node)| (pod.clone(), *node, true));
         let changes = gone.chain(come).collect();
         let cordons = NodeSet::default();
-        Self { snapshot, overlay, changes, cordons, new_claims: Vec::new(), disrupted: None }
+        Self {
+            snapshot,
+            overlay,
+            changes,
+            cordons,
+            new_claims: Vec::new(),
+            disrupted: None,
+            victim_seed: None,
+        }
     }
 
     pub fn snapshot(&self) -> &'a Snapshot {
@@ -146,6 +156,7 @@ impl<'a> View<'a> {
             cordons: self.cordons.clone(),
             new_claims: self.new_claims.clone(),
             disrupted: self.disrupted.clone(),
+            victim_seed: self.victim_seed,
             ..View::new(self.snapshot, overlay)
         }
     }
@@ -153,6 +164,14 @@ impl<'a> View<'a> {
     /// This view after the budgets of these pods have noticed that they are down.
     pub(crate) fn with_disrupted(self, pods: &Arc<Disrupted>) -> Self {
         Self { disrupted: Some(pods.clone()), ..self }
+    }
+
+    pub(crate) fn with_victim_seed(self, victim_seed: Option<u64>) -> Self {
+        Self { victim_seed, ..self }
+    }
+
+    pub(crate) fn victim_seed(&self) -> Option<u64> {
+        self.victim_seed
     }
 
     /// Whether the eviction of each pod breaks a budget, if the pods before it are evicted too.

@@ -126,6 +126,24 @@ fn a_pod_that_a_drain_has_moved_can_be_preempted() {
 }
 
 #[test]
+fn either_of_two_equal_victims_may_be_preempted() {
+    let member = |set: &str, started: &str| {
+        let mut pod = pod(&format!("{set}-0"), "1", "n1");
+        pod["metadata"]["ownerReferences"] =
+            json!([{"kind": "StatefulSet", "name": set, "uid": set, "controller": true}]);
+        pod["status"]["startTime"] = json!(format!("2026-01-01T00:00:{started}Z"));
+        pod
+    };
+    for (started, expected) in [("00", true), ("01", false)] {
+        let nodes = [node("n0", "1"), node("n1", "2")];
+        let pods = [urgent("1", "n0"), member("a", "00"), member("b", started)];
+        let dump = list("equal-victims", &[&nodes[..], &pods].concat());
+        let drain = answer(&format!("what-if drain n0 --snapshot {dump}"));
+        assert_eq!(drain["dependsOnChance"], expected, "{drain}");
+    }
+}
+
+#[test]
 fn a_drain_is_not_promised_if_a_pod_may_not_be_created_again() {
     let check = |name: &str, change: &dyn Fn(&mut Value), expected: &str| {
         let mut pods = [pod("a", "1", "n0"), pod("b", "1", "n0")];

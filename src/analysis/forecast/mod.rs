@@ -360,7 +360,9 @@ impl Forecast<'_> {
 
         self.placements += 1;
         let mut chance = self.chance.take();
-        let view = self.view();
+        // kube-scheduler has no rule for victims that have started in the same second.
+        let lots = chance.as_mut().filter(|_| !self.scheduling.schedulers.is_quorate(new));
+        let view = self.view().with_victim_seed(lots.map(RngExt::random));
         let found = self.land(old, new, &view, &self.working, &mut |nodes| match &mut chance {
             Some(chance) => nodes.choose(chance).copied(),
             None => first_by_name(&view, nodes),

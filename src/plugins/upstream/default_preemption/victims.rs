@@ -4,6 +4,8 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use xxhash_rust::xxh3::xxh3_64_with_seed;
+
 use super::dry_run::DryRun;
 use crate::framework::{Candidate, CycleError, FailedAttempt, Protection, Status};
 use crate::model::Str;
@@ -110,7 +112,11 @@ fn by_importance(
     attempt: &FailedAttempt<'_>,
     mut pods: Vec<Arc<PodInfo>>,
 ) -> Result<Vec<Victim>, CycleError> {
-    pods.sort_by_cached_key(|pod| (Reverse(pod.template.priority), pod.started, pod.uid.clone()));
+    pods.sort_by_cached_key(|pod| {
+        let lot =
+            attempt.view.victim_seed().map(|seed| xxh3_64_with_seed(pod.uid.as_bytes(), seed));
+        (Reverse(pod.template.priority), pod.started, lot, pod.uid.clone())
+    });
     let broken = attempt.view.breaks_budgets(&pods);
     let victims = pods.into_iter().zip(broken).map(|(pod, breaks_budget)| {
         let costs = attempt.costs(std::slice::from_ref(&pod))?;
