@@ -123,6 +123,25 @@ impl Framework {
         run.is_ok() && !alone.is_empty()
     }
 
+    /// Whether the pod would fit on this node without these plugins and without extenders.
+    pub(crate) fn fits_apart_from(
+        &self,
+        plugins: &[&str],
+        pod: &PodInfo,
+        view: &View<'_>,
+        node: NodeIndex,
+    ) -> bool {
+        let Some((mut prepared, mut alone)) = self.prepare_for(pod, view, node) else {
+            return false;
+        };
+        prepared.filters.retain(|(position, _)| {
+            let name = &*self.filters[*position].0;
+            name != EXTENDERS && !plugins.contains(&name)
+        });
+        let run = self.run_filters(pod, view, &prepared, &mut alone, &mut self.no_refusals());
+        run.is_ok() && !alone.is_empty()
+    }
+
     /// The filters for a pod, and a set with only this node. None if they exclude it already.
     pub(super) fn prepare_for<'a>(
         &'a self,

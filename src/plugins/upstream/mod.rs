@@ -27,6 +27,9 @@ pub(crate) use self::pod_topology_spread::counted_nodes;
 pub(crate) use self::volume_binding::{REASON_NO_SPACE, gives_up_selected_node};
 use crate::framework::Registration;
 
+/// The filters whose answer for a node changes when pods come or go on other nodes.
+pub(crate) const BETWEEN_PODS: [&str; 2] = [pod_topology_spread::NAME, inter_pod_affinity::NAME];
+
 /// Their order is the order in which they run unless a profile says otherwise, and so decides which
 /// refusal of a node is reported.
 pub(super) const PLUGINS: [Registration; 19] = [

@@ -80,16 +80,6 @@ impl Scheduler {
         self.consultations.is_on && !self.cache.snapshot.extenders.needed_by(pod).is_empty()
     }
 
-    /// Whether a pod lacks only the consent of its extenders to take a node.
-    pub(super) fn awaits_extenders(&self, pod: &PodInfo, node: &Str) -> bool {
-        let view = self.cache.snapshot.view();
-        let framework = self.frameworks.get(&pod.template.scheduler_name);
-        let fitting = framework
-            .filter(|_| self.needs_extenders(pod))
-            .and_then(|framework| framework.nodes_for_extenders(pod, &view));
-        fitting.zip(view.nodes().find(node)).is_some_and(|(nodes, node)| nodes.contains(node))
-    }
-
     /// Whether the snapshot has the answer for a cycle. If not, the pod is parked or put back.
     pub(super) fn has_answer(
         &mut self,

@@ -12,7 +12,7 @@ use crate::model::{Instant, PodKey, Str, Taint, later};
 use crate::plugins::eligibility::has_untolerated_taint;
 use crate::plugins::growth::{Growth, zone_of};
 use crate::plugins::usable::new_claims;
-use crate::plugins::{has_volume, reaching_claims_of};
+use crate::plugins::{BETWEEN_PODS, has_volume, reaching_claims_of};
 use crate::safety::is_recreated;
 use crate::scheduler::Scheduler;
 use crate::snapshot::{NodeIndex, PodInfo};
@@ -188,8 +188,8 @@ impl Scheduler {
         })
     }
 
-    /// When the hold ends if a taint or an extender keeps a member from the node on which its first
-    /// volume was created. Once that passes, kube-scheduler would be faster than a new hold.
+    /// When the hold ends if a member is kept from the node on which its first volume was created,
+    /// by something that can pass. Once it does, kube-scheduler would be faster than a new hold.
     fn end_while_refused(&self, hold: &Hold, pod: &PodInfo) -> Option<Instant> {
         let snapshot = &self.cache.snapshot;
         let node = snapshot.node(&hold.room.node)?;
@@ -200,8 +200,18 @@ impl Scheduler {
             && self.has_volume_on(pod, &node.name)
             && !may_have_run(pod, &snapshot.view())
             && (has_untolerated_taint(&node.taints, &pod.spec)
-                || self.awaits_extenders(pod, &node.name));
+                || self.may_soon_fit(pod, &node.name));
         waits.then(|| hold.changed.plus(LONG_WAIT))
+    }
+
+    /// Whether only an extender or the places of other pods keep a pod from a node.
+    fn may_soon_fit(&self, pod: &PodInfo, node: &Str) -> bool {
+        let view = self.cache.snapshot.view();
+        let framework = self.frameworks.get(&pod.template.scheduler_name);
+        let found = framework.zip(view.nodes().find(node));
+        found.is_some_and(|(framework, node)| {
+            framework.fits_apart_from(&BETWEEN_PODS, pod, &view, node)
+        })
     }
 
     /// Whether a pod that was meant for a node has a volume, or has ordered one for that node.

@@ -86,3 +86,12 @@ fn the_same_seed_gives_the_same_run() {
     assert_eq!(hash(0..10), hash(0..10));
     assert_ne!(hash(0..1), hash(1..2));
 }
+
+/// In seed 336, a spread constraint refuses the node for a minute. In seed 404, an extender does.
+#[test]
+#[ignore = "needs an optimized build"]
+fn a_member_keeps_the_room_at_its_new_volume_while_its_node_is_refused() {
+    for seed in [336, 404] {
+        check_holds("all --extenders", seed..seed + 1);
+    }
+}
