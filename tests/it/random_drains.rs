@@ -317,8 +317,10 @@ impl<'a> Site<'a> {
             };
             // If two schedulers choose the same room, the kubelet rejects a pod, which stays.
             let is_at_rest = |pod: &Value| {
+                // A nominated pod waits for its volume or its victims, which can outlast `STILL`.
+                let nodes = [&pod["spec"]["nodeName"], &pod["status"]["nominatedNodeName"]];
                 is_ready(&pod)
-                    || pod["spec"]["nodeName"].is_null()
+                    || nodes.into_iter().all(Value::is_null)
                     || pod["status"]["phase"] == "Failed"
             };
             if is_done || (last.1.elapsed() > STILL && pods.iter().all(is_at_rest)) {

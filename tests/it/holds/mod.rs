@@ -58,7 +58,12 @@ fn node_of(pod: &Pod) -> Option<&str> {
 
 /// Checks that all holds end, and that none was bound.
 fn wait_until_nothing_is_held(rig: &Rig) {
-    wait_for("the end of all holds", TIMEOUT, || rig.uids(HOLDS).is_empty().then_some(()));
+    // A deletion that times out can leave its pod terminating. In a cluster, the pod garbage
+    // collector then removes it, but that does not run here.
+    let is_deleted = |hold: &Pod| hold.metadata.deletion_timestamp.is_some();
+    wait_for("the end of all holds", TIMEOUT, || {
+        rig.cluster.list::<Pod>(HOLDS).iter().all(is_deleted).then_some(())
+    });
     let audit = rig.plane.audit();
     assert!(!audit.iter().any(|entry| entry.is_binding() && entry.namespace == HOLDS));
 }
