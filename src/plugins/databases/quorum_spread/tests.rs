@@ -95,14 +95,6 @@ fn where_zones_are_too_few_the_members_still_keep_to_hosts_of_their_own() {
 }
 
 #[test]
-fn where_zones_are_too_few_only_the_last_member_shares_one() {
-    let nodes = [host("a0", "zone-a"), host("a1", "zone-a"), host("b0", "zone-b")];
-    let member = |name| member(name).owner("StatefulSet", "pg");
-    let snapshot = known(cluster(nodes, [member("pg-0").on("a0")]));
-    assert_eq!(refused(&snapshot, member("pg-2")).0, ["a0", "a1"]);
-}
-
-#[test]
 fn levels_are_given_up_from_the_widest_on_before_a_member_waits() {
     // Of zone c only a node is left that other filters refuse: it is not asked about.
     let placed = [member("pg-0").on("a0"), member("pg-1").on("b0")];

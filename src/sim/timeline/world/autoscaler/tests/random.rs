@@ -175,6 +175,12 @@ fn a_few_histories_end_as_well_as_with_anti_affinity() {
     check(0..6);
 }
 
+/// Two hosts, of which the small one is nearly full, and a pool that may add a third.
+#[test]
+fn the_second_member_takes_the_last_free_host_and_the_third_gets_a_new_one() {
+    check(158..159);
+}
+
 #[test]
 #[ignore = "needs a minute"]
 fn many_histories_end_as_well_as_with_anti_affinity_and_cost_little_more() {
