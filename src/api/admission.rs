@@ -7,6 +7,7 @@
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Value, json};
 
+use super::managed_fields::ManagedMeta;
 use super::{CustomResource, ObjectMeta, ResourceList, amounts, from_value};
 use crate::model::{Str, null_as_default};
 
@@ -126,21 +127,13 @@ impl AdmissionRule {
 }
 
 /// Decodes the metadata of a namespace, and notes [`ENFORCED_SINCE`] before `managedFields` are
-/// dropped. Each entry there has the time of its writer's last change.
+/// dropped.
 pub(super) fn namespace_metadata<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<ObjectMeta, D::Error> {
-    #[derive(Default, Deserialize)]
-    #[serde(rename_all = "camelCase", expecting = "struct ObjectMeta")]
-    struct Managed {
-        managed_fields: Option<Vec<Value>>,
-        #[serde(flatten)]
-        metadata: ObjectMeta,
-    }
-
-    let Managed { managed_fields, mut metadata } = null_as_default(deserializer)?;
+    let ManagedMeta::<Value> { writers, mut metadata } = null_as_default(deserializer)?;
     let field = format!("f:{ENFORCE}");
-    let writers = managed_fields.iter().flatten().filter(|entry| {
+    let writers = writers.iter().filter(|entry| {
         let labels = entry["fieldsV1"]["f:metadata"]["f:labels"].as_object();
         labels.is_some_and(|labels| labels.keys().any(|key| key.starts_with(&field)))
     });

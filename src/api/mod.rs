@@ -17,6 +17,7 @@ pub(crate) mod gitops;
 pub(crate) mod hold;
 pub mod kinds;
 pub mod limits;
+mod managed_fields;
 pub mod meta;
 pub(crate) mod moves;
 pub mod node;

@@ -3,21 +3,20 @@
 use std::collections::BTreeMap;
 
 use jiff::Timestamp;
+use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 
 use super::amounts::ResourceList;
 use super::amounts::amounts;
+use super::managed_fields::ManagedMeta;
 use super::meta::{ObjectMeta, is_false, optional_time, str_is_empty};
-use crate::model::{Str, Taint, null_as_default};
+use crate::model::{CLOSED_KEY, Str, Taint, null_as_default};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase", default)]
+#[serde(from = "StoredNode")]
 pub struct Node {
-    #[serde(deserialize_with = "null_as_default")]
     pub metadata: ObjectMeta,
-    #[serde(deserialize_with = "null_as_default")]
     pub spec: NodeSpec,
-    #[serde(deserialize_with = "null_as_default")]
     pub status: NodeStatus,
 }
 
@@ -26,7 +25,7 @@ pub struct Node {
 pub struct NodeSpec {
     pub unschedulable: bool,
     pub taints: Vec<Taint>,
-    /// The `timeAdded` of taints, by key. It is no part of a `Taint`, so that equal taints of
+    /// When taints were added, by key. It is no part of a `Taint`, so that equal taints of
     /// different nodes stay equal.
     pub taint_times: BTreeMap<Str, Timestamp>,
 }
@@ -84,6 +83,40 @@ pub struct ContainerImage {
     pub size_bytes: i64,
 }
 
+/// A [`Node`] as the API has it.
+#[derive(Default, Deserialize)]
+#[serde(default, expecting = "struct Node")]
+struct StoredNode {
+    #[serde(deserialize_with = "null_as_default")]
+    metadata: ManagedMeta<Writer>,
+    #[serde(deserialize_with = "null_as_default")]
+    spec: NodeSpec,
+    #[serde(deserialize_with = "null_as_default")]
+    status: NodeStatus,
+}
+
+/// An entry of `managedFields`, as far as it tells whether its writer has set the taints.
+#[derive(Default, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+struct Writer {
+    #[serde(deserialize_with = "optional_time")]
+    time: Option<Timestamp>,
+    #[serde(deserialize_with = "null_as_default")]
+    fields_v1: WrittenFields,
+}
+
+#[derive(Default, Deserialize)]
+struct WrittenFields {
+    #[serde(rename = "f:spec")]
+    spec: Option<WrittenSpec>,
+}
+
+#[derive(Deserialize)]
+struct WrittenSpec {
+    #[serde(rename = "f:taints")]
+    taints: Option<IgnoredAny>,
+}
+
 /// A [`NodeSpec`] as the API has it.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default, expecting = "struct NodeSpec")]
@@ -105,6 +138,25 @@ struct StoredTaint {
     effect: Str,
     #[serde(deserialize_with = "optional_time", skip_serializing_if = "Option::is_none")]
     time_added: Option<Timestamp>,
+}
+
+impl From<StoredNode> for Node {
+    /// `kubectl taint` sets no `timeAdded`. But the taints are one field, which belongs to its last
+    /// writer, so no taint is newer than that writer's last change. The taints of a node's
+    /// conditions have their own times.
+    fn from(StoredNode { metadata, mut spec, status }: StoredNode) -> Self {
+        let has_set_taints = |writer: &&Writer| {
+            writer.fields_v1.spec.as_ref().is_some_and(|spec| spec.taints.is_some())
+        };
+        let written = metadata.writers.iter().filter(has_set_taints).filter_map(|it| it.time).min();
+        let is_manual = |taint: &&Taint| !taint.is_passing() || taint.key == CLOSED_KEY;
+        if let Some(time) = written {
+            for taint in spec.taints.iter().filter(is_manual) {
+                spec.taint_times.entry(taint.key.clone()).or_insert(time);
+            }
+        }
+        Self { metadata: metadata.metadata, spec, status }
+    }
 }
 
 impl From<StoredSpec> for NodeSpec {

@@ -7,7 +7,8 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{ObjectMeta, from_value};
+use super::from_value;
+use super::managed_fields::ManagedMeta;
 use crate::model::{LabelSelector, Labels, Str};
 
 pub(crate) const GROUP: &str = "admissionregistration.k8s.io";
@@ -45,24 +46,17 @@ struct Selectors {
 }
 
 /// Metadata with the time of each writer's last change.
-#[derive(Default, Deserialize)]
-#[serde(rename_all = "camelCase", expecting = "struct ObjectMeta")]
-pub(super) struct DatedMeta {
-    managed_fields: Option<Vec<Writer>>,
-    #[serde(flatten)]
-    pub metadata: ObjectMeta,
-}
+pub(super) type DatedMeta = ManagedMeta<Writer>;
 
 #[derive(Deserialize)]
-struct Writer {
+pub(super) struct Writer {
     time: Option<Str>,
     subresource: Option<Str>,
 }
 
 impl DatedMeta {
     fn last_change(&self) -> Option<Timestamp> {
-        let writers = self.managed_fields.iter().flatten();
-        let of_spec = writers.filter(|writer| writer.subresource.is_none());
+        let of_spec = self.writers.iter().filter(|writer| writer.subresource.is_none());
         of_spec.filter_map(|writer| writer.time.as_ref()?.parse().ok()).max()
     }
 }

@@ -48,6 +48,7 @@ pub use selector::{
 };
 #[allow(deprecated, reason = "a released name")]
 pub use sorting::{CollectSorted, OrderBy};
+pub(crate) use taint::CLOSED_KEY;
 pub use taint::{
     CORDONED, NO_EXECUTE, NO_SCHEDULE, PREFER_NO_SCHEDULE, Taint, Toleration, first_untolerated,
 };

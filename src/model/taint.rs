@@ -11,6 +11,8 @@ pub const PREFER_NO_SCHEDULE: &str = "PreferNoSchedule";
 
 /// The key of the taint that a cordoned node has.
 pub const CORDONED: &str = "node.kubernetes.io/unschedulable";
+/// The key of the taint with which a move keeps new pods off nodes, where a cordon would do more.
+pub(crate) const CLOSED_KEY: &str = "quorate.dev/closed";
 
 /// A taint of a node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -69,11 +71,12 @@ impl Taint {
         )
     }
 
-    /// Whether the taint comes and goes with a node's condition. It does not tell which pods the
-    /// node is for.
+    /// Whether the taint is known to come and go, for example with a node's condition. It does not
+    /// tell which pods the node is for. Any other taint may pass too, if it is new.
     pub fn is_passing(&self) -> bool {
         self.key.starts_with("node.kubernetes.io/")
             || self.key.starts_with("node.cloudprovider.kubernetes.io/")
+            || self.key == CLOSED_KEY
             || self.is_starting()
             || self.is_leaving()
     }

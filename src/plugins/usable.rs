@@ -7,6 +7,7 @@ use super::demands::demands;
 use super::drivers::Drivers;
 use super::eligibility::{RequiredNodeAffinity, has_untolerated_taint, nodes_without_affinity};
 use super::new_nodes::NewNode;
+use super::passing::{excluded_by_staying_pods, may_get_drivers, newly_tainted_nodes};
 use super::upstream::excluded_by_anti_affinity;
 use crate::api::node_pool::is_zone_label;
 use crate::model::{Labels, Str, Taint};
@@ -34,11 +35,32 @@ pub(crate) fn eligible_once_ready(pod: &PodInfo, view: &View<'_>) -> NodeSet {
 /// The nodes that the pod could use if they were ready, uncordoned and empty. A new node may yet
 /// get its CSI driver, and the labels of that driver.
 pub(crate) fn usable_nodes(pod: &PodInfo, view: &View<'_>) -> NodeSet {
-    let table = view.nodes();
     let mut nodes = eligible_once_ready(pod, view);
-    nodes.difference_with(&view.refused_by_extenders(pod));
     nodes.difference_with(&excluded_by_anti_affinity(pod, view));
+    let is_new = |node| view.snapshot().is_new_node(view.nodes().name(node));
+    suitable(&nodes, pod, view, is_new)
+}
 
+/// The nodes for which a pending pod may wait: the usable ones, and those that refuse it for a
+/// reason that [may pass](super::passing).
+pub(crate) fn soon_usable_nodes(pod: &PodInfo, view: &View<'_>) -> NodeSet {
+    let mut nodes = newly_tainted_nodes(pod, view);
+    nodes.difference_with(&nodes_without_affinity(pod, view).unwrap_or_default());
+    nodes.union_with(&eligible_once_ready(pod, view));
+    nodes.difference_with(&excluded_by_staying_pods(pod, view));
+    suitable(&nodes, pod, view, |node| may_get_drivers(node, view))
+}
+
+/// Those of the nodes that are large enough, reach the pod's storage, and that no extender has
+/// refused.
+fn suitable(
+    nodes: &NodeSet,
+    pod: &PodInfo,
+    view: &View<'_>,
+    may_get_drivers: impl Fn(NodeIndex) -> bool,
+) -> NodeSet {
+    let table = view.nodes();
+    let refused = view.refused_by_extenders(pod);
     let demands = demands(pod.template.requests.iter(), view);
     let classes = classes_of_new_volumes(pod, view);
     let selected = new_claims(pod, view)
@@ -50,8 +72,9 @@ pub(crate) fn usable_nodes(pod: &PodInfo, view: &View<'_>) -> NodeSet {
             (is_new || !without_driver.contains(*node))
                 && classes.iter().all(|class| class.serves_assuming(&info.labels, is_new))
         };
-        demands.iter().all(|demand| demand.offer(*node) >= demand.request)
-            && (has_storage(false) || has_storage(view.snapshot().is_new_node(&info.name)))
+        !refused.contains(*node)
+            && demands.iter().all(|demand| demand.offer(*node) >= demand.request)
+            && (has_storage(false) || (has_storage(true) && may_get_drivers(*node)))
             && selected.is_none_or(|name| *name == info.name)
     };
     reaching_claims_of(pod, nodes.iter().filter(suits).collect(), view)

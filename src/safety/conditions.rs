@@ -7,11 +7,10 @@ use super::blocker::Blocker;
 use super::lost::is_lost;
 use crate::api::PodSpec;
 use crate::groups::{GroupKey, Primary};
-use crate::model::{CORDONED, NO_SCHEDULE, Str, Taint, first_untolerated};
+use crate::model::{CLOSED_KEY, CORDONED, NO_SCHEDULE, Str, Taint, first_untolerated};
 use crate::placement::{FailureDomains, Gap, GroupStanding, Health, Serves, State};
 use crate::snapshot::volumes::VolumeSource;
 use crate::snapshot::{Member, NodeIndex, NodeSet, PodInfo, View};
-use crate::steps::CLOSED_KEY;
 
 /// The groups in which a pod votes.
 pub(crate) fn groups_of<'a>(

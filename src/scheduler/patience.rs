@@ -98,7 +98,7 @@ impl Scheduler {
         let message = format!(
             "waiting until {} for {}, which is safer for its database. To end the wait, {}.",
             wait.record.until,
-            wait.room.describe(&view),
+            wait.room.describe(pod, &view),
             how_to_end(pod, &view),
         );
         let safer = wait.room.all_nodes();

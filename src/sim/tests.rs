@@ -11,6 +11,7 @@ mod making_room;
 mod neighbours;
 mod one_answer;
 mod passing;
+mod passing_states;
 mod placeholders;
 mod proofs;
 mod releases;

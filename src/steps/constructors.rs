@@ -5,16 +5,13 @@ use std::fmt::Display;
 use serde_json::json;
 
 use super::{Action, Closing, Command, Step, url_segment};
-use crate::model::{NO_SCHEDULE, PodKey, Str};
+use crate::model::{CLOSED_KEY, NO_SCHEDULE, PodKey, Str};
 
 /// How long a command waits. A member may have to copy its data in this time.
 pub(crate) const WAIT_MAX: &str = "60m";
 
 /// How long a command waits for what should be true already.
 const CHECK_MAX: &str = "15s";
-
-/// The key of the taint that keeps new pods off nodes where a cordon would do more.
-pub(crate) const CLOSED_KEY: &str = "quorate.dev/closed";
 
 impl Step {
     pub(crate) fn manual(text: impl Into<String>) -> Self {

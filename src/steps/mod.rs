@@ -15,7 +15,7 @@ use serde_json::Value;
 pub(crate) use self::block::{command_lines, guard, hint_lines, in_one_block};
 pub use self::command::Command;
 pub(crate) use self::command::Permission;
-pub(crate) use self::constructors::{CLOSED_KEY, WAIT_MAX};
+pub(crate) use self::constructors::WAIT_MAX;
 pub(crate) use self::text::{printable, quote, url_segment};
 use crate::model::Str;
 

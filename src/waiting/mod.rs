@@ -14,6 +14,7 @@ mod need;
 mod room;
 mod rule;
 mod start;
+mod storage;
 mod words;
 
 use jiff::Timestamp;
@@ -22,13 +23,14 @@ pub(crate) use self::landing::{Landing, TieBreaker};
 pub(crate) use self::need::{CREATED_TOGETHER, is_needed, may_have_run};
 pub(crate) use self::room::{Obstacle, Room, closed_nodes, is_about_to_open, without_new_claims};
 use self::rule::Facts;
-pub(crate) use self::rule::LONG_WAIT;
+pub(crate) use self::rule::{LONG_WAIT, SHORT_WAIT};
 use self::start::Start;
 pub(crate) use self::words::{how_to_end, in_words};
 use crate::api::wait::{NodeRefusal, WaitRecord};
 use crate::framework::Framework;
-use crate::model::Str;
+use crate::model::{CLOSED_KEY, Str};
 use crate::placement::FailureDomains;
+use crate::plugins::usable::new_claims;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
 /// The input for deciding whether a pending member waits for a safer node.
@@ -95,8 +97,7 @@ impl<'a> Question<'a> {
         let (plugin, safer) = framework.safer_places(pod, view, node, &closed_nodes(view))?;
 
         let now = view.snapshot().time;
-        let recorded = pod.template.wait.as_deref();
-        let from = recorded.map_or(self.old_node, |record| record.from.as_ref());
+        let from = self.left_node();
         let start = Start::of(self, from.is_some());
         let room = Room::of(self, node, &safer, &start);
         let facts = Facts {
@@ -129,6 +130,26 @@ impl<'a> Question<'a> {
         });
         let preempts_on = if now < preempts_until { safer.nodes } else { NodeSet::default() };
         Some(Delay { plugin, preempts_on, preempts_until, wait, is_unsafe: safer.is_unsafe })
+    }
+
+    /// The node on which the member ran before, if that is known.
+    fn left_node(&self) -> Option<&'a Str> {
+        self.pod.template.wait.as_deref().map_or(self.old_node, |record| record.from.as_ref())
+    }
+
+    /// Whether a move may have closed a node to keep this very member off it. The taint names no
+    /// pod, but a member that is moved has left its node, or a retained volume. Its old node does
+    /// not count: no move takes a member from a node that is worth a wait.
+    fn is_steered_away_from(&self, node: NodeIndex) -> bool {
+        let Self { view, pod, .. } = *self;
+        let info = view.nodes().info(node);
+        let has_left_volume = || {
+            let volumes = &view.snapshot().volumes;
+            new_claims(pod, view).any(|claim| volumes.has_retained_before(claim))
+                && need::database_has_data(pod, view)
+        };
+        info.taints.iter().any(|taint| taint.key == CLOSED_KEY)
+            && (self.left_node().is_some_and(|name| *name != info.name) || has_left_volume())
     }
 
     /// Whether the member is merely restarting and still fits on its old node, so that it need not

@@ -69,6 +69,10 @@ pub(crate) fn may_have_run(pod: &PodInfo, view: &View<'_>) -> bool {
     has_data_from(pod, view).is_some_and(|time| time <= view.snapshot().time)
 }
 
+pub(super) fn database_has_data(pod: &PodInfo, view: &View<'_>) -> bool {
+    database_has_data_from(pod, view).is_some_and(|time| time <= view.snapshot().time)
+}
+
 fn end_of_startup(pod: &PodInfo) -> Option<Timestamp> {
     pod.start_time().or(pod.creation_time()).map(|time| later(time, SHORT_WAIT))
 }

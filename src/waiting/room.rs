@@ -6,16 +6,18 @@ use std::time::Duration;
 use jiff::Timestamp;
 
 use super::Question;
-use super::rule::LONG_WAIT;
+use super::rule::{LONG_WAIT, SHORT_WAIT};
 use super::start::Start;
+use super::storage::is_on_its_way;
 use crate::framework::SaferPlaces;
-use crate::model::{CORDONED, Quantity, Str, Taint, later};
+use crate::model::{CORDONED, Str, Taint, later};
 use crate::placement::ZONE;
 use crate::plugins::FatalPlaces;
 use crate::plugins::demands::demands;
 use crate::plugins::drivers::Drivers;
 use crate::plugins::eligibility::has_untolerated_taint;
 use crate::plugins::growth::{Growth, OTHER_ZONE, zone_of, zones_of};
+use crate::plugins::passing::newly_tainted_at;
 use crate::plugins::usable::{new_claims, pool_adds_node};
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, PodVolume, View};
 
@@ -34,7 +36,7 @@ pub(crate) enum Obstacle {
     Starting,
     Cordoned,
     Down,
-    /// It has another taint that passes, for example because an autoscaler replaces it.
+    /// It has another taint that may pass: that of an autoscaler or a move, or any new one.
     Tainted,
     /// It lacks only free storage for a new volume.
     Storage,
@@ -88,24 +90,25 @@ impl Room {
         let drivers = Drivers::of(pod, view);
         let given_up_after = safer.stated_patience().unwrap_or_default().max(LONG_WAIT);
         let is_in_vain = |node, (obstacle, time): (Obstacle, Option<Timestamp>)| {
+            let is_drained = obstacle == Obstacle::Cordoned
+                || view.nodes().info(node).taints.iter().any(Taint::is_leaving);
             time.is_some_and(|time| later(time, given_up_after) < start.since)
-                || (matches!(obstacle, Obstacle::Cordoned | Obstacle::Tainted)
-                    && blocks_drain(pod, view, node))
+                || (is_drained && obstacle != Obstacle::Down && blocks_drain(pod, view, node))
         };
         let mut open = NodeSet::default();
-        for node in awaited.iter() {
-            match closure(node, view, &drivers) {
-                None => open.insert(node),
+        for node in awaited.iter().filter(|node| !question.is_steered_away_from(*node)) {
+            match (closure(node, view, &drivers), newly_tainted_at(pod, node, view)) {
                 // Nobody expects this node back, but a pool may replace it.
-                Some(closed) if is_in_vain(node, closed) => {
+                (Some(closed), _) if is_in_vain(node, closed) => {
                     let zone = view.nodes().info(node).labels.get(ZONE);
                     room.zones.extend(zone.filter(|zone| growing.contains(*zone)).cloned());
                 }
-                Some((obstacle, time)) => {
-                    room.nodes.entry(obstacle).or_default().insert(node);
-                    let end = time.map(|time| later(time, LONG_WAIT));
-                    room.expected_until = room.expected_until.max(end);
+                // The taint may also be meant to last, so it gets only the short time.
+                (_, Some(time)) => room.add(Obstacle::Tainted, node, Some(later(time, SHORT_WAIT))),
+                (Some((obstacle, time)), None) => {
+                    room.add(obstacle, node, time.map(|time| later(time, LONG_WAIT)));
                 }
+                (None, None) => open.insert(node),
             }
         }
         room.zones.sort();
@@ -119,10 +122,19 @@ impl Room {
         let mut recorded = pod.template.wait.iter().flat_map(|record| &record.zones);
         let has_lost_node =
             recorded.any(|zone| safer.zones.contains(zone)) || !room.lost_hosts.is_empty();
-        if has_lost_node || room.is_being_freed(question) || room.may_have_storage(pod, view) {
+        if has_lost_node
+            || room.is_being_freed(question)
+            || is_on_its_way(&room.with(Obstacle::Storage), pod, view)
+        {
             room.expected_until = Some(Timestamp::MAX);
         }
         room
+    }
+
+    /// Adds a closed node, which is expected to open until `end`.
+    fn add(&mut self, obstacle: Obstacle, node: NodeIndex, end: Option<Timestamp>) {
+        self.nodes.entry(obstacle).or_default().insert(node);
+        self.expected_until = self.expected_until.max(end);
     }
 
     /// The zones in which a new node would help. They are more than those of the awaited nodes,
@@ -190,7 +202,13 @@ impl Room {
     pub(super) fn is_in_sight(&self, pod: &PodInfo, view: &View<'_>) -> bool {
         let demands = demands(pod.template.requests.iter(), view);
         let has_room = |node| demands.iter().all(|demand| demand.left(node) >= demand.request);
-        self.may_grow || self.expected_until == Some(Timestamp::MAX) || self.closed().any(has_room)
+        // A driver publishes its free storage some time after the volume is gone.
+        let awaits_storage =
+            pod.template.wait.is_some() && !self.with(Obstacle::Storage).is_empty();
+        self.may_grow
+            || self.expected_until == Some(Timestamp::MAX)
+            || awaits_storage
+            || self.closed().any(has_room)
     }
 
     pub(crate) fn with(&self, obstacle: Obstacle) -> NodeSet {
@@ -234,23 +252,6 @@ impl Room {
         full.difference_with(&fitting);
         let found = [(Obstacle::Storage, fitting), (Obstacle::Full, full)];
         self.nodes.extend(found.into_iter().filter(|(_, nodes)| !nodes.is_empty()));
-    }
-
-    /// Whether a driver has published enough free storage, and only Quorate's own count of recent
-    /// volumes stands against it. In a thin pool, those volumes take nothing.
-    fn may_have_storage(&self, pod: &PodInfo, view: &View<'_>) -> bool {
-        let volumes = view.volumes();
-        self.with(Obstacle::Storage).iter().any(|node| {
-            let labels = &view.nodes().info(node).labels;
-            new_claims(pod, view).any(|claim| {
-                let size = claim.size.as_ref().map_or(0, Quantity::value);
-                volumes.capacities(&claim.class).any(|capacity| {
-                    volumes.shown().is_promised(&capacity.key)
-                        && capacity.limit().is_some_and(|limit| size <= limit)
-                        && capacity.serves(labels)
-                })
-            })
-        })
     }
 
     /// Whether the member fits on a full node once the pods have left that are ending there.
@@ -297,7 +298,14 @@ pub(crate) fn is_about_to_open(
             closure(node, view, drivers).and_then(|(_, since)| since.or(pod.creation_time()));
         since.is_some_and(|time| snapshot.time < later(time, LONG_WAIT))
     };
-    is_closed && !info.taints.iter().any(Taint::is_leaving) && is_recent()
+    // Pods that tolerate a new taint may need the room, so it is kept only for the short time.
+    let may_open = match newly_tainted_at(pod, node, view) {
+        Some(time) => {
+            snapshot.time < later(time.max(pod.creation_time().unwrap_or(time)), SHORT_WAIT)
+        }
+        None => is_closed && is_recent(),
+    };
+    may_open && !info.taints.iter().any(Taint::is_leaving)
 }
 
 /// The pod without the claims that have no volume yet.

@@ -20,7 +20,7 @@ use crate::snapshot::NODE_START_MAX;
 
 /// The usual wait, three minutes. It has to end well before `helm install --wait` gives up, which
 /// is after five.
-pub(super) const SHORT_WAIT: Duration = PATIENCE_DEFAULT;
+pub(crate) const SHORT_WAIT: Duration = PATIENCE_DEFAULT;
 /// The longest wait while safer room is expected, for example on a starting node. It is the 15
 /// minutes that Cluster Autoscaler gives a node to start.
 pub(crate) const LONG_WAIT: Duration = NODE_START_MAX;

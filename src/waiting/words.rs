@@ -1,8 +1,11 @@
 //! A wait in words, for the condition of a pod and for `quorate why`.
 
+use std::slice::from_ref;
+
 use super::{Obstacle, Room};
 use crate::groups::Source;
-use crate::model::{Str, any_of, counted};
+use crate::model::{Str, Taint, any_of, counted};
+use crate::plugins::eligibility::has_untolerated_taint;
 use crate::snapshot::{PodInfo, View};
 
 /// The most nodes or zones in one list.
@@ -10,7 +13,7 @@ const NAMED_MAX: usize = 3;
 
 impl Room {
     /// Completes "the pod waits for".
-    pub(crate) fn describe(&self, view: &View<'_>) -> String {
+    pub(crate) fn describe(&self, pod: &PodInfo, view: &View<'_>) -> String {
         let nodes = self.nodes.iter().map(|(obstacle, nodes)| {
             let mut names: Vec<&Str> = nodes.iter().map(|node| view.nodes().name(node)).collect();
             names.sort();
@@ -21,7 +24,8 @@ impl Room {
                 Obstacle::Down => format!("node {names} to be ready"),
                 Obstacle::Tainted => {
                     let taints = nodes.iter().flat_map(|node| &*view.nodes().info(node).taints);
-                    let keys = taints.filter(|taint| taint.is_passing()).map(|taint| &taint.key);
+                    let repels = |taint: &&Taint| has_untolerated_taint(from_ref(taint), &pod.spec);
+                    let keys = taints.filter(repels).map(|taint| &taint.key);
                     let key = keys.min().cloned().unwrap_or_default();
                     format!("node {names} to lose the taint {key}")
                 }

@@ -108,12 +108,7 @@ where
     let theirs: K = serde_json::from_value(value.clone()).unwrap();
     let theirs = serde_json::to_value(&theirs).unwrap();
     report.ours_is_part_of_theirs(&ours, &theirs);
-    let fields = match value["kind"].as_str() {
-        // Its decoder also reads `managedFields`, and does not announce the fields that it keeps.
-        Some("Namespace") => Fields::Struct([("metadata", Fields::of::<api::ObjectMeta>())].into()),
-        _ => Fields::of::<T>(),
-    };
-    report.nothing_was_dropped(&fields, &value, &ours);
+    report.nothing_was_dropped(&Fields::of::<T>(), &value, &ours);
 }
 
 /// Compares an object if Quorate reads its kind. Returns whether it does. k8s-openapi does not have

@@ -31,7 +31,7 @@ pub(super) fn wait(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<Sugg
         "Quorate waits until {} ({} left) for {}, which is safer for its database than node {}",
         wait.record.until,
         in_words(waiting.seconds_left(&wait)),
-        wait.room.describe(view),
+        wait.room.describe(pod, view),
         view.nodes().name(node),
     );
     let cordoned = wait.room.with(Obstacle::Cordoned).iter().next();

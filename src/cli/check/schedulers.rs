@@ -6,10 +6,10 @@ use crate::api::pod::NEEDS_EXTENDER;
 use crate::api::{Node, Object, Objects};
 use crate::config::SCHEDULER_NAME;
 use crate::framework::extender_resource;
-use crate::model::{Str, all_of};
+use crate::model::{CLOSED_KEY, Str, all_of};
 use crate::report::AdvisedCheck;
 use crate::snapshot::{Extenders, PodInfo, Snapshot};
-use crate::steps::{CLOSED_KEY, Step};
+use crate::steps::Step;
 
 const STORK_OPT_OUT: &str = "stork.libopenstorage.org/disable-admission-controller";
 

@@ -16,9 +16,9 @@ use super::listing::{ListError, Listing};
 use crate::kubernetes::connection::{Connection, Purpose, describe};
 use crate::kubernetes::requests::{self, MERGE_PATCH, Written};
 use crate::kubernetes::untyped::{ask_json, items};
-use crate::model::NO_SCHEDULE;
+use crate::model::{CLOSED_KEY, NO_SCHEDULE};
 use crate::scheduler::RepairOp;
-use crate::steps::{CLOSED_KEY, url_segment};
+use crate::steps::url_segment;
 
 const ANSWER_DEADLINE: Duration = Duration::from_secs(30);
 /// Kubelets and controllers also write to nodes, so a write can meet another version.

@@ -10,7 +10,7 @@ use crate::placement::{
     levels_at_stake,
 };
 use crate::plugins::growth::{Growth, ZONES_WANTED};
-use crate::plugins::usable::{expected_zones, lost_hosts, new_claims, usable_nodes};
+use crate::plugins::usable::{expected_zones, lost_hosts, new_claims, soon_usable_nodes};
 use crate::snapshot::volumes::ClaimInfo;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 
@@ -34,7 +34,7 @@ pub(super) fn safer_places(
     let crowded = crowded_groups(pod, voting(&memberships, view, kind), view, node, &domains);
     let definition = &crowded.first()?.membership.definition;
 
-    let usable = usable_nodes(pod, view);
+    let usable = soon_usable_nodes(pod, view);
     let mut limits = DomainLimits::with(pod, view, memo, kind, &usable);
     let safer =
         |limits: &DomainLimits| usable.iter().filter(|other| limits.prefer(*other, node)).collect();

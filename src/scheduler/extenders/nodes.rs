@@ -10,7 +10,7 @@ use crate::placement::ZONE;
 use crate::plugins::drivers::Drivers;
 use crate::plugins::eligibility::eligible_nodes;
 use crate::plugins::reaching_claims_of;
-use crate::plugins::usable::usable_nodes;
+use crate::plugins::usable::soon_usable_nodes;
 use crate::queue::QueuedPod;
 use crate::scheduler::Scheduler;
 use crate::scheduler::cycle::{self, Verdict};
@@ -55,7 +55,7 @@ impl Scheduler {
                 if is_member || pod.has_claims() {
                     let drivers = Drivers::of(pod, view);
                     let opens = |node: &NodeIndex| is_about_to_open(*node, pod, &drivers, view);
-                    nodes.union_with(&usable_nodes(pod, view).iter().filter(opens).collect());
+                    nodes.union_with(&soon_usable_nodes(pod, view).iter().filter(opens).collect());
                 }
                 nodes
             }
@@ -76,7 +76,7 @@ impl Scheduler {
         nodes
             .extend(self.in_turns(&accepted, queued).into_iter().chain(rest).chain(refused.iter()));
         if is_member {
-            nodes.extend(self.in_turns(&usable_nodes(pod, view), queued));
+            nodes.extend(self.in_turns(&soon_usable_nodes(pod, view), queued));
         }
         Some(names(nodes, view))
     }

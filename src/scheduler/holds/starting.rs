@@ -14,7 +14,7 @@ use crate::model::{Instant, Str, Toleration};
 use crate::plugins::demands::demands;
 use crate::plugins::drivers::Drivers;
 use crate::plugins::has_volume;
-use crate::plugins::usable::usable_nodes;
+use crate::plugins::usable::soon_usable_nodes;
 use crate::queue::QueuedPod;
 use crate::scheduler::Scheduler;
 use crate::snapshot::{NodeIndex, NodeInfo, NodeSet, PodInfo, View};
@@ -139,7 +139,7 @@ impl Scheduler {
         if nodes.is_empty() || self.has_nominated_room(pod) {
             return None;
         }
-        nodes.intersect_with(&usable_nodes(pod, view));
+        nodes.intersect_with(&soon_usable_nodes(pod, view));
         let nodes = nodes.iter().filter(|node| self.leaves_room_for_daemons(pod, *node, view));
 
         let tolerations = vec![Toleration { operator: "Exists".into(), ..Toleration::default() }];

@@ -98,6 +98,12 @@ impl Volumes {
         self.naming.get(volume).into_iter().flatten().chain(decided)
     }
 
+    /// Whether an earlier claim of the same name has left a retained volume.
+    pub(crate) fn has_retained_before(&self, claim: &ClaimInfo) -> bool {
+        let names = self.claimed.get(&claim.key).into_iter().flatten();
+        names.filter_map(|name| self.volume(name)).any(|it| it.is_retained && !it.is_for(claim))
+    }
+
     /// A volume of a class; if possible, one with a node affinity.
     pub(crate) fn example_of(&self, class: &str) -> Option<&Arc<VolumeInfo>> {
         self.volume(self.places.example(class)?)

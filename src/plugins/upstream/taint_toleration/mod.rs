@@ -11,14 +11,14 @@ use crate::framework::{
     Proposal, ReadyFilter, Refusals, Registration, SCORE_MAX, Score, SetPlugin, Status, Subject,
     decode_args, describe_node,
 };
-use crate::model::{PREFER_NO_SCHEDULE, Taint, Toleration};
+use crate::model::{CLOSED_KEY, PREFER_NO_SCHEDULE, Taint, Toleration};
 use crate::plugins::absence::{Absence, OUT_OF_SERVICE, Outage};
 use crate::plugins::eligibility::{
     RequiredNodeAffinity, has_untolerated_taint, nodes_with_untolerated_taints,
     nodes_without_affinity,
 };
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
-use crate::steps::Command;
+use crate::steps::{Command, Step};
 
 pub const NAME: &str = "TaintToleration";
 
@@ -196,6 +196,15 @@ fn repair(node: NodeIndex, taints: &[&Taint], blocked: &BlockedPod<'_>) -> Propo
             Command::kubectl("taint nodes").operand(node).operand(format!("{OUT_OF_SERVICE}-"));
         let text = format!("remove the taint, because node {node} is ready again");
         return Advice::new(Effort::Command, text, 1).because(cause).done_by(remove);
+    }
+
+    if taints.iter().all(|taint| taint.key == CLOSED_KEY) {
+        let wait = Step::wait(format!(
+            "wait until the move that has closed node {node} is over. If none is running, \
+             `quorate check` shows how to remove the taint"
+        ));
+        let advice = Advice::new(Effort::Command, wait.text.clone(), 1).because(cause);
+        return advice.with_steps([wait.with([describe_node(node)])]);
     }
 
     let advice = if taints.iter().all(|taint| taint.is_passing()) {
