@@ -19,7 +19,7 @@ pub(crate) const HELD_FOR_SET: &str = "quorate.dev/held-for-statefulset";
 /// The annotations that a new leader reads.
 pub(crate) const ANNOTATIONS: [&str; 5] =
     [HELD_FOR, HELD_NODE, HELD_BECAUSE, HELD_AFTER, HELD_FOR_SET];
-/// The time at which the hold ends at the latest.
+/// The time from which the hold is left over. Each renewal moves it.
 #[cfg(feature = "kubernetes")]
 pub(crate) const HELD_UNTIL: &str = "quorate.dev/held-until";
 /// The time of the last renewal.
@@ -30,7 +30,7 @@ pub(crate) const DEFAULT_HOLD_NAMESPACE: &str = "quorate-holds";
 /// The PriorityClass of raised holds if no flag names another one. The chart creates it.
 pub(crate) const DEFAULT_HOLD_PRIORITY_CLASS: &str = "quorate";
 
-/// No hold lasts longer, even if a pod never ends.
+/// No hold lasts longer, even if a pod never ends. The exception is that of an ordered volume.
 pub(crate) const LIFETIME_MAX: Duration = Duration::from_secs(60 * 60);
 
 /// Why room is held.

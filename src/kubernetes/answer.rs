@@ -27,6 +27,8 @@ const NAMESPACE_TERMINATING: &str = "NamespaceTerminating";
 
 /// The message of the API server if an object is too large for etcd.
 const TOO_LARGE: &str = "etcdserver: request is too large";
+/// "Failed Dependency": admission could not ask a webhook. Nothing is written, but nothing is denied.
+const WEBHOOK_FAILED: u16 = 424;
 /// The longest message that is passed on.
 const MESSAGE_BYTES_MAX: usize = 1024;
 
@@ -167,9 +169,9 @@ impl HttpAnswer {
         match self {
             Self::NotSent => "not_sent",
             Self::Unknown => "unknown",
-            Self::Status { code, .. } => match code {
+            Self::Status { code, .. } => match *code {
                 200..300 => "done",
-                401 | 403 => "forbidden",
+                401 | 403 | WEBHOOK_FAILED => "forbidden",
                 404 => "gone",
                 409 => "conflict",
                 429 => "throttled",
@@ -213,7 +215,8 @@ fn cause_of(code: u16, message: &str) -> u16 {
         || (message.contains("ValidatingAdmissionPolicy '") && message.contains("denied request"));
     let is_not_asked = message.contains("failed calling webhook \"");
     match code {
-        _ if is_denied || is_not_asked => 403,
+        _ if is_denied => 403,
+        _ if is_not_asked => WEBHOOK_FAILED,
         _ if message.contains(TOO_LARGE) => 413,
         _ => code,
     }
@@ -310,7 +313,7 @@ mod tests {
         for code in [400, 401, 404, 409, 429, 500, 503] {
             check(code, r#"admission webhook "a.b" denied the request: no"#, 403);
         }
-        check(500, r#"Internal error occurred: failed calling webhook "a.b": EOF"#, 403);
+        check(500, r#"Internal error occurred: failed calling webhook "a.b": EOF"#, 424);
         let policy = "pods \"a\" is forbidden: ValidatingAdmissionPolicy 'p' with binding 'b' \
                       denied request: no";
         check(401, policy, 403);

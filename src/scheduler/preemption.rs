@@ -20,7 +20,7 @@ const RUNNING: &str = "preemption: waiting for the preemption for this pod to be
 const REPAIRING: &str = "preemption: not needed, because repair is making room for this pod";
 const TOO_LARGE: &str = "preemption: not helpful, because the API server has refused to bind this \
     pod as too large. Recreate it with less data.";
-const BUSY: &str = "preemption: waiting for earlier preemptions of this namespace to be finished";
+const BUSY: &str = "preemption: waiting, because the limit on holds is reached";
 
 /// What preemption does for a pod.
 #[derive(Default)]
@@ -193,7 +193,9 @@ impl Scheduler {
             }
             return Help { message: stop.message, retry_at: stop.next_probe, ..Help::default() };
         }
-        if self.holds.is_busy_for(pod, now) {
+        let node = help.found.as_ref().map(|found| self.cache.snapshot.nodes().name(found.node));
+        let has_hold = node.is_some_and(|node| self.holds.has(&pod.key, node));
+        if !has_hold && !self.holds.has_slot(&pod.key.namespace) {
             return Help { message: BUSY.to_owned(), is_early: true, ..Help::default() };
         }
         help

@@ -30,6 +30,10 @@ impl Scheduler {
         let view = self.cache.snapshot.view();
         view.memberships(pod).iter().find(|membership| membership.voter)?;
         new_claims(pod, &view).next()?;
+        if new_claims(pod, &view).any(|claim| claim.awaits_data() && claim.selected_node.is_some())
+        {
+            return None;
+        }
 
         // After most errors, a provisioner leaves the node in the claim, and the binding times out.
         let has_timed_out = new_claims(pod, &view)

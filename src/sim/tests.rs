@@ -19,6 +19,8 @@ mod repair;
 mod retrying;
 mod securing;
 mod site;
+mod slow_calls;
+mod slow_volumes;
 mod starting;
 mod turns;
 mod wait_reasons;

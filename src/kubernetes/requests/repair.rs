@@ -56,7 +56,8 @@ pub(in crate::kubernetes) fn repair(op: &RepairOp, now: Timestamp) -> (&'static 
             ("create_placeholder", create_pod(pod, manifest))
         }
         RepairOp::RenewHold { pod, uid } => {
-            let patch = json!({"metadata": {"uid": uid, "annotations": {RENEWED: Time(now)}}});
+            let annotations = json!({RENEWED: Time(now), HELD_UNTIL: held_until(now)});
+            let patch = json!({"metadata": {"uid": uid, "annotations": annotations}});
             let path = pod_path(pod) + "/status";
             ("renew_hold", write(Method::PATCH, &path, STRATEGIC_MERGE_PATCH, &patch))
         }
@@ -86,7 +87,7 @@ pub(in crate::kubernetes) fn node_lease(node: &str) -> Written {
     read(&format!("{leases}/{}", url_segment(node)))
 }
 
-/// The latest end of a hold that begins now. The core has no calendar.
+/// When a hold counts as left over unless it is renewed. The core has no calendar.
 fn held_until(now: Timestamp) -> Time {
     Time(now.saturating_add(LIFETIME_MAX).unwrap_or(now))
 }

@@ -78,7 +78,7 @@ pub struct OpenBinding {
     /// The version of a POST that got a 429. A copy of the POST may still be carried out.
     throttled_version: Option<Str>,
     pub state: BindingState,
-    /// How long the answer to a POST may take.
+    /// How long the answer to a POST, or to a write about a claim, may take.
     pub answer_within: Duration,
     /// How often in a row the binding has met another version of the pod.
     pub conflicts: u32,
@@ -411,6 +411,6 @@ pub(super) fn explain(outcome: &Outcome, message: &str, answer_within: Duration)
 }
 
 /// Doubles a time for each failure in a row.
-pub(super) fn longer(least: Duration, failures: u32) -> Duration {
+pub(in crate::scheduler) fn longer(least: Duration, failures: u32) -> Duration {
     (least * 2_u32.pow(failures.min(8))).min(ANSWER_MAX)
 }

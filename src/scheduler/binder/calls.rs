@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::binding::pause_after;
+use super::binding::{ANSWER_MAX, pause_after};
 use super::leadership::Leadership;
 use crate::framework::Write;
 use crate::lease::Term;
@@ -88,6 +88,12 @@ impl OpenCalls {
     /// Sends a call of repair. It takes no tenant's share, and a 429 from a budget pauses nobody.
     pub(crate) fn send_unshared(&mut self, op: Op, now: Instant) -> EffectId {
         self.emit(op, CALL_DEADLINE, now)
+    }
+
+    /// The same for one of Quorate's own pods. Webhooks for new pods are common, and the API server
+    /// drops a call that its client gives up, so this one gets the longest time at once.
+    pub(in crate::scheduler) fn send_for_own_pod(&mut self, op: Op, now: Instant) -> EffectId {
+        self.emit(op, ANSWER_MAX, now)
     }
 
     /// Adds an effect to the outbox.

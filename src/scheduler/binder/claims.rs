@@ -8,13 +8,13 @@
 use std::time::Duration;
 
 use super::binding::{
-    Again, BindingState, BindingStep, OpenBinding, Requeue, explain, pause_after,
+    Again, BindingState, BindingStep, OpenBinding, Requeue, explain, longer, pause_after,
 };
 use super::calls::OpenCalls;
 use crate::cache::Cache;
 use crate::framework::{Progress, Write};
 use crate::model::{Instant, Str};
-use crate::scheduler::effect::{CALL_DEADLINE, Op, Outcome};
+use crate::scheduler::effect::{Op, Outcome};
 use crate::scheduler::event::Reply;
 use crate::snapshot::{ClaimDecision, Volumes};
 
@@ -92,7 +92,7 @@ impl OpenBinding {
                 }
                 writes.iter().for_each(|write| self.note_version(write));
                 let ops = writes.into_iter().map(|write| Op::Write { write });
-                self.writes.extend(ops.map(|op| calls.send(&pod, op, CALL_DEADLINE, now)));
+                self.writes.extend(ops.map(|op| calls.send(&pod, op, self.answer_within, now)));
                 now.plus(SHOWN_WITHIN)
             }
             Progress::Fail(status) => {
@@ -124,6 +124,9 @@ impl OpenBinding {
             }
             // The object has changed or is deleted, or nobody knows: see how it is now.
             Outcome::Refused { code: 404 | 409, .. } | Outcome::NotSent | Outcome::Unknown => {
+                if reply.outcome == Outcome::Unknown {
+                    self.answer_within = longer(self.answer_within, 2);
+                }
                 self.state = BindingState::Preparing { until: now.plus(CONFLICT_PAUSE) };
             }
             Outcome::Refused { .. } => {
@@ -133,7 +136,7 @@ impl OpenBinding {
                         format!("persistentvolumeclaims {:?}", claim.name)
                     }
                 };
-                let reason = explain(&reply.outcome, &reply.message, CALL_DEADLINE);
+                let reason = explain(&reply.outcome, &reply.message, self.answer_within);
                 self.report_claims(&format!("failed to patch {object}: {reason}"), calls, now);
                 return Some(Requeue::AfterBackoff);
             }

@@ -20,9 +20,9 @@ mod steps;
 
 use std::collections::BTreeSet;
 
-pub(super) use self::binding::pause_after;
 use self::binding::{Again, BindingState, BindingStep, CONFIRM_DEADLINE};
 pub use self::binding::{OpenBinding, Requeue};
+pub(super) use self::binding::{longer, pause_after};
 use self::bindings::Bindings;
 use self::calls::OpenCall;
 pub use self::calls::OpenCalls;
@@ -235,6 +235,11 @@ impl Binder {
     /// Ends the binding of a pod that was deleted.
     pub fn remove(&mut self, uid: &str) -> Option<OpenBinding> {
         self.bindings.remove(uid)
+    }
+
+    /// Whether a pod is being bound, and gets a new volume for that.
+    pub fn orders_volume(&self, uid: &str) -> bool {
+        self.bindings.get(uid).is_some_and(|binding| !binding.claims.is_empty())
     }
 
     pub fn has(&self, uid: &str) -> bool {

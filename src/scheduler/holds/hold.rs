@@ -8,6 +8,7 @@ use super::HoldState;
 use super::overlap::{Barrier, Overlap};
 use super::raising::{RAISED_SUFFIX, Raise};
 use super::successors::Readiness;
+use crate::api::PodAffinityTerm;
 use crate::api::hold::{HeldRoom, Purpose};
 use crate::cache::Cache;
 use crate::framework::Framework;
@@ -32,6 +33,9 @@ pub(super) struct Hold {
     pub since: Instant,
     /// When the hold got its present purpose.
     pub changed: Instant,
+    /// Whether the member waits for a new volume on this node, and when it last did.
+    pub is_ordered: bool,
+    pub ordered_until: Option<Instant>,
     /// Since when the watch shows kube-scheduler a pod that keeps all of the room.
     pub kept_since: Option<Instant>,
     /// None if the hold cannot be raised.
@@ -73,6 +77,8 @@ impl Hold {
             model,
             since: now,
             changed: now,
+            is_ordered: false,
+            ordered_until: None,
             kept_since: None,
             raise: None,
             vacant_since: None,
@@ -313,6 +319,31 @@ pub(super) fn count<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &mut C
 /// Whether a hold like `pod` keeps enough room for `member`, against the same pods.
 pub(super) fn covers(pod: &PodInfo, member: &PodInfo) -> bool {
     pod.template.priority == member.template.priority && is_as_large(pod, member)
+}
+
+/// The required anti-affinity of a pending member, as a pod in another namespace has to state it.
+/// Terms that select the member itself are left out. They keep it from its siblings, which Quorate
+/// places, and no hold with such a term could be passed on to the next database.
+pub(super) fn repelling_terms(member: &PodInfo) -> Vec<PodAffinityTerm> {
+    let away = member.spec.affinity.iter().flat_map(|affinity| &affinity.pod_anti_affinity);
+    let terms =
+        away.flat_map(|away| &away.required).zip(&member.template.terms.required_anti_affinity);
+    let of_others = terms.filter(|(_, compiled)| !compiled.selector.matches(&member.labels));
+    let restated = of_others.map(|(term, _)| {
+        let is_own = term.namespaces.is_empty() && term.namespace_selector.is_none();
+        PodAffinityTerm {
+            namespaces: if is_own {
+                vec![member.key.namespace.clone()]
+            } else {
+                term.namespaces.clone()
+            },
+            // The API server has merged these into the selector.
+            match_label_keys: Vec::new(),
+            mismatch_label_keys: Vec::new(),
+            ..term.clone()
+        }
+    });
+    restated.collect()
 }
 
 pub(super) fn is_as_large(pod: &PodInfo, member: &PodInfo) -> bool {

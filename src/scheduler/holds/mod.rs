@@ -24,8 +24,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 
-use self::hold::{Hold, covers};
-use self::limits::Slot;
+use self::hold::{Hold, covers, repelling_terms};
 use self::securing::Securing;
 use self::successors::{NextScheduler, Readiness};
 use super::Scheduler;
@@ -38,10 +37,15 @@ use crate::model::{Instant, PodKey, Str};
 use crate::snapshot::PodInfo;
 
 /// A check reads all holds, and a burst of new members brings hundreds of events a second. So each
-/// hold for a binding, beyond the first few, adds this much to a pause between two checks. The
-/// longest pause is then 60 ms, so the calls of a hold still follow each other quickly.
+/// hold for a binding, beyond the first few, adds this much to a pause between two checks.
 const PAUSE_FOR_HOLD: Duration = Duration::from_micros(500);
 const WITHOUT_PAUSE_MAX: usize = 8;
+/// Up to this pause, the calls of a hold still follow each other quickly.
+const PAUSE_MAX: Duration = Duration::from_millis(60);
+/// With very many holds of any purpose, the pause grows further, so that checks leave time for
+/// scheduling. Each hold beyond the first hundreds adds several times what its check takes.
+const PAUSE_IN_CROWD: Duration = Duration::from_micros(100);
+const CROWD_FROM: usize = 256;
 const AT_LIMIT: &str = "the limit on holds is reached";
 
 /// The settings of `quorate run --hold-namespace`.
@@ -113,6 +117,16 @@ impl Holds {
         }
     }
 
+    /// The time from one check to the next.
+    fn pause(&self) -> Duration {
+        let beyond = |count: usize, first: usize| {
+            u32::try_from(count.saturating_sub(first)).unwrap_or(u32::MAX)
+        };
+        let for_bindings = self.table.values().filter(|hold| hold.room.purpose.is_for_binding());
+        let in_burst = PAUSE_FOR_HOLD * beyond(for_bindings.count(), WITHOUT_PAUSE_MAX);
+        in_burst.min(PAUSE_MAX).max(PAUSE_IN_CROWD * beyond(self.table.len(), CROWD_FROM))
+    }
+
     fn get(&self, member: &PodKey, node: &Str) -> Option<&Hold> {
         self.table.get(&(member.clone(), node.clone()))
     }
@@ -164,14 +178,9 @@ impl Scheduler {
             return;
         }
         let is_new = old.is_none();
-        if is_new {
-            match self.holds.slot_for(model, room.purpose, now) {
-                Slot::Free => {}
-                Slot::InPlaceOf(other) => self.displace_hold(&other, now),
-                Slot::NamespaceIsFull | Slot::ClusterIsFull => {
-                    return self.report_limit(model, now);
-                }
-            }
+        if is_new && room.purpose != Purpose::Move && !self.holds.has_slot(&model.key.namespace) {
+            let calls = &mut self.binder.calls;
+            return report_failure(OwnPodKind::Hold, Some(model), AT_LIMIT, calls, now);
         }
 
         let served = is_new.then(|| self.take_served_pod(&room, model)).flatten();
@@ -182,10 +191,14 @@ impl Scheduler {
         let mut hold = Hold::new(room, model.clone(), name, now);
         if let Some(mut old) = self.holds.table.remove(&key) {
             old.uncount(&mut self.cache.snapshot);
-            if covers(&old.model, model) {
+            let terms = repelling_terms(model);
+            if covers(&old.model, model)
+                && (terms.is_empty() || terms == repelling_terms(&old.model))
+            {
                 hold.since = old.since;
                 hold.pod_name = old.pod_name;
                 hold.kept_since = old.kept_since;
+                hold.ordered_until = old.ordered_until;
             }
         }
         self.holds.table.insert(key, hold);
@@ -209,6 +222,7 @@ impl Scheduler {
 
         hold::follow(self.holds.table.values_mut(), (&self.cache, &self.holds.readiness), now);
         self.count_holds();
+        self.note_ordered_volumes(now);
         let ends = self.holds.table.values().map(|hold| self.end_of(hold).filter(|end| *end > now));
         let ends: Vec<Option<Instant>> = ends.collect();
         self.holds.next_end = ends.iter().flatten().min().copied();
@@ -218,11 +232,7 @@ impl Scheduler {
         self.holds.served = ended.iter().filter_map(|key| self.end_hold(key, now)).collect();
         self.holds.served.retain(|hold| hold.has_served(&self.cache));
 
-        let for_bindings =
-            self.holds.table.values().filter(|hold| hold.room.purpose.is_for_binding());
-        let many = for_bindings.count().saturating_sub(WITHOUT_PAUSE_MAX);
-        self.holds.next_check =
-            now.plus(PAUSE_FOR_HOLD.saturating_mul(many.try_into().unwrap_or(u32::MAX)));
+        self.holds.next_check = now.plus(self.holds.pause());
 
         self.note_unknown_heirs();
         self.call_members_of_open_nodes();
@@ -261,19 +271,6 @@ impl Scheduler {
         let framework = self.frameworks.values().next()?;
         let due = self.holds.order_pods(&mut self.keeper, (&self.cache, framework), now);
         due.into_iter().chain(self.holds.next_end).min()
-    }
-
-    /// Ends a hold for the sake of another one. Its member is told, unless it only waits longer.
-    fn displace_hold(&mut self, key: &HoldKey, now: Instant) {
-        let member = self.holds.table.get(key).and_then(|hold| hold.heir(&self.cache));
-        if let Some(pod) = member.filter(|pod| self.binder.securing(&pod.uid).is_none()).cloned() {
-            self.report_limit(&pod, now);
-        }
-        self.end_hold(key, now);
-    }
-
-    fn report_limit(&mut self, pod: &Arc<PodInfo>, now: Instant) {
-        report_failure(OwnPodKind::Hold, Some(pod), AT_LIMIT, &mut self.binder.calls, now);
     }
 
     fn end_hold(&mut self, key: &HoldKey, now: Instant) -> Option<Hold> {

@@ -3,12 +3,14 @@
 use std::sync::Arc;
 
 use rustc_hash::FxHashSet;
+use serde_json::json;
 
-use super::hold::{Hold, covers, is_as_large};
-use super::limits::PODS_MAX;
+use super::hold::{Hold, covers, is_as_large, repelling_terms};
+use super::limits::HOLDS_MAX;
 use super::overlap::Barrier;
 use super::raising::{RAISED_PRIORITY, RAISED_SUFFIX};
 use super::{HoldSettings, HoldState, Holds, key_of};
+use crate::api::PodAffinity;
 use crate::api::hold::{HeldRoom, Purpose};
 use crate::api::own_pod::OwnPodKind;
 use crate::cache::Cache;
@@ -20,6 +22,7 @@ use crate::scheduler::own_pods::{Keeper, Order, OwnPodTemplate};
 use crate::snapshot::PodInfo;
 
 const HARMFUL: &str = "a hold could make kube-scheduler preempt other pods";
+const SHRUNK: &str = "a webhook has lowered the requests of the hold";
 
 impl Holds {
     /// Takes over the pods of an earlier leader. The next check ends those without a purpose.
@@ -71,8 +74,8 @@ impl Holds {
         self.has_orders = !self.table.is_empty();
 
         let names = FxHashSet::with_capacity_and_hasher(self.table.len(), Default::default());
-        let mut orders = Orders { keeper, namespace, names, set: Vec::new(), now };
-        let mut spare = PODS_MAX.saturating_sub(self.table.len());
+        let mut orders = Orders { keeper, cache, namespace, names, set: Vec::new(), now };
+        let mut spare = HOLDS_MAX.saturating_sub(self.table.len());
         for hold in self.table.values_mut() {
             let barrier = hold.barrier((cache, framework), self.changes, now);
             let Hold { room, model, pod_name, .. } = &*hold;
@@ -123,6 +126,7 @@ impl Holds {
 /// The orders of one turn.
 struct Orders<'a> {
     keeper: &'a mut Keeper,
+    cache: &'a Cache,
     namespace: &'a Str,
     names: FxHashSet<Str>,
     /// The purpose of each pod that keeps room.
@@ -155,11 +159,18 @@ impl Orders<'_> {
         let key = PodKey::new(self.namespace.clone(), name.clone());
         let label = self.keeper.hold_label();
         let shape = (&sized_like.template.usage.requested, class);
-        let creation = |template: &OwnPodTemplate| RepairOp::CreateHold {
-            pod: key.clone(),
-            manifest: template.hold(&key, &label, room, shape),
-            priority,
+        let creation = |template: &OwnPodTemplate| {
+            let mut manifest = template.hold(&key, &label, room, shape);
+            let required = repelling_terms(sized_like);
+            if !required.is_empty() {
+                let away = PodAffinity { required, preferred: Vec::new() };
+                manifest["spec"]["affinity"]["podAntiAffinity"] = json!(away);
+            }
+            RepairOp::CreateHold { pod: key.clone(), manifest, priority }
         };
+        if self.cache.pod_named(&key).is_some_and(|pod| !is_as_large(pod, sized_like)) {
+            self.keeper.reject(&key, SHRUNK);
+        }
         let order = Order {
             kind: OwnPodKind::Hold,
             key: key.clone(),

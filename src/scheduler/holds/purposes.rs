@@ -11,7 +11,7 @@ use crate::framework::Framework;
 use crate::model::{Instant, PodKey, Str, Taint, later};
 use crate::plugins::eligibility::has_untolerated_taint;
 use crate::plugins::growth::{Growth, zone_of};
-use crate::plugins::usable::new_claims;
+use crate::plugins::usable::{new_claims, selected_node};
 use crate::plugins::{BETWEEN_PODS, has_volume, reaching_claims_of};
 use crate::safety::is_recreated;
 use crate::scheduler::Scheduler;
@@ -63,7 +63,7 @@ impl Scheduler {
 
         let node = view.nodes().name(wait.instead).clone();
         if is_usable(&node)
-            && self.holds.is_half_free(&pod.key.namespace)
+            && self.holds.has_slot(&pod.key.namespace)
             && !self.holds.has(&pod.key, &node)
         {
             let room = HeldRoom::for_pending(&pod.key, &node, Purpose::Wait);
@@ -104,6 +104,24 @@ impl Scheduler {
         }
     }
 
+    /// Notes the holds whose members wait for a new volume on their nodes.
+    pub(super) fn note_ordered_volumes(&mut self, now: Instant) {
+        let view = self.cache.snapshot.view();
+        for hold in self.holds.table.values_mut() {
+            let node = &hold.room.node;
+            let waits = |pod: &&Arc<PodInfo>| match view.snapshot().node_of(&pod.uid) {
+                Some(chosen) => {
+                    view.nodes().name(chosen) == node && self.binder.orders_volume(&pod.uid)
+                }
+                None => !pod.terminating && selected_node(pod, &view) == Some(node),
+            };
+            hold.is_ordered = hold.heir(&self.cache).filter(waits).is_some();
+            if hold.is_ordered {
+                hold.ordered_until = Some(now);
+            }
+        }
+    }
+
     /// When a hold ends at the latest. None if it has lost its purpose.
     pub(super) fn end_of(&self, hold: &Hold) -> Option<Instant> {
         let HeldRoom { member, node, purpose, .. } = &hold.room;
@@ -117,13 +135,15 @@ impl Scheduler {
         });
         let chosen = heir.and_then(|pod| snapshot.node_of(&pod.uid));
         // Whoever places the next pod, Quorate is binding this one.
-        let is_being_bound = chosen == Some(index) && purpose.is_for_binding();
+        let is_being_bound = chosen == Some(index) && (hold.is_ordered || purpose.is_for_binding());
         if is_over || (!is_being_bound && self.is_lost_to_quorate(hold.latest_pod(&self.cache))) {
             return None;
         }
 
-        let latest = hold.since.plus(LIFETIME_MAX);
+        // A volume can take hours to fill, so no time counts while it is ordered.
+        let latest = hold.ordered_until.unwrap_or(hold.since).plus(LIFETIME_MAX);
         match purpose {
+            _ if hold.is_ordered => Some(latest),
             Purpose::Preemption => {
                 let uid = &heir?.uid;
                 let is_expected = snapshot.is_nominated(uid, node) || chosen == Some(index);
@@ -198,10 +218,10 @@ impl Scheduler {
             && snapshot.node_of(&pod.uid).is_none()
             && !self.has_nominated_room(pod)
             && self.has_volume_on(pod, &node.name)
-            && !may_have_run(pod, &snapshot.view())
+            && (hold.room.purpose == Purpose::Volume || !may_have_run(pod, &snapshot.view()))
             && (has_untolerated_taint(&node.taints, &pod.spec)
                 || self.may_soon_fit(pod, &node.name));
-        waits.then(|| hold.changed.plus(LONG_WAIT))
+        waits.then(|| hold.ordered_until.unwrap_or(hold.changed).plus(LONG_WAIT))
     }
 
     /// Whether only an extender or the places of other pods keep a pod from a node.
@@ -261,7 +281,7 @@ impl Scheduler {
     }
 
     /// Whether a volume ties the pod to its node, or to its zone while its node takes pods. A
-    /// member that would wait for a safe node gets its place too, while holds are plentiful.
+    /// member that would wait for a safe node gets its place too.
     fn needs_its_place(&self, pod: &PodInfo) -> bool {
         let view = self.cache.snapshot.view();
         let Some(node) = view.snapshot().node(&pod.node_name) else { return false };
@@ -270,9 +290,8 @@ impl Scheduler {
             return false;
         }
 
-        let has_slots = self.holds.is_half_free(&pod.key.namespace);
         let is_voter = || view.memberships(pod).iter().any(|membership| membership.voter);
-        if has_slots && !node.is_not_ready() && is_voter() {
+        if !node.is_not_ready() && is_voter() {
             return true;
         }
 

@@ -16,14 +16,14 @@
 //! it can place without regard to the hold is known by the time that the watch shows the hold. If
 //! the node has room for all of those, there is nothing to wait for.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::HoldState;
 use super::hold::{Hold, covers};
-use super::limits::Slot;
+use super::limits::{SECURING_MAX, is_within_share};
 use super::line::Line;
+use super::{AT_LIMIT, HoldState};
 use crate::api::hold::{HeldRoom, Purpose};
 use crate::api::is_default_scheduler;
 use crate::model::{Instant, Str};
@@ -34,14 +34,15 @@ use crate::scheduler::rivals::Rival;
 use crate::snapshot::PodInfo;
 
 /// How long a binding of kube-scheduler takes to show up. It is one call, and a second covers that
-/// on a busy API server. kube-scheduler itself looks at new claims only once a second.
+/// on a healthy API server. kube-scheduler itself looks at new claims only once a second.
 const ARRIVES_WITHIN: Duration = Duration::from_secs(1);
 /// The longest wait for kube-scheduler's bindings. In a burst, it decides faster than its limit of
 /// 50 calls a second lets it bind. 30 seconds cover a backlog of 1,500 pods.
 const BACKLOG_MAX: Duration = Duration::from_secs(30);
-/// How often pods that wait for a hold are retried without an event. The number of holds is
-/// limited, and an old one can be replaced as time passes. A second is a judgement: it adds no more
-/// delay than `ARRIVES_WITHIN` does.
+/// A hold takes two calls, and a webhook has 10 s for each by default.
+const OVERDUE_AFTER: Duration = Duration::from_secs(20);
+/// How often the line is looked at without an event. A turn admits one pod after the other, but can
+/// free places afterwards. A second adds no more delay than `ARRIVES_WITHIN` does.
 const LINE_PAUSE: Duration = Duration::from_secs(1);
 
 /// The pods that have a node, and whose room is not secured yet.
@@ -51,6 +52,8 @@ pub(super) struct Securing {
     /// The pods that have a hold, by uid, each with its wait for other schedulers' bindings. The
     /// wait is None until the hold has taken effect or has failed.
     held: BTreeMap<Str, Option<Arrivals>>,
+    /// The uids of all these pods, each with the time at which it is overdue, the earliest first.
+    overdue_at: VecDeque<(Instant, Str)>,
 }
 
 /// The wait for bindings that other schedulers had decided before a hold took effect.
@@ -71,11 +74,13 @@ impl Scheduler {
 
     /// Reuses the pod's hold on its chosen node, or puts the pod in line for a new hold.
     pub(in crate::scheduler) fn begin_securing(&mut self, pod: &PodInfo, now: Instant) {
-        self.holds.securing.held.remove(&pod.uid);
+        let securing = &mut self.holds.securing;
+        securing.held.remove(&pod.uid);
+        securing.overdue_at.push_back((now.plus(OVERDUE_AFTER), pod.uid.clone()));
         // A member that restarts or has preempted has its hold already, and does not queue.
-        let has_hold = self.hold_of_binding(&pod.uid).is_some();
-        if !has_hold || self.hold_for_binding(&pod.uid, now).is_err() {
-            self.holds.securing.line.join(pod);
+        match self.hold_of_binding(&pod.uid) {
+            Some(_) => self.hold_for_binding(&pod.uid, now),
+            None => self.holds.securing.line.join(pod),
         }
     }
 
@@ -83,10 +88,17 @@ impl Scheduler {
     /// extends the wait of each hold that is newer than the pod, because more such bindings may
     /// follow.
     pub(in crate::scheduler) fn note_arrival(&mut self, first_seen: Instant, now: Instant) {
+        let until = now.plus(self.arrives_within(now));
         let waits = self.holds.securing.held.values_mut().flatten();
         for wait in waits.filter(|wait| first_seen <= wait.since) {
-            wait.until = now.plus(ARRIVES_WITHIN);
+            wait.until = until;
         }
+    }
+
+    /// How long a binding of another scheduler can be under way. If Quorate's own calls are slow, so
+    /// are those. The factor allows for calls that differ.
+    fn arrives_within(&self, now: Instant) -> Duration {
+        ARRIVES_WITHIN.max(2 * self.keeper.latency(now))
     }
 
     /// Checks the unstarted bindings to a node again after another scheduler has bound a pod there.
@@ -117,10 +129,64 @@ impl Scheduler {
         let mut last = None;
         while let Some((place, uid)) = self.holds.securing.line.next_after(last) {
             last = Some(place);
-            match self.hold_for_binding(&uid, now) {
-                Ok(()) => self.holds.securing.line.leave(place),
-                Err(Slot::ClusterIsFull) => return,
-                Err(_) => {}
+            if self.binder.securing(&uid).is_none_or(|binding| self.has_turn(&binding.pod)) {
+                self.hold_for_binding(&uid, now);
+                self.holds.securing.line.leave(place);
+            }
+        }
+        self.attend_to_overdue(now);
+    }
+
+    /// Whether the limits let the first pod of its namespace leave the line. The pod of a hold that
+    /// has just served is not wasted, because to pass it on saves two calls.
+    fn has_turn(&self, pod: &PodInfo) -> bool {
+        let namespace = &pod.key.namespace;
+        let held = &self.holds.securing.held;
+        let own = || {
+            let bindings = held.keys().filter_map(|uid| self.binder.securing(uid));
+            bindings.filter(|binding| binding.pod.key.namespace == *namespace).count()
+        };
+        let most = SECURING_MAX + 2 * self.holds.served.len();
+        held.len() < most
+            && is_within_share(most, held.len(), own)
+            && self.holds.has_slot(namespace)
+    }
+
+    /// Tells the pods that have waited long for a hold why they wait. Those without a new volume go
+    /// on without one: at worst, a kubelet rejects them, and their controller tries again.
+    fn attend_to_overdue(&mut self, now: Instant) {
+        while let Some((due, uid)) = self.holds.securing.overdue_at.front().cloned() {
+            let binding = self.binder.securing(&uid);
+            let binding = binding.filter(|it| it.decided_at.plus(OVERDUE_AFTER) <= due);
+            if binding.is_some() && now < due {
+                return;
+            }
+            self.holds.securing.overdue_at.pop_front();
+            let Some(binding) = binding else { continue };
+
+            let hold = self.hold_of_binding(&uid);
+            let cause = match hold {
+                Some(hold) if hold.state != HoldState::Pending => continue,
+                Some(_) => "the API server has not confirmed the hold",
+                None if !self.holds.has_slot(&binding.pod.key.namespace) => AT_LIMIT,
+                None => "",
+            };
+            if binding.claims.is_empty() && !hold.is_some_and(|hold| self.is_unwatched(hold)) {
+                self.binder.begin(&uid, now);
+            } else if cause.is_empty() {
+                // The line moves, and an event for each pod would only slow it down.
+                self.holds.securing.overdue_at.push_back((now.plus(OVERDUE_AFTER), uid));
+            } else {
+                let text = format!("waiting for a hold on node {}: {cause}", binding.node);
+                let pod = Arc::clone(&binding.pod);
+                self.binder.calls.record(
+                    &pod,
+                    "Warning",
+                    "FailedScheduling",
+                    "Scheduling",
+                    &text,
+                    now,
+                );
             }
         }
     }
@@ -144,7 +210,7 @@ impl Scheduler {
             let starts_now = earlier.is_none() && !binding.claims.is_empty();
             let since = hold.kept_since.max(earlier.map(|wait| wait.since));
             let since = since.filter(|_| !starts_now).unwrap_or(now);
-            let first = Arrivals { since, until: since.plus(ARRIVES_WITHIN) };
+            let first = Arrivals { since, until: since.plus(self.arrives_within(now)) };
             let mut wait = earlier.filter(|wait| wait.since == since).unwrap_or(first);
             if earlier.is_none() || wait.end() <= now {
                 let rivals = self.rivals_of(&binding.pod, &binding.node);
@@ -163,12 +229,13 @@ impl Scheduler {
 
     /// When the next binding can begin, if nothing happens before.
     pub(in crate::scheduler) fn next_release(&self, now: Instant) -> Option<Instant> {
-        let Securing { line, held } = &self.holds.securing;
+        let Securing { line, held, overdue_at } = &self.holds.securing;
         let due = held.iter().filter_map(|(uid, wait)| match wait {
             Some(wait) => Some(wait.end()).filter(|end| now < *end),
             None => self.hold_of_binding(uid).filter(|hold| self.is_settled(hold)).map(|_| now),
         });
-        due.chain((!line.is_empty()).then(|| now.plus(LINE_PAUSE))).min()
+        let overdue = overdue_at.front().map(|(due, _)| *due);
+        due.chain(overdue).chain((!line.is_empty()).then(|| now.plus(LINE_PAUSE))).min()
     }
 
     /// Whether the pod watch has caught up with the end of a wait. A silent watch may just be
@@ -188,44 +255,39 @@ impl Scheduler {
             // If a hold with a raised priority is refused, one with the normal priority is tried
             // next.
             HoldState::Failed(_) if hold.is_raised() => false,
-            // If the hold's pod exists but the watch has not shown it, keep waiting: the lagging
-            // watch would also miss the pods that take the room.
-            HoldState::Failed(_) => {
-                !self.holds.pod_of(hold).is_some_and(|pod| self.keeper.is_ahead_of_watch(&pod))
-            }
+            HoldState::Failed(_) => !self.is_unwatched(hold),
         }
     }
 
-    /// Creates or reuses a hold for a pod's binding. The error is the limit on holds that is
-    /// reached.
-    fn hold_for_binding(&mut self, uid: &Str, now: Instant) -> Result<(), Slot> {
-        let Some(binding) = self.binder.securing(uid) else { return Ok(()) };
+    /// Whether the pod of a hold exists, but the watch has not shown it. That watch would also miss
+    /// the pods that take the room.
+    fn is_unwatched(&self, hold: &Hold) -> bool {
+        self.holds.pod_of(hold).is_some_and(|pod| self.keeper.is_ahead_of_watch(&pod))
+    }
+
+    /// Creates or reuses a hold for a pod's binding.
+    fn hold_for_binding(&mut self, uid: &Str, now: Instant) {
+        let Some(binding) = self.binder.securing(uid) else { return };
         if self.cache.snapshot.node(&binding.node).is_none() {
             // The node is deleted. Let the binding begin, so that its own check of the node ends
             // it.
-            self.binder.begin(uid, now);
-            return Ok(());
+            return self.binder.begin(uid, now);
         }
 
         let pod = Arc::clone(&binding.pod);
         let purpose = if binding.claims.is_empty() { Purpose::Binding } else { Purpose::Volume };
         let new = HeldRoom::for_pending(&pod.key, &binding.node, purpose);
-        let slot = self.holds.slot_for(&pod, purpose, now);
-        let room = match (self.hold_of_binding(uid), slot) {
-            (None, Slot::Free | Slot::InPlaceOf(_)) => new,
-            (None, limit) => return Err(limit),
+        let room = match self.hold_of_binding(uid) {
+            None => Some(new),
             // Turn the existing hold into one for a volume. Only that kind can get a higher
             // priority, and stays if the binding fails.
-            (Some(old), Slot::Free) if purpose == Purpose::Volume && old.is_for_pending() => new,
-            (Some(old), _) if covers(&old.model, &pod) => {
-                self.holds.securing.held.entry(uid.clone()).or_default();
-                return Ok(());
-            }
-            (Some(old), _) => old.room.clone(),
+            Some(old) if purpose == Purpose::Volume && old.is_for_pending() => Some(new),
+            Some(old) => (!covers(&old.model, &pod)).then(|| old.room.clone()),
         };
-        self.keep_room(room, &pod, now);
+        if let Some(room) = room {
+            self.keep_room(room, &pod, now);
+        }
         self.holds.securing.held.entry(uid.clone()).or_default();
-        Ok(())
     }
 
     /// The hold for a pod on its chosen node, while its binding waits to begin. If the controller

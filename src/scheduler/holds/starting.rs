@@ -116,7 +116,7 @@ impl Scheduler {
             && (pod.has_claims() || !self.cache.snapshot.groups().of_known(&pod.uid).is_empty())
             && pod.pod_group().is_none()
             && !self.is_lost_to_quorate(pod)
-            && self.holds.is_half_free(&pod.key.namespace)
+            && self.holds.has_slot(&pod.key.namespace)
     }
 
     /// The best starting node if all were open. The `held` one wins among equally safe ones.

@@ -17,8 +17,8 @@ use std::time::Duration;
 
 pub(crate) use self::manifest::{OwnPodTemplate, PAUSE_IMAGE};
 pub(super) use self::shown::ShownPod;
+use self::wanted::{Answer, FAILING_MAX, SHOWN_WITHIN, Step, WantedPod};
 pub(super) use self::wanted::{Order, OrderState};
-use self::wanted::{SHOWN_WITHIN, Step, WantedPod, is_refusal, pause_after};
 use super::binder::OpenCalls;
 use super::{EffectId, Op, Outcome, RepairOp, Reply};
 use crate::api::hold::HOLD;
@@ -33,9 +33,14 @@ use crate::snapshot::PodInfo;
 /// The most calls without an answer. A webhook that hangs must leave connections for bindings.
 const OPEN_CALLS_MAX: usize = 32;
 /// Renewals leave the other calls to new holds, which must be set before a pod has ended.
-const OPEN_RENEWALS_MAX: usize = 8;
+const RENEWS_BELOW_OPEN_CALLS: usize = 8;
+/// The least time between two renewals of any holds. Ten holds are still renewed on time, and
+/// thousands cost the API server no more than those ten.
+const RENEWAL_PAUSE: Duration = Duration::from_millis(500);
 /// The API server gives up a call after a minute. A pod that has not appeared by then never will.
 const CREATED_WITHIN: Duration = Duration::from_secs(60);
+/// A slow call counts for as long as the API server can work on another one.
+const LATENCY_COUNTS_FOR: Duration = CREATED_WITHIN;
 /// The longest value of a label.
 const LABEL_LENGTH_MAX: usize = 63;
 
@@ -52,7 +57,20 @@ pub(super) struct Keeper {
     /// call. One that has ended meanwhile must not be taken for that of an earlier leader.
     created: BTreeMap<PodKey, Instant>,
     /// The calls without an answer.
-    open: BTreeMap<EffectId, (PodKey, Step)>,
+    open: BTreeMap<EffectId, Call>,
+    next_renewal: Instant,
+    /// How long the slowest recent call took, and when it ended.
+    slowest: (Duration, Instant),
+    /// The first and the last failed call since a hold was last set. Members that start in order
+    /// share the time that these calls may fail.
+    outage: Option<(Instant, Instant)>,
+}
+
+#[derive(Debug)]
+struct Call {
+    pod: PodKey,
+    step: Step,
+    sent: Instant,
 }
 
 impl Keeper {
@@ -120,11 +138,17 @@ impl Keeper {
         pods.is_some_and(|(wanted, shown)| wanted.is_watched_past(time, shown))
     }
 
+    /// How long calls to the API server can take at the moment.
+    pub(super) fn latency(&self, now: Instant) -> Duration {
+        let (latency, ended) = self.slowest;
+        if now.since(ended) < LATENCY_COUNTS_FOR { latency } else { Duration::ZERO }
+    }
+
     /// Whether a pod exists, and no earlier call can still change or remove it.
     pub(super) fn is_at_rest(&self, key: &PodKey) -> bool {
         let pod = self.shown.get(key);
         pod.is_some_and(|pod| !(pod.is_in_doubt || pod.is_deleted || pod.is_terminating))
-            && self.open.values().all(|(called, _)| called != key)
+            && self.open.values().all(|call| call.pod != *key)
     }
 
     pub(super) fn get(&self, key: &PodKey) -> Option<&ShownPod> {
@@ -161,6 +185,11 @@ impl Keeper {
         wanted.state.clone()
     }
 
+    /// Fails an order whose pod exists, but is of no use.
+    pub(super) fn reject(&mut self, key: &PodKey, flaw: &'static str) {
+        self.wanted.get_mut(key).into_iter().for_each(|pod| pod.flaw = Some(flaw));
+    }
+
     /// Cancels the orders of a kind that are no longer wanted.
     pub(super) fn retain(&mut self, kind: OwnPodKind, is_wanted: impl Fn(&PodKey) -> bool) {
         self.wanted.retain(|key, pod| pod.order.kind != kind || is_wanted(key));
@@ -175,52 +204,85 @@ impl Keeper {
     ) -> Option<Instant> {
         self.created.retain(|_, sent| now < sent.plus(CREATED_WITHIN));
         let mut times = Vec::new();
+        let mut renewal: Option<(Instant, PodKey)> = None;
         for (key, pod) in &mut self.wanted {
             let shown = self.shown.get(key);
             pod.refresh(shown, now);
-            if let Some((step, due)) = pod.next_step(shown) {
-                let limit = if step == Step::Renew { OPEN_RENEWALS_MAX } else { OPEN_CALLS_MAX };
-                if due <= now && self.open.len() < limit {
-                    let call = calls.send_unshared(pod.take(step, shown, now), now);
-                    self.open.insert(call, (key.clone(), step));
+            match pod.next_step(shown) {
+                Some((Step::Renew, due)) if !pod.is_renewal_awaited => {
+                    let is_first = renewal.as_ref().is_none_or(|(first, _)| due < *first);
+                    renewal = is_first.then(|| (due, key.clone())).or(renewal);
+                }
+                Some((step, due)) if due <= now && may_send(&self.open, key, step) => {
+                    let call = calls.send_for_own_pod(pod.take(step, shown, now), now);
+                    self.open.insert(call, Call { pod: key.clone(), step, sent: now });
                     if step == Step::Create && pod.order.kind == OwnPodKind::Hold {
                         self.created.insert(key.clone(), now);
                     }
                 }
+                next => times.extend(next.map(|(_, due)| due)),
             }
-            times.extend(pod.next_step(shown).map(|(_, due)| due));
 
-            if let OrderState::Failed(cause) = &pod.state
-                && !std::mem::replace(&mut pod.is_failure_reported, true)
-            {
+            if let Some(cause) = pod.unreported.take() {
                 let member = pod.order.member.as_ref().and_then(|key| cache.pod_named(key));
-                report_failure(pod.order.kind, member, cause, calls, now);
+                report_failure(pod.order.kind, member, &cause, calls, now);
             }
         }
         times.extend(self.remove_unwanted(calls, now));
+        times.extend(renewal.map(|(due, key)| self.renew(key, due, calls, now)));
 
         // A call that is overdue waits for the answer to another one.
         times.into_iter().filter(|due| *due > now).min()
     }
 
+    /// Renews a hold if it is due and the budget allows it. One renewal waits for the answer to the
+    /// last, so a slow API server gets fewer. Returns when to try again.
+    fn renew(&mut self, key: PodKey, due: Instant, calls: &mut OpenCalls, now: Instant) -> Instant {
+        let due = due.max(self.next_renewal);
+        let is_busy = self.open.len() >= RENEWS_BELOW_OPEN_CALLS
+            || self.open.values().any(|call| call.step == Step::Renew);
+        if let Some(pod) = self.wanted.get_mut(&key).filter(|_| due <= now && !is_busy) {
+            let op = pod.take(Step::Renew, self.shown.get(&key), now);
+            self.open.insert(
+                calls.send_for_own_pod(op, now),
+                Call { pod: key, step: Step::Renew, sent: now },
+            );
+            self.next_renewal = now.plus(RENEWAL_PAUSE);
+        }
+        due
+    }
+
     /// Takes in an answer. Returns whether the call was the keeper's.
     pub(super) fn on_reply(&mut self, reply: &Reply, now: Instant) -> bool {
-        let Some((key, step)) = self.open.remove(&reply.id) else { return false };
+        let Some(Call { pod: key, step, sent }) = self.open.remove(&reply.id) else { return false };
+        if now.since(sent) >= self.latency(now) {
+            self.slowest = (now.since(sent), now);
+        }
+        let answer = Answer::of(step, reply);
         if let Some(pod) = self.wanted.get_mut(&key) {
             pod.on_reply(step, reply, now);
+            match (step, answer) {
+                _ if pod.order.kind != OwnPodKind::Hold => {}
+                (Step::Nominate, Answer::Settled) => self.outage = None,
+                (Step::Create | Step::Nominate, Answer::Failed(_)) => {
+                    let outage = self.outage.filter(|(_, last)| now.since(*last) < FAILING_MAX);
+                    let first = outage.map_or(now, |(first, _)| first);
+                    self.outage = Some((first, now));
+                    pod.failing_since = pod.failing_since.map(|own| own.min(first));
+                }
+                _ => {}
+            }
         }
         let Some(pod) = self.shown.get_mut(&key) else { return true };
         pod.is_in_doubt |= reply.outcome == Outcome::Unknown;
 
-        if matches!(step, Step::Renew | Step::Remove) && is_refusal(step, reply) {
+        if matches!(step, Step::Renew | Step::Remove) && answer == Answer::Denied {
             metrics::own_pod_failed(pod.kind);
             tracing::warn!(pod = %key, ?step, cause = reply.cause(), "A call was refused.");
         }
-        if let (Step::Remove, Some(pause)) = (step, pause_after(step, reply)) {
-            pod.removal_due = now.plus(pause);
-        }
-        if step == Step::Remove && is_refusal(step, reply) {
-            pod.is_deleted = false;
+        if step == Step::Remove {
+            pod.removal_due = now.plus(answer.pause(0));
+            pod.is_deleted &= answer != Answer::Denied;
         }
         // The cache has no pods that have ended, so a new list does not show their deletion.
         if pod.is_spent && matches!(reply.outcome, Outcome::Refused { code: 404, .. }) {
@@ -263,15 +325,23 @@ impl Keeper {
                 (true, true) => Op::Nominate { pod, uid, node: Str::default() },
                 (true, false) => continue,
             };
-            if shown.removal_due <= now && self.open.len() < OPEN_CALLS_MAX {
+            if shown.removal_due <= now && may_send(&self.open, key, Step::Remove) {
                 shown.removal_due = now.plus(SHOWN_WITHIN);
                 shown.is_deleted = true;
-                self.open.insert(calls.send_unshared(op, now), (key.clone(), Step::Remove));
+                self.open.insert(
+                    calls.send_for_own_pod(op, now),
+                    Call { pod: key.clone(), step: Step::Remove, sent: now },
+                );
             }
             times.push(shown.removal_due);
         }
         times
     }
+}
+
+/// Whether there is room for a call, and the same one is not still under way.
+fn may_send(open: &BTreeMap<EffectId, Call>, key: &PodKey, step: Step) -> bool {
+    open.len() < OPEN_CALLS_MAX && open.values().all(|call| call.step != step || call.pod != *key)
 }
 
 /// Says that a member lacks one of these pods: in a metric, in the log, and in an event.

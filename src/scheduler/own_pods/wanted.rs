@@ -1,22 +1,31 @@
 //! One pod that should exist, and the calls that bring it about.
+//!
+//! New volumes and evictions go ahead once a hold has failed, and cannot be undone. So only a
+//! denial fails a pod at once. A call that is slow or fails in any other way is repeated.
 
 use std::time::Duration;
 
 use super::ShownPod;
 use crate::api::own_pod::OwnPodKind;
 use crate::model::{Instant, PodKey, Str, is_older};
+use crate::scheduler::binder::longer;
 use crate::scheduler::{Condition, Op, Outcome, RepairOp, Reply};
+use crate::waiting::SHORT_WAIT;
 
 /// A call whose result the watch does not show by then is sent again.
 pub(super) const SHOWN_WITHIN: Duration = Duration::from_secs(5);
-/// The pause after a call that got lost.
+/// The pause after a call that has failed. It doubles with each failure in a row.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
-/// The pause after a conflict. Each creation writes to the quota of the namespace, if it has one.
+/// The same after a conflict. Each creation writes to the quota of the namespace, if it has one.
 const CONFLICT_PAUSE: Duration = Duration::from_millis(50);
-/// After so many calls or so much time, the pod has failed. It needs two calls.
+/// So many failed calls in a row are reported. Fewer happen whenever a webhook restarts.
+const FAILURES_REPORTED: u32 = 3;
+/// A pod needs two calls. After so many, somebody undoes them, and they count as failing.
 const QUICK_CALLS_MAX: u32 = 20;
-const PENDING_MAX: Duration = Duration::from_secs(20);
-/// The pause between the calls for a pod that has failed.
+/// Calls that have failed for so long count as a denial. Otherwise, a broken webhook for the
+/// namespace of holds would stop all new databases. It is as long as a member waits for a node.
+pub(super) const FAILING_MAX: Duration = SHORT_WAIT;
+/// The pause between the calls for a pod that is denied.
 const FAILURE_PAUSE: Duration = Duration::from_secs(30);
 /// After a restart, kube-scheduler 1.31 and 1.34 ignore a nominated hold until it changes.
 const RENEWED_EVERY: Duration = Duration::from_secs(5);
@@ -57,13 +66,20 @@ pub(super) enum Step {
 pub(super) struct WantedPod {
     pub order: Order,
     pub state: OrderState,
-    pub is_failure_reported: bool,
+    /// The cause of a failure that has yet to be reported.
+    pub unreported: Option<Str>,
+    /// Why the pod that exists is of no use.
+    pub flaw: Option<&'static str>,
+    /// Since when no call has brought the pod any closer.
+    pub failing_since: Option<Instant>,
+    /// A binding waits for the next renewal, so no budget delays it.
+    pub is_renewal_awaited: bool,
     creation: RepairOp,
     /// The last call, and when it may be sent again.
     last: Option<(Step, Instant)>,
     calls: u32,
-    /// When the first of the calls was sent that have not set the pod yet.
-    unset_since: Option<Instant>,
+    /// The calls in a row that have failed, and what the API server said to the last one.
+    failures: (u32, Str),
     renewal_due: Instant,
     /// When the last renewal was sent, and the version that it has written, once that is known.
     renewal: Option<(Instant, Option<Str>)>,
@@ -73,16 +89,30 @@ pub(super) struct WantedPod {
     has_second_try: bool,
 }
 
+/// What an answer means for the next call.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Answer {
+    /// The watch will show the result, or why there is none.
+    Settled,
+    /// The same call may succeed after this pause.
+    Failed(Duration),
+    /// It would be refused again.
+    Denied,
+}
+
 impl WantedPod {
     pub(super) fn new(order: Order, creation: RepairOp) -> Self {
         Self {
             order,
             state: OrderState::Pending,
-            is_failure_reported: false,
+            unreported: None,
+            flaw: None,
+            failing_since: None,
+            is_renewal_awaited: false,
             creation,
             last: None,
             calls: 0,
-            unset_since: None,
+            failures: Default::default(),
             renewal_due: Instant::default(),
             renewal: None,
             answered: None,
@@ -101,21 +131,20 @@ impl WantedPod {
 
     /// Brings the state up to date with the watch.
     pub(super) fn refresh(&mut self, shown: Option<&ShownPod>, now: Instant) {
-        let is_slow = self.calls >= QUICK_CALLS_MAX;
-        let is_late = self.unset_since.is_some_and(|since| now.since(since) >= PENDING_MAX);
+        if let Some(flaw) = self.flaw {
+            return self.fail(flaw.into());
+        }
+        let is_late = self.failing_since.is_some_and(|since| now.since(since) >= FAILING_MAX);
 
         match (&self.state, self.missing_step(shown)) {
             (OrderState::Set { .. }, None) | (OrderState::Failed(_), Some(_)) => {}
             (_, None) => {
                 self.state = OrderState::Set { since: now };
-                self.last.take_if(|_| !is_slow);
-                self.unset_since = None;
+                self.last.take_if(|_| self.calls < QUICK_CALLS_MAX);
+                self.failing_since = None;
                 self.renewal_due = now.plus(RENEWED_EVERY);
             }
-            _ if is_slow || is_late => {
-                let cause = format!("the {} could not be set in time", self.order.kind.name());
-                self.state = OrderState::Failed(cause.into());
-            }
+            _ if is_late => self.fail(self.cause_of_delay()),
             // Somebody may have deleted the pod, or kube-scheduler has preempted on its node.
             _ => self.state = OrderState::Pending,
         }
@@ -137,11 +166,11 @@ impl WantedPod {
             self.renewal_due = now.plus(RENEWED_EVERY);
             self.renewal = Some((now, None));
         } else {
-            let is_pending = self.state == OrderState::Pending;
-            let pause = if is_pending { SHOWN_WITHIN } else { FAILURE_PAUSE };
-            self.last = Some((step, now.plus(pause)));
             self.calls = self.calls.saturating_add(1);
-            self.unset_since.get_or_insert(now);
+            self.pause(step, SHOWN_WITHIN, now);
+            if self.calls >= QUICK_CALLS_MAX {
+                self.failing_since.get_or_insert(now);
+            }
         }
 
         let pod = self.order.key.clone();
@@ -165,8 +194,10 @@ impl WantedPod {
     pub(super) fn is_watched_past(&mut self, time: Instant, shown: &ShownPod) -> bool {
         let Some((_, version)) = self.renewal.as_ref().filter(|(sent, _)| time <= *sent) else {
             self.renewal_due = self.renewal_due.min(time);
+            self.is_renewal_awaited = true;
             return false;
         };
+        self.is_renewal_awaited = version.is_none();
         version
             .as_ref()
             .is_some_and(|version| version.is_empty() || !is_older(&shown.watched_version, version))
@@ -182,41 +213,71 @@ impl WantedPod {
     pub(super) fn note_watched(&mut self, version: &Str) {
         let was_delayed = matches!(self.state, OrderState::Failed(_)) && self.is_ahead_of_watch();
         self.watched = Some(version.clone());
-        if was_delayed && !self.is_ahead_of_watch() && !self.has_second_try {
+        if was_delayed && !self.is_ahead_of_watch() && !self.has_second_try && self.flaw.is_none() {
             self.has_second_try = true;
             self.state = OrderState::Pending;
-            (self.last, self.calls, self.unset_since) = (None, 0, None);
+            (self.last, self.calls, self.failing_since) = (None, 0, None);
         }
     }
 
     pub(super) fn on_reply(&mut self, step: Step, reply: &Reply, now: Instant) {
-        match (step, &reply.outcome) {
-            (Step::Create | Step::Nominate, Outcome::Applied(version)) => {
-                self.answered = Some(version.clone().unwrap_or_default());
+        let answer = Answer::of(step, reply);
+        let version = match &reply.outcome {
+            Outcome::Applied(version) => Some(version.clone().unwrap_or_default()),
+            _ => None,
+        };
+        match (step, answer) {
+            (Step::Renew, _) => {
+                // No watch will show a denied renewal, so there is nothing to wait for.
+                let version = version.or_else(|| (answer == Answer::Denied).then(Str::default));
+                self.is_renewal_awaited &= version.is_none();
+                self.renewal.iter_mut().for_each(|(_, written)| written.clone_from(&version));
+                return;
             }
-            (Step::Create, Outcome::Refused { code: 409, .. }) => {
-                self.answered.get_or_insert_default();
-            }
+            (Step::Create | Step::Nominate, _) if version.is_some() => self.answered = version,
+            (Step::Create, Answer::Settled) => _ = self.answered.get_or_insert_default(),
             _ => {}
         }
-        if let Some((_, version)) = self.renewal.as_mut().filter(|_| step == Step::Renew) {
-            match &reply.outcome {
-                Outcome::Applied(written) => *version = Some(written.clone().unwrap_or_default()),
-                // No watch will show it, so there is nothing to wait for.
-                _ if is_refusal(step, reply) => *version = Some(Str::default()),
-                _ => {}
-            }
+        if self.last.is_none_or(|(last, _)| last != step) {
+            return;
         }
-        let is_last = self.last.is_some_and(|(last, _)| last == step);
-        if let Some(pause) = pause_after(step, reply)
-            && is_last
-            && self.state == OrderState::Pending
-        {
-            self.last = Some((step, now.plus(pause)));
-            if is_refusal(step, reply) {
-                self.state = OrderState::Failed(reply.cause().into());
+
+        self.pause(step, answer.pause(self.failures.0), now);
+        match answer {
+            Answer::Settled => {
+                self.failures = Default::default();
+                self.failing_since.take_if(|_| self.calls < QUICK_CALLS_MAX);
             }
+            Answer::Failed(_) => {
+                self.failures = (self.failures.0.saturating_add(1), reply.message.clone());
+                self.failing_since.get_or_insert(now);
+                if self.failures.0 == FAILURES_REPORTED && self.state == OrderState::Pending {
+                    self.unreported = Some(self.cause_of_delay());
+                }
+            }
+            Answer::Denied if self.state == OrderState::Pending => self.fail(reply.cause().into()),
+            Answer::Denied => {}
         }
+    }
+
+    fn fail(&mut self, cause: Str) {
+        if !matches!(self.state, OrderState::Failed(_)) {
+            self.unreported = Some(cause.clone());
+            self.state = OrderState::Failed(cause);
+        }
+    }
+
+    fn cause_of_delay(&self) -> Str {
+        let kind = self.order.kind.name();
+        match &*self.failures.1 {
+            "" => format!("the {kind} could not be set in time").into(),
+            message => format!("the calls for the {kind} fail: {message}").into(),
+        }
+    }
+
+    fn pause(&mut self, step: Step, pause: Duration, now: Instant) {
+        let least = if self.calls < QUICK_CALLS_MAX { Duration::ZERO } else { FAILURE_PAUSE };
+        self.last = Some((step, now.plus(pause.max(least))));
     }
 
     /// The member that a hold is to be nominated for, if its annotations still name other room.
@@ -240,25 +301,30 @@ impl WantedPod {
     }
 }
 
-/// When to repeat a call. None if the watch will show its result.
-pub(super) fn pause_after(step: Step, reply: &Reply) -> Option<Duration> {
-    match reply.outcome {
-        _ if is_refusal(step, reply) => Some(FAILURE_PAUSE),
-        Outcome::Refused { code: 409, .. } if step == Step::Create => {
-            (!reply.message.contains("already exists")).then_some(CONFLICT_PAUSE)
+impl Answer {
+    pub(super) fn of(step: Step, reply: &Reply) -> Self {
+        let Outcome::Refused { code, .. } = reply.outcome else {
+            let is_applied = matches!(reply.outcome, Outcome::Applied(_));
+            return if is_applied { Self::Settled } else { Self::Failed(RETRY_PAUSE) };
+        };
+        match (code, step) {
+            (400 | 403 | 413 | 422, _) | (404, Step::Create) => Self::Denied,
+            (409, Step::Create) if !reply.message.contains("already exists") => {
+                Self::Failed(CONFLICT_PAUSE)
+            }
+            (404 | 409, _) => Self::Settled,
+            (429, _) => Self::Failed(SHOWN_WITHIN),
+            _ => Self::Failed(RETRY_PAUSE),
         }
-        Outcome::Refused { code: 429, .. } => Some(SHOWN_WITHIN),
-        Outcome::NotSent | Outcome::Unknown => Some(RETRY_PAUSE),
-        Outcome::Applied(_) | Outcome::Refused { .. } => None,
     }
-}
 
-/// Whether the same call would fail again.
-pub(super) fn is_refusal(step: Step, reply: &Reply) -> bool {
-    match reply.outcome {
-        Outcome::Refused { code: 404, .. } => step == Step::Create,
-        Outcome::Refused { code, .. } => ![409, 429].contains(&code),
-        Outcome::Applied(_) | Outcome::NotSent | Outcome::Unknown => false,
+    /// When to repeat the call, if so many have failed before it.
+    pub(super) fn pause(self, failures: u32) -> Duration {
+        match self {
+            Self::Settled => SHOWN_WITHIN,
+            Self::Failed(pause) => longer(pause, failures),
+            Self::Denied => FAILURE_PAUSE,
+        }
     }
 }
 

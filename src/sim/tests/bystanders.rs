@@ -100,7 +100,7 @@ fn room_is_held_without_a_gap_when_a_lower_rival_follows() {
     site.pass(2 * SECOND);
     assert_eq!(site.barriers(), [1000], "the second pod does not exist yet");
     site.loses = |_| false;
-    site.pass(10 * SECOND);
+    site.pass(40 * SECOND);
     assert_eq!(site.barriers(), [0]);
 }
 

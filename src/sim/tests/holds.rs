@@ -113,7 +113,7 @@ fn nobody_is_evicted_before_the_hold_has_its_node() {
     assert_eq!(site.evicted(), [""; 0]);
 
     site.loses = |_| false;
-    site.pass(20 * SECOND);
+    site.pass(40 * SECOND);
     assert_eq!((bound(&site), site.evicted().len()), (3, 9));
 }
 
@@ -335,7 +335,7 @@ fn a_restart_keeps_its_place_from_the_pods_of_gkes_scheduler() {
 }
 
 #[test]
-fn one_namespace_cannot_take_all_holds() {
+fn many_pods_that_restart_together_all_keep_their_places() {
     let mut site = Site::new(None);
     site.add_volume(0, &["a"]);
     let pods: Vec<String> = (0..70).map(|number| format!("single-{number}")).collect();
@@ -346,7 +346,7 @@ fn one_namespace_cannot_take_all_holds() {
     }
     pods.iter().for_each(|name| site.delete(name));
     site.pass(SECOND / 2);
-    assert_eq!((holds(&site).len(), events(&site, "HoldFailed").len()), (64, 6));
+    assert_eq!((holds(&site).len(), events(&site, "HoldFailed").len()), (70, 0));
 
     site.pass(2 * MINUTE);
     assert_eq!(holds(&site), [""; 0]);

@@ -202,20 +202,6 @@ fn the_place_of_a_drained_member_is_held_for_its_whole_wait() {
 }
 
 #[test]
-fn drained_members_leave_half_of_the_holds_to_those_with_local_disks() {
-    let mut site = evicted_from("c2");
-    site.scale(80);
-    for ordinal in 3..80 {
-        site.add_volume(ordinal, &[]);
-        site.set(member(ordinal).claim(&format!("data-{ordinal}")).on("c2"));
-        let deletion = site.api.delete(&PodKey::new("default", format!("db-{ordinal}"))).unwrap();
-        site.see(deletion);
-    }
-    site.pass(SECOND);
-    assert_eq!(labelled(&site, api::hold::HOLD).len(), 32);
-}
-
-#[test]
 fn a_held_place_does_not_count_as_a_working_member() {
     for taint in [CORDONED, "ToBeDeletedByClusterAutoscaler"] {
         let mut site = evicted_from("c2");

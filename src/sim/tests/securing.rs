@@ -143,15 +143,6 @@ fn no_volume_is_ordered_while_the_watch_does_not_show_a_hold_that_exists() {
 }
 
 #[test]
-fn a_volume_is_ordered_without_a_hold_that_never_gets_an_answer() {
-    let mut site = Site::with_one_node("4");
-    site.loses = is_creation;
-    site.set(with_disk(0));
-    site.pass_selecting(25);
-    assert_eq!(site.ordered_volumes(), ["data-0 a1"]);
-}
-
-#[test]
 fn the_wait_for_bindings_ends_only_when_the_watch_shows_a_later_write() {
     let mut site = Site::with_one_node("4");
     site.loses = |op| matches!(op, Op::Repair(RepairOp::RenewHold { .. }));

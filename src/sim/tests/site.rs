@@ -1,7 +1,7 @@
 //! A small cluster in which a test plays the StatefulSets, one step at a time. Pods take time to
 //! end, and kube-scheduler runs beside Quorate: see `neighbours`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use jiff::Timestamp;
@@ -14,11 +14,11 @@ use crate::model::{CORDONED, Instant, PodKey, Str, later};
 use crate::placement::{HOST, ZONE};
 use crate::plugins::registry;
 use crate::scheduler::{
-    Credit, Effect, Event, HoldSettings, Op, Outcome, PlaceholderSettings, RepairOp,
+    Credit, Effect, EffectId, Event, HoldSettings, Op, Outcome, PlaceholderSettings, RepairOp,
     RepairSettings, Reply, Scheduler, Setup,
 };
 use crate::sim::api_server::ApiServer;
-use crate::sim::rules::lease_version;
+use crate::sim::rules::{key_of, lease_version};
 use crate::snapshot::ExtenderAnswer;
 use crate::testing::storage::{claim, class, volume};
 use crate::testing::{NodeBuilder, PodBuilder, node, pod};
@@ -33,8 +33,12 @@ pub struct Site {
     /// Calls that match get no answer and have no effect. They are kept in `lost`.
     pub loses: fn(&Op) -> bool,
     pub lost: Vec<Effect>,
+    /// When the lost calls for Quorate's own pods time out.
+    timeouts: BTreeSet<(Instant, EffectId)>,
     /// Calls that match are forbidden.
     pub refuses: fn(&Op) -> bool,
+    /// The code and the message with which they are.
+    pub refused_with: (u16, &'static str),
     /// These nodes look ready, but do not renew their Leases.
     pub dead: Vec<&'static str>,
     pub neighbours: Neighbours,
@@ -99,7 +103,9 @@ impl Site {
             api: ApiServer::default(),
             loses: |_| false,
             lost: Vec::new(),
+            timeouts: BTreeSet::new(),
             refuses: |_| false,
+            refused_with: (403, "exceeded quota"),
             dead: Vec::new(),
             neighbours: Neighbours::default(),
             calls: Vec::new(),
@@ -187,6 +193,7 @@ impl Site {
         self.scheduler =
             scheduler(&self.configuration, self.repair.clone(), self.placeholders.clone());
         self.scheduler.call_extenders();
+        self.timeouts.clear();
         let listed = self.stored.values().cloned().map(Event::Object);
         listed.chain([Event::Synced]).for_each(|event| self.scheduler.observe(self.now, event));
     }
@@ -249,9 +256,14 @@ impl Site {
         let end = self.now.plus(time);
         loop {
             self.let_neighbours_act();
+            while let Some(&(_, id)) = self.timeouts.first().filter(|(at, _)| *at <= self.now) {
+                self.timeouts.pop_first();
+                self.answer(Reply::new(id, Outcome::Unknown));
+            }
             let mut effects = Vec::new();
             let wake = self.scheduler.advance(self.now, Credit { binds: 32 }, &mut effects);
-            let wake = wake.into_iter().chain(self.neighbours.next_due()).min();
+            let timeout = self.timeouts.first().map(|(at, _)| *at);
+            let wake = [wake, timeout, self.neighbours.next_due()].into_iter().flatten().min();
             if effects.is_empty() {
                 self.now = self.now.max(wake.unwrap_or(end).min(end));
                 if self.now == end && wake.is_none_or(|wake| wake > end) {
@@ -262,11 +274,19 @@ impl Site {
             for effect in effects {
                 self.calls.push(effect.op.clone());
                 if (self.loses)(&effect.op) || matches!(effect.op, Op::Write { .. }) {
+                    if key_of(&effect.op).is_some_and(|pod| pod.namespace == HOLDS)
+                        || matches!(effect.op, Op::Repair(RepairOp::CreateHold { .. }))
+                    {
+                        self.timeouts.insert((self.now.plus(effect.answer_within), effect.id));
+                    }
                     self.lost.push(effect);
                 } else if (self.refuses)(&effect.op) {
-                    let outcome = Outcome::Refused { code: 403, retry_after: None };
-                    let message = "exceeded quota".into();
-                    self.answer(Reply { message, ..Reply::new(effect.id, outcome) });
+                    let (code, message) = self.refused_with;
+                    let outcome = Outcome::Refused { code, retry_after: None };
+                    self.answer(Reply {
+                        message: message.into(),
+                        ..Reply::new(effect.id, outcome)
+                    });
                 } else {
                     self.carry_out(&effect);
                 }

@@ -1,7 +1,7 @@
-//! At the limit of holds, members take turns by priority.
+//! Many members at once: each ordered volume keeps its hold, and the others take turns.
 
-use super::holds::{SECOND, events, holds, with_disk};
-use super::site::{HOLDS, Site, host, ready, web};
+use super::holds::{SECOND, events, holds, is_creation, with_disk};
+use super::site::{HOLDS, MINUTE, Site, host, ready, web};
 use crate::api::DEFAULT_SCHEDULER;
 use crate::placement::HOST;
 use crate::scheduler::{Event, Op};
@@ -16,39 +16,73 @@ fn create(site: &mut Site, namespace: &str, name: &str, priority: i32) {
     site.set(pod.claim(name).priority(priority));
 }
 
-/// 70 pods of one namespace want a volume, which is six more than get a hold.
-fn crowded() -> Site {
+/// So many pods of one namespace have ordered volumes that never come.
+fn crowded(count: usize) -> Site {
     let mut site = Site::with_one_node("8");
-    site.add_node(host("a2", "8"));
-    (0..70).for_each(|number| create(&mut site, "default", &format!("slow-{number}"), 0));
-    site.pass_selecting(1);
-    assert_eq!((holds(&site).len(), site.ordered_volumes().len()), (64, 64));
+    site.add_node(host("a1", "8").allocatable(&[("cpu", "8"), ("pods", "5000")]));
+    (0..count).for_each(|number| create(&mut site, "default", &format!("slow-{number}"), 0));
+    site.pass_selecting(3);
+    assert_eq!((holds(&site).len(), site.ordered_volumes().len()), (count, count));
     site
 }
 
 #[test]
-fn at_the_limit_a_volume_waits_for_a_hold_but_not_behind_a_lower_priority_or_another_tenant() {
-    let mut site = crowded();
-    create(&mut site, "default", "urgent", 10);
-    create(&mut site, "other", "neighbour", 0);
+fn stuck_claims_keep_their_holds_delay_nobody_and_cost_few_writes() {
+    let mut site = crowded(100);
+    site.calls.clear();
+    site.pass(MINUTE / 6);
+    assert!((15..=21).contains(&site.calls.len()), "{:?}", site.calls);
+
+    site.calls.clear();
+    site.set(with_disk(0));
     site.pass_selecting(1);
-    let claims = site.ordered_volumes().split_off(64);
-    let mut claims: Vec<_> = claims.iter().filter_map(|order| order.split(' ').next()).collect();
-    claims.sort();
-    assert_eq!(claims, ["neighbour", "urgent"]);
-    assert_eq!((holds(&site).len(), events(&site, "HoldFailed").len()), (65, 1));
+    assert_eq!((holds(&site).len(), site.ordered_volumes()), (101, vec!["data-0 a1".into()]));
 }
 
 #[test]
-fn a_pod_in_line_that_has_lost_its_room_does_not_take_that_of_a_member_with_a_volume() {
+#[ignore = "needs a minute"]
+fn at_the_limit_on_holds_a_volume_is_not_ordered_but_that_of_another_tenant_is() {
+    let mut site = Site::with_one_node("8");
+    site.add_node(host("a1", "8").allocatable(&[("cpu", "8"), ("pods", "5000")]));
+    (0..2_050).for_each(|number| create(&mut site, "default", &format!("slow-{number}"), 0));
+    site.pass_selecting(65);
+    assert_eq!((holds(&site).len(), site.ordered_volumes().len()), (2_048, 2_048));
+    let told = events(&site, "FailedScheduling");
+    assert_eq!(told, ["waiting for a hold on node a1: the limit on holds is reached"; 2]);
+
+    create(&mut site, "other", "neighbour", 0);
+    site.pass_selecting(2);
+    assert_eq!(site.ordered_volumes().pop().unwrap(), "neighbour a1");
+}
+
+#[test]
+fn while_holds_are_slow_a_higher_priority_and_another_tenant_come_first() {
     let mut site = Site::with_one_node("8");
     site.add_node(host("a1", "8").allocatable(&[("cpu", "8"), ("pods", "200")]));
+    site.loses = is_creation;
+    (0..100).for_each(|number| create(&mut site, "default", &format!("slow-{number}"), 0));
+    site.pass(SECOND);
+    assert_eq!(site.lost.len(), 32);
+
+    create(&mut site, "default", "urgent", 10);
+    create(&mut site, "other", "neighbour", 0);
+    site.loses = |_| false;
+    std::mem::take(&mut site.lost).iter().for_each(|creation| site.carry_out(creation));
+    site.pass_selecting(5);
+    let ordered = site.ordered_volumes();
+    let place = |name: &str| ordered.iter().position(|order| order.starts_with(name)).unwrap();
+    assert!(place("urgent").max(place("neighbour")) < place("slow-99 "), "{ordered:?}");
+}
+
+#[test]
+fn a_pod_without_a_hold_that_has_lost_its_room_does_not_take_that_of_a_member_with_a_volume() {
+    let mut site = Site::with_one_node("8");
     site.set(with_disk(0));
-    (0..63).for_each(|number| create(&mut site, "default", &format!("slow-{number}"), 0));
     site.pass_selecting(1);
+    site.loses = is_creation;
     site.set(with_disk(1));
-    site.pass_selecting(1);
-    assert_eq!((&*site.node_of("db-1"), holds(&site).len()), ("a1", 64));
+    site.pass(SECOND);
+    assert_eq!((&*site.node_of("db-1"), holds(&site).len()), ("a1", 1));
 
     (0..8).for_each(|number| site.set(web(&format!("web-{number}"), "")));
     site.pass(SECOND);
@@ -58,17 +92,8 @@ fn a_pod_in_line_that_has_lost_its_room_does_not_take_that_of_a_member_with_a_vo
 }
 
 #[test]
-fn a_stuck_volume_gives_up_its_hold_after_a_minute_if_others_wait() {
-    let mut site = crowded();
-    site.pass(55 * SECOND);
-    assert_eq!(site.ordered_volumes().len(), 64);
-    site.pass(8 * SECOND);
-    assert_eq!((holds(&site).len(), site.ordered_volumes().len()), (64, 70));
-}
-
-#[test]
 fn new_volumes_leave_a_restarting_member_its_hold() {
-    let mut site = crowded();
+    let mut site = crowded(70);
     site.add_volume(0, &["a"]);
     site.set(ready(with_disk(0).on("a1"), true));
     site.delete("db-0");
@@ -94,13 +119,9 @@ fn preempting(mut site: Site, scheduler: &str) -> Site {
 }
 
 #[test]
-fn an_urgent_pod_does_not_wait_behind_the_victims_of_lower_ones() {
-    let mut site = preempting(Site::new(None), "quorate");
-    assert_eq!(site.evicted().len(), 80);
-    site.set(preemptor(84, "quorate", 20));
-    site.pass(SECOND / 4);
-    assert_eq!((site.evicted().pop(), holds(&site).len()), (Some("web-84"), 80));
-    assert!(holds(&site).contains(&"job-84 n84 Preemption".to_owned()));
+fn each_preemption_of_a_burst_has_its_hold() {
+    let site = preempting(Site::new(None), "quorate");
+    assert_eq!((site.evicted().len(), holds(&site).len()), (84, 84));
 }
 
 #[test]

@@ -76,6 +76,12 @@ impl ClaimInfo {
         !self.volume.is_empty() && self.bind_completed
     }
 
+    /// Whether the claim waits for a volume that somebody fills with data, which can take hours.
+    /// Populators and Velero's data mover, which sets a selector, read the selected node only once.
+    pub(crate) fn awaits_data(&self) -> bool {
+        !self.is_bound() && (self.source.is_some() || self.selector.is_some())
+    }
+
     /// The claim that a controller creates in place of this one.
     pub(crate) fn created_again(&self) -> Self {
         Self {

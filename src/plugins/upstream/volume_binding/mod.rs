@@ -62,6 +62,9 @@ pub const REGISTRATION: Registration = Registration {
     },
 };
 
+/// How often a binding that may take hours looks whether its node still exists.
+const SLOW_POLL: Duration = Duration::from_secs(30);
+
 #[derive(Debug)]
 pub struct VolumeBinding {
     /// How long claims may take to be bound.
@@ -196,7 +199,12 @@ impl PreBindPlugin for VolumeBinding {
         waited: Duration,
     ) -> Progress {
         let progress = binding::progress(pod, node, decisions, snapshot);
+        let awaits_data = || snapshot.volumes.claims_of(pod).flatten().any(|it| it.awaits_data());
         match progress {
+            // Changes of the claims still wake the binding at once.
+            Progress::Wait(_) if waited >= self.timeout && awaits_data() => {
+                Progress::Wait(SLOW_POLL)
+            }
             Progress::Wait(_) if waited >= self.timeout => {
                 binding::failed("context deadline exceeded")
             }

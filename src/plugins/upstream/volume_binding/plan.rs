@@ -69,7 +69,9 @@ impl<'a> VolumePlanner<'a> {
                 Some(node) => {
                     let is_split = has_siblings && is_split(node, &claims.bound, view);
                     split.extend(is_split.then_some(node));
-                    let node = (!is_lost(node, pod, siblings, view)).then_some(node);
+                    // The data arrives on the first node, whatever the claim names later.
+                    let stays = late.claim.awaits_data() && view.snapshot().node(node).is_some();
+                    let node = (stays || !is_lost(node, pod, siblings, view)).then_some(node);
                     selected.push((late, node, AvailableCapacity::new(&late, view)));
                 }
                 None => open.push(late),

@@ -1,0 +1,145 @@
+//! A slow or failed call for a hold is no denial, and a hold has to be what was ordered.
+
+use std::time::Duration;
+
+use serde_json::json;
+
+use super::holds::{SECOND, events, holds, is_creation, with_disk};
+use super::securing::{rival, unschedulable};
+use super::site::{HOLDS, MINUTE, Site, host, member};
+use crate::placement::HOST;
+use crate::scheduler::{Op, Outcome, RepairOp, Reply};
+
+const NO_WEBHOOK: (u16, &str) = (424, "failed calling webhook");
+
+fn creations(site: &Site) -> usize {
+    site.calls.iter().filter(|op| is_creation(op)).count()
+}
+
+#[test]
+fn a_hold_is_set_with_one_slow_call() {
+    let mut site = Site::with_one_node("4");
+    site.loses = is_creation;
+    site.set(with_disk(0));
+    site.pass(30 * SECOND);
+    assert_eq!((creations(&site), site.ordered_volumes()), (1, vec![]));
+    assert!(events(&site, "FailedScheduling")[0].starts_with("waiting for a hold on node a1"));
+
+    let creation = site.lost.remove(0);
+    assert!(creation.answer_within > 30 * SECOND);
+    site.carry_out(&creation);
+    site.pass(SECOND);
+    assert_eq!((holds(&site).len(), site.ordered_volumes().len()), (1, 1));
+}
+
+#[test]
+fn no_volume_is_ordered_while_the_calls_for_its_hold_fail() {
+    let conflict = (409, "Operation cannot be fulfilled on resourcequotas");
+    for failure in [NO_WEBHOOK, conflict, (401, "Unauthorized"), (429, "Too many requests")] {
+        let mut site = Site::with_one_node("4");
+        site.refuses = is_creation;
+        site.refused_with = failure;
+        site.set(with_disk(0));
+        site.pass(2 * MINUTE);
+        assert_eq!(site.ordered_volumes(), [""; 0], "{failure:?}");
+        assert!(creations(&site) < 20, "{failure:?}");
+        assert!(events(&site, "HoldFailed")[0].ends_with(failure.1), "{failure:?}");
+
+        site.refuses = |_| false;
+        site.pass(40 * SECOND);
+        assert_eq!((holds(&site).len(), site.ordered_volumes().len()), (1, 1), "{failure:?}");
+    }
+}
+
+#[test]
+fn calls_that_fail_for_good_delay_all_members_by_one_short_wait() {
+    for is_answered in [true, false] {
+        let mut site = Site::with_one_node("8");
+        *(if is_answered { &mut site.refuses } else { &mut site.loses }) = is_creation;
+        site.refused_with = NO_WEBHOOK;
+        site.set(with_disk(0));
+        site.pass(3 * MINUTE - SECOND);
+        assert_eq!(site.ordered_volumes(), [""; 0]);
+        site.pass(70 * SECOND);
+        assert_eq!(site.ordered_volumes().len(), 1);
+
+        site.set(with_disk(1));
+        site.pass(if is_answered { SECOND } else { 33 * SECOND });
+        assert_eq!(site.ordered_volumes().len(), 2);
+    }
+}
+
+#[test]
+fn a_pod_without_a_new_volume_waits_only_briefly_for_its_hold() {
+    let mut site = Site::with_one_node("4");
+    site.loses = is_creation;
+    site.set(unschedulable(rival("batch", "3")));
+    site.set(member(0));
+    site.pass(19 * SECOND);
+    assert_eq!(site.shown_on("default", "db-0"), "");
+    site.pass(2 * SECOND);
+    assert_eq!(site.shown_on("default", "db-0"), "a1");
+}
+
+#[test]
+fn the_bindings_of_others_get_more_time_while_calls_are_slow() {
+    let mut site = Site::with_one_node("4");
+    site.loses = is_creation;
+    site.set(unschedulable(rival("batch", "3")));
+    site.set(with_disk(0));
+    site.pass(5 * SECOND);
+    let creation = site.lost.remove(0);
+    site.carry_out(&creation);
+    site.pass(7 * SECOND);
+    site.set(rival("batch", "3").on("a1"));
+    site.pass(MINUTE);
+    assert_eq!(site.ordered_volumes(), [""; 0]);
+}
+
+#[test]
+fn a_write_to_a_claim_gets_more_time_after_a_timeout() {
+    let mut site = Site::with_one_node("4");
+    site.set(with_disk(0));
+    let times = [(); 3].map(|()| {
+        site.pass(SECOND);
+        let write = site.lost.remove(0);
+        site.answer(Reply::new(write.id, Outcome::Unknown));
+        write.answer_within
+    });
+    assert_eq!(times, [4, 16, 32].map(Duration::from_secs));
+}
+
+#[test]
+fn a_hold_that_a_webhook_has_shrunk_is_reported() {
+    let mut site = Site::with_one_node("4");
+    site.loses = is_creation;
+    site.set(with_disk(0));
+    site.pass(SECOND);
+    let mut creation = site.lost.remove(0);
+    if let Op::Repair(RepairOp::CreateHold { manifest, .. }) = &mut creation.op {
+        manifest["spec"]["containers"][0]["resources"]["requests"]["cpu"] = json!("500m");
+    }
+    site.carry_out(&creation);
+    site.pass(5 * SECOND);
+    let told = events(&site, "HoldFailed");
+    assert!(matches!(told[..], [text] if text.contains("lowered the requests")), "{told:?}");
+    assert_eq!(site.ordered_volumes(), ["data-0 a1"]);
+}
+
+#[test]
+fn a_hold_has_the_anti_affinity_of_its_member_to_other_pods() {
+    let mut site = Site::with_one_node("4");
+    site.add_node(host("b1", "4"));
+    let own = [("app.kubernetes.io/instance", "db")];
+    site.set(with_disk(0).anti_affinity(HOST, &own).anti_affinity(HOST, &[("app", "cache")]));
+    site.pass(SECOND);
+
+    let hold = site.api.pods().find(|pod| pod.metadata.namespace == HOLDS).unwrap();
+    let term = json!({
+        "labelSelector": {"matchLabels": {"app": "cache"}},
+        "namespaces": ["default"], "topologyKey": HOST,
+    });
+    let expected = json!({"requiredDuringSchedulingIgnoredDuringExecution": [term]});
+    assert_eq!(json!(hold.spec.affinity)["podAntiAffinity"], expected);
+    assert_eq!(site.ordered_volumes().len(), 1);
+}
