@@ -2,6 +2,7 @@
 
 mod anchors;
 mod asking;
+mod bad_days;
 mod bystanders;
 mod extenders;
 mod histories;

@@ -18,6 +18,8 @@ pub(crate) use self::file::FILE_NAME;
 use self::file::Timeline;
 use self::plans::Offer;
 use self::script::{Script, Scripted};
+#[cfg(test)]
+pub(super) use self::world::for_kube_scheduler;
 pub(crate) use self::world::{DatabaseTimes, OutageReport, StrategyReport, TimelineReport};
 use self::world::{Schedulers, World};
 use super::error::SimulationError;

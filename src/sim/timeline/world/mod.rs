@@ -31,6 +31,8 @@ use self::report::Counts;
 pub(super) use self::report::SCHEMA;
 pub(crate) use self::report::{DatabaseTimes, OutageReport, StrategyReport, TimelineReport};
 pub(super) use self::schedulers::Schedulers;
+#[cfg(test)]
+pub(in crate::sim) use self::schedulers::for_kube_scheduler;
 use self::workloads::Slot;
 use super::file::{Timeline, Times};
 use super::script::{Script, Scripted};

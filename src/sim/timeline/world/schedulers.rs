@@ -113,7 +113,7 @@ impl Schedulers {
 
 /// kube-scheduler ignores the nominations of other schedulers' pods, and takes a hold for a pod
 /// like any other.
-fn for_kube_scheduler(mut event: Event) -> Event {
+pub(in crate::sim) fn for_kube_scheduler(mut event: Event) -> Event {
     if let Event::Object(ObjectChange::Pod(Change::Upsert(pod))) = &mut event {
         if pod.spec.scheduler_name != DEFAULT_SCHEDULER {
             pod.status.nominated_node_name = Str::default();
