@@ -77,6 +77,9 @@ pub struct PodSpec {
     pub restart_policy: Str,
     #[serde(deserialize_with = "null_as_default", skip_serializing_if = "is_false")]
     pub host_network: bool,
+    /// The headless Service of a StatefulSet's pod.
+    #[serde(deserialize_with = "null_as_default", skip_serializing_if = "str_is_empty")]
+    pub subdomain: Str,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub host_users: Option<bool>,
     #[serde(deserialize_with = "null_as_default", skip_serializing_if = "Vec::is_empty")]

@@ -3,14 +3,14 @@
 use super::engines::Address;
 use crate::api::node_pool::is_zone_label;
 use crate::api::settings::PEER_LISTS;
-use crate::api::{Container, PodAffinityTerm, PodSpec, PodTemplate, StatefulSet};
-use crate::model::Str;
+use crate::api::{Container, PodAffinityTerm, PodSpec};
+use crate::model::{Labels, Str};
 
 /// The labels that name an installation, the best first. A key has to end with one of these.
 const NAMING: [&str; 5] = ["instance", "release", "cluster", "name", "app"];
 
 /// Something that a StatefulSet shares with the others of its database.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct Tie {
     /// StatefulSets of different programs are never one group.
     program: Str,
@@ -20,7 +20,7 @@ pub(crate) struct Tie {
 }
 
 /// The group of StatefulSets that have the same tie.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct Family {
     pub cluster: Str,
     pub part: Str,
@@ -35,19 +35,21 @@ impl Tie {
     ///
     /// Shards and independent releases share Services and anti-affinities too. So these count only
     /// for a StatefulSet that is too small or too narrow to survive a zone alone.
-    pub fn all(set: &StatefulSet, template: &PodTemplate, main: &Container) -> Vec<Self> {
-        let name = &set.metadata.name;
-        let replicas = set.spec.replicas.unwrap_or(1);
-        let is_part =
-            |most| !name.contains("shard") && (replicas <= most || is_in_one_zone(&template.spec));
+    pub fn all(
+        (name, replicas): (&str, i32),
+        service: &Str,
+        (labels, spec): (&Labels, &PodSpec),
+        main: &Container,
+    ) -> Vec<Self> {
+        let is_part = |most| !name.contains("shard") && (replicas <= most || is_in_one_zone(spec));
 
-        let service = Some(&set.spec.service_name).filter(|name| !name.is_empty() && is_part(2));
+        let service = Some(service).filter(|name| !name.is_empty() && is_part(2));
         let service =
             service.map(|name| (name.clone(), named(Address::parse(name).service_stem())));
         let found = match peers(main, name) {
             // Whoever is not in the list is no sibling.
             Some(peers) => [Some(peers), None],
-            None => [service, anti_affinity(template).filter(|_| is_part(1))],
+            None => [service, anti_affinity(labels, spec).filter(|_| is_part(1))],
         };
         let program: Str = main.program().into();
         let tie = |(shared, family)| Self { program: program.clone(), shared, family };
@@ -79,10 +81,9 @@ fn peers(main: &Container, set: &str) -> Option<(Str, Family)> {
 }
 
 /// The first anti-affinity term that selects the pods themselves.
-fn anti_affinity(template: &PodTemplate) -> Option<(Str, Family)> {
-    let terms = template.spec.affinity.as_ref()?.pod_anti_affinity.as_ref()?;
+fn anti_affinity(labels: &Labels, spec: &PodSpec) -> Option<(Str, Family)> {
+    let terms = spec.affinity.as_ref()?.pod_anti_affinity.as_ref()?;
     let preferred = terms.preferred.iter().map(|term| &term.pod_affinity_term);
-    let labels = &template.metadata.labels;
     let selected = |term: &PodAffinityTerm| {
         let selector = term.label_selector.as_ref()?.compile().ok()?;
         let rules = selector.requirements().iter();

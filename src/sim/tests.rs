@@ -17,6 +17,7 @@ mod placeholders;
 mod proofs;
 mod releases;
 mod repair;
+mod restores;
 mod retrying;
 mod securing;
 mod site;

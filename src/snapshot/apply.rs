@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::node_times::NodeTimes;
+use super::orphans::uid_for_orphans;
 use super::volumes::{
     AttachmentInfo, CapacityInfo, ClaimInfo, ClassInfo, DriverInfo, NodeDrivers, VolumeInfo,
 };
@@ -178,16 +179,17 @@ impl Snapshot {
             return;
         }
         let labels = self.namespace_labels(namespace);
-        self.groups.find_sets(namespace, &owners, &labels);
-        owners.into_iter().for_each(|owner| self.regroup_pods(namespace, owner));
+        let sets = self.groups.find_sets(namespace, &owners, &labels);
+        let owners = owners.into_iter().chain(sets.iter().map(uid_for_orphans));
+        owners.for_each(|owner| self.regroup_pods(namespace, owner));
     }
 
     /// Finds the groups of the pods of one owner again.
     pub(super) fn regroup_pods(&mut self, namespace: &Str, owner: Str) {
         let labels = self.namespace_labels(namespace);
-        for (pod, node) in self.pods.owned_by(&owner) {
-            self.groups.remove(&pod, node);
-            self.groups.place(&pod, node, &labels);
+        for placed in self.pods.owned_by(&owner) {
+            self.groups.remove(&placed.pod, placed.node);
+            self.groups.place(&placed.pod, placed.node, &labels);
         }
         let waiting = self.waiting.get(&(namespace.clone(), owner));
         for pod in waiting.into_iter().flat_map(BTreeMap::values) {

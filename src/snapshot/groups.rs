@@ -65,22 +65,26 @@ impl Groups {
         let Some(catalogue) = &self.catalogue else {
             return Vec::new();
         };
-        let owner = pod.template.owner.as_ref().filter(|owner| &*owner.kind == "StatefulSet");
-        let set = owner.map(|owner| PodKey::new(pod.key.namespace.clone(), owner.name.clone()));
-        let set = set.and_then(|set| self.sets.get(&set));
+        let key = pod.stateful_set().map(|set| PodKey::new(pod.key.namespace.clone(), set.clone()));
+        let set = key.as_ref().and_then(|key| self.sets.get(key));
+        // An orphan has the groups that it will have once its StatefulSet has adopted it.
+        let adopting = pod.template.orphan.as_ref().zip(set).map(|(orphan, set)| {
+            api::OwnerReference { uid: set.uid.clone(), ..orphan.set.clone() }
+        });
+        let ties = set.map(|set| &*set.ties).or_else(|| self.families.of_orphans(key.as_ref()?));
         let mut found = catalogue.memberships(MemberCandidate {
             namespace: &pod.key.namespace,
             namespace_labels,
             name: &pod.key.name,
             labels: &pod.labels,
-            owners: &self.controllers.above(pod.template.owner.as_ref()),
+            owners: &self.controllers.above(adopting.as_ref().or(pod.parent())),
             program: &pod.template.program,
             has_claims: pod.has_claims(),
             runs_once: pod.template.runs_once,
             software: pod.template.software.as_deref(),
             replicas: set.map(|set| set.replicas),
             first_ordinal: set.map_or(0, |set| set.first),
-            family: set.and_then(|set| self.families.of(&pod.key.namespace, &set.ties)),
+            family: ties.and_then(|ties| self.families.of(&pod.key.namespace, ties)),
         });
         self.declarations.withhold_votes(&mut found, &pod.labels);
         found
@@ -324,6 +328,7 @@ impl Groups {
         }
         self.remove_stateful_set(&key);
         if let Some(set) = new {
+            self.families.set_of_orphans(&key, Vec::new());
             self.families.add(&key, &set.uid, &set.ties);
             self.add_set(key, set, namespace_labels);
         }
@@ -344,17 +349,24 @@ impl Groups {
         self.controllers.below(uid)
     }
 
-    /// Finds the groups of the StatefulSets with these uids again.
-    pub(super) fn find_sets(&mut self, namespace: &Str, uids: &[Str], labels: &Labels) {
+    /// Finds the groups of the StatefulSets with these uids again, and returns their names.
+    pub(super) fn find_sets(
+        &mut self,
+        namespace: &Str,
+        uids: &[Str],
+        labels: &Labels,
+    ) -> Vec<PodKey> {
         let first = PodKey::new(namespace.clone(), "");
         let sets = self.sets.range(first..).take_while(|(key, _)| key.namespace == *namespace);
         let found = sets.filter(|(_, set)| uids.contains(&set.uid));
         let found: Vec<(PodKey, Set)> = found.map(|(k, set)| (k.clone(), set.clone())).collect();
+        let names = found.iter().map(|(key, _)| key.clone()).collect();
         for (key, mut set) in found {
             self.take_set(&key);
             set.wanted.clear();
             self.add_set(key, set, labels);
         }
+        names
     }
 
     /// The kinds of custom resources that may say how large groups are to be.

@@ -71,6 +71,11 @@ impl<'a> View<'a> {
         if group.members.len().max(group.wanted as usize) > MEMBERS_MAX {
             return group;
         }
+        if pod.template.orphan.is_some()
+            && self.snapshot().groups().is_wanted_by_set(&pod.key).is_none()
+        {
+            group.to_mut().expect_third_voter(&membership.definition);
+        }
         for (name, (node, claimed)) in self.places(pod, membership, &group) {
             let metadata = ObjectMeta {
                 namespace: pod.key.namespace.clone(),

@@ -28,6 +28,7 @@ mod node_set;
 mod node_table;
 mod node_times;
 mod nominations;
+mod orphans;
 mod overlay;
 mod owners;
 mod per_node;
@@ -311,6 +312,9 @@ impl Snapshot {
         if is_new && self.groups.reads_replicas(&key) || first != self.groups.first_ordinal(&key) {
             self.regroup_pods(&key.namespace, set.metadata.uid.clone());
         }
+        if is_new {
+            self.regroup_pods(&key.namespace, orphans::uid_for_orphans(&key));
+        }
         let siblings = self.groups.take_changed_families();
         self.regroup(&key.namespace, siblings);
         is_new || old.as_ref() != Some(selector)
@@ -321,8 +325,8 @@ impl Snapshot {
         if let Some(uid) = self.groups.remove_stateful_set(key) {
             self.remove_controller(&key.namespace, &uid);
         }
-        let siblings = self.groups.take_changed_families();
-        self.regroup(&key.namespace, siblings);
+        self.tie_orphans(key);
+        self.regroup_pods(&key.namespace, orphans::uid_for_orphans(key));
         self.rollouts.remove(key);
         self.owners.stateful_sets.remove(key).is_some()
     }
@@ -367,6 +371,7 @@ impl Snapshot {
         self.volumes.count_pending(pod, true);
         self.pod_groups.set_waiting(pod);
         self.groups.set_waiting(pod, &labels_of(&self.namespaces, &pod.key.namespace));
+        self.note_orphan(pod);
     }
 
     /// Removes a pod from the records of pending pods.
@@ -383,6 +388,7 @@ impl Snapshot {
                 self.waiting.remove(&manager);
             }
         }
+        self.note_orphan(pod);
     }
 
     /// Counts the decisions about a pod's claims before the API server shows them. Other pods then
@@ -487,12 +493,12 @@ impl Snapshot {
     }
 }
 
-/// The namespace of a controller and its uid, which is empty for pods without one. Owners are in
+/// The namespace and the uid of a pod's parent. The uid is empty for pods without one. Owners are in
 /// the namespace of their pods; a pod elsewhere that names the same uid is forged.
 type Manager = (Str, Str);
 
 fn manager(pod: &PodInfo) -> Manager {
-    let uid = pod.template.owner.as_ref().map(|owner| owner.uid.clone()).unwrap_or_default();
+    let uid = pod.parent().map(|owner| owner.uid.clone()).unwrap_or_default();
     (pod.key.namespace.clone(), uid)
 }
 

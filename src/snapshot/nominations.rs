@@ -58,6 +58,7 @@ impl PodInfo {
         let mut pod = self.held_member(self.key.clone());
         let template = Arc::make_mut(&mut pod.template);
         template.owner = None;
+        template.orphan = None;
         template.software = None;
         template.terms = Default::default();
         Self { volumes: Arc::default(), ..pod }

@@ -23,8 +23,9 @@ impl Snapshot {
         }
         self.count(&pod, node, true);
         self.join_groups(&pod, node);
-        let place = self.pods.insert(pod, node);
+        let place = self.pods.insert(pod.clone(), node);
         self.nodes.pods[node.index()].insert(place);
+        self.note_orphan(&pod);
     }
 
     /// Takes a pod off its node.
@@ -38,6 +39,7 @@ impl Snapshot {
         self.count(&pod, node, false);
         self.leave_groups(&pod, node);
         self.nodes.release_if_empty(node);
+        self.note_orphan(&pod);
         Some(pod)
     }
 
@@ -148,7 +150,7 @@ mod tests {
     /// What a cluster remembers about the pod `a`, apart from the pod itself.
     fn counts(cluster: &Snapshot) -> String {
         let labelled = cluster.pods.labelled(&"app".into(), &"two".into()).is_some();
-        let owned = cluster.pods.owned_by(&cluster.pod("a").map(owner_uid).unwrap()).len();
+        let owned = cluster.pods.owned_by(&cluster.pod("a").map(owner_uid).unwrap()).count();
         let cpu = cluster.nodes.columns().requested(ResourceId::CPU);
         let claims = cluster.view().claim_users(&PodKey::new("default", "data"));
         format!("{:?}", (labelled, owned, cpu, claims, &cluster.ports, &cluster.priorities))

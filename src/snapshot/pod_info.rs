@@ -4,6 +4,7 @@ use std::sync::{Arc, LazyLock};
 
 use super::container_sizes::ContainerSize;
 use super::mobility::Mobility;
+use super::orphans::Orphan;
 use super::pod_volumes::{Exclusive, PodVolume};
 use super::start_failure::StartFailure;
 use super::terms::PodTerms;
@@ -65,6 +66,7 @@ pub struct Template {
     pub(crate) priority_class: Str,
     pub scheduler_name: Str,
     pub owner: Option<api::OwnerReference>,
+    pub(crate) orphan: Option<Box<Orphan>>,
     /// The name of its PodGroup.
     pub pod_group: Option<Str>,
     /// The image of the main container, without its registry and version.
@@ -230,6 +232,7 @@ impl Template {
             priority_class: pod.spec.priority_class_name.clone(),
             scheduler_name: pod.spec.scheduler_name.clone(),
             owner: pod.metadata.controller().cloned(),
+            orphan: Orphan::of(pod).map(Box::new),
             pod_group: pod.spec.pod_group().cloned(),
             program: pod.spec.program(is_data),
             software: Software::of(&pod.spec, is_data),

@@ -64,12 +64,11 @@ impl Pods {
         self.by_label.get(&hash(key, value))
     }
 
-    /// The pods that the object of this uid controls, with their nodes.
-    pub(super) fn owned_by(&self, uid: &Str) -> Vec<(Arc<PodInfo>, NodeIndex)> {
+    /// The pods whose parent has this uid.
+    pub(super) fn owned_by<'a>(&'a self, uid: &'a Str) -> impl Iterator<Item = &'a PlacedPod> {
         let places = self.by_label.get(&hash(&OWNER, uid)).into_iter().flat_map(PodSlots::iter);
         let placed = places.filter_map(|place| self.at(place));
-        let owned = placed.filter(|placed| owner_of(&placed.pod) == Some(uid));
-        owned.map(|placed| (placed.pod.clone(), placed.node)).collect()
+        placed.filter(move |placed| owner_of(&placed.pod) == Some(uid))
     }
 
     /// The pods of a namespace.
@@ -126,7 +125,7 @@ impl Pods {
 const OWNER: Str = arcstr::literal!("");
 
 fn owner_of(pod: &PodInfo) -> Option<&Str> {
-    pod.template.owner.as_ref().map(|owner| &owner.uid)
+    pod.parent().map(|owner| &owner.uid)
 }
 
 fn hashes(pod: &PodInfo) -> impl Iterator<Item = u64> {

@@ -110,7 +110,7 @@ pub(super) fn doubt(
         return Some(Gap::Setting(cause.clone()));
     }
     if group.definition.is_unknown() {
-        let is_alone = |pod| view.snapshot().groups().owners(pod).len() == 1;
+        let is_alone = |pod| view.snapshot().groups().owners(pod).len() <= 1;
         // An operator, a sibling, or a name such as `orders-etcd` shows that they are a database.
         let is_named = group.key.cluster.rsplit('-').next().and_then(Engine::of_image).is_some();
         let is_of_set = &*group.key.controller == "StatefulSet";

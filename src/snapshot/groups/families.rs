@@ -4,11 +4,14 @@ use std::collections::BTreeMap;
 
 use crate::groups::{Family, Tie};
 use crate::model::{PodKey, Str};
+use crate::snapshot::orphans::uid_for_orphans;
 
 #[derive(Debug, Default)]
 pub(super) struct Families {
     /// For each namespace and tie, the uids of its StatefulSets by their names.
     tied: BTreeMap<(Str, Tie), BTreeMap<Str, Str>>,
+    /// The ties of the StatefulSets of which only pods exist.
+    of_orphans: BTreeMap<PodKey, Vec<Tie>>,
     /// The uids of the StatefulSets that have joined or left a family.
     changed: Vec<Str>,
 }
@@ -20,6 +23,23 @@ impl Families {
             self.tied.get(&(namespace.clone(), (*tie).clone())).is_some_and(|sets| sets.len() > 1)
         };
         ties.iter().find(is_shared).map(|tie| &tie.family)
+    }
+
+    pub fn of_orphans(&self, set: &PodKey) -> Option<&[Tie]> {
+        self.of_orphans.get(set).map(Vec::as_slice)
+    }
+
+    pub fn set_of_orphans(&mut self, set: &PodKey, ties: Vec<Tie>) {
+        if self.of_orphans(set).unwrap_or_default() == ties {
+            return;
+        }
+        let uid = uid_for_orphans(set);
+        let old = self.of_orphans.remove(set).unwrap_or_default();
+        self.remove(set, &uid, &old);
+        self.add(set, &uid, &ties);
+        if !ties.is_empty() {
+            self.of_orphans.insert(set.clone(), ties);
+        }
     }
 
     pub fn add(&mut self, set: &PodKey, uid: &Str, ties: &[Tie]) {

@@ -28,6 +28,8 @@ pub struct Group {
     pub(super) sets: BTreeMap<Str, Option<Str>>,
     /// How many voters the list of peers of sibling StatefulSets has.
     pub(super) listed: u32,
+    /// How many voters the next member has to expect: see [`Self::expect_third_voter`].
+    expected: u32,
     /// How many voters custom resources ask for; none where they are not known.
     declared: Option<u32>,
     /// The rule that custom resources choose; none where they do not.
@@ -190,7 +192,10 @@ impl Group {
             0 => 0,
             _ if definition.rule == Rule::MastersMajority => 0,
             // Members whose StatefulSet is missing are members still.
-            wanted => wanted.saturating_add(count(self.strays().count())).max(self.listed),
+            wanted => wanted
+                .saturating_add(count(self.strays().count()))
+                .max(self.listed)
+                .max(self.expected),
         };
         // The StatefulSet of a missing member may be missing, too.
         let more = self.declared.filter(|declared| *declared > of_sets && *declared >= seen);
@@ -203,10 +208,20 @@ impl Group {
         if let Some(least) = definition.terms.subset {
             return (seen.max(least), SizeSource::Ordinals);
         }
-        let last = self.voting_pods().filter(|pod| set_of(pod).is_some());
+        // The ordinals of orphans can start anywhere, and too large a size would allow too many in
+        // one domain.
+        let last = self.voting_pods().filter(|pod| pod.is_of("StatefulSet"));
         let last = last.filter_map(|pod| ordinal(&pod.key.name)).max();
         let named = last.map_or(0, |last| last.saturating_add(1));
-        (seen.max(named.min(MEMBERS_MAX)), SizeSource::Ordinals)
+        (seen.max(named.min(MEMBERS_MAX)).max(self.expected), SizeSource::Ordinals)
+    }
+
+    /// Two voters of a quorum can lose none, so no domain would be safer for the second than that
+    /// of the first. But a restore creates one pod at a time, and the third is about to come.
+    pub(in crate::snapshot) fn expect_third_voter(&mut self, definition: &Definition) {
+        if self.size(definition).0 == 2 && self.rule(definition, 2).tolerance(2) == 0 {
+            self.expected = 3;
+        }
     }
 
     /// How many voters are there only because a Deployment replaces others. Of each Deployment, the
@@ -231,7 +246,7 @@ impl Group {
     /// The voters of StatefulSets that are not known to ask for any.
     fn strays(&self) -> impl Iterator<Item = &Arc<PodInfo>> {
         let is_asked = |set: &Str| self.sets.contains_key(set);
-        self.voting_pods().filter(move |pod| set_of(pod).is_some_and(|set| !is_asked(set)))
+        self.voting_pods().filter(move |pod| pod.stateful_set().is_some_and(|set| !is_asked(set)))
     }
 
     /// The voters that are there, on nodes or waiting for one.
@@ -354,20 +369,14 @@ impl Group {
     }
 }
 
-/// The StatefulSet that owns a pod.
-fn set_of(pod: &PodInfo) -> Option<&Str> {
-    let owner = pod.template.owner.as_ref().filter(|owner| &*owner.kind == "StatefulSet");
-    owner.map(|owner| &owner.name)
-}
-
 /// The StatefulSet that owns a voter.
 fn voting_set(member: &Member) -> Option<&Str> {
-    set_of(&member.pod).filter(|_| member.membership.voter)
+    member.pod.stateful_set().filter(|_| member.membership.voter)
 }
 
 /// Every StatefulSet has a member of the lowest ordinal. That of the first counts.
 fn is_first(pod: &PodInfo, membership: &Membership, first: Option<&Str>) -> bool {
-    let own = set_of(pod).filter(|_| is_by_ordinal(membership));
+    let own = pod.stateful_set().filter(|_| is_by_ordinal(membership));
     own.is_none_or(|own| first.is_none_or(|first| own <= first))
 }
 

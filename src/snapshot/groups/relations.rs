@@ -35,7 +35,7 @@ impl Groups {
         if self.has_masters(key) {
             return vec![(&REDIS_CLUSTER, pod.main_container().into())];
         }
-        let workload = pod.template.owner.as_ref().map_or("", |owner| &owner.name);
+        let workload = pod.parent().map_or("", |owner| &owner.name);
         software.questions(&pod.labels, workload, &key.preset)
     }
 
@@ -199,7 +199,7 @@ impl Group {
     }
 
     fn has_set(&self, name: &str) -> bool {
-        let mut owners = self.pods().filter_map(|pod| pod.template.owner.as_ref());
+        let mut owners = self.pods().filter_map(|pod| pod.parent());
         self.sets.contains_key(name) || owners.any(|owner| *owner.name == *name)
     }
 

@@ -80,6 +80,11 @@ impl Set {
             });
         let first = set.spec.ordinals.as_ref().map_or(0, |ordinals| ordinals.start);
         let main = template.spec.main_container(is_made);
+        let ties = main.map(|main| {
+            let size = set.spec.replicas.unwrap_or(1);
+            let pods = (&template.metadata.labels, &template.spec);
+            Tie::all((&set.metadata.name, size), &set.spec.service_name, pods, main)
+        });
         Some(Self {
             labels: template.metadata.labels.clone(),
             replicas: replicas(set),
@@ -88,7 +93,7 @@ impl Set {
             terminating: set.metadata.deletion_timestamp.is_some(),
             program: template.spec.program(is_made),
             software: Software::of(&template.spec, is_made),
-            ties: main.map(|main| Tie::all(set, template, main)).unwrap_or_default().into(),
+            ties: ties.unwrap_or_default().into(),
             restarts_in_turn: set.spec.update_strategy.as_ref().is_none_or(|strategy| {
                 Update::of(strategy) == Update::OneAtATime
                     && strategy["rollingUpdate"].get("partition").is_none_or(|first| *first == 0)

@@ -2,7 +2,7 @@
 
 use super::Groups;
 use super::sets::{Set, Wanted};
-use crate::groups::{Counting, Membership, Rule};
+use crate::groups::{Counting, Membership, Rule, Tie};
 use crate::model::{Labels, PodKey, Str};
 
 /// The pods of a larger StatefulSet are not looked at one by one.
@@ -27,6 +27,11 @@ impl Groups {
         let set = self.take_set(name)?;
         self.families.remove(name, &set.uid, &set.ties);
         Some(set.uid)
+    }
+
+    /// Takes in what the pods of a missing StatefulSet share with others.
+    pub(in crate::snapshot) fn set_ties_of_orphans(&mut self, set: &PodKey, ties: Vec<Tie>) {
+        self.families.set_of_orphans(set, ties);
     }
 
     /// The uids of the StatefulSets that have joined or left a family since the last call.

@@ -5,6 +5,7 @@
 mod live;
 mod regrets;
 mod reports;
+mod restores;
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -45,10 +45,10 @@ impl<'a> ShrinkingSet<'a> {
         group: &'a Group,
         view: &'a View<'a>,
     ) -> Option<Self> {
-        if others.units.kind != UnitKind::Voters || !pod.is_of("StatefulSet") || !pod.has_claims() {
+        if others.units.kind != UnitKind::Voters || !pod.has_claims() {
             return None;
         }
-        let (set, _) = pod.key.name.rsplit_once('-')?;
+        let (set, _) = pod.stateful_set().and(pod.key.name.rsplit_once('-'))?;
         let first =
             view.snapshot().groups().first_ordinal(&PodKey::new(pod.key.namespace.clone(), set));
         let position_of = |pod: &PodInfo| ordinal(&pod.key.name)?.checked_sub(first);
