@@ -493,7 +493,7 @@ impl Snapshot {
     }
 }
 
-/// The namespace and the uid of a pod's parent. The uid is empty for pods without one. Owners are in
+/// The namespace of a pod's parent and its uid, which is empty for pods without one. Owners are in
 /// the namespace of their pods; a pod elsewhere that names the same uid is forged.
 type Manager = (Str, Str);
 

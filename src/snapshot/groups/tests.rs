@@ -323,3 +323,37 @@ fn a_pod_that_the_controller_does_not_own_is_no_member_whatever_its_labels() {
     members.sort_unstable();
     assert_eq!(members, [1, 1, 3]);
 }
+
+#[test]
+fn restored_siblings_stay_one_database_while_their_stateful_sets_come_and_go() {
+    let restored = |set: &str| {
+        let name = format!("{set}-0");
+        let pod = pod(&name).labels(&[("statefulset.kubernetes.io/pod-name", &name)]).image("etcd");
+        pod.with(|pod| pod.spec.subdomain = "kv".into()).build()
+    };
+    let check = |snapshot: &Snapshot, expected: &[(&str, usize, u32)]| {
+        let groups = snapshot.groups().iter().map(|(key, group)| {
+            (&*key.cluster, group.pods().count(), group.size(group.definition().unwrap()).0)
+        });
+        assert_eq!(Vec::from_iter(groups), expected);
+    };
+    let mut snapshot = instances(0);
+    let pods = ["x", "y", "z"].map(|set| Arc::new(PodInfo::new(&restored(set))));
+    snapshot.place(pods[0].clone(), &"n1".into());
+    check(&snapshot, &[("x", 1, 1)]);
+    pods[1..].iter().for_each(|pod| snapshot.set_waiting(pod));
+    check(&snapshot, &[("kv", 3, 3)]);
+
+    for name in ["y", "x", "z"] {
+        let spec = json!({"serviceName": "kv", "template": restored(name)});
+        let set = json!({"metadata": named("default", name), "spec": spec});
+        snapshot.set_stateful_set(&serde_json::from_value(set).unwrap());
+        check(&snapshot, &[("kv", 3, 3)]);
+    }
+    for name in ["x", "y", "z"] {
+        snapshot.remove_stateful_set(&PodKey::new("default", name));
+        check(&snapshot, &[("kv", 3, 3)]);
+    }
+    pods[1..].iter().for_each(|pod| snapshot.unset_waiting(pod));
+    check(&snapshot, &[("x", 1, 1)]);
+}
