@@ -6,8 +6,10 @@ use super::figures::Cells;
 use super::headline::word;
 use super::screen::Screen;
 use super::table::table;
-use crate::analysis::explain::{Avoided, Best, Explanation, TakenDomains};
+use crate::analysis::explain::{Avoided, Best, Explanation, Exposure, TakenDomains};
 use crate::model::{Str, all_of, plain};
+use crate::placement::HOST;
+use crate::placement::map::DECLARED;
 use crate::scheduler::Reasons;
 use crate::steps::printable;
 
@@ -24,10 +26,16 @@ pub(crate) fn decision_text(
     let passed = format!("{feasible} of {nodes} nodes");
     let (headline, more) = match (node, placed_by) {
         (Some(node), Some(who)) => {
-            let because = report.taken.as_ref().map(|taken| format!(", because {}", have(taken)));
-            let because = because.unwrap_or_default();
+            let placed = format!("{who} placed {namespace}/{pod} on {node}");
             let more = format!("{passed} passed the filters.{}", choice(report, node));
-            (format!("{who} placed {namespace}/{pod} on {node}{because}."), more)
+            match (&report.exposure, &report.taken) {
+                (Some(exposure), _) => (
+                    format!("{placed}, which is unsafe: {}.", failure(exposure)),
+                    format!("{} {more}", safe_domains(exposure)),
+                ),
+                (None, Some(taken)) => (format!("{placed}, because {}.", have(taken)), more),
+                (None, None) => (format!("{placed}."), more),
+            }
         }
         (Some(node), None) => (
             format!("{namespace}/{pod} is on {node} already."),
@@ -41,6 +49,28 @@ pub(crate) fn decision_text(
     };
     let zones = if node.is_none() { zones(report, screen) } else { String::new() };
     screen.headline(&headline) + &screen.wrap("", &more) + &zones + &tables(report, screen)
+}
+
+fn failure(Exposure { level, domain, is_certain, .. }: &Exposure) -> String {
+    let would = if *is_certain { "would" } else { "may" };
+    format!("the failure of {} {domain} {would} stop its database", word(level))
+}
+
+/// A sentence about what kept the pod from a safe node.
+fn safe_domains(Exposure { level, safe, feasible, reasons, .. }: &Exposure) -> String {
+    let level = word(if level == DECLARED { HOST } else { level });
+    let names = all_of(safe, NAMES_SHOWN_MAX);
+    let place = match safe.len() {
+        0 => return format!("No other {level} would be safe."),
+        1 => format!("{level} {names}"),
+        _ => format!("{level}s {names}"),
+    };
+    if *feasible > 0 {
+        return format!("The pod also fits in {place}, where it would be safe.");
+    }
+    let reasons = reasons.iter().map(|own| format!("{} {}", own.nodes, printable(&own.reason)));
+    let reasons = reasons.collect::<Vec<_>>().join("; ");
+    format!("The pod would be safe in {place}, but no node there takes it: {reasons}.")
 }
 
 /// For example `zones a and b already have a member`.

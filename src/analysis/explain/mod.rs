@@ -6,6 +6,7 @@ mod conflicts;
 mod delays;
 mod down;
 mod edit;
+mod exposure;
 mod holds;
 mod located;
 mod new_node;
@@ -35,6 +36,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 
 pub(crate) use self::down::down_reason;
+pub(crate) use self::exposure::Exposure;
 pub(crate) use self::new_node::ClusterCopy;
 pub(crate) use self::ranking::Avoided;
 use self::ranking::Ranking;
@@ -50,7 +52,7 @@ use crate::config::EffectiveProfile;
 use crate::framework::{CycleError, Diagnosis, Filtered, Framework};
 use crate::groups::Preset;
 use crate::model::Str;
-use crate::placement::DownReason;
+use crate::placement::{DownReason, FailureDomains, Topology};
 use crate::snapshot::{NodeIndex, PodInfo, View};
 
 /// Names this layout of the report.
@@ -110,6 +112,9 @@ pub struct Explanation {
     pub(crate) awaits: Option<Str>,
     /// What keeps the pod out of each zone.
     pub zones: Vec<Zone>,
+    /// Why the node that a simulated scheduler has chosen is unsafe.
+    #[serde(rename = "unsafe", skip_serializing_if = "Option::is_none")]
+    pub(crate) exposure: Option<Exposure>,
     /// The domains that it avoids because they have members of its database.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) taken: Option<TakenDomains>,
@@ -238,7 +243,7 @@ pub(crate) fn explain_with_copy(
 /// Why a scheduler has chosen this node, in the cluster that it saw.
 pub(crate) fn explain_decision(
     stages: Stages<'_>,
-    view: &View<'_>,
+    (view, topology): (&View<'_>, &Topology),
     pod: &PodInfo,
     node: &Str,
 ) -> Result<Explanation, CycleError> {
@@ -246,7 +251,12 @@ pub(crate) fn explain_decision(
     let pod = &PodInfo { nominated_node: Str::default(), ..pod.clone() };
     let feasible = stages.0.filter(pod, view)?.feasible;
     let verdicts = verdicts(stages.0, pod, view, &feasible)?;
-    filters_and_scores(stages, view, (pod, Some(node)), &verdicts, &feasible)
+    let exposure = view.nodes().find(node).and_then(|node| {
+        let domains = FailureDomains::of(view, topology);
+        Exposure::of((view, &domains), (pod, node), &verdicts, &feasible)
+    });
+    let explanation = filters_and_scores(stages, view, (pod, Some(node)), &verdicts, &feasible)?;
+    Ok(Explanation { exposure, ..explanation })
 }
 
 /// The plugins of a profile, and the profile with their weights.
@@ -276,6 +286,7 @@ fn filters_and_scores(
         warning: None,
         awaits: None,
         zones: Explanation::zones(view, pod, verdicts, feasible),
+        exposure: None,
         taken: TakenDomains::of(view, pod, verdicts, feasible),
         best,
         avoided,

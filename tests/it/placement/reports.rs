@@ -105,6 +105,29 @@ fn the_reason_to_leave_the_emptiest_node_is_one_sentence() {
 }
 
 #[test]
+fn the_reason_for_a_node_says_first_that_it_is_unsafe_and_why_no_safe_one_took_the_pod() {
+    let check = |nodes: &[(&str, u32)], pod: &str, expected: &[&str]| {
+        let text = postgresql("kv", 3).to_string().replace("spilo-17:4.0", "etcd");
+        let etcd = serde_json::from_str(&text.replace("spilo", "kv")).unwrap();
+        let nodes = nodes.iter().map(|(name, cpus)| node(name, *cpus));
+        let cluster = list("unsafe", nodes.chain([etcd]));
+        let text = String::from_utf8(quorate(&["simulate", &cluster, "--why", pod]).stdout);
+        let text = text.unwrap().replace('\n', " ");
+        let sentences = text.split(". ").take(expected.len());
+        assert_eq!(Vec::from_iter(sentences.map(str::trim)), expected);
+    };
+    let nodes = [("a1", 1), ("b1", 8), ("b2", 1), ("c1", 0)];
+    let first = "Quorate placed default/kv-2 on b2, which is unsafe: the failure of zone b would \
+                 stop its database";
+    let second = "The pod would be safe in zone c, but no node there takes it: 1 Insufficient \
+                  cpu, Insufficient memory";
+    check(&nodes, "kv-2", &[first, second]);
+    check(&nodes[..3], "kv-2", &[first, "No other zone would be safe"]);
+    let safe = "Quorate placed default/kv-1 on a1, because zone b already has a member";
+    check(&nodes, "kv-1", &[safe]);
+}
+
+#[test]
 fn numbered_pods_keep_each_other_off_the_nodes_of_a_pool() {
     let labels = json!({"tier": "cache"});
     let term = json!({"labelSelector": {"matchLabels": labels}, "topologyKey": super::HOST});
