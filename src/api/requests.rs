@@ -3,7 +3,7 @@
 use std::collections::btree_map::Entry;
 
 use super::amounts::ResourceList;
-use super::pod::{Container, ContainerStatus, Pod};
+use super::pod::{Container, ContainerStatus, Pod, PodSpec};
 use crate::model::{
     CPU, DEFAULT_MEMORY_REQUEST, DEFAULT_MILLI_CPU_REQUEST, MEMORY, Quantity, Resources,
 };
@@ -93,6 +93,32 @@ pub fn usage(pod: &Pod) -> Usage {
     }
     let non_zero = rounded(pod, defaults);
     Usage { requested, non_zero_milli_cpu: non_zero.milli_cpu, non_zero_memory: non_zero.memory }
+}
+
+/// Turns limits without requests into requests, as the API server does in a pod, but not in a
+/// template.
+pub(crate) fn request_limits(spec: &mut PodSpec) {
+    for container in spec.containers.iter_mut().chain(&mut spec.init_containers) {
+        let resources = &mut container.resources;
+        for (name, limit) in &resources.limits {
+            resources.requests.entry(name.clone()).or_insert_with(|| limit.clone());
+        }
+    }
+    request_pod_limits(spec);
+}
+
+/// The limit of a pod becomes its request, unless its containers request CPU or memory.
+fn request_pod_limits(spec: &mut PodSpec) {
+    let Some(resources) = &mut spec.resources else {
+        return;
+    };
+    for (name, limit) in &resources.limits {
+        let mut containers = spec.containers.iter().chain(&spec.init_containers);
+        let divided = [CPU, MEMORY].contains(&&**name);
+        if !divided || !containers.any(|one| one.resources.requests.contains_key(name)) {
+            resources.requests.entry(name.clone()).or_insert_with(|| limit.clone());
+        }
+    }
 }
 
 /// The sums in the status of a pod include its overhead. Up to 1.37, Kubernetes adds it again. None

@@ -5,8 +5,8 @@
 
 use crate::api::pod::{PodAffinity, PodAffinityTerm};
 use crate::api::{self, Container, PriorityClass, StorageClass};
-use crate::model::{CPU, Labels, MEMORY, Str};
 use crate::model::{LabelSelector, LabelSelectorRequirement};
+use crate::model::{Labels, Str};
 use crate::snapshot::volumes::ClaimInfo;
 
 /// The priority classes that every cluster has.
@@ -31,13 +31,10 @@ pub fn admit_claim(claim: &mut api::PersistentVolumeClaim, classes: &[StorageCla
 /// Sets the defaults of a pod.
 pub fn admit(pod: &mut api::Pod, classes: &[PriorityClass]) {
     let spec = &mut pod.spec;
-    for container in spec.containers.iter_mut().chain(&mut spec.init_containers) {
-        request_limits(container);
-        if spec.host_network {
-            take_host_ports(container);
-        }
+    if spec.host_network {
+        spec.containers.iter_mut().chain(&mut spec.init_containers).for_each(take_host_ports);
     }
-    request_pod_limits(spec);
+    api::requests::request_limits(spec);
     if let Some(affinity) = &mut spec.affinity {
         let both = [&mut affinity.pod_affinity, &mut affinity.pod_anti_affinity];
         both.into_iter().flatten().for_each(|terms| merge_label_keys(terms, &pod.metadata.labels));
@@ -47,32 +44,10 @@ pub fn admit(pod: &mut api::Pod, classes: &[PriorityClass]) {
     }
 }
 
-/// A limit without a request becomes the request.
-fn request_limits(container: &mut Container) {
-    let resources = &mut container.resources;
-    for (name, limit) in &resources.limits {
-        resources.requests.entry(name.clone()).or_insert_with(|| limit.clone());
-    }
-}
-
 /// With hostNetwork, each container port is also a host port.
 fn take_host_ports(container: &mut Container) {
     for port in container.ports.iter_mut().filter(|port| port.host_port == 0) {
         port.host_port = port.container_port;
-    }
-}
-
-/// The limit of a pod becomes its request, unless its containers request CPU or memory.
-fn request_pod_limits(spec: &mut api::PodSpec) {
-    let Some(resources) = &mut spec.resources else {
-        return;
-    };
-    for (name, limit) in &resources.limits {
-        let mut containers = spec.containers.iter().chain(&spec.init_containers);
-        let divided = [CPU, MEMORY].contains(&&**name);
-        if !divided || !containers.any(|one| one.resources.requests.contains_key(name)) {
-            resources.requests.entry(name.clone()).or_insert_with(|| limit.clone());
-        }
     }
 }
 

@@ -63,12 +63,17 @@ pub fn has_untolerated_taint(taints: &[Taint], spec: &PodSpec) -> bool {
 
 /// The nodes that the pod may run on.
 pub fn eligible_nodes(pod: &PodInfo, view: &View<'_>) -> NodeSet {
-    let mut nodes = view.nodes().present().clone();
-    nodes_with_untolerated_taints(pod, view).for_each(|tainted| nodes.difference_with(tainted));
-    if let Some(unmatched) = nodes_without_affinity(pod, view) {
-        nodes.difference_with(&unmatched);
-    }
+    let mut nodes = allowed_nodes(&pod.spec, view);
     nodes.difference_with(&view.refused_by_extenders(pod));
+    nodes
+}
+
+/// The nodes that a pod with this spec may run on, unless an extender refuses them.
+pub(crate) fn allowed_nodes(spec: &PodSpec, view: &View<'_>) -> NodeSet {
+    let mut nodes = RequiredNodeAffinity::of(spec).matching_nodes(view, view.nodes().present());
+    let groups = view.nodes().taint_groups().iter();
+    let untolerated = groups.filter(|group| has_untolerated_taint(&group.taints, spec));
+    untolerated.for_each(|group| nodes.difference_with(&group.nodes));
     nodes
 }
 

@@ -25,7 +25,7 @@ use self::group::is_by_ordinal;
 pub use self::group::{Group, Member, SizeSource};
 use self::peers::Peers;
 pub use self::peers::SHARING_MAX;
-use self::sets::Set;
+use self::sets::{NodeNeeds, Set};
 pub use self::sets::{Replica, replicas};
 pub(crate) use self::sizes::MemberSize;
 use self::sizes::Sizes;
@@ -292,6 +292,11 @@ impl Groups {
     /// The claims with which a StatefulSet would create a pod of this name.
     pub(crate) fn claims_in_template(&self, pod: &PodKey) -> Vec<Str> {
         self.set_of_pod(pod).map(|(set, _)| set.claims_of(&pod.name).collect()).unwrap_or_default()
+    }
+
+    /// What a StatefulSet would ask of the node for a pod of this name.
+    pub(crate) fn needs_in_template(&self, pod: &PodKey) -> Option<&NodeNeeds> {
+        self.set_of_pod(pod).map(|(set, _)| &set.needs)
     }
 
     /// The StatefulSet and the ordinal in the name of a pod.

@@ -6,7 +6,7 @@ use crate::api;
 use crate::api::claim::DataSource;
 use crate::api::workload::Update;
 use crate::groups::{ClaimedMember, Definition, GroupKey, Software, Tie};
-use crate::model::{Labels, Str};
+use crate::model::{Labels, Resources, Str};
 
 /// One StatefulSet.
 #[derive(Clone, Debug)]
@@ -23,6 +23,7 @@ pub(super) struct Set {
     pub program: Str,
     pub software: Option<Arc<Software>>,
     pub ties: Box<[Tie]>,
+    pub needs: NodeNeeds,
     /// Whether a new template restarts all its pods, one at a time.
     pub restarts_in_turn: bool,
     pub starts_in_order: bool,
@@ -33,6 +34,14 @@ pub(super) struct Set {
     sources: Vec<(Str, DataSource)>,
     /// The groups to which it adds its replicas.
     pub wanted: Vec<Wanted>,
+}
+
+/// What the template of a StatefulSet asks of a node.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct NodeNeeds {
+    pub requests: Resources,
+    /// Has only the node selector, the node affinity and the tolerations. None without any.
+    pub rules: Option<Box<api::PodSpec>>,
 }
 
 /// What a StatefulSet adds to one group.
@@ -94,6 +103,7 @@ impl Set {
             program: template.spec.program(is_made),
             software: Software::of(&template.spec, is_made),
             ties: ties.unwrap_or_default().into(),
+            needs: NodeNeeds::of(&template.spec),
             restarts_in_turn: set.spec.update_strategy.as_ref().is_none_or(|strategy| {
                 Update::of(strategy) == Update::OneAtATime
                     && strategy["rollingUpdate"].get("partition").is_none_or(|first| *first == 0)
@@ -117,6 +127,7 @@ impl Set {
             && self.program == other.program
             && self.software == other.software
             && self.ties == other.ties
+            && self.needs == other.needs
             && self.uid == other.uid
             && self.scheduler_name == other.scheduler_name
             && self.terminating == other.terminating
@@ -178,12 +189,31 @@ impl Set {
     }
 }
 
-impl Replica<'_> {
+impl NodeNeeds {
+    fn of(template: &api::PodSpec) -> Self {
+        let mut pod = api::Pod { spec: template.clone(), ..api::Pod::default() };
+        api::requests::request_limits(&mut pod.spec);
+        let requests = api::requests::requests(&pod);
+
+        let api::PodSpec { node_selector, affinity, tolerations, .. } = pod.spec;
+        let nodes = affinity.and_then(|all| all.node_affinity);
+        let affinity =
+            nodes.map(|nodes| api::Affinity { node_affinity: Some(nodes), ..Default::default() });
+        let rules = api::PodSpec { node_selector, affinity, tolerations, ..Default::default() };
+        Self { requests, rules: (rules != api::PodSpec::default()).then(|| Box::new(rules)) }
+    }
+}
+
+impl<'a> Replica<'a> {
     /// The member of a group that it is or will be.
     pub fn member(&self, definition: &Definition) -> ClaimedMember {
         let rack = definition.rack.as_ref().and_then(|key| self.set.labels.get(key));
         let rack = rack.or(self.rack);
         ClaimedMember { name: self.name.as_str().into(), rack: rack.cloned(), voter: true }
+    }
+
+    pub(crate) fn needs(&self) -> &'a NodeNeeds {
+        &self.set.needs
     }
 
     /// The names of its claims.

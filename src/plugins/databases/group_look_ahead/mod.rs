@@ -10,8 +10,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rustc_hash::FxHashMap;
 
-use self::capacity::capacity;
-use self::siblings::siblings;
+use self::capacity::{capacity, fitting};
+use self::siblings::{Sibling, siblings};
 use super::domain_limits::{may_help, voting};
 use super::topology_memo;
 use crate::config::{Base, Point};
@@ -47,7 +47,7 @@ pub struct GroupLookAhead {
 /// The other members of a group that still need a node.
 struct Unplaced {
     completion: Completion,
-    /// The nodes of each member that can use only some.
+    /// The nodes of each member that can use only some, and those that have room for it.
     pinned: Vec<NodeSet>,
 }
 
@@ -107,14 +107,23 @@ impl GroupLookAhead {
     ) -> Option<Unplaced> {
         let group = view.group(&membership.key);
         let usable = eligible_nodes(pod, view);
-        let allowed = siblings(pod, &membership.key, &group, &usable, view);
+        let others = siblings(pod, &membership.key, &group, &usable, view);
         let mut eligible = usable;
-        allowed.iter().for_each(|nodes| eligible.union_with(nodes));
-        let pinned: Vec<NodeSet> =
-            allowed.iter().filter(|nodes| nodes.len() < eligible.len()).cloned().collect();
-        if pinned.is_empty() {
+        others.iter().for_each(|other| eligible.union_with(&other.nodes));
+        if !others.iter().any(|other| is_pinned(other, pod, &eligible, view)) {
             return None;
         }
+
+        let allowed: Vec<NodeSet> = others.iter().map(|other| other.nodes.clone()).collect();
+        let with_room = others.iter().map(|other| fitting(other.requests, &other.nodes, view));
+        let with_room: Vec<NodeSet> = with_room.collect();
+        let mut pinned: Vec<NodeSet> = Vec::new();
+        for nodes in allowed.iter().chain(&with_room) {
+            if nodes.len() < eligible.len() && !pinned.contains(nodes) {
+                pinned.push(nodes.clone());
+            }
+        }
+
         let domains = self.memo.domains(view);
         let units = Units::beside(&pod.uid, membership, &group);
         let mut levels: Vec<(Room, Mode)> = Vec::new();
@@ -123,20 +132,28 @@ impl GroupLookAhead {
             let quota = quota.at_most(membership.definition.max_members);
             levels.push((level_capacity(level, quota.members_max, &units, &eligible), mode));
         }
-        levels.push((capacity(pod, &eligible, view), Mode::Required));
+        let requests = others.iter().map(|other| other.requests).chain([&pod.template.requests]);
+        levels.push((capacity(&Vec::from_iter(requests), &eligible, view), Mode::Required));
         levels.reverse();
 
         let sample = sample_of_each_class(&levels, &pinned, &eligible, allowed.len() + 1);
-        let rest = allowed.into_iter().map(|mut nodes| {
-            nodes.intersect_with(&sample);
-            nodes
-        });
-        let completion = Completion { levels: Vec::new(), rest: rest.collect() };
+        let among = |mut rest: Vec<NodeSet>| {
+            rest.iter_mut().for_each(|nodes| nodes.intersect_with(&sample));
+            Completion { levels: Vec::new(), rest }
+        };
         // If the nodes are too full, room may come later. The limits of the domains still hold.
-        let completion = relax_until_placeable(completion.clone(), levels.clone())
-            .or_else(|| relax_until_placeable(completion, levels.split_off(1)));
+        let completion = relax_until_placeable(among(with_room), levels.clone())
+            .or_else(|| relax_until_placeable(among(allowed), levels.split_off(1)));
         completion.map(|completion| Unplaced { completion, pinned })
     }
+}
+
+/// Whether a member cannot use all nodes, or has no room on some that have room for the pod.
+fn is_pinned(other: &Sibling<'_>, pod: &PodInfo, eligible: &NodeSet, view: &View<'_>) -> bool {
+    let own = &pod.template.requests;
+    other.nodes.len() < eligible.len()
+        || other.requests != own
+            && !fitting(own, eligible, view).is_subset(&fitting(other.requests, eligible, view))
 }
 
 /// How many more members each domain of a level may have.

@@ -1,25 +1,32 @@
-//! The members of a group that still need a node, and the nodes that each could use.
+//! The members of a group that still need a node, and what each asks for.
 
 use std::collections::BTreeSet;
 
 use crate::api::PodSpec;
 use crate::groups::{self, GroupKey};
+use crate::model::Resources;
 use crate::placement::MEMBERS_MAX;
 use crate::plugins::databases::reach::{reaching, reaching_claims_of};
-use crate::plugins::eligibility::eligible_nodes;
+use crate::plugins::eligibility::{allowed_nodes, eligible_nodes};
 use crate::snapshot::{Group, NodeSet, PodInfo, View};
 
-/// The nodes that each other unplaced voter could use. A voter without any node is left out,
-/// because the pod cannot help it.
+/// Another voter that still needs a node.
+pub struct Sibling<'a> {
+    /// The nodes that it could use, whether they have room or not.
+    pub nodes: NodeSet,
+    pub requests: &'a Resources,
+}
+
+/// The other unplaced voters. One without any node is left out, because the pod cannot help it.
 ///
 /// `usable` are the nodes that the pod itself could use.
-pub fn siblings(
-    pod: &PodInfo,
-    key: &GroupKey,
-    group: &Group,
+pub fn siblings<'a>(
+    pod: &'a PodInfo,
+    key: &'a GroupKey,
+    group: &'a Group,
     usable: &NodeSet,
-    view: &View<'_>,
-) -> Vec<NodeSet> {
+    view: &View<'a>,
+) -> Vec<Sibling<'a>> {
     // A group of this size has members in every domain.
     if group.members.len() > groups::MEMBERS_MAX as usize {
         return Vec::new();
@@ -27,16 +34,32 @@ pub fn siblings(
     let waiting = group.waiting.values().filter(|other| deserves_room(other, pod)).map(|other| {
         let same = has_same_nodes(&other.spec, &pod.spec);
         let nodes = if same { usable.clone() } else { eligible_nodes(other, view) };
-        reaching_claims_of(other, nodes, view)
+        Sibling {
+            nodes: reaching_claims_of(other, nodes, view),
+            requests: &other.template.requests,
+        }
     });
     let placed = group.members.values().map(|member| &member.pod);
     let there = placed.chain(group.waiting.values()).map(|other| &*other.key.name);
     let there: BTreeSet<&str> = there.chain([&*pod.key.name]).collect();
-    let replicas = view.snapshot().groups().replicas_of(key);
-    let absent = replicas
-        .filter(|replica| !there.contains(&*replica.name))
-        .map(|replica| reaching(usable.clone(), replica.claims(), &key.namespace, view));
-    waiting.chain(absent).filter(|nodes| !nodes.is_empty()).take(MEMBERS_MAX).collect()
+    let groups = view.snapshot().groups();
+    let own = groups.needs_in_template(&pod.key);
+    let absent = groups.replicas_of(key).filter(|replica| !there.contains(&*replica.name));
+    let absent = absent.map(|replica| {
+        let needs = replica.needs();
+        // The pod shows what admission makes of its template.
+        let nodes = match &needs.rules {
+            rules if own.is_some_and(|own| own.rules == *rules) => usable.clone(),
+            Some(rules) => allowed_nodes(rules, view),
+            None => allowed_nodes(&PodSpec::default(), view),
+        };
+        let is_as_large = own.is_some_and(|own| own.requests == needs.requests);
+        Sibling {
+            nodes: reaching(nodes, replica.claims(), &key.namespace, view),
+            requests: if is_as_large { &pod.template.requests } else { &needs.requests },
+        }
+    });
+    waiting.chain(absent).filter(|other| !other.nodes.is_empty()).take(MEMBERS_MAX).collect()
 }
 
 /// Whether the pod has to leave room to another pending member.

@@ -273,6 +273,28 @@ fn a_sibling_that_waits_is_left_room_by_those_who_are_no_more_important() {
 }
 
 #[test]
+fn a_sibling_without_a_pod_has_the_nodes_and_the_requests_of_its_own_template() {
+    let check = |template: PodBuilder, expected: &[&str]| {
+        let case = Case::new(Maker::SetEach, &[0, 1, 2], &[None; 3]);
+        let case = Case { room: vec![3, 1, 1], ..case };
+        let mut snapshot = case.snapshot(0);
+        snapshot.set_stateful_set(&set("db-1", 1, template.labels(&LABELS).build()));
+        let filtered = filter(&GroupLookAhead::default(), case.member(0), &snapshot);
+        assert_eq!(Vec::from_iter(filtered.refused.iter().map(|(node, _)| &**node)), expected);
+    };
+    let large = || pod("").requests(&[("cpu", "2")]);
+    let with_only_limits = large().with(|pod| {
+        let resources = &mut pod.spec.containers[0].resources;
+        resources.limits = std::mem::take(&mut resources.requests);
+    });
+
+    check(large(), &["h0"]);
+    check(with_only_limits, &["h0"]);
+    check(pod("").node_selector(&[(ZONE, "z2")]), &["h2"]);
+    check(pod("").requests(&[("cpu", "100m")]), &[]);
+}
+
+#[test]
 fn where_nobody_is_pinned_every_way_can_be_gone_on() {
     for maker in MAKERS {
         let case = Case::new(maker, &[0, 1, 2], &[None; 3]);
