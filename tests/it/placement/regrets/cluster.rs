@@ -7,7 +7,7 @@ use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 
 /// The first value of each is the plainest.
-pub const PROPERTIES: [(&str, &[&str]); 11] = [
+pub const PROPERTIES: [(&str, &[&str]); 12] = [
     ("hosts", &["equal", "mixed", "few-large"]),
     ("zones", &["333", "331", "432", "2222", "44", "7"]),
     ("racks", &["none", "even", "uneven"]),
@@ -19,6 +19,7 @@ pub const PROPERTIES: [(&str, &[&str]); 11] = [
     ("neighbours", &["none", "even", "one-zone", "packed"]),
     ("dead", &["none", "host", "member"]),
     ("load", &["40", "55", "70", "85"]),
+    ("members", &["equal", "arbiter", "two-sites", "unequal"]),
 ];
 
 pub type Values = [&'static str; PROPERTIES.len()];
@@ -55,11 +56,24 @@ pub enum Engine {
     Kafka,
 }
 
+/// How the three members of a MongoDB differ.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Members {
+    Equal,
+    /// The second is a small arbiter without a volume.
+    Arbiter,
+    /// The same, and the other two select the first two zones.
+    TwoSites,
+    /// Each has a StatefulSet of its own, and requests so many quarters of the database's size.
+    Unequal([u32; 3]),
+}
+
 #[derive(Clone, Debug)]
 pub struct Database {
     pub name: String,
     pub engine: Engine,
     pub size: usize,
+    pub members: Members,
     pub cpu: u32,
     pub memory: u32,
     pub gibibytes: u32,
@@ -70,8 +84,31 @@ pub struct Database {
 
 impl Database {
     pub fn new(name: String, engine: Engine, size: usize, cpu: u32) -> Self {
-        let running = Vec::new();
-        Self { name, engine, size, cpu, memory: 4 * cpu, gibibytes: 50, is_in_pool: false, running }
+        Self {
+            name,
+            engine,
+            size,
+            members: Members::Equal,
+            cpu,
+            memory: 4 * cpu,
+            gibibytes: 50,
+            is_in_pool: false,
+            running: Vec::new(),
+        }
+    }
+
+    pub fn is_arbiter(&self, member: usize) -> bool {
+        member == 1 && matches!(self.members, Members::Arbiter | Members::TwoSites)
+    }
+
+    /// The milli-CPU and the MiB of a member.
+    pub fn requests(&self, member: usize) -> [u32; 2] {
+        let all = [self.cpu, self.memory];
+        match self.members {
+            Members::Unequal(quarters) => all.map(|amount| amount * quarters[member] / 4),
+            _ if self.is_arbiter(member) => [self.cpu.min(200), self.memory.min(512)],
+            _ => all,
+        }
     }
 }
 
@@ -167,6 +204,14 @@ impl Cluster {
         }
     }
 
+    fn unlike_members(&self, number: usize) -> Members {
+        match self.value("members") {
+            "unequal" => Members::Unequal([[1, 4, 7], [4, 1, 7], [7, 4, 1], [2, 2, 8]][number % 4]),
+            "two-sites" if self.value("zones").len() > 2 => Members::TwoSites,
+            _ => Members::Arbiter,
+        }
+    }
+
     /// Adds databases until the pool and the whole cluster have the load.
     fn add_databases(&mut self, random: &mut ChaCha8Rng) {
         use Engine::{Cassandra, CloudNativePg, Etcd, Kafka, MongoDb, Zalando};
@@ -202,11 +247,15 @@ impl Cluster {
                 database.cpu = 500 << drawn[0];
                 database.memory = database.cpu * [2, 4, 4, 6][drawn[1]];
             }
+            if matches!((engine, size), (Etcd | MongoDb, 3)) && self.value("members") != "equal" {
+                database.engine = MongoDb;
+                database.members = self.unlike_members(number);
+            }
             database.gibibytes = if drawn[2] == 0 { 200 } else { 50 };
             database.is_in_pool = self.value("pools") != "one" && drawn[3] == 0;
             let is_apart = database.is_in_pool && self.value("pools") == "tainted";
             let charged = &mut left[usize::from(is_apart)..=usize::from(database.is_in_pool)];
-            let needed = i64::from(database.cpu) * size as i64;
+            let needed: i64 = (0..size).map(|member| i64::from(database.requests(member)[0])).sum();
             if charged.iter().all(|left| *left >= needed) {
                 charged.iter_mut().for_each(|left| *left -= needed);
                 if self.value("requests") == "some-none" && drawn[0] < 2 {

@@ -13,7 +13,7 @@ use std::process::Command;
 use rayon::prelude::*;
 use serde_json::{Value, json};
 
-use self::cluster::{Cluster, Database, Engine, Host, PROPERTIES};
+use self::cluster::{Cluster, Database, Engine, Host, Members, PROPERTIES};
 use self::judge::{Fault, fault};
 
 const STRATEGIES: [&str; 3] = ["quorate", "kube-scheduler", "hard"];
@@ -208,4 +208,32 @@ fn members_without_requests_avoid_full_hosts() {
             &known(&[("neighbours", "packed"), ("disks", disks)], &runs),
         );
     }
+}
+
+/// So many MongoDB of two members with this milli-CPU, and an arbiter.
+fn with_arbiters(zones: &'static str, members: Members, count: usize, cpu: u32) -> Cluster {
+    let mut cluster = known(&[("zones", zones)], &[(count, Engine::MongoDb, 3, cpu)]);
+    cluster.databases.iter_mut().for_each(|database| database.members = members);
+    cluster
+}
+
+#[test]
+fn an_arbiter_takes_the_host_that_is_too_small_for_the_members_with_data() {
+    let mut cluster = with_arbiters("331", Members::Arbiter, 3, 4_000);
+    let (witness, others) = cluster.hosts.split_last_mut().unwrap();
+    witness.cpu = 3_900;
+    others.iter_mut().for_each(|host| host.neighbours = (4_600, 1));
+    assert_all_good("witness", &cluster);
+}
+
+#[test]
+fn an_arbiter_takes_the_zone_that_the_members_with_data_do_not_select() {
+    assert_all_good("two-sites", &with_arbiters("331", Members::TwoSites, 6, 1_000));
+}
+
+#[test]
+fn arbiters_keep_their_databases_safe_once_the_small_zone_is_full() {
+    let mut cluster = with_arbiters("332", Members::Arbiter, 8, 4_000);
+    cluster.hosts.iter_mut().for_each(|host| host.cpu = 15_440);
+    assert_all_good("arbiters", &cluster);
 }

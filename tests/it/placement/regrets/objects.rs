@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::cluster::{Cluster, Database, Engine, Host};
+use super::cluster::{Cluster, Database, Engine, Host, Members};
 
 const LEVELS: [&str; 3] = ["topology.kubernetes.io/zone", "topology.kubernetes.io/rack", HOST];
 const HOST: &str = "kubernetes.io/hostname";
@@ -103,11 +103,33 @@ fn storage(disks: &str, host: &Host, is_large: bool) -> Vec<Value> {
 
 impl Database {
     pub fn pod_name(&self, member: usize) -> String {
-        match self.engine {
-            Engine::Cassandra => format!("rack{}-{}", member % 3, member / 3),
-            Engine::CloudNativePg => format!("db-{}", member + 1),
-            _ => format!("db-{member}"),
+        match (self.engine, self.members) {
+            (Engine::Cassandra, _) => format!("rack{}-{}", member % 3, member / 3),
+            (Engine::CloudNativePg, _) => format!("db-{}", member + 1),
+            (_, Members::Equal) => format!("db-{member}"),
+            (_, Members::Unequal(_)) => format!("db{member}-0"),
+            // The StatefulSets start together, so the arbiter comes before the second member.
+            _ => ["db-0", "arbiter-0", "db-1"][member].to_owned(),
         }
+    }
+
+    /// The members that have the same owner as this one.
+    fn of_same_owner(&self, member: usize) -> Vec<usize> {
+        let owner = |member| self.pod_name(member).split_once('-').unwrap().0.to_owned();
+        (0..self.size).filter(|other| owner(*other) == owner(member)).collect()
+    }
+
+    /// The labels of the pods of one owner, and those of all members.
+    fn own_and_common_labels(&self, member: usize) -> [Value; 2] {
+        const COMPONENT: &str = "app.kubernetes.io/component";
+        let [mut own, mut common] = [(); 2].map(|()| self.image_and_labels().1);
+        if self.is_arbiter(member) {
+            own[COMPONENT] = json!("arbiter");
+        }
+        if self.is_arbiter(1) {
+            common.as_object_mut().unwrap().remove(COMPONENT);
+        }
+        [own, common]
     }
 
     fn image_and_labels(&self) -> (&str, Value) {
@@ -134,10 +156,10 @@ impl Database {
     fn member(&self, cluster: &Cluster, member: usize, is_hard: bool) -> Vec<Value> {
         let name = self.pod_name(member);
         let path = |name: &str| format!("{}/{name}", self.name);
-        let (_, mut labels) = self.image_and_labels();
-        let mut spec = self.spec(cluster, is_hard);
+        let [mut labels, _] = self.own_and_common_labels(member);
+        let mut spec = self.spec(cluster, member, is_hard);
         let (set, _) = name.split_once('-').unwrap();
-        let sets = if self.engine == Engine::Cassandra { 3 } else { 1 };
+        let replicas = self.of_same_owner(member);
         if self.engine == Engine::Cassandra {
             labels["cassandra.datastax.com/rack"] = json!(set);
             let level = (0..2).find(|level| cluster.domains(self, *level).len() >= 3).unwrap_or(2);
@@ -149,13 +171,14 @@ impl Database {
             "storageClassName": "disk", "accessModes": ["ReadWriteOnce"],
             "resources": {"requests": {"storage": format!("{}Gi", self.gibibytes)}},
         }});
+        let claims = Vec::from_iter((!self.is_arbiter(member)).then_some(claim));
         let owner = if self.engine == Engine::CloudNativePg {
             let fields = json!({"spec": {"instances": self.size}});
             object("postgresql.cnpg.io/v1", "Cluster", &path(set), fields)
         } else {
             let fields = json!({"spec": {
-                "replicas": self.size / sets, "selector": {"matchLabels": labels},
-                "podManagementPolicy": "Parallel", "volumeClaimTemplates": [claim],
+                "replicas": replicas.len(), "selector": {"matchLabels": labels},
+                "podManagementPolicy": "Parallel", "volumeClaimTemplates": claims,
                 "template": {"metadata": {"labels": labels}, "spec": spec},
             }});
             object("apps/v1", "StatefulSet", &path(set), fields)
@@ -164,20 +187,29 @@ impl Database {
         let reference = json!({"apiVersion": owner["apiVersion"], "kind": owner["kind"],
             "name": set, "uid": owner["metadata"]["uid"], "controller": true});
         let data = format!("data-{name}");
-        spec["volumes"] = json!([{"name": "data", "persistentVolumeClaim": {"claimName": data}}]);
+        let volume = json!({"name": "data", "persistentVolumeClaim": {"claimName": data}});
+        spec["volumes"] = json!([volume][..claims.len()]);
         spec["nodeName"] =
             json!(self.running.get(member).map(|host| &cluster.hosts[*host].domains[2]));
         let pod =
             json!({"metadata": {"labels": labels, "ownerReferences": [reference]}, "spec": spec});
-        let mut all = Vec::from_iter((member < sets).then_some(owner));
-        all.push(object("v1", "PersistentVolumeClaim", &path(&data), claim));
+        let mut all = Vec::from_iter((member == replicas[0]).then_some(owner));
+        all.extend(
+            claims.into_iter().map(|it| object("v1", "PersistentVolumeClaim", &path(&data), it)),
+        );
         all.push(object("v1", "Pod", &path(&name), pod));
         all
     }
 
-    fn spec(&self, cluster: &Cluster, is_hard: bool) -> Value {
-        let (image, labels) = self.image_and_labels();
-        let mut spec = json!({"containers": container(image, self.cpu, self.memory)});
+    fn spec(&self, cluster: &Cluster, member: usize, is_hard: bool) -> Value {
+        let (image, _) = self.image_and_labels();
+        let [own, labels] = self.own_and_common_labels(member);
+        let [cpu, memory] = self.requests(member);
+        let mut spec = json!({"containers": container(image, cpu, memory)});
+        if self.members == Members::TwoSites && !self.is_arbiter(member) {
+            let sites = among(LEVELS[0], &["a", "b"]);
+            spec["affinity"]["nodeAffinity"][REQUIRED] = json!({"nodeSelectorTerms": [sites]});
+        }
         if self.engine == Engine::Kafka {
             let settings = [
                 json!({"name": "KAFKA_PROCESS_ROLES", "value": "broker"}),
@@ -192,7 +224,7 @@ impl Database {
             spec["nodeSelector"] = json!({"pool": "true"});
             spec["tolerations"] = json!([{"key": "pool", "operator": "Exists"}]);
         }
-        let apart = json!({"topologyKey": HOST, "labelSelector": {"matchLabels": labels}});
+        let apart = json!({"topologyKey": HOST, "labelSelector": {"matchLabels": own}});
         if matches!(self.engine, Engine::MongoDb | Engine::Cassandra) {
             spec["affinity"]["podAntiAffinity"][REQUIRED] = json!([apart]);
         } else if self.engine == Engine::CloudNativePg || cluster.value("wishes") == "own-host" {
