@@ -145,7 +145,9 @@ impl<'a> Question<'a> {
         let info = view.nodes().info(node);
         let has_left_volume = || {
             let volumes = &view.snapshot().volumes;
-            new_claims(pod, view).any(|claim| volumes.has_retained_before(claim))
+            new_claims(pod, view)
+                .flat_map(|claim| volumes.left_before(claim))
+                .any(|it| it.is_retained)
                 && need::database_has_data(pod, view)
         };
         info.taints.iter().any(|taint| taint.key == CLOSED_KEY)

@@ -8,7 +8,7 @@ use jiff::Timestamp;
 use super::Question;
 use super::rule::{LONG_WAIT, SHORT_WAIT};
 use super::start::Start;
-use super::storage::is_on_its_way;
+use super::storage::{is_on_its_way, may_get_back};
 use crate::framework::SaferPlaces;
 use crate::model::{CORDONED, Str, Taint, later};
 use crate::placement::ZONE;
@@ -202,12 +202,9 @@ impl Room {
     pub(super) fn is_in_sight(&self, pod: &PodInfo, view: &View<'_>) -> bool {
         let demands = demands(pod.template.requests.iter(), view);
         let has_room = |node| demands.iter().all(|demand| demand.left(node) >= demand.request);
-        // A driver publishes its free storage some time after the volume is gone.
-        let awaits_storage =
-            pod.template.wait.is_some() && !self.with(Obstacle::Storage).is_empty();
         self.may_grow
             || self.expected_until == Some(Timestamp::MAX)
-            || awaits_storage
+            || may_get_back(&self.with(Obstacle::Storage), pod, view)
             || self.closed().any(has_room)
     }
 

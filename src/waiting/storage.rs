@@ -33,6 +33,17 @@ pub(super) fn is_on_its_way(nodes: &NodeSet, pod: &PodInfo, view: &View<'_>) -> 
     })
 }
 
+/// Whether a member that restarts with a new volume may get the storage of its old one on one of the
+/// nodes. A wait goes on when that volume is gone, because its driver publishes the storage later.
+pub(super) fn may_get_back(nodes: &NodeSet, pod: &PodInfo, view: &View<'_>) -> bool {
+    let volumes = &view.snapshot().volumes;
+    nodes.iter().any(|node| {
+        let mut old = new_claims(pod, view).flat_map(|claim| volumes.left_before(claim));
+        pod.template.wait.is_some()
+            || old.any(|volume| volume.is_reached_from(&view.nodes().info(node).labels))
+    })
+}
+
 /// Whether the claim of a volume is deleted or gone, and the volume goes with it.
 fn is_being_deleted(volume: &VolumeInfo, view: &View<'_>) -> bool {
     let bound_to = volume.claim.as_ref().filter(|claim| !claim.uid.is_empty());

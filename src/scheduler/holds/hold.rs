@@ -8,7 +8,6 @@ use super::HoldState;
 use super::overlap::{Barrier, Overlap};
 use super::raising::{RAISED_SUFFIX, Raise};
 use super::successors::Readiness;
-use crate::api::PodAffinityTerm;
 use crate::api::hold::{HeldRoom, Purpose};
 use crate::cache::Cache;
 use crate::framework::Framework;
@@ -319,31 +318,6 @@ pub(super) fn count<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &mut C
 /// Whether a hold like `pod` keeps enough room for `member`, against the same pods.
 pub(super) fn covers(pod: &PodInfo, member: &PodInfo) -> bool {
     pod.template.priority == member.template.priority && is_as_large(pod, member)
-}
-
-/// The required anti-affinity of a pending member, as a pod in another namespace has to state it.
-/// Terms that select the member itself are left out. They keep it from its siblings, which Quorate
-/// places, and no hold with such a term could be passed on to the next database.
-pub(super) fn repelling_terms(member: &PodInfo) -> Vec<PodAffinityTerm> {
-    let away = member.spec.affinity.iter().flat_map(|affinity| &affinity.pod_anti_affinity);
-    let terms =
-        away.flat_map(|away| &away.required).zip(&member.template.terms.required_anti_affinity);
-    let of_others = terms.filter(|(_, compiled)| !compiled.selector.matches(&member.labels));
-    let restated = of_others.map(|(term, _)| {
-        let is_own = term.namespaces.is_empty() && term.namespace_selector.is_none();
-        PodAffinityTerm {
-            namespaces: if is_own {
-                vec![member.key.namespace.clone()]
-            } else {
-                term.namespaces.clone()
-            },
-            // The API server has merged these into the selector.
-            match_label_keys: Vec::new(),
-            mismatch_label_keys: Vec::new(),
-            ..term.clone()
-        }
-    });
-    restated.collect()
 }
 
 pub(super) fn is_as_large(pod: &PodInfo, member: &PodInfo) -> bool {

@@ -24,7 +24,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 
-use self::hold::{Hold, covers, repelling_terms};
+use self::hold::{Hold, covers};
 use self::securing::Securing;
 use self::successors::{NextScheduler, Readiness};
 use super::Scheduler;
@@ -191,10 +191,7 @@ impl Scheduler {
         let mut hold = Hold::new(room, model.clone(), name, now);
         if let Some(mut old) = self.holds.table.remove(&key) {
             old.uncount(&mut self.cache.snapshot);
-            let terms = repelling_terms(model);
-            if covers(&old.model, model)
-                && (terms.is_empty() || terms == repelling_terms(&old.model))
-            {
+            if covers(&old.model, model) {
                 hold.since = old.since;
                 hold.pod_name = old.pod_name;
                 hold.kept_since = old.kept_since;

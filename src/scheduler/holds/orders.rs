@@ -3,14 +3,12 @@
 use std::sync::Arc;
 
 use rustc_hash::FxHashSet;
-use serde_json::json;
 
-use super::hold::{Hold, covers, is_as_large, repelling_terms};
+use super::hold::{Hold, covers, is_as_large};
 use super::limits::HOLDS_MAX;
 use super::overlap::Barrier;
 use super::raising::{RAISED_PRIORITY, RAISED_SUFFIX};
 use super::{HoldSettings, HoldState, Holds, key_of};
-use crate::api::PodAffinity;
 use crate::api::hold::{HeldRoom, Purpose};
 use crate::api::own_pod::OwnPodKind;
 use crate::cache::Cache;
@@ -159,14 +157,10 @@ impl Orders<'_> {
         let key = PodKey::new(self.namespace.clone(), name.clone());
         let label = self.keeper.hold_label();
         let shape = (&sized_like.template.usage.requested, class);
-        let creation = |template: &OwnPodTemplate| {
-            let mut manifest = template.hold(&key, &label, room, shape);
-            let required = repelling_terms(sized_like);
-            if !required.is_empty() {
-                let away = PodAffinity { required, preferred: Vec::new() };
-                manifest["spec"]["affinity"]["podAntiAffinity"] = json!(away);
-            }
-            RepairOp::CreateHold { pod: key.clone(), manifest, priority }
+        let creation = |template: &OwnPodTemplate| RepairOp::CreateHold {
+            pod: key.clone(),
+            manifest: template.hold(&key, &label, room, shape),
+            priority,
         };
         if self.cache.pod_named(&key).is_some_and(|pod| !is_as_large(pod, sized_like)) {
             self.keeper.reject(&key, SHRUNK);

@@ -4,7 +4,7 @@
 //! members wait in line, one hold ends for each that begins, and those calls take a third of the
 //! time. So a member gets the pod of a hold that has just served another one, with one call.
 
-use super::hold::{Hold, repelling_terms};
+use super::hold::Hold;
 use crate::api::hold::{HeldRoom, Purpose};
 use crate::cache::{Cache, PodState};
 use crate::model::{PodKey, Str};
@@ -36,7 +36,6 @@ impl Scheduler {
                 && room.purpose == Purpose::Volume
                 && old.usage.requested == new.usage.requested
                 && (&old.priority_class, old.priority) == (&new.priority_class, new.priority)
-                && repelling_terms(&hold.model) == repelling_terms(member)
                 && self.holds.pod_of(hold).is_some_and(|pod| self.keeper.is_at_rest(&pod))
                 && self.keeper.get(&other).is_none()
         };

@@ -71,6 +71,16 @@ fn a_member_gets_the_node_whose_taint_has_passed_although_other_pods_want_it() {
 }
 
 #[test]
+fn under_a_required_level_a_member_outwaits_any_taint() {
+    let mut site = two_members(None, true);
+    site.add_policy(json!({"levels": [{"key": ZONE, "mode": "Required"}]}));
+    taint(&mut site, "c1", &with_key("maintenance"), Some(0));
+    site.set(third());
+    site.pass(20 * MINUTE);
+    assert_eq!(site.node_of("db-2"), "");
+}
+
+#[test]
 fn a_taint_does_not_end_a_wait_by_its_age_or_because_a_sibling_runs_there() {
     let mut site = two_members(None, true);
     site.scale(5);
@@ -144,6 +154,7 @@ fn a_member_with_an_ephemeral_volume_returns_to_its_zone_when_the_old_one_is_del
     publish(&mut site, "a", "9Gi");
     publish(&mut site, "c", "4Gi");
     let old = volume("old").class("disks").size("6Gi").of("db-2-scratch", "earlier");
+    let old = old.with(|it| it.spec.persistent_volume_reclaim_policy = Some("Retain".into()));
     site.see(Event::upsert(old.reached_from(HOST, &["c1"]).build()));
     let mut scratch = json!(claim("db-2-scratch").class("disks").size("6Gi").build());
     scratch["metadata"]["ownerReferences"] = json!([{"uid": "new", "controller": true}]);

@@ -6,8 +6,7 @@ use serde_json::json;
 
 use super::holds::{SECOND, events, holds, is_creation, with_disk};
 use super::securing::{rival, unschedulable};
-use super::site::{HOLDS, MINUTE, Site, host, member};
-use crate::placement::HOST;
+use super::site::{MINUTE, Site, member};
 use crate::scheduler::{Op, Outcome, RepairOp, Reply};
 
 const NO_WEBHOOK: (u16, &str) = (424, "failed calling webhook");
@@ -124,22 +123,4 @@ fn a_hold_that_a_webhook_has_shrunk_is_reported() {
     let told = events(&site, "HoldFailed");
     assert!(matches!(told[..], [text] if text.contains("lowered the requests")), "{told:?}");
     assert_eq!(site.ordered_volumes(), ["data-0 a1"]);
-}
-
-#[test]
-fn a_hold_has_the_anti_affinity_of_its_member_to_other_pods() {
-    let mut site = Site::with_one_node("4");
-    site.add_node(host("b1", "4"));
-    let own = [("app.kubernetes.io/instance", "db")];
-    site.set(with_disk(0).anti_affinity(HOST, &own).anti_affinity(HOST, &[("app", "cache")]));
-    site.pass(SECOND);
-
-    let hold = site.api.pods().find(|pod| pod.metadata.namespace == HOLDS).unwrap();
-    let term = json!({
-        "labelSelector": {"matchLabels": {"app": "cache"}},
-        "namespaces": ["default"], "topologyKey": HOST,
-    });
-    let expected = json!({"requiredDuringSchedulingIgnoredDuringExecution": [term]});
-    assert_eq!(json!(hold.spec.affinity)["podAntiAffinity"], expected);
-    assert_eq!(site.ordered_volumes().len(), 1);
 }

@@ -1,5 +1,7 @@
 //! Many members at once: each ordered volume keeps its hold, and the others take turns.
 
+use serde_json::json;
+
 use super::holds::{SECOND, events, holds, is_creation, with_disk};
 use super::site::{HOLDS, MINUTE, Site, host, ready, web};
 use crate::api::DEFAULT_SCHEDULER;
@@ -68,10 +70,11 @@ fn while_holds_are_slow_a_higher_priority_and_another_tenant_come_first() {
     create(&mut site, "other", "neighbour", 0);
     site.loses = |_| false;
     std::mem::take(&mut site.lost).iter().for_each(|creation| site.carry_out(creation));
-    site.pass_selecting(5);
-    let ordered = site.ordered_volumes();
-    let place = |name: &str| ordered.iter().position(|order| order.starts_with(name)).unwrap();
-    assert!(place("urgent").max(place("neighbour")) < place("slow-99 "), "{ordered:?}");
+    site.pass(SECOND);
+    let created = site.calls.iter().filter(|op| is_creation(op)).map(|op| json!(op).to_string());
+    let created: Vec<String> = created.collect();
+    let place = |name: &str| created.iter().position(|hold| hold.contains(name)).unwrap();
+    assert!(place("/urgent").max(place("/neighbour")) < place("/slow-99"));
 }
 
 #[test]

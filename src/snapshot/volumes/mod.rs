@@ -98,10 +98,13 @@ impl Volumes {
         self.naming.get(volume).into_iter().flatten().chain(decided)
     }
 
-    /// Whether an earlier claim of the same name has left a retained volume.
-    pub(crate) fn has_retained_before(&self, claim: &ClaimInfo) -> bool {
+    /// The volumes that earlier claims of the same name have left.
+    pub(crate) fn left_before<'a>(
+        &'a self,
+        claim: &'a ClaimInfo,
+    ) -> impl Iterator<Item = &'a Arc<VolumeInfo>> {
         let names = self.claimed.get(&claim.key).into_iter().flatten();
-        names.filter_map(|name| self.volume(name)).any(|it| it.is_retained && !it.is_for(claim))
+        names.filter_map(|name| self.volume(name)).filter(|volume| !volume.is_for(claim))
     }
 
     /// A volume of a class; if possible, one with a node affinity.
