@@ -27,7 +27,7 @@ const NAMESPACE_TERMINATING: &str = "NamespaceTerminating";
 
 /// The message of the API server if an object is too large for etcd.
 const TOO_LARGE: &str = "etcdserver: request is too large";
-/// "Failed Dependency": admission could not ask a webhook. Nothing is written, but nothing is denied.
+/// "Failed Dependency": admission could not ask a webhook. Nothing is written or denied.
 const WEBHOOK_FAILED: u16 = 424;
 /// The longest message that is passed on.
 const MESSAGE_BYTES_MAX: usize = 1024;

@@ -33,8 +33,8 @@ pub(super) fn is_on_its_way(nodes: &NodeSet, pod: &PodInfo, view: &View<'_>) -> 
     })
 }
 
-/// Whether a member that restarts with a new volume may get the storage of its old one on one of the
-/// nodes. A wait goes on when that volume is gone, because its driver publishes the storage later.
+/// Whether a member that restarts with a new volume may get the storage of its old one on one of
+/// the nodes. A wait goes on when that volume is gone: its driver publishes the storage later.
 pub(super) fn may_get_back(nodes: &NodeSet, pod: &PodInfo, view: &View<'_>) -> bool {
     let volumes = &view.snapshot().volumes;
     nodes.iter().any(|node| {

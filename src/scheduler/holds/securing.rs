@@ -95,8 +95,8 @@ impl Scheduler {
         }
     }
 
-    /// How long a binding of another scheduler can be under way. If Quorate's own calls are slow, so
-    /// are those. The factor allows for calls that differ.
+    /// How long a binding of another scheduler can be under way. If Quorate's own calls are slow,
+    /// so are those. The factor allows for calls that differ.
     fn arrives_within(&self, now: Instant) -> Duration {
         ARRIVES_WITHIN.max(2 * self.keeper.latency(now))
     }

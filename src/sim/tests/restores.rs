@@ -58,9 +58,10 @@ fn the_second_restored_member_waits_for_a_safe_zone_also_while_it_is_adopted() {
     let mut site = second_member();
     assert_eq!(site.node_of("kv-1"), "");
 
+    let template = restored(0).with(|pod| pod.spec.volumes.clear()).build();
     let set = json!({
         "metadata": {"name": "kv", "namespace": "default", "uid": "kv"},
-        "spec": {"replicas": 3, "template": restored(0).build()},
+        "spec": {"replicas": 3, "template": template},
     });
     site.see_json(Some(Kind::StatefulSet), set);
     for ordinal in [0, 1] {
