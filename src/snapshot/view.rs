@@ -1,6 +1,7 @@
 //! What plugins see: a snapshot with an overlay on top.
 
 use std::borrow::Cow;
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -24,6 +25,9 @@ pub struct View<'a> {
     overlay: Overlay,
     /// The overlay's pods with their nodes; those that come count up, those that go count down.
     changes: Vec<(Arc<PodInfo>, NodeIndex, bool)>,
+    /// The groups of each of these pods, once they are needed. The snapshot does not know those of
+    /// the stand-in of a hold, and a burst of waiting members has hundreds.
+    groups_of_changes: Vec<OnceCell<Vec<Membership>>>,
     /// The nodes that are supposed to be cordoned.
     cordons: NodeSet,
     /// Claims that are supposed to be new, in place of those of the snapshot.
@@ -51,11 +55,12 @@ impl<'a> View<'a> {
             Some((snapshot.pod(uid)?.clone(), node, false))
         });
         let come = overlay.added.iter().map(|(pod, node)| (pod.clone(), *node, true));
-        let changes = gone.chain(come).collect();
+        let changes: Vec<_> = gone.chain(come).collect();
         let cordons = NodeSet::default();
         Self {
             snapshot,
             overlay,
+            groups_of_changes: vec![OnceCell::new(); changes.len()],
             changes,
             cordons,
             new_claims: Vec::new(),
@@ -125,15 +130,18 @@ impl<'a> View<'a> {
             Some(group) => Cow::Borrowed(group),
             None => Cow::Owned(Group::default()),
         };
-        for (pod, node, comes) in &self.changes {
+        for ((pod, node, comes), groups) in self.changes.iter().zip(&self.groups_of_changes) {
+            if pod.key.namespace != key.namespace {
+                continue;
+            }
             if !comes {
                 if group.members.contains_key(&pod.uid) {
                     group.to_mut().remove(&pod.uid);
                 }
                 continue;
             }
-            let memberships = self.memberships(pod).into_iter();
-            for membership in memberships.filter(|membership| membership.key == *key) {
+            let memberships = groups.get_or_init(|| self.memberships(pod)).iter();
+            for membership in memberships.filter(|membership| membership.key == *key).cloned() {
                 group.to_mut().add(Member { pod: pod.clone(), node: *node, membership });
             }
         }

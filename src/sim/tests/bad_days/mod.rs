@@ -60,10 +60,8 @@ fn no_bad_day_puts_a_volume_in_the_wrong_place() {
     let played = days.par_iter().with_max_len(1).map(|day| {
         let verdicts = play(day);
         let worst = verdicts.iter().max().unwrap();
-        if *worst > Verdict::Safe {
-            let count = verdicts.iter().filter(|verdict| *verdict == worst).count();
-            println!("{worst:?} ({count}): {}", day.summary());
-        }
+        let count = verdicts.iter().filter(|verdict| *verdict == worst).count();
+        println!("{worst:?} ({count}): {}", day.summary());
         verdicts
     });
 
