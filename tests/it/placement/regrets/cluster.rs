@@ -19,7 +19,7 @@ pub const PROPERTIES: [(&str, &[&str]); 12] = [
     ("neighbours", &["none", "even", "one-zone", "packed"]),
     ("dead", &["none", "host", "member"]),
     ("load", &["40", "55", "70", "85"]),
-    ("members", &["equal", "arbiter", "two-sites", "unequal"]),
+    ("members", &["equal", "arbiter", "two-sites", "unequal", "witness"]),
 ];
 
 pub type Values = [&'static str; PROPERTIES.len()];
@@ -170,7 +170,12 @@ impl Cluster {
                     "uneven" => format!("{zone}-{}", (number + 1).ilog2()),
                     _ => String::new(),
                 };
+                // The third of three sites has only small hosts, which are meant for arbiters.
+                let is_witness =
+                    self.value("members") == "witness" && zones.len() == 3 && zone == 'c';
+                let cpu = if is_witness { 1_900 } else { cpu };
                 let (percent, pods) = match self.value("neighbours") {
+                    _ if is_witness => (0, 0),
                     "even" => (random.random_range(10..30), 10),
                     "one-zone" if zone == 'a' => (30, 10),
                     "packed" if number % 4 == 1 => (98, 3),
