@@ -64,7 +64,7 @@ BY_PATH = {
     "src/cli/*": "lints long chart moves live extenders",
     "deploy/* config/*": "chart storage holds moves live timed busy e2e drills",
     "tests/promtool/* tests/compatibility/*": "chart",
-    "tests/csi/*": "storage extenders",
+    "tests/csi/*": "lints storage extenders",
     "tests/control-plane/e2e/*": "lints e2e",
     "tests/upstream/e2e.py": "e2e",
     "tests/upstream/cluster.py tests/upstream/objects.py tests/upstream/run": "extenders e2e",
