@@ -1,4 +1,4 @@
-// Command csi is a CSI controller without disks, for the real external-provisioner. See README.md.
+// Command csi is a CSI driver for the real external-provisioner and real kubelets. See README.md.
 package main
 
 import (
@@ -10,6 +10,7 @@ import (
 	"os"
 	"strconv"
 	"sync"
+	"time"
 
 	"github.com/container-storage-interface/spec/lib/go/csi"
 	"google.golang.org/grpc"
@@ -27,6 +28,8 @@ type driver struct {
 	csi.UnimplementedControllerServer
 	// The file with the free GiB of each zone.
 	freeFile string
+	// While this file exists, no volume is created.
+	pauseFile string
 	// The zone of each volume.
 	zones sync.Map
 }
@@ -34,16 +37,25 @@ type driver struct {
 func main() {
 	socket := flag.String("socket", "csi.sock", "the Unix socket to listen on")
 	freeFile := flag.String("free", "free.json", "a JSON file with the free GiB of each zone")
+	pauseFile := flag.String("pause", "", "while this file exists, no volume is created")
+	nodeName := flag.String("node", "", "the node of this process, whose first letter is its zone")
+	disks := flag.String("disks", "", "the folder that the nodes of this zone share")
 	flag.Parse()
 
+	// An earlier process may have left its socket.
+	os.Remove(*socket)
 	listener, err := net.Listen("unix", *socket)
 	if err != nil {
 		log.Fatal(err)
 	}
 	server := grpc.NewServer()
-	d := &driver{freeFile: *freeFile}
+	d := &driver{freeFile: *freeFile, pauseFile: *pauseFile}
 	csi.RegisterIdentityServer(server, d)
-	csi.RegisterControllerServer(server, d)
+	if *nodeName == "" {
+		csi.RegisterControllerServer(server, d)
+	} else {
+		csi.RegisterNodeServer(server, &node{name: *nodeName, disks: *disks})
+	}
 	log.Print("The driver runs.")
 	log.Fatal(server.Serve(listener))
 }
@@ -110,7 +122,7 @@ func (d *driver) GetCapacity(
 }
 
 func (d *driver) CreateVolume(
-	_ context.Context, request *csi.CreateVolumeRequest,
+	ctx context.Context, request *csi.CreateVolumeRequest,
 ) (*csi.CreateVolumeResponse, error) {
 	preferred := request.GetAccessibilityRequirements().GetPreferred()
 	if len(preferred) == 0 {
@@ -131,6 +143,13 @@ func (d *driver) CreateVolume(
 		return nil, status.Errorf(code, "no volume in zone %s", zone)
 	}
 
+	for d.isPaused() {
+		if err := ctx.Err(); err != nil {
+			return nil, status.FromContextError(err).Err()
+		}
+		time.Sleep(200 * time.Millisecond)
+	}
+
 	// A repeated request gets the same volume.
 	stored, _ := d.zones.LoadOrStore(request.Name, zone)
 	segments := map[string]string{topologyKey: stored.(string)}
@@ -147,4 +166,9 @@ func (d *driver) DeleteVolume(
 ) (*csi.DeleteVolumeResponse, error) {
 	d.zones.Delete(request.VolumeId)
 	return &csi.DeleteVolumeResponse{}, nil
+}
+
+func (d *driver) isPaused() bool {
+	_, err := os.Stat(d.pauseFile)
+	return err == nil
 }

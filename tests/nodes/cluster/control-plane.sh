@@ -56,6 +56,13 @@ cat >Corefile <<END
 END
 serve coredns -conf Corefile
 
+if [[ -d csi ]]; then
+  PATH+=:$state/csi
+  kubectl --kubeconfig admin.conf create --filename "$scripts/csi.yaml"
+  serve csi --socket /run/csi.sock --pause csi/paused
+  serve csi-provisioner --csi-address /run/csi.sock --kubeconfig admin.conf --retry-interval-max 2s
+fi
+
 power_on() {
   local node=$1 cgroups=("${controllers[@]/#//sys/fs/cgroup/}")
   cgroups=("${cgroups[@]/%//$node}")

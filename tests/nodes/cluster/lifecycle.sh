@@ -13,6 +13,11 @@ start_cluster() {
   remove_remains
   rm -rf "$logs"
   mkdir -p "$state/bin" "$logs"
+  # The control plane and the nodes start the driver if they find this folder.
+  if [[ -n ${CSI:-} ]]; then
+    mkdir "$state/csi"
+    cp "$repository"/target/csi/csi{,-provisioner,-node-driver-registrar} "$state/csi"
+  fi
 
   setsid "$scripts/keeper.sh" $$ </dev/null &>"$logs/cluster" &
   exec 9>&-

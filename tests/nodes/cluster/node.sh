@@ -87,4 +87,13 @@ serve kubelet --config /run/kubelet.yaml --kubeconfig "$state/$node.conf" \
 serve kube-proxy --kubeconfig "$state/proxy.conf" --proxy-mode nftables \
   --cluster-cidr 10.78.0.0/16 --oom-score-adj 0 --conntrack-max-per-core 0 \
   --conntrack-tcp-timeout-established 0 --conntrack-tcp-timeout-close-wait 0
+
+if [[ -d $state/csi ]]; then
+  PATH+=:$state/csi
+  mkdir -p /var/lib/kubelet/plugins_registry
+  serve csi --socket /run/csi.sock --node "$node" --disks /var/lib/disks/zone
+  serve csi-node-driver-registrar --csi-address /run/csi.sock --timeout 30s \
+    --kubelet-registration-path /run/csi.sock \
+    --plugin-registration-path /var/lib/kubelet/plugins_registry
+fi
 wait

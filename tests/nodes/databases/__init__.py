@@ -26,7 +26,7 @@ class Database(ABC):
     _: KW_ONLY
     size: int = 3
     scheduler: str = "quorate"
-    # The StorageClass: node, zone or region.
+    # The StorageClass: node, zone or region, or csi in a cluster with the driver.
     storage: str = "zone"
     cpu: str = "20m"
     only_on: tuple[str, ...] = ()
