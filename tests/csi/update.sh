@@ -13,8 +13,8 @@ differences() {
     awk '$2 != $3 && $1 != "sigs.k8s.io/controller-runtime"'
 }
 required() {
-  awk '/^exclude \(/, /^\)/ { next } { sub(/^require /, "") } $2 ~ /^v[0-9]/ { print $1, $2 }' "$1" |
-    sort
+  awk '/^exclude \(/, /^\)/ { next } { sub(/^require /, "") }
+    $2 ~ /^v[0-9]/ { print $1, $2 }' "$1" | sort
 }
 current() { required go.mod | awk -v name="$1" '$1 == name { print $2 }'; }
 
