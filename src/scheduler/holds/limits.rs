@@ -1,28 +1,76 @@
-//! How many holds there may be.
+//! How many holds there may be, and how many are set at a time.
 //!
 //! No hold gives way to another, because its member may have ordered a volume that cannot follow.
 //! At a limit, the next member waits before it orders.
 
+use std::time::Duration;
+
+use rustc_hash::FxHashMap;
+
 use super::Holds;
-use crate::model::Str;
+use super::hold::Hold;
+use crate::cache::Cache;
+use crate::model::{Instant, Str};
 
 /// The most holds. Each costs the API server one pod that never runs, and 4,096 are under 3 % of
 /// the pods that Kubernetes supports. Moves, of which there are few, get theirs in any case.
 pub(super) const HOLDS_MAX: usize = 4096;
-/// The most pods whose room is being secured. They are enough to keep all calls of the keeper busy.
-/// More would only make each of them wait longer.
-pub(super) const SECURING_MAX: usize = 128;
+/// The most pods that have their turn. They are enough to keep all calls of the keeper busy, so
+/// more would only make each of them wait longer.
+const TURNS_MAX: usize = 128;
+/// Volumes count as flowing for so long after one has arrived. In a burst, dozens do each second.
+const FLOWS_FOR: Duration = Duration::from_secs(1);
+/// Cloud disks take seconds. After this time, the next pod no longer expects the hold to end soon.
+const ARRIVES_WITHIN: Duration = Duration::from_secs(15);
+
+/// The pods that have their turn, by namespace.
+#[derive(Default)]
+pub(super) struct Turns {
+    all: usize,
+    of_namespace: FxHashMap<Str, usize>,
+}
 
 impl Holds {
     /// Whether a member of this namespace can get a hold.
     pub(in crate::scheduler) fn has_slot(&self, namespace: &Str) -> bool {
         is_within_share(HOLDS_MAX, self.table.len(), || self.of_namespace(namespace).count())
     }
+
+    /// A pod has its turn until its room is secured. While volumes flow, it has it until it is
+    /// bound: the next pod then takes over the pod of its hold, which saves two calls of nine.
+    pub(super) fn turns(&self, cache: &Cache, now: Instant) -> Turns {
+        let flows = self.last_served.is_some_and(|time| now < time.plus(FLOWS_FOR));
+        let has_turn = |hold: &&Hold| {
+            (flows && now < hold.changed.plus(ARRIVES_WITHIN))
+                || hold.heir(cache).is_some_and(|pod| self.securing.has(&pod.uid))
+        };
+        let mut turns = Turns::default();
+        let for_bindings = self.table.values().filter(|hold| hold.room.purpose.is_for_binding());
+        for_bindings.filter(has_turn).for_each(|hold| turns.add(&hold.room.member.namespace));
+        turns
+    }
+}
+
+impl Turns {
+    /// Gives a pod of this namespace its turn, if one is left.
+    pub(super) fn take(&mut self, namespace: &Str) -> bool {
+        let own = || self.of_namespace.get(namespace).copied().unwrap_or(0);
+        let is_left = is_within_share(TURNS_MAX, self.all, own);
+        if is_left {
+            self.add(namespace);
+        }
+        is_left
+    }
+
+    fn add(&mut self, namespace: &Str) {
+        self.all += 1;
+        *self.of_namespace.entry(namespace.clone()).or_default() += 1;
+    }
 }
 
 /// Whether a namespace may take another of `most` places. It may while it has fewer than are still
 /// free, so that one namespace gets half of them, and never stops another.
-pub(super) fn is_within_share(most: usize, taken: usize, own: impl FnOnce() -> usize) -> bool {
+fn is_within_share(most: usize, taken: usize, own: impl FnOnce() -> usize) -> bool {
     let free = most.saturating_sub(taken);
     taken < free || own() < free
 }

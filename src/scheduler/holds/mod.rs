@@ -78,6 +78,8 @@ pub(super) struct Holds {
     securing: Securing,
     /// The holds that have ended in the last check, and whose pods other members can get.
     served: Vec<Hold>,
+    /// When there last were any.
+    last_served: Option<Instant>,
     /// When the next check may run.
     next_check: Instant,
     /// No hold is raised before, because the API server has refused one.
@@ -228,6 +230,9 @@ impl Scheduler {
         let ended: Vec<HoldKey> = ended.map(|(key, _)| key.clone()).collect();
         self.holds.served = ended.iter().filter_map(|key| self.end_hold(key, now)).collect();
         self.holds.served.retain(|hold| hold.has_served(&self.cache));
+        if !self.holds.served.is_empty() {
+            self.holds.last_served = Some(now);
+        }
 
         self.holds.next_check = now.plus(self.holds.pause());
 

@@ -21,7 +21,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::hold::{Hold, covers};
-use super::limits::{SECURING_MAX, is_within_share};
 use super::line::Line;
 use super::{AT_LIMIT, HoldState};
 use crate::api::hold::{HeldRoom, Purpose};
@@ -41,8 +40,8 @@ const ARRIVES_WITHIN: Duration = Duration::from_secs(1);
 const BACKLOG_MAX: Duration = Duration::from_secs(30);
 /// A hold takes two calls, and a webhook has 10 s for each by default.
 const OVERDUE_AFTER: Duration = Duration::from_secs(20);
-/// How often the line is looked at without an event. A turn admits one pod after the other, but can
-/// free places afterwards. A second adds no more delay than `ARRIVES_WITHIN` does.
+/// How often the line is looked at without an event, because turns also end as time passes. A
+/// second adds no more delay than `ARRIVES_WITHIN` does.
 const LINE_PAUSE: Duration = Duration::from_secs(1);
 
 /// The pods that have a node, and whose room is not secured yet.
@@ -61,6 +60,13 @@ pub(super) struct Securing {
 struct Arrivals {
     since: Instant,
     until: Instant,
+}
+
+impl Securing {
+    /// Whether a pod has its hold, and its binding has not begun.
+    pub(super) fn has(&self, uid: &str) -> bool {
+        self.held.contains_key(uid)
+    }
 }
 
 impl Scheduler {
@@ -127,29 +133,20 @@ impl Scheduler {
     /// Gives holds to the pods in line, as far as the limits allow.
     pub(in crate::scheduler) fn hold_for_bindings(&mut self, now: Instant) {
         let mut last = None;
+        let mut turns = None;
         while let Some((place, uid)) = self.holds.securing.line.next_after(last) {
             last = Some(place);
-            if self.binder.securing(&uid).is_none_or(|binding| self.has_turn(&binding.pod)) {
+            let has_turn = self.binder.securing(&uid).is_none_or(|binding| {
+                let namespace = &binding.pod.key.namespace;
+                let turns = turns.get_or_insert_with(|| self.holds.turns(&self.cache, now));
+                self.holds.has_slot(namespace) && turns.take(namespace)
+            });
+            if has_turn {
                 self.hold_for_binding(&uid, now);
                 self.holds.securing.line.leave(place);
             }
         }
         self.attend_to_overdue(now);
-    }
-
-    /// Whether the limits let the first pod of its namespace leave the line. The pod of a hold that
-    /// has just served is not wasted, because to pass it on saves two calls.
-    fn has_turn(&self, pod: &PodInfo) -> bool {
-        let namespace = &pod.key.namespace;
-        let held = &self.holds.securing.held;
-        let own = || {
-            let bindings = held.keys().filter_map(|uid| self.binder.securing(uid));
-            bindings.filter(|binding| binding.pod.key.namespace == *namespace).count()
-        };
-        let most = SECURING_MAX + 2 * self.holds.served.len();
-        held.len() < most
-            && is_within_share(most, held.len(), own)
-            && self.holds.has_slot(namespace)
     }
 
     /// Tells the pods that have waited long for a hold why they wait. Those without a new volume go

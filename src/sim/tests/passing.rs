@@ -3,8 +3,9 @@
 use super::holds::{SECOND, holds, is_creation, with_disk};
 use super::site::{HOLDS, Site, host};
 use crate::placement::HOST;
-use crate::scheduler::{Op, Outcome, RepairOp, Reply};
-use crate::testing::PodBuilder;
+use crate::scheduler::{Event, Op, Outcome, RepairOp, Reply};
+use crate::testing::storage::claim;
+use crate::testing::{PodBuilder, pod};
 
 fn is_pass(op: &Op) -> bool {
     matches!(op, Op::Repair(RepairOp::PassHold { .. }))
@@ -47,6 +48,23 @@ fn the_next_member_gets_the_pod_and_orders_its_volume_once_the_watch_shows_that(
     site.pass(5 * SECOND);
     assert_eq!(holds(&site), ["db-1 b1 Volume"]);
     assert!(!site.calls.iter().any(is_creation));
+}
+
+#[test]
+fn while_volumes_flow_the_line_waits_for_the_pods_of_their_holds() {
+    let mut site = first_member();
+    site.add_node(host("b1", "8").allocatable(&[("cpu", "8"), ("pods", "200")]));
+    site.add_volume(0, &["a"]);
+    site.pass(SECOND / 10);
+    for number in 0..80 {
+        let name = format!("new-{number}");
+        site.see(Event::upsert(claim(&name).class("disks").build()));
+        site.set(pod(&name).scheduler_name("quorate").claim(&name));
+    }
+    site.pass(SECOND * 3 / 4);
+    assert_eq!(holds(&site).len(), 64);
+    site.pass(2 * SECOND);
+    assert_eq!(holds(&site).len(), 80);
 }
 
 #[test]
