@@ -111,10 +111,15 @@ fn has_data_from(pod: &PodInfo, view: &View<'_>) -> Option<Timestamp> {
     let is_new = |created: &Timestamp| {
         pod.creation_time().is_none_or(|time| time <= later(*created, CREATED_TOGETHER))
     };
+    // A restore creates claims long before their pods, but no pod has used them without a volume.
+    let bound_at = |claim: &ClaimInfo| {
+        let volume = view.snapshot().volumes.volume(&claim.volume);
+        Some(claim.created?).max(volume.and_then(|volume| volume.created))
+    };
     pod.named_claims()
         .filter_map(|name| claim(pod, name, view))
         .filter(|claim| !claim.volume.is_empty())
-        .map(|claim| claim.created.filter(is_new))
+        .map(|claim| bound_at(claim).filter(is_new))
         .map(|created| created.map_or(Timestamp::MIN, |time| later(time, LONG_WAIT)))
         .min()
 }

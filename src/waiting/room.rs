@@ -19,7 +19,7 @@ use crate::plugins::eligibility::has_untolerated_taint;
 use crate::plugins::growth::{Growth, OTHER_ZONE, zone_of, zones_of};
 use crate::plugins::passing::newly_tainted_at;
 use crate::plugins::usable::{new_claims, pool_adds_node};
-use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, PodVolume, View};
+use crate::snapshot::{NodeIndex, NodeInfo, NodeSet, Overlay, PodInfo, PodVolume, View};
 
 /// The most zones in the annotation of a pod.
 const RECORDED_ZONES_MAX: usize = 16;
@@ -103,12 +103,17 @@ impl Room {
                     let zone = view.nodes().info(node).labels.get(ZONE);
                     room.zones.extend(zone.filter(|zone| growing.contains(*zone)).cloned());
                 }
-                // The taint may also be meant to last, so it gets only the short time.
-                (_, Some(time)) => room.add(Obstacle::Tainted, node, Some(later(time, SHORT_WAIT))),
-                (Some((obstacle, time)), None) => {
+                // A new taint may also be meant to last, so it gets only the short time, unless a
+                // cordon shows maintenance. Later changes of the taints do not prolong a wait.
+                (_, Some(time)) if !is_in_maintenance(view.nodes().info(node)) => {
+                    let end = later(time, SHORT_WAIT);
+                    let end = pod.template.wait.as_ref().map_or(end, |wait| end.min(wait.until));
+                    room.add(Obstacle::Tainted, node, Some(end));
+                }
+                (Some((obstacle, time)), _) => {
                     room.add(obstacle, node, time.map(|time| later(time, LONG_WAIT)));
                 }
-                (None, None) => open.insert(node),
+                (None, _) => open.insert(node),
             }
         }
         room.zones.sort();
@@ -369,6 +374,10 @@ fn holds_up(pod: &PodInfo, view: &View<'_>, node: NodeIndex) -> bool {
         .filter(|other| other.key.namespace == pod.key.namespace && other.key != pod.key)
         .filter(|other| !other.terminating)
         .any(|other| is_sibling(other) || view.snapshot().budgets().holds_back(view, other, pod))
+}
+
+fn is_in_maintenance(node: &NodeInfo) -> bool {
+    node.is_cordoned() && !node.taints.iter().any(Taint::is_leaving)
 }
 
 fn closes(taint: &Taint) -> bool {

@@ -71,6 +71,47 @@ fn a_member_gets_the_node_whose_taint_has_passed_although_other_pods_want_it() {
 }
 
 #[test]
+fn a_cordon_prolongs_the_wait_for_a_new_taint_but_other_changes_do_not() {
+    for (is_cordoned, node) in [(true, ""), (false, "a2")] {
+        let mut site = two_members(None, true);
+        let mut cordon = with_key(CORDONED)[0].clone();
+        cordon["timeAdded"] = json!(site.ago(0));
+        let taints = [with_key("maintenance")[0].clone(), cordon];
+        site.set(third());
+        for _ in 0..4 {
+            taint(&mut site, "c1", &json!(taints[..1 + usize::from(is_cordoned)]), Some(0));
+            site.pass(MINUTE);
+        }
+        assert_eq!(site.node_of("db-2"), node);
+    }
+}
+
+#[test]
+fn a_claim_that_was_restored_before_its_pod_is_no_reason_to_hurry() {
+    for (age_of_volume, node) in [(0, ""), (1, "a2")] {
+        let mut site = Site::new(None);
+        for name in ["b1", "c1"] {
+            taint(&mut site, name, &with_key("maintenance"), Some(0));
+        }
+        site.add_volume(0, &["a"]);
+        let mut disk = volume("data-0").class("disks").reached_from(ZONE, &["a"]).build();
+        disk.metadata.creation_timestamp = site.ago(age_of_volume);
+        let mut data = claim("data-0").class("disks").bound_to("data-0").build();
+        data.metadata.creation_timestamp = site.ago(20);
+        site.see(Event::upsert(disk));
+        site.see(Event::upsert(data));
+        site.see(Event::upsert(claim("data-1").class("disks").build()));
+
+        let created = site.ago(0);
+        let first = member(0).claim("data-0").on("a1");
+        site.set(first.with(|pod| pod.metadata.creation_timestamp = created));
+        site.set(member(1).claim("data-1"));
+        site.pass(MINUTE);
+        assert_eq!(site.node_of("db-1"), node);
+    }
+}
+
+#[test]
 fn under_a_required_level_a_member_outwaits_any_taint() {
     let mut site = two_members(None, true);
     site.add_policy(json!({"levels": [{"key": ZONE, "mode": "Required"}]}));
