@@ -51,6 +51,9 @@ impl Framework {
     /// The nodes that are left if only the filters run that compare nodes. Pods that have only a
     /// nominated node yet count on it.
     pub(crate) fn safest(&self, pod: &PodInfo, view: &View<'_>, nodes: &NodeSet) -> NodeSet {
+        if nodes.is_empty() {
+            return NodeSet::default();
+        }
         let filters = Relevant { framework: self, positions: Vec::new() };
         filters.best_of(pod, &view.with_nominated(pod), nodes).unwrap_or_default()
     }

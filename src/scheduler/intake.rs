@@ -263,7 +263,8 @@ impl Scheduler {
     /// Retries pending pods if a pod of any scheduler has lost its nominated node, which frees the
     /// room there. `node` is its new nominated node, or the node to which it is bound.
     fn on_nomination(&mut self, old: &Arc<PodInfo>, node: &Str, now: Instant) {
-        if !old.nominated_node.is_empty() && old.nominated_node != *node {
+        // The pod of a hold takes no room from Quorate's own decisions.
+        if !old.nominated_node.is_empty() && old.nominated_node != *node && !old.is_hold() {
             self.wake_after_removal(old, now);
         }
     }

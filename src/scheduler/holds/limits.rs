@@ -21,7 +21,7 @@ const TURNS_MAX: usize = 128;
 /// Volumes count as flowing for so long after one has arrived. In a burst, dozens do each second.
 const FLOWS_FOR: Duration = Duration::from_secs(1);
 /// Cloud disks take seconds. After this time, the next pod no longer expects the hold to end soon.
-const ARRIVES_WITHIN: Duration = Duration::from_secs(15);
+const VOLUME_EXPECTED_WITHIN: Duration = Duration::from_secs(15);
 
 /// The pods that have their turn, by namespace.
 #[derive(Default)]
@@ -41,7 +41,7 @@ impl Holds {
     pub(super) fn turns(&self, cache: &Cache, now: Instant) -> Turns {
         let flows = self.last_served.is_some_and(|time| now < time.plus(FLOWS_FOR));
         let has_turn = |hold: &&Hold| {
-            (flows && now < hold.changed.plus(ARRIVES_WITHIN))
+            (flows && now < hold.changed.plus(VOLUME_EXPECTED_WITHIN))
                 || hold.heir(cache).is_some_and(|pod| self.securing.has(&pod.uid))
         };
         let mut turns = Turns::default();

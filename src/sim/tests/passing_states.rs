@@ -239,3 +239,19 @@ fn a_member_waits_for_a_driver_that_restarts() {
         assert_eq!(minutes_waited(&mut site), minutes);
     }
 }
+
+#[test]
+fn a_waiting_member_is_not_tried_again_for_the_volumes_of_other_pods() {
+    let mut site = two_members(None, true);
+    taint(&mut site, "c1", &with_key("maintenance"), Some(0));
+    site.set(third());
+    site.pass(SECOND);
+    let mut attempts_after = |volume: crate::api::PersistentVolume| {
+        let before = site.scheduler.attempts;
+        site.see(Event::upsert(volume));
+        site.pass(SECOND);
+        site.scheduler.attempts - before
+    };
+    assert_eq!(attempts_after(volume("taken").of("other", "other").build()), 0);
+    assert_eq!(attempts_after(volume("free").build()), 1);
+}

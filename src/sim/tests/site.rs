@@ -44,7 +44,7 @@ pub struct Site {
     pub neighbours: Neighbours,
     pub calls: Vec<Op>,
     pub moves: BTreeMap<PodKey, Move>,
-    scheduler: Scheduler,
+    pub scheduler: Scheduler,
     /// For the next leader.
     pub configuration: EffectiveConfiguration,
     repair: Option<RepairSettings>,

@@ -122,7 +122,7 @@ pub fn kind_of(membership: &Membership, view: &View<'_>) -> UnitKind {
 }
 
 /// Whether an event may change the limits of a group, or free room within them.
-pub fn may_help(event: &ClusterEvent<'_>) -> Hint {
+pub fn may_help(pod: &PodInfo, event: &ClusterEvent<'_>) -> Hint {
     match event {
         ClusterEvent::NodeUpdated { old, new } => {
             let is_available = |node: &NodeInfo| (node.unschedulable, node.unready);
@@ -132,6 +132,13 @@ pub fn may_help(event: &ClusterEvent<'_>) -> Hint {
                     || old.allocatable != new.allocatable
                     || is_available(old) != is_available(new),
             )
+        }
+        // In a burst, each of hundreds of new volumes would wake each of hundreds of members.
+        ClusterEvent::Storage(StorageEvent::Volume(change)) => {
+            let own = || pod.volumes.iter().filter_map(|volume| volume.claim());
+            Hint::queue_if(change.new.claim.as_ref().is_none_or(|claim| {
+                claim.namespace == pod.key.namespace && own().any(|(name, _)| *name == claim.name)
+            }))
         }
         ClusterEvent::Storage(StorageEvent::Claim(_))
         | ClusterEvent::PodPlaced(_)

@@ -89,10 +89,10 @@ impl SetPlugin for GroupLookAhead {
         }
     }
 
-    fn hint(&self, _: &PodInfo, event: &ClusterEvent<'_>) -> Hint {
+    fn hint(&self, pod: &PodInfo, event: &ClusterEvent<'_>) -> Hint {
         match event {
             ClusterEvent::Storage(_) => Hint::Queue,
-            other => may_help(other),
+            other => may_help(pod, other),
         }
     }
 }

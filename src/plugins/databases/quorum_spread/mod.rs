@@ -109,8 +109,8 @@ impl SetPlugin for QuorumSpread {
         safer_places(pod, view, node, (&self.memo, UnitKind::Voters))
     }
 
-    fn hint(&self, _: &PodInfo, event: &ClusterEvent<'_>) -> Hint {
-        may_help(event)
+    fn hint(&self, pod: &PodInfo, event: &ClusterEvent<'_>) -> Hint {
+        may_help(pod, event)
     }
 
     fn advice(&self, blocked: &BlockedPod<'_>) -> Vec<Advice> {
