@@ -27,7 +27,7 @@ BY_NEED = {
 # The part of any other test, by its module. The default is `live`.
 BY_MODULE = {
     "admission chart check compatibility deploy policies": "chart",
-    "csi stateful_sets volumes": "storage",
+    "csi stateful_sets successors volumes": "storage",
     "holds life random_drains": "holds",
     "broken_cluster repair": "moves",
     # A standby may need 17.4 of the 18 seconds that these allow, so no other test runs beside them.

@@ -8,6 +8,9 @@ use super::amounts::ResourceRequirements;
 use super::meta::{ObjectMeta, str_is_empty};
 use crate::model::{LabelSelector, Str, null_as_default};
 
+/// In old objects, this annotation names the class instead of the field.
+pub(crate) const BETA_CLASS: &str = "volume.beta.kubernetes.io/storage-class";
+
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct PersistentVolumeClaim {

@@ -321,12 +321,14 @@ fn numbers(mut spec: Value, reading: Option<(String, Value)>) -> Value {
 /// The fields that tell the entries of a list apart.
 const NAMES: [&str; 2] = ["name", "component"];
 
-/// Texts that are kept beside numbers: they decide what the numbers mean.
-const SETTINGS: [&str; 6] = [
+/// Texts that are kept beside numbers: they are sizes, or decide what the numbers mean.
+const SETTINGS: [&str; 8] = [
     "dataDurability",
     "default.replication.factor",
     "min.insync.replicas",
     "offsets.topic.replication.factor",
+    "size",
+    "storage",
     "topologyKey",
     "transaction.state.log.min.isr",
 ];

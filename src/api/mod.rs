@@ -8,6 +8,7 @@ pub(crate) mod autoscaler;
 mod change;
 pub mod claim;
 pub(crate) mod coordinators;
+pub(crate) mod creation;
 pub mod custom;
 pub mod decode;
 pub mod disruption;

@@ -14,7 +14,8 @@ const HOME_NODES_MAX: usize = 50;
 /// Why nobody knows where a new volume of the pod would be.
 pub(super) fn unknown_place(view: &View<'_>, pod: &PodInfo) -> Option<String> {
     let volumes = view.volumes().shown();
-    replaced(view, pod).find_map(|claim| match volumes.class(&claim.class) {
+    let claims = view.snapshot().next_claims(pod);
+    claims.iter().find_map(|(_, claim)| match volumes.class(&claim.class) {
         Some(class) if class.waits_for_consumer => None,
         Some(class) => Some(format!(
             "StorageClass {} creates the volume before the pod has a node, so it can be in the \
@@ -32,6 +33,7 @@ pub(super) fn unknown_place(view: &View<'_>, pod: &PodInfo) -> Option<String> {
 pub(super) fn unknown_room(view: &View<'_>, pod: &PodInfo) -> Option<&'static str> {
     let volumes = view.volumes().shown();
     let is_unknown = bound(view, pod).any(|(claim, volume)| {
+        let claim = view.snapshot().next_claim(pod, claim);
         let class = volumes.class(&claim.class).filter(|class| class.creates_volumes());
         let driver = class.and_then(|class| volumes.driver(&class.provisioner));
         volume.is_local()

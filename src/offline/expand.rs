@@ -10,15 +10,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use rustc_hash::FxHashMap;
 use xxhash_rust::xxh3::xxh3_64;
 
-use self::claims::mount_claims;
-pub use self::claims::{claims_of_set, ephemeral_claims};
 pub use self::numbers::ExpandError;
+use crate::api::creation::{add_labels, admit_claim, owner_reference, pod_of_set, pod_of_template};
+pub use crate::api::creation::{claims_of_set, ephemeral_claims};
 use crate::api::decode::Objects;
 use crate::api::workload::{JobStatus, WorkloadSpec};
 use crate::api::{self, Object, ObjectMeta, OwnerReference, PodTemplate};
 use crate::model::{
-    CORDONED, Labels, NO_EXECUTE, NO_SCHEDULE, NODE_NAME_FIELD, NodeSelector,
-    NodeSelectorRequirement, NodeSelectorTerm, PodKey, Str, Toleration,
+    CORDONED, NO_EXECUTE, NO_SCHEDULE, NODE_NAME_FIELD, NodeSelector, NodeSelectorRequirement,
+    NodeSelectorTerm, PodKey, Str, Toleration,
 };
 use crate::plugins::eligibility::{RequiredNodeAffinity, has_untolerated_taint};
 
@@ -28,7 +28,7 @@ const TEMPLATE_HASH: &str = "pod-template-hash";
 /// The pods that the controllers of a cluster would still create, in the order of the objects.
 ///
 /// Also adds the missing ReplicaSets of Deployments, and the claims of the pending pods of
-/// StatefulSets.
+/// StatefulSets. Pods and claims have the defaults that the API server would give them.
 pub fn missing_pods(objects: &mut Objects) -> Result<Vec<api::Pod>, ExpandError> {
     numbers::check(objects)?;
     let sets = missing_sets(objects);
@@ -50,6 +50,12 @@ pub fn missing_pods(objects: &mut Objects) -> Result<Vec<api::Pod>, ExpandError>
     }
     let claims = claims::missing(objects);
     objects.persistent_volume_claims.extend(claims);
+    // Kubernetes also gives the default class to an older claim that has no volume yet.
+    let claims = objects.persistent_volume_claims.iter_mut();
+    for claim in claims.filter(|claim| claim.spec.volume_name.is_empty()) {
+        admit_claim(claim, &objects.storage_classes);
+    }
+    pods.iter_mut().for_each(|pod| objects.admit_new(pod));
     Ok(pods)
 }
 
@@ -120,21 +126,7 @@ impl Existing {
     }
 
     fn stateful_set(&self, set: &api::StatefulSet) -> Vec<api::Pod> {
-        let Some(template) = &set.spec.template else {
-            return Vec::new();
-        };
-        let owner = owner("apps/v1", set);
-        let pods = ordinals(set).map(|ordinal| {
-            let name = format!("{}-{ordinal}", set.metadata.name);
-            let mut pod = pod(template, &set.metadata, &name, &owner);
-            let labels = [
-                ("apps.kubernetes.io/pod-index", ordinal.to_string()),
-                ("statefulset.kubernetes.io/pod-name", name),
-            ];
-            add_labels(&mut pod.metadata, &labels);
-            mount_claims(&mut pod, &set.spec.volume_claim_templates);
-            pod
-        });
+        let pods = ordinals(set).filter_map(|ordinal| pod_of_set(set, ordinal));
         pods.filter(|pod| !self.names.contains(&pod.key())).collect()
     }
 
@@ -142,7 +134,7 @@ impl Existing {
         let Some(template) = &set.spec.template else {
             return Vec::new();
         };
-        let owner = owner("apps/v1", set);
+        let owner = owner_reference("apps/v1", set);
         let wanted = replicas(set.spec.replicas);
         let active = self.of(&set.metadata, &owner).map_or(0, |owned| owned.active);
         self.numbered(&owner, &set.metadata, template, wanted - active)
@@ -155,7 +147,7 @@ impl Existing {
         let Some(template) = spec.template.as_ref().filter(|_| !rests) else {
             return Vec::new();
         };
-        let owner = owner("batch/v1", job);
+        let owner = owner_reference("batch/v1", job);
         let (active, seen) =
             self.of(&job.metadata, &owner).map_or((0, 0), |owned| (owned.active, owned.succeeded));
         // Finished pods may have been deleted.
@@ -184,7 +176,7 @@ impl Existing {
         missing: i32,
     ) -> Vec<api::Pod> {
         let names = (0_u32..).map(|number| format!("{}-{number}", meta.name));
-        let pods = names.map(|name| pod(template, meta, &name, owner));
+        let pods = names.map(|name| pod_of_template(template, meta, &name, owner));
         let free = pods.filter(|pod| !self.names.contains(&pod.key()));
         free.take(usize::try_from(missing).unwrap_or(0)).collect()
     }
@@ -197,13 +189,13 @@ impl Existing {
         };
         let mut template = template.clone();
         tolerate_troubles(&mut template.spec);
-        let owner = owner("apps/v1", set);
+        let owner = owner_reference("apps/v1", set);
         let taken = self.of(&set.metadata, &owner).map(|owned| &owned.nodes);
         let free = |node: &&api::Node| !taken.is_some_and(|on| on.contains(&node.metadata.name));
         let nodes = nodes.iter().filter(|node| takes_daemons(&template.spec, node)).filter(free);
         let pods = nodes.map(|node| {
             let name = format!("{}-{}", set.metadata.name, node.metadata.name);
-            let mut pod = pod(&template, &set.metadata, &name, &owner);
+            let mut pod = pod_of_template(&template, &set.metadata, &name, &owner);
             pin_to_node(&mut pod.spec, &node.metadata.name);
             pod
         });
@@ -283,7 +275,7 @@ fn replica_set(deployment: &api::Deployment, pods: &[&api::Pod]) -> api::Replica
             name,
             namespace: meta.namespace.clone(),
             labels: meta.labels.clone(),
-            owner_references: vec![owner("apps/v1", deployment)],
+            owner_references: vec![owner_reference("apps/v1", deployment)],
             ..ObjectMeta::default()
         },
         spec,
@@ -294,39 +286,6 @@ fn replica_set(deployment: &api::Deployment, pods: &[&api::Pod]) -> api::Replica
 fn template_hash(deployment: &api::Deployment) -> Str {
     let template = serde_json::to_vec(&deployment.spec.template).unwrap_or_default();
     format!("{:08x}", xxh3_64(&template) as u32).into()
-}
-
-fn owner<T: Object>(api_version: &str, workload: &T) -> OwnerReference {
-    let meta = workload.meta();
-    OwnerReference {
-        api_version: api_version.into(),
-        kind: T::KIND.into(),
-        name: meta.name.clone(),
-        uid: meta.uid.clone(),
-        controller: Some(true),
-    }
-}
-
-fn pod(template: &PodTemplate, meta: &ObjectMeta, name: &str, owner: &OwnerReference) -> api::Pod {
-    api::Pod {
-        metadata: ObjectMeta {
-            name: name.into(),
-            namespace: meta.namespace.clone(),
-            uid: format!("{}/{name}", meta.namespace).into(),
-            labels: template.metadata.labels.clone(),
-            annotations: template.metadata.annotations.clone(),
-            owner_references: vec![owner.clone()],
-            ..ObjectMeta::default()
-        },
-        spec: template.spec.clone(),
-        ..api::Pod::default()
-    }
-}
-
-fn add_labels(meta: &mut ObjectMeta, labels: &[(&str, String)]) {
-    let old = meta.labels.iter().map(|(key, value)| (key.clone(), value.clone()));
-    let new = labels.iter().map(|(key, value)| (Str::from(*key), Str::from(value.as_str())));
-    meta.labels = old.chain(new).collect::<Labels>();
 }
 
 /// Replaces the terms that selected the node, as the DaemonSet controller does.

@@ -94,6 +94,9 @@ pub(crate) enum Blocker {
     VolumeDeleted(Str),
     #[error("{pod} would get no new volume: {reason}")]
     NoNewVolume { pod: Str, reason: String },
+    /// `set` is the StatefulSet with the template, unless an operator writes that.
+    #[error("{sizes}, which may be too small for the data")]
+    SmallerClaim { sizes: String, set: Option<Str> },
     #[error("{pod} has lost the volume of claim {claim}, but its other claims still have data")]
     PartlyLost { pod: Str, claim: Str },
     #[error("{tool} would revert a change of {object}")]
@@ -159,6 +162,7 @@ impl Blocker {
             Self::SharedClaim { pod, .. } => Step::manual(format!("end or delete pod {pod}")),
             Self::VolumeDeleted(_) => Step::manual("back up the data of this volume"),
             Self::NoNewVolume { .. } => Step::manual("correct the claim template or the class"),
+            Self::SmallerClaim { set, .. } => Step::manual(how_to_enlarge(set.as_ref())),
             Self::PartlyLost { .. } => {
                 Step::manual("bring the host back, or replace all its claims yourself")
             }
@@ -167,4 +171,13 @@ impl Blocker {
             Self::NoNode(_) | Self::NoBetterPlace(_) => Step::manual("add a node that it fits on"),
         }
     }
+}
+
+/// The claim templates of a StatefulSet cannot be edited.
+fn how_to_enlarge(set: Option<&Str>) -> String {
+    let Some(set) = set else { return "raise the size in the custom resource".to_owned() };
+    format!(
+        "enlarge the template: delete StatefulSet {set} with --cascade=orphan, which keeps its \
+         pods and claims, and create it again with the size of the claim"
+    )
 }

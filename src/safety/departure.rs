@@ -8,6 +8,7 @@ use super::conditions::{
     all_members_work, data_is_spare, database_of, drivers_of, gets_no_clone, groups_of,
     has_drivers, is_recreated, keeps_claims, serves_without, sharers_of_disks,
 };
+use super::new_claims::can_take_data;
 use super::restrictions::{Restriction, restrictions};
 use crate::model::{PodKey, Str};
 use crate::placement::{FailureDomains, GroupStanding};
@@ -81,6 +82,7 @@ impl Departure<'_> {
             }
             if new_volumes {
                 gets_no_clone(view, pod)?;
+                can_take_data(view, pod)?;
                 admission::of_new_claims(view, pod).map_err(refused)?;
             }
             let mut losing = groups.iter().filter(|_| new_volumes);

@@ -8,13 +8,14 @@ use serde_json::json;
 use super::blocker::Blocker;
 use super::conditions::{data_is_spare, database_of, groups_of};
 use super::lost::{absence_guards, is_gone, is_lost};
+use super::new_claims::can_take_data;
 use super::restrictions::{is_operator_paused, restart_of};
 use crate::api::OwnerReference;
 use crate::groups::{Applies, Primary, Restart, Rule};
 use crate::model::{PodKey, Str};
 use crate::placement::{FailureDomains, GroupStanding, Health};
 use crate::snapshot::volumes::ClaimInfo;
-use crate::snapshot::{Member, NewVolume, PodInfo, View};
+use crate::snapshot::{Member, PodInfo, View};
 use crate::steps::{Command, Permission, WAIT_MAX};
 
 const POLICY: &str = "persistentVolumeReclaimPolicy";
@@ -212,21 +213,7 @@ fn has_successor(view: &View<'_>, pod: &PodInfo) -> Result<(), Blocker> {
     {
         return Err(Blocker::NotRecreated(pod.key.name.clone()));
     }
-
-    // Volumes that a person creates can have a class that no object describes.
-    let volumes = view.volumes().shown();
-    let is_known = |class: &Str| {
-        volumes.class(class).is_some()
-            || volumes.claims_of(pod).flatten().any(|claim| claim.class == *class)
-    };
-    let mut templates = snapshot.rollout_of(pod).into_iter().flat_map(|set| &set.new_volumes);
-    let reason = templates.find_map(|volume| match volume {
-        NewVolume::Named(name) => Some(format!("its claim template names the volume {name}")),
-        NewVolume::OfClass(class) => {
-            (!is_known(class)).then(|| format!("the StorageClass {class} does not exist"))
-        }
-    });
-    reason.map_or(Ok(()), |reason| Err(Blocker::NoNewVolume { pod: pod.key.name.clone(), reason }))
+    can_take_data(view, pod)
 }
 
 /// A majority elects its leader by itself, and some databases have none. If the members have labels

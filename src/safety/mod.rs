@@ -13,6 +13,7 @@ mod grant;
 mod guard;
 mod ledger;
 mod lost;
+mod new_claims;
 mod restrictions;
 mod roles;
 mod settling;

@@ -56,6 +56,7 @@ pub(crate) fn install(
     cluster.custom_resources.retain(|old| !declared.contains(&identity(old)));
     cluster.custom_resources.extend(rendered.custom_resources);
 
+    pods.iter_mut().for_each(|pod| cluster.admit_new(pod));
     let nodes = schedule(cluster, &pods, registry)?;
     for pod in &mut pods {
         pod.spec.node_name = nodes.get(&pod.key()).cloned().unwrap_or_default();

@@ -62,11 +62,10 @@ impl Snapshot {
             Self { time: objects.time(), gaps: objects.gaps.clone(), ..Self::default() };
         // No watch shows them, so that they are known from files alone.
         objects.deployments.iter().for_each(|owner| snapshot.set_controller(&owner.metadata));
-        let classes = objects.priority_classes.iter();
-        snapshot.priority_classes = classes.map(|class| class.metadata.name.clone()).collect();
+        snapshot.priority_classes.clone_from(&objects.priority_classes);
         objects.admission_rules.iter().for_each(|rule| snapshot.admission.add(rule.clone()));
         objects.changes().for_each(|change| _ = snapshot.apply(change));
-        snapshot.keep_newer_templates(objects);
+        snapshot.keep_templates(objects);
         snapshot.keep_gitops_volumes(objects);
         snapshot.set_presets(presets.map(|it| it.with_roles(Roles::of(&objects.answers))));
         snapshot
@@ -293,9 +292,12 @@ impl Snapshot {
             }
             ObjectChange::StorageClass(Change::Upsert(class)) => {
                 let new = ClassInfo::new(&class);
+                self.default_classes.retain(|old| old.metadata.name != new.name);
+                self.default_classes.extend(class.is_default().then_some(*class));
                 replaced(volumes.set_class(new.clone()), new, Applied::Class)
             }
             ObjectChange::StorageClass(Change::Delete { key, .. }) => {
+                self.default_classes.retain(|old| old.metadata.name != key.name);
                 gone(volumes.remove_class(&key.name))
             }
             ObjectChange::CsiDriver(Change::Upsert(driver)) => {

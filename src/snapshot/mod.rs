@@ -44,6 +44,7 @@ mod release;
 mod rollout;
 mod selection;
 mod start_failure;
+mod successors;
 mod term_index;
 mod terms;
 mod topology;
@@ -78,7 +79,6 @@ pub use per_node::PerNode;
 pub use pod_groups::{GANG_PODS_MAX, Gang, PodGroups};
 pub use pod_info::{DISRUPTION_TARGET, HostPort, PREEMPTION_BY_SCHEDULER, PodInfo, Template};
 pub use policies::Policies;
-pub(crate) use rollout::{NewVolume, REVISION};
 pub use start_failure::StartFailure;
 pub use term_index::{Carriers, TermKind};
 pub use terms::{AffinityTerm, NamespaceScope, Namespaces, PodTerms, WeightedTerm};
@@ -91,6 +91,7 @@ use self::matches::MatchCounts;
 use self::pods::{PlacedPod, PodSlots, Pods};
 use self::term_index::TermIndex;
 use crate::api;
+pub(crate) use crate::api::creation::REVISION;
 use crate::groups::Catalogue;
 use crate::model::{Labels, PodKey, Str};
 
@@ -129,8 +130,10 @@ pub struct Snapshot {
     /// The uids of the pods and custom resources that come from manifests. If any do, only the
     /// groups of these pods are shown.
     pub(crate) rendered: BTreeSet<Str>,
-    /// The names of the PriorityClasses in a dump. No watch shows them.
-    pub(crate) priority_classes: BTreeSet<Str>,
+    /// The PriorityClasses in a dump. No watch shows them.
+    pub(crate) priority_classes: Vec<api::PriorityClass>,
+    /// The StorageClasses that are marked as the default.
+    default_classes: Vec<api::StorageClass>,
     /// What is not known about the cluster because the input files of a command do not show it.
     pub(crate) gaps: api::decode::InputGaps,
     /// If set, only these databases are shown. The names have their namespaces.
@@ -347,8 +350,12 @@ impl Snapshot {
 
     /// The pods of a namespace, with and without a node. This reads all pods.
     pub(crate) fn pods_in(&self, namespace: &str) -> impl Iterator<Item = &Arc<PodInfo>> {
-        let all = self.pods().map(|(pod, _)| pod).chain(self.waiting_by_uid.values());
-        all.filter(move |pod| pod.key.namespace == namespace)
+        self.all_pods().filter(move |pod| pod.key.namespace == namespace)
+    }
+
+    /// The pods with and without a node.
+    pub(crate) fn all_pods(&self) -> impl Iterator<Item = &Arc<PodInfo>> {
+        self.pods().map(|(pod, _)| pod).chain(self.waiting_by_uid.values())
     }
 
     /// The labels of a namespace; none for one that is not known.

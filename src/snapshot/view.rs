@@ -220,10 +220,10 @@ impl<'a> View<'a> {
             .claims_of(&pod)
             .flatten()
             .filter(|claim| !stays(&claim.key.name))
+            .map(|claim| Arc::new(self.snapshot.next_claim(&pod, claim)))
             .filter(|claim| {
                 volumes.class(&claim.class).is_some_and(|class| class.waits_for_consumer)
             })
-            .map(|claim| Arc::new(claim.created_again()))
             .collect();
 
         let is_new = |name: &Str| self.new_claims.iter().any(|claim| claim.key.name == *name);
@@ -239,7 +239,7 @@ impl<'a> View<'a> {
     #[cfg(feature = "kubernetes")]
     pub(crate) fn with_unbound(mut self, claims: &[PodKey]) -> Self {
         let claims = claims.iter().filter_map(|key| self.snapshot.volumes.claim(key));
-        self.new_claims = claims.map(|claim| Arc::new(claim.created_again())).collect();
+        self.new_claims = claims.map(|claim| Arc::new(claim.unbound())).collect();
         self
     }
 

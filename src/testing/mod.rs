@@ -3,6 +3,8 @@
 mod builders;
 mod random_cluster;
 pub mod storage;
+#[cfg(feature = "planted")]
+pub mod successors;
 
 pub use builders::{
     NodeBuilder, PodBuilder, namespace, node, node_term, pod, requirement, selector,

@@ -12,12 +12,11 @@ use rustc_hash::FxHashMap;
 pub(crate) use self::operators::{DrainProgress, Release};
 #[cfg(feature = "kubernetes")]
 pub(crate) use self::revisions::next_scheduler;
-pub(crate) use self::revisions::{next_pod, revision, with_spec};
+pub(crate) use self::revisions::{revision, with_spec};
 use super::unserved::unserved;
 use crate::api::{self, Object};
 use crate::groups::predecessors;
 use crate::model::{PodKey, Str};
-use crate::safety::admission::add_default_requests;
 use crate::snapshot::{Disrupted, PodInfo, View};
 
 /// The controllers of the pods of one cluster.
@@ -61,9 +60,7 @@ impl<'a> Controllers<'a> {
 
     /// The pod that takes the place of the one with this name.
     pub(crate) fn next_pod(&self, key: &PodKey) -> Option<api::Pod> {
-        let mut next = next_pod(self.view.snapshot(), self.declared(key)?);
-        add_default_requests(self.view, &mut next);
-        Some(next)
+        Some(self.view.snapshot().next_pod(self.declared(key)?))
     }
 
     /// The pod that a StatefulSet with `OrderedReady` waits for before it creates this one again:

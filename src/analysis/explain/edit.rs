@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::ExplainQuestion;
 use super::owner::{guarded, owner_of};
-use crate::analysis::controllers::{for_filters, next_pod};
+use crate::analysis::controllers::for_filters;
 use crate::analysis::forecast::first_by_name;
 use crate::api::workload::{Update, WorkloadSpec};
 use crate::api::{Object, OwnerReference, Pod, from_value, to_value};
@@ -123,7 +123,7 @@ impl OwnerEdit<'_> {
         let mut overlay = Overlay::default();
         let mut place = |pod: &Pod| {
             let view = self.question.view.with(overlay.clone());
-            let next = next_pod(view.snapshot(), pod);
+            let next = view.snapshot().next_pod(pod);
             let spec = from_value(&merged(&to_value(&next.spec).ok()?, patch)).ok()?;
             let pod = for_filters(&view, &Pod { spec, ..next });
             let landing = Question::new(self.question.framework, &view, &domains, &pod)

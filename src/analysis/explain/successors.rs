@@ -2,9 +2,7 @@
 
 use super::rollback::working_revision;
 use super::{Attempt, ClusterCopy, ExplainQuestion, SuggestedChange, for_nodes};
-use crate::analysis::controllers::{
-    NoSuccessor, awaits_removal, has_successor, next_pod, revision,
-};
+use crate::analysis::controllers::{NoSuccessor, awaits_removal, has_successor, revision};
 use crate::api::{self, is_default_scheduler};
 use crate::framework::{CycleError, describe};
 use crate::model::PodKey;
@@ -28,7 +26,7 @@ pub(super) fn advice(
     if pod.terminal && !awaits_removal(pod) {
         return Ok(Some(vec![left_over(question.pod, pod)]));
     }
-    let next = next_pod(question.view.snapshot(), question.pod);
+    let next = question.view.snapshot().next_pod(question.pod);
     let is_stuck = question.node.is_none() || down == Some(DownReason::NotReady);
     let is_outdated = is_stuck && !pod.terminating && revision(&next) != revision(question.pod);
     if !(pod.terminal || is_outdated) || keeps_claims(question.view, pod).is_err() {

@@ -111,7 +111,7 @@ fn not_updated(question: &ExplainQuestion<'_>) -> usize {
     let outdated = question.objects.pods.iter().filter(|other| {
         other.metadata.namespace == own.namespace
             && other.metadata.controller().map(|it| &it.name) == own.controller().map(|it| &it.name)
-            && question.view.snapshot().newer_template(other).is_some()
+            && question.view.snapshot().is_outdated(other)
     });
     outdated.count()
 }

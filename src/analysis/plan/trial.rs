@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use rustc_hash::FxHashMap;
 
-use crate::analysis::controllers::next_pod;
 use crate::api;
 use crate::model::{PodKey, Str};
 use crate::moves::{Move, Schedulers};
@@ -43,7 +42,7 @@ impl<'a> Trial<'a> {
     pub(super) fn make(&mut self, planned: &Move, schedulers: Schedulers<'_>) -> Option<()> {
         let before = self.cluster.pod(&planned.member.uid).unwrap_or(&planned.member).clone();
         let node = self.cluster.nodes().find(&planned.to)?;
-        let declared = next_pod(self.cluster, self.declared.get(&before.key)?);
+        let declared = self.cluster.next_pod(self.declared.get(&before.key)?);
         let mut pod = self.cluster.volumes.with_known_claims(PodInfo::of_object(&declared));
         self.cluster.remove_pod(&before.uid);
 
@@ -51,7 +50,7 @@ impl<'a> Trial<'a> {
         let is_known = |volume: &&PodVolume| match volume.claim() {
             Some((name, is_ephemeral)) if is_ephemeral || planned.new_volumes => {
                 let key = PodKey::new(before.key.namespace.clone(), name.clone());
-                self.release(&key).map(|volumes| replaced.push(volumes)).is_some()
+                self.release(&before, &key).map(|volumes| replaced.push(volumes)).is_some()
             }
             _ => true,
         };
@@ -84,12 +83,17 @@ impl<'a> Trial<'a> {
 
     /// Takes the volume from a claim. None if it is not known where a new one would be: then it
     /// can be everywhere.
-    fn release(&mut self, key: &PodKey) -> Option<(Arc<ClaimInfo>, Option<Arc<VolumeInfo>>)> {
+    fn release(
+        &mut self,
+        pod: &PodInfo,
+        key: &PodKey,
+    ) -> Option<(Arc<ClaimInfo>, Option<Arc<VolumeInfo>>)> {
+        let claim = self.cluster.volumes.claim(key)?.clone();
+        let next = self.cluster.next_claim(pod, &claim);
         let volumes = &mut self.cluster.volumes;
-        let claim = volumes.claim(key)?.clone();
-        volumes.class(&claim.class).filter(|class| class.waits_for_consumer)?;
+        volumes.class(&next.class).filter(|class| class.waits_for_consumer)?;
         let volume = volumes.remove_volume(&claim.volume);
-        volumes.set_claim(claim.created_again());
+        volumes.set_claim(next);
         Some((claim, volume))
     }
 }

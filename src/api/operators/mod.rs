@@ -2,6 +2,7 @@
 //! presets name. `docs/reference/operator-fields.md` lists them.
 
 pub(crate) mod ceph;
+pub(crate) mod claims;
 mod fields;
 mod harmless;
 mod pods;

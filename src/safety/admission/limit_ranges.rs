@@ -1,8 +1,9 @@
 //! The defaults and the bounds of LimitRanges.
 
 use super::{Admission, Doubt, Refusal};
+use crate::api::ResourceList;
 use crate::api::admission::{AdmissionRule, Limit};
-use crate::api::{Pod, ResourceList};
+use crate::api::creation::container_defaults;
 use crate::model::Quantity;
 use crate::snapshot::container_sizes::{Bounds, ContainerSize, SIZED, amount};
 use crate::snapshot::volumes::ClaimInfo;
@@ -17,29 +18,6 @@ fn limits_for<'a>(
     all.filter(move |(_, limit)| limit.subject == subject)
 }
 
-/// The default request and the default limit of a container. Those that a LimitRange leaves out
-/// follow from its bounds. If several LimitRanges have one, any can win, so the largest counts.
-fn defaults<'a>(rules: &'a [AdmissionRule], resource: &str) -> [Option<&'a Quantity>; 2] {
-    limits_for(rules, "Container").fold([None, None], |[request, limit], (_, range)| {
-        let upper = range.default.get(resource).or(range.max.get(resource));
-        let lower = range.default_request.get(resource).or(upper).or(range.min.get(resource));
-        [request.max(lower), limit.max(upper)]
-    })
-}
-
-/// A default request also decides on which nodes a pod fits.
-pub(crate) fn add_default_requests(view: &View<'_>, pod: &mut Pod) {
-    let rules = view.snapshot().admission.of(&pod.metadata.namespace);
-    for resource in SIZED {
-        let [Some(default), _] = defaults(rules, resource) else { continue };
-        for container in pod.spec.containers.iter_mut().chain(&mut pod.spec.init_containers) {
-            let resources = &mut container.resources;
-            let request = resources.limits.get(resource).unwrap_or(default).clone();
-            resources.requests.entry(resource.into()).or_insert(request);
-        }
-    }
-}
-
 /// The containers of the next pod, after the defaults.
 ///
 /// The old pod has the defaults of its own time, so a StatefulSet's template comes first. What only
@@ -52,7 +30,7 @@ pub(super) fn next_containers(
     let rules = view.snapshot().admission.of(&old.key.namespace);
     let defaults = SIZED.map(|resource| {
         let [request, limit] =
-            defaults(rules, resource).map(|value| Some(amount(resource, value?)));
+            container_defaults(rules, resource).map(|value| Some(amount(resource, value?)));
         Bounds { request, limit }
     });
     let is_copy = new.template.containers == old.template.containers;

@@ -10,7 +10,6 @@ mod quotas;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use self::limit_ranges::add_default_requests;
 pub(crate) use self::quotas::QuotaChanges;
 use crate::api::admission::{AdmissionRule, ENFORCE};
 use crate::model::Str;
@@ -71,9 +70,10 @@ impl QuotaChanges {
     pub(crate) fn admit(&mut self, view: &View<'_>, old: &PodInfo, new: &PodInfo) -> Admission {
         let snapshot = view.snapshot();
         let class = &new.template.priority_class;
+        let exists =
+            |name: &str| snapshot.priority_classes.iter().any(|it| it.metadata.name == name);
         // Each cluster has this class. A list without it is not complete.
-        let are_listed = snapshot.priority_classes.contains("system-node-critical");
-        if are_listed && !class.is_empty() && !snapshot.priority_classes.contains(class) {
+        if exists("system-node-critical") && !class.is_empty() && !exists(class) {
             return Err(Refusal::NoClass(class.clone()));
         }
         if snapshot.is_terminating(&old.key.namespace) {
@@ -119,10 +119,9 @@ pub(super) fn of_successor(view: &View<'_>, pod: &PodInfo) -> Admission {
 /// Fails if the claims of a pod could not be created again after they have been deleted.
 pub(super) fn of_new_claims(view: &View<'_>, pod: &PodInfo) -> Result<(), Refusal> {
     let rules = view.snapshot().admission.of(&pod.key.namespace);
-    view.volumes().shown().claims_of(pod).flatten().try_for_each(|claim| {
-        limit_ranges::check_claim(rules, claim)?;
-        quotas::check_claim(rules, claim)
-    })
+    let claims = view.snapshot().next_claims(pod);
+    claims.iter().try_for_each(|(_, new)| limit_ranges::check_claim(rules, new))?;
+    quotas::check_claims(rules, &claims)
 }
 
 /// Quorate evaluates neither Pod Security nor policies and webhooks. Without a dry run, the proof

@@ -74,16 +74,26 @@ impl QuotaChanges {
     }
 }
 
-/// A claim of the same size fits again, unless its quota is exceeded already.
-pub(super) fn check_claim(rules: &[AdmissionRule], claim: &ClaimInfo) -> Result<(), Refusal> {
-    const ENTRIES: [&str; 3] =
-        ["requests.storage", "persistentvolumeclaims", "count/persistentvolumeclaims"];
-    let of_class = format!("{}.storageclass.storage.k8s.io/", claim.class);
+/// The old claims are deleted before the new ones count.
+pub(super) fn check_claims(
+    rules: &[AdmissionRule],
+    replaced: &[(&ClaimInfo, ClaimInfo)],
+) -> Result<(), Refusal> {
+    let cost = |claim: &ClaimInfo, entry: &str| {
+        let of_class = format!("{}.storageclass.storage.k8s.io/", claim.class);
+        match entry.strip_prefix(&of_class).unwrap_or(entry) {
+            "requests.storage" => i128::from(claim.size.as_ref().map_or(1, |size| size.value())),
+            "persistentvolumeclaims" | "count/persistentvolumeclaims" => 1,
+            _ => 0,
+        }
+    };
     for quota in rules {
         for (entry, hard) in &quota.spec.hard {
-            let counts = ENTRIES.contains(&&**entry) || entry.starts_with(&of_class);
-            if counts && quota.status.used.get(entry) > Some(hard) {
-                let demand = format!("has exceeded its {entry}, and allows no new claim");
+            let used = i128::from(quota.status.used.get(entry).map_or(0, |used| used.value()));
+            let freed: i128 = replaced.iter().map(|(old, _)| cost(old, entry)).sum();
+            let needed: i128 = replaced.iter().map(|(_, new)| cost(new, entry)).sum();
+            if needed > 0 && used - freed + needed > i128::from(hard.value()) {
+                let demand = format!("has too little {entry} left, and allows no new claim");
                 return Err(Refusal::by(quota, demand));
             }
         }

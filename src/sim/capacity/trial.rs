@@ -12,7 +12,6 @@ use crate::config::EffectiveConfiguration;
 use crate::framework::Registry;
 use crate::groups::GroupKey;
 use crate::model::{PodKey, Str};
-use crate::offline::admission::admit;
 use crate::offline::expand::missing_pods;
 use crate::placement::{
     FailureDomains, Gap, GroupStanding, HOST, State, Stop, Stops, TopologyMemo,
@@ -163,7 +162,7 @@ impl<'a> Trial<'a> {
         let Stage { world, objects: cluster, profile, .. } = &mut self.stage;
         let now = world.scheduler.time_of(world.now());
         for pod in pods {
-            admit(pod, &cluster.priority_classes);
+            cluster.admit_new(pod);
             spare_others(pod);
             pod.spec.scheduler_name = profile.clone();
             pod.metadata.creation_timestamp = Some(now);

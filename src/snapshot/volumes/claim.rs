@@ -2,6 +2,7 @@
 
 use super::PodInfo;
 use crate::api;
+use crate::api::claim::BETA_CLASS;
 use crate::groups::Claimed;
 use crate::model::{Labels, PodKey, Quantity, Selector, SelectorError, Str};
 
@@ -9,8 +10,6 @@ use crate::model::{Labels, PodKey, Quantity, Selector, SelectorError, Str};
 pub const BIND_COMPLETED: &str = "pv.kubernetes.io/bind-completed";
 /// Says on a claim for which node its volume is to be made.
 pub const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
-/// Names the class in the place of the field, in objects of old.
-pub(super) const BETA_CLASS: &str = "volume.beta.kubernetes.io/storage-class";
 const FILESYSTEM: &str = "Filesystem";
 const STORAGE: &str = "storage";
 
@@ -82,8 +81,8 @@ impl ClaimInfo {
         !self.is_bound() && (self.source.is_some() || self.selector.is_some())
     }
 
-    /// The claim that a controller creates in place of this one.
-    pub(crate) fn created_again(&self) -> Self {
+    /// This claim as it would be without a node and a volume.
+    pub(crate) fn unbound(&self) -> Self {
         Self {
             volume: Str::default(),
             bind_completed: false,

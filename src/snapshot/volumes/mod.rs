@@ -47,7 +47,7 @@ pub(crate) const ANNOTATIONS: &[&str] = &[
     BIND_COMPLETED,
     BOUND_BY_CONTROLLER,
     SELECTED_NODE,
-    claim::BETA_CLASS,
+    crate::api::claim::BETA_CLASS,
     storage::MIGRATED_PLUGINS,
 ];
 

@@ -1,0 +1,163 @@
+//! The pod and the claims that take the place of old ones: see [`crate::api::creation`].
+
+use std::sync::Arc;
+
+use rustc_hash::FxHashMap;
+
+use super::volumes::ClaimInfo;
+use super::{PodInfo, REVISION, Snapshot};
+use crate::api::admission::DEFAULTED;
+use crate::api::creation::{
+    admit_new, claims_of_set, default_class, pod_of_set, takes_default_class,
+};
+use crate::api::operators::claims::{declared_size, declaring_resource};
+use crate::api::{Container, Object, Objects, Pod, PodSpec, StatefulSet};
+use crate::config::SCHEDULER_NAME;
+use crate::groups::admission::NAMESPACE_LABEL;
+use crate::groups::ordinal;
+use crate::model::PodKey;
+
+/// What a claim template gives each pod. The name of the claim lacks that of the pod.
+#[derive(Clone, Debug)]
+pub(super) struct NewClaim {
+    claim: ClaimInfo,
+    takes_default_class: bool,
+}
+
+impl NewClaim {
+    pub(super) fn all(set: &StatefulSet) -> Box<[Self]> {
+        let nameless = PodKey::new(set.metadata.namespace.clone(), "");
+        let claims = claims_of_set(set, &nameless).map(|claim| Self {
+            claim: ClaimInfo::new(&claim),
+            takes_default_class: takes_default_class(&claim),
+        });
+        claims.collect()
+    }
+}
+
+impl Snapshot {
+    /// The successor of a pod. It keeps the uid, by which an overlay replaces the old pod.
+    ///
+    /// Only the old pod shows what webhooks and operators add, such as a sidecar. So that is kept,
+    /// unless the template has changed.
+    pub(crate) fn next_pod(&self, old: &Pod) -> Pod {
+        let mut pod = old.created_again();
+        pod.metadata.deletion_timestamp = None;
+        let namespace = &old.metadata.namespace;
+        match self.pod_from_template(old) {
+            Some(new) if self.is_outdated(old) => {
+                let labels = old.metadata.labels.iter().chain(new.metadata.labels.iter());
+                pod.metadata.labels = labels.map(|it| (it.0.clone(), it.1.clone())).collect();
+                pod.spec = new.spec;
+                // A dump can lack the PriorityClasses.
+                if ["", &old.spec.priority_class_name].contains(&&*pod.spec.priority_class_name) {
+                    pod.spec.priority = old.spec.priority;
+                }
+                let (label, enabled) = NAMESPACE_LABEL;
+                if old.spec.scheduler_name == SCHEDULER_NAME
+                    && self.namespace_labels(namespace).get(label).is_some_and(|it| it == enabled)
+                {
+                    pod.spec.scheduler_name = SCHEDULER_NAME.into();
+                }
+            }
+            // The template still has the request for a device that was taken out of the pod.
+            Some(_) if self.gaps.devices.contains_key(&old.key()) => {}
+            Some(new) => reset_resources(&mut pod, &new.spec),
+            None => {}
+        }
+        admit_new(&mut pod, &self.priority_classes, self.admission.of(namespace));
+        pod
+    }
+
+    /// The claim that a pod gets once `old` is deleted. What no template shows stays as it is.
+    pub(crate) fn next_claim(&self, pod: &PodInfo, old: &ClaimInfo) -> ClaimInfo {
+        let prefix = old.key.name.strip_suffix(&*pod.key.name);
+        let mut templates = self.rollout_of(pod).into_iter().flat_map(|set| &set.claims);
+        let Some(new) = templates.find(|new| Some(&*new.claim.key.name) == prefix) else {
+            let key = declaring_resource(&pod.labels)
+                .map(|name| PodKey::new(pod.key.namespace.clone(), name.clone()));
+            let mut resources = key.iter().flat_map(|key| self.groups().custom_resources(key));
+            let size = resources.find_map(|it| declared_size(it, &pod.key.name, &old.key.name));
+            return ClaimInfo { size: size.or_else(|| old.size.clone()), ..old.unbound() };
+        };
+
+        let mut claim =
+            ClaimInfo { key: old.key.clone(), uid: old.uid.clone(), ..new.claim.clone() };
+        // A dump can lack the classes, or have only the name of a template.
+        let is_partial = claim.size.is_none() || self.volumes.class(&old.class).is_none();
+        if new.takes_default_class {
+            let class = default_class(&self.default_classes).or(is_partial.then_some(&old.class));
+            claim.class = class.cloned().unwrap_or_default();
+        }
+        claim.size = claim.size.or_else(|| old.size.clone());
+        claim
+    }
+
+    /// The claims that a pod would give up for new volumes, each with its successor.
+    pub(crate) fn next_claims(&self, pod: &PodInfo) -> Vec<(&ClaimInfo, ClaimInfo)> {
+        let claims = self.data_claims(pod).into_iter().filter_map(|name| {
+            let old = self.volumes.claim(&PodKey::new(pod.key.namespace.clone(), name.clone()))?;
+            Some((&**old, self.next_claim(pod, old)))
+        });
+        claims.collect()
+    }
+
+    /// Keeps the StatefulSets that would replace a pod with a different one. All of them would take
+    /// too much memory.
+    pub(super) fn keep_templates(&mut self, objects: &Objects) {
+        let sets: FxHashMap<_, _> = objects.stateful_sets.iter().map(|it| (it.key(), it)).collect();
+        for pod in &objects.pods {
+            let Some(&set) = set_of(pod).and_then(|key| sets.get(&key)) else { continue };
+            let mut written = set.spec.template.iter().flat_map(|it| containers(&it.spec));
+            let is_resized = written.any(|new| {
+                containers(&pod.spec)
+                    .any(|old| old.name == new.name && old.resources != new.resources)
+            });
+            if (is_resized || self.is_outdated(pod))
+                && let Some(rollout) = self.rollouts.get_mut(&set.key())
+            {
+                rollout.set.get_or_insert_with(|| Arc::new(set.clone()));
+            }
+        }
+    }
+
+    /// None if the template is not kept, or a partition keeps the pod from it.
+    fn pod_from_template(&self, old: &Pod) -> Option<Pod> {
+        let name = &old.metadata.name;
+        let rollout = self.rollouts.get(&set_of(old)?)?;
+        let applies = *rollout.revision_of(name) == rollout.update_revision;
+        pod_of_set(rollout.set.as_deref().filter(|_| applies)?, ordinal(name)?.into())
+    }
+
+    /// Whether its StatefulSet would create the pod from a newer template.
+    pub(crate) fn is_outdated(&self, pod: &Pod) -> bool {
+        let rollout = set_of(pod).and_then(|set| self.rollouts.get(&set));
+        rollout.zip(pod.metadata.labels.get(REVISION)).is_some_and(|(rollout, own)| {
+            let next = rollout.revision_of(&pod.metadata.name);
+            next != own && !next.is_empty() && *next == rollout.update_revision
+        })
+    }
+}
+
+fn set_of(pod: &Pod) -> Option<PodKey> {
+    let set = pod.metadata.controller().filter(|owner| owner.kind == "StatefulSet")?;
+    Some(PodKey::new(pod.metadata.namespace.clone(), set.name.clone()))
+}
+
+fn containers(spec: &PodSpec) -> impl Iterator<Item = &Container> {
+    spec.containers.iter().chain(&spec.init_containers)
+}
+
+/// Takes back the defaults of an earlier LimitRange, and a resize to less than the template. A
+/// larger size may come from a webhook, which would set it again.
+fn reset_resources(pod: &mut Pod, template: &PodSpec) {
+    let has_defaults = pod.metadata.annotations.contains_key(DEFAULTED);
+    for container in pod.spec.containers.iter_mut().chain(&mut pod.spec.init_containers) {
+        let Some(new) = containers(template).find(|it| it.name == container.name) else { continue };
+        let own = &container.resources.requests;
+        let is_smaller = new.resources.requests.iter().any(|(name, it)| own.get(name) < Some(it));
+        if has_defaults || is_smaller {
+            container.resources = new.resources.clone();
+        }
+    }
+}
