@@ -4,19 +4,19 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use anyhow::{Context, anyhow};
+use anyhow::Context;
 use clap::ValueEnum;
 
 use super::cluster::{Cluster, ScopeArgs, lacks_nodes, snapshot, warn};
 use super::selection::{Selection, SelectorArgs, node_name};
 use super::terminal::screen;
-use super::{FOUND, print, print_json, print_yaml};
+use super::{FOUND, accept_file, print, print_json, print_yaml};
 use crate::analysis::audit::{
     Acceptances, AuditQuestion, AuditReport, FindingKind, Gate, Loss, add_fragile, audit,
 };
 use crate::analysis::extenders::forget_managed_resources;
 use crate::framework::Framework;
-use crate::model::{Str, yaml_problem_in};
+use crate::model::Str;
 use crate::offline::input::read_small_file;
 use crate::placement::FailureDomains;
 use crate::placement::map::Map;
@@ -242,8 +242,5 @@ fn map(question: &AuditQuestion<'_>) -> Map {
 fn read_accepted(file: &Path) -> anyhow::Result<BTreeMap<String, Str>> {
     let name = file.display();
     let text = read_small_file(file).with_context(|| format!("--accept: {name}"))?;
-    serde_saphyr::from_str(&text).map_err(|error| {
-        let problem = yaml_problem_in(&text, &error);
-        anyhow!("--accept: {name}: expected lines such as `shop/queue: the reason`: {problem}")
-    })
+    accept_file::parse(&text).with_context(|| format!("--accept: {name}"))
 }

@@ -1,5 +1,6 @@
 //! The command line: one file for each subcommand.
 
+mod accept_file;
 #[cfg(feature = "kubernetes")]
 mod apply;
 mod arguments;

@@ -183,7 +183,7 @@ impl<'a> Reader<'a> {
     fn add_file(&mut self, path: &Path) -> Result<(), InputError> {
         let opened = Opened::file(path)?;
         if !opened.is_archive() {
-            return self.add_text(path, &opened.text(path)?);
+            return self.add_text(path, &opened.text(path)?, true);
         }
 
         opened.visit_members(path, &mut |member: PathBuf, content: &mut dyn Read| {
@@ -214,7 +214,7 @@ impl<'a> Reader<'a> {
                     Err(error @ InputError::NotText { .. }) if !may_matter => {
                         self.doubts.push(error)
                     }
-                    text => self.add_text(path, &text?)?,
+                    text => self.add_text(path, &text?, false)?,
                 }
             }
             Err(error) if is_manifest => return Err(error),
@@ -223,19 +223,23 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    fn add_text(&mut self, path: &Path, text: &str) -> Result<(), InputError> {
+    fn add_text(&mut self, path: &Path, text: &str, is_named: bool) -> Result<(), InputError> {
         if text.trim_start_matches('\u{feff}').trim().is_empty() {
             self.files_read += 1;
             self.empty_files.push(path.to_owned());
             return Ok(());
         }
 
-        let file = decode_dump(text, implied_kind(path));
-        self.add(path, file.map_err(|error| invalid(path, Box::new(error)))?)
+        let in_file = |error| invalid(path, Box::new(error));
+        let file = decode_dump(text, implied_kind(path)).map_err(in_file)?;
+        if is_named {
+            file.require_whole().map_err(in_file)?;
+        }
+        self.add(path, file)
     }
 
     fn add(&mut self, path: &Path, file: DumpFile) -> Result<(), InputError> {
-        let DumpFile { mut objects, skipped, mut warnings } = file;
+        let DumpFile { mut objects, skipped, mut warnings, .. } = file;
         self.files_read += 1;
         if objects.is_empty() && skipped.is_empty() && warnings.is_empty() {
             self.other_files.push(path.to_owned());

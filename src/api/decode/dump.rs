@@ -19,6 +19,10 @@ pub(crate) struct DumpFile {
     /// Why documents and objects were skipped.
     pub(crate) skipped: Vec<DecodeError>,
     pub(crate) warnings: Vec<String>,
+    /// Why the first of the skipped documents does not parse.
+    pub(crate) malformed: Option<DecodeError>,
+    /// The first document that is no object and no list of objects.
+    pub(crate) foreign: Option<TextLocation>,
 }
 
 struct Decoder {
@@ -63,6 +67,16 @@ pub(crate) fn decode_document(value: &Value, place: TextLocation) -> Result<Dump
     decoder.file.skipped.pop().map_or(Ok(decoder.file), Err)
 }
 
+impl DumpFile {
+    /// For a file that the user has named. It may be a preset or an Infrastructure with a typing
+    /// error, and the verdict would be too good without it.
+    pub(crate) fn require_whole(&self) -> Result<(), DecodeError> {
+        let foreign = self.foreign.clone().map(|place| DecodeError::KindMissing { place });
+        let lost = self.skipped.first().cloned().or(foreign).filter(|_| self.objects.is_empty());
+        self.malformed.clone().or(lost).map_or(Ok(()), Err)
+    }
+}
+
 impl Decoder {
     fn add_piece(&mut self, piece: Piece<'_>, place: TextLocation) -> Result<(), DecodeError> {
         match piece {
@@ -84,6 +98,9 @@ impl Decoder {
     fn skip_unless_needed(&mut self, text: &str, error: DecodeError) -> Result<(), DecodeError> {
         if self.implied.is_some() || names_needed_kind(text) {
             return Err(error);
+        }
+        if self.file.malformed.is_none() && super::is_malformed(text) {
+            self.file.malformed = Some(error.clone());
         }
         self.file.skipped.push(error);
         Ok(())
@@ -123,7 +140,11 @@ impl Decoder {
             _ if shape.metadata.is_object() && shape.api_version.is_string() => {
                 Err(DecodeError::KindMissing { place })
             }
-            _ => Ok(()),
+            Some(_) => Ok(()),
+            None => {
+                self.file.foreign.get_or_insert(place);
+                Ok(())
+            }
         }
     }
 

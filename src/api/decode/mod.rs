@@ -37,6 +37,7 @@ pub use objects::Objects;
 pub(crate) use own_kinds::DumpInfo;
 pub(crate) use pieces::LOGS_START;
 use strict::Strictly;
+pub(crate) use yaml::is_malformed;
 
 use crate::model::plain;
 

@@ -124,6 +124,14 @@ impl YamlError {
     }
 }
 
+/// Whether kubectl could not parse a document either. It accepts the repeated keys that some charts
+/// render.
+pub(crate) fn is_malformed(text: &str) -> bool {
+    let mut options = options(text.len());
+    options.duplicate_keys = serde_saphyr::DuplicateKeyPolicy::LastWins;
+    serde_saphyr::from_str_with_options::<serde_json::Value>(text, options).is_err()
+}
+
 /// Limits that grow with the text, because long lists are valid. They include repeated aliases.
 fn options(bytes: usize) -> serde_saphyr::Options {
     // Each node needs at least one byte, and each collection has an additional event for its end.

@@ -14,6 +14,7 @@ use super::sources::{Opened, list_files};
 use super::{Dump, InputError, MANIFESTS, ending, first_few, invalid, read_dumps, read_text};
 use crate::api::decode::{
     DecodeError, Document, InputGaps, Objects, TextLocation, decode_document, documents,
+    is_malformed,
 };
 use crate::groups::{Preset, is_kind_of_servers, is_known_kind, suggests_database};
 use crate::model::quoted;
@@ -267,10 +268,12 @@ impl Reader<'_> {
         document: &Document<'_>,
         error: DecodeError,
     ) -> Result<(), InputError> {
+        let is_broken =
+            !self.gaps.is_folder && document.value.is_err() && is_malformed(document.text);
         let error = invalid(file, Box::new(error));
         let kind = document.field("kind");
         let matters = is_policy(document) || self.has_members(document);
-        if matters && !(self.gaps.is_folder && document.is_template()) {
+        if is_broken || (matters && !(self.gaps.is_folder && document.is_template())) {
             return Err(error);
         }
 
