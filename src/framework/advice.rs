@@ -116,6 +116,14 @@ impl From<Proposal> for Advice {
 }
 
 impl Proposal {
+    /// For a change of a node, which is shared with other tenants.
+    pub(crate) fn for_all_namespaces(self) -> Self {
+        Self {
+            warning: Some("this changes the node for the pods of all namespaces".into()),
+            ..self
+        }
+    }
+
     pub(crate) fn because(self, cause: impl Into<String>) -> Self {
         Self { advice: self.advice.because(cause), ..self }
     }

@@ -57,6 +57,15 @@ impl Toleration {
 }
 
 impl Taint {
+    /// `dedicated=db:NoSchedule`
+    pub(crate) fn names(taints: &[&Self]) -> String {
+        let names = taints.iter().map(|taint| match &*taint.value {
+            "" => format!("{}:{}", taint.key, taint.effect),
+            value => format!("{}={value}:{}", taint.key, taint.effect),
+        });
+        names.collect::<Vec<_>>().join(" and ")
+    }
+
     /// Whether pods without a matching toleration cannot run on the node. `PreferNoSchedule` is
     /// only a preference.
     pub fn repels(&self) -> bool {

@@ -39,8 +39,10 @@ pub(crate) fn recovery_text(members: &[LostMember], screen: &Screen) -> String {
     }
 
     if outcomes.contains_key(&Recovery::Returns) {
-        let delay = "A StatefulSet replaces a member only when its node is deleted, or gets the \
-                     out-of-service taint.";
+        let delay = "A member of a StatefulSet, or any pod with an attached volume, starts \
+                     elsewhere only when its node is given up. Once the node is surely powered \
+                     off, give it the out-of-service taint. If you only delete the Node, its \
+                     volumes stay attached for 6 minutes.";
         text += &screen.wrap("", delay);
     }
     text

@@ -8,8 +8,8 @@ use super::located::located;
 use super::owner::undone_later;
 use super::verdicts::{StageVerdict, sole};
 use super::{
-    Attempt, ClusterCopy, ExplainQuestion, SuggestedChange, obstacles, rollback, room, updates,
-    volumes,
+    Attempt, ClusterCopy, ExplainQuestion, SuggestedChange, obstacles, rollback, room, spread,
+    updates, volumes,
 };
 use crate::analysis::replay::Replay;
 use crate::framework::{Advice, BlockedPod, Effort, Proposal, Subject, describe_node};
@@ -73,6 +73,7 @@ pub(super) fn unblock(
     let mut found = obstacles::obstacles(question, attempt, replay, copy);
     let is_named = !found.is_empty();
     let is_taken = volumes::is_place_taken(question, pod, verdicts);
+    let home = located(question.view, pod).map(|it| it.nodes).find(|nodes| !nodes.is_empty());
     // The plugin that finds the safest nodes full. Its new node comes before any other.
     let mut full = None;
 
@@ -90,7 +91,8 @@ pub(super) fn unblock(
         full = full.or(safest.as_ref().map(|_| &verdict.plugin));
         let mut proposals =
             safest.unwrap_or_else(|| proposals(question, pod, verdict, &nodes, replay));
-        if proposals.is_empty() && !is_named {
+        let is_elsewhere = verdict.subject == Subject::Volumes && home.is_some();
+        if proposals.is_empty() && !is_named && !is_elsewhere {
             let reasons = verdict.reasons_on(&nodes).into_keys().collect::<Vec<Str>>().join("; ");
             let plugin = &verdict.plugin;
             let text = if pod.excess.is_some() {
@@ -106,8 +108,11 @@ pub(super) fn unblock(
         let tried = proposals.into_iter().filter_map(|it| tried(question, pod, verdict, it, copy));
         found.extend(tried.map(|it| (it.advice.effort, suggestion(question, pod, verdict, it))));
     }
-    if found.is_empty() {
-        found.extend(closest(question, verdicts).map(|change| (Effort::Unknown, change)));
+    // To repair the node of the volume comes before giving up the data.
+    if found.iter().all(|(effort, _)| home.is_some() && *effort == Effort::Volume) {
+        let effort = if home.is_some() { Effort::Node } else { Effort::Unknown };
+        let nodes = home.as_ref().unwrap_or(question.view.nodes().present());
+        found.extend(closest(question, pod, verdicts, nodes).map(|it| (effort, it)));
     }
 
     let mut found: Vec<(Impact, SuggestedChange)> = found
@@ -115,9 +120,13 @@ pub(super) fn unblock(
         .map(|(effort, change)| (effort, change.checked(question, replay)))
         .map(|(effort, change)| (Impact::of(effort, &change), change))
         .collect();
+    let narrower = feasible.is_empty().then(|| spread::too_wide(question, pod)).flatten();
+    found.extend(narrower.map(|change| (Impact::Members, change)));
     let order = |(impact, change): &(Impact, SuggestedChange)| {
         let is_safest = *impact == Impact::NewNode && full == Some(&change.plugin);
-        (*impact, !is_safest, Reverse(change.nodes), change.change.clone())
+        // What refuses the pod beside its volume comes before another node there.
+        let is_detour = home.is_some() && change.plugin == "VolumeBinding";
+        (*impact, !is_safest, Reverse(change.nodes), is_detour, change.change.clone())
     };
     found.sort_by_cached_key(order);
     if let Some((_, first)) = found.first().filter(|_| feasible.is_empty()) {
@@ -316,20 +325,27 @@ fn crowding(question: &ExplainQuestion<'_>, pod: &PodInfo, nodes: usize) -> Opti
 }
 
 /// Where no single change is enough: the node that the fewest plugins refuse.
-fn closest(question: &ExplainQuestion<'_>, verdicts: &[StageVerdict]) -> Option<SuggestedChange> {
+fn closest(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+    verdicts: &[StageVerdict],
+    among: &NodeSet,
+) -> Option<SuggestedChange> {
     let refusing = |node: NodeIndex| {
         let refusing = verdicts.iter().filter(move |verdict| verdict.nodes.contains(node));
         refusing.map(|verdict| verdict.plugin.clone()).collect::<Vec<Str>>()
     };
     let nodes = question.view.nodes();
-    let best = nodes.present().iter().min_by_key(|node| (refusing(*node).len(), *node))?;
+    let best = among.iter().min_by_key(|node| (refusing(*node).len(), *node))?;
     let plugins = refusing(best);
     let node = nodes.name(best);
     let reasons = verdicts.iter().filter(|verdict| verdict.nodes.contains(best));
     let reasons = reasons.flat_map(|verdict| verdict.reasons_on(&[best].into_iter().collect()));
     let reasons: Vec<Str> = reasons.map(|(reason, _)| reason).collect();
+    let taints = volumes::taints_against(pod, nodes.info(best));
+    let taints = taints.map_or_else(String::new, |taints| format!(" ({taints})"));
     let cause = format!(
-        "several things keep it off every node; on node {node}, which is the closest: {}",
+        "several things keep it off every node; on node {node}, which is the closest: {}{taints}",
         reasons.join(", "),
     );
     let text = format!("no single change is enough: repair all of this on node {node}");

@@ -207,7 +207,10 @@ fn without_class(claim: &Str, classes: &[&Str]) -> ClaimProblem {
     ClaimProblem {
         cause: format!("claim {claim} has no StorageClass, and no class is the default"),
         step: Step::patch(
-            format!("make {} the default", any_of(classes, CLASSES_NAMED_MAX)),
+            format!(
+                "make {} the default, which applies to all namespaces",
+                any_of(classes, CLASSES_NAMED_MAX)
+            ),
             Command::kubectl("annotate --overwrite")
                 .object("storageclass", first)
                 .operand(format!("{annotation}=true")),

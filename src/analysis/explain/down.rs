@@ -32,7 +32,8 @@ pub(super) fn changes(
     if reason != DownReason::NotReady {
         return vec![plain];
     }
-    if let Some(held) = updates::held_volume(question, pod, node) {
+    let held = || updates::held_volume(question, pod, node);
+    if let Some(held) = lost_attachment(question, pod).or_else(held) {
         return vec![held];
     }
     if let Some(missing) = missing_driver(question.view, pod, node).filter(|_| pod.starting) {
@@ -105,7 +106,35 @@ fn why_not_ready(question: &ExplainQuestion<'_>, pod: &PodInfo) -> String {
     }
 }
 
-/// Only a person can tell a machine that is off from one that is cut off and still writes.
+/// The pod cannot start, because its volume is attached to a node that cannot unmount it.
+fn lost_attachment(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<SuggestedChange> {
+    let snapshot = question.view.snapshot();
+    let is_unmounted = pod.starting && pod.start_failure.is_none();
+    let claims = snapshot.volumes.claims_of(pod).flatten().filter(|_| is_unmounted);
+    let mut claims = claims.filter(|it| !it.access_modes.iter().any(|mode| mode.ends_with("Many")));
+    let (claim, attachment) = claims.find_map(|claim| {
+        let attachment = question.objects.volume_attachments.iter().find(|it| {
+            it.spec.source.persistent_volume_name.as_ref() == Some(&claim.volume)
+                && snapshot.node(&it.spec.node_name).is_none_or(|node| node.is_not_ready())
+        });
+        Some((&claim.key.name, attachment?))
+    })?;
+
+    let node = &attachment.spec.node_name;
+    let (state, step) = match snapshot.node(node) {
+        Some(_) => ("is not ready", give_up(node, "its volumes are detached at once")),
+        None => {
+            let wait = "wait: Kubernetes forces the detach 6 minutes after the old pod is gone";
+            let show =
+                Command::kubectl("describe").object("volumeattachment", &attachment.metadata.name);
+            ("was deleted", Step::wait(wait).with([show]))
+        }
+    };
+    let cause =
+        format!("the volume of claim {claim} is still attached to node {node}, which {state}");
+    Some(SuggestedChange::new("VolumeAttachment", cause, vec![step], 0))
+}
+
 fn on_dead_node(view: &View<'_>, pod: &PodInfo, node: &Str) -> SuggestedChange {
     let zone = view.nodes().find(node).and_then(|node| down_zone(view, node));
     let zone = zone.map_or_else(String::new, |zone| format!(" (zone {zone} is down)"));
@@ -115,23 +144,28 @@ fn on_dead_node(view: &View<'_>, pod: &PodInfo, node: &Str) -> SuggestedChange {
     let cause = format!("node {node} is not ready{zone}{tie}");
 
     let wait = Step::wait(format!("wait, or bring node {node} back")).with([describe_node(node)]);
+    let effect = match is_tied {
+        true => {
+            "the old pod is removed. The new pod stays pending until a node reaches its \
+                 volume, or until you give up that volume"
+        }
+        false => "its pods are created again, and its volumes are detached at once",
+    };
+    SuggestedChange::new(HEALTH, cause, vec![wait, give_up(node, effect)], 0)
+}
+
+/// Only a person can tell a machine that is off from one that is cut off and still writes.
+fn give_up(node: &Str, effect: &str) -> Step {
+    let text = format!(
+        "only if you are sure that {node} is powered off, taint it as out-of-service, so that \
+         {effect}. This ends its pods of all namespaces. If it still runs, two pods can write to \
+         one volume. If you delete the Node instead, its volumes stay attached for 6 minutes. \
+         Remove the taint when the node is back"
+    );
+    let is_silent =
+        Command::kubectl("wait").object("node", node).expect_condition("condition=Ready=Unknown");
     let taint = Command::kubectl("taint nodes")
         .operand(node)
         .operand(format!("{OUT_OF_SERVICE}=nodeshutdown:NoExecute"));
-    let text = match is_tied {
-        true => format!(
-            "only if {node} is powered off and will not return, taint it as out-of-service or \
-             delete the Node. The new pod stays pending until a node reaches its volume, or until \
-             you give up that volume"
-        ),
-        false => format!(
-            "only if you are sure that {node} is powered off, taint it as out-of-service or delete \
-             the Node, so that its pods are created again. If it still runs, two pods can write to \
-             one volume. Remove the taint when the node is back"
-        ),
-    };
-    let is_silent =
-        Command::kubectl("wait").object("node", node).expect_condition("condition=Ready=Unknown");
-    let give_up = Step::new(Action::Manual { hints: vec![is_silent, taint] }, text);
-    SuggestedChange::new(HEALTH, cause, vec![wait, give_up], 0)
+    Step::new(Action::Manual { hints: vec![is_silent, taint] }, text)
 }

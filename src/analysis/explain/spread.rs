@@ -1,19 +1,20 @@
-//! What a spread constraint counts. That is often not what its author meant: its selector also
-//! matches a pooler, or it counts an empty zone in which the pod can use no node.
+//! What a spread constraint or an anti-affinity counts. That is often not what its author meant:
+//! its selector also matches a pooler, or it counts an empty zone in which the pod can use no node.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde::Serialize;
 
+use super::conflicts::{Conflict, apart, conflicts};
 use super::verdicts::{StageVerdict, sole};
 use super::{ExplainQuestion, SuggestedChange};
 use crate::analysis::words;
-use crate::model::{Str, Taint};
+use crate::model::{Labels, Str, Taint};
 use crate::placement::HOST;
 use crate::plugins::counted_nodes;
 use crate::plugins::eligibility::has_untolerated_taint;
-use crate::snapshot::{Overlay, PodInfo, View};
+use crate::snapshot::{AffinityTerm, Overlay, PodInfo, View};
 use crate::steps::Step;
 
 const PLUGIN: &str = "PodTopologySpread";
@@ -91,14 +92,6 @@ pub(super) fn miscounted(
     let opened = |pod: &PodInfo, view: &View<'_>| {
         Some(framework.filter_among(pod, view, &refused).ok()?.feasible.len()).filter(|n| *n > 0)
     };
-    let change = |cause, text: String, nodes| SuggestedChange {
-        warning: Some(
-            "a change of the constraint restarts the other pods, so make it only \
-                       while the database can lose one"
-                .to_owned(),
-        ),
-        ..SuggestedChange::new(PLUGIN, cause, vec![Step::manual(text)], nodes)
-    };
     let counts = SpreadCount::all(pod, view);
 
     let removed = counts.iter().flat_map(|count| count.other_uids.clone()).collect();
@@ -112,7 +105,7 @@ pub(super) fn miscounted(
             "move those pods to another {}, or narrow the labelSelector of the constraint",
             words::level(key)
         );
-        return Some(change(cause, text, nodes));
+        return Some(edit(PLUGIN, cause, text, nodes));
     }
 
     let (key, domain) = counts.iter().find_map(|count| {
@@ -132,5 +125,41 @@ pub(super) fn miscounted(
     let text = format!(
         "add a node that it can use{there}, or set nodeTaintsPolicy: Honor in the constraint"
     );
-    Some(change(cause, text, opened(&honoring, view)?))
+    Some(edit(PLUGIN, cause, text, opened(&honoring, view)?))
+}
+
+/// Advice for a pod that would fit if its own anti-affinity did not match other workloads too.
+pub(super) fn too_wide(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<SuggestedChange> {
+    let ExplainQuestion { framework, view, .. } = *question;
+    let selects = |term: &AffinityTerm, other: &PodInfo| {
+        let namespace = &other.key.namespace;
+        term.matches(namespace, &view.namespace_labels(namespace), &other.labels)
+    };
+    // A term that does not select the pod itself is meant for other workloads.
+    let terms = || pod.template.terms.required_anti_affinity.iter().filter(|it| selects(it, pod));
+    let mut others = conflicts(view, pod, view.nodes().present());
+    others.retain(|Conflict { pod: other, .. }| {
+        terms().any(|term| selects(term, other)) && !is_peer(pod, other, view)
+    });
+    let cause =
+        format!("{}: its anti-affinity also selects other workloads", apart(view, &others)?);
+
+    // Without their labels, these pods still take their room, and keep their own rules.
+    let unlabelled = others.iter().map(|Conflict { pod, node, .. }| {
+        (Arc::new(PodInfo { labels: Labels::default(), ..PodInfo::clone(pod) }), *node)
+    });
+    let narrowed = Overlay {
+        added: unlabelled.collect(),
+        ..Overlay::without(others.iter().map(|it| &it.pod))
+    };
+    let nodes = framework.filter(pod, &view.with(narrowed)).ok()?.feasible.len();
+    let text = "narrow the labelSelector of the anti-affinity to the pods of its own workload";
+    (nodes > 0).then(|| edit("InterPodAffinity", cause, text.to_owned(), nodes))
+}
+
+fn edit(plugin: &str, cause: String, text: String, nodes: usize) -> SuggestedChange {
+    let warning = "a change of the constraint restarts the other pods, so make it only while the \
+                   database can lose one";
+    let change = SuggestedChange::new(plugin, cause, vec![Step::manual(text)], nodes);
+    SuggestedChange { warning: Some(warning.to_owned()), ..change }
 }

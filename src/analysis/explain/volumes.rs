@@ -8,12 +8,13 @@ use crate::analysis::audit::PendingMember;
 use crate::analysis::replay::Replay;
 use crate::api::node_pool::is_zone_label;
 use crate::framework::Subject;
-use crate::model::{Labels, Str, all_of};
+use crate::model::{Labels, Str, Taint, all_of};
 use crate::placement::HOST;
 use crate::plugins::absence::{Absence, Outage};
 use crate::plugins::eligibility::RequiredNodeAffinity;
+use crate::plugins::eligibility::has_untolerated_taint;
 use crate::safety::{Blocker, WITHOUT_SOURCE, host_without_label, is_lost};
-use crate::snapshot::{NodeSet, PodInfo, View};
+use crate::snapshot::{NodeInfo, NodeSet, PodInfo, View};
 use crate::steps::{Step, by_hand};
 
 /// A change that is reported for the plugin that checks volumes.
@@ -203,7 +204,10 @@ pub(super) fn replacement(
         Ok(steps) => change(question, cause.to_owned(), steps),
         Err(blocker) => {
             let mut text = format!("{instead}. Do not replace the volume, because {blocker}");
-            if matches!(blocker, Blocker::Reverted { .. } | Blocker::Paused(_)) {
+            if matches!(
+                blocker,
+                Blocker::Reverted { .. } | Blocker::Paused(_) | Blocker::SmallerClaim { .. }
+            ) {
                 text += &format!(". To replace it, first {}", blocker.remedy().text);
             }
             let change = change(question, cause.to_owned(), vec![Step::manual(text)]);
@@ -238,6 +242,16 @@ pub(super) fn refusal_there(
             let cause = format!("{there}, where its spread over {keys} allows no more pods");
             spread_keys(pod).next().map(|_| cause)
         }
+        // A node that is down or cordoned has its own words.
+        Subject::Taints => {
+            let mut nodes = volume.nodes.iter().map(|node| view.nodes().info(node));
+            let node = nodes.find(|node| !node.is_not_ready() && !node.is_cordoned())?;
+            Some(format!(
+                "its volume is {}, and {}",
+                volume.place(view),
+                taints_against(pod, node)?
+            ))
+        }
         _ => None,
     }
 }
@@ -263,6 +277,13 @@ pub(super) fn is_place_taken(
         Subject::Other => !sole(verdicts, position, view).is_empty(),
         _ => false,
     })
+}
+
+/// `node n3 has the taint node.kubernetes.io/disk-pressure:NoSchedule`
+pub(super) fn taints_against(pod: &PodInfo, node: &NodeInfo) -> Option<String> {
+    let repels = |taint: &&Taint| has_untolerated_taint(std::slice::from_ref(*taint), &pod.spec);
+    let taints: Vec<&Taint> = node.taints.iter().filter(repels).collect();
+    taints.first().map(|_| format!("node {} has the taint {}", node.name, Taint::names(&taints)))
 }
 
 fn refuses_all(verdict: &StageVerdict, volume: &Located<'_>) -> bool {

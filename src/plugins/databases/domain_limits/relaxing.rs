@@ -29,7 +29,7 @@ pub(super) fn requiring_policy(membership: &Membership, level: &str) -> Option<(
         }
         Source::ClusterPolicy(name) => {
             let object = Command::kubectl("patch").object("clusterplacementpolicy", name);
-            (format!("ClusterPlacementPolicy {name}"), object)
+            (format!("ClusterPlacementPolicy {name} (for all namespaces that it selects)"), object)
         }
         Source::Preset(_) | Source::Owner => return None,
     };

@@ -99,7 +99,12 @@ fn label_at_volume(blocked: &BlockedPod<'_>, demands: &[RequiredLabel]) -> Optio
     let cause = format!("its volume is {place}, and node {} lacks the label {label}", node.name);
     let text = format!("label node {} with {label}, if that is true of it", node.name);
     let command = Command::kubectl("label node").operand(&node.name).operand(label);
-    Some(Advice::new(Effort::Command, text, without.nodes.min(1)).because(cause).done_by(command))
+    Some(
+        Advice::new(Effort::Command, text, without.nodes.min(1))
+            .because(cause)
+            .done_by(command)
+            .for_all_namespaces(),
+    )
 }
 
 /// Advice for several labels that no node has.
@@ -157,7 +162,7 @@ impl RequiredLabel {
             let command = Command::kubectl("label node")
                 .operand(node)
                 .operand(format!("{}={value}", self.key));
-            advice.push(Advice::new(effort, text, nodes).done_by(command));
+            advice.push(Advice::new(effort, text, nodes).done_by(command).for_all_namespaces());
         }
         advice.push(removed.into());
         advice.into_iter().map(|one| one.because(&cause)).collect()

@@ -17,6 +17,7 @@ use crate::plugins::eligibility::{
     RequiredNodeAffinity, has_untolerated_taint, nodes_with_untolerated_taints,
     nodes_without_affinity,
 };
+use crate::plugins::reaching_claims_of;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 use crate::steps::{Command, Step};
 
@@ -127,7 +128,15 @@ impl SetPlugin for TaintToleration {
         }
 
         let count = sets.len();
-        sets.retain(|(_, taints)| !taints.iter().any(|taint| taint.is_of_control_plane()));
+        // A pod belongs on the control plane only if its data is on no other node.
+        let has_volume_on = |node: NodeIndex| {
+            let nodes = blocked.view.nodes().present().clone();
+            blocked.volumes_at.is_some()
+                && reaching_claims_of(blocked.pod, nodes, blocked.view).to_vec() == [node]
+        };
+        sets.retain(|(node, taints)| {
+            !taints.iter().any(|taint| taint.is_of_control_plane()) || has_volume_on(*node)
+        });
         if sets.is_empty() && count > 0 && absent.is_empty() {
             let cause = "only nodes of the control plane have room for it";
             let add = Advice::new(Effort::Node, "add a node", 1).because(cause);
@@ -177,19 +186,10 @@ impl Score for SoftTaints<'_> {
     }
 }
 
-/// `dedicated=db:NoSchedule`
-fn names(taints: &[&Taint]) -> String {
-    let names = taints.iter().map(|taint| match &*taint.value {
-        "" => format!("{}:{}", taint.key, taint.effect),
-        value => format!("{}={value}:{}", taint.key, taint.effect),
-    });
-    names.collect::<Vec<_>>().join(" and ")
-}
-
 /// A pod that tolerates a node that is down does not start there either.
 fn repair(node: NodeIndex, taints: &[&Taint], blocked: &BlockedPod<'_>) -> Proposal {
     let node = blocked.view.nodes().name(node);
-    let cause = format!("node {node} has the taint {}", names(taints));
+    let cause = format!("node {node} has the taint {}", Taint::names(taints));
     // Nothing removes this taint from a node that is ready again.
     if taints.iter().all(|taint| &*taint.key == OUT_OF_SERVICE) {
         let remove =
@@ -217,17 +217,19 @@ fn repair(node: NodeIndex, taints: &[&Taint], blocked: &BlockedPod<'_>) -> Propo
 
 /// A pod that has run beside its volume did so before the node got these taints.
 fn remove(node: NodeIndex, taints: &[&Taint], blocked: &BlockedPod<'_>) -> Option<Proposal> {
-    let place = blocked.volumes_at.filter(|_| !taints.iter().any(|taint| taint.is_passing()))?;
+    let must_stay = |taint: &&Taint| taint.is_passing() || taint.is_of_control_plane();
+    let place = blocked.volumes_at.filter(|_| !taints.iter().any(must_stay))?;
     let node = blocked.view.nodes().name(node);
     let operands = taints.iter().map(|taint| format!("{}:{}-", taint.key, taint.effect));
     let command = Command::kubectl("taint nodes").operand(node).operands(operands);
-    let cause = format!("its volume is {place}, and node {node} has the taint {}", names(taints));
+    let cause =
+        format!("its volume is {place}, and node {node} has the taint {}", Taint::names(taints));
     let text = format!("remove the taint from node {node}, if it is no longer needed");
-    Some(Advice::new(Effort::Command, text, 1).because(cause).done_by(command))
+    Some(Advice::new(Effort::Command, text, 1).because(cause).done_by(command).for_all_namespaces())
 }
 
 fn tolerate(taints: &[&Taint], blocked: &BlockedPod<'_>) -> Advice {
-    let names = names(taints);
+    let names = Taint::names(taints);
     let (effort, condition) = match has_own_nodes(blocked) {
         true => (Effort::OtherNodes, ", if it may use these nodes"),
         false => (Effort::PodField, ""),

@@ -12,7 +12,12 @@ use crate::snapshot::NodeSet;
 use crate::steps::Command;
 
 pub(super) fn advice(blocked: &BlockedPod<'_>) -> Vec<Proposal> {
+    // No second node can have a local disk. The plugins that refuse its node have the advice.
+    let volumes = blocked.view.volumes().shown();
+    let mut bound = volumes.claims_of(blocked.pod).filter_map(|it| volumes.volume(&it?.volume));
+    let has_host = bound.any(|it| it.is_local() && !blocked.view.nodes_reaching(it).is_empty());
     let reasons = blocked.reasons.iter();
+    let reasons = reasons.filter(|(it, _)| !(has_host && it.starts_with(REASON_NODE_CONFLICT)));
     reasons.map(|(reason, nodes)| for_reason(blocked, reason, nodes)).collect()
 }
 
@@ -79,14 +84,6 @@ fn reach_volume(blocked: &BlockedPod<'_>, nodes: &NodeSet) -> Proposal {
     };
     let terms = volume.affinity.as_ref();
     let demanded = terms.and_then(|terms| terms.demanded_label());
-    let beside = blocked.view.nodes_reaching(volume).iter().next();
-    // No second node can have the disk.
-    if let Some(host) = beside.filter(|_| volume.is_local()) {
-        let host = blocked.view.nodes().name(host);
-        let text = format!("make node {host} available to it, because its volume is there");
-        let cause = format!("the volume of claim {} can be used only on node {host}", claim.name);
-        return Advice::new(Effort::Node, text, 1).because(cause).into();
-    }
     let label = demanded.map(|(key, values)| {
         let values: Vec<&str> = values.iter().map(|value| &**value).collect();
         format!("with {key}={}", values.join(" or "))
