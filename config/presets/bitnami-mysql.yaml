@@ -21,7 +21,9 @@ parts:
     Each secondary has the data, but nothing promotes one automatically: you have to do it.
   remedy:
     schedulerName: secondary.schedulerName
-    spread: {field: secondary.topologySpreadConstraints}
+    spread:
+      field: secondary.topologySpreadConstraints
+      note: primary.topologySpreadConstraints needs the same, and both must select all members
     replicas: secondary.replicaCount
 scheduler:
   fields: [primary.schedulerName, secondary.schedulerName]

@@ -22,7 +22,9 @@ parts:
     Each read replica has the data, but nothing promotes one automatically: you have to do it.
   remedy:
     schedulerName: readReplicas.schedulerName
-    spread: {field: readReplicas.topologySpreadConstraints}
+    spread:
+      field: readReplicas.topologySpreadConstraints
+      note: primary.topologySpreadConstraints needs the same, and both must select all members
     replicas: readReplicas.replicaCount
 scheduler:
   fields: [primary.schedulerName, readReplicas.schedulerName]

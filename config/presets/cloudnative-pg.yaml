@@ -31,10 +31,15 @@ parts:
     enough. With synchronous replication, writes also need the replicas that have to confirm them.
     spec.minSyncReplicas does not count, because the operator lowers it to the ready replicas.
   remedy:
+    promotedBy: [cloudnative-pg, cnpg-controller-manager]
     spread: {field: spec.topologySpreadConstraints}
     replicas: spec.instances
     resizes: true
-    budget: {writtenBack: true, movesPrimary: true, setting: {field: spec.enablePDB, value: false}}
+    budget:
+      writtenBack: true
+      movesPrimary: true
+      awaitsReplicas: true
+      setting: {field: spec.enablePDB, value: false}
     replace:
       by: recorded
       source: cloudnative-pg/cloudnative-pg, docs/src/storage.md, "Re-creating storage"

@@ -18,6 +18,7 @@ parts:
     source: 'dragonflydb/dragonfly-operator, README.md, "Creating a Dragonfly instance"'
   why: Replication is asynchronous, and the operator can promote any replica.
   remedy:
+    promotedBy: [dragonfly-operator, dragonfly-operator-controller-manager]
     spread: {field: spec.topologySpreadConstraints}
     replicas: spec.replicas
     resizes: true

@@ -29,6 +29,7 @@ parts:
     Galera needs a majority. With spec.replication, any member can be promoted. No label shows
     the difference, so a majority is assumed if the custom resource cannot be read.
   remedy:
+    promotedBy: [mariadb-operator]
     spread: {field: spec.topologySpreadConstraints}
     replicas: spec.replicas
     budget: {setting: {field: spec.podDisruptionBudget, value: {maxUnavailable: 1}}}

@@ -18,6 +18,7 @@ parts:
     Replication is semi-synchronous, with 1, 3 or 5 instances. A commit waits for half of the
     replicas, so 1 of 3 or 2 of 5 instances can be lost.
   remedy:
+    promotedBy: [moco-controller]
     spread: {field: spec.podTemplate.spec.topologySpreadConstraints}
     replicas: spec.replicas
     resizes: true

@@ -24,7 +24,10 @@ const GROUPS: [Group; 3] = [
     ),
     (
         "Make databases safe",
-        &[("plan", "Show the fewest moves for all databases; --apply makes them")],
+        &[
+            ("fix", "Show the patches and moves that protect one database"),
+            ("plan", "Show the fewest moves for all databases; --apply makes them"),
+        ],
     ),
 ];
 

@@ -45,6 +45,10 @@ pub struct PresetRemedy {
     /// When that number changes, the operator adds or removes the members and moves their data.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub resizes: bool,
+    /// The pods of the operator, if only they promote a replica: by their label
+    /// `app.kubernetes.io/name`, or by the name of their Deployment.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub promoted_by: Vec<Str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub budget: Option<OwnedBudget>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -94,6 +98,9 @@ pub struct OwnedBudget {
     /// The operator moves the primary away from a node that is drained.
     #[serde(default)]
     pub moves_primary: bool,
+    /// It does not while another member runs without being ready, unless one is pending.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub awaits_replicas: bool,
     /// After the first eviction, the operator lets all members of the same rack go, and no others.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub releases_rack: bool,

@@ -7,9 +7,10 @@ use serde::Serialize;
 use super::availability::State;
 use super::domains::FailureDomains;
 use super::map::{DECLARED, StoppingDomains, stops_without};
+use super::promoters::Promoters;
 use super::risk::{GroupHosts, Losses, PairRisk, Risk};
 use super::standing::GroupStanding;
-use super::stops::Stops;
+use super::stops::{Rating, Stops};
 use crate::groups::{self, GroupKey};
 use crate::model::Str;
 use crate::snapshot::{Group, NodeIndex, NodeSet, View};
@@ -34,6 +35,8 @@ pub struct Totals {
     pub(crate) down: usize,
     /// Groups about which something is not known.
     pub(crate) unknown: usize,
+    /// The rating of the worst group of each database, and the levels at which one domain stops it.
+    pub(crate) databases: BTreeMap<String, (Rating, Vec<Str>)>,
     hosts: Vec<GroupHosts>,
     /// The nodes that can hold primaries.
     for_primaries: NodeSet,
@@ -104,7 +107,11 @@ impl<'a> ClusterStanding<'a> {
         let all = view.snapshot().groups().iter();
         let keys = all.filter(is_shown).map(|(key, _)| key).filter(is_asked);
         let groups = keys.filter_map(|key| GroupStanding::in_state(view, domains, key, state));
-        let groups: Vec<GroupStanding<'a>> = groups.collect();
+        let mut groups: Vec<GroupStanding<'a>> = groups.collect();
+        if state == State::Now {
+            let promoters = Promoters::new(view);
+            groups.iter_mut().for_each(|group| promoters.add_gap(group));
+        }
         let mut totals = Totals::default();
         groups.iter().for_each(|group| totals.add(group, domains));
         Self { groups, totals }
@@ -124,6 +131,10 @@ impl Totals {
         }
         self.down += usize::from(group.serves().is_no());
         self.unknown += usize::from(!group.gaps.is_empty());
+        let stops = Stops::of(group, domains);
+        let database = self.databases.entry(group.key.database());
+        let (rating, stopping) = database.or_insert((Rating::Safe, Vec::new()));
+        *rating = stops.rating().min(*rating);
         if !group.is_tolerant() {
             return;
         }
@@ -131,7 +142,8 @@ impl Totals {
         for level in group.spread_levels() {
             self.levels.entry(level.key.clone()).or_default();
         }
-        for StoppingDomains { level, domains } in stops_without(&Stops::of(group, domains)) {
+        for StoppingDomains { level, domains } in stops_without(&stops) {
+            stopping.push(level.clone());
             self.levels.entry(level).or_default().add(&domains);
         }
         for level in group.degraded() {
@@ -198,9 +210,11 @@ impl Survey {
         groups_max: usize,
     ) -> Option<Totals> {
         let last = self.last.take();
+        let promoters = Promoters::new(view);
         let mut counted = 0;
         for (key, _) in view.snapshot().groups().after(last.as_ref()).take(groups_max) {
-            if let Some(group) = GroupStanding::of(view, domains, key) {
+            if let Some(mut group) = GroupStanding::of(view, domains, key) {
+                promoters.add_gap(&mut group);
                 self.totals.add(&group, domains);
             }
             self.last = Some(key.clone());

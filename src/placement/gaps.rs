@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use super::domains::{LevelDomains, ZONE};
+use super::health::Health;
 use crate::api::OwnerReference;
 use crate::groups::{Definition, GroupKey, Mode, Origin, Primary, ResourceKind};
 use crate::model::{PodKey, Str, all_of};
-use crate::snapshot::{Group, NodeIndex, PodInfo, View};
+use crate::snapshot::{Group, Member, NodeIndex, PodInfo, View};
 
 /// How many names a sentence lists before it only counts the rest.
 const NAMES_MAX: usize = 4;
@@ -54,6 +55,12 @@ pub enum Gap {
     Overlay,
     /// The provisioner of this StorageClass chooses where the new volumes are.
     Provisioner(Str),
+    /// The members have labels for their roles, and none that works is the primary.
+    NoPrimary,
+    /// Only the operator promotes a replica, and none of its pods works.
+    NoOperator,
+    /// A member fits on none of the nodes that stand in for a cluster.
+    NoExampleNode,
 }
 
 impl Gap {
@@ -102,6 +109,8 @@ impl Gap {
         gaps.extend(unknown.map(|fact| Self::Copies(fact.text.as_str().into())));
         gaps.extend(group.doubt_about_rule().cloned().map(Self::Setting));
         gaps.extend(unknown_roles(view, key, group, definition));
+        gaps.extend(lacks_primary(view, key, group, definition).then_some(Self::NoPrimary));
+        gaps.extend(lacks_example_node(view, group).then_some(Self::NoExampleNode));
         gaps
     }
 }
@@ -130,6 +139,9 @@ impl fmt::Display for Gap {
                 f,
                 "class {class} has the mode Immediate, so no scheduler places its volumes"
             ),
+            Self::NoPrimary => f.write_str("no working member is labelled as the primary"),
+            Self::NoOperator => f.write_str("no pod of its operator works, so no failover happens"),
+            Self::NoExampleNode => f.write_str("it has a member that no example node takes"),
             Self::Setting(clause) => f.write_str(clause),
             Self::Roles(Some(cause)) => write!(f, "asking for the roles has failed: {cause}"),
             Self::Roles(None) => f.write_str(
@@ -148,6 +160,23 @@ impl fmt::Display for Gap {
             }
         }
     }
+}
+
+/// A failover that is due has not happened yet, and may never. Only running pods have live labels.
+/// The shards of a Redis Cluster are guessed, so one of these groups can have only replicas.
+fn lacks_primary(view: &View<'_>, key: &GroupKey, group: &Group, definition: &Definition) -> bool {
+    let Some(role) = &definition.role else { return false };
+    let members = || group.members.values();
+    let health = |member: &Member| Health::of(view, &member.pod, member.node);
+    !members().any(|it| it.membership.primary == Primary::Live && !health(it).is_down())
+        && members().any(|member| health(member).is_ready())
+        && group.pods().any(|pod| pod.labels.contains_key(&role.key))
+        && !view.snapshot().groups().is_redis_cluster(key)
+}
+
+/// The real cluster may have a node for such a member.
+pub(super) fn lacks_example_node(view: &View<'_>, group: &Group) -> bool {
+    view.snapshot().gaps.has_example_nodes && !group.waiting.is_empty()
 }
 
 /// Whether the manifests can have other members than those that were read.

@@ -12,6 +12,7 @@ mod infrastructure;
 pub mod map;
 mod map_health;
 mod memo;
+mod promoters;
 mod quota;
 pub mod risk;
 mod serving;
@@ -35,6 +36,7 @@ pub use infrastructure::{
 };
 pub use map_health::{DatabaseHealth, DownMember, MapHealth};
 pub use memo::TopologyMemo;
+pub(crate) use promoters::{OPERATOR_RUNS, Promoter, Promoters};
 pub use quota::Quota;
 pub use serving::{Serves, UnmetRequirement};
 pub use standing::{DomainMembers, GroupStanding, LevelStanding, levels_of};

@@ -113,9 +113,12 @@ impl GroupStanding<'_> {
             .map_or(Serves::Yes, |gap| Serves::Unknown(gap.clone()))
     }
 
-    /// Whether the database serves now.
+    /// Whether the database serves now. A failover that is due does not count.
     pub fn serves(&self) -> Serves {
-        self.serves_without(State::Now, &BTreeSet::new())
+        match self.serves_without(State::Now, &BTreeSet::new()) {
+            Serves::Yes if self.gaps.contains(&Gap::NoPrimary) => Serves::Unknown(Gap::NoPrimary),
+            answer => answer,
+        }
     }
 
     /// Whether so many voters or racks are missing or down that the group has no quorum.

@@ -76,16 +76,20 @@ fn doubts_text(report: &DrainReport, screen: &Screen) -> String {
 }
 
 fn preemptions_text(report: &DrainReport, screen: &Screen) -> String {
-    if report.preempted.is_empty() {
-        return String::new();
-    }
-    let names = all_of(&report.preempted, NAMES_SHOWN_MAX);
-    let mut text = format!("To get a node, evicted pods preempt {names}.");
-    let pending: Vec<_> = report.preempted.intersection(&report.pending_members).collect();
-    if !pending.is_empty() {
-        text += &format!(" No other node takes {}.", all_of(pending, NAMES_SHOWN_MAX));
-    }
-    format!("\n{}", screen.wrap("", &text))
+    let pending = &report.preempted & &report.pending_members;
+    let lists = [
+        ("To get a node, evicted pods preempt", &report.preempted),
+        ("No other node takes", &pending),
+        (
+            "In another order, or among equal victims, evicted pods preempt",
+            &report.may_be_preempted,
+        ),
+    ];
+    let sentences = lists.into_iter().filter(|(_, pods)| !pods.is_empty());
+    let sentences =
+        sentences.map(|(text, pods)| format!("{text} {}.", all_of(pods, NAMES_SHOWN_MAX)));
+    let text = Vec::from_iter(sentences).join(" ");
+    if text.is_empty() { text } else { format!("\n{}", screen.wrap("", &text)) }
 }
 
 /// What happens to the members for which no safe node has room.

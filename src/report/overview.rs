@@ -82,7 +82,7 @@ impl Overview<'_> {
         let clauses = [
             (Spread::Guaranteed, "the manifests guarantee the spread over"),
             (Spread::Scheduler, "while there is room, Quorate spreads it over"),
-            (Spread::Allowed, "the manifests only allow the spread over"),
+            (Spread::Allowed, "the manifests do not guarantee the spread over"),
         ];
         let groups = self.report.groups.iter().filter(|group| !group.spread.is_empty());
         let lines = groups.map(|group| {
@@ -145,6 +145,8 @@ impl Overview<'_> {
     fn findings(&self) -> String {
         let is_shown = |finding: &&Finding| self.is_verbose || finding.severity < Severity::Low;
         let mut findings: Vec<&Finding> = self.report.findings.iter().filter(is_shown).collect();
+        let merged = self.merge_single_members(&mut findings);
+        findings.extend(&merged);
         let mut problems = BTreeSet::new();
         findings.retain(|it| self.is_verbose || problem(it).is_none_or(|it| problems.insert(it)));
         let most = if self.is_verbose { findings.len() } else { FINDINGS_SHOWN_MAX };
@@ -156,6 +158,29 @@ impl Overview<'_> {
             text += "\n";
         }
         text + &self.more(findings.len().saturating_sub(most), "finding")
+    }
+
+    /// Takes out the findings about drains that the only member of a database blocks, and returns
+    /// one for all. `--verbose` and the JSON keep them apart, because each has its own remedy.
+    fn merge_single_members(&self, findings: &mut Vec<&Finding>) -> Option<Finding> {
+        let single = self.report.groups.iter().filter(|group| group.size == 1);
+        let single: BTreeSet<String> = single.map(|group| group.name()).collect();
+        let is_merged = |it: &Finding| {
+            it.kind == FindingKind::DrainBlocked
+                && it.group.iter().any(|name| single.contains(name))
+        };
+        findings.iter().filter(|it| !self.is_verbose && is_merged(it)).nth(1)?;
+
+        let merged: Vec<&Finding> = findings.extract_if(.., |it| is_merged(it)).collect();
+        let nodes: BTreeSet<&Str> = merged.iter().flat_map(|it| &it.domains).collect();
+        let text = format!(
+            "{} cannot be drained: PodDisruptionBudgets keep the only members of {}",
+            all_of(nodes, NAMES_SHOWN_MAX),
+            all_of(merged.iter().flat_map(|it| &it.group), NAMES_SHOWN_MAX),
+        );
+        let first = *merged.first()?;
+        let fix = Step::inspect("see what helps", Command::quorate("fix").operands(&first.group));
+        Some(Finding { text, group: None, remedy: fix.into(), ..first.clone() })
     }
 
     /// One finding, and one command or sentence that helps.

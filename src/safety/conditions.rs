@@ -86,7 +86,9 @@ fn hides_rule(gap: &Gap) -> bool {
         Gap::Nodes(_) | Gap::Quorum | Gap::Release => false,
         // These concern the loss of a domain or of another database, not of one member.
         Gap::Label { .. } | Gap::Zone(_) | Gap::DataLocation | Gap::Dependency(_) => false,
-        Gap::Provisioner(_) => false,
+        Gap::Provisioner(_) | Gap::NoExampleNode => false,
+        // Whatever needs a primary asks for one itself.
+        Gap::NoPrimary | Gap::NoOperator => false,
     }
 }
 

@@ -100,8 +100,6 @@ pub(crate) fn restrictions(
     let risks = |restart| groups.iter().any(|group| restart_of(pod, group) == restart);
     let mut voters = groups.iter().flat_map(|group| group.pods.voters());
 
-    // Another preset can match the labels of a server that starts sealed.
-    let is_sealed = risks(Restart::Sealed) || restart_of_image(pod) == Some(Restart::Sealed);
     let has_primary =
         risks(Restart::Primary) || groups.iter().any(|group| group.definition.role.is_some());
     let has_local_data = pod.template.mobility.has_local_data || has_host_path_volume(view, pod);
@@ -112,7 +110,7 @@ pub(crate) fn restrictions(
 
     let all = [
         (Restriction::Protected, pod.template.mobility.is_protected),
-        (Restriction::Sealed, is_sealed),
+        (Restriction::Sealed, starts_sealed(view, pod)),
         (Restriction::Primary, has_primary && !is_replica(view, domains, pod, groups)),
         (Restriction::Guess, groups.iter().any(is_guess)),
         (Restriction::Copies, groups.iter().any(has_unknown_copies)),
@@ -139,6 +137,13 @@ pub(super) fn restart_of(pod: &PodInfo, group: &GroupStanding<'_>) -> Restart {
         || definition.initial_primary != InitialPrimary::None;
     let by_rule = if has_primary { Restart::Primary } else { Restart::Harmless };
     definition.terms.restart.or_else(|| restart_of_image(pod)).unwrap_or(by_rule)
+}
+
+/// The image counts too, because another preset can match the labels of such a server.
+pub(crate) fn starts_sealed(view: &View<'_>, pod: &PodInfo) -> bool {
+    view.memberships(pod).iter().any(|member| {
+        [member.definition.terms.restart, restart_of_image(pod)].contains(&Some(Restart::Sealed))
+    })
 }
 
 fn restart_of_image(pod: &PodInfo) -> Option<Restart> {

@@ -185,6 +185,7 @@ impl Input {
         let Self { objects, notes, .. } = self;
         if lacks_nodes {
             objects.nodes = example_nodes(objects);
+            objects.gaps.has_example_nodes = true;
             notes.defaults.push("three zones of large, empty nodes".to_owned());
         }
         let classes = wanted_classes(objects);

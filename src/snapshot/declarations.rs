@@ -95,7 +95,10 @@ impl Settings {
                 let apart = pool.label().unwrap_or("host");
                 let text = format!("a pool needs {needed} of {size} copies, kept apart by {apart}");
                 self.facts.push(Fact::read(text, "the pools"));
-                self.copies = Some(Fact::assumed("each pool has a resource of Rook"));
+                self.copies = Some(Fact::assumed(
+                    "each pool has a resource of Rook, and a CRUSH rule with its failureDomain, as \
+                     `ceph osd crush rule dump` shows",
+                ));
             }
             Err(cause) => self.doubt = Some(cause.into()),
         }

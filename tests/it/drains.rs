@@ -115,7 +115,7 @@ fn longhorn_removes_its_budget_from_a_cordoned_node() {
     let case = DrainCase::read("longhorn-healthy");
     assert_eq!(case.blocked_nodes("audit"), json!([]));
     case.check("what-if drain n4", "would complete. No database would stop. n4:");
-    case.check("what-if drain n1", "would complete. No database would stop. n1:");
+    case.check("what-if drain n1", "would complete. No database would stop.");
 }
 
 #[test]

@@ -83,6 +83,7 @@ mod one_verdict;
 #[cfg(feature = "kubernetes")]
 mod operators;
 mod ordinary_day;
+mod outages;
 mod package;
 mod page;
 mod placement;
@@ -119,6 +120,8 @@ mod stateful_sets;
 #[cfg(feature = "kubernetes")]
 mod storage;
 #[cfg(feature = "kubernetes")]
+#[cfg(feature = "kubernetes")]
+mod successors;
 mod sweeps;
 mod tidy;
 mod timeline;

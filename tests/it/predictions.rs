@@ -140,6 +140,8 @@ fn either_of_two_equal_victims_may_be_preempted() {
         let dump = list("equal-victims", &[&nodes[..], &pods].concat());
         let drain = answer(&format!("what-if drain n0 --snapshot {dump}"));
         assert_eq!(drain["dependsOnChance"], expected, "{drain}");
+        let text = words(&format!("what-if drain n0 --snapshot {dump}"));
+        assert_eq!(text.contains("/a-0") && text.contains("/b-0"), expected, "{text}");
     }
 }
 

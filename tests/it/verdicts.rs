@@ -153,7 +153,7 @@ fn a_check_of_a_dump_says_what_it_cannot_see() {
 fn errors_name_the_mistake_on_one_short_line() {
     for (arguments, expected) in [
         (&["--snapshot", "simulations/demo/nodes.yaml"][..], "nodes.yaml has no pods."),
-        (&["--accept", "README.md", "--snapshot", DEMO], "the reason`: expected mapping start at"),
+        (&["--accept", "README.md", "--snapshot", DEMO], "line 3: expected lines such as"),
         (&["check-config", "deploy/rbac.yaml"], "is a dump or a manifest"),
         (&["what-if", "lose", "b", "--snapshot", DEMO], "\"b\": expected KEY=VALUE, such as"),
         (&["fix", "shop/quue", "--snapshot", DEMO], "\"shop/quue\": try shop/queue\n"),

@@ -36,7 +36,9 @@ impl Acceptances {
     fn reason(&self, snapshot: &Snapshot, group: &GroupStanding<'_>) -> Option<&Str> {
         let key = &group.key;
         let cluster = key.database();
-        let named = self.named.get(&key.to_string()).or_else(|| self.named.get(&cluster));
+        let pooler = key.part.starts_with("pooler/").then(|| format!("{cluster}/pooler"));
+        let names = [Some(key.to_string()), pooler, Some(cluster)];
+        let named = names.iter().flatten().find_map(|name| self.named.get(name));
         named.or_else(|| {
             let annotation = |kind: &Str, name: &Str| {
                 self.annotated

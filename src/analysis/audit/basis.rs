@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::words;
 use crate::groups::{Check, Engine, Fact, Origin, Outage, Rule};
 use crate::model::Str;
-use crate::placement::{Gap, GroupStanding};
+use crate::placement::{Gap, GroupStanding, OPERATOR_RUNS};
 use crate::snapshot::{PodInfo, SizeSource, View};
 use crate::steps::{Command, url_segment};
 
@@ -130,6 +130,7 @@ fn facts(group: &GroupStanding<'_>) -> Vec<Fact> {
     }
     facts.extend(definition.terms.facts.iter().cloned());
     facts.extend(assumed_copies(group).filter(|fact| !facts.contains(fact)).cloned());
+    facts.extend(group.needs_operator().then(|| Fact::assumed(OPERATOR_RUNS)));
     facts.extend(group.gaps.iter().map(|gap| Fact::unknown(gap.to_string(), None)));
     facts.sort_by_key(|fact| (fact.origin != Origin::Read, fact.origin == Origin::Unknown));
     facts

@@ -8,6 +8,7 @@ use super::pinned::is_pinned;
 use super::remedies::Remedies;
 use super::report::{Finding, FindingKind, Remedy, Severity};
 use super::words;
+use crate::analysis::controllers::NoSwitchover;
 use crate::analysis::drain::budgets::{AuditedBudget, BudgetIndex};
 use crate::analysis::drain::{Course, Dependents, Drain, Drains, Held, Variation, longhorn};
 use crate::api::PodSpec;
@@ -36,6 +37,8 @@ enum DrainObstacle<'a> {
     Refusal(&'a AuditedBudget<'a>),
     /// The evicted pods stay Pending and use up the budget.
     Pending(&'a AuditedBudget<'a>, PendingCause),
+    /// The budget covers a primary, which stays one.
+    Switchover(NoSwitchover),
     /// Longhorn keeps its budget, for this reason.
     LastCopy(String),
 }
@@ -117,6 +120,7 @@ impl<'a> Blocked<'a> {
                 DrainObstacle::LastCopy(drains.copies.refusal(held.node, other_namespace)?)
             }
             _ if other_namespace.is_some() => return None,
+            1 if let Some(cause) = held.switchover.clone() => DrainObstacle::Switchover(cause),
             1 if held.missing.is_empty() || budget.allowance.disruptions() == 0 => {
                 DrainObstacle::Refusal(budget)
             }
@@ -215,6 +219,9 @@ impl DrainObstacle<'_> {
                 pods.unwrap_or("each node has several that"),
                 cause.clause(),
             ),
+            Self::Switchover(cause) => {
+                format!("{} is the primary, and {cause}", pods.unwrap_or("a pod"))
+            }
             Self::LastCopy(reason) if pods.is_some() => reason.clone(),
             Self::LastCopy(_) => {
                 format!("each has the last copy of a volume, so {}", longhorn::KEEPS_BUDGET)
@@ -244,6 +251,10 @@ impl DrainObstacle<'_> {
             Self::Pending(budget, _) => {
                 let allowed = budget.allowance.disruptions() as usize;
                 remedies.spread_out(budget, allowed, most, is_safe)
+            }
+            Self::Switchover(NoSwitchover::Unready(pod)) => format!("first repair {pod}").into(),
+            Self::Switchover(NoSwitchover::OperatorDown) => {
+                "first repair the operator".to_owned().into()
             }
             Self::LastCopy(_) => longhorn::REMEDY.to_owned().into(),
         }

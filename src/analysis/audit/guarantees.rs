@@ -162,8 +162,10 @@ pub(super) fn finding(
 
 /// What to change in the manifests, whose pods nobody can move.
 pub(super) fn advice(group: &GroupStanding<'_>, level: &str) -> String {
-    let field = group.definition.remedy.spread.as_ref().map(|setting| setting.field.clone());
-    let place = field.as_ref().map_or_else(String::new, |field| format!(" ({field})"));
+    let place = group.definition.remedy.spread.as_ref().map_or_else(String::new, |setting| {
+        let note = setting.note.as_ref().map_or_else(String::new, |note| format!("; {note}"));
+        format!(" ({}{note})", setting.field)
+    });
     let ours = format!("set schedulerName: {OURS} and add a PlacementPolicy with mode: Required");
     match group.definition.terms.subset {
         Some(_) => format!("{ours}, because no label tells these pods apart"),

@@ -17,10 +17,20 @@ pub(super) const RENDER: &str =
     "audit the cluster, or give --manifests the output of helm template or kubectl kustomize";
 
 pub(super) fn of_group(group: &GroupStanding<'_>, gap: &Gap) -> Finding {
-    // The other gaps are in the input. This one is a risk in the cluster.
-    let severity = if *gap == Gap::DataLocation { Severity::Medium } else { Severity::Low };
+    // Most gaps are in the input. These are risks in the cluster.
+    let severity = match gap {
+        Gap::NoPrimary | Gap::NoOperator => Severity::High,
+        Gap::DataLocation => Severity::Medium,
+        _ => Severity::Low,
+    };
+    let meaning = match gap {
+        Gap::NoPrimary => "the database may take no writes now",
+        Gap::NoOperator => "the database stops if its primary fails",
+        Gap::NoExampleNode => "the database is not judged",
+        _ => "Quorate cannot tell all failures that stop the database",
+    };
     Finding {
-        text: format!("Quorate cannot tell all failures that stop the database: {gap}"),
+        text: format!("{meaning}: {gap}"),
         remedy: remedy(gap).into(),
         ..Finding::about(group, severity, FindingKind::Incomplete)
     }
@@ -109,6 +119,13 @@ fn remedy(gap: &Gap) -> String {
         Gap::Roles(Some(_)) => "ask again when all members run and answer".to_owned(),
         Gap::Quorum | Gap::Setting(_) => {
             "set spec.rule in a PlacementPolicy for these pods".to_owned()
+        }
+        Gap::NoPrimary => "wait for the failover. If none comes, read the logs of the members and \
+                           of their operator"
+            .to_owned(),
+        Gap::NoOperator => "bring a pod of the operator back".to_owned(),
+        Gap::NoExampleNode => {
+            "audit the rendered manifests with the cluster or its dump".to_owned()
         }
         Gap::Overlay => RENDER.to_owned(),
         Gap::Provisioner(_) => LATE_BINDING.to_owned(),

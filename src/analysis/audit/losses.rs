@@ -5,14 +5,15 @@ use std::fmt;
 use std::str::FromStr;
 
 use super::basis::{can_ask, guess};
+use super::promoters::REPLACED_AFTER;
 use super::{AuditQuestion, DomainReport, IfLost, LostGroup, PairReport, words};
 use crate::analysis::verdict::LEFT_OUT;
 use crate::groups::Outage;
 use crate::model::Str;
 use crate::placement::risk::Losses;
 use crate::placement::{
-    FailureDomains, Gap, GroupStanding, HOST, LevelDomains, RACK, REGION, Serves, State, ZONE,
-    platforms,
+    FailureDomains, Gap, GroupStanding, HOST, LevelDomains, OPERATOR_RUNS, Promoter, Promoters,
+    RACK, REGION, Serves, State, ZONE, platforms,
 };
 use crate::snapshot::{Domain, NodeSet};
 
@@ -131,6 +132,7 @@ fn outcome(question: &AuditQuestion<'_>, hosts: &NodeSet, groups: &[GroupStandin
         can_ask: false,
     };
 
+    let promoters = Promoters::new(question.view);
     for group in groups {
         let name = group.key.to_string();
         let uids: BTreeSet<Str> = group
@@ -153,6 +155,7 @@ fn outcome(question: &AuditQuestion<'_>, hosts: &NodeSet, groups: &[GroupStandin
             }),
             (_, Serves::Unknown(gap)) => _ = outcome.unknown.insert(name, gap.to_string()),
             (_, Serves::Yes) => {
+                note_failover(group, hosts, &promoters, &mut outcome);
                 let gap = group.gaps.iter().find(|gap| matters(gap, lost, !uids.is_empty()));
                 outcome.unknown.extend(gap.map(|gap| (name.clone(), gap.to_string())));
                 if let Some(guess) = guess(group).filter(|_| !uids.is_empty()) {
@@ -163,6 +166,31 @@ fn outcome(question: &AuditQuestion<'_>, hosts: &NodeSet, groups: &[GroupStandin
         }
     }
     outcome
+}
+
+/// Enough members are left, but only the operator replaces a lost primary.
+fn note_failover(
+    group: &GroupStanding<'_>,
+    hosts: &NodeSet,
+    promoters: &Promoters<'_>,
+    outcome: &mut IfLost,
+) {
+    if !group.needs_operator() || !group.may_have_primary_on(|node| hosts.contains(node)) {
+        return;
+    }
+    let (notes, note) = match promoters.of(&group.definition) {
+        None => (&mut outcome.assumed, OPERATOR_RUNS.to_owned()),
+        Some(it) if it.nodes.iter().any(|node| !hosts.contains(*node)) => return,
+        Some(it) if it.nodes.is_empty() => (&mut outcome.unknown, Gap::NoOperator.to_string()),
+        Some(Promoter { name, .. }) => {
+            let note = format!(
+                "the failover waits for the operator {name}, whose pods are lost with the primary. \
+                 Writes stop until Kubernetes replaces one, by default after {REPLACED_AFTER}"
+            );
+            (&mut outcome.unknown, note)
+        }
+    };
+    notes.insert(group.key.to_string(), note);
 }
 
 /// What clients see. A replica can only be promoted, and a new pooler only helps, if the rest of
@@ -192,6 +220,9 @@ fn matters(gap: &Gap, lost: &[Loss], loses_members: bool) -> bool {
         // The database can only be better off than the rule says.
         Gap::Quorum | Gap::Release => false,
         Gap::DataLocation | Gap::Dependency(_) | Gap::Overlay | Gap::Provisioner(_) => true,
+        Gap::NoPrimary | Gap::NoExampleNode => true,
+        // This matters only if the primary is lost.
+        Gap::NoOperator => false,
         Gap::Zone(_) => {
             lost.iter().any(|loss| !matches!(loss, Loss::Labelled { key, .. } if key == HOST))
         }

@@ -20,6 +20,7 @@ mod outages;
 mod pending;
 mod pinned;
 mod placed;
+mod promoters;
 mod racks;
 mod relocations;
 mod remedies;
@@ -131,6 +132,7 @@ pub(crate) fn audit_for(
             .for_each(|one| findings.add(one));
         reports.push(GroupReport { spread, ..GroupReport::of(view, group) });
     }
+    promoters::findings(view, &domains, groups).into_iter().for_each(|one| findings.add(one));
     findings.add_primaries(&primaries);
     findings.add_policies(groups, question.namespace);
     let budgets = BudgetIndex::new(question.budgets.unwrap_or_default(), view);

@@ -11,7 +11,7 @@ use crate::framework::{Code, Framework, UNSUPPORTED_FIELDS};
 use crate::model::Str;
 use crate::moves::{Members, crowded_members};
 use crate::placement::{GroupStanding, ZONE};
-use crate::safety::{Blocker, targets_of};
+use crate::safety::{Blocker, can_take_data, targets_of};
 use crate::snapshot::{NodeSet, Overlay, PodInfo, View};
 use crate::steps::Step;
 
@@ -53,6 +53,9 @@ impl Obstacle {
         };
         Some(match verdict {
             Err(blocker) if has_room || matches!(blocker, Blocker::NoDriver { .. }) => {
+                blocker.into()
+            }
+            _ if new_volumes && let Err(blocker) = can_take_data(view, &member.pod) => {
                 blocker.into()
             }
             _ => Self::of_refusals(replay.framework, &pod, &without, &wanted),

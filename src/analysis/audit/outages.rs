@@ -6,7 +6,7 @@ use super::report::{Finding, FindingKind, Remedy, Severity};
 use super::words;
 use crate::analysis::replay::Replay;
 use crate::model::Str;
-use crate::placement::{DownReason, FailureDomains, GroupStanding, Rating, Serves, Stops};
+use crate::placement::{DownReason, FailureDomains, Gap, GroupStanding, Rating, Serves, Stops};
 use crate::snapshot::{Member, View};
 use crate::steps::{Command, Step};
 
@@ -30,7 +30,8 @@ pub(super) fn finding(
         }
     }
     let is_short = group.placed < group.size;
-    if !is_short && (down.is_empty() || group.availability.lost == 0) {
+    let is_whole = !is_short && (down.is_empty() || group.availability.lost == 0);
+    if is_whole || group.gaps.contains(&Gap::NoExampleNode) {
         return None;
     }
 
@@ -68,6 +69,8 @@ fn consequence(group: &GroupStanding<'_>, domains: &FailureDomains) -> (Severity
         let does = if matches!(group.serves(), Serves::Unknown(_)) { "may" } else { "does" };
         let needed = words::needed(group);
         (Severity::Critical, format!("the database {does} not work, because it needs {needed}"))
+    } else if group.gaps.contains(&Gap::NoPrimary) {
+        (Severity::High, "the database needs a failover".to_owned())
     } else if group.tolerance == 0 {
         // Where there is only one host no other placement helps.
         let severity = if lost_by.is_empty() { Severity::Medium } else { Severity::Critical };

@@ -71,7 +71,12 @@ impl Remedies<'_> {
         };
         if group.pods.is_of_pools() && !is_aware && copies.is_some_and(|copies| copies <= domains) {
             let domain = words::level(level);
-            return format!("set failureDomain: {domain} in each pool of Ceph").into();
+            return format!(
+                "set failureDomain: {domain} and enableCrushUpdates: true in each replicated pool, \
+                 after which Ceph moves data. Rook changes no erasure-coded pool, so copy its data \
+                 to a new pool"
+            )
+            .into();
         }
         let spread = copies.filter(|_| is_aware).unwrap_or(size);
         let needed = spread.div_ceil(group.units.tolerance.max(1));

@@ -4,12 +4,13 @@ use std::collections::BTreeSet;
 
 use crate::groups::{Membership, OwnedBudget, Primary};
 use crate::model::Str;
-use crate::placement::Health;
+use crate::placement::{Health, Promoters};
 use crate::snapshot::{Member, PodInfo, View};
 
 /// How far a drain has come.
 pub(crate) struct DrainProgress<'a> {
     pub view: &'a View<'a>,
+    pub promoters: &'a Promoters<'a>,
     /// The uids of the members that have left and do not run again.
     pub away: &'a BTreeSet<Str>,
     /// Whether a member is still on a node that is cordoned.
@@ -25,6 +26,15 @@ pub(crate) enum Release {
     Exception,
 }
 
+/// Why an operator makes no switchover, although a replica could lead.
+#[derive(Clone, Debug, thiserror::Error)]
+pub(crate) enum NoSwitchover {
+    #[error("the operator makes no switchover, because none of its pods works")]
+    OperatorDown,
+    #[error("the operator makes no switchover while {0} is not ready")]
+    Unready(Str),
+}
+
 impl DrainProgress<'_> {
     /// How the operator of a pod lets it leave. None if it does not.
     pub(crate) fn release(&self, pod: &PodInfo) -> Option<Release> {
@@ -38,6 +48,23 @@ impl DrainProgress<'_> {
         releases.all(|release| release.is_some()).then_some(first)
     }
 
+    /// None if the pod is no primary that its operator would move, or if nothing is in the way.
+    pub(crate) fn refused_switchover(&self, pod: &PodInfo) -> Option<NoSwitchover> {
+        let own = self.view.memberships(pod).into_iter().find(|it| it.primary == Primary::Live)?;
+        let budget = own.definition.remedy.of(&pod.labels).budget.as_ref()?;
+        let group = self.view.group(&own.key);
+        let others = || group.voters().filter(|member| member.pod.uid != pod.uid);
+        others().next().filter(|_| budget.moves_primary)?;
+        if self.promoters.of(&own.definition).is_some_and(|operator| operator.nodes.is_empty()) {
+            return Some(NoSwitchover::OperatorDown);
+        }
+
+        let is_pending = |it: &Member| it.pod.starting || self.away.contains(&it.pod.uid);
+        let waits = budget.awaits_replicas && group.waiting.is_empty() && !others().any(is_pending);
+        let unready = others().filter(|other| waits && !self.works(other));
+        unready.map(|other| other.pod.key.name.clone()).min().map(NoSwitchover::Unready)
+    }
+
     fn release_from(
         &self,
         membership: &Membership,
@@ -48,7 +75,8 @@ impl DrainProgress<'_> {
         let others = || group.voters().filter(|member| member.pod.uid != pod.uid);
         if budget.moves_primary && membership.primary == Primary::Live {
             let can_lead = |other: &Member| self.works(other) && !(self.is_cordoned)(other);
-            return others().any(can_lead).then_some(Release::Switchover);
+            let switches = others().any(can_lead) && self.refused_switchover(pod).is_none();
+            return switches.then_some(Release::Switchover);
         }
 
         let shares_rack = |other: &Member| {

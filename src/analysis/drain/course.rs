@@ -9,7 +9,7 @@ use rustc_hash::FxHashMap;
 use super::report::{Drain, DrainReport, DrainStep, DrainedNode, MemberWait};
 use super::stops::Absences;
 use super::{Drains, longhorn};
-use crate::analysis::controllers::{DrainProgress, Release};
+use crate::analysis::controllers::{DrainProgress, NoSwitchover, Release};
 use crate::analysis::forecast::{Event, Forecast, Scheduling};
 use crate::analysis::words;
 use crate::api::PodSpec;
@@ -55,6 +55,7 @@ pub(crate) struct Held {
     pub missing: Vec<Arc<PodInfo>>,
     /// Why the API server refuses the successor of one of those.
     pub refusal: Option<Refusal>,
+    pub switchover: Option<NoSwitchover>,
 }
 
 pub(crate) struct Course<'c, 'a> {
@@ -219,7 +220,7 @@ impl<'c, 'a> Course<'c, 'a> {
             if longhorn::manages(self.drains.budgets.get(*place).object, pod) {
                 return self.drains.copies.refusal(node, None).is_none();
             }
-            match self.release(pod) {
+            match self.ask_operator(|drain| drain.release(pod)) {
                 Some(Release::Switchover) => self.note_switchover(pod),
                 Some(Release::Exception) => {}
                 None => return false,
@@ -255,7 +256,7 @@ impl<'c, 'a> Course<'c, 'a> {
         }
     }
 
-    fn release(&self, pod: &PodInfo) -> Option<Release> {
+    fn ask_operator<T>(&self, question: impl FnOnce(&DrainProgress<'_>) -> T) -> T {
         let view = self.drains.scheduling.view;
         let is_cordoned = |member: &Member| {
             !self.restarted.contains(&member.pod.uid)
@@ -263,7 +264,8 @@ impl<'c, 'a> Course<'c, 'a> {
                     || view.nodes().info(member.node).unschedulable)
         };
         let away = self.missing.keys().chain(&self.leaving).cloned().collect();
-        DrainProgress { view, away: &away, is_cordoned: &is_cordoned }.release(pod)
+        let promoters = &self.drains.promoters;
+        question(&DrainProgress { view, promoters, away: &away, is_cordoned: &is_cordoned })
     }
 
     /// Takes evicted pods off their node. Until the drain has ended, all count as pending.
@@ -401,7 +403,9 @@ impl<'c, 'a> Course<'c, 'a> {
             let refusal =
                 self.forecast.refused().find(|(pod, _)| budgets.of_pod(&pod.uid) == places);
             let refusal = refusal.map(|(_, refusal)| refusal.clone());
-            let held = Held { node, budgets: places.to_vec(), pods, missing, refusal };
+            let switchover = self
+                .ask_operator(|drain| pods.iter().find_map(|pod| drain.refused_switchover(pod)));
+            let held = Held { node, budgets: places.to_vec(), pods, missing, refusal, switchover };
             let because = self.reason(&held);
             blocked.push(Drain { node: name.clone(), blocked_by: budgets.keys(places), because });
             self.held.push(held);
@@ -419,6 +423,8 @@ impl<'c, 'a> Course<'c, 'a> {
             && let Some(refusal) = copies.refusal(held.node, None)
         {
             refusal
+        } else if let Some(cause) = &held.switchover {
+            format!("{names} is the primary, and {cause}")
         } else if held.missing.is_empty() {
             budget.refusal(Some(&names))
         } else {

@@ -19,6 +19,7 @@ pub use self::report::{Drain, DrainReport, DrainStep, DrainedNode, MemberWait};
 pub(crate) use self::stops::Dependents;
 use super::forecast::Scheduling;
 use crate::api::Pod;
+use crate::placement::Promoters;
 use crate::safety::GUARD_LABEL;
 use crate::snapshot::{NodeIndex, Snapshot};
 
@@ -38,13 +39,21 @@ pub(crate) struct Drains<'a> {
     pub copies: LonghornCopies<'a>,
     /// The databases whose outages are reported.
     pub dependents: Dependents<'a>,
+    pub promoters: Promoters<'a>,
     pub has_guard: bool,
 }
 
 impl<'a> Drains<'a> {
     pub(crate) fn new(scheduling: Scheduling<'a>, budgets: &'a BudgetIndex<'a>) -> Self {
         let copies = LonghornCopies::of(scheduling.view);
-        Self { scheduling, budgets, copies, dependents: Dependents::default(), has_guard: false }
+        Self {
+            scheduling,
+            budgets,
+            copies,
+            dependents: Dependents::default(),
+            promoters: Promoters::new(scheduling.view),
+            has_guard: false,
+        }
     }
 
     /// The steps of the worst order, with what any order does to the databases. A drain that hangs

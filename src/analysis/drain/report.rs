@@ -25,6 +25,8 @@ pub struct DrainReport {
     pub may_add_node: bool,
     /// The pods on other nodes that lose their place to evicted ones.
     pub preempted: BTreeSet<String>,
+    /// Those that do in another order, or with another choice among equal victims.
+    pub may_be_preempted: BTreeSet<String>,
     /// The members of databases that have no node in the end, also preempted ones.
     pub pending_members: BTreeSet<String>,
     /// Why pods stay pending, unless it is because they fit on no node.
@@ -94,6 +96,7 @@ impl DrainReport {
 
     /// Adds what another order does to the databases.
     pub(super) fn unite(&mut self, mut other: Self) {
+        self.may_be_preempted.extend(&other.preempted - &self.preempted);
         self.stops.append(&mut other.stops);
         self.interrupted.append(&mut other.interrupted);
         self.already_down.append(&mut other.already_down);
@@ -108,7 +111,9 @@ impl DrainReport {
             self.may_block.push("It waits for pods that may not come back".to_owned());
         }
         let reason = "it needs a member that may not come back";
-        self.may_stop.extend(other.stops.into_iter().map(|group| (group, reason.to_owned())));
+        for group in other.stops {
+            self.may_stop.entry(group).or_insert_with(|| reason.to_owned());
+        }
     }
 
     /// Leaves each database in the worst of its lists.

@@ -7,7 +7,7 @@ use rustc_hash::FxHashMap;
 use super::budgets::BudgetIndex;
 use super::report::DrainReport;
 use crate::model::Str;
-use crate::placement::{GroupStanding, Health, Serves, State};
+use crate::placement::{Gap, GroupStanding, Health, Serves, State};
 use crate::snapshot::{PodInfo, View};
 
 /// The groups of each member, by its uid.
@@ -58,13 +58,20 @@ impl<'a> Dependents<'a> {
         let groups = [&self.groups, &self.clients].map(|groups| groups.get(&member.uid));
         for group in groups.into_iter().flatten().flatten() {
             let name = group.key.to_string();
-            if group.serves().is_no() {
-                report.already_down.insert(name.clone());
+            match group.serves() {
+                Serves::No(_) => _ = report.already_down.insert(name.clone()),
+                Serves::Unknown(gap) => _ = report.may_stop.insert(name.clone(), gap.to_string()),
+                Serves::Yes => {}
             }
             if was_down {
                 continue;
             }
 
+            if group.gaps.contains(&Gap::NoOperator)
+                && group.may_have_primary_on(|it| Some(it) == node)
+            {
+                report.may_stop.insert(name.clone(), Gap::NoOperator.to_string());
+            }
             // Such a database may not survive even one loss.
             if let Some(cause) = group.pods.why_without_rule() {
                 report.may_stop.insert(name.clone(), cause.to_string());

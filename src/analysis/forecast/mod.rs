@@ -31,6 +31,7 @@ use crate::moves::Schedulers;
 use crate::placement::{FailureDomains, TopologyMemo};
 use crate::plugins::refused_by_required_levels;
 use crate::safety::admission::{QuotaChanges, Refusal};
+use crate::safety::starts_sealed;
 use crate::snapshot::{Disrupted, NodeIndex, NodeSet, Overlay, PodInfo, Snapshot, View};
 use crate::waiting::Landing;
 
@@ -234,6 +235,9 @@ impl Forecast<'_> {
             self.doubts.insert(old.key.clone(), reason);
         } else if view.snapshot().extenders.have_a_say(old) {
             self.doubts.insert(old.key.clone(), "its next node depends on an extender".to_owned());
+        } else if starts_sealed(view, old) {
+            let reason = "without auto-unseal, a new pod is not ready until it is unsealed";
+            self.doubts.insert(old.key.clone(), reason.to_owned());
         }
         // Quorate keeps a pod with an unknown scheduling field pending. Another scheduler may know
         // the field, so its pod is placed without the field, and the result is marked as uncertain.

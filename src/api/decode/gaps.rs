@@ -22,6 +22,8 @@ pub(crate) struct InputGaps {
     pub devices: BTreeMap<PodKey, Str>,
     /// The dump has no nodes, so the hosts are those that its pods name.
     pub lacks_nodes: bool,
+    /// The nodes are made up for manifests that come without a cluster.
+    pub has_example_nodes: bool,
     /// The manifests are a folder, which has all sorts of applications.
     pub is_folder: bool,
 }
@@ -42,6 +44,7 @@ impl InputGaps {
         self.policies.append(&mut other.policies);
         self.devices.append(&mut other.devices);
         self.lacks_nodes |= other.lacks_nodes;
+        self.has_example_nodes |= other.has_example_nodes;
         self.is_folder |= other.is_folder;
     }
 }

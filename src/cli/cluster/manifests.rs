@@ -57,6 +57,7 @@ impl ManifestArgs {
             }
             let mut objects = Objects::default();
             objects.nodes = example_nodes(&rendered);
+            objects.gaps.has_example_nodes = true;
             Cluster::new(objects, Vec::new())
         } else {
             let cluster = read()?;

@@ -59,6 +59,9 @@ pub(super) const MYSQL: Engine = Engine {
     ..engine(Restart::Primary)
 };
 
+const POOLER_SUFFIXES: &[&str] =
+    &["pgbouncer", "pgpool", "pooler", "proxysql", "maxscale", "router"];
+
 pub(super) const POOLER: Engine = Engine {
     name: "pooler",
     title: "PgBouncer, Pgpool-II, ProxySQL and other entry points",
@@ -76,7 +79,7 @@ pub(super) const POOLER: Engine = Engine {
         "mysql-router",
         "community-router",
     ],
-    suffixes: &["pgbouncer", "pgpool", "pooler", "proxysql", "maxscale", "router"],
+    suffixes: POOLER_SUFFIXES,
     needs: |server| {
         let names = [
             "PGPOOL_BACKEND_NODES",
@@ -86,7 +89,14 @@ pub(super) const POOLER: Engine = Engine {
             "DATABASE_URL",
             "DATABASE_URLS",
         ];
-        vec![server.entry_point("pooler", server.setting(&names))]
+        let mut need = server.entry_point("pooler", server.setting(&names));
+        // Each workload has its own Service, so no other pooler stands in for it. The usual one
+        // is named after its database, such as `orders-pgbouncer`.
+        let usual = stem(server.workload, POOLER_SUFFIXES);
+        if need.database.as_ref().is_some_and(|database| database != usual) {
+            need.name = format!("pooler/{}", server.workload).into();
+        }
+        vec![need]
     },
     ..engine(Restart::Harmless)
 };

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use super::GroupStanding;
 use crate::groups::{Backend, Engine, GroupKey};
 use crate::model::Str;
+use crate::placement::gaps::lacks_example_node;
 use crate::placement::{FailureDomains, Gap, State, ZONE};
 use crate::snapshot::{Domain, Group, Member, NodeIndex, View};
 
@@ -18,7 +19,7 @@ const RELEASES_MIN: usize = 3;
 #[derive(Default)]
 pub(super) struct Dependencies<'a> {
     pub groups: Vec<GroupStanding<'a>>,
-    /// Those that were not found.
+    /// Those that were not found, or have no primary.
     pub gaps: Vec<Gap>,
 }
 
@@ -53,6 +54,9 @@ impl<'a> Dependencies<'a> {
                         && let Some(group) = GroupStanding::alone(view, domains, key, state)
                     {
                         open.push((group.key.clone(), group.definition.clone()));
+                        if group.gaps.contains(&Gap::NoPrimary) {
+                            found.gaps.push(Gap::NoPrimary);
+                        }
                         found.groups.push(group);
                     }
                 }
@@ -85,6 +89,7 @@ impl GroupStanding<'_> {
         match self.doubt.as_ref().filter(|_| !self.is_down()) {
             Some(Gap::Quorum | Gap::Setting(_)) => up().saturating_sub(1),
             Some(Gap::Release) => up(),
+            Some(Gap::NoExampleNode) => self.units.tolerance,
             _ => self.tolerance,
         }
     }
@@ -103,6 +108,9 @@ pub(super) fn doubt(
     domains: &FailureDomains,
     group: &GroupStanding<'_>,
 ) -> Option<Gap> {
+    if lacks_example_node(view, &group.pods) {
+        return Some(Gap::NoExampleNode);
+    }
     if group.pods.is_partial() {
         return Some(Gap::Release);
     }

@@ -95,8 +95,14 @@ impl Groups {
     /// Whether the pods of a StatefulSet only help: they have no volume for data, and are a single
     /// pod or belong to a release in which other pods have claims.
     pub(super) fn is_without_data(&self, key: &GroupKey, group: &Group) -> bool {
-        let has_data =
-            |pod: &Arc<PodInfo>| pod.has_claims() || pod.template.mobility.has_local_data;
+        // An engine has a requirement for each part with data, but is not asked below an operator.
+        let is_other_part = |pod: &PodInfo| {
+            pod.template.software.as_ref().is_some_and(|it| it.engine().is_some())
+                && !self.owners(pod).iter().any(|owner| owner.is_custom())
+        };
+        let has_data = |pod: &Arc<PodInfo>| {
+            pod.has_claims() || (pod.template.mobility.has_local_data && !is_other_part(pod))
+        };
         let Some(pod) = group.pods().next().filter(|_| !group.pods().any(has_data)) else {
             return false;
         };

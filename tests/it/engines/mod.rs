@@ -125,7 +125,7 @@ fn a_database_stops_with_what_it_needs() {
     let pooler = set("pool", "pgbouncer:1", "c").with(&["DB_HOST=pg"]).deployment();
     let both = dump(&[set("pg", "spilo-17:4", "abc"), pooler.clone()], &[]);
     let answer = ask(&["what-if", "lose", "zone=c"], &both);
-    assert_eq!(answer["groups"][0]["group"], "shop/pg/pooler");
+    assert_eq!(answer["groups"][0]["group"], "shop/pg/pooler/pool");
     assert_eq!(answer["groups"][0]["outage"], "unreachable");
     check(&[pooler], "");
 }

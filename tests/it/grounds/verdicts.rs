@@ -118,7 +118,7 @@ fn a_pooler_belongs_to_the_database_in_its_url() {
     let url = "DATABASE_URL=postgres://app:secret@orders:5432/shop";
     let pooler = set("front", "pgbouncer:1", "a").with(&[url]).deployment();
     let dump = dump(&[set("orders", "spilo:1", "abc"), pooler], &[]);
-    assert_eq!(stops(&dump, "zone=a"), ["shop/orders/pooler"]);
+    assert_eq!(stops(&dump, "zone=a"), ["shop/orders/pooler/front"]);
 }
 
 #[test]

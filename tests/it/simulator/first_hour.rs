@@ -172,5 +172,5 @@ fn the_help_fits_a_screen_and_starts_with_the_main_job() {
     assert!(help.lines().count() <= 24 && help.lines().all(|line| line.len() <= 80), "{help}");
     let commands = help.lines().filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
     assert_eq!(commands.take(3).collect::<Vec<_>>(), ["run", "simulate", "bench"]);
-    assert!(help.contains("Other commands: fix, dump, presets"), "{help}");
+    assert!(help.contains("Other commands: dump, presets"), "{help}");
 }

@@ -1,0 +1,59 @@
+//! Operators that one failure would take, together with a primary that they should replace.
+
+use std::collections::BTreeMap;
+
+use super::report::{Finding, FindingKind, Severity};
+use super::words;
+use crate::model::Str;
+use crate::placement::{FailureDomains, GroupStanding, Promoter, Promoters};
+use crate::snapshot::View;
+
+/// Kubernetes marks a node after 50 s, and by default a pod tolerates that for 5 minutes.
+pub(super) const REPLACED_AFTER: &str = "about 6 minutes";
+
+/// One finding for each operator whose working pods share a domain.
+pub(super) fn findings(
+    view: &View<'_>,
+    domains: &FailureDomains,
+    groups: &[GroupStanding<'_>],
+) -> Vec<Finding> {
+    let promoters = Promoters::new(view);
+    let mut served: BTreeMap<Promoter, Vec<&GroupStanding<'_>>> = BTreeMap::new();
+    for group in groups.iter().filter(|group| group.needs_operator()) {
+        if let Some(promoter) = promoters.of(&group.definition) {
+            served.entry(promoter).or_default().push(group);
+        }
+    }
+    served.iter().filter_map(|(promoter, groups)| finding(promoter, groups, domains)).collect()
+}
+
+fn finding(
+    Promoter { name, nodes }: &Promoter,
+    groups: &[&GroupStanding<'_>],
+    domains: &FailureDomains,
+) -> Option<Finding> {
+    // The widest domain has the most primaries.
+    let (level, domain) =
+        domains.levels.iter().filter(|it| it.column.len() > 1).find_map(|level| {
+            let domain = level.domain(*nodes.first()?)?;
+            nodes.iter().all(|node| level.domain(*node) == Some(domain)).then_some((level, domain))
+        })?;
+    let beside =
+        groups.iter().filter(|it| it.may_have_primary_on(|n| level.domain(n) == Some(domain)));
+    let beside: Vec<Str> = beside.map(|group| group.key.database().into()).collect();
+    let (severity, databases) = match beside.is_empty() {
+        true => (Severity::Low, "a database whose primary moves there".to_owned()),
+        false => (Severity::Medium, words::names(&beside)),
+    };
+    Some(Finding {
+        text: format!(
+            "{} has all pods of the operator {name}: if it fails, the failover of {databases} \
+             waits {REPLACED_AFTER}",
+            words::domain(&level.key, &level.name(domain)),
+        ),
+        remedy: format!("give the operator a second pod, in another {}", words::level(&level.key))
+            .into(),
+        domains: vec![level.name(domain)],
+        ..Finding::about_cluster(severity, FindingKind::Dependency)
+    })
+}

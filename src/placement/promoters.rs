@@ -1,0 +1,85 @@
+//! The pods of the operators that promote replicas.
+//!
+//! CloudNativePG has one such pod by default. If its host also has a primary and fails, enough
+//! members are left, but none takes writes until Kubernetes has replaced the operator's pod. The
+//! search reads all pods, so only reports ask here, and no decision of the scheduler does.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+
+use super::{Gap, GroupStanding, Health};
+use crate::groups::{Definition, Primary};
+use crate::model::Str;
+use crate::snapshot::{Member, NodeIndex, PodInfo, View};
+
+/// What reports assume if the input shows no pod of the operator.
+pub(crate) const OPERATOR_RUNS: &str = "its operator runs, and promotes a replica";
+
+pub(crate) struct Promoters<'a> {
+    view: &'a View<'a>,
+    found: RefCell<BTreeMap<Vec<Str>, Option<Promoter>>>,
+}
+
+/// An operator of which the input has pods.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Promoter {
+    /// The name of its Deployment.
+    pub name: String,
+    /// The nodes of its pods that work.
+    pub nodes: Vec<NodeIndex>,
+}
+
+impl<'a> Promoters<'a> {
+    pub(crate) fn new(view: &'a View<'a>) -> Self {
+        Self { view, found: RefCell::default() }
+    }
+
+    /// None if no operator promotes the members, or the input has no pod of it.
+    pub(crate) fn of(&self, definition: &Definition) -> Option<Promoter> {
+        let names = Some(&definition.remedy.promoted_by).filter(|names| !names.is_empty())?;
+        self.found.borrow_mut().entry(names.clone()).or_insert_with(|| self.find(names)).clone()
+    }
+
+    /// Notes if a group cannot fail over now.
+    pub(super) fn add_gap(&self, group: &mut GroupStanding<'_>) {
+        if group.needs_operator()
+            && self.of(&group.definition).is_some_and(|it| it.nodes.is_empty())
+        {
+            group.gaps.push(Gap::NoOperator);
+        }
+    }
+
+    fn find(&self, names: &[Str]) -> Option<Promoter> {
+        let snapshot = self.view.snapshot();
+        let is_operator = |pod: &PodInfo| {
+            let is_named = |name: &Str| {
+                pod.deployment() == Some(name)
+                    || pod.labels.get("app.kubernetes.io/name") == Some(name)
+            };
+            pod.is_of("ReplicaSet")
+                && names.iter().any(is_named)
+                && snapshot.groups().of_known(&pod.uid).is_empty()
+        };
+        let pods: Vec<_> = snapshot.all_pods().filter(|pod| is_operator(pod)).collect();
+        let name = pods.iter().map(|pod| pod.deployment().unwrap_or(&pod.key.name)).min()?;
+        let nodes = pods.iter().filter_map(|pod| {
+            snapshot.node_of(&pod.uid).filter(|node| !Health::of(self.view, pod, *node).is_down())
+        });
+        Some(Promoter { name: name.to_owned(), nodes: nodes.collect() })
+    }
+}
+
+impl GroupStanding<'_> {
+    /// Whether the group can fail over, but only through its operator.
+    pub(crate) fn needs_operator(&self) -> bool {
+        let definition = &self.definition;
+        !definition.remedy.promoted_by.is_empty() && definition.role.is_some() && self.is_tolerant()
+    }
+
+    /// Whether the primary is on such a node. Without a live role, any member may be it.
+    pub(crate) fn may_have_primary_on(&self, is_lost: impl Fn(NodeIndex) -> bool) -> bool {
+        let is_primary = |member: &Member| member.membership.primary == Primary::Live;
+        let is_known = self.pods.voters().any(is_primary);
+        self.pods.voters().any(|member| is_lost(member.node) && (is_primary(member) || !is_known))
+    }
+}

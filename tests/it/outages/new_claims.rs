@@ -1,0 +1,53 @@
+//! No command deletes a claim whose successor could not take its data.
+
+use serde_json::{Value, json};
+
+use super::Dump;
+
+const DELETION: &str = "kubectl delete --namespace shop pvc/";
+
+/// The claims have 20Gi, and each node has 50Gi free.
+fn check(change: impl Fn(&mut Value), refusal: Option<&str>) {
+    let commands = [
+        ("crowded", "plan --commands"),
+        ("crowded", "fix shop/users --commands"),
+        ("lost-host", "plan --commands"),
+        ("lost-host", "why shop/users-2"),
+    ];
+    for (name, command) in commands {
+        let mut dump = Dump::of(name);
+        change(&mut dump.get("StatefulSet", "users")["spec"]["volumeClaimTemplates"][0]["spec"]);
+        let answer = dump.ask(command);
+        let Some(reason) = refusal else {
+            answer.says(DELETION);
+            continue;
+        };
+        answer.omits(DELETION);
+        dump.ask(command.trim_end_matches(" --commands")).says(reason);
+    }
+}
+
+#[test]
+fn a_claim_stays_if_its_template_is_smaller_or_fits_nowhere() {
+    let size = |size| move |it: &mut Value| it["resources"]["requests"]["storage"] = json!(size);
+    check(size("30Gi"), None);
+    check(size("10Gi"), Some("has 20Gi, but its template asks for 10Gi"));
+    check(size("10Gi"), Some("--cascade=orphan"));
+    check(size("100Gi"), Some("has 20Gi, but its template asks for 100Gi"));
+}
+
+#[test]
+fn a_claim_stays_if_its_successor_would_get_no_class() {
+    check(|spec| spec["storageClassName"] = Value::Null, Some("no class is the default"));
+}
+
+#[test]
+fn the_claim_of_an_operator_stays_if_its_resource_asks_for_less() {
+    let mut dump = Dump::of("why-disk-pressure");
+    let claim = dump.get("PersistentVolumeClaim", "pg-3");
+    claim["spec"]["resources"]["requests"]["storage"] = json!("2Gi");
+    dump.get("Cluster", "pg")["spec"]["storage"]["size"] = json!("2Gi");
+    dump.ask("why db/pg-3").says("kubectl delete");
+    dump.get("Cluster", "pg")["spec"]["storage"]["size"] = json!("1Gi");
+    dump.ask("why db/pg-3").omits("kubectl delete").says("asks for 1Gi");
+}
