@@ -17,6 +17,8 @@ use prometheus::{
 };
 
 pub use self::admission::admission_review;
+#[cfg(feature = "kubernetes")]
+pub(crate) use self::exposure::databases;
 pub use self::exposure::{
     ClusterFigures, LevelFigures, degraded_placement, exposure, group_health,
 };

@@ -8,6 +8,8 @@ use super::{Family, METRICS, Registered};
 /// The gauges, and how often a member was placed at a level that was given up.
 pub(super) struct Exposure {
     degraded_placements: IntCounterVec,
+    databases: GaugeVec,
+    databases_at_risk: GaugeVec,
     groups: GaugeVec,
     groups_down: GaugeVec,
     groups_unknown: GaugeVec,
@@ -26,6 +28,16 @@ const DEGRADED_PLACEMENTS: Family = Family {
     name: "quorate_degraded_placements_total",
     labels: &["level"],
     help: "Members placed in a domain whose failure would then stop their group.",
+};
+const DATABASES: Family = Family {
+    name: "quorate_databases",
+    labels: &["verdict"],
+    help: "Databases by the verdict of the audit on their worst requirement.",
+};
+const DATABASES_AT_RISK: Family = Family {
+    name: "quorate_databases_at_risk",
+    labels: &["level"],
+    help: "Working databases that would stop if one domain of the level failed.",
 };
 const GROUPS: Family = Family {
     name: "quorate_groups",
@@ -92,6 +104,8 @@ impl Exposure {
     pub(super) fn new(all: &mut Registered) -> Self {
         Self {
             degraded_placements: all.counters(DEGRADED_PLACEMENTS),
+            databases: all.gauges(DATABASES),
+            databases_at_risk: all.gauges(DATABASES_AT_RISK),
             groups: all.gauges(GROUPS),
             groups_down: all.gauges(GROUPS_DOWN),
             groups_unknown: all.gauges(GROUPS_UNKNOWN),
@@ -137,6 +151,18 @@ pub fn degraded_placement(level: &str) {
 pub fn group_health(down: usize, unknown: usize) {
     METRICS.exposure.groups_down.with_label_values::<&str>(&[]).set(down as f64);
     METRICS.exposure.groups_unknown.with_label_values::<&str>(&[]).set(unknown as f64);
+}
+
+/// Sets the numbers of databases with each verdict, and of those at risk at each level.
+#[cfg_attr(not(feature = "kubernetes"), expect(dead_code))]
+pub(crate) fn databases(by_verdict: &[(&str, usize)], by_level: &[(&str, usize)]) {
+    let Exposure { databases, databases_at_risk, .. } = &METRICS.exposure;
+    databases_at_risk.reset();
+    for (gauge, counts) in [(databases, by_verdict), (databases_at_risk, by_level)] {
+        for (label, count) in counts {
+            gauge.with_label_values(&[label]).set(*count as f64);
+        }
+    }
 }
 
 /// The groups have been counted. Levels that no longer exist are removed.

@@ -9,8 +9,8 @@ tests:
       - { series: 'leader_election_master_status{name="quorate", pod="b"}', values: 1x90 }
       - { series: 'quorate_watch_staleness_seconds{kind="pods"}', values: 60x90 }
       - { series: 'quorate_groups_hanging_on_one_domain{level="kubernetes.io/hostname"}', values: 0x90 }
-      # One region stops everything in it.
-      - { series: 'quorate_groups_hanging_on_one_domain{level="topology.kubernetes.io/region"}', values: 2x90 }
+      # A new database has no quorum for its first minutes.
+      - { series: 'quorate_databases{verdict="down"}', values: 0x77 1x3 0x10 }
       # For a moment, bindings are always without an answer.
       - { series: quorate_bindings_in_doubt, values: 3 0 0 3 0x85 }
       - { series: 'quorate_calls_total{call="bind", outcome="done"}', values: 0+50x90 }
@@ -90,3 +90,52 @@ tests:
       - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
         eval_time: 5m
         exp_samples: [{ labels: '{alertname="QuorateNotScheduling"}', value: 1 }]
+
+  - name: each level and a stopped database have an alert, which counts databases
+    interval: 1m
+    input_series:
+      - { series: 'quorate_databases{verdict="down", pod="a"}', values: 2x40 }
+      - { series: 'quorate_databases{verdict="down", pod="b"}', values: 2x40 }
+      - { series: quorate_groups_down, values: 5x40 }
+      - { series: 'quorate_groups_hanging_on_one_domain{level="declared"}', values: 7x40 }
+      - { series: 'quorate_databases_at_risk{level="kubernetes.io/hostname"}', values: 3x40 }
+      - { series: 'quorate_databases_at_risk{level="topology.kubernetes.io/rack"}', values: 3x40 }
+      - { series: 'quorate_databases_at_risk{level="topology.kubernetes.io/zone"}', values: 3x40 }
+      - { series: 'quorate_databases_at_risk{level="topology.kubernetes.io/region"}', values: 3x40 }
+      - { series: 'quorate_databases_at_risk{level="example.com/hypervisor"}', values: 3x40 }
+      - { series: 'quorate_databases_at_risk{level="declared"}', values: 3x40 }
+    alert_rule_test:
+      - alertname: QuorateDatabaseDown
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: 2 databases have no quorum now.
+              runbook_url: &runbook docs/runbooks/QuorateDatabaseAtRisk.md
+      - alertname: QuorateDatabaseAtRisk
+        eval_time: 31m
+        exp_alerts:
+          - exp_labels: { severity: warning, level: kubernetes.io/hostname }
+            exp_annotations:
+              summary: 3 databases would stop if one domain of kubernetes.io/hostname failed.
+              runbook_url: *runbook
+          - exp_labels: { severity: warning, level: topology.kubernetes.io/rack }
+            exp_annotations:
+              summary: 3 databases would stop if one domain of topology.kubernetes.io/rack failed.
+              runbook_url: *runbook
+          - exp_labels: { severity: warning, level: topology.kubernetes.io/zone }
+            exp_annotations:
+              summary: 3 databases would stop if one domain of topology.kubernetes.io/zone failed.
+              runbook_url: *runbook
+          - exp_labels: { severity: warning, level: topology.kubernetes.io/region }
+            exp_annotations:
+              summary: 3 databases would stop if one domain of topology.kubernetes.io/region failed.
+              runbook_url: *runbook
+          - exp_labels: { severity: warning, level: example.com/hypervisor }
+            exp_annotations:
+              summary: 3 databases would stop if one domain of example.com/hypervisor failed.
+              runbook_url: *runbook
+          - exp_labels: { severity: warning, level: declared }
+            exp_annotations:
+              summary: 3 databases would stop if one domain of declared failed.
+              runbook_url: *runbook

@@ -18,8 +18,16 @@ groups:
         annotations:
           summary: Quorate has had no news about {{ $labels.kind }} for 90 s, so it schedules nothing.
           runbook_url: docs/runbooks/QuorateViewTooOld.md
+      # An older image counts only requirements, so these two rules fall back to those metrics.
+      - alert: QuorateDatabaseDown
+        expr: (max(quorate_databases{verdict="down"}) or max(quorate_groups_down)) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $value }} databases have no quorum now.'
+          runbook_url: docs/runbooks/QuorateDatabaseAtRisk.md
       - alert: QuorateDatabaseAtRisk
-        expr: max by (level) (quorate_groups_hanging_on_one_domain{level=~"kubernetes.io/hostname|topology.kubernetes.io/zone"}) > 0
+        expr: (max by (level) (quorate_databases_at_risk) or max by (level) (quorate_groups_hanging_on_one_domain)) > 0
         for: 30m
         labels: { severity: warning }
         annotations:

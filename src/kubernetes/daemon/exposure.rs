@@ -11,7 +11,7 @@ use crate::analysis::audit::degraded;
 use crate::groups::{Preset, Presets};
 use crate::metrics::{self, ClusterFigures, LevelFigures};
 use crate::model::Instant;
-use crate::placement::{Survey, Topology, TopologyMemo, Totals};
+use crate::placement::{Rating, Survey, Topology, TopologyMemo, Totals};
 use crate::scheduler::{Note, SCHEDULED, Scheduler};
 use crate::snapshot::View;
 
@@ -105,6 +105,24 @@ fn export(totals: &Totals, view: &View<'_>) {
         };
         (&**level, figures)
     });
+    export_databases(totals);
     metrics::group_health(totals.down, totals.unknown);
     metrics::exposure(&cluster, levels);
+}
+
+fn export_databases(totals: &Totals) {
+    let rated = |wanted| totals.databases.values().filter(move |(rating, _)| *rating == wanted);
+    let verdicts = [
+        ("down", Rating::Down),
+        ("at_risk", Rating::AtRisk),
+        ("fragile", Rating::Fragile),
+        ("unknown", Rating::Unknown),
+        ("guessed", Rating::Guessed),
+        ("safe", Rating::Safe),
+    ];
+    let by_verdict = verdicts.map(|(name, rating)| (name, rated(rating).count()));
+    let by_level = totals.levels.keys().map(|level| {
+        (&**level, rated(Rating::AtRisk).filter(|(_, levels)| levels.contains(level)).count())
+    });
+    metrics::databases(&by_verdict, &Vec::from_iter(by_level));
 }

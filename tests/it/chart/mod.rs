@@ -1,6 +1,7 @@
 //! Tests the Helm chart in `deploy/chart` with the real Helm.
 
 mod alerts;
+mod dashboard;
 mod defaults;
 mod extenders;
 mod holds;

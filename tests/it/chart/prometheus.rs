@@ -41,6 +41,28 @@ fn each_alert_fires_when_it_must() {
 /// Checks that each panel of the dashboard shows something for the metrics of a daemon, and that
 /// these metrics raise only one alert.
 pub fn check_metrics(metrics: &str, alert: &str) {
+    let mut queries: Vec<Value> = panel_queries().iter().map(|query| is_not_empty(query)).collect();
+    assert!(queries.len() > 10);
+    let firing = "count by (alertname) (ALERTS{alertstate=\"firing\"})";
+    let expected = json!([{"labels": format!("{{alertname=\"{alert}\"}}"), "value": 1}]);
+    queries.push(json!({"expr": firing, "eval_time": "50m", "exp_samples": expected}));
+    evaluate(metrics, &queries, "metrics-of-a-daemon.json");
+}
+
+/// Checks the sum of what the panels with these titles show.
+pub fn check_panels(metrics: &str, panels: &[(&str, u32)]) {
+    let dashboard = include_str!("../../../deploy/chart/files/dashboard.json");
+    let dashboard: Value = serde_json::from_str(dashboard).unwrap();
+    let queries = panels.iter().map(|(title, sum)| {
+        let mut all = dashboard["panels"].as_array().unwrap().iter();
+        let query = &all.find(|panel| panel["title"] == *title).unwrap()["targets"][0]["expr"];
+        let query = format!("sum({})", query.as_str().unwrap().replace("$job", "quorate"));
+        json!({"expr": query, "eval_time": "1m", "exp_samples": [{"labels": "{}", "value": sum}]})
+    });
+    evaluate(metrics, &Vec::from_iter(queries), "panels.json");
+}
+
+fn evaluate(metrics: &str, queries: &[Value], file: &str) {
     let samples = metrics.lines().chain([FAILED_CALL]).filter(|line| !line.starts_with('#'));
     let series = samples.map(|sample| {
         let (name, value) = sample.rsplit_once(' ').unwrap();
@@ -49,17 +71,12 @@ pub fn check_metrics(metrics: &str, alert: &str) {
         json!({"series": series, "values": format!("{value}x{MINUTES}")})
     });
     let series: Vec<Value> = series.collect();
-    let mut queries: Vec<Value> = panel_queries().iter().map(|query| is_not_empty(query)).collect();
-    assert!(queries.len() > 10);
-    let firing = "count by (alertname) (ALERTS{alertstate=\"firing\"})";
-    let expected = json!([{"labels": format!("{{alertname=\"{alert}\"}}"), "value": 1}]);
-    queries.push(json!({"expr": firing, "eval_time": "50m", "exp_samples": expected}));
     let rules = Path::new(env!("CARGO_MANIFEST_DIR")).join("deploy/chart/files/alerts.yaml");
     let test = json!({
         "rule_files": [rules],
         "tests": [{"interval": "1m", "input_series": series, "promql_expr_test": queries}],
     });
-    let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join("metrics-of-a-daemon.json");
+    let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(file);
     fs::write(&path, test.to_string()).unwrap();
     promtool(&["test", "rules", path.to_str().unwrap()]);
 }
