@@ -46,8 +46,8 @@ class CloudNativePg(PostgreSql):
         return [f"{self.name}.{DOMAIN}"]
 
 
-def install_operator() -> None:
-    """As it is released, but without its low CPU limit, and with a spare in another zone."""
+def install_operator(replicas: int = 2) -> None:
+    """As it is released, but without its low CPU limit, and with its replicas in other zones."""
     kube.run("kubectl", "create", "--filename", kube.STATE / "store/cloudnative-pg.yaml")
     spread = {
         "topologyKey": ZONE,
@@ -58,11 +58,11 @@ def install_operator() -> None:
     }
     container = {"name": "manager", "resources": {"limits": None}}
     pod = {"containers": [container], "topologySpreadConstraints": [spread]}
-    spec = {"replicas": 2, "strategy": {"$retainKeys": ["type"], "type": "Recreate"}}
+    spec = {"replicas": replicas, "strategy": {"$retainKeys": ["type"], "type": "Recreate"}}
     patch = json.dumps({"spec": spec | {"template": {"spec": pod}}})
     kube.kubectl("patch", "deployment/cnpg-controller-manager", "-p", patch, namespace=OPERATOR)
 
     wait_until(
         "the operator is ready",
-        lambda: [pod.is_ready for pod in kube.pods(namespace=OPERATOR)] == [True, True],
+        lambda: [pod.is_ready for pod in kube.pods(namespace=OPERATOR)] == [True] * replicas,
     )
