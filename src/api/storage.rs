@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::amounts::{ResourceList, amounts, optional_amount};
-use super::meta::{ObjectMeta, is_false, str_is_empty};
+use super::meta::{ObjectMeta, is_false, optional_time, str_is_empty};
 use super::volume::{
     AwsElasticBlockStore, AzureDisk, Cinder, CsiVolume, GcePersistentDisk, PortworxVolume,
 };
@@ -82,6 +82,8 @@ pub struct VolumeNodeAffinity {
 pub struct PersistentVolumeStatus {
     #[serde(deserialize_with = "null_as_default", skip_serializing_if = "str_is_empty")]
     pub phase: Str,
+    #[serde(deserialize_with = "optional_time", skip_serializing_if = "Option::is_none")]
+    pub last_phase_transition_time: Option<jiff::Timestamp>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -114,7 +114,13 @@ fn has_data_from(pod: &PodInfo, view: &View<'_>) -> Option<Timestamp> {
     // A restore creates claims long before their pods, but no pod has used them without a volume.
     let bound_at = |claim: &ClaimInfo| {
         let volume = view.snapshot().volumes.volume(&claim.volume);
-        Some(claim.created?).max(volume.and_then(|volume| volume.created))
+        // The watch of volumes can lag behind that of claims.
+        let since = volume.and_then(|volume| {
+            volume
+                .phase_since
+                .map(|time| if volume.available { view.snapshot().time } else { time })
+        });
+        Some(claim.created?).max(since)
     };
     pod.named_claims()
         .filter_map(|name| claim(pod, name, view))

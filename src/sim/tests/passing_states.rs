@@ -88,7 +88,14 @@ fn a_cordon_prolongs_the_wait_for_a_new_taint_but_other_changes_do_not() {
 
 #[test]
 fn a_claim_that_was_restored_before_its_pod_is_no_reason_to_hurry() {
-    for (age_of_volume, node) in [(0, ""), (1, "a2")] {
+    // Static volumes are older than their binding.
+    for (age_of_volume, phase, age_of_phase, node) in [
+        (0, "Bound", None, ""),
+        (1, "Bound", None, "a2"),
+        (60, "Bound", Some(0), ""),
+        (60, "Bound", Some(1), "a2"),
+        (60, "Available", Some(60), ""),
+    ] {
         let mut site = Site::new(None);
         for name in ["b1", "c1"] {
             taint(&mut site, name, &with_key("maintenance"), Some(0));
@@ -96,6 +103,8 @@ fn a_claim_that_was_restored_before_its_pod_is_no_reason_to_hurry() {
         site.add_volume(0, &["a"]);
         let mut disk = volume("data-0").class("disks").reached_from(ZONE, &["a"]).build();
         disk.metadata.creation_timestamp = site.ago(age_of_volume);
+        disk.status.phase = phase.into();
+        disk.status.last_phase_transition_time = age_of_phase.and_then(|age| site.ago(age));
         let mut data = claim("data-0").class("disks").bound_to("data-0").build();
         data.metadata.creation_timestamp = site.ago(20);
         site.see(Event::upsert(disk));

@@ -284,7 +284,9 @@ fn storage_that_only_quorates_own_count_blocks_is_on_its_way() {
     }
     let order = |site: &mut Site, name: &str| {
         site.see(Event::upsert(claim(name).class("disks").build()));
-        site.set(pod(name).scheduler_name("quorate").claim(name).node_selector(&[(ZONE, "c")]));
+        // The priority puts these pods ahead of the member.
+        let pod = pod(name).scheduler_name("quorate").priority(1);
+        site.set(pod.claim(name).node_selector(&[(ZONE, "c")]));
         site.pass(SECOND);
     };
     let provision = |site: &mut Site, ordinal: u32| {

@@ -253,6 +253,6 @@ fn volume(
             csi: Some(CsiVolume { driver, volume_handle: name, ..CsiVolume::default() }),
             ..PersistentVolumeSpec::default()
         },
-        status: PersistentVolumeStatus { phase: "Pending".into() },
+        status: PersistentVolumeStatus { phase: "Pending".into(), ..Default::default() },
     }
 }

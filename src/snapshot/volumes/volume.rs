@@ -18,7 +18,8 @@ pub struct VolumeInfo {
     pub name: Str,
     pub uid: Str,
     pub resource_version: Str,
-    pub created: Option<jiff::Timestamp>,
+    /// Since when it is bound, or available. Its creation stands in if no status shows that.
+    pub phase_since: Option<jiff::Timestamp>,
     pub labels: Labels,
     /// Empty where it belongs to no class.
     pub class: Str,
@@ -65,7 +66,7 @@ impl VolumeInfo {
             name: meta.name.clone(),
             uid: meta.uid.clone(),
             resource_version: meta.resource_version.clone(),
-            created: meta.creation_timestamp,
+            phase_since: volume.status.last_phase_transition_time.or(meta.creation_timestamp),
             labels: meta.labels.clone(),
             class: class_of(meta, &spec.storage_class_name),
             claim: spec.claim_ref.clone(),
