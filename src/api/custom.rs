@@ -321,14 +321,17 @@ fn numbers(mut spec: Value, reading: Option<(String, Value)>) -> Value {
 /// The fields that tell the entries of a list apart.
 const NAMES: [&str; 2] = ["name", "component"];
 
-/// Texts that are kept beside numbers: they are sizes, or decide what the numbers mean.
-const SETTINGS: [&str; 8] = [
+/// Texts that are kept beside numbers: they describe claims, or decide what the numbers mean.
+const SETTINGS: [&str; 11] = [
+    "class",
     "dataDurability",
     "default.replication.factor",
     "min.insync.replicas",
     "offsets.topic.replication.factor",
     "size",
     "storage",
+    "storageClass",
+    "storageClassName",
     "topologyKey",
     "transaction.state.log.min.isr",
 ];

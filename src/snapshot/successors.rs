@@ -10,7 +10,7 @@ use crate::api::admission::DEFAULTED;
 use crate::api::creation::{
     admit_new, claims_of_set, default_class, pod_of_set, takes_default_class,
 };
-use crate::api::operators::claims::{declared_size, declaring_resource};
+use crate::api::operators::claims::{declared_claim, declaring_resource};
 use crate::api::{Container, Object, Objects, Pod, PodSpec, StatefulSet};
 use crate::config::SCHEDULER_NAME;
 use crate::groups::admission::NAMESPACE_LABEL;
@@ -73,16 +73,12 @@ impl Snapshot {
     pub(crate) fn next_claim(&self, pod: &PodInfo, old: &ClaimInfo) -> ClaimInfo {
         let prefix = old.key.name.strip_suffix(&*pod.key.name);
         let mut templates = self.rollout_of(pod).into_iter().flat_map(|set| &set.claims);
-        let Some(new) = templates.find(|new| Some(&*new.claim.key.name) == prefix) else {
-            let key = declaring_resource(&pod.labels)
-                .map(|name| PodKey::new(pod.key.namespace.clone(), name.clone()));
-            let mut resources = key.iter().flat_map(|key| self.groups().custom_resources(key));
-            let size = resources.find_map(|it| declared_size(it, &pod.key.name, &old.key.name));
-            return ClaimInfo { size: size.or_else(|| old.size.clone()), ..old.unbound() };
+        let new = templates.find(|new| Some(&*new.claim.key.name) == prefix).cloned();
+        let Some(new) = new.or_else(|| self.claim_of_operator(pod, old)) else {
+            return old.unbound();
         };
 
-        let mut claim =
-            ClaimInfo { key: old.key.clone(), uid: old.uid.clone(), ..new.claim.clone() };
+        let mut claim = ClaimInfo { key: old.key.clone(), uid: old.uid.clone(), ..new.claim };
         // A dump can lack the classes, or have only the name of a template.
         let is_partial = claim.size.is_none() || self.volumes.class(&old.class).is_none();
         if new.takes_default_class {
@@ -91,6 +87,17 @@ impl Snapshot {
         }
         claim.size = claim.size.or_else(|| old.size.clone());
         claim
+    }
+
+    fn claim_of_operator(&self, pod: &PodInfo, old: &ClaimInfo) -> Option<NewClaim> {
+        let key = PodKey::new(pod.key.namespace.clone(), declaring_resource(&pod.labels)?.clone());
+        let mut resources = self.groups().custom_resources(&key).iter();
+        let (size, class) =
+            resources.find_map(|it| declared_claim(it, &pod.key.name, &old.key.name))?;
+        let takes_default_class = class.is_none();
+        let class = class.unwrap_or_default();
+        let claim = ClaimInfo { size: Some(size), class, source: None, ..old.unbound() };
+        Some(NewClaim { claim, takes_default_class })
     }
 
     /// The claims that a pod would give up for new volumes, each with its successor.

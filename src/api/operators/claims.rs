@@ -1,4 +1,4 @@
-//! The sizes of the claims that operators create themselves, without a StatefulSet.
+//! The sizes and classes of the claims that operators create themselves, without a StatefulSet.
 
 use super::fields::list;
 use crate::api::CustomResource;
@@ -9,8 +9,12 @@ pub(crate) fn declaring_resource(pod: &Labels) -> Option<&Str> {
     ["cnpg.io/cluster", "strimzi.io/pool-name"].into_iter().find_map(|label| pod.get(label))
 }
 
-/// How much a resource asks for in the claim of this name.
-pub(crate) fn declared_size(resource: &CustomResource, pod: &str, claim: &str) -> Option<Quantity> {
+/// The size that a resource asks for in the claim of this name, and the class if it names one.
+pub(crate) fn declared_claim(
+    resource: &CustomResource,
+    pod: &str,
+    claim: &str,
+) -> Option<(Quantity, Option<Str>)> {
     let spec = &resource.spec;
     let disk = match (&*resource.kind, claim.rsplit_once(pod)?) {
         ("Cluster", ("", "")) | ("KafkaNodePool", ("data-", "")) => &spec["storage"],
@@ -23,6 +27,8 @@ pub(crate) fn declared_size(resource: &CustomResource, pod: &str, claim: &str) -
             .find(|volume| prefix == format!("data-{}-", volume["id"]))?,
         _ => return None,
     };
-    let in_template = &disk["pvcTemplate"]["resources"]["requests"]["storage"];
-    disk["size"].as_str().or(in_template.as_str())?.parse().ok()
+    let template = &disk["pvcTemplate"];
+    let size = disk["size"].as_str().or(template["resources"]["requests"]["storage"].as_str())?;
+    let class = [&disk["storageClass"], &disk["class"], &template["storageClassName"]];
+    Some((size.parse().ok()?, class.into_iter().find_map(|it| it.as_str()).map(Str::from)))
 }

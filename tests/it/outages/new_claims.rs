@@ -46,8 +46,36 @@ fn the_claim_of_an_operator_stays_if_its_resource_asks_for_less() {
     let mut dump = Dump::of("why-disk-pressure");
     let claim = dump.get("PersistentVolumeClaim", "pg-3");
     claim["spec"]["resources"]["requests"]["storage"] = json!("2Gi");
-    dump.get("Cluster", "pg")["spec"]["storage"]["size"] = json!("2Gi");
+    let volume = claim["spec"]["volumeName"].as_str().unwrap().to_owned();
+    dump.get("PersistentVolume", &volume)["spec"]["capacity"]["storage"] = json!("2Gi");
+    dump.get("Cluster", "pg")["spec"]["storage"] = json!({"size": "2Gi", "storageClass": "gone"});
+    dump.ask("why db/pg-3").omits("kubectl delete").says("gone does not exist");
+    dump.get("Cluster", "pg")["spec"]["storage"]["storageClass"] = json!("local");
     dump.ask("why db/pg-3").says("kubectl delete");
     dump.get("Cluster", "pg")["spec"]["storage"]["size"] = json!("1Gi");
     dump.ask("why db/pg-3").omits("kubectl delete").says("asks for 1Gi");
+}
+
+#[test]
+fn a_claim_stays_if_its_template_needs_what_does_not_exist() {
+    check(|spec| spec["selector"] = json!({"matchLabels": {"a": "b"}}), Some("the selector"));
+    let source = json!({"kind": "PersistentVolumeClaim", "name": "gone"});
+    check(|spec| spec["dataSource"] = source.clone(), Some("clones gone"));
+
+    let mut dump = Dump::of("crowded");
+    dump.0.retain(|it| it["kind"] != "StatefulSet");
+    dump.ask("plan --commands").omits(DELETION).says("is not in the input");
+}
+
+#[test]
+fn a_volume_that_is_larger_than_its_claim_stays_unless_it_was_rounded_up() {
+    let plan = |size| {
+        let mut dump = Dump::of("crowded");
+        for volume in dump.0.iter_mut().filter(|it| it["kind"] == "PersistentVolume") {
+            volume["spec"]["capacity"]["storage"] = json!(size);
+        }
+        dump.ask("plan --commands")
+    };
+    plan("20.5Gi").says(DELETION);
+    plan("40Gi").omits(DELETION).says("has 40Gi, but its template asks for 20Gi");
 }
