@@ -95,7 +95,7 @@ impl MapHealth {
     pub(crate) fn only_unknown(mut self) -> Self {
         self.down_hosts.clear();
         for health in self.databases.values_mut() {
-            health.serves = Some(true);
+            health.serves = (health.serves.is_some() || health.unknown.is_empty()).then_some(true);
             health.down.clear();
             health.counted_as_lost.clear();
         }

@@ -14,13 +14,14 @@ use crate::snapshot::{Member, NodeIndex, PodInfo, View};
 
 /// What reports assume if the input shows no pod of the operator.
 pub(crate) const OPERATOR_RUNS: &str = "its operator runs, and promotes a replica";
+const NAME_LABEL: &str = "app.kubernetes.io/name";
 
 pub(crate) struct Promoters<'a> {
     view: &'a View<'a>,
     found: RefCell<BTreeMap<Vec<Str>, Option<Promoter>>>,
 }
 
-/// An operator of which the input has pods.
+/// An operator that the input shows.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Promoter {
     /// The name of its Deployment.
@@ -34,7 +35,7 @@ impl<'a> Promoters<'a> {
         Self { view, found: RefCell::default() }
     }
 
-    /// None if no operator promotes the members, or the input has no pod of it.
+    /// None if no operator promotes the members, or the input does not show it.
     pub(crate) fn of(&self, definition: &Definition) -> Option<Promoter> {
         let names = Some(&definition.remedy.promoted_by).filter(|names| !names.is_empty())?;
         self.found.borrow_mut().entry(names.clone()).or_insert_with(|| self.find(names)).clone()
@@ -53,15 +54,21 @@ impl<'a> Promoters<'a> {
         let snapshot = self.view.snapshot();
         let is_operator = |pod: &PodInfo| {
             let is_named = |name: &Str| {
-                pod.deployment() == Some(name)
-                    || pod.labels.get("app.kubernetes.io/name") == Some(name)
+                pod.deployment() == Some(name) || pod.labels.get(NAME_LABEL) == Some(name)
             };
             pod.is_of("ReplicaSet")
                 && names.iter().any(is_named)
                 && snapshot.groups().of_known(&pod.uid).is_empty()
         };
         let pods: Vec<_> = snapshot.all_pods().filter(|pod| is_operator(pod)).collect();
-        let name = pods.iter().map(|pod| pod.deployment().unwrap_or(&pod.key.name)).min()?;
+        // A Deployment that is scaled to zero keeps its ReplicaSet.
+        let mut scaled_down = snapshot.owners.replica_sets.iter().filter_map(|(set, selector)| {
+            let (deployment, _) = set.name.rsplit_once('-')?;
+            let label = selector.as_ref().and_then(|it| it.match_labels.get(NAME_LABEL));
+            names.iter().any(|it| it == deployment || Some(it) == label).then_some(deployment)
+        });
+        let name = pods.iter().map(|pod| pod.deployment().unwrap_or(&pod.key.name)).min();
+        let name = name.or_else(|| scaled_down.next())?;
         let nodes = pods.iter().filter_map(|pod| {
             snapshot.node_of(&pod.uid).filter(|node| !Health::of(self.view, pod, *node).is_down())
         });

@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 use std::cmp::Reverse;
 
-use super::edit::edited;
+use super::edit::{edited, siblings};
 use super::located::located;
 use super::owner::undone_later;
 use super::verdicts::{StageVerdict, sole};
@@ -121,7 +121,10 @@ pub(super) fn unblock(
         .map(|(effort, change)| (Impact::of(effort, &change), change))
         .collect();
     let narrower = feasible.is_empty().then(|| spread::too_wide(question, pod)).flatten();
-    found.extend(narrower.map(|change| (Impact::Members, change)));
+    found.extend(narrower.map(|change| {
+        let restarts_others = siblings(question).any(|other| !other.spec.node_name.is_empty());
+        (if restarts_others { Impact::Members } else { Impact::PendingPod }, change)
+    }));
     let order = |(impact, change): &(Impact, SuggestedChange)| {
         let is_safest = *impact == Impact::NewNode && full == Some(&change.plugin);
         // What refuses the pod beside its volume comes before another node there.

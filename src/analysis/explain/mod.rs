@@ -304,7 +304,10 @@ fn suggestions(
     let replay = Replay::new(question.view, question.framework, &question.objects.pods);
     let checked = |change: SuggestedChange| change.checked(question, &replay);
     let uncreated = uncreated::change(question, pod, feasible.len()).or_else(|| {
-        uncreated::held_back(question, pod, feasible.len()).filter(|_| !feasible.is_empty())
+        // In a dump without classes, no new claim seems to get a volume.
+        let may_fit = !feasible.is_empty()
+            || (pod.has_claims() && question.objects.storage_classes.is_empty());
+        uncreated::held_back(question, pod, feasible.len()).filter(|_| may_fit)
     });
     let mut found: Vec<SuggestedChange> = match uncreated {
         Some(refused) => vec![checked(refused)],

@@ -244,13 +244,11 @@ pub(super) fn refusal_there(
         }
         // A node that is down or cordoned has its own words.
         Subject::Taints => {
-            let mut nodes = volume.nodes.iter().map(|node| view.nodes().info(node));
-            let node = nodes.find(|node| !node.is_not_ready() && !node.is_cordoned())?;
-            Some(format!(
-                "its volume is {}, and {}",
-                volume.place(view),
-                taints_against(pod, node)?
-            ))
+            let nodes = volume.nodes.iter().map(|node| view.nodes().info(node));
+            let open = nodes.filter(|node| !node.is_not_ready() && !node.is_cordoned());
+            let taints: Vec<_> = open.filter_map(|node| taints_against(pod, node)).collect();
+            let all = all_of(&taints, PODS_NAMED_MAX);
+            taints.first().map(|_| format!("its volume is {}, and {all}", volume.place(view)))
         }
         _ => None,
     }

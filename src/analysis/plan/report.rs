@@ -8,6 +8,7 @@ use super::planner::Moved;
 use super::{PlanQuestion, Planned};
 use crate::analysis::audit::{self, Finding, Obstacle, Remedies};
 use crate::analysis::replay::{Progress, Replay};
+use crate::analysis::verdict::unknown_databases;
 use crate::analysis::words;
 use crate::api::moves::{REBUILD, SWITCHOVER};
 use crate::groups::GroupKey;
@@ -32,6 +33,9 @@ pub struct Plan {
     pub moves: Vec<Move>,
     /// What the moves do not repair.
     pub remaining: Vec<Remaining>,
+    /// The databases that may be at risk, because not everything is known.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub unknown: BTreeSet<String>,
 }
 
 /// The single failures that stop a database.
@@ -207,6 +211,7 @@ impl PlanWriter<'_, '_> {
             after: Failures::of(afterwards, &self.replay.domains),
             moves,
             remaining: self.remaining(view, afterwards, blocked),
+            unknown: unknown_databases(self.question.view, &self.replay.domains, self.today),
         };
         (plan, planned)
     }

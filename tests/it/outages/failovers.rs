@@ -13,6 +13,7 @@ fn a_database_without_a_working_primary_has_no_check_mark() {
     let mut dump = Dump::of("primary-down-not-replaced");
     dump.ask("audit --fail-on unknown").exits(1).says(NO_PRIMARY).omits("✓").omits("can lose");
     dump.ask("what-if lose node=n3").says(NO_PRIMARY);
+    dump.ask("plan -o json").says(r#""unknown": [ "db/pg" ]"#);
     dump.ask("what-if drain n3").omits("No database would stop");
 
     // The dead pod keeps its label after the failover.
@@ -37,6 +38,8 @@ fn a_failover_waits_for_an_operator_that_is_lost_with_the_primary() {
     dump.ask("audit --verbose").omits("second pod");
 
     dump.0.retain(|it| it["kind"] != "Pod" || it["metadata"]["namespace"] == "db");
+    dump.ask("audit").omits("✓").says("no pod of its operator works");
+    dump.0.retain(|it| it["kind"] != "ReplicaSet");
     dump.ask("what-if lose node=n1").says("Assumed for db/pg/instances: its operator");
     dump.ask("assumptions db/pg").says("its operator runs");
 }

@@ -52,6 +52,7 @@ fn a_member_that_no_example_node_takes_is_not_judged() {
         let answer = run(&audit, &["--fail-on", "risk,down"]);
         answer.exits(0).says("no example node takes").omits("no quorum").omits("✓");
         run(&audit, &["--fail-on", "unknown"]).exits(1);
+        run(&format!("simulate {DATA}/manifests-{name}.yaml"), &[]).omits("would never start");
     }
 }
 

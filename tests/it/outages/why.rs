@@ -11,6 +11,9 @@ fn a_claim_that_does_not_exist_yet_gets_the_default_class() {
 
     dump.get("StorageClass", "zonal")["metadata"]["annotations"] = json!({});
     dump.ask("why").says("no class is the default").says("all namespaces");
+
+    dump.0.retain(|it| it["kind"] != "StorageClass");
+    dump.ask("why").says("CrashLoopBackOff").omits("create a StorageClass");
 }
 
 #[test]
@@ -55,6 +58,6 @@ fn an_attachment_to_a_lost_node_is_named() {
 #[test]
 fn an_anti_affinity_that_catches_other_workloads_is_to_be_narrowed() {
     for (name, pod) in [("why-wide-anti-affinity", "loki-ingester-0"), ("why-exporter", "shop-2")] {
-        Dump::of(name).ask(&format!("why db/{pod}")).says("narrow the labelSelector");
+        Dump::of(name).ask(&format!("why db/{pod}")).first().says("narrow the labelSelector");
     }
 }

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 
 use super::REASON_EXISTING;
 use crate::api::{Pod, PodAffinity, PodAffinityTerm, WeightedPodAffinityTerm};
-use crate::framework::{Advice, BlockedPod, Effort};
+use crate::framework::{Advice, BlockedPod, Effort, Proposal};
 use crate::model::Str;
 use crate::placement::{HOST, RACK, ZONE};
 use crate::snapshot::TermKind;
+use crate::steps::Step;
 
 /// So many terms are tried: each is one run of all filters.
 const TERMS_TRIED_MAX: usize = 16;
@@ -16,7 +17,7 @@ const WEIGHT: i32 = 100;
 /// So many pods are named.
 const PODS_NAMED_MAX: usize = 3;
 
-pub(super) fn advice(blocked: &BlockedPod<'_>) -> Vec<Advice> {
+pub(super) fn advice(blocked: &BlockedPod<'_>) -> Vec<Proposal> {
     let affinity = blocked.object.spec.affinity.as_ref();
     let apart = affinity.and_then(|affinity| affinity.pod_anti_affinity.as_ref());
     let together = affinity.and_then(|affinity| affinity.pod_affinity.as_ref());
@@ -47,8 +48,7 @@ pub(super) fn advice(blocked: &BlockedPod<'_>) -> Vec<Advice> {
         });
         advice.push(preferred.because(far(blocked, position, &key)));
     }
-    advice.extend(relax_others(blocked));
-    advice
+    advice.into_iter().map(Proposal::from).chain(relax_others(blocked)).collect()
 }
 
 /// Why no node is near the pods that the pod has to be near.
@@ -94,7 +94,7 @@ fn narrower(key: &str) -> &'static [&'static str] {
 }
 
 /// Where placed pods keep this one away, their anti-affinity has to change.
-fn relax_others(blocked: &BlockedPod<'_>) -> Option<Advice> {
+fn relax_others(blocked: &BlockedPod<'_>) -> Option<Proposal> {
     let nodes = blocked.reasons.get(REASON_EXISTING)?;
     let mut names = BTreeSet::new();
     blocked.view.terms_towards(TermKind::RequiredAntiAffinity, blocked.pod, |term, carriers| {
@@ -108,7 +108,12 @@ fn relax_others(blocked: &BlockedPod<'_>) -> Option<Advice> {
         more => format!(" and {more} more"),
     };
     let named = format!("{}{more}", named.join(", "));
-    let text = format!("make the anti-affinity of {named} preferred instead of required");
+    let text = format!(
+        "make the anti-affinity of {named} preferred instead of required, or narrow \
+         its labelSelector"
+    );
     let cause = format!("the anti-affinity of {named} excludes it");
-    Some(Advice::new(Effort::Rule, text, nodes.len()).because(cause))
+    // Advice without steps is about the pod's own template.
+    let step = Step::manual(&text);
+    Some(Advice::new(Effort::Rule, text, nodes.len()).because(cause).with_steps([step]))
 }

@@ -15,7 +15,7 @@ pub use self::filtering::excluded_by_anti_affinity;
 use self::scoring::AffinityScore;
 use crate::config::{Base, Point};
 use crate::framework::{
-    Advice, ArgsError, BlockedPod, ClusterEvent, Hint, Instance, Prepared, ReadyFilter,
+    ArgsError, BlockedPod, ClusterEvent, Hint, Instance, Prepared, Proposal, ReadyFilter,
     Registration, Score, SetPlugin, Status, Subject, decode_args,
 };
 use crate::snapshot::{NodeIndex, PodInfo, View};
@@ -93,7 +93,7 @@ impl SetPlugin for InterPodAffinity {
         Subject::OtherPods
     }
 
-    fn advice(&self, blocked: &BlockedPod<'_>) -> Vec<Advice> {
+    fn proposals(&self, blocked: &BlockedPod<'_>) -> Vec<Proposal> {
         advice::advice(blocked)
     }
 }
