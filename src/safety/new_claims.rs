@@ -56,7 +56,10 @@ fn why_no_volume(
     new: &ClaimInfo,
 ) -> Option<String> {
     let snapshot = view.snapshot();
-    if let Some(set) = pod.stateful_set().filter(|_| snapshot.rollout_of(pod).is_none()) {
+    if let Some(set) = pod
+        .stateful_set()
+        .filter(|_| pod.is_of("StatefulSet") && snapshot.rollout_of(pod).is_none())
+    {
         return Some(format!("its StatefulSet {set} is not in the input"));
     }
     let source = new.source.as_ref().filter(|source| {

@@ -109,7 +109,8 @@ pub(super) fn unblock(
         found.extend(tried.map(|it| (it.advice.effort, suggestion(question, pod, verdict, it))));
     }
     // To repair the node of the volume comes before giving up the data.
-    if found.iter().all(|(effort, _)| home.is_some() && *effort == Effort::Volume) {
+    let is_barred = home.as_ref().is_some_and(|home| have_several_causes(home, verdicts));
+    if found.iter().all(|(effort, _)| is_barred && *effort == Effort::Volume) {
         let effort = if home.is_some() { Effort::Node } else { Effort::Unknown };
         let nodes = home.as_ref().unwrap_or(question.view.nodes().present());
         found.extend(closest(question, pod, verdicts, nodes).map(|it| (effort, it)));
@@ -120,11 +121,7 @@ pub(super) fn unblock(
         .map(|(effort, change)| (effort, change.checked(question, replay)))
         .map(|(effort, change)| (Impact::of(effort, &change), change))
         .collect();
-    let narrower = feasible.is_empty().then(|| spread::too_wide(question, pod)).flatten();
-    found.extend(narrower.map(|change| {
-        let restarts_others = siblings(question).any(|other| !other.spec.node_name.is_empty());
-        (if restarts_others { Impact::Members } else { Impact::PendingPod }, change)
-    }));
+    found.extend(feasible.is_empty().then(|| narrower(question, pod)).flatten());
     let order = |(impact, change): &(Impact, SuggestedChange)| {
         let is_safest = *impact == Impact::NewNode && full == Some(&change.plugin);
         // What refuses the pod beside its volume comes before another node there.
@@ -140,6 +137,16 @@ pub(super) fn unblock(
     }
     join_alternatives(&mut found);
     found.into_iter().map(|(_, change)| change).take(CHANGES_MAX).collect()
+}
+
+fn have_several_causes(nodes: &NodeSet, verdicts: &[StageVerdict]) -> bool {
+    nodes.iter().all(|node| verdicts.iter().filter(|it| it.nodes.contains(node)).count() > 1)
+}
+
+fn narrower(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<(Impact, SuggestedChange)> {
+    let change = spread::too_wide(question, pod)?;
+    let restarts_others = siblings(question).any(|other| !other.spec.node_name.is_empty());
+    Some((if restarts_others { Impact::Members } else { Impact::PendingPod }, change))
 }
 
 /// What is left of a proposal, if the node that it asks for would not help.

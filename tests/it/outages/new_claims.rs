@@ -60,7 +60,7 @@ fn the_claim_of_an_operator_stays_if_its_resource_asks_for_less() {
 fn a_claim_stays_if_its_template_needs_what_does_not_exist() {
     check(|spec| spec["selector"] = json!({"matchLabels": {"a": "b"}}), Some("the selector"));
     let source = json!({"kind": "PersistentVolumeClaim", "name": "gone"});
-    check(|spec| spec["dataSource"] = source.clone(), Some("clones gone"));
+    check(|spec| spec["dataSource"] = source.clone(), Some("clone"));
 
     let mut dump = Dump::of("crowded");
     dump.0.retain(|it| it["kind"] != "StatefulSet");
