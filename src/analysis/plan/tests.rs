@@ -184,6 +184,12 @@ fn a_volume_that_stays_behind_is_replaced() {
         objects.persistent_volume_claims.push(claim(&name).class("local").bound_to(&pv).build());
         objects.pods.push(member("zk", number, host).claim(&name).build());
     }
+    assert!(plan_for(&objects).moves.is_empty(), "the template of the new claim is not known");
+    let set = serde_json::json!({
+        "metadata": {"name": "zk", "namespace": "default"},
+        "spec": {"replicas": 3, "volumeClaimTemplates": [{"metadata": {"name": "data"}}]},
+    });
+    objects.stateful_sets.push(serde_json::from_value(set).unwrap());
     let plan = plan_for(&objects);
     assert_eq!(moves(&plan), ["zk-2 b1 c1"]);
     assert!(plan.moves[0].pinned);

@@ -230,7 +230,8 @@ fn cases_of_other_pods() -> Vec<Case> {
             placed: vec![pod("x").anti_affinity(ZONE, &db).on("a")],
             with: |_| {},
             pod: pod("p").labels(&db),
-            advice: "make the anti-affinity of default/x preferred instead of required",
+            advice: "make the anti-affinity of default/x preferred instead of required, or narrow \
+                     its labelSelector",
             follow: |snapshot, _| remove(snapshot, "default/x"),
         },
     ]
