@@ -67,7 +67,13 @@ impl<'a> FatalPlaces<'a> {
         limits.any(|limit| limit.is_reached_at(node)) && self.nodes(view).contains(node)
     }
 
-    /// The nodes that break a limit that `own` keeps, including the `maxMembers` of a policy.
+    /// Whether this host has more members than a group of the pod can lose.
+    pub(crate) fn is_crowded(&self, own: NodeIndex) -> bool {
+        self.fatal_limits().any(|limit| limit.level.key == HOST && limit.is_reached_at(own))
+    }
+
+    /// The nodes that break a limit that `own` keeps, including the `maxMembers` of a policy, and
+    /// the hosts that the member would crowd.
     pub(crate) fn worse_than(&self, own: NodeIndex) -> NodeSet {
         let mut worse = full_nodes(self.kept_at(own));
         self.full_declared_domains(own).for_each(|hosts| worse.union_with(hosts));
@@ -100,9 +106,13 @@ impl<'a> FatalPlaces<'a> {
         self.groups.iter().flat_map(|group| group.limits(group.units.tolerance))
     }
 
+    /// The limits that a next place must keep. To leave one crowded host for another only gathers
+    /// the members.
     fn kept_at(&self, node: NodeIndex) -> impl Iterator<Item = Limit<'_>> {
         let stated = self.groups.iter().filter_map(|group| Some(group.limits(group.max_members?)));
-        self.fatal_limits().chain(stated.flatten()).filter(move |limit| !limit.is_reached_at(node))
+        let fatal =
+            self.fatal_limits().filter(move |it| it.level.key == HOST || !it.is_reached_at(node));
+        fatal.chain(stated.flatten().filter(move |limit| !limit.is_reached_at(node)))
     }
 
     fn full_declared_domains(&self, own: NodeIndex) -> impl Iterator<Item = &NodeSet> {

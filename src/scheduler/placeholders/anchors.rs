@@ -130,6 +130,8 @@ impl Anchors {
         let may_go = |node: &NodeIndex| {
             removers.get(node).is_some_and(|remover| *remover != Remover::Nobody)
                 && !is_leaving(*node, view)
+                // The members of a dead node return only once it is removed.
+                && !view.nodes().info(*node).is_not_ready()
         };
         self.is_active = !self.by_node.is_empty()
             || !deliveries.new_nodes.is_empty()

@@ -97,7 +97,10 @@ impl<'a> Needed<'a> {
     /// Ends the need for a node, if all its members have other places.
     fn let_go(&mut self, node: NodeIndex, members: &[&'a Arc<PodInfo>], fuller: &NodeSet) {
         let view = self.cluster.view;
-        if self.booked.contains_key(&node) || !members.iter().all(|pod| is_whole(pod, view)) {
+        if self.booked.contains_key(&node)
+            || !members.iter().all(|pod| is_whole(pod, view))
+            || self.removal_stops(node, members)
+        {
             return;
         }
         let mut places = Vec::new();
@@ -117,6 +120,17 @@ impl<'a> Needed<'a> {
             self.booked.entry(place).or_default().push(pod);
             self.moves.entry(database_of(pod, view)).or_default().relocate(pod, place);
         }
+    }
+
+    /// An autoscaler evicts all pods of a node at once, unless a budget makes it wait.
+    fn removal_stops(&self, node: NodeIndex, members: &[&Arc<PodInfo>]) -> bool {
+        let Cluster { view, domains, .. } = self.cluster;
+        let pods: Vec<_> = members.iter().copied().cloned().collect();
+        let waits = view.snapshot().budgets().are_broken_by(&pods);
+        let (later, first): (Vec<_>, Vec<_>) =
+            pods.iter().zip(waits).partition(|(_, waits)| *waits);
+        let view = view.with(Overlay::without(later.into_iter().map(|(pod, _)| pod)));
+        first.iter().any(|(pod, _)| FatalPlaces::of(pod, &view, domains).is_crowded(node))
     }
 
     /// One of `nodes` that takes a member and is as safe as its `own`, whether or not the other
@@ -190,11 +204,13 @@ fn has_needed_new_node(pod: &PodInfo, node: NodeIndex, view: &View<'_>) -> bool 
     })
 }
 
-/// Whether all members of the pod's database have nodes. Until then, its safe places are not known.
+/// Whether all members of the pod's database have ready nodes. Until then, its safe places are
+/// not known.
 pub(super) fn is_whole(pod: &PodInfo, view: &View<'_>) -> bool {
     view.snapshot().groups().of_known(&pod.uid).iter().all(|membership| {
         let group = view.group(&membership.key);
-        let placed = group.voters().filter(|member| !member.pod.terminating).count();
+        let alive = group.voters().filter(|member| !view.nodes().info(member.node).is_not_ready());
+        let placed = alive.filter(|member| !member.pod.terminating).count();
         group.waiting.is_empty() && placed >= group.size(&membership.definition).0 as usize
     })
 }

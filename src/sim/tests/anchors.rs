@@ -5,6 +5,7 @@ use serde_json::json;
 use super::holds::{SECOND, events};
 use super::placeholders::labelled;
 use super::site::{MINUTE, Site, host, member, ready, web};
+use crate::api::Kind;
 use crate::api::autoscaler::{DELETION_CANDIDATE, SCALE_DOWN_DISABLED};
 use crate::api::moves::ANCHOR_LABEL;
 use crate::api::node_pool::POOL_LABEL;
@@ -121,4 +122,43 @@ fn a_node_without_a_place_for_its_anchor_is_reported_once() {
     site.show_group([1, 3, 3]);
     assert_eq!(anchored(&mut site), ["a2", "a3"]);
     assert_eq!(events(&site, "AnchorFailed").len(), 1);
+}
+
+#[test]
+fn a_node_that_is_not_ready_has_no_anchor() {
+    let mut site = on_hosts(&NODES, &[]);
+    site.show_group([1, 3, 3]);
+    assert_eq!(anchored(&mut site), NODES);
+    site.close("a2", "node.kubernetes.io/unreachable", 0);
+    assert_eq!(anchored(&mut site), ["a1", "a3"]);
+    site.add_node(host("a2", "8"));
+    assert_eq!(anchored(&mut site), NODES);
+}
+
+#[test]
+fn a_crowded_node_has_an_anchor_until_its_members_can_leave_safely_and_in_turn() {
+    let mut site = on_hosts(&["a1", "a1", "a2"], &[]);
+    site.show_group([1, 4, 4]);
+    assert_eq!(anchored(&mut site), ["a1", "a2"]);
+
+    for name in ["a3", "a4", "a5"] {
+        let mut node = host(name, "8").build();
+        node.metadata.annotations.insert(SCALE_DOWN_DISABLED.into(), "true".into());
+        site.see(Event::upsert(node));
+    }
+    assert_eq!(anchored(&mut site), ["a1"]);
+    let budget = json!({
+        "metadata": {"name": "db", "namespace": "default"},
+        "spec": {"selector": {"matchLabels": {"app.kubernetes.io/instance": "db"}}},
+        "status": {"disruptionsAllowed": 1},
+    });
+    site.see_json(Some(Kind::PodDisruptionBudget), budget);
+    assert_eq!(anchored(&mut site), [""; 0]);
+    ["a4", "a5"].into_iter().for_each(|name| site.remove_node(name));
+    assert_eq!(anchored(&mut site), ["a1"]);
+}
+
+#[test]
+fn a_single_instance_has_no_anchor() {
+    assert_eq!(anchored(&mut on_hosts(&["a1"], &[(POOL_LABEL, "pool")])), [""; 0]);
 }

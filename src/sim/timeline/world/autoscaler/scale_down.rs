@@ -114,13 +114,20 @@ impl World<'_> {
         nodes
     }
 
-    /// Cluster Autoscaler looks only at nodes of which at most half is requested.
+    /// Cluster Autoscaler looks only at nodes of which at most half is requested. It leaves out the
+    /// pods that are long past their grace period, which only a dead node has.
     fn is_candidate(&self, name: &Str) -> bool {
         let view = self.cluster.view();
         let Some(node) = view.nodes().find(name).map(|node| view.node(node)) else { return false };
-        let requested = node.requested();
-        let is_idle = requested.milli_cpu <= node.allocatable().milli_cpu / 2
-            && requested.memory <= node.allocatable().memory / 2;
+        let mut cpu = node.requested().milli_cpu;
+        let mut memory = node.requested().memory;
+        let pods = view.nodes().find(name).into_iter().flat_map(|node| view.pods_on(node));
+        for pod in pods.filter(|pod| pod.terminating && !self.is_node_ready(name)) {
+            cpu -= pod.template.usage.requested.milli_cpu;
+            memory -= pod.template.usage.requested.memory;
+        }
+        let is_idle =
+            cpu <= node.allocatable().milli_cpu / 2 && memory <= node.allocatable().memory / 2;
         (is_idle || self.autoscaler.is_karpenter)
             && self.hosts.contains_key(name)
             && !self.drains.contains_key(name)

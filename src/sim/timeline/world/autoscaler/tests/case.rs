@@ -5,6 +5,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::super::pools::Pool;
+use super::trouble::Trouble;
 use crate::api::decode::{Format, decode};
 use crate::api::{self, Objects};
 use crate::groups::Presets;
@@ -33,6 +34,7 @@ pub struct Case {
     pub kind: Kind,
     pub member_start: u64,
     pub upgrade_at: Option<u64>,
+    pub trouble: Option<Trouble>,
     /// When all databases are deleted.
     pub deletion_at: u64,
     pub seed: u64,
@@ -122,6 +124,7 @@ pub fn case(groups: &[Group], databases: &[Database]) -> Case {
         kind: Kind::ClusterApi,
         member_start: 2,
         upgrade_at: None,
+        trouble: None,
         deletion_at: 3_600,
         seed: 0,
     }

@@ -7,4 +7,5 @@ mod model;
 mod play;
 mod random;
 mod scenarios;
+mod trouble;
 mod upgrade;

@@ -31,6 +31,9 @@ pub struct Played {
     pub node_seconds: f64,
     pub elastic_seconds: f64,
     pub nodes_at_end: usize,
+    /// How long nodes were not ready, and how long those had a pod of Quorate.
+    pub dead_seconds: f64,
+    pub anchored_dead_seconds: f64,
     /// The holds, placeholders and anchors at the end.
     pub left_over: Vec<Str>,
     /// The reasons of the schedulers' events.
@@ -48,6 +51,11 @@ pub struct Fate {
     pub has_shared: bool,
     pub longest_wait: u64,
     pub restarts: usize,
+    /// How often the removal of a node has ended the majority, and how often all members served
+    /// until then.
+    pub stops: usize,
+    pub stops_when_whole: usize,
+    serving: usize,
     /// The nodes of the members just before the deletion.
     pub nodes: Vec<Str>,
 }
@@ -88,8 +96,10 @@ impl Case {
         }
         self.in_world(mode, |world| {
             let mut upgrade = self.upgrade_at.map(|at| Upgrade::new(world, instant(at)));
+            let mut trouble = self.trouble.map(|trouble| trouble.begin(world));
             while world.now < world.end {
                 let now = world.now;
+                trouble.iter_mut().for_each(|step| step(world));
                 upgrade.iter_mut().for_each(|upgrade| upgrade.step(world));
                 world.turn();
                 observer.print(world, now);
@@ -147,6 +157,12 @@ impl Observer<'_> {
             played.node_seconds += seconds * pool.machines.len() as f64;
             played.elastic_seconds += seconds * pool.machines.len().saturating_sub(pool.min) as f64;
         }
+        for node in world.hosts.keys().filter(|node| !world.is_node_ready(node)) {
+            played.dead_seconds += seconds;
+            if world.pods_on(node).iter().any(|pod| pod.key.namespace != NAMESPACE) {
+                played.anchored_dead_seconds += seconds;
+            }
+        }
         for event in world.autoscaler.events.values() {
             if let PodEvent::Refusal(text) = event {
                 played.refusals.entry(text.clone()).or_default();
@@ -184,6 +200,13 @@ impl Observer<'_> {
                 *is_shown |= condition.message.contains(reasons);
             }
         }
+        let is_drained = |node: &Str| world.drains.contains_key(node) && world.hosts[node].is_up();
+        if fate.serving > MEMBERS / 2 && serving <= MEMBERS / 2 && fate.nodes.iter().any(is_drained)
+        {
+            fate.stops += 1;
+            fate.stops_when_whole += usize::from(fate.serving == MEMBERS);
+        }
+        fate.serving = serving;
         fate.is_safe = serving == MEMBERS && domains.len() == MEMBERS;
         if fate.is_safe {
             let ordered = instant(self.case.databases[index].at);

@@ -9,6 +9,7 @@ use rayon::prelude::*;
 
 use super::case::{Application, Case, Database, Flaw, Group, Kind, Mode, case};
 use super::play::Played;
+use super::trouble::Trouble;
 use crate::placement::{HOST, ZONE};
 
 /// The seeds in which only the rival keeps a database safe, each with the row of the rule for
@@ -25,6 +26,8 @@ const AT_MAXIMUM: &str = "the wait is over: the safe nodes are full, and their p
 /// The costs of fewer histories are mostly chance.
 const HISTORIES_FOR_COSTS_MIN: usize = 100;
 const WORST_SHOWN: usize = 5;
+/// From this seed on, each history has a dead node or a crowded start.
+const TROUBLED: u64 = 1_000;
 
 struct History {
     case: Case,
@@ -43,7 +46,7 @@ fn draw(seed: u64) -> Case {
         }
     }
     let databases: Vec<_> = (0..rng.random_range(1..=3)).map(|_| draw_database(rng)).collect();
-    Case {
+    let case = Case {
         applications: (0..rng.random_range(0..=3)).map(|_| draw_application(rng, zones)).collect(),
         // The autoscaler itself runs somewhere, so no cluster is without a node.
         system_zones: &"abcd"[..pick(rng, &[1, count])],
@@ -53,7 +56,32 @@ fn draw(seed: u64) -> Case {
         deletion_at: 4_500,
         seed,
         ..case(&groups, &databases)
+    };
+    if seed < TROUBLED { case } else { with_trouble(rng, case) }
+}
+
+fn with_trouble(rng: &mut ChaCha8Rng, mut case: Case) -> Case {
+    case.deletion_at = 7_200;
+    if rng.random_bool(0.5) {
+        return Case {
+            trouble: Some(Trouble::DeadNode { at: rng.random_range(1_800..3_000) }),
+            ..case
+        };
     }
+
+    // The first database is alone on two nodes until all its waits are over.
+    let until = 1_200;
+    case.groups.iter_mut().for_each(|it| *it = Group { nodes: 0, full: 0, min: 0, max: 9, ..*it });
+    for _ in 0..2 {
+        let group = rng.random_range(0..case.groups.len());
+        case.groups[group].nodes += 1;
+    }
+    case.databases.iter_mut().for_each(|database| database.at += until);
+    case.databases[0] = Database { at: 1, cpu: 1, ..case.databases[0] };
+    for web in &mut case.applications {
+        (web.at, web.until) = (web.at + until, web.until.map(|end| end + until));
+    }
+    Case { trouble: Some(Trouble::Crowded { until }), ..case }
 }
 
 fn draw_group(rng: &mut ChaCha8Rng, zones: &'static str, cpu: u32) -> Group {
@@ -110,7 +138,8 @@ impl History {
 
     fn faults(&self) -> Vec<String> {
         let Case { seed, kind, .. } = self.case;
-        let is_excepted = EXCEPTIONS.iter().any(|(other, _)| *other == seed);
+        // After trouble, the rival leaves members pending for longer than Quorate lets them wait.
+        let is_excepted = seed >= TROUBLED || EXCEPTIONS.iter().any(|(other, _)| *other == seed);
         let mut faults = Vec::new();
         for (index, fate) in self.quorate.databases.iter().enumerate() {
             let rival = &self.rival.databases[index];
@@ -118,6 +147,13 @@ impl History {
                 let wait = rival.longest_wait;
                 faults.push(format!("db{index} {fate:?}; the rival waits {wait} s"));
             }
+            if fate.stops_when_whole > 0 {
+                faults.push(format!("a scale-down has stopped db{index}"));
+            }
+        }
+        if self.quorate.anchored_dead_seconds > 5.0 {
+            let seconds = [&self.quorate, &self.rival].map(|played| played.dead_seconds);
+            faults.push(format!("a dead node has an anchor, and stays for {seconds:.0?} s"));
         }
         faults.extend(self.quorate.left_over.iter().map(|pod| format!("{pod} is left")));
         faults.iter().map(|fault| format!("seed {seed} {kind:?}: {fault}")).collect()
@@ -154,6 +190,10 @@ fn check(seeds: Range<u64>) {
     compare(&all, "not whole and safe", |played| {
         played.databases.iter().filter(|fate| !fate.is_safe).count() as f64
     });
+    compare(&all, "minutes of dead nodes", |played| (played.dead_seconds / 60.0).round());
+    compare(&all, "stops by scale-downs", |played| {
+        played.databases.iter().map(|fate| fate.stops).sum::<usize>() as f64
+    });
     compare(&all, "orders", |played| played.orders.iter().sum::<usize>() as f64);
     compare(&all, "node-minutes", |played| played.node_seconds / 60.0);
     // The nodes that no autoscaler may remove would only hide a difference.
@@ -182,7 +222,18 @@ fn the_second_member_takes_the_last_free_host_and_the_third_gets_a_new_one() {
 }
 
 #[test]
+fn a_dead_node_goes_and_a_crowded_one_stays() {
+    check(1008..1012);
+}
+
+#[test]
 #[ignore = "needs a minute"]
 fn many_histories_end_as_well_as_with_anti_affinity_and_cost_little_more() {
     check(0..200);
+}
+
+#[test]
+#[ignore = "needs a minute"]
+fn many_histories_with_a_dead_node_or_a_crowded_start_cost_little_more() {
+    check(TROUBLED..TROUBLED + 200);
 }

@@ -45,6 +45,6 @@ impl Upgrade {
 }
 
 /// A maintenance without nodes only makes the world take a turn.
-fn wake(world: &mut World<'_>, at: Instant) {
+pub(super) fn wake(world: &mut World<'_>, at: Instant) {
     world.timers.push(at, Timer::Maintenance(Vec::new()));
 }
