@@ -185,6 +185,12 @@ impl FailedAttempt<'_> {
             let protected = contained(name, ask)?.into_iter();
             all.extend(protected.map(|(uid, protection)| (uid, (name.clone(), protection))));
         }
+        // The owner of the pending pod reads these sentences.
+        for pod in pods.iter().filter(|pod| pod.key.namespace != self.pod.key.namespace) {
+            if let Some((_, protection)) = all.get_mut(&pod.uid) {
+                protection.consequence = "A pod of another namespace must stay.".into();
+            }
+        }
         Ok(all)
     }
 

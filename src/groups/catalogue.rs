@@ -20,7 +20,7 @@ use super::policy::{CheckPolicy, Policy, PolicyError};
 use super::preset::{OwnerKind, Preset, PresetError};
 use super::roles::Roles;
 use super::rule::Rule;
-use crate::api::{ClusterPlacementPolicy, PlacementPolicy};
+use crate::api::{ClusterPlacementPolicy, PlacementPolicy, Preemption};
 use crate::model::{Labels, Str};
 
 /// The labels that `nameOverride` changes.
@@ -255,12 +255,19 @@ impl Catalogue {
     /// Whether any ClusterPlacementPolicy turns repair off for a pod, also one that another policy
     /// precedes.
     pub(crate) fn cluster_disables_repair(&self, namespace: &Labels, pod: &Labels) -> bool {
-        let mut of_cluster = self.policies.iter().rev().take_while(|one| one.namespace.is_none());
-        of_cluster.any(|policy| {
-            policy.disables_repair()
-                && policy.namespaces.matches(namespace)
-                && policy.selector.matches(pod)
-        })
+        self.of_cluster(namespace, pod).any(|policy| policy.disables_repair())
+    }
+
+    /// Whether the administrator allows the preemption of a pod, whatever its namespace says.
+    pub(crate) fn cluster_allows_preemption(&self, namespace: &Labels, pod: &Labels) -> bool {
+        self.of_cluster(namespace, pod).find_map(|it| it.preemption()) == Some(Preemption::Allow)
+    }
+
+    /// The ClusterPlacementPolicies that select a pod, the oldest first.
+    fn of_cluster(&self, namespace: &Labels, pod: &Labels) -> impl Iterator<Item = &Arc<Policy>> {
+        let first = self.policies.partition_point(|policy| policy.namespace.is_some());
+        let all = self.policies[first..].iter();
+        all.filter(|policy| policy.namespaces.matches(namespace) && policy.selector.matches(pod))
     }
 
     /// Whether a change of a namespace's labels may change groups.

@@ -13,7 +13,8 @@ use super::definition::{Definition, InitialPrimary, Role, Source};
 use super::rule::{Rule, RuleError, RuleName};
 use super::terms::Terms;
 use crate::api::{
-    ClusterPlacementPolicy, PlacementPolicy, PlacementPolicySpec, PolicyKeys, RepairPolicy,
+    ClusterPlacementPolicy, PlacementPolicy, PlacementPolicySpec, PolicyKeys, Preemption,
+    RepairPolicy,
 };
 use crate::model::{GoDuration, LabelSelector, Selector, SelectorError, Str};
 
@@ -126,6 +127,10 @@ impl Policy {
     /// Whether the policy has a rule for all its pods.
     pub fn has_rule(&self) -> bool {
         self.rule.is_some()
+    }
+
+    pub fn preemption(&self) -> Option<Preemption> {
+        self.spec.preemption
     }
 
     pub fn disables_repair(&self) -> bool {

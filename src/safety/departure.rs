@@ -183,6 +183,10 @@ impl Proposal {
 }
 
 impl Clearance {
+    pub(crate) fn pod(&self) -> &PodKey {
+        &self.pod
+    }
+
     pub(crate) fn uid(&self) -> &Str {
         &self.uid
     }

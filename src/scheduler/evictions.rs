@@ -26,6 +26,8 @@ use crate::snapshot::PodInfo;
 pub const REFUSED_FOR: Duration = Duration::from_secs(5 * 60);
 /// What the API server writes if a role lacks a permission, and not if a webhook refuses a call.
 const NO_PERMISSION: &str = "cannot delete resource";
+/// The answer of the API server would name the pod.
+const FOREIGN_REFUSED: &str = "failed to evict a pod of another namespace; Quorate's log shows why";
 const CANNOT_LEAVE: &str = "node(s) with pods that cannot be evicted";
 /// How long to wait before a call without an answer is sent again.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
@@ -47,7 +49,7 @@ pub(super) struct Evictions {
     /// The pods that the API server does not let go, by uid, until then.
     refused: BTreeMap<Str, (Instant, Protection)>,
     /// Quorate is not allowed to evict any pod, as far as it knows until then.
-    forbidden: Option<(Instant, Str)>,
+    forbidden: Option<Instant>,
 }
 
 /// Room is being made for one pod.
@@ -151,9 +153,9 @@ impl Evictions {
         self.rounds.contains_key(uid)
     }
 
-    /// Why no pod can be evicted for now.
-    pub(super) fn forbidden(&self, now: Instant) -> Option<&Str> {
-        self.forbidden.as_ref().filter(|(until, _)| *until > now).map(|(_, reason)| reason)
+    /// Whether no pod can be evicted for now.
+    pub(super) fn is_forbidden(&self, now: Instant) -> bool {
+        self.forbidden.is_some_and(|until| until > now)
     }
 
     /// When all pods whose eviction was refused may be tried again.
@@ -334,12 +336,21 @@ impl Evictions {
                 victim.state = RoundState::Planned;
                 let key = &victim.pod.key;
                 let reason: Str = format!("failed to evict {key}: {}", reply.message).into();
+                let namespace = key.namespace.clone();
+                tracing::warn!(%reason, "An eviction was refused.");
                 let preemptors = victim.wanted_by.clone();
                 self.refuse(uid, &reason, now);
                 self.spare(uid);
                 let ended = preemptors.iter().filter_map(|uid| self.end(uid));
-                let how = || RoundResult::Refused(reason.clone());
-                return ended.map(|round| EndedRound { round, how: how() }).collect();
+                let how = |round: &Round| {
+                    let is_own = round.pod.key.namespace == namespace;
+                    RoundResult::Refused(if is_own {
+                        reason.clone()
+                    } else {
+                        FOREIGN_REFUSED.into()
+                    })
+                };
+                return ended.map(|round| EndedRound { how: how(&round), round }).collect();
             }
         };
         self.spare(uid);
@@ -362,7 +373,7 @@ impl Evictions {
         let protection = Protection { reason: CANNOT_LEAVE.into(), consequence: reason.clone() };
         self.refused.insert(uid.clone(), (until, protection));
         if reason.contains(NO_PERMISSION) {
-            self.forbidden = Some((until, reason.clone()));
+            self.forbidden = Some(until);
         }
     }
 

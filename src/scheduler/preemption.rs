@@ -217,8 +217,9 @@ impl Scheduler {
         if self.is_getting_room(pod) {
             return Help { message: REPAIRING.to_owned(), waits: true, ..Help::default() };
         }
-        if let Some(reason) = self.evictions.forbidden(now) {
-            return Help { message: format!("preemption: {reason}"), ..Help::default() };
+        if self.evictions.is_forbidden(now) {
+            let message = r#"preemption: Quorate cannot delete resource "pods""#.to_owned();
+            return Help { message, ..Help::default() };
         }
         let view = self.cache.snapshot.view();
         let evictions = KnownEvictions { leaving: self.leaving(now), ..self.evictions.known(now) };

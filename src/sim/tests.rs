@@ -24,6 +24,7 @@ mod site;
 mod slow_calls;
 mod slow_volumes;
 mod starting;
+mod tenants;
 mod turns;
 mod wait_reasons;
 mod waiting;

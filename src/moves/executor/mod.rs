@@ -242,6 +242,12 @@ impl Executor {
             (Call::Evict(_), answer) => self.on_eviction(answer, now),
             // The view shows whether the pod leaves.
             (Call::Displace(_), CallResult::Refused { code: 404 | 409, .. }) => {}
+            // The answer names the pod or its budget, and the member's events repeat the reason.
+            (Call::Displace(other), CallResult::Refused { code, .. })
+                if other.pod().namespace != self.object.metadata.namespace =>
+            {
+                self.cancel(&format!("a pod on the target was not evicted: code {code}"), now);
+            }
             (Call::Displace(_), CallResult::Refused { cause, .. } | CallResult::NotSent(cause)) => {
                 self.cancel(&format!("a pod on the target was not evicted: {cause}"), now);
             }
@@ -350,9 +356,11 @@ impl Executor {
         Some(slow_at)
     }
 
-    fn still_displaced(&self, seen: &Observed<'_>) -> Option<PodKey> {
+    fn still_displaced(&self, seen: &Observed<'_>) -> Option<String> {
         let mut displaced = self.object.spec.displaced.iter();
-        displaced.find_map(|pod| Some(seen.view.snapshot().pod(&pod.uid)?.key.clone()))
+        let key: &PodKey = &displaced.find_map(|pod| seen.view.snapshot().pod(&pod.uid))?.key;
+        let is_own = key.namespace == self.object.metadata.namespace;
+        Some(if is_own { key.to_string() } else { "a pod of another namespace".to_owned() })
     }
 
     fn next(&self, seen: &Observed<'_>) -> Next {

@@ -10,6 +10,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::may_use;
 use crate::model::{Instant, PodKey, Str};
 use crate::plugins::demands::demands;
 use crate::plugins::usable::{new_claims, selected_node};
@@ -125,9 +126,11 @@ fn shown(pod: &PodInfo, view: &View<'_>) -> Option<(Str, bool)> {
     Some((pod.nominated_node.clone(), has_static_volume))
 }
 
-/// No scheduler promises room that bound pods have. Anybody can write a node into a claim.
+/// No scheduler promises room that bound pods have, or a node that the pod may not use. Anybody
+/// can write a node into a claim.
 fn fits(pod: &PodInfo, node: &str, view: &View<'_>) -> bool {
-    let Some(node) = view.snapshot().node(node).and(view.nodes().find(node)) else { return false };
+    let usable = view.snapshot().node(node).filter(|node| may_use(pod, node));
+    let Some(node) = usable.and(view.nodes().find(node)) else { return false };
     demands(pod.template.usage.requested.iter(), view).iter().all(|demand| {
         let bound = view.pods_on(node).filter(|other| !other.node_name.is_empty());
         let taken = bound.map(|other| demand.of(other)).fold(demand.request, i64::saturating_add);

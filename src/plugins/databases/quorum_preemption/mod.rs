@@ -52,8 +52,9 @@ impl VictimPlugin for QuorumPreemption {
         let domains = &self.memo.domains(view);
         for pod in pods.iter().rev() {
             let departure = Departure { view, domains, pod, away: &leaving };
-            let protecting =
-                |group: &&Membership| group.definition.preemption == Preemption::Protect;
+            let protecting = |group: &&Membership| {
+                group.definition.preemption == Preemption::Protect && !is_allowed(view, pod)
+            };
             let stopped = votes(view, pod).filter(protecting).find(|membership| {
                 let key = &membership.key;
                 let group =
@@ -77,7 +78,8 @@ impl VictimPlugin for QuorumPreemption {
         protected
     }
 
-    /// A guessed database yields to one that has stopped.
+    /// A guessed database yields to one that has stopped. A tenant's policy alone does not keep
+    /// out the database of another tenant.
     fn protected_from(
         &self,
         member: &PodInfo,
@@ -86,6 +88,7 @@ impl VictimPlugin for QuorumPreemption {
         leaving: &BTreeSet<Str>,
     ) -> BTreeMap<Str, Protection> {
         let mut pods = pods.to_vec();
+        pods.retain(|pod| pod.key.namespace == member.key.namespace || may_have_data(view, pod));
         if pods.iter().any(|pod| is_guessed(view, pod)) {
             let groups = groups_of(view, &self.memo.domains(view), member);
             let has_stopped = groups.iter().any(|group| group.stops_without(&BTreeSet::new()));
@@ -131,14 +134,30 @@ impl VictimPlugin for QuorumPreemption {
     }
 }
 
+fn is_allowed(view: &View<'_>, pod: &PodInfo) -> bool {
+    let namespace = view.namespace_labels(&pod.key.namespace);
+    let catalogue = view.snapshot().groups().catalogue();
+    catalogue.is_some_and(|all| all.cluster_allows_preemption(&namespace, &pod.labels))
+}
+
+/// Whether a claim, an image, a preset or the administrator shows that a pod may be a database.
+fn may_have_data(view: &View<'_>, pod: &PodInfo) -> bool {
+    let is_known = |group: &Membership| {
+        !group.key.preset.is_empty() || matches!(group.definition.source, Source::ClusterPolicy(_))
+    };
+    pod.has_claims() || has_engine(pod) || votes(view, pod).any(is_known)
+}
+
+fn has_engine(pod: &PodInfo) -> bool {
+    pod.template.software.as_ref().is_some_and(|software| software.engine().is_some())
+}
+
 /// Whether only its controller suggests that a pod is a database: no preset, policy or image does.
 fn is_guessed(view: &View<'_>, pod: &PodInfo) -> bool {
     let is_guess = |group: &Membership| {
         group.definition.source == Source::Owner && group.definition.rule_is_guess
     };
-    votes(view, pod).next().is_some()
-        && votes(view, pod).all(is_guess)
-        && pod.template.software.as_ref().is_none_or(|software| software.engine().is_none())
+    votes(view, pod).next().is_some() && votes(view, pod).all(is_guess) && !has_engine(pod)
 }
 
 /// The groups in which a pod on a node votes.
