@@ -33,6 +33,7 @@ parts:
   remedy:
     promotedBy: [cloudnative-pg, cnpg-controller-manager]
     spread: {field: spec.topologySpreadConstraints}
+    antiAffinity: spec.affinity.additionalPodAntiAffinity
     replicas: spec.instances
     resizes: true
     budget:

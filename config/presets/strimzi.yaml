@@ -21,6 +21,7 @@ parts:
     object: {group: kafka.strimzi.io, kind: KafkaNodePool, name: strimzi.io/pool-name}
     schedulerName: spec.template.pod.schedulerName
     spread: {field: spec.template.pod.topologySpreadConstraints}
+    antiAffinity: spec.template.pod.affinity.podAntiAffinity
     replicas: spec.replicas
     budget:
       writtenBack: true
@@ -69,6 +70,7 @@ parts:
     object: {group: kafka.strimzi.io, kind: KafkaNodePool, name: strimzi.io/pool-name}
     schedulerName: spec.template.pod.schedulerName
     spread: {field: spec.template.pod.topologySpreadConstraints}
+    antiAffinity: spec.template.pod.affinity.podAntiAffinity
     replicas: spec.replicas
     budget:
       writtenBack: true
@@ -108,6 +110,7 @@ parts:
     object: {group: kafka.strimzi.io, kind: Kafka}
     schedulerName: spec.zookeeper.template.pod.schedulerName
     spread: {field: spec.zookeeper.template.pod.topologySpreadConstraints}
+    antiAffinity: spec.zookeeper.template.pod.affinity.podAntiAffinity
     replicas: spec.zookeeper.replicas
     budget:
       writtenBack: true

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::ObjectMeta;
+use super::{ObjectMeta, Pod};
 use crate::model::Str;
 
 /// The ConfigMap in which Cluster Autoscaler writes its status. No other namespace is read,
@@ -92,4 +92,17 @@ pub(super) fn kept_node_claim(spec: &Value, status: &Value) -> Value {
 /// Whether an annotation is switched on.
 pub(crate) fn is_marked(metadata: &ObjectMeta, key: &str) -> bool {
     metadata.annotations.get(key).map(Str::as_str) == Some("true")
+}
+
+/// Whether a pod runs Cluster Autoscaler.
+pub(crate) fn runs_program(pod: &Pod) -> bool {
+    !pod.is_terminal()
+        && pod.metadata.deletion_timestamp.is_none()
+        && pod.spec.containers.iter().any(|container| is_program(&container.image))
+}
+
+/// Charts differ in their labels and names, but mirrors keep the name of the image.
+pub(crate) fn is_program(image: &str) -> bool {
+    let name = image.rsplit('/').next().unwrap_or_default();
+    name.contains("cluster-autoscaler") && !name.contains("operator")
 }

@@ -36,6 +36,9 @@ pub struct PresetRemedy {
     /// How any scheduler keeps the members apart.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub spread: Option<Setting>,
+    /// The field that becomes the `podAntiAffinity` of the members.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub anti_affinity: Option<Str>,
     /// Where each declared rack gets nodes of its own.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub racks: Option<Str>,

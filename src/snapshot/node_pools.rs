@@ -72,9 +72,13 @@ impl NodePools {
         self.status.as_ref().filter(|_| !is_told).map(|(_, scaling)| *scaling)
     }
 
-    /// Whether any object shows an autoscaler.
+    /// Whether any object shows Cluster Autoscaler.
     pub(crate) fn has_autoscaler(&self) -> bool {
         self.scalings().next().is_some()
+    }
+
+    pub(crate) fn has_karpenter(&self) -> bool {
+        self.pools.values().any(|pool| pool.is_of_karpenter)
     }
 
     /// Whether Cluster Autoscaler waits for a node, in whichever pool.

@@ -1,6 +1,7 @@
 //! Which single failure takes which quorum, and what is to be done about it.
 
 mod accepted;
+mod autoscaled;
 mod basis;
 mod blocked_nodes;
 mod charts;
@@ -41,6 +42,7 @@ mod what_if;
 use std::collections::BTreeSet;
 
 pub use accepted::Acceptances;
+pub(crate) use autoscaled::unprepared_for_autoscaler;
 pub use basis::Basis;
 pub(crate) use charts::is_of_helm;
 pub use field_change::{FieldChange, Operation};
@@ -140,6 +142,8 @@ pub(crate) fn audit_for(
         evictions::add_findings(&budgets, groups, &mut findings);
     }
     let replay = Replay::new(view, question.framework, question.pods).with_domains(&domains);
+    let apart = |name| autoscaled::finding(question, (findings.remedies(), &replay), groups, name);
+    focus.and_then(apart).into_iter().for_each(|one| findings.add(one));
     let topology = TopologyMemo::new(question.topology.clone());
     let drains = Drains::new(replay.scheduling(&topology, None), &budgets);
     let (blocked, drains_left_out) = blocked_nodes::blocked(&drains, question.namespace);

@@ -10,7 +10,7 @@ use super::{selectors, words};
 use crate::api;
 use crate::groups::{PresetRemedy, Setting};
 use crate::model::{Labels, PodKey, Selector, Str, compile_optional};
-use crate::placement::GroupStanding;
+use crate::placement::{GroupStanding, HOST};
 use crate::snapshot::Member;
 use crate::steps::{Action, Brief, Step, by_hand};
 
@@ -18,7 +18,9 @@ use crate::steps::{Action, Brief, Step, by_hand};
 const STATEFUL_SET_SCHEDULER: &str = "spec.template.spec.schedulerName";
 const STATEFUL_SET_SPREAD: &str = "spec.template.spec.topologySpreadConstraints";
 
-/// The list of preferred terms in an anti-affinity.
+const STATEFUL_SET_APART: &str = "spec.template.spec.affinity.podAntiAffinity";
+/// The lists of terms in an anti-affinity.
+const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
 const PREFERRED: &str = "preferredDuringSchedulingIgnoredDuringExecution";
 
 /// Labels that each pod of a StatefulSet or Deployment has for itself, or for a time.
@@ -103,6 +105,32 @@ impl Remedies<'_> {
         };
         let change = |is_hard| self.spread(group, level, member, target, spread, is_hard);
         strengths.iter().map(|is_hard| rule(change(*is_hard), *is_hard)).collect()
+    }
+
+    /// The change after which no two members share a host.
+    pub(super) fn own_hosts(&self, group: &GroupStanding<'_>, member: &Member) -> Remedy {
+        let preset = self.preset(group);
+        let fields = group.definition.remedy.of(&member.pod.labels);
+        let target = &Target::of(self.snapshot, group, preset, fields, Some(member));
+        let note = Chart::of(preset, fields, target, &member.pod.labels).note(None);
+        let text = format!("add required anti-affinity for hosts to the {target}{note}");
+        let labels = shared_labels(group, member);
+        if labels.is_empty() {
+            return format!("{text}, with a label that only its members have").into();
+        }
+
+        let terms = json!([{"topologyKey": HOST, "labelSelector": {"matchLabels": labels}}]);
+        let own = target.is_stateful_set().then_some(STATEFUL_SET_APART);
+        // A patch would replace the terms of the user.
+        let has_terms = !member.pod.template.terms.required_anti_affinity.is_empty();
+        let remedy = match own.or(fields.anti_affinity.as_deref()).filter(|_| !has_terms) {
+            Some(field) => {
+                let field = format!("{field}.{REQUIRED}").into();
+                changed(target, &field, text, target.patch(&field, &terms), Some(terms))
+            }
+            None => format!("{text}: {terms}").into(),
+        };
+        self.restarting(remedy, None, group, target)
     }
 
     /// Notes which members a change restarts, and waits for that where a command can.

@@ -110,7 +110,7 @@ impl<'s> Separation<'s, '_> {
         remedy.with_steps(steps)
     }
 
-    fn with_rule(&self, mut steps: Vec<Step>, rule: Remedy) -> Remedy {
+    pub(super) fn with_rule(&self, mut steps: Vec<Step>, rule: Remedy) -> Remedy {
         let Replay { view, domains, .. } = self.replay;
         let voters = self.group.pods.voters();
         let mut all = voters.flat_map(|Member { pod, .. }| {

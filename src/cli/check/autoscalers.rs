@@ -23,6 +23,15 @@ pub(super) fn check(found: &Autoscalers, profiles: &[&str], is_used: bool) -> Ve
     if found.has_node_pools {
         checks.push(AdvisedCheck::good(NAME, "Karpenter has NodePools"));
     }
+    if !found.with_grace_period.is_empty() {
+        let text = format!(
+            "Karpenter ignores anchors when it replaces drifted nodes of {}, which have a \
+             terminationGracePeriod",
+            all_of(&found.with_grace_period, NAMES_SHOWN_MAX)
+        );
+        let advice = "rely on required anti-affinity for hosts and a PodDisruptionBudget there";
+        checks.push(AdvisedCheck::unknown(NAME, text).then(Step::manual(advice)));
+    }
     let Some(sign) = sign_of_cluster_autoscaler(found) else { return checks };
     checks.push(AdvisedCheck::good(NAME, format!("Cluster Autoscaler {sign}")));
 
@@ -162,6 +171,15 @@ mod tests {
         check(Autoscalers { has_node_pools: true, ..none() }, &[(Good, "Karpenter")]);
         check(Autoscalers { has_status: Some(true), ..none() }, &[(Good, "not visible")]);
         check(Autoscalers { has_machine_deployments: true, ..none() }, &[(Good, "may scale")]);
+    }
+
+    #[test]
+    fn a_grace_period_of_karpenter_gets_a_warning() {
+        let with_grace_period = ["general".to_owned()].into();
+        check(
+            Autoscalers { with_grace_period, ..Autoscalers::default() },
+            &[(Unknown, "of general")],
+        );
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{NAMES_SHOWN_MAX, add_extender};
-use crate::analysis::audit::AuditQuestion;
+use crate::analysis::audit::{AuditQuestion, unprepared_for_autoscaler};
 use crate::api::{Object, is_default_scheduler};
 use crate::config::SCHEDULER_NAME;
 use crate::config::extenders::GUIDE;
@@ -11,7 +11,7 @@ use crate::groups::admission::NAMESPACE_LABEL;
 use crate::model::{PodKey, Str, all_of};
 use crate::report::AdvisedCheck;
 use crate::snapshot::{Extenders, PodInfo, View};
-use crate::steps::Step;
+use crate::steps::{Command, Step};
 
 /// The provisioners that create no volume without their own scheduler or extender.
 const NEEDS_SCHEDULER: [(&str, Obstacle); 4] = [
@@ -81,7 +81,23 @@ pub(super) fn check(
     let checks = found.into_iter().map(|((obstacle, uses_quorate), databases)| {
         obstacle.check(&all_of(databases, NAMES_SHOWN_MAX), uses_quorate)
     });
-    checks.collect()
+    checks.chain(beside_autoscaler(question)).collect()
+}
+
+/// These are no problems, because anchors stand in for them in most cases.
+fn beside_autoscaler(question: &AuditQuestion<'_>) -> impl Iterator<Item = AdvisedCheck> {
+    let lacking = ["required anti-affinity for hosts", "PodDisruptionBudget"];
+    lacking.into_iter().zip(unprepared_for_autoscaler(question)).filter_map(|(what, names)| {
+        let fix = Command::quorate("fix").operand(names.first()?);
+        let text = format!(
+            "no {what} protects {} when nodes are removed",
+            all_of(&names, NAMES_SHOWN_MAX)
+        );
+        Some(
+            AdvisedCheck::unknown("autoscaler", text)
+                .then(Step::inspect("show the change for a database", fix)),
+        )
+    })
 }
 
 fn of_storage(pod: &PodInfo, view: &View<'_>) -> Vec<Obstacle> {

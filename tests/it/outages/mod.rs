@@ -1,5 +1,6 @@
 //! Answers that users act on during an outage. Each test changes a small dump.
 
+mod autoscalers;
 mod failovers;
 mod inputs;
 mod new_claims;

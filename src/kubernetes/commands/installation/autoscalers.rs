@@ -1,5 +1,7 @@
 //! The signs of node autoscalers in a cluster, and the flags of Cluster Autoscaler.
 
+use std::collections::BTreeSet;
+
 use jiff::SignedDuration;
 use kube::Client;
 use serde_json::Value;
@@ -8,14 +10,13 @@ use super::flags::Flags;
 use super::list_if_allowed;
 use super::samples::placeholder_settings;
 use crate::api::Pod;
-use crate::api::autoscaler::{STATUS_NAME, STATUS_NAMESPACE};
-use crate::api::node_pool::MAX_SIZE;
+use crate::api::autoscaler::{STATUS_NAME, STATUS_NAMESPACE, is_program, runs_program};
+use crate::api::node_pool::{MAX_SIZE, POOL_LABEL};
 use crate::groups::ResourceKind;
 use crate::kubernetes::discovery;
 use crate::kubernetes::untyped::items;
 use crate::model::is_dns_subdomain;
 
-const PROGRAM: &str = "cluster-autoscaler";
 const PRIORITY_CLASSES: &str = "/apis/scheduling.k8s.io/v1/priorityclasses";
 /// The priority that the chart gives to placeholders and anchors.
 const CHART_PRIORITY: i64 = -1;
@@ -31,6 +32,8 @@ pub(crate) struct Autoscalers {
     /// Only those count that Cluster Autoscaler may scale.
     pub(crate) has_machine_deployments: bool,
     pub(crate) has_node_pools: bool,
+    /// The NodePools that have a `terminationGracePeriod`, or a NodeClaim with one.
+    pub(crate) with_grace_period: BTreeSet<String>,
     /// None if the installed scheduler creates no placeholders and anchors.
     pub(crate) placeholder_priority: Option<i64>,
 }
@@ -68,13 +71,14 @@ impl Autoscalers {
             found.pods.extend(whole.iter().filter_map(AutoscalerPod::of));
         }
 
-        let [deployments, pools, ..] = ResourceKind::of_autoscalers();
-        let kinds = [deployments, pools].into();
+        let [deployments, pools, claims, _] = ResourceKind::of_autoscalers();
+        let kinds = [deployments, pools, claims].into();
         for served in discovery::find(client, &kinds).await.unwrap_or_default() {
             for pool in list(client, &served.path).await.unwrap_or_default() {
                 let is_scaled = pool["metadata"]["annotations"][MAX_SIZE].is_string();
                 found.has_machine_deployments |= is_scaled;
                 found.has_node_pools |= pool["kind"] == "NodePool";
+                found.with_grace_period.extend(pool_with_grace_period(&pool).map(str::to_owned));
             }
         }
         found
@@ -110,22 +114,17 @@ impl AutoscalerPod {
     }
 }
 
+/// EKS Auto Mode sets the period only on the NodeClaims.
+fn pool_with_grace_period(object: &Value) -> Option<&str> {
+    let specs = [&object["spec"], &object["spec"]["template"]["spec"]];
+    specs.iter().find(|spec| spec["terminationGracePeriod"].is_string())?;
+    object["metadata"]["labels"][POOL_LABEL].as_str().or(object["metadata"]["name"].as_str())
+}
+
 /// Empty if a value refers to an environment variable, which only the kubelet resolves.
 fn literal_values<'a>(flags: &Flags<'a>, flag: &str) -> Vec<&'a str> {
     let values: Vec<&'a str> = flags.values(flag).collect();
     if values.iter().any(|value| value.contains("$(")) { Vec::new() } else { values }
-}
-
-fn runs_program(pod: &Pod) -> bool {
-    !pod.is_terminal()
-        && pod.metadata.deletion_timestamp.is_none()
-        && pod.spec.containers.iter().any(|container| is_program(&container.image))
-}
-
-/// Charts differ in their labels and names, but mirrors keep the name of the image.
-fn is_program(image: &str) -> bool {
-    let name = image.rsplit('/').next().unwrap_or_default();
-    name.contains(PROGRAM) && !name.contains("operator")
 }
 
 async fn placeholder_priority(client: &Client, scheduler: Option<&Value>) -> Option<i64> {

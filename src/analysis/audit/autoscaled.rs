@@ -1,0 +1,109 @@
+//! What a database needs beside an autoscaler: required anti-affinity for hosts, and a budget.
+//!
+//! An anchor can only forbid the removal of a node. A constraint also tells the autoscaler which
+//! node to start first and which smaller machine will do, and it works while Quorate is down.
+
+use std::collections::BTreeSet;
+
+use super::AuditQuestion;
+use super::obstacle::Obstacle;
+use super::remedies::Remedies;
+use super::report::{Finding, FindingKind, Severity};
+use super::separation::Separation;
+use crate::analysis::drain::budgets::BudgetIndex;
+use crate::analysis::replay::Replay;
+use crate::api::autoscaler::runs_program;
+use crate::placement::{ClusterStanding, FailureDomains, GroupStanding, HOST};
+use crate::safety::members_are_up;
+use crate::snapshot::Member;
+use crate::steps::Step;
+
+/// The databases that lack the anti-affinity, and those that lack the budget.
+pub(crate) fn unprepared_for_autoscaler(question: &AuditQuestion<'_>) -> [BTreeSet<String>; 2] {
+    if !has_autoscaler(question) {
+        return Default::default();
+    }
+    let view = question.view;
+    let domains = FailureDomains::of(view, question.topology);
+    let groups = ClusterStanding::of_namespace(view, &domains, question.namespace).groups;
+    let names = |lacks: &dyn Fn(&GroupStanding<'_>) -> bool| {
+        groups
+            .iter()
+            .filter(|it| can_be_protected(it) && lacks(it))
+            .map(|it| it.key.database())
+            .collect()
+    };
+    let budgets = question.budgets.map(|budgets| BudgetIndex::new(budgets, view));
+    let is_bare = |it: &Member| budgets.iter().any(|all| all.of_pod(&it.pod.uid).is_empty());
+    [
+        names(&|group| without_rule(group).is_some()),
+        names(&|group| group.pods.voters().all(is_bare)),
+    ]
+}
+
+/// The first change that a database lacks. Two groups can share one field of an operator.
+pub(super) fn finding<'a>(
+    question: &AuditQuestion<'_>,
+    (remedies, replay): (&Remedies<'a>, &Replay<'a>),
+    groups: &[GroupStanding<'_>],
+    database: &str,
+) -> Option<Finding> {
+    let mut asked =
+        groups.iter().filter(|it| it.key.database() == database && can_be_protected(it));
+    let (group, member) = asked.find_map(|group| Some((group, without_rule(group)?)))?;
+    let level = replay.domains.level(HOST).filter(|_| has_autoscaler(question))?;
+
+    let volumes = &replay.view.snapshot().volumes;
+    let would_be_stranded = |member: &&Member| {
+        let claims = volumes.claims_of(&member.pod).flatten();
+        claims.filter_map(|claim| volumes.volume(&claim.volume)).any(|volume| volume.is_local())
+            && others(group, member).any(|other| other.node == member.node)
+    };
+    let remedy = if let Err(down) = members_are_up(replay.view, group, None, &BTreeSet::new()) {
+        Obstacle::from(down).into_step().into()
+    } else if let Some(Member { pod, .. }) = group.pods.voters().find(would_be_stranded) {
+        let name = &pod.key.name;
+        Step::manual(format!(
+            "first move the members apart: a local volume ties {name} to a host that it shares"
+        ))
+        .into()
+    } else {
+        Separation { remedies, replay, group, level }
+            .with_rule(Vec::new(), remedies.own_hosts(group, member))
+    };
+    Some(Finding {
+        text: "no required anti-affinity keeps the autoscaler from gathering the members on one \
+               host. With it, each member needs a host, and stays pending without one"
+            .to_owned(),
+        remedy,
+        ..Finding::about(group, Severity::Info, FindingKind::NotGuaranteed)
+    })
+}
+
+fn has_autoscaler(question: &AuditQuestion<'_>) -> bool {
+    let pools = &question.view.snapshot().node_pools;
+    let nodes = question.view.nodes();
+    pools.has_autoscaler()
+        || pools.has_karpenter()
+        || nodes.present().iter().any(|node| nodes.info(node).is_of_karpenter())
+        || question.pods.iter().any(runs_program)
+}
+
+fn can_be_protected(group: &GroupStanding<'_>) -> bool {
+    group.is_tolerant() && group.placed > 1 && !group.is_stateless_guess()
+}
+
+/// A member that may share its host with any other. A term for a wider level covers hosts too.
+fn without_rule<'g>(group: &'g GroupStanding<'_>) -> Option<&'g Member> {
+    group.voters().into_iter().find(|member| {
+        let mut terms = member.pod.template.terms.required_anti_affinity.iter();
+        !terms.any(|term| others(group, member).any(|it| term.selector.matches(&it.pod.labels)))
+    })
+}
+
+fn others<'g>(
+    group: &'g GroupStanding<'_>,
+    member: &'g Member,
+) -> impl Iterator<Item = &'g Member> {
+    group.pods.voters().filter(|other| other.pod.uid != member.pod.uid)
+}

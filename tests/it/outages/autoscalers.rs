@@ -1,0 +1,54 @@
+//! With an autoscaler, `check` and `fix` lead to anti-affinity for hosts and to a budget.
+
+use serde_json::json;
+
+use super::Dump;
+
+const LACKS_RULE: &str = "no required anti-affinity for hosts protects shop/locks";
+const PATCH: &str = r#"AntiAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":[{"#;
+
+fn autoscaled(name: &str) -> Dump {
+    let mut dump = Dump::of(name);
+    dump.get("Node", "")["metadata"]["labels"]["karpenter.sh/nodepool"] = json!("default");
+    dump
+}
+
+#[test]
+fn check_names_what_a_database_lacks_until_it_has_it() {
+    Dump::of("healthy").ask("check").omits("autoscaler");
+    Dump::of("healthy").ask("fix locks --commands").omits(PATCH);
+
+    let mut dump = autoscaled("healthy");
+    dump.ask("check")
+        .exits(0)
+        .says(LACKS_RULE)
+        .says("no PodDisruptionBudget")
+        .says("fix shop/locks");
+    dump.ask("fix locks --commands").says(PATCH).says("create poddisruptionbudget");
+
+    let selector = json!({"matchLabels": {"app": "locks"}});
+    for pod in dump.0.iter_mut().filter(|it| it["kind"] == "Pod") {
+        pod["spec"]["affinity"]["podAntiAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"] =
+            json!([{"topologyKey": "kubernetes.io/hostname", "labelSelector": selector}]);
+    }
+    dump.ask("check").omits(LACKS_RULE).says("no PodDisruptionBudget");
+    dump.0.push(json!({
+        "apiVersion": "policy/v1", "kind": "PodDisruptionBudget",
+        "metadata": {"name": "locks", "namespace": "shop"},
+        "spec": {"selector": selector, "maxUnavailable": 1},
+    }));
+    dump.ask("check").omits("autoscaler:");
+}
+
+#[test]
+fn the_patch_goes_to_the_operator_and_waits_while_it_would_do_harm() {
+    let mut dump = autoscaled("operator-beside-primary");
+    dump.ask("fix db/pg --commands").says(&format!("additionalPod{PATCH}"));
+    dump.make_unready("Pod", "pg-2");
+    dump.ask("fix db/pg --commands").omits(PATCH);
+
+    let mut dump = autoscaled("crowded");
+    dump.get("Pod", "users-2")["spec"]["nodeName"] =
+        dump.get("Pod", "users-0")["spec"]["nodeName"].clone();
+    dump.ask("fix shop/users --commands").omits(PATCH).says("first move the members apart");
+}
