@@ -53,18 +53,15 @@ pub(super) fn finding<'a>(
     let (group, member) = asked.find_map(|group| Some((group, without_rule(group)?)))?;
     let level = replay.domains.level(HOST).filter(|_| has_autoscaler(question))?;
 
-    let volumes = &replay.view.snapshot().volumes;
-    let would_be_stranded = |member: &&Member| {
-        let claims = volumes.claims_of(&member.pod).flatten();
-        claims.filter_map(|claim| volumes.volume(&claim.volume)).any(|volume| volume.is_local())
-            && others(group, member).any(|other| other.node == member.node)
-    };
+    let shares_host = |one: &&Member| others(group, one).any(|other| other.node == one.node);
     let remedy = if let Err(down) = members_are_up(replay.view, group, None, &BTreeSet::new()) {
         Obstacle::from(down).into_step().into()
-    } else if let Some(Member { pod, .. }) = group.pods.voters().find(would_be_stranded) {
-        let name = &pod.key.name;
+    } else if let Some(Member { pod, .. }) = group.pods.voters().find(shares_host) {
+        // Nothing proves that the autoscaler adds a node that this member and its volume can use.
         Step::manual(format!(
-            "first move the members apart: a local volume ties {name} to a host that it shares"
+            "first move the members apart: {} shares its host, and could stay pending with this \
+             rule. Then run this command again",
+            pod.key.name,
         ))
         .into()
     } else {

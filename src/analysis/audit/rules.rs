@@ -1,17 +1,19 @@
 //! The rules that keep the members of a database apart when they restart.
 
+use std::sync::Arc;
+
 use serde_json::{Value, json};
 
 use super::charts::Chart;
 use super::objects::{Target, changed, command};
 use super::remedies::{OURS, Remedies};
 use super::remedy::Remedy;
-use super::{selectors, words};
+use super::{basis, selectors, words};
 use crate::api;
 use crate::groups::{PresetRemedy, Setting};
 use crate::model::{Labels, PodKey, Selector, Str, compile_optional};
 use crate::placement::{GroupStanding, HOST};
-use crate::snapshot::Member;
+use crate::snapshot::{Member, PodInfo};
 use crate::steps::{Action, Brief, Step, by_hand};
 
 /// The fields of StatefulSets that nothing else manages.
@@ -22,14 +24,6 @@ const STATEFUL_SET_APART: &str = "spec.template.spec.affinity.podAntiAffinity";
 /// The lists of terms in an anti-affinity.
 const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
 const PREFERRED: &str = "preferredDuringSchedulingIgnoredDuringExecution";
-
-/// Labels that each pod of a StatefulSet or Deployment has for itself, or for a time.
-const OWN_LABELS: &[&str] = &[
-    "apps.kubernetes.io/pod-index",
-    "controller-revision-hash",
-    "pod-template-hash",
-    "statefulset.kubernetes.io/pod-name",
-];
 
 /// A change of the members' pod template.
 pub(super) struct RuleChange {
@@ -115,7 +109,14 @@ impl Remedies<'_> {
         let note = Chart::of(preset, fields, target, &member.pod.labels).note(None);
         let text = format!("add required anti-affinity for hosts to the {target}{note}");
         let labels = shared_labels(group, member);
-        if labels.is_empty() {
+        // The labels may also select another pod beside a member, which then could not return.
+        let is_selected = |pod: &&Arc<PodInfo>| {
+            pod.key.namespace == group.key.namespace
+                && labels.iter().all(|(key, value)| pod.labels.get(key) == Some(value))
+        };
+        let view = self.snapshot.view();
+        let is_shared = |it: &Member| view.pods_on(it.node).filter(is_selected).count() > 1;
+        if labels.is_empty() || group.pods.voters().any(is_shared) {
             return format!("{text}, with a label that only its members have").into();
         }
 
@@ -128,7 +129,11 @@ impl Remedies<'_> {
                 let field = format!("{field}.{REQUIRED}").into();
                 changed(target, &field, text, target.patch(&field, &terms), Some(terms))
             }
-            None => format!("{text}: {terms}").into(),
+            None => format!(
+                "{text}, or to the settings of its operator, so that the podAntiAffinity of the \
+                 pods requires {terms}"
+            )
+            .into(),
         };
         self.restarting(remedy, None, group, target)
     }
@@ -323,15 +328,16 @@ fn shared_labels(group: &GroupStanding<'_>, member: &Member) -> Labels {
     let labels = &member.pod.labels;
     let named = definition.cluster.iter().chain(&definition.parts);
     let demanded = definition.selector.equalities().map(|(key, _)| key);
+    let pods: Vec<_> = group.pods.voters().map(|voter| &*voter.pod).collect();
+    let lasting = basis::shared_labels(&pods);
+    // A role that all members share is not that of a primary, so it lasts.
+    let lasts = |key: &&Str| lasting.contains_key(*key) || key.ends_with("role");
     // Other releases of an operator can have other keys than the preset.
     let keys: Vec<&Str> = match &definition.cluster {
         Some(cluster) if labels.contains_key(cluster) => named.chain(demanded).collect(),
-        _ => labels.iter().map(|(key, _)| key).collect(),
+        _ => labels.iter().map(|(key, _)| key).filter(lasts).collect(),
     };
-    let shared = |key: &Str| {
-        let value = labels.get(key);
-        group.pods.voters().all(|voter| voter.pod.labels.get(key) == value)
-    };
-    let keys = keys.into_iter().filter(|key| !OWN_LABELS.contains(&&***key) && shared(key));
+    let is_shared = |key: &&Str| pods.iter().all(|pod| pod.labels.get(key) == labels.get(key));
+    let keys = keys.into_iter().filter(is_shared);
     keys.filter_map(|key| Some((key.clone(), labels.get(key)?.clone()))).collect()
 }

@@ -3,12 +3,15 @@
 use super::delays::last_refusal;
 use super::waits::{of_victims, wait};
 use super::{ExplainQuestion, SuggestedChange};
+use crate::api::is_default_scheduler;
 use crate::framework::{Diagnosis, KnownEvictions, PREEMPTION, PostFiltered, describe};
 use crate::scheduler::reported_stop;
 use crate::snapshot::PodInfo;
 use crate::steps::{Command, Step};
 
-/// The evictions with which the scheduler makes room for the pod; none if it cannot.
+const PROTECTION: &str = "QuorumPreemption";
+
+/// The evictions with which the scheduler makes room for the pod, or why it refuses them.
 pub(super) fn evictions(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
@@ -22,6 +25,15 @@ pub(super) fn evictions(
         let steps =
             vec![Step::wait("wait until they have ended").with([describe("pod", &pod.key)])];
         return Some(SuggestedChange::new(PREEMPTION, cause, steps, 1));
+    }
+    if let PostFiltered::Nothing { rejectors, .. } = &found
+        && rejectors.contains(PROTECTION)
+        && !is_default_scheduler(&pod.template.scheduler_name)
+    {
+        let cause = "preempting the pods of lower priority would stop a database".to_owned();
+        let text = "add a node. Or, if that database may stop, set preemption: Allow for it in a \
+                    ClusterPlacementPolicy";
+        return Some(SuggestedChange::new(PROTECTION, cause, vec![Step::manual(text)], 1));
     }
     let PostFiltered::Found { candidates, .. } = found else { return None };
     if let Some(reason) = last_refusal(question, pod).and_then(|text| reported_stop(text)) {

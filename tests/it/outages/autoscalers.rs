@@ -26,9 +26,15 @@ fn check_names_what_a_database_lacks_until_it_has_it() {
         .says("fix shop/locks");
     dump.ask("fix locks --commands").says(PATCH).says("create poddisruptionbudget");
 
+    for pod in dump.0.iter_mut().filter(|it| it["kind"] == "Pod") {
+        pod["metadata"]["labels"]["helm.sh/chart"] = json!("etcd-5.3.2");
+    }
+    dump.ask("fix locks --commands").says(PATCH).omits("etcd-5.3.2");
+
     let selector = json!({"matchLabels": {"app": "locks"}});
     for pod in dump.0.iter_mut().filter(|it| it["kind"] == "Pod") {
-        pod["spec"]["affinity"]["podAntiAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"] =
+        let apart = &mut pod["spec"]["affinity"]["podAntiAffinity"];
+        apart["requiredDuringSchedulingIgnoredDuringExecution"] =
             json!([{"topologyKey": "kubernetes.io/hostname", "labelSelector": selector}]);
     }
     dump.ask("check").omits(LACKS_RULE).says("no PodDisruptionBudget");
@@ -46,6 +52,10 @@ fn the_patch_goes_to_the_operator_and_waits_while_it_would_do_harm() {
     dump.ask("fix db/pg --commands").says(&format!("additionalPod{PATCH}"));
     dump.make_unready("Pod", "pg-2");
     dump.ask("fix db/pg --commands").omits(PATCH);
+
+    let mut dump = autoscaled("healthy");
+    dump.copy("Pod", "locks-0", "backup")["metadata"]["ownerReferences"][0]["kind"] = json!("Job");
+    dump.ask("fix locks --commands").omits(PATCH).says("a label that only its members have");
 
     let mut dump = autoscaled("crowded");
     dump.get("Pod", "users-2")["spec"]["nodeName"] =

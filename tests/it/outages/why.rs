@@ -61,3 +61,19 @@ fn an_anti_affinity_that_catches_other_workloads_is_to_be_narrowed() {
         Dump::of(name).ask(&format!("why db/{pod}")).first().says("narrow the labelSelector");
     }
 }
+
+#[test]
+fn a_protected_database_of_lower_priority_is_named_as_the_cause() {
+    let mut dump = Dump::of("healthy");
+    dump.make_unready("Pod", "locks-1");
+    let node = dump.get("Pod", "locks-0")["spec"]["nodeName"].clone();
+    dump.get("Node", node.as_str().unwrap())["status"]["allocatable"]["pods"] = json!("1");
+    dump.0.push(json!({
+        "apiVersion": "v1", "kind": "Pod", "metadata": {"name": "new", "namespace": "other"},
+        "spec": {
+            "schedulerName": "quorate", "priority": 1000, "containers": [{"name": "main"}],
+            "nodeSelector": {"kubernetes.io/hostname": node},
+        },
+    }));
+    dump.ask("why other/new").says("preemption: Allow");
+}
