@@ -43,6 +43,10 @@ pub(crate) fn can_take_data(view: &View<'_>, pod: &PodInfo) -> Result<(), Blocke
 fn size_at_stake<'a>(view: &View<'a>, old: &ClaimInfo, new: &ClaimInfo) -> Option<&'a Quantity> {
     let shown = &view.snapshot().volumes;
     let size = &shown.volume(&old.volume)?.size;
+    // Most volumes have the size of their template, which spares a look at all free ones.
+    if size <= new.size.as_ref()? {
+        return None;
+    }
     let ordered = shown.class(&new.class).filter(|it| it.creates_volumes()).and(new.size.as_ref());
     let least = free_volumes(view, new).map(|it| it.size.value());
     let least = least.chain(ordered.map(Quantity::value)).min()?;
@@ -56,10 +60,8 @@ fn why_no_volume(
     new: &ClaimInfo,
 ) -> Option<String> {
     let snapshot = view.snapshot();
-    if let Some(set) = pod
-        .stateful_set()
-        .filter(|_| pod.is_of("StatefulSet") && snapshot.rollout_of(pod).is_none())
-    {
+    let lacks_set = pod.is_of("StatefulSet") && snapshot.rollout_of(pod).is_none();
+    if let Some(set) = pod.stateful_set().filter(|_| lacks_set) {
         return Some(format!("its StatefulSet {set} is not in the input"));
     }
     let source = new.source.as_ref().filter(|source| {
@@ -100,7 +102,7 @@ fn has_room(view: &View<'_>, claim: &ClaimInfo, size: &Quantity) -> bool {
 }
 
 fn free_volumes<'a>(view: &View<'a>, claim: &'a ClaimInfo) -> impl Iterator<Item = &'a VolumeInfo> {
-    view.snapshot().volumes.iter().map(|it| -> &VolumeInfo { it }).filter(move |volume| {
+    view.snapshot().volumes.iter().filter(move |volume| {
         let mut selector = claim.selector.iter();
         volume.available
             && volume.class == claim.class
