@@ -15,8 +15,8 @@ mod upstream;
 pub(crate) mod usable;
 
 pub(crate) use self::databases::{
-    FatalPlaces, ROOM_RESERVE, SPREADING, has_volume, reaching_claims_of, refused_above_hosts,
-    refused_by_required_levels,
+    FatalPlaces, QUORUM_PREEMPTION, ROOM_RESERVE, SPREADING, has_volume, reaching_claims_of,
+    refused_above_hosts, refused_by_required_levels,
 };
 #[cfg(test)]
 use self::tests::{fixture, preempted};

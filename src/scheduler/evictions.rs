@@ -342,13 +342,9 @@ impl Evictions {
                 self.refuse(uid, &reason, now);
                 self.spare(uid);
                 let ended = preemptors.iter().filter_map(|uid| self.end(uid));
-                let how = |round: &Round| {
-                    let is_own = round.pod.key.namespace == namespace;
-                    RoundResult::Refused(if is_own {
-                        reason.clone()
-                    } else {
-                        FOREIGN_REFUSED.into()
-                    })
+                let how = |round: &Round| match round.pod.key.namespace == namespace {
+                    true => RoundResult::Refused(reason.clone()),
+                    false => RoundResult::Refused(FOREIGN_REFUSED.into()),
                 };
                 return ended.map(|round| EndedRound { how: how(&round), round }).collect();
             }

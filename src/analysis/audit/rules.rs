@@ -19,8 +19,8 @@ use crate::steps::{Action, Brief, Step, by_hand};
 /// The fields of StatefulSets that nothing else manages.
 const STATEFUL_SET_SCHEDULER: &str = "spec.template.spec.schedulerName";
 const STATEFUL_SET_SPREAD: &str = "spec.template.spec.topologySpreadConstraints";
-
 const STATEFUL_SET_APART: &str = "spec.template.spec.affinity.podAntiAffinity";
+
 /// The lists of terms in an anti-affinity.
 const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
 const PREFERRED: &str = "preferredDuringSchedulingIgnoredDuringExecution";

@@ -5,11 +5,10 @@ use super::waits::{of_victims, wait};
 use super::{ExplainQuestion, SuggestedChange};
 use crate::api::is_default_scheduler;
 use crate::framework::{Diagnosis, KnownEvictions, PREEMPTION, PostFiltered, describe};
+use crate::plugins::QUORUM_PREEMPTION;
 use crate::scheduler::reported_stop;
 use crate::snapshot::PodInfo;
 use crate::steps::{Command, Step};
-
-const PROTECTION: &str = "QuorumPreemption";
 
 /// The evictions with which the scheduler makes room for the pod, or why it refuses them.
 pub(super) fn evictions(
@@ -27,13 +26,13 @@ pub(super) fn evictions(
         return Some(SuggestedChange::new(PREEMPTION, cause, steps, 1));
     }
     if let PostFiltered::Nothing { rejectors, .. } = &found
-        && rejectors.contains(PROTECTION)
+        && rejectors.contains(QUORUM_PREEMPTION)
         && !is_default_scheduler(&pod.template.scheduler_name)
     {
         let cause = "preempting the pods of lower priority would stop a database".to_owned();
         let text = "add a node. Or, if that database may stop, set preemption: Allow for it in a \
                     ClusterPlacementPolicy";
-        return Some(SuggestedChange::new(PROTECTION, cause, vec![Step::manual(text)], 1));
+        return Some(SuggestedChange::new(QUORUM_PREEMPTION, cause, vec![Step::manual(text)], 1));
     }
     let PostFiltered::Found { candidates, .. } = found else { return None };
     if let Some(reason) = last_refusal(question, pod).and_then(|text| reported_stop(text)) {

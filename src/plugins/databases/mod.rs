@@ -27,6 +27,7 @@ mod topology_memo;
 
 pub(crate) use self::domain_limits::{refused_above_hosts, refused_by_required_levels};
 pub(crate) use self::fatal_places::FatalPlaces;
+pub(crate) use self::quorum_preemption::NAME as QUORUM_PREEMPTION;
 pub(crate) use self::reach::{has_volume, reaching_claims_of};
 pub(crate) use self::room_reserve::NAME as ROOM_RESERVE;
 use crate::framework::Registration;
