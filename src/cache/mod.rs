@@ -135,6 +135,8 @@ impl Cache {
             entry.state = PodState::Bound;
             entry.is_bound_by_us = assumed.as_ref() == Some(&new.node_name);
             self.promised.remove(&new.uid);
+            self.new_nominations.remove(&new.uid);
+            self.ended_nominations.remove(&new.uid);
             self.snapshot.withdraw_nomination(&new.uid);
             self.snapshot.settle_claims(&new.uid);
             return PodChange::Landed { pod: new, waited: Some(old), assumed };

@@ -186,7 +186,9 @@ impl Queue {
 
     pub fn remove(&mut self, uid: &str) -> Option<QueuedPod> {
         self.leave_place(uid);
-        self.pods.remove(uid)
+        let queued = self.pods.remove(uid)?;
+        self.patient.retain(|(_, waiting)| **waiting != *uid);
+        Some(queued)
     }
 
     pub fn get(&self, uid: &str) -> Option<&QueuedPod> {
@@ -258,7 +260,7 @@ impl Queue {
 
     /// Whether a pod waits for a better node.
     pub fn is_patient(&self) -> bool {
-        self.patient.iter().any(|(_, uid)| self.pods.contains_key(uid))
+        !self.patient.is_empty()
     }
 
     /// Puts back a pod whose attempt or binding failed. It is tried again after a back-off.

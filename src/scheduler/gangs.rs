@@ -88,10 +88,7 @@ impl Scheduler {
         for pod in self.cache.snapshot.pod_groups().waiting(group) {
             let Some(queued) = self.queue.get(&pod.uid) else { continue };
             if queued.is_gated() {
-                let gate = self.gate(&pod);
-                let gate = gate.map(|(plugin, status)| self.note_gate(&pod, plugin, &status));
-                let event = ("UnscheduledPodAdd", Hint::Skip);
-                self.queue.update(&pod, gate, event, now);
+                self.update_queued(&pod, "UnscheduledPodAdd", Hint::Skip, now);
             } else if queued.rejectors.contains(GANG_SCHEDULING) {
                 self.queue.retry(&pod.uid);
             }
@@ -111,6 +108,7 @@ impl Scheduler {
         if let Some((plugin, status)) = self.group_gate(pod) {
             self.note_refusal(pod, &plugin, &status.message());
             self.queue.gate(&pod.uid, plugin);
+            self.forget_wait(&pod.uid, now);
             return Some(1);
         }
         let groups = self.cache.snapshot.pod_groups();
@@ -302,7 +300,7 @@ impl Scheduler {
             self.refusals.insert(pod.uid.clone(), Refusal::rows(diagnosis));
         }
         rejectors.insert(gang);
-        self.evictions.cancel(&pod.uid);
+        self.forget_wait(&pod.uid, now);
         self.binder.calls.report_failure(pod, reason, message, now);
         self.give_up_nomination(pod, now);
         self.queue.refuse(&pod.uid, rejectors, now);

@@ -12,6 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::Scheduler;
+use super::binder::Requeue;
 use super::event::{Change, Kind, ObjectChange};
 use crate::api::own_pod::OwnPodKind;
 use crate::api::{self, Object};
@@ -158,20 +159,19 @@ impl Scheduler {
         match change {
             PodChange::Nothing => {}
             PodChange::Appeared(pod) => {
-                self.enqueue(&pod, now);
+                self.on_pending_pod(None, &pod, now);
                 self.note_nomination(&pod, now);
                 self.note_member(&pod, now);
                 self.note_rival(&pod, now);
             }
             PodChange::Changed { old, new } => {
+                self.on_pending_pod(Some(&old), &new, now);
                 if new.terminating {
-                    self.evictions.cancel(&new.uid);
                     // A pod that still looks pending can be a victim of preemption, because the
                     // watch may not have shown its binding yet.
                     let ended = self.evictions.note_leaving(&new.uid, &mut self.binder.calls, now);
                     self.end_rounds(ended, now);
                 }
-                self.on_waiting_pod(&old, &new, now);
                 self.note_nomination(&new, now);
                 self.on_nomination(&old, &new.nominated_node, now);
                 self.note_rival(&new, now);
@@ -210,14 +210,11 @@ impl Scheduler {
                 self.forget_rival(&pod, now);
                 self.specs.remove(&pod.uid);
                 self.holds.readiness.forget(&pod.uid);
-                self.waste.forget(&pod.uid);
+                self.end_pending(&pod.uid, now);
                 let ended = self.evictions.forget(&pod.uid);
                 self.end_rounds(ended, now);
                 let binding = self.binder.remove(&pod.uid);
                 self.free_claims(binding.as_ref(), now);
-                self.queue.remove(&pod.uid);
-                self.refusals.remove(&pod.uid);
-                self.forget_wait(&pod.uid, now);
                 if held {
                     self.wake_after_removal(&pod, now);
                 } else if !pod.volumes.is_empty() {
@@ -229,35 +226,56 @@ impl Scheduler {
         }
     }
 
-    /// Queues a pending pod if its `schedulerName` is that of one of Quorate's profiles.
-    fn enqueue(&mut self, pod: &Arc<PodInfo>, now: Instant) {
-        if !self.frameworks.contains_key(&pod.template.scheduler_name) {
-            return;
-        }
-        let gate = self.gate(pod).filter(|_| !planted(Bug::IgnoreGates));
-        let gate = gate.map(|(plugin, status)| self.note_gate(pod, plugin, &status));
-        self.queue.add(pod.clone(), gate, now);
-    }
-
-    fn on_waiting_pod(&mut self, old: &Arc<PodInfo>, new: &Arc<PodInfo>, now: Instant) {
-        let Some(framework) = self.frameworks.get(&new.template.scheduler_name) else {
-            return;
-        };
-        if self.queue.get(&new.uid).is_none() {
-            if !self.binder.has(&new.uid) {
-                self.enqueue(new, now);
+    /// Takes in a new or changed pod without a node, if it names one of Quorate's profiles.
+    fn on_pending_pod(&mut self, old: Option<&Arc<PodInfo>>, new: &Arc<PodInfo>, now: Instant) {
+        let Some(framework) = self.frameworks.get(&new.template.scheduler_name) else { return };
+        if new.terminating && !planted(Bug::BindDeleting) {
+            if old.is_none_or(|old| !old.terminating) && self.binder.calls.may_write(now) {
+                self.report_deleting(new, now);
             }
-            return;
+            return self.on_terminating(new, now);
         }
-        let gate = self.gate(new);
-        let event = ClusterEvent::WaitingPodUpdated { old, new };
-        let rejectors = self.queue.get(&new.uid).map(|queued| &queued.rejectors);
+        let Some((old, queued)) = old.zip(self.queue.get(&new.uid)) else {
+            let gate = self.gate(new).filter(|_| !planted(Bug::IgnoreGates));
+            self.queue.add(new.clone(), gate.as_ref().map(|(plugin, _)| plugin.clone()), now);
+            return self.note_gate(new, gate, now);
+        };
+
         // Quorate's own writes to the pod's status come back through the watch. They must not cause
         // another attempt, so only changes that affect placement count.
-        let rejectors = rejectors.filter(|_| old.differs_for_placement(new));
+        let event = ClusterEvent::WaitingPodUpdated { old, new };
+        let rejectors = old.differs_for_placement(new).then_some(&queued.rejectors);
         let hint = rejectors.map_or(Hint::Skip, |names| framework.hint(names, new, &event));
-        let gate = gate.map(|(plugin, status)| self.note_gate(new, plugin, &status));
-        self.queue.update(new, gate, (event.label(), hint), now);
+        self.update_queued(new, event.label(), hint, now);
+    }
+
+    /// Ends a pending pod that is being deleted, because a finalizer can keep it for ever. The API
+    /// server binds no such pod, so even a binding without an answer has failed.
+    fn on_terminating(&mut self, pod: &Arc<PodInfo>, now: Instant) {
+        self.end_pending(&pod.uid, now);
+        if let Some(binding) = self.binder.remove(&pod.uid) {
+            self.requeue(&binding, Requeue::No, now);
+        }
+        let node = self.cache.nominated_node(pod).clone();
+        if self.cache.end_nomination(&pod.uid, &node) {
+            self.wake_after_removal(pod, now);
+        }
+    }
+
+    /// Gives the queue the new version of a pod, and checks its gates again.
+    pub(super) fn update_queued(
+        &mut self,
+        pod: &Arc<PodInfo>,
+        event: &'static str,
+        hint: Hint,
+        now: Instant,
+    ) {
+        let gate = self.gate(pod);
+        if self.queue.get(&pod.uid).is_some_and(QueuedPod::is_gated) {
+            self.refusals.remove(&pod.uid);
+        }
+        self.queue.update(pod, gate.as_ref().map(|(plugin, _)| plugin.clone()), (event, hint), now);
+        self.note_gate(pod, gate, now);
     }
 
     /// Retries pending pods if a pod of any scheduler has lost its nominated node, which frees the
@@ -270,22 +288,23 @@ impl Scheduler {
     }
 
     /// The plugin that keeps a pod of ours out of the queue, and why.
-    pub(super) fn gate(&self, pod: &PodInfo) -> Option<(Str, Status)> {
+    fn gate(&self, pod: &PodInfo) -> Option<(Str, Status)> {
         let framework = self.frameworks.get(&pod.template.scheduler_name)?;
         framework.pre_enqueue(pod).or_else(|| self.group_gate(pod))
     }
 
-    /// Records why a plugin keeps the pod out of the queue, and returns the plugin's name.
-    pub(super) fn note_gate(&mut self, pod: &PodInfo, plugin: Str, status: &Status) -> Str {
-        self.note_refusal(pod, &plugin, &status.message());
-        plugin
+    /// Records why a plugin keeps the pod out of the queue.
+    fn note_gate(&mut self, pod: &PodInfo, gate: Option<(Str, Status)>, now: Instant) {
+        let is_gated = || self.queue.get(&pod.uid).is_some_and(QueuedPod::is_gated);
+        if let Some((plugin, status)) = gate.filter(|_| is_gated()) {
+            self.note_refusal(pod, &plugin, &status.message());
+            self.forget_wait(&pod.uid, now);
+        }
     }
 
     /// Ends all that is in progress for a pod once the API server shows it as bound. `assumed` is
     /// the node that Quorate had chosen for it, if any.
     fn on_landed(&mut self, pod: &Arc<PodInfo>, assumed: Option<&Str>, now: Instant) {
-        self.evictions.cancel(&pod.uid);
-        self.waste.forget(&pod.uid);
         self.note_placed_for_repair(pod);
         if pod.terminating {
             self.note_departure(pod);
@@ -294,9 +313,7 @@ impl Scheduler {
             self.note_arrival(first_seen, now);
         }
         let ours = self.binder.land(pod, now);
-        let waited = self.queue.remove(&pod.uid);
-        self.refusals.remove(&pod.uid);
-        self.forget_wait(&pod.uid, now);
+        let waited = self.end_pending(&pod.uid, now);
         self.review_waits_beside(pod);
         if let Some(queued) = waited.filter(|_| ours.is_some()) {
             metrics::pod_scheduled(queued.attempts, now.since(queued.first_seen));

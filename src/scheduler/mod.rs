@@ -27,6 +27,7 @@ mod intake;
 mod nominations;
 mod own_pods;
 mod patience;
+mod pending;
 mod placeholders;
 mod preemption;
 mod provisioning;
@@ -90,7 +91,6 @@ use crate::groups;
 use crate::metrics;
 use crate::model::{Instant, Str};
 use crate::placement::TopologyMemo;
-use crate::planted::{Bug, planted};
 use crate::queue::{BackoffLimits, Lengths, Queue, QueuedPod};
 use crate::snapshot::{Extenders, PodInfo, View};
 
@@ -341,16 +341,6 @@ impl Scheduler {
         let Some(framework) = self.frameworks.get(&pod.template.scheduler_name).cloned() else {
             return 1;
         };
-        if pod.terminating && !planted(Bug::BindDeleting) {
-            self.report_deleting(pod, now);
-            self.note_refusal(pod, &"".into(), "the pod is being deleted");
-            self.queue.remove(&pod.uid);
-            let node = self.cache.nominated_node(pod).clone();
-            if self.cache.end_nomination(&pod.uid, &node) {
-                self.wake_after_removal(pod, now);
-            }
-            return 1;
-        }
         self.report_unknown_level(queued, now);
         if let Some(decisions) = self.schedule_in_group(queued, load, now) {
             return decisions;
@@ -420,7 +410,6 @@ impl Scheduler {
         self.note_decision(pod, &decision.node);
         self.refusals.remove(&pod.uid);
         self.forget_wait(&pod.uid, now);
-        self.evictions.cancel(&pod.uid);
         let nominated = self.cache.nominated_node(pod);
         let gives_up =
             *nominated != decision.node && self.cache.snapshot.is_nominated(&pod.uid, nominated);

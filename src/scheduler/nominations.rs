@@ -37,6 +37,10 @@ struct NominationCheck {
 }
 
 impl Nominations {
+    pub(super) fn forget(&mut self, uid: &str) {
+        self.due.remove(uid);
+    }
+
     /// When to look at the next one.
     pub(super) fn next_due(&self) -> Option<Instant> {
         self.due.values().map(|check| check.at).min()

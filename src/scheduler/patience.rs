@@ -113,6 +113,7 @@ impl Scheduler {
         }
 
         self.note_refusal(pod, &plugin, &message);
+        self.evictions.cancel(&pod.uid);
         self.give_up_nomination(pod, now);
         self.ask_for_safer_node(pod, (&nodes, &wait.room.zones_to_ask), now);
         self.report_pending(pod, &message, Some(&wait.record), now);
@@ -124,6 +125,7 @@ impl Scheduler {
 
     /// A pod has a node, or is gone.
     pub(super) fn forget_wait(&mut self, uid: &Str, now: Instant) {
+        self.evictions.cancel(uid);
         self.patience.forget(uid);
         self.consultations.forget(uid);
         self.cache.snapshot.extenders.answers.remove(uid);

@@ -86,9 +86,11 @@ impl Scheduler {
     }
 
     /// Frees the room of a pod that is not bound, and puts the pod back into the queue.
-    fn requeue(&mut self, binding: &OpenBinding, requeue: Requeue, now: Instant) {
+    pub(super) fn requeue(&mut self, binding: &OpenBinding, requeue: Requeue, now: Instant) {
         let uid = &binding.pod.uid;
         self.cache.forget(uid);
+        self.holds.securing.forget(&binding.pod);
+        self.consultations.forget(uid);
         self.count_holds();
         // The pod would keep others away from its nominated node. This can be another node than
         // that of the binding, and the watch may not show it yet.
@@ -112,7 +114,7 @@ impl Scheduler {
                 self.waste.note_too_large(uid);
                 self.queue.refuse(uid, [UNSUPPORTED_FIELDS.into()].into_iter().collect(), now);
             }
-            Requeue::No => _ = self.queue.remove(uid),
+            Requeue::No => _ = self.end_pending(uid, now),
         }
         if planted(Bug::SilentRollBack) {
             return;

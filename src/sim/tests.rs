@@ -13,6 +13,7 @@ mod neighbours;
 mod one_answer;
 mod passing;
 mod passing_states;
+mod phases;
 mod placeholders;
 mod proofs;
 mod releases;

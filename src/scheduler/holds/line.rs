@@ -47,6 +47,10 @@ impl Line {
         }
     }
 
+    pub(super) fn remove(&mut self, pod: &PodInfo) {
+        self.change(&pod.key.namespace, |pods| pods.retain(|_, uid| *uid != pod.uid));
+    }
+
     fn change(&mut self, namespace: &Str, change: impl FnOnce(&mut BTreeMap<Place, Str>)) {
         let pods = self.by_namespace.entry(namespace.clone()).or_default();
         if let Some(first) = pods.keys().next() {

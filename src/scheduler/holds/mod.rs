@@ -75,7 +75,7 @@ pub(super) struct Holds {
     changes: u64,
     /// Whether the keeper and the metric know of any hold.
     has_orders: bool,
-    securing: Securing,
+    pub securing: Securing,
     /// The holds that have ended in the last check, and whose pods other members can get.
     served: Vec<Hold>,
     /// When there last were any.

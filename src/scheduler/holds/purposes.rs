@@ -142,6 +142,8 @@ impl Scheduler {
 
         // A volume can take hours to fill, so no time counts while it is ordered.
         let latest = hold.ordered_until.unwrap_or(hold.since).plus(LIFETIME_MAX);
+        let is_terminating = heir.is_some_and(|pod| pod.terminating);
+        let heir = heir.filter(|pod| self.queue.get(&pod.uid).is_some() || !hold.is_for_pending());
         match purpose {
             _ if hold.is_ordered => Some(latest),
             Purpose::Preemption => {
@@ -155,7 +157,10 @@ impl Scheduler {
             Purpose::Volume if heir.is_none() => {
                 let is_wanted = snapshot.groups().is_wanted_by_set(member) == Some(true);
                 let since = hold.unclaimed_since.unwrap_or(hold.changed);
-                let end = since.plus(replaced_within(&hold.model));
+                let end = match is_terminating {
+                    true => hold.ordered_until.unwrap_or(since).plus(LONG_WAIT),
+                    false => since.plus(replaced_within(&hold.model)),
+                };
                 (is_wanted && self.has_volume_on(&hold.model, node)).then_some(end)
             }
             Purpose::Volume | Purpose::Binding | Purpose::Start => {

@@ -46,7 +46,7 @@ const LINE_PAUSE: Duration = Duration::from_secs(1);
 
 /// The pods that have a node, and whose room is not secured yet.
 #[derive(Debug, Default)]
-pub(super) struct Securing {
+pub(in crate::scheduler) struct Securing {
     line: Line,
     /// The pods that have a hold, by uid, each with its wait for other schedulers' bindings. The
     /// wait is None until the hold has taken effect or has failed.
@@ -63,6 +63,11 @@ struct Arrivals {
 }
 
 impl Securing {
+    pub(in crate::scheduler) fn forget(&mut self, pod: &PodInfo) {
+        self.held.remove(&pod.uid);
+        self.line.remove(pod);
+    }
+
     /// Whether a pod has its hold, and its binding has not begun.
     pub(super) fn has(&self, uid: &str) -> bool {
         self.held.contains_key(uid)
@@ -169,6 +174,7 @@ impl Scheduler {
                 None => "",
             };
             if binding.claims.is_empty() && !hold.is_some_and(|hold| self.is_unwatched(hold)) {
+                self.holds.securing.forget(&binding.pod);
                 self.binder.begin(&uid, now);
             } else if cause.is_empty() {
                 // The line moves, and an event for each pod would only slow it down.

@@ -44,7 +44,7 @@ pub(super) struct Repair {
     history: History,
     readiness: Readiness,
     moves: Moves,
-    rounds: Rounds,
+    pub rounds: Rounds,
 }
 
 /// The parts that a turn changes.

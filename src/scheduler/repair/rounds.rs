@@ -29,15 +29,15 @@ const REST: Duration = Duration::from_secs(30 * 60);
 const YIELDS_FOR: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Default)]
-pub(super) struct Rounds {
-    pub agenda: Agenda,
+pub(in crate::scheduler) struct Rounds {
+    pub(super) agenda: Agenda,
     /// The refused pods by uid, with their order: the highest priority first, then the oldest.
-    pending: BTreeMap<Str, (Reverse<i32>, Instant)>,
+    pub pending: BTreeMap<Str, (Reverse<i32>, Instant)>,
     /// The need that is being looked at.
     current: Option<(Need, Search)>,
     /// When the round goes on; none between rounds.
     next_step: Option<Instant>,
-    pub requests: BTreeMap<Need, NodeRequest>,
+    pub(super) requests: BTreeMap<Need, NodeRequest>,
     started: u64,
 }
 
