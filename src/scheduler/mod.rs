@@ -408,6 +408,7 @@ impl Scheduler {
             on_decision(&framework, &self.cache.snapshot.view(), pod, &decision.node);
         }
         self.note_decision(pod, &decision.node);
+        let accepted_at = self.cache.snapshot.extenders.answers.get(&pod.uid).map(|it| it.received);
         self.refusals.remove(&pod.uid);
         self.forget_wait(&pod.uid, now);
         let nominated = self.cache.nominated_node(pod);
@@ -420,7 +421,8 @@ impl Scheduler {
         }
         self.count_holds();
         let must_secure = self.must_secure(pod, &decision);
-        let binding = OpenBinding::new(pod.clone(), framework, decision, queued.no_answer, now);
+        let mut binding = OpenBinding::new(pod.clone(), framework, decision, queued.no_answer, now);
+        binding.accepted_at = accepted_at;
         if must_secure {
             self.binder.start_once_secured(binding);
             return self.begin_securing(pod, now);

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::{NodeSet, PodInfo, View};
 use crate::config::extenders::ignored_resources;
 use crate::config::{EffectiveConfiguration, Extender};
-use crate::model::Str;
+use crate::model::{Instant, Str};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Extenders {
@@ -31,6 +31,9 @@ pub struct ExtenderAnswer {
     pub(crate) refused: BTreeMap<Str, Vec<Str>>,
     /// The errors that do not keep the pod pending.
     pub(crate) skipped: Vec<Str>,
+    /// When the scheduler got the answer.
+    #[serde(skip)]
+    pub(crate) received: Instant,
 }
 
 impl Extenders {

@@ -63,6 +63,9 @@ pub const RETRY_AFTER_MAX: Duration = Duration::from_secs(60);
 /// the API server is back.
 pub const SETTLE_PAUSE_MAX: Duration = Duration::from_secs(4);
 
+/// No node is chosen and no claim is written on an older answer of an extender. Deckhouse keeps a
+/// reservation for 60 seconds, and a call may take 30.
+pub const ANSWER_AGE_MAX: Duration = Duration::from_secs(30);
 /// The code of a refusal because the object would be too large.
 const TOO_LARGE: u16 = 413;
 
@@ -97,6 +100,8 @@ pub struct OpenBinding {
     /// Why the last POST failed, in the words of the API server.
     pub failure: Str,
     pub decided_at: Instant,
+    /// When extenders last accepted the node. None if the pod needs no extender.
+    pub accepted_at: Option<Instant>,
     /// When its room was secured. The timeout for its claims counts from then.
     pub(super) began_at: Instant,
     /// An event reports that the pod is bound.
@@ -227,6 +232,7 @@ impl OpenBinding {
             failures: 0,
             failure: Str::default(),
             decided_at,
+            accepted_at: None,
             began_at: decided_at,
             is_reported: false,
         }

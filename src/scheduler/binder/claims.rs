@@ -8,13 +8,14 @@
 use std::time::Duration;
 
 use super::binding::{
-    Again, BindingState, BindingStep, OpenBinding, Requeue, explain, longer, pause_after,
+    ANSWER_AGE_MAX, Again, BindingState, BindingStep, OpenBinding, Requeue, explain, longer,
+    pause_after,
 };
 use super::calls::OpenCalls;
 use crate::cache::Cache;
 use crate::framework::{Progress, Write};
 use crate::model::{Instant, Str};
-use crate::scheduler::effect::{Op, Outcome};
+use crate::scheduler::effect::{CALL_DEADLINE, Op, Outcome};
 use crate::scheduler::event::Reply;
 use crate::snapshot::{ClaimDecision, Volumes};
 
@@ -80,11 +81,15 @@ impl OpenBinding {
             calls.nominate(&pod, &self.node, now);
             self.is_nominated = true;
         }
+        let is_expired = |time: Instant| now.since(time) + CALL_DEADLINE > ANSWER_AGE_MAX;
         let until = match progress {
             Progress::Done if is_first => return self.post(calls, cache, now),
             Progress::Done => return self.step(BindingStep::Post, calls, cache, now),
             Progress::Wait(pause) => now.plus(pause),
             Progress::Do(_) if now < calls.paused_until => calls.paused_until,
+            Progress::Do(_) if self.accepted_at.is_some_and(is_expired) => {
+                return Some(Requeue::AtOnce);
+            }
             Progress::Do(writes) => {
                 // A write that is sent again comes seconds after the last check of the room.
                 if !is_first && let Some(requeue) = self.recheck_place(cache) {

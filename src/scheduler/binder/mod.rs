@@ -93,6 +93,11 @@ impl Binder {
         }
     }
 
+    /// Notes that the extenders still accept the node of a binding.
+    pub fn note_accepted(&mut self, uid: &str, now: Instant) {
+        self.bindings.get_mut(uid).into_iter().for_each(|binding| binding.accepted_at = Some(now));
+    }
+
     /// Handles the response to an API call. If the response contained a pod, `pod` is the cache's
     /// current version of it.
     pub fn on_reply(

@@ -21,6 +21,7 @@ use std::time::Duration;
 use rustc_hash::FxHashMap;
 
 use self::lines::{Lines, Ticket};
+use super::binder::binding::ANSWER_AGE_MAX;
 use super::effect::{CALL_DEADLINE, Op, RepairOp};
 use super::{Reply, Scheduler};
 use crate::framework::{EXTENDERS, Framework};
@@ -29,9 +30,9 @@ use crate::model::{Instant, Str};
 use crate::queue::QueuedPod;
 use crate::snapshot::{ExtenderAnswer, NodeSet, PodInfo};
 
-/// An answer that has waited longer for its cycle is dropped. Deckhouse keeps a reservation for 60
-/// seconds, and a call may take 30.
-const ANSWER_AGE_MAX: Duration = Duration::from_secs(30);
+/// Extenders confirm an older answer before a binding begins. The rest of `ANSWER_AGE_MAX` is
+/// enough to send a slow write to a claim three times.
+const CONFIRMED_AFTER: Duration = Duration::from_secs(5);
 
 /// The pending pods that need extenders.
 #[derive(Debug, Default)]
@@ -103,8 +104,8 @@ impl Scheduler {
                 self.queue.fail(&pod.uid, now);
                 return false;
             }
-            Some((_, Ok(answer))) => {
-                self.begin_deciding(pod, answer, now);
+            Some((received, Ok(answer))) => {
+                self.begin_deciding(pod, ExtenderAnswer { received, ..answer }, now);
                 let is_first = attempt.second.is_none();
                 attempt.second =
                     is_first.then(|| self.second_question(queued, framework)).flatten();
@@ -160,7 +161,7 @@ impl Scheduler {
             let second = self.consultations.open.get(&uid).and_then(|open| open.second.clone());
             let nodes = second.unwrap_or_else(|| self.first_question(queued));
             if nodes.is_empty() {
-                self.resume(&uid, Ok(ExtenderAnswer::default()), now);
+                self.resume(&ticket, Ok(ExtenderAnswer::default()), now);
                 continue;
             }
 
@@ -182,15 +183,44 @@ impl Scheduler {
             true => "the extenders have not answered in time".into(),
             false => reply.message.clone(),
         };
-        self.resume(&ticket.uid, answer.ok_or_else(error), now);
+        self.resume(&ticket, answer.ok_or_else(error), now);
         true
     }
 
-    fn resume(&mut self, uid: &str, reply: Result<ExtenderAnswer, Str>, now: Instant) {
-        if let Some(attempt) = self.consultations.open.get_mut(uid) {
+    fn resume(&mut self, ticket: &Ticket, reply: Result<ExtenderAnswer, Str>, now: Instant) {
+        let uid = &ticket.uid;
+        let attempt = self.consultations.open.get_mut(uid);
+        let Some(attempt) = attempt.filter(|attempt| attempt.ticket == *ticket) else { return };
+        let Some(binding) = self.binder.securing(uid) else {
             attempt.reply = Some((now, reply));
-            self.queue.put_back(uid);
+            return self.queue.put_back(uid);
+        };
+        if reply.is_ok_and(|answer| answer.accepted.contains_key(&binding.node)) {
+            self.consultations.forget(uid);
+            self.binder.note_accepted(uid, now);
+            self.begin_binding(uid, now);
+        } else {
+            let update = self.binder.give_way(uid, &self.cache, now);
+            self.apply(update, now);
         }
+    }
+
+    /// Asks the extenders about the chosen node again, if securing its room has taken long. Returns
+    /// whether it does. A new attempt would lose the hold, and could take as long each time.
+    pub(super) fn asks_again(&mut self, uid: &Str, now: Instant) -> bool {
+        let binding = self.binder.securing(uid).filter(|binding| {
+            !binding.claims.is_empty() && self.cache.snapshot.node(&binding.node).is_some()
+        });
+        let is_old = |time: Instant| now.since(time) > CONFIRMED_AFTER;
+        let Some(binding) = binding.filter(|it| it.accepted_at.is_some_and(is_old)) else {
+            return false;
+        };
+        let extenders = self.cache.snapshot.extenders.needed_by(&binding.pod);
+        let ticket = self.consultations.lines.ticket(&binding.pod, extenders);
+        self.consultations.lines.join(&ticket);
+        let attempt = Attempt { ticket, second: Some(vec![binding.node.clone()]), reply: None };
+        self.consultations.open.insert(uid.clone(), attempt);
+        true
     }
 
     /// A sentence for the event of an unsafe member, if an extender has refused a node that is not

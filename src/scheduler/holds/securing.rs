@@ -222,11 +222,18 @@ impl Scheduler {
                 }
                 let is_over = rivals.is_empty() || (wait.end() <= now && self.has_seen(&uid, wait));
                 if is_over {
-                    self.binder.begin(&uid, now);
+                    self.begin_binding(&uid, now);
                     continue;
                 }
             }
             self.holds.securing.held.insert(uid, Some(wait));
+        }
+    }
+
+    /// Ends the securing of a pod's room.
+    pub(in crate::scheduler) fn begin_binding(&mut self, uid: &Str, now: Instant) {
+        if !self.asks_again(uid, now) {
+            self.binder.begin(uid, now);
         }
     }
 
@@ -274,7 +281,7 @@ impl Scheduler {
         if self.cache.snapshot.node(&binding.node).is_none() {
             // The node is deleted. Let the binding begin, so that its own check of the node ends
             // it.
-            return self.binder.begin(uid, now);
+            return self.begin_binding(uid, now);
         }
 
         let pod = Arc::clone(&binding.pod);

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::holds::{SECOND, events, local_disks, with_disk};
+use super::holds::{SECOND, events, holds, is_creation, local_disks, with_disk};
 use super::securing::app;
 use super::site::{MINUTE, Site, host, member, ready};
 use super::waiting::{fill_zone_c, minutes_waited, third, two_members};
@@ -10,7 +10,7 @@ use crate::api::MovePhase;
 use crate::config::{SchedulerConfiguration, resolve};
 use crate::placement::ZONE;
 use crate::plugins::registry;
-use crate::scheduler::{Event, Op, RepairOp, RepairSettings};
+use crate::scheduler::{Event, Op, Outcome, RepairOp, RepairSettings, Reply};
 use crate::testing::pod;
 use crate::testing::storage::claim;
 
@@ -192,4 +192,36 @@ fn a_member_keeps_the_room_at_its_new_volume_for_a_while_if_the_node_is_refused(
         site.pass(MINUTE);
         assert_eq!(site.shown_on("default", "db-0"), expected);
     }
+}
+
+#[test]
+fn after_a_slow_hold_a_volume_is_ordered_only_if_the_extender_still_accepts_the_node() {
+    for is_accepted in [true, false] {
+        let mut site = extend(Site::with_one_node("4"), &[Value::Null]);
+        site.loses = is_creation;
+        site.set(with_disk(0));
+        site.pass(31 * SECOND);
+        if !is_accepted {
+            site.extender = |_| None;
+        }
+        let creation = site.lost.remove(0);
+        site.carry_out(&creation);
+        site.pass(SECOND / 2);
+
+        let expected = usize::from(is_accepted);
+        assert_eq!(questions(&site), ["a1", "a1"]);
+        assert_eq!((site.ordered_volumes().len(), holds(&site).len()), (expected, expected));
+    }
+}
+
+#[test]
+fn a_write_to_a_claim_is_not_repeated_on_an_expired_answer() {
+    let mut site = extend(Site::with_one_node("4"), &[Value::Null]);
+    site.set(with_disk(0));
+    site.pass(SECOND);
+    let write = site.lost.remove(0);
+    site.answer(Reply::new(write.id, Outcome::Refused { code: 429, retry_after: Some(MINUTE) }));
+    site.extender = |_| None;
+    site.pass(2 * MINUTE);
+    assert_eq!(site.ordered_volumes().len(), 1);
 }
