@@ -144,7 +144,15 @@ impl Scheduler {
 
         let tolerations = vec![Toleration { operator: "Exists".into(), ..Toleration::default() }];
         let spec = Arc::new(PodSpec { tolerations, ..PodSpec::clone(&pod.spec) });
-        let patient = &PodInfo { spec, ..without_new_claims(pod, view) };
+        let tolerant = &PodInfo { spec, ..pod.clone() };
+        // Only a node that starts or is down can get more storage by opening.
+        let nodes = nodes.filter(|node| {
+            let info = view.nodes().info(*node);
+            let is_starting =
+                view.snapshot().is_new_node(&info.name) || !drivers.are_ready_on(info);
+            is_starting || info.is_not_ready() || framework.fits(tolerant, view, *node)
+        });
+        let patient = &without_new_claims(tolerant, view);
         let fitting = framework.filter_among(patient, view, &nodes.collect()).ok()?.feasible;
         let safest = framework.safest(patient, view, &fitting.into_iter().collect()).to_vec();
         if let Some(held) =

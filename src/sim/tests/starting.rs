@@ -1,10 +1,12 @@
 //! Members get room on starting nodes, which kube-scheduler fills as soon as they open.
 
+use serde_json::json;
+
 use super::holds::{SECOND, holds, is_creation, with_disk};
 use super::securing::{rival, unschedulable};
 use super::site::{MINUTE, Site, host, web};
 use super::waiting::{third, two_members};
-use crate::api::DEFAULT_SCHEDULER;
+use crate::api::{DEFAULT_SCHEDULER, Kind};
 use crate::model::CORDONED;
 use crate::placement::HOST;
 use crate::scheduler::Event;
@@ -212,4 +214,21 @@ fn the_second_choice_of_a_waiting_member_costs_no_sibling_its_new_node() {
     assert!(["db-0", "db-1", "db-2"].iter().any(|name| site.node_of(name) == "c1"));
     site.pass(3 * SECOND);
     assert_eq!(site.ordered_volumes().len(), 1);
+}
+
+#[test]
+fn a_cordoned_node_is_held_only_if_it_has_storage_for_the_member() {
+    for (free, expected) in [("100Gi", 1), ("1Mi", 0)] {
+        let mut site = Site::with_one_node("8");
+        let driver =
+            json!({"metadata": {"name": "example.com"}, "spec": {"storageCapacity": true}});
+        site.see_json(Some(Kind::CsiDriver), driver);
+        let pool = json!({"metadata": {"name": "pool", "namespace": "default"},
+            "storageClassName": "disks", "nodeTopology": {}, "capacity": free});
+        site.see_json(Some(Kind::CsiStorageCapacity), pool);
+        site.close("a1", CORDONED, 1);
+        site.set(with_disk(0));
+        site.pass(SECOND);
+        assert_eq!(holds(&site).len(), expected, "{free}");
+    }
 }
