@@ -13,6 +13,7 @@ use std::time::Duration;
 use super::Scheduler;
 use super::binder::Load;
 use super::cycle::{self, Decision, Verdict};
+use super::pending::Phase;
 use super::report::Refusal;
 use crate::framework::{CycleError, Diagnosis, GANG_SCHEDULING, Hint, Status};
 use crate::metrics;
@@ -108,7 +109,7 @@ impl Scheduler {
         if let Some((plugin, status)) = self.group_gate(pod) {
             self.note_refusal(pod, &plugin, &status.message());
             self.queue.gate(&pod.uid, plugin);
-            self.forget_wait(&pod.uid, now);
+            self.enter(&pod.uid, Phase::Gated, now);
             return Some(1);
         }
         let groups = self.cache.snapshot.pod_groups();
@@ -297,10 +298,11 @@ impl Scheduler {
         self.note_refusal(pod, &gang, message);
         let mut rejectors = diagnosis.map(Diagnosis::unschedulable_plugins).unwrap_or_default();
         if let Some(diagnosis) = diagnosis {
-            self.refusals.insert(pod.uid.clone(), Refusal::rows(diagnosis));
+            self.note_refusals(pod, Refusal::rows(diagnosis));
         }
         rejectors.insert(gang);
         self.forget_wait(&pod.uid, now);
+        self.enter(&pod.uid, Phase::Unschedulable, now);
         self.binder.calls.report_failure(pod, reason, message, now);
         self.give_up_nomination(pod, now);
         self.queue.refuse(&pod.uid, rejectors, now);

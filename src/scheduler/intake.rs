@@ -14,6 +14,7 @@ use std::sync::Arc;
 use super::Scheduler;
 use super::binder::Requeue;
 use super::event::{Change, Kind, ObjectChange};
+use super::pending::Phase;
 use crate::api::own_pod::OwnPodKind;
 use crate::api::{self, Object};
 use crate::cache::PodChange;
@@ -238,6 +239,7 @@ impl Scheduler {
         let Some((old, queued)) = old.zip(self.queue.get(&new.uid)) else {
             let gate = self.gate(new).filter(|_| !planted(Bug::IgnoreGates));
             self.queue.add(new.clone(), gate.as_ref().map(|(plugin, _)| plugin.clone()), now);
+            self.pending.add(&new.uid);
             return self.note_gate(new, gate, now);
         };
 
@@ -271,9 +273,6 @@ impl Scheduler {
         now: Instant,
     ) {
         let gate = self.gate(pod);
-        if self.queue.get(&pod.uid).is_some_and(QueuedPod::is_gated) {
-            self.refusals.remove(&pod.uid);
-        }
         self.queue.update(pod, gate.as_ref().map(|(plugin, _)| plugin.clone()), (event, hint), now);
         self.note_gate(pod, gate, now);
     }
@@ -293,12 +292,14 @@ impl Scheduler {
         framework.pre_enqueue(pod).or_else(|| self.group_gate(pod))
     }
 
-    /// Records why a plugin keeps the pod out of the queue.
+    /// Moves a pod into the phase `Gated` or out of it, as the queue has just done.
     fn note_gate(&mut self, pod: &PodInfo, gate: Option<(Str, Status)>, now: Instant) {
         let is_gated = || self.queue.get(&pod.uid).is_some_and(QueuedPod::is_gated);
         if let Some((plugin, status)) = gate.filter(|_| is_gated()) {
             self.note_refusal(pod, &plugin, &status.message());
-            self.forget_wait(&pod.uid, now);
+            self.enter(&pod.uid, Phase::Gated, now);
+        } else if matches!(self.pending.phase(&pod.uid), Some(Phase::Gated)) {
+            self.enter(&pod.uid, Phase::Queued, now);
         }
     }
 

@@ -48,7 +48,6 @@ mod waste;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use rustc_hash::FxHashMap;
 use xxhash_rust::xxh3::Xxh3;
 
 pub use self::auditing::AuditResults;
@@ -69,6 +68,7 @@ use self::nominations::Nominations;
 use self::own_pods::Keeper;
 pub(crate) use self::own_pods::{OwnPodTemplate, PAUSE_IMAGE};
 use self::patience::Patience;
+use self::pending::{Pending, Phase};
 pub use self::placeholders::PlaceholderSettings;
 use self::placeholders::Placeholders;
 use self::reasons::Reasoning;
@@ -108,8 +108,7 @@ pub struct Scheduler {
     pub(crate) presets: groups::Presets,
     queue: Queue,
     binder: Binder,
-    /// Why each waiting pod fitted nowhere the last time.
-    refusals: FxHashMap<Str, Vec<Refusal>>,
+    pending: Pending,
     seed: u64,
     /// The date of `Instant(0)`.
     pub(crate) start_time: jiff::Timestamp,
@@ -174,7 +173,7 @@ impl Scheduler {
             binder: Binder::new(frameworks.keys().cloned().collect()),
             keeper: Keeper::new(frameworks.keys()),
             frameworks,
-            refusals: FxHashMap::default(),
+            pending: Pending::default(),
             seed,
             start_time: jiff::Timestamp::UNIX_EPOCH,
             synced: false,
@@ -301,7 +300,7 @@ impl Scheduler {
 
     /// Why a waiting pod fitted nowhere the last time it was tried.
     pub fn refusals(&self, uid: &str) -> &[Refusal] {
-        self.refusals.get(uid).map_or(&[], Vec::as_slice)
+        self.pending.get(uid).map_or(&[], |record| &record.refusals)
     }
 
     pub fn cache(&self) -> &Cache {
@@ -409,8 +408,6 @@ impl Scheduler {
         }
         self.note_decision(pod, &decision.node);
         let accepted_at = self.cache.snapshot.extenders.answers.get(&pod.uid).map(|it| it.received);
-        self.refusals.remove(&pod.uid);
-        self.forget_wait(&pod.uid, now);
         let nominated = self.cache.nominated_node(pod);
         let gives_up =
             *nominated != decision.node && self.cache.snapshot.is_nominated(&pod.uid, nominated);
@@ -427,6 +424,7 @@ impl Scheduler {
             self.binder.start_once_secured(binding);
             return self.begin_securing(pod, now);
         }
+        self.enter(&pod.uid, Phase::Binding, now);
         if load.room == 0 || load.full_of(pod).is_some() {
             return self.binder.start_later(binding);
         }

@@ -9,6 +9,7 @@ use jiff::Timestamp;
 
 use super::Scheduler;
 use super::cycle::Decision;
+use super::pending::Phase;
 use crate::api::wait::WaitRecord;
 use crate::framework::Framework;
 use crate::groups::Membership;
@@ -113,7 +114,7 @@ impl Scheduler {
         }
 
         self.note_refusal(pod, &plugin, &message);
-        self.evictions.cancel(&pod.uid);
+        self.enter(&pod.uid, Phase::Waiting, now);
         self.give_up_nomination(pod, now);
         self.ask_for_safer_node(pod, (&nodes, &wait.room.zones_to_ask), now);
         self.report_pending(pod, &message, Some(&wait.record), now);
@@ -125,10 +126,8 @@ impl Scheduler {
 
     /// A pod has a node, or is gone.
     pub(super) fn forget_wait(&mut self, uid: &Str, now: Instant) {
-        self.evictions.cancel(uid);
         self.patience.forget(uid);
         self.consultations.forget(uid);
-        self.cache.snapshot.extenders.answers.remove(uid);
         self.stop_asking(uid, now);
     }
 
@@ -248,6 +247,7 @@ impl Scheduler {
             return false;
         }
 
+        self.enter(&pod.uid, Phase::Preempting, now);
         self.note_refusal(pod, plugin, &message);
         let next_look = answer.wait.as_ref().map_or(*until, |wait| wait.next_look);
         self.queue.retry_at(&pod.uid, self.instant_of(next_look));

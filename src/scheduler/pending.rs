@@ -1,16 +1,119 @@
-//! The end of a pending pod.
+//! The record of a pending pod, and its phase. `README.md` has the diagram.
+//!
+//! If each feature kept its own table of pending pods, each exit would have to know all tables.
+//! So a phase owns its data, `change_phase` is the only way from one phase to the next, and
+//! `end_pending` is the only exit.
 
-use super::Scheduler;
+use rustc_hash::FxHashMap;
+
+use super::{Refusal, Scheduler};
 use crate::model::{Instant, Str};
 use crate::queue::QueuedPod;
 
+/// Quorate's pods that are neither bound nor terminating.
+#[derive(Debug, Default)]
+pub(super) struct Pending {
+    /// By uid.
+    records: FxHashMap<Str, Record>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Record {
+    phase: Phase,
+    /// Why the last attempt found no node. Only reports read this.
+    pub refusals: Vec<Refusal>,
+}
+
+/// A pod keeps the phase of its last attempt until the next attempt has a result.
+#[derive(Debug, Default)]
+pub(super) enum Phase {
+    /// A scheduling gate or an incomplete PodGroup keeps the pod out of the queue.
+    Gated,
+    /// The pod is new to this leader, or its binding has failed.
+    #[default]
+    Queued,
+    /// The pod fits on no node, or a plugin has failed.
+    Unschedulable,
+    /// The member fits only on unsafe nodes, and waits for a safer one.
+    Waiting,
+    /// Other pods have to leave a node first.
+    Preempting,
+    /// The node is chosen, and nothing is written until a hold keeps the room there.
+    Securing,
+    /// The binder orders the volumes and binds the pod.
+    Binding,
+}
+
+impl Phase {
+    /// Whether this leader has looked at the pod, and has given it no node.
+    pub(super) fn is_refused(&self) -> bool {
+        !matches!(self, Self::Queued | Self::Securing | Self::Binding)
+    }
+}
+
+impl Pending {
+    pub(super) fn add(&mut self, uid: &Str) {
+        self.records.insert(uid.clone(), Record::default());
+    }
+
+    pub(super) fn get(&self, uid: &str) -> Option<&Record> {
+        self.records.get(uid)
+    }
+
+    pub(super) fn get_mut(&mut self, uid: &str) -> Option<&mut Record> {
+        self.records.get_mut(uid)
+    }
+
+    pub(super) fn phase(&self, uid: &str) -> Option<&Phase> {
+        self.get(uid).map(|record| &record.phase)
+    }
+
+    /// All pods by uid, in no particular order.
+    pub(super) fn phases(&self) -> impl Iterator<Item = (&Str, &Phase)> {
+        self.records.iter().map(|(uid, record)| (uid, &record.phase))
+    }
+
+    pub(super) fn is_refused(&self, uid: &str) -> bool {
+        self.phase(uid).is_some_and(Phase::is_refused)
+    }
+}
+
 impl Scheduler {
+    pub(super) fn enter(&mut self, uid: &Str, phase: Phase, now: Instant) {
+        self.change_phase(uid, |_| phase, now);
+    }
+
+    /// Replaces the phase of a pod, and ends all that only the old phase needed.
+    pub(super) fn change_phase(
+        &mut self,
+        uid: &Str,
+        next: impl FnOnce(Phase) -> Phase,
+        now: Instant,
+    ) {
+        let Some(record) = self.pending.records.get_mut(uid) else { return };
+        let old = std::mem::take(&mut record.phase);
+        record.phase = next(old);
+
+        let phase = &record.phase;
+        if !phase.is_refused() {
+            record.refusals.clear();
+        }
+        if !matches!(phase, Phase::Preempting) {
+            self.evictions.cancel(uid);
+        }
+        if matches!(phase, Phase::Gated | Phase::Securing | Phase::Binding) {
+            self.cache.snapshot.extenders.answers.remove(uid);
+            self.forget_wait(uid, now);
+        }
+    }
+
     /// Drops all that is kept for a pending pod, because it is bound, terminating or gone.
     pub(super) fn end_pending(&mut self, uid: &Str, now: Instant) -> Option<QueuedPod> {
         self.nominations.forget(uid);
         let queued = self.queue.remove(uid)?;
-        self.refusals.remove(uid);
-        self.forget_wait(uid, now);
+        // This phase owns nothing.
+        self.enter(uid, Phase::Gated, now);
+        self.pending.records.remove(uid);
         self.holds.securing.forget(&queued.pod);
         self.waste.forget(uid);
         self.repair.iter_mut().for_each(|repair| _ = repair.rounds.pending.remove(uid));

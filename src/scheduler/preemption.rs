@@ -7,6 +7,7 @@ use std::sync::Arc;
 use super::Scheduler;
 use super::evictions::{EndedRound, Round, RoundResult};
 use super::holds::HoldState;
+use super::pending::Phase;
 use super::report::Refusal;
 use crate::api::wait::WaitRecord;
 use crate::framework::{Candidate, Diagnosis, Framework, KnownEvictions, PostFiltered};
@@ -51,12 +52,14 @@ impl Scheduler {
         now: Instant,
     ) {
         self.note_decision(pod, &"".into());
-        self.refusals.insert(pod.uid.clone(), Refusal::rows(diagnosis));
+        self.note_refusals(pod, Refusal::rows(diagnosis));
         let help = self.look_for_room(pod, framework, diagnosis, now);
         if let Some(wait) = help.wait {
             return self.wait(pod, framework, wait, now);
         }
         self.patience.forget(&pod.uid);
+        let preempts = help.found.is_some() || help.waits || help.is_early;
+        self.enter(&pod.uid, if preempts { Phase::Preempting } else { Phase::Unschedulable }, now);
         match diagnosis.rejected {
             Some(_) => self.stop_asking(&pod.uid, now),
             None => self.ask_for_any_node(pod, framework, now),

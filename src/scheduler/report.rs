@@ -4,6 +4,7 @@ use serde::Serialize;
 
 use super::Scheduler;
 use super::binder::Load;
+use super::pending::Phase;
 use crate::api;
 use crate::framework::{CycleError, Diagnosis};
 use crate::metrics;
@@ -52,6 +53,9 @@ impl Scheduler {
     /// Reports that a plugin failed on a pod, which is tried again.
     pub(super) fn fail(&mut self, pod: &PodInfo, error: &CycleError, now: Instant) {
         tracing::warn!(pod = %pod.key, %error, "An attempt to schedule a pod failed.");
+        if !self.pending.is_refused(&pod.uid) {
+            self.enter(&pod.uid, Phase::Unschedulable, now);
+        }
         self.note_refusal(pod, &error.plugin, &error.reason);
         self.binder.calls.report_failure(pod, "SchedulerError", &error.to_string(), now);
     }
@@ -60,8 +64,13 @@ impl Scheduler {
     pub(super) fn note_refusal(&mut self, pod: &PodInfo, plugin: &Str, reason: &str) {
         let nodes = self.cache.snapshot.nodes().present().len();
         let reason = cut(reason).into();
-        let refusal = Refusal { plugin: plugin.clone(), nodes, reason };
-        self.refusals.insert(pod.uid.clone(), vec![refusal]);
+        self.note_refusals(pod, vec![Refusal { plugin: plugin.clone(), nodes, reason }]);
+    }
+
+    pub(super) fn note_refusals(&mut self, pod: &PodInfo, refusals: Vec<Refusal>) {
+        if let Some(record) = self.pending.get_mut(&pod.uid) {
+            record.refusals = refusals;
+        }
     }
 
     pub(super) fn report_deleting(&mut self, pod: &PodInfo, now: Instant) {

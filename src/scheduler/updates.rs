@@ -3,6 +3,7 @@
 use super::Scheduler;
 use super::binder::{Load, OpenBinding, Requeue, Update};
 use super::event::{Change, Reply};
+use super::pending::Phase;
 use crate::api;
 use crate::framework::UNSUPPORTED_FIELDS;
 use crate::model::{Instant, Str};
@@ -89,6 +90,7 @@ impl Scheduler {
     pub(super) fn requeue(&mut self, binding: &OpenBinding, requeue: Requeue, now: Instant) {
         let uid = &binding.pod.uid;
         self.cache.forget(uid);
+        self.enter(uid, Phase::Queued, now);
         self.holds.securing.forget(&binding.pod);
         self.consultations.forget(uid);
         self.count_holds();

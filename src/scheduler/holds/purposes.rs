@@ -189,7 +189,7 @@ impl Scheduler {
                 let heir = heir?;
                 // A new leader has not tried the pod yet.
                 let waits = self.patience.wait_of(&heir.uid).is_some()
-                    || !self.refusals.contains_key(&heir.uid);
+                    || !self.pending.is_refused(&heir.uid);
                 let is_needed = match chosen {
                     Some(chosen) => chosen == index,
                     None => waits && self.cache.nominated_node(heir).is_empty(),
@@ -207,8 +207,7 @@ impl Scheduler {
     fn will_try_again(&self, pod: &PodInfo, node: &Str) -> bool {
         let queued = self.queue.get(&pod.uid).filter(|queued| !queued.is_gated());
         queued.is_some_and(|queued| {
-            let may_fit =
-                || !self.refusals.contains_key(&pod.uid) || self.binder.is_settling_on(node);
+            let may_fit = || !self.pending.is_refused(&pod.uid) || self.binder.is_settling_on(node);
             queued.attempts == 0 || (may_fit() && self.has_volume_on(pod, node))
         })
     }

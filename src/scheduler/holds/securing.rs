@@ -29,6 +29,7 @@ use crate::model::{Instant, Str};
 use crate::planted::{Bug, planted};
 use crate::scheduler::Scheduler;
 use crate::scheduler::cycle::Decision;
+use crate::scheduler::pending::Phase;
 use crate::scheduler::rivals::Rival;
 use crate::snapshot::PodInfo;
 
@@ -85,6 +86,7 @@ impl Scheduler {
 
     /// Reuses the pod's hold on its chosen node, or puts the pod in line for a new hold.
     pub(in crate::scheduler) fn begin_securing(&mut self, pod: &PodInfo, now: Instant) {
+        self.enter(&pod.uid, Phase::Securing, now);
         let securing = &mut self.holds.securing;
         securing.held.remove(&pod.uid);
         securing.overdue_at.push_back((now.plus(OVERDUE_AFTER), pod.uid.clone()));
@@ -175,7 +177,7 @@ impl Scheduler {
             };
             if binding.claims.is_empty() && !hold.is_some_and(|hold| self.is_unwatched(hold)) {
                 self.holds.securing.forget(&binding.pod);
-                self.binder.begin(&uid, now);
+                self.begin_binding(&uid, now);
             } else if cause.is_empty() {
                 // The line moves, and an event for each pod would only slow it down.
                 self.holds.securing.overdue_at.push_back((now.plus(OVERDUE_AFTER), uid));
@@ -233,6 +235,7 @@ impl Scheduler {
     /// Ends the securing of a pod's room.
     pub(in crate::scheduler) fn begin_binding(&mut self, uid: &Str, now: Instant) {
         if !self.asks_again(uid, now) {
+            self.enter(uid, Phase::Binding, now);
             self.binder.begin(uid, now);
         }
     }

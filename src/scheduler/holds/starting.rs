@@ -58,7 +58,8 @@ impl Scheduler {
         if !is_closed || !self.cache.snapshot.is_new_node(&node.name) {
             return;
         }
-        let pods = self.refusals.keys().filter_map(|uid| self.cache.pod(uid));
+        let refused = self.pending.phases().filter(|(_, phase)| phase.is_refused());
+        let pods = refused.filter_map(|(uid, _)| self.cache.pod(uid));
         let members = pods.filter(|pod| self.may_hold_start(pod)).map(|pod| pod.uid.clone());
         for uid in members.collect::<Vec<_>>() {
             self.queue.retry(&uid);

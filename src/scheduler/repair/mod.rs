@@ -164,7 +164,7 @@ impl Scheduler {
         let all = self.repair.iter().flat_map(|repair| &repair.rounds.requests);
         let open = all.filter(|(need, _)| match need {
             Need::Room(uid) => {
-                self.refusals.contains_key(uid)
+                self.pending.is_refused(uid)
                     && self.patience.wait_of(uid).is_none()
                     && !self.asks_for_node(uid)
             }
@@ -216,7 +216,7 @@ impl Scheduler {
     fn pending_members(&mut self) -> Vec<Str> {
         let Some(repair) = &mut self.repair else { return Vec::new() };
         repair.rounds.pending(|uid| {
-            let pod = self.cache.pod(uid).filter(|_| self.refusals.contains_key(uid))?;
+            let pod = self.cache.pod(uid).filter(|_| self.pending.is_refused(uid))?;
             Some(self.cache.nominated_node(pod).is_empty() && !self.evictions.is_running(uid))
         })
     }
