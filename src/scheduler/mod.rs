@@ -67,7 +67,6 @@ use self::holds::Holds;
 use self::nominations::Nominations;
 use self::own_pods::Keeper;
 pub(crate) use self::own_pods::{OwnPodTemplate, PAUSE_IMAGE};
-use self::patience::Patience;
 use self::pending::{Pending, Phase};
 pub use self::placeholders::PlaceholderSettings;
 use self::placeholders::Placeholders;
@@ -124,7 +123,6 @@ pub struct Scheduler {
     keeper: Keeper,
     gangs: Gangs,
     consultations: Consultations,
-    patience: Patience,
     domains: TopologyMemo,
     specs: Specs,
     repair: Option<Repair>,
@@ -186,7 +184,6 @@ impl Scheduler {
             holds: Holds::default(),
             gangs: Gangs::default(),
             consultations: Consultations::default(),
-            patience: Patience::default(),
             domains: TopologyMemo::new(topology(configuration)?),
             specs: Specs::default(),
             repair: None,
@@ -269,7 +266,6 @@ impl Scheduler {
         let placeholders = may_repair.then(|| self.order_placeholders(now)).flatten();
         let own_pods = may_hold.then(|| self.keep_own_pods(now)).flatten().or(pause);
         self.report_lengths(&load);
-        self.patience.report(self.cache.snapshot.time);
         self.binder.calls.hand_out(out);
         // A replica that may not write needs no timer: it gets an event when it has the lease.
         let wakes = may_write

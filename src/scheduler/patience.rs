@@ -1,9 +1,7 @@
 //! Carries out what [`crate::waiting`] decides for a member that fits only on unsafe nodes: the
 //! preemption, the timers, the reports and the request for a node.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 
 use jiff::Timestamp;
 
@@ -13,7 +11,6 @@ use super::pending::Phase;
 use crate::api::wait::WaitRecord;
 use crate::framework::Framework;
 use crate::groups::Membership;
-use crate::metrics;
 use crate::model::{Instant, Str, later};
 use crate::placement::unknown_required_level;
 use crate::plugins::FatalPlaces;
@@ -21,31 +18,6 @@ use crate::queue::QueuedPod;
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 use crate::steps::Command;
 use crate::waiting::{Delay, Obstacle, Question, Wait, how_to_end};
-
-/// From this age on, a wait counts in the metric behind the alert QuorateMembersWaiting.
-const REPORTED_AFTER: Duration = Duration::from_secs(5 * 60);
-
-/// The latest answers for pending members, by uid. Each attempt replaces them.
-#[derive(Debug, Default)]
-pub(super) struct Patience {
-    waits: BTreeMap<Str, Wait>,
-}
-
-impl Patience {
-    pub(super) fn wait_of(&self, uid: &str) -> Option<&Wait> {
-        self.waits.get(uid)
-    }
-
-    /// A pod has a node, fits nowhere, or is gone.
-    pub(super) fn forget(&mut self, uid: &str) {
-        self.waits.remove(uid);
-    }
-
-    pub(super) fn report(&self, time: Timestamp) {
-        let is_long = |wait: &&Wait| later(wait.record.since, REPORTED_AFTER) <= time;
-        metrics::members_waiting_long(self.waits.values().filter(is_long).count());
-    }
-}
 
 impl Scheduler {
     /// Whether the pod is held back from its node. It then has been put back into the queue.
@@ -114,19 +86,17 @@ impl Scheduler {
         }
 
         self.note_refusal(pod, &plugin, &message);
-        self.enter(&pod.uid, Phase::Waiting, now);
+        self.enter(&pod.uid, Phase::Waiting { wait: Box::new(wait.clone()) }, now);
         self.give_up_nomination(pod, now);
         self.ask_for_safer_node(pod, (&nodes, &wait.room.zones_to_ask), now);
         self.report_pending(pod, &message, Some(&wait.record), now);
         self.queue.wait_until(&pod.uid, plugin, self.instant_of(wait.next_look), now);
         self.hold_for_start(pod, framework, Some(&safer), now);
         self.hold_for_wait(pod, framework, &wait, now);
-        self.patience.waits.insert(pod.uid.clone(), wait);
     }
 
     /// A pod has a node, or is gone.
     pub(super) fn forget_wait(&mut self, uid: &Str, now: Instant) {
-        self.patience.forget(uid);
         self.consultations.forget(uid);
         self.stop_asking(uid, now);
     }
@@ -136,7 +106,7 @@ impl Scheduler {
         let groups = self.cache.snapshot.groups();
         let own = groups.of_known(&pod.uid).iter().filter_map(|member| groups.get(&member.key));
         for uid in own.flat_map(|group| group.waiting.keys()) {
-            if self.patience.waits.contains_key(uid) || self.asks_for_node(uid) {
+            if self.pending.wait_of(uid).is_some() || self.asks_for_node(uid) {
                 self.queue.retry(uid);
             }
         }
@@ -151,7 +121,7 @@ impl Scheduler {
         node: NodeIndex,
     ) -> Option<Delay> {
         let (is_promised, refusal) = self.answer_for(pod);
-        let was_promised = self.patience.wait_of(&pod.uid).is_some_and(|wait| wait.record.promised);
+        let was_promised = self.pending.wait_of(&pod.uid).is_some_and(|wait| wait.record.promised);
         let question = Question {
             framework,
             view,
@@ -247,14 +217,10 @@ impl Scheduler {
             return false;
         }
 
-        self.enter(&pod.uid, Phase::Preempting, now);
+        self.enter(&pod.uid, Phase::Preempting { wait: answer.wait.clone().map(Box::new) }, now);
         self.note_refusal(pod, plugin, &message);
         let next_look = answer.wait.as_ref().map_or(*until, |wait| wait.next_look);
         self.queue.retry_at(&pod.uid, self.instant_of(next_look));
-        match &answer.wait {
-            Some(wait) => _ = self.patience.waits.insert(pod.uid.clone(), wait.clone()),
-            None => _ = self.patience.waits.remove(&pod.uid),
-        }
         true
     }
 }

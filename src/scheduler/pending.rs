@@ -9,6 +9,7 @@ use rustc_hash::FxHashMap;
 use super::{Refusal, Scheduler};
 use crate::model::{Instant, Str};
 use crate::queue::QueuedPod;
+use crate::waiting::Wait;
 
 /// Quorate's pods that are neither bound nor terminating.
 #[derive(Debug, Default)]
@@ -35,9 +36,9 @@ pub(super) enum Phase {
     /// The pod fits on no node, or a plugin has failed.
     Unschedulable,
     /// The member fits only on unsafe nodes, and waits for a safer one.
-    Waiting,
-    /// Other pods have to leave a node first.
-    Preempting,
+    Waiting { wait: Box<Wait> },
+    /// Other pods have to leave a node first. A member that also fits on an unsafe node has a wait.
+    Preempting { wait: Option<Box<Wait>> },
     /// The node is chosen, and nothing is written until a hold keeps the room there.
     Securing,
     /// The binder orders the volumes and binds the pod.
@@ -48,6 +49,13 @@ impl Phase {
     /// Whether this leader has looked at the pod, and has given it no node.
     pub(super) fn is_refused(&self) -> bool {
         !matches!(self, Self::Queued | Self::Securing | Self::Binding)
+    }
+
+    pub(super) fn wait(&self) -> Option<&Wait> {
+        match self {
+            Self::Waiting { wait, .. } | Self::Preempting { wait: Some(wait), .. } => Some(wait),
+            _ => None,
+        }
     }
 }
 
@@ -76,6 +84,10 @@ impl Pending {
     pub(super) fn is_refused(&self, uid: &str) -> bool {
         self.phase(uid).is_some_and(Phase::is_refused)
     }
+
+    pub(super) fn wait_of(&self, uid: &str) -> Option<&Wait> {
+        self.phase(uid)?.wait()
+    }
 }
 
 impl Scheduler {
@@ -98,7 +110,7 @@ impl Scheduler {
         if !phase.is_refused() {
             record.refusals.clear();
         }
-        if !matches!(phase, Phase::Preempting) {
+        if !matches!(phase, Phase::Preempting { .. }) {
             self.evictions.cancel(uid);
         }
         if matches!(phase, Phase::Gated | Phase::Securing | Phase::Binding) {

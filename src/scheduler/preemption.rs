@@ -57,9 +57,12 @@ impl Scheduler {
         if let Some(wait) = help.wait {
             return self.wait(pod, framework, wait, now);
         }
-        self.patience.forget(&pod.uid);
         let preempts = help.found.is_some() || help.waits || help.is_early;
-        self.enter(&pod.uid, if preempts { Phase::Preempting } else { Phase::Unschedulable }, now);
+        self.enter(
+            &pod.uid,
+            if preempts { Phase::Preempting { wait: None } } else { Phase::Unschedulable },
+            now,
+        );
         match diagnosis.rejected {
             Some(_) => self.stop_asking(&pod.uid, now),
             None => self.ask_for_any_node(pod, framework, now),

@@ -1,5 +1,7 @@
 //! Reports why pods are not placed: refusals by plugin, and events.
 
+use std::time::Duration;
+
 use serde::Serialize;
 
 use super::Scheduler;
@@ -8,7 +10,7 @@ use super::pending::Phase;
 use crate::api;
 use crate::framework::{CycleError, Diagnosis};
 use crate::metrics;
-use crate::model::{Instant, Str};
+use crate::model::{Instant, Str, later};
 use crate::queue::{Origin, QueuedPod};
 use crate::snapshot::PodInfo;
 
@@ -16,6 +18,8 @@ use crate::snapshot::PodInfo;
 /// a few hundred bytes.
 const MESSAGE_BYTES_MAX: usize = 32 << 10;
 
+/// From this age on, a wait counts in the metric behind the alert QuorateMembersWaiting.
+const LONG_FROM: Duration = Duration::from_secs(5 * 60);
 /// The reason of the event that reports that a pod is bound.
 pub const SCHEDULED: &str = "Scheduled";
 
@@ -105,6 +109,10 @@ impl Scheduler {
         metrics::pending_pods("held", lengths.held);
         metrics::bindings_in_doubt(load.in_doubt);
         metrics::preemptions_stopped(self.waste.stopped());
+        let waits = self.pending.phases().filter_map(|(_, phase)| phase.wait());
+        let time = self.cache.snapshot.time;
+        let long = waits.filter(|wait| later(wait.record.since, LONG_FROM) <= time);
+        metrics::members_waiting_long(long.count());
     }
 }
 

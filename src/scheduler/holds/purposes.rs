@@ -188,7 +188,7 @@ impl Scheduler {
             Purpose::Wait => {
                 let heir = heir?;
                 // A new leader has not tried the pod yet.
-                let waits = self.patience.wait_of(&heir.uid).is_some()
+                let waits = self.pending.wait_of(&heir.uid).is_some()
                     || !self.pending.is_refused(&heir.uid);
                 let is_needed = match chosen {
                     Some(chosen) => chosen == index,

@@ -68,7 +68,7 @@ impl Deliveries {
         let useful = self.by_member.iter().filter(|(_, delivery)| !delivery.is_useless);
         let second_best = self.new_nodes.iter().filter_map(|(name, node)| {
             let (member, _) = node.requesters.iter().find(|(_, requester)| {
-                let wait = cluster.patience.wait_of(&requester.pod.uid);
+                let wait = cluster.pending.wait_of(&requester.pod.uid);
                 wait.is_some_and(|wait| Some(wait.instead) == cluster.node(name))
                     && requester.is_served_by(name, cluster)
             })?;

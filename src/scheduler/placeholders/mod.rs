@@ -30,7 +30,7 @@ use self::deliveries::Deliveries;
 pub(super) use self::request::NodeRequest;
 use self::slots::Slots;
 use super::own_pods::{Keeper, Order, OrderState};
-use super::patience::Patience;
+use super::pending::Pending;
 use super::specs::Specs;
 use super::{RepairOp, Reply, Scheduler};
 use crate::api::own_pod::OwnPodKind;
@@ -79,7 +79,7 @@ struct Cluster<'a> {
     domains: &'a FailureDomains,
     frameworks: &'a BTreeMap<Str, Arc<Framework>>,
     specs: &'a Specs,
-    patience: &'a Patience,
+    pending: &'a Pending,
 }
 
 impl Cluster<'_> {
@@ -276,7 +276,7 @@ impl Scheduler {
         }
         let Placeholders { settings, deliveries, anchors, due, .. } = self.placeholders.as_mut()?;
         if is_due(anchors.due) {
-            let Self { cache, frameworks, specs, patience, keeper, binder, domains, .. } = self;
+            let Self { cache, frameworks, specs, pending, keeper, binder, domains, .. } = self;
             let view = &cache.snapshot.view();
             let cluster = &Cluster {
                 cache,
@@ -284,7 +284,7 @@ impl Scheduler {
                 domains: &domains.domains(view),
                 frameworks,
                 specs,
-                patience,
+                pending,
             };
             anchors.review((cluster, deliveries), settings, (keeper, &mut binder.calls), now);
         }
@@ -297,10 +297,10 @@ impl Scheduler {
         let asking: BTreeSet<Str> = asking.map(|(uid, _)| uid.clone()).collect();
         let of_repair: Vec<_> = self.requests_of_repair().collect();
 
-        let Self { cache, frameworks, specs, patience, keeper, binder, domains, .. } = self;
+        let Self { cache, frameworks, specs, pending, keeper, binder, domains, .. } = self;
         let view = &cache.snapshot.view();
         let cluster =
-            &Cluster { cache, view, domains: &domains.domains(view), frameworks, specs, patience };
+            &Cluster { cache, view, domains: &domains.domains(view), frameworks, specs, pending };
         let all = self.placeholders.as_mut()?;
         let before = all.standings();
         all.read_answers(view, now);

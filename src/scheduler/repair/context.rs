@@ -14,14 +14,14 @@ use crate::placement::{FailureDomains, GroupStanding};
 use crate::safety::consent::is_enabled;
 use crate::safety::{Exposure, Readiness, is_displaceable};
 use crate::scheduler::holds::Holds;
-use crate::scheduler::patience::Patience;
+use crate::scheduler::pending::Pending;
 use crate::scheduler::specs::Specs;
 use crate::snapshot::{NodeIndex, PodInfo, View};
 
 pub(super) struct Context<'a> {
     pub cache: &'a Cache,
     pub frameworks: &'a BTreeMap<Str, Arc<Framework>>,
-    pub patience: &'a Patience,
+    pub pending: &'a Pending,
     pub holds: &'a Holds,
     pub domains: Arc<FailureDomains>,
     /// The uids of the pods that moves or preemption are evicting.

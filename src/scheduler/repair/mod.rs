@@ -165,7 +165,7 @@ impl Scheduler {
         let open = all.filter(|(need, _)| match need {
             Need::Room(uid) => {
                 self.pending.is_refused(uid)
-                    && self.patience.wait_of(uid).is_none()
+                    && self.pending.wait_of(uid).is_none()
                     && !self.asks_for_node(uid)
             }
             Need::Spread(_) => true,
@@ -229,7 +229,7 @@ impl Scheduler {
         let context = Context {
             cache: &self.cache,
             frameworks: &self.frameworks,
-            patience: &self.patience,
+            pending: &self.pending,
             holds: &self.holds,
             domains: self.domains.domains(&self.cache.snapshot.view()),
             away,

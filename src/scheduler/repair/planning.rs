@@ -81,7 +81,7 @@ impl Search {
         let view = context.view();
         let framework = context.framework_of(pod)?;
         self.may_change = true;
-        if let Some(wait) = context.patience.wait_of(&pod.uid) {
+        if let Some(wait) = context.pending.wait_of(&pod.uid) {
             // Another member may have taken a safe domain since the wait began.
             let mut nodes = wait.room.with(Obstacle::Full);
             nodes.insert(wait.instead);
