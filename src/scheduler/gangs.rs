@@ -301,8 +301,8 @@ impl Scheduler {
             self.note_refusals(pod, Refusal::rows(diagnosis));
         }
         rejectors.insert(gang);
-        self.forget_wait(&pod.uid, now);
-        self.enter(&pod.uid, Phase::Unschedulable, now);
+        self.consultations.forget(&pod.uid);
+        self.enter(&pod.uid, Phase::Unschedulable { ask: None }, now);
         self.binder.calls.report_failure(pod, reason, message, now);
         self.give_up_nomination(pod, now);
         self.queue.refuse(&pod.uid, rejectors, now);

@@ -35,13 +35,12 @@ impl Scheduler {
             return false;
         };
 
-        if self.preempts_for_safety(pod, framework, &answer, now) {
-            self.stop_asking(&pod.uid, now);
-        } else if let Some(wait) = answer.wait {
+        if !self.preempts_for_safety(pod, framework, &answer, now) {
+            let Some(wait) = answer.wait else {
+                self.report_if_unsafe(pod, &decision.node, answer.is_unsafe, now);
+                return false;
+            };
             self.wait(pod, framework, (answer.plugin, wait), now);
-        } else {
-            self.report_if_unsafe(pod, &decision.node, answer.is_unsafe, now);
-            return false;
         }
         self.note_decision(pod, &"".into());
         true
@@ -86,19 +85,13 @@ impl Scheduler {
         }
 
         self.note_refusal(pod, &plugin, &message);
-        self.enter(&pod.uid, Phase::Waiting { wait: Box::new(wait.clone()) }, now);
+        let ask = self.ask_for_safer_node(pod, &nodes, &wait.room.zones_to_ask, now);
+        self.enter(&pod.uid, Phase::Waiting { wait: Box::new(wait.clone()), ask }, now);
         self.give_up_nomination(pod, now);
-        self.ask_for_safer_node(pod, (&nodes, &wait.room.zones_to_ask), now);
         self.report_pending(pod, &message, Some(&wait.record), now);
         self.queue.wait_until(&pod.uid, plugin, self.instant_of(wait.next_look), now);
         self.hold_for_start(pod, framework, Some(&safer), now);
         self.hold_for_wait(pod, framework, &wait, now);
-    }
-
-    /// A pod has a node, or is gone.
-    pub(super) fn forget_wait(&mut self, uid: &Str, now: Instant) {
-        self.consultations.forget(uid);
-        self.stop_asking(uid, now);
     }
 
     /// A member has a node, which changes the safe places of the others.
@@ -106,7 +99,7 @@ impl Scheduler {
         let groups = self.cache.snapshot.groups();
         let own = groups.of_known(&pod.uid).iter().filter_map(|member| groups.get(&member.key));
         for uid in own.flat_map(|group| group.waiting.keys()) {
-            if self.pending.wait_of(uid).is_some() || self.asks_for_node(uid) {
+            if self.pending.wait_of(uid).is_some() || self.pending.ask_of(uid).is_some() {
                 self.queue.retry(uid);
             }
         }
@@ -217,7 +210,8 @@ impl Scheduler {
             return false;
         }
 
-        self.enter(&pod.uid, Phase::Preempting { wait: answer.wait.clone().map(Box::new) }, now);
+        let wait = answer.wait.clone().map(Box::new);
+        self.enter(&pod.uid, Phase::Preempting { wait, ask: None }, now);
         self.note_refusal(pod, plugin, &message);
         let next_look = answer.wait.as_ref().map_or(*until, |wait| wait.next_look);
         self.queue.retry_at(&pod.uid, self.instant_of(next_look));

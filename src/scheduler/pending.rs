@@ -6,6 +6,8 @@
 
 use rustc_hash::FxHashMap;
 
+use self::Phase::{Binding, Gated, Preempting, Queued, Securing, Unschedulable, Waiting};
+use super::placeholders::Ask;
 use super::{Refusal, Scheduler};
 use crate::model::{Instant, Str};
 use crate::queue::QueuedPod;
@@ -33,12 +35,12 @@ pub(super) enum Phase {
     /// The pod is new to this leader, or its binding has failed.
     #[default]
     Queued,
-    /// The pod fits on no node, or a plugin has failed.
-    Unschedulable,
+    /// The pod fits on no node, or a plugin has failed. `ask` is its request to an autoscaler.
+    Unschedulable { ask: Option<Box<Ask>> },
     /// The member fits only on unsafe nodes, and waits for a safer one.
-    Waiting { wait: Box<Wait> },
+    Waiting { wait: Box<Wait>, ask: Option<Box<Ask>> },
     /// Other pods have to leave a node first. A member that also fits on an unsafe node has a wait.
-    Preempting { wait: Option<Box<Wait>> },
+    Preempting { wait: Option<Box<Wait>>, ask: Option<Box<Ask>> },
     /// The node is chosen, and nothing is written until a hold keeps the room there.
     Securing,
     /// The binder orders the volumes and binds the pod.
@@ -48,12 +50,28 @@ pub(super) enum Phase {
 impl Phase {
     /// Whether this leader has looked at the pod, and has given it no node.
     pub(super) fn is_refused(&self) -> bool {
-        !matches!(self, Self::Queued | Self::Securing | Self::Binding)
+        !matches!(self, Queued | Securing | Binding)
     }
 
     pub(super) fn wait(&self) -> Option<&Wait> {
         match self {
-            Self::Waiting { wait, .. } | Self::Preempting { wait: Some(wait), .. } => Some(wait),
+            Waiting { wait, .. } | Preempting { wait: Some(wait), .. } => Some(wait),
+            _ => None,
+        }
+    }
+
+    fn ask(&self) -> Option<&Ask> {
+        match self {
+            Unschedulable { ask } | Waiting { ask, .. } | Preempting { ask, .. } => ask.as_deref(),
+            _ => None,
+        }
+    }
+
+    fn ask_mut(&mut self) -> Option<&mut Ask> {
+        match self {
+            Unschedulable { ask } | Waiting { ask, .. } | Preempting { ask, .. } => {
+                ask.as_deref_mut()
+            }
             _ => None,
         }
     }
@@ -88,6 +106,22 @@ impl Pending {
     pub(super) fn wait_of(&self, uid: &str) -> Option<&Wait> {
         self.phase(uid)?.wait()
     }
+
+    pub(super) fn ask_of(&self, uid: &str) -> Option<&Ask> {
+        self.phase(uid)?.ask()
+    }
+
+    pub(super) fn ask_mut(&mut self, uid: &str) -> Option<&mut Ask> {
+        self.get_mut(uid)?.phase.ask_mut()
+    }
+
+    pub(super) fn asks(&self) -> impl Iterator<Item = (&Str, &Ask)> {
+        self.phases().filter_map(|(uid, phase)| Some((uid, phase.ask()?)))
+    }
+
+    pub(super) fn asks_mut(&mut self) -> impl Iterator<Item = &mut Ask> {
+        self.records.values_mut().filter_map(|record| record.phase.ask_mut())
+    }
 }
 
 impl Scheduler {
@@ -104,18 +138,22 @@ impl Scheduler {
     ) {
         let Some(record) = self.pending.records.get_mut(uid) else { return };
         let old = std::mem::take(&mut record.phase);
+        let had_ask = old.ask().is_some();
         record.phase = next(old);
 
         let phase = &record.phase;
         if !phase.is_refused() {
             record.refusals.clear();
         }
-        if !matches!(phase, Phase::Preempting { .. }) {
+        if !matches!(phase, Preempting { .. }) {
             self.evictions.cancel(uid);
         }
-        if matches!(phase, Phase::Gated | Phase::Securing | Phase::Binding) {
+        if matches!(phase, Gated | Securing | Binding) {
             self.cache.snapshot.extenders.answers.remove(uid);
-            self.forget_wait(uid, now);
+            self.consultations.forget(uid);
+        }
+        if had_ask && phase.ask().is_none() {
+            self.review_placeholders(now);
         }
     }
 
@@ -124,7 +162,7 @@ impl Scheduler {
         self.nominations.forget(uid);
         let queued = self.queue.remove(uid)?;
         // This phase owns nothing.
-        self.enter(uid, Phase::Gated, now);
+        self.enter(uid, Gated, now);
         self.pending.records.remove(uid);
         self.holds.securing.forget(&queued.pod);
         self.waste.forget(uid);

@@ -57,16 +57,12 @@ impl Scheduler {
         if let Some(wait) = help.wait {
             return self.wait(pod, framework, wait, now);
         }
-        let preempts = help.found.is_some() || help.waits || help.is_early;
-        self.enter(
-            &pod.uid,
-            if preempts { Phase::Preempting { wait: None } } else { Phase::Unschedulable },
-            now,
-        );
-        match diagnosis.rejected {
-            Some(_) => self.stop_asking(&pod.uid, now),
-            None => self.ask_for_any_node(pod, framework, now),
-        }
+        let ask = diagnosis.rejected.is_none().then(|| self.ask_for_any_node(pod, framework, now));
+        let phase = match help.found.is_some() || help.waits || help.is_early {
+            true => Phase::Preempting { wait: None, ask: ask.flatten() },
+            false => Phase::Unschedulable { ask: ask.flatten() },
+        };
+        self.enter(&pod.uid, phase, now);
         let own = diagnosis.message();
         let message = match help.message.as_str() {
             "" => own.clone(),

@@ -58,7 +58,7 @@ impl Scheduler {
     pub(super) fn fail(&mut self, pod: &PodInfo, error: &CycleError, now: Instant) {
         tracing::warn!(pod = %pod.key, %error, "An attempt to schedule a pod failed.");
         if !self.pending.is_refused(&pod.uid) {
-            self.enter(&pod.uid, Phase::Unschedulable, now);
+            self.enter(&pod.uid, Phase::Unschedulable { ask: None }, now);
         }
         self.note_refusal(pod, &error.plugin, &error.reason);
         self.binder.calls.report_failure(pod, "SchedulerError", &error.to_string(), now);

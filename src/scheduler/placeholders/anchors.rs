@@ -16,6 +16,7 @@ use crate::api::own_pod::OwnPodKind;
 use crate::model::{Instant, PodKey, Str};
 use crate::scheduler::binder::OpenCalls;
 use crate::scheduler::own_pods::{Keeper, Order, OwnPodTemplate, ShownPod, report_failure};
+use crate::scheduler::pending::Pending;
 use crate::scheduler::{PlaceholderSettings, RepairOp};
 use crate::snapshot::{NodeIndex, PodInfo};
 
@@ -66,32 +67,23 @@ impl Anchors {
         self.spare.contains(node)
     }
 
-    /// Begins and ends anchors.
-    pub(super) fn review(
+    /// Begins and ends anchors, so that the `wanted` nodes have one.
+    pub(super) fn order(
         &mut self,
-        (cluster, deliveries): (&Cluster<'_>, &Deliveries),
+        wanted: BTreeMap<NodeIndex, PodKey>,
+        cluster: &Cluster<'_>,
         settings: &PlaceholderSettings,
-        (keeper, calls): (&mut Keeper, &mut OpenCalls),
+        keeper: &mut Keeper,
+        calls: &mut OpenCalls,
         now: Instant,
     ) {
-        for ShownPod { key, node, node_uid, member, .. } in keeper.adopt(OwnPodKind::Anchor) {
-            let anchor = Anchor { key, node, node_uid, member, vacant_since: None };
-            self.by_node.entry(anchor.node.clone()).or_insert(anchor);
-        }
-        self.by_node.retain(|node, anchor| !self.nodes.is_replaced(node, &anchor.node_uid));
-        let table = cluster.view.nodes();
-        let count = u32::try_from(table.present().len()).unwrap_or(u32::MAX);
-        self.paused_until = now.plus(PAUSE_FOR_NODE.saturating_mul(count));
-        self.due = None;
-
-        let wanted = self.wanted(cluster, deliveries, now);
         self.by_node.retain(|node, anchor| {
             let member = cluster.node(node).and_then(|node| wanted.get(&node));
             member.is_some_and(|member| anchor.member.as_ref().is_none_or(|own| own == member))
         });
         let reported = std::mem::take(&mut self.unprotected);
         for (index, member) in wanted {
-            let node = table.name(index);
+            let node = cluster.view.nodes().name(index);
             if self.by_node.contains_key(node) {
                 continue;
             }
@@ -102,13 +94,8 @@ impl Anchors {
             };
             self.unprotected.insert(node.clone());
             if !reported.contains(node) {
-                report_failure(
-                    OwnPodKind::Anchor,
-                    cluster.cache.pod_named(&member),
-                    cause,
-                    calls,
-                    now,
-                );
+                let pod = cluster.cache.pod_named(&member);
+                report_failure(OwnPodKind::Anchor, pod, cause, calls, now);
             }
         }
 
@@ -117,13 +104,25 @@ impl Anchors {
         keeper.retain(OwnPodKind::Anchor, |key| keys.contains(key));
     }
 
-    /// The nodes that should have an anchor, each with its member.
-    fn wanted(
+    /// Takes over the anchors of an earlier leader. Returns the nodes that should have an anchor,
+    /// each with its member.
+    pub(super) fn wanted(
         &mut self,
         cluster: &Cluster<'_>,
         deliveries: &Deliveries,
+        pending: &Pending,
+        keeper: &mut Keeper,
         now: Instant,
     ) -> BTreeMap<NodeIndex, PodKey> {
+        for ShownPod { key, node, node_uid, member, .. } in keeper.adopt(OwnPodKind::Anchor) {
+            let anchor = Anchor { key, node, node_uid, member, vacant_since: None };
+            self.by_node.entry(anchor.node.clone()).or_insert(anchor);
+        }
+        self.by_node.retain(|node, anchor| !self.nodes.is_replaced(node, &anchor.node_uid));
+        let count = u32::try_from(cluster.view.nodes().present().len()).unwrap_or(u32::MAX);
+        self.paused_until = now.plus(PAUSE_FOR_NODE.saturating_mul(count));
+        self.due = None;
+
         let view = cluster.view;
         let name = |node: NodeIndex| view.nodes().name(node);
         let removers = self.nodes.removers(view);
@@ -138,7 +137,7 @@ impl Anchors {
             || removers.values().any(|remover| *remover != Remover::Unknown);
 
         let nodes = removers.iter().filter(|(node, _)| self.is_active && may_go(node));
-        let exposed = self.exposed_on(nodes, cluster, deliveries);
+        let exposed = self.exposed_on(nodes, cluster, deliveries, pending);
         let Needed { anchored: mut wanted, booked, .. } =
             Needed::find(cluster, exposed, &removers, |node| self.by_node.contains_key(name(node)));
         self.spare = booked.into_keys().map(|node| name(node).clone()).collect();
@@ -149,7 +148,7 @@ impl Anchors {
             Some((&anchor.node, anchor.member.as_ref().unwrap_or(&anchor.key), end))
         });
         let arriving = deliveries
-            .awaited(cluster)
+            .awaited(cluster, pending)
             .map(|(node, member, since)| (node, member, since.plus(GRACE)));
         let mut ends = Vec::new();
         for (node, member, end) in returning.chain(arriving) {
@@ -169,12 +168,14 @@ impl Anchors {
         nodes: impl Iterator<Item = (&'n NodeIndex, &'n Remover)>,
         cluster: &Cluster<'a>,
         deliveries: &Deliveries,
+        pending: &Pending,
     ) -> Exposed<'a> {
         let view = cluster.view;
         // A pending member takes its new node at once, but a move can take minutes to begin.
         let is_running =
             |member| cluster.cache.pod_named(member).is_some_and(|pod| !pod.node_name.is_empty());
-        let promised = deliveries.awaited(cluster).filter(|(_, member, _)| is_running(*member));
+        let promised =
+            deliveries.awaited(cluster, pending).filter(|(_, member, _)| is_running(*member));
         let promised = promised.filter_map(|(node, ..)| cluster.node(node)).collect();
 
         let mut exposed = Exposed::new();

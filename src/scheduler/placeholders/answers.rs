@@ -18,8 +18,6 @@ const LATER_LOOK_EVERY: Duration = Duration::from_secs(10 * 60);
 pub(super) struct Answers {
     /// By the uid of the placeholder.
     looks: BTreeMap<Str, Look>,
-    /// The answers since the last review, by the uid of the member.
-    pub unread: BTreeMap<Str, Answer>,
     /// When Quorate last read an answer, for whichever placeholder.
     heard: Option<Instant>,
 }
@@ -78,19 +76,13 @@ impl Answers {
         self.looks.values().filter_map(|look| look.next).min()
     }
 
-    /// Returns whether a reply has an answer of an autoscaler.
-    pub(super) fn take_in(&mut self, reply: &Reply, now: Instant) -> bool {
-        let Some(look) = self.looks.values().find(|look| look.call == Some(reply.id)) else {
-            return false;
-        };
-        let Outcome::Applied(promise) = &reply.outcome else { return false };
+    /// The answer of an autoscaler in a reply, with the uid of the member that it concerns.
+    pub(super) fn take_in(&mut self, reply: &Reply, now: Instant) -> Option<(&Str, Answer)> {
+        let look = self.looks.values().find(|look| look.call == Some(reply.id))?;
+        let Outcome::Applied(promise) = &reply.outcome else { return None };
         let refusal = Some(reply.message.clone()).filter(|text| !text.is_empty());
-        if promise.is_none() && refusal.is_none() {
-            return false;
-        }
-        let answer = Answer { has_ordered: promise.is_some(), refusal };
-        self.unread.insert(look.member.clone(), answer);
+        promise.as_ref().or(refusal.as_ref())?;
         self.heard = Some(now);
-        true
+        Some((&look.member, Answer { has_ordered: promise.is_some(), refusal }))
     }
 }

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::NodeRequest;
+use super::answers::Answer;
 use super::zones::{Applicant, Occupancy, divide};
 use crate::api::wait::NodeRefusal;
 use crate::groups::{GroupKey, Membership};
@@ -31,7 +32,7 @@ pub(super) enum Cause {
 }
 
 #[derive(Debug)]
-pub(super) struct Ask {
+pub(in crate::scheduler) struct Ask {
     /// With all zones in which a node helps.
     pub request: NodeRequest,
     membership: Membership,
@@ -39,7 +40,7 @@ pub(super) struct Ask {
     takes_any_zone: bool,
     /// From when it gets a placeholder.
     pub from: Instant,
-    pub progress: Progress,
+    pub(super) progress: Progress,
 }
 
 /// What outlasts the attempts to schedule the member.
@@ -54,6 +55,8 @@ pub(super) struct Progress {
     is_expected: bool,
     pub is_promised: bool,
     pub refusal: Option<NodeRefusal>,
+    /// What the autoscaler has said since the last review.
+    pub unread: Option<Answer>,
 }
 
 impl Ask {
@@ -93,7 +96,7 @@ impl Ask {
     }
 
     /// Whether Cluster Autoscaler waits for a node that may suit the placeholder.
-    pub(super) fn is_ordered(&self, view: &View<'_>) -> bool {
+    fn is_ordered(&self, view: &View<'_>) -> bool {
         let growth =
             view.snapshot().node_pools.is_growing().then(|| Growth::of(&self.request.member, view));
         growth
@@ -106,10 +109,27 @@ impl Ask {
         Some(self.progress.since?.plus(limit))
     }
 
-    /// The placeholder brings no node. From now on, it allows all zones that help at all.
-    pub(super) fn give_up(&mut self) {
-        self.progress.given_up.extend(self.request.zones.iter().cloned());
-        self.progress.since = None;
+    /// Takes in what the autoscaler has said, or has not said in time.
+    pub(super) fn read_answer(&mut self, view: &View<'_>, now: Instant) {
+        let is_ordered = self.is_ordered(view);
+        match self.progress.unread.take() {
+            // For a group that spans zones, Cluster Autoscaler refuses while its node starts.
+            Some(Answer { has_ordered, refusal: Some(text) }) if !(has_ordered && is_ordered) => {
+                self.progress.note_refusal(NodeRefusal::new(view.snapshot().time, &text));
+            }
+            Some(_) => self.progress.note_promise(now),
+            None => self.progress.is_expected |= is_ordered,
+        }
+        if self.deadline().is_some_and(|deadline| deadline <= now) {
+            // The placeholder brings no node. From now on, it allows all zones that help at all.
+            self.progress.given_up.extend(self.request.zones.iter().cloned());
+            self.progress.since = None;
+        }
+    }
+
+    /// What the condition and the wait of the member depend on.
+    pub(super) fn standing(&self) -> [bool; 3] {
+        [self.hides_member(), self.progress.is_promised, self.progress.refusal.is_some()]
     }
 }
 
@@ -123,15 +143,10 @@ impl Progress {
     }
 
     /// The first refusal stays, because Cluster Autoscaler shuffles its reasons each time.
-    pub(super) fn note_refusal(&mut self, refusal: NodeRefusal) {
+    fn note_refusal(&mut self, refusal: NodeRefusal) {
         self.given_up.extend(self.zones.iter().cloned());
         self.refusal.get_or_insert(refusal);
         self.since = None;
-    }
-
-    /// An autoscaler has ordered a node, which may be for another pod.
-    pub(super) fn note_order(&mut self) {
-        self.is_expected = true;
     }
 
     /// The member has no placeholder that could bring it a node.

@@ -12,6 +12,7 @@ use crate::plugins::drivers::Drivers;
 use crate::scheduler::PlaceholderSettings;
 use crate::scheduler::binder::OpenCalls;
 use crate::scheduler::own_pods::Keeper;
+use crate::scheduler::pending::Pending;
 use crate::snapshot::PodInfo;
 
 /// The most new nodes that are watched, and for how long.
@@ -64,11 +65,12 @@ impl Deliveries {
     pub(super) fn awaited<'a>(
         &'a self,
         cluster: &'a Cluster<'a>,
+        pending: &'a Pending,
     ) -> impl Iterator<Item = (&'a Str, &'a PodKey, Instant)> {
         let useful = self.by_member.iter().filter(|(_, delivery)| !delivery.is_useless);
         let second_best = self.new_nodes.iter().filter_map(|(name, node)| {
             let (member, _) = node.requesters.iter().find(|(_, requester)| {
-                let wait = cluster.pending.wait_of(&requester.pod.uid);
+                let wait = pending.wait_of(&requester.pod.uid);
                 wait.is_some_and(|wait| Some(wait.instead) == cluster.node(name))
                     && requester.is_served_by(name, cluster)
             })?;

@@ -27,12 +27,13 @@ impl Scheduler {
     pub(in crate::scheduler) fn ask_for_safer_node(
         &mut self,
         pod: &Arc<PodInfo>,
-        places: (&NodeSet, &[Str]),
+        nodes: &NodeSet,
+        zones: &[Str],
         now: Instant,
-    ) {
+    ) -> Option<Box<Ask>> {
         let view = self.cache.snapshot.view();
-        let request = NodeRequest::new(pod, places, &view, &self.domains.domains(&view));
-        self.set_ask(&pod.uid, request.map(|request| (request, Cause::Wait)), now);
+        let request = NodeRequest::new(pod, (nodes, zones), &view, &self.domains.domains(&view))?;
+        self.next_ask(request, Cause::Wait, now)
     }
 
     /// Asks for a node for a member that fits nowhere, unless it can do so itself.
@@ -41,17 +42,29 @@ impl Scheduler {
         pod: &Arc<PodInfo>,
         framework: &Framework,
         now: Instant,
-    ) {
-        let request = self.request_of_pending(pod, framework);
-        self.set_ask(&pod.uid, request, now);
-    }
+    ) -> Option<Box<Ask>> {
+        self.placeholders.as_ref()?;
+        let view = &self.cache.snapshot.view();
+        let membership = view.memberships(pod).into_iter().find(|member| member.voter)?;
+        let group = view.group(&membership.key);
+        // An autoscaler takes the nodes that a `Required` level refuses for room, and adds none.
+        let refused = refused_by_required_levels(pod, view, &self.domains);
+        let is_refused = !reaching_claims_of(pod, refused, view).is_empty();
+        let may_gain = self.sees_autoscaler()
+            && Units::beside(&pod.uid, &membership, &group).tolerance > 0
+            && !has_own_rules(pod);
+        if !is_refused && !may_gain {
+            return None;
+        }
 
-    pub(in crate::scheduler) fn stop_asking(&mut self, uid: &Str, now: Instant) {
-        self.set_ask(uid, None, now);
-    }
-
-    pub(in crate::scheduler) fn asks_for_node(&self, uid: &str) -> bool {
-        self.ask_of(uid).is_some()
+        let request = NodeRequest::for_pending(pod, framework, view, &self.domains)?;
+        let domains = self.domains.domains(view);
+        let mut levels = levels_of(&membership.definition, &domains).into_iter();
+        let is_required = levels.any(|(level, mode)| level.key != HOST && mode == Mode::Required);
+        let has_choice = request.has_choice() || group.waiting.len() > 1;
+        let cause = if is_required { Cause::Required } else { Cause::NoRoom };
+        let is_useful = is_refused || has_choice || self.pending.ask_of(&pod.uid).is_some();
+        is_useful.then(|| self.next_ask(request, cause, now))?
     }
 
     /// Whether an autoscaler has promised a node to a member, and its refusal if that came last.
@@ -59,7 +72,7 @@ impl Scheduler {
         &'a self,
         pod: &'a PodInfo,
     ) -> (bool, Option<&'a NodeRefusal>) {
-        match self.ask_of(&pod.uid) {
+        match self.pending.ask_of(&pod.uid) {
             Some(Ask { progress, .. }) => (progress.is_promised, progress.refusal.as_ref()),
             None => (false, pod.template.wait.as_ref().and_then(|wait| wait.refusal.as_ref())),
         }
@@ -69,7 +82,8 @@ impl Scheduler {
     /// the hold on its new node.
     pub(in crate::scheduler) fn pending_reason(&self, pod: &PodInfo) -> &'static str {
         let is_hidden = self.sees_autoscaler()
-            && (self.ask_of(&pod.uid).is_some_and(Ask::hides_member) || self.holds_new_node(pod));
+            && (self.pending.ask_of(&pod.uid).is_some_and(Ask::hides_member)
+                || self.holds_new_node(pod));
         if is_hidden { WAITING_FOR_NODE } else { "Unschedulable" }
     }
 
@@ -81,7 +95,7 @@ impl Scheduler {
         wait: Option<&WaitRecord>,
         now: Instant,
     ) {
-        let refusal = self.ask_of(&pod.uid).and_then(|ask| ask.progress.refusal.clone());
+        let refusal = self.pending.ask_of(&pod.uid).and_then(|ask| ask.progress.refusal.clone());
         let message = match &refusal {
             Some(refusal) => format!("{message} {}", refusal.describe()),
             None => message.to_owned(),
@@ -119,62 +133,20 @@ impl Scheduler {
                 .is_some_and(|placeholders| placeholders.answers.are_given())
     }
 
-    fn ask_of(&self, uid: &str) -> Option<&Ask> {
-        self.placeholders.as_ref()?.asks.get(uid)
-    }
-
-    fn request_of_pending(
-        &self,
-        pod: &Arc<PodInfo>,
-        framework: &Framework,
-    ) -> Option<(NodeRequest, Cause)> {
-        self.placeholders.as_ref()?;
+    /// The ask for the next phase of a member. It takes over the progress of the present one.
+    fn next_ask(&mut self, request: NodeRequest, cause: Cause, now: Instant) -> Option<Box<Ask>> {
         let view = &self.cache.snapshot.view();
-        let membership = view.memberships(pod).into_iter().find(|member| member.voter)?;
-        let group = view.group(&membership.key);
-        // An autoscaler takes the nodes that a `Required` level refuses for room, and adds none.
-        let refused = refused_by_required_levels(pod, view, &self.domains);
-        let is_refused = !reaching_claims_of(pod, refused, view).is_empty();
-        let may_gain = self.sees_autoscaler()
-            && Units::beside(&pod.uid, &membership, &group).tolerance > 0
-            && !has_own_rules(pod);
-        if !is_refused && !may_gain {
-            return None;
-        }
-
-        let request = NodeRequest::for_pending(pod, framework, view, &self.domains)?;
-        let domains = self.domains.domains(view);
-        let mut levels = levels_of(&membership.definition, &domains).into_iter();
-        let is_required = levels.any(|(level, mode)| level.key != HOST && mode == Mode::Required);
-        let has_choice = request.has_choice() || group.waiting.len() > 1;
-        (is_refused || has_choice || self.asks_for_node(&pod.uid))
-            .then_some((request, if is_required { Cause::Required } else { Cause::NoRoom }))
-    }
-
-    fn set_ask(&mut self, uid: &Str, request: Option<(NodeRequest, Cause)>, now: Instant) {
-        let Some(placeholders) = &mut self.placeholders else { return };
-        let old = placeholders.asks.remove(uid);
-        let new = request.and_then(|(request, cause)| {
-            let view = &self.cache.snapshot.view();
-            let is_urgent = cause == Cause::NoRoom && self.repair.is_none();
-            let from = self.queue.get(uid)?.first_seen.plus(if is_urgent {
-                SIBLINGS_WITHIN
-            } else {
-                ASKS_AFTER
-            });
-            is_enabled(&request.member, view).then(|| Ask::new(request, cause, from, view))?
-        });
-        if old.is_none() && new.is_none() {
-            return;
-        }
-        if let Some(mut new) = new {
-            if let Some(old) = old {
-                new.from = new.from.min(old.from);
-                new.progress = old.progress;
-            }
-            placeholders.asks.insert(uid.clone(), new);
+        self.placeholders.as_ref().filter(|_| is_enabled(&request.member, view))?;
+        let is_urgent = cause == Cause::NoRoom && self.repair.is_none();
+        let delay = if is_urgent { SIBLINGS_WITHIN } else { ASKS_AFTER };
+        let from = self.queue.get(&request.member.uid)?.first_seen.plus(delay);
+        let mut new = Ask::new(request, cause, from, view)?;
+        if let Some(old) = self.pending.ask_mut(&new.request.member.uid) {
+            new.from = new.from.min(old.from);
+            new.progress = std::mem::take(&mut old.progress);
         }
         self.review_placeholders(now);
+        Some(Box::new(new))
     }
 }
 

@@ -24,8 +24,8 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use self::anchors::Anchors;
-use self::answers::{Answer, Answers};
-use self::asks::Ask;
+use self::answers::Answers;
+pub(super) use self::asks::Ask;
 use self::deliveries::Deliveries;
 pub(super) use self::request::NodeRequest;
 use self::slots::Slots;
@@ -34,7 +34,6 @@ use super::pending::Pending;
 use super::specs::Specs;
 use super::{RepairOp, Reply, Scheduler};
 use crate::api::own_pod::OwnPodKind;
-use crate::api::wait::NodeRefusal;
 use crate::api::{self, Change, ObjectChange};
 use crate::cache::Cache;
 use crate::framework::Framework;
@@ -63,8 +62,6 @@ pub struct PlaceholderSettings {
 pub(super) struct Placeholders {
     settings: PlaceholderSettings,
     has_requests: bool,
-    /// By the uid of the member.
-    asks: BTreeMap<Str, Ask>,
     slots: Slots,
     deliveries: Deliveries,
     anchors: Anchors,
@@ -79,7 +76,6 @@ struct Cluster<'a> {
     domains: &'a FailureDomains,
     frameworks: &'a BTreeMap<Str, Arc<Framework>>,
     specs: &'a Specs,
-    pending: &'a Pending,
 }
 
 impl Cluster<'_> {
@@ -105,7 +101,6 @@ impl Placeholders {
         Self {
             settings,
             has_requests: false,
-            asks: BTreeMap::new(),
             slots: Slots::default(),
             deliveries: Deliveries::default(),
             anchors: Anchors::default(),
@@ -118,35 +113,13 @@ impl Placeholders {
         self.due = Some(self.due.map_or(at, |due| due.min(at)));
     }
 
-    /// Brings the asks up to date with what the autoscaler has said, or has not said in time.
-    fn read_answers(&mut self, view: &View<'_>, now: Instant) {
-        let mut unread = std::mem::take(&mut self.answers.unread);
-        for (uid, ask) in &mut self.asks {
-            let is_ordered = ask.is_ordered(view);
-            let progress = &mut ask.progress;
-            match unread.remove(uid) {
-                // For a group that spans zones, Cluster Autoscaler refuses while its node starts.
-                Some(Answer { has_ordered, refusal: Some(text) })
-                    if !(has_ordered && is_ordered) =>
-                {
-                    progress.note_refusal(NodeRefusal::new(view.snapshot().time, &text));
-                }
-                Some(_) => progress.note_promise(now),
-                None if is_ordered => progress.note_order(),
-                None => {}
-            }
-            if ask.deadline().is_some_and(|deadline| deadline <= now) {
-                ask.give_up();
-            }
-        }
-    }
-
     /// Orders the placeholders. Returns their names, each with the uid of its member.
     fn order(
         &mut self,
         requests: &[NodeRequest],
         cluster: &Cluster<'_>,
         keeper: &mut Keeper,
+        pending: &mut Pending,
         now: Instant,
     ) -> BTreeMap<PodKey, Str> {
         let kind = OwnPodKind::Placeholder;
@@ -180,7 +153,7 @@ impl Placeholders {
         keeper.retain(kind, |key| ordered.contains_key(key));
 
         for NodeRequest { member, .. } in requests {
-            let Some(ask) = self.asks.get_mut(&member.uid) else { continue };
+            let Some(ask) = pending.ask_mut(&member.uid) else { continue };
             let is_useless = self.deliveries.get(&member.key).is_some_and(|node| node.is_useless);
             if is_useless || in_vain.contains(&member.uid) {
                 ask.progress.note_failure();
@@ -189,14 +162,6 @@ impl Placeholders {
             }
         }
         ordered
-    }
-
-    /// What the condition and the wait of each member depend on.
-    fn standings(&self) -> Vec<[bool; 3]> {
-        let standing = |ask: &Ask| {
-            [ask.hides_member(), ask.progress.is_promised, ask.progress.refusal.is_some()]
-        };
-        self.asks.values().map(standing).collect()
     }
 }
 
@@ -257,9 +222,12 @@ impl Scheduler {
 
     /// Takes in a reply, which may have the answer of an autoscaler.
     pub(super) fn note_answer(&mut self, reply: &Reply, now: Instant) {
-        if self.placeholders.as_mut().is_some_and(|all| all.answers.take_in(reply, now)) {
-            self.review_placeholders(now);
+        let answer = self.placeholders.as_mut().and_then(|all| all.answers.take_in(reply, now));
+        let Some((uid, answer)) = answer else { return };
+        if let Some(ask) = self.pending.ask_mut(uid) {
+            ask.progress.unread = Some(answer);
         }
+        self.review_placeholders(now);
     }
 
     /// Tells the keeper which placeholders and anchors to keep. Returns when to call again.
@@ -278,46 +246,40 @@ impl Scheduler {
         if is_due(anchors.due) {
             let Self { cache, frameworks, specs, pending, keeper, binder, domains, .. } = self;
             let view = &cache.snapshot.view();
-            let cluster = &Cluster {
-                cache,
-                view,
-                domains: &domains.domains(view),
-                frameworks,
-                specs,
-                pending,
-            };
-            anchors.review((cluster, deliveries), settings, (keeper, &mut binder.calls), now);
+            let domains = &domains.domains(view);
+            let cluster = &Cluster { cache, view, domains, frameworks, specs };
+            let wanted = anchors.wanted(cluster, deliveries, pending, keeper, now);
+            anchors.order(wanted, cluster, settings, keeper, &mut binder.calls, now);
         }
         [*due, anchors.due].into_iter().flatten().min()
     }
 
     fn order_requests(&mut self, now: Instant) -> Option<()> {
-        let asks = self.placeholders.as_ref()?.asks.iter();
+        let asks = self.pending.asks();
         let asking = asks.filter(|(uid, ask)| ask.from <= now && self.lacks_room(uid));
         let asking: BTreeSet<Str> = asking.map(|(uid, _)| uid.clone()).collect();
         let of_repair: Vec<_> = self.requests_of_repair().collect();
 
         let Self { cache, frameworks, specs, pending, keeper, binder, domains, .. } = self;
         let view = &cache.snapshot.view();
-        let cluster =
-            &Cluster { cache, view, domains: &domains.domains(view), frameworks, specs, pending };
+        let cluster = &Cluster { cache, view, domains: &domains.domains(view), frameworks, specs };
         let all = self.placeholders.as_mut()?;
-        let before = all.standings();
-        all.read_answers(view, now);
-        let asks = all.asks.iter_mut().filter(|(uid, _)| asking.contains(*uid));
-        asks::plan(asks.map(|(_, ask)| ask), view, now);
-        let planned = asking.iter().filter_map(|uid| all.asks.get(uid)?.planned());
+        let before: Vec<_> = pending.asks().map(|(_, ask)| ask.standing()).collect();
+        pending.asks_mut().for_each(|ask| ask.read_answer(view, now));
+        let asks = pending.asks_mut().filter(|ask| asking.contains(&ask.request.member.uid));
+        asks::plan(asks, view, now);
+        let planned = asking.iter().filter_map(|uid| pending.ask_of(uid)?.planned());
         let requests: Vec<_> = planned.chain(of_repair).collect();
 
-        all.has_requests = !requests.is_empty() || !all.asks.is_empty();
+        all.has_requests = !requests.is_empty() || !before.is_empty();
         let calls = &mut binder.calls;
         let judged = all.deliveries.review((&requests, &all.settings), cluster, calls, now);
-        let ordered = all.order(&requests, cluster, keeper, now);
+        let ordered = all.order(&requests, cluster, keeper, pending, now);
         if !all.deliveries.new_nodes.is_empty() {
             all.anchors.wake_at(now);
         }
-        for ((uid, old), new) in all.asks.keys().zip(before).zip(all.standings()) {
-            if old != new {
+        for ((uid, ask), old) in pending.asks().zip(before) {
+            if ask.standing() != old {
                 self.queue.retry(uid);
             }
         }
@@ -325,7 +287,7 @@ impl Scheduler {
         let shown = ordered.iter().filter(|(_, uid)| asking.contains(*uid));
         let shown = shown.filter_map(|(key, uid)| Some((uid, keeper.get(key)?)));
         let look = all.answers.look(shown, cache.snapshot.node_pools.has_autoscaler(), calls, now);
-        let timers = all.asks.values().flat_map(|ask| [Some(ask.from), ask.deadline()]);
+        let timers = pending.asks().flat_map(|(_, ask)| [Some(ask.from), ask.deadline()]);
         let timers = timers.chain([judged, all.slots.next_change, look]);
         all.due = timers.flatten().filter(|time| now < *time).min();
         Some(())

@@ -166,7 +166,7 @@ impl Scheduler {
             Need::Room(uid) => {
                 self.pending.is_refused(uid)
                     && self.pending.wait_of(uid).is_none()
-                    && !self.asks_for_node(uid)
+                    && self.pending.ask_of(uid).is_none()
             }
             Need::Spread(_) => true,
         });
