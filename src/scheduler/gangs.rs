@@ -301,7 +301,7 @@ impl Scheduler {
             self.note_refusals(pod, Refusal::rows(diagnosis));
         }
         rejectors.insert(gang);
-        self.consultations.forget(&pod.uid);
+
         self.enter(&pod.uid, Phase::Unschedulable { ask: None }, now);
         self.binder.calls.report_failure(pod, reason, message, now);
         self.give_up_nomination(pod, now);

@@ -60,7 +60,7 @@ pub use self::effect::{
 };
 pub use self::event::{Audit, Change, Event, Kind, ObjectChange, Reply, Watched};
 use self::evictions::Evictions;
-use self::extenders::Consultations;
+use self::extenders::Lines;
 use self::gangs::Gangs;
 pub(crate) use self::holds::HoldSettings;
 use self::holds::Holds;
@@ -122,7 +122,7 @@ pub struct Scheduler {
     holds: Holds,
     keeper: Keeper,
     gangs: Gangs,
-    consultations: Consultations,
+    extender_lines: Lines,
     domains: TopologyMemo,
     specs: Specs,
     repair: Option<Repair>,
@@ -183,7 +183,7 @@ impl Scheduler {
             waste: Waste::default(),
             holds: Holds::default(),
             gangs: Gangs::default(),
-            consultations: Consultations::default(),
+            extender_lines: Lines::default(),
             domains: TopologyMemo::new(topology(configuration)?),
             specs: Specs::default(),
             repair: None,
@@ -305,7 +305,7 @@ impl Scheduler {
 
     pub fn queue_lengths(&self) -> Lengths {
         let lengths = self.queue.lengths();
-        Lengths { held: lengths.held + self.consultations.parked(), ..lengths }
+        Lengths { held: lengths.held + self.extender_lines.len(), ..lengths }
     }
 
     /// Whether a pod waits a while for a better node.

@@ -6,7 +6,8 @@
 
 use rustc_hash::FxHashMap;
 
-use self::Phase::{Binding, Gated, Preempting, Queued, Securing, Unschedulable, Waiting};
+use self::Phase::{Asking, Binding, Gated, Preempting, Queued, Securing, Unschedulable, Waiting};
+use super::extenders::Question;
 use super::placeholders::Ask;
 use super::{Refusal, Scheduler};
 use crate::model::{Instant, Str};
@@ -25,6 +26,8 @@ pub(super) struct Record {
     phase: Phase,
     /// Why the last attempt found no node. Only reports read this.
     pub refusals: Vec<Refusal>,
+    /// When extenders that have refused a node are asked again.
+    pub asks_again: Instant,
 }
 
 /// A pod keeps the phase of its last attempt until the next attempt has a result.
@@ -35,6 +38,8 @@ pub(super) enum Phase {
     /// The pod is new to this leader, or its binding has failed.
     #[default]
     Queued,
+    /// Extenders have to answer first. Meanwhile, the pod keeps all that it had `before`.
+    Asking { question: Box<Question>, before: Box<Phase> },
     /// The pod fits on no node, or a plugin has failed. `ask` is its request to an autoscaler.
     Unschedulable { ask: Option<Box<Ask>> },
     /// The member fits only on unsafe nodes, and waits for a safer one.
@@ -48,20 +53,29 @@ pub(super) enum Phase {
 }
 
 impl Phase {
+    /// The phase itself, or the one that a question to extenders has interrupted.
+    fn base(&self) -> &Self {
+        if let Asking { before, .. } = self { before } else { self }
+    }
+
+    pub(super) fn into_base(self) -> Self {
+        if let Asking { before, .. } = self { *before } else { self }
+    }
+
     /// Whether this leader has looked at the pod, and has given it no node.
     pub(super) fn is_refused(&self) -> bool {
-        !matches!(self, Queued | Securing | Binding)
+        !matches!(self.base(), Queued | Securing | Binding)
     }
 
     pub(super) fn wait(&self) -> Option<&Wait> {
-        match self {
+        match self.base() {
             Waiting { wait, .. } | Preempting { wait: Some(wait), .. } => Some(wait),
             _ => None,
         }
     }
 
     fn ask(&self) -> Option<&Ask> {
-        match self {
+        match self.base() {
             Unschedulable { ask } | Waiting { ask, .. } | Preempting { ask, .. } => ask.as_deref(),
             _ => None,
         }
@@ -69,6 +83,7 @@ impl Phase {
 
     fn ask_mut(&mut self) -> Option<&mut Ask> {
         match self {
+            Asking { before, .. } => before.ask_mut(),
             Unschedulable { ask } | Waiting { ask, .. } | Preempting { ask, .. } => {
                 ask.as_deref_mut()
             }
@@ -101,6 +116,11 @@ impl Pending {
 
     pub(super) fn is_refused(&self, uid: &str) -> bool {
         self.phase(uid).is_some_and(Phase::is_refused)
+    }
+
+    pub(super) fn question_mut(&mut self, uid: &str) -> Option<&mut Question> {
+        let Asking { question, .. } = &mut self.get_mut(uid)?.phase else { return None };
+        Some(question)
     }
 
     pub(super) fn wait_of(&self, uid: &str) -> Option<&Wait> {
@@ -138,6 +158,9 @@ impl Scheduler {
     ) {
         let Some(record) = self.pending.records.get_mut(uid) else { return };
         let old = std::mem::take(&mut record.phase);
+        if let Asking { question, .. } = &old {
+            self.extender_lines.leave(&question.ticket);
+        }
         let had_ask = old.ask().is_some();
         record.phase = next(old);
 
@@ -145,12 +168,12 @@ impl Scheduler {
         if !phase.is_refused() {
             record.refusals.clear();
         }
-        if !matches!(phase, Preempting { .. }) {
+        if !matches!(phase.base(), Preempting { .. }) {
             self.evictions.cancel(uid);
         }
-        if matches!(phase, Gated | Securing | Binding) {
+        if matches!(phase.base(), Gated | Securing | Binding) {
             self.cache.snapshot.extenders.answers.remove(uid);
-            self.consultations.forget(uid);
+            record.asks_again = Instant::default();
         }
         if had_ask && phase.ask().is_none() {
             self.review_placeholders(now);

@@ -57,6 +57,7 @@ impl Scheduler {
     /// Reports that a plugin failed on a pod, which is tried again.
     pub(super) fn fail(&mut self, pod: &PodInfo, error: &CycleError, now: Instant) {
         tracing::warn!(pod = %pod.key, %error, "An attempt to schedule a pod failed.");
+        self.change_phase(&pod.uid, Phase::into_base, now);
         if !self.pending.is_refused(&pod.uid) {
             self.enter(&pod.uid, Phase::Unschedulable { ask: None }, now);
         }

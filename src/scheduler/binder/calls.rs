@@ -20,7 +20,7 @@ use crate::snapshot::{Extenders, PodInfo};
 pub struct OpenCalls {
     /// The schedulerNames of our profiles.
     pub(super) profiles: BTreeSet<Str>,
-    /// Tells which pods get the mark of extenders together with their condition.
+    /// The extenders that the shell calls. A pod that needs one gets a mark with its condition.
     pub(in crate::scheduler) extenders: Extenders,
     outbox: Vec<Effect>,
     last_id: u64,

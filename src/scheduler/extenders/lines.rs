@@ -16,7 +16,7 @@ const OPEN_MAX: usize = 8;
 
 /// The place of a pod. It keeps this place for its second question.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Ticket {
+pub(in crate::scheduler) struct Ticket {
     priority: Reverse<i32>,
     number: u64,
     namespace: Str,
@@ -25,7 +25,7 @@ pub(super) struct Ticket {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Lines {
+pub(in crate::scheduler) struct Lines {
     by_extenders: BTreeMap<Vec<usize>, Line>,
     tickets: u64,
 }
@@ -64,7 +64,7 @@ impl Lines {
     }
 
     /// An open question keeps its slot until the reply comes.
-    pub(super) fn leave(&mut self, ticket: &Ticket) {
+    pub(in crate::scheduler) fn leave(&mut self, ticket: &Ticket) {
         if let Some(pods) = self.line_of(ticket).waiting.get_mut(&ticket.namespace) {
             pods.remove(ticket);
         }
@@ -83,7 +83,7 @@ impl Lines {
         self.by_extenders.values_mut().find_map(|line| line.open.remove(&id))
     }
 
-    pub(super) fn len(&self) -> usize {
+    pub(in crate::scheduler) fn len(&self) -> usize {
         let waiting = |line: &Line| line.waiting.values().map(BTreeSet::len).sum::<usize>();
         self.by_extenders.values().map(|line| line.open.len() + waiting(line)).sum()
     }

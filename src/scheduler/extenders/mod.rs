@@ -18,11 +18,10 @@ mod nodes;
 
 use std::time::Duration;
 
-use rustc_hash::FxHashMap;
-
-use self::lines::{Lines, Ticket};
+pub(super) use self::lines::{Lines, Ticket};
 use super::binder::binding::ANSWER_AGE_MAX;
 use super::effect::{CALL_DEADLINE, Op, RepairOp};
+use super::pending::Phase;
 use super::{Reply, Scheduler};
 use crate::framework::{EXTENDERS, Framework};
 use crate::metrics;
@@ -34,51 +33,25 @@ use crate::snapshot::{ExtenderAnswer, NodeSet, PodInfo};
 /// enough to send a slow write to a claim three times.
 const CONFIRMED_AFTER: Duration = Duration::from_secs(5);
 
-/// The pending pods that need extenders.
-#[derive(Debug, Default)]
-pub(super) struct Consultations {
-    /// Off in commands and simulations, which place pods as if each node were accepted.
-    is_on: bool,
-    /// The attempts that have begun, by uid.
-    open: FxHashMap<Str, Attempt>,
-    lines: Lines,
-    /// When refused pods are tried again, by uid.
-    retries: FxHashMap<Str, Instant>,
-}
-
+/// What a pod in the phase `Asking` waits for.
 #[derive(Debug)]
-struct Attempt {
-    ticket: Ticket,
-    /// The nodes of the second question. Those of the first are chosen when it is sent.
-    second: Option<Vec<Str>>,
+pub(super) struct Question {
+    pub ticket: Ticket,
+    /// None for the first question of an attempt, whose nodes are chosen when it is sent.
+    nodes: Option<Vec<Str>>,
     /// None while the pod is parked.
     reply: Option<(Instant, Result<ExtenderAnswer, Str>)>,
 }
 
-impl Consultations {
-    /// Drops what is kept for a pod that has a node, or is gone.
-    pub(super) fn forget(&mut self, uid: &str) {
-        if let Some(attempt) = self.open.remove(uid) {
-            self.lines.leave(&attempt.ticket);
-        }
-        self.retries.remove(uid);
-    }
-
-    /// How many pods wait for an extender.
-    pub(super) fn parked(&self) -> usize {
-        self.lines.len()
-    }
-}
-
 impl Scheduler {
-    /// From now on, the shell has to answer [`RepairOp::Consult`].
+    /// From now on, the shell has to answer [`RepairOp::Consult`]. Commands and simulations do not
+    /// call this, and place pods as if each node were accepted.
     pub(crate) fn call_extenders(&mut self) {
-        self.consultations.is_on = true;
         self.binder.calls.extenders = self.cache.snapshot.extenders.clone();
     }
 
     pub(super) fn needs_extenders(&self, pod: &PodInfo) -> bool {
-        self.consultations.is_on && !self.cache.snapshot.extenders.needed_by(pod).is_empty()
+        !self.binder.calls.extenders.needed_by(pod).is_empty()
     }
 
     /// Whether the snapshot has the answer for a cycle. If not, the pod is parked or put back.
@@ -89,36 +62,46 @@ impl Scheduler {
         now: Instant,
     ) -> bool {
         let pod = &queued.pod;
-        let mut attempt = self.consultations.open.remove(&pod.uid).unwrap_or_else(|| {
-            let extenders = self.cache.snapshot.extenders.needed_by(pod);
-            let ticket = self.consultations.lines.ticket(pod, extenders);
-            Attempt { ticket, second: None, reply: None }
-        });
-        match attempt.reply.take() {
+        let Some(question) = self.pending.question_mut(&pod.uid) else {
+            self.queue.park(&pod.uid);
+            self.begin_asking(pod, None, now);
+            return false;
+        };
+        let mut nodes = question.nodes.take();
+        match question.reply.take() {
             None => {}
-            Some((at, _)) if now.since(at) > ANSWER_AGE_MAX => attempt.second = None,
+            Some((at, _)) if now.since(at) > ANSWER_AGE_MAX => nodes = None,
             Some((_, Err(error))) => {
                 // This is no refusal, so the pod keeps the room that is held for it.
                 metrics::time_attempt().end("error", &pod.template.scheduler_name);
                 self.binder.calls.report_failure(pod, "SchedulerError", &error, now);
+                self.change_phase(&pod.uid, Phase::into_base, now);
                 self.queue.fail(&pod.uid, now);
                 return false;
             }
             Some((received, Ok(answer))) => {
                 self.begin_deciding(pod, ExtenderAnswer { received, ..answer }, now);
-                let is_first = attempt.second.is_none();
-                attempt.second =
-                    is_first.then(|| self.second_question(queued, framework)).flatten();
-                if attempt.second.is_none() {
+                nodes = nodes.is_none().then(|| self.second_question(queued, framework)).flatten();
+                if nodes.is_none() {
                     return true;
                 }
                 self.cache.snapshot.extenders.deciding = None;
             }
         }
+
         self.queue.park(&pod.uid);
-        self.consultations.lines.join(&attempt.ticket);
-        self.consultations.open.insert(pod.uid.clone(), attempt);
+        if let Some(question) = self.pending.question_mut(&pod.uid) {
+            question.nodes = nodes;
+            self.extender_lines.join(&question.ticket);
+        }
         false
+    }
+
+    fn begin_asking(&mut self, pod: &PodInfo, nodes: Option<Vec<Str>>, now: Instant) {
+        let ticket = self.extender_lines.ticket(pod, self.cache.snapshot.extenders.needed_by(pod));
+        self.extender_lines.join(&ticket);
+        let question = Box::new(Question { ticket, nodes, reply: None });
+        self.change_phase(&pod.uid, |old| Phase::Asking { question, before: Box::new(old) }, now);
     }
 
     fn begin_deciding(&mut self, pod: &PodInfo, mut answer: ExtenderAnswer, now: Instant) {
@@ -144,22 +127,22 @@ impl Scheduler {
             return;
         };
         // If an attempt that an event has caused set a timer too, the timers would multiply.
-        let has_timer = self.consultations.retries.get(uid).is_some_and(|at| *at > now);
-        if !has_timer && (!answer.refused.is_empty() || queued.rejectors.contains(EXTENDERS)) {
-            let at = now.plus(self.queue.backoff(queued.attempts.max(1)));
-            self.consultations.retries.insert(uid.clone(), at);
-            self.queue.retry_at(uid, at);
+        let record = self.pending.get_mut(uid).filter(|record| record.asks_again <= now);
+        let may_help = !answer.refused.is_empty() || queued.rejectors.contains(EXTENDERS);
+        if let Some(record) = record.filter(|_| may_help) {
+            record.asks_again = now.plus(self.queue.backoff(queued.attempts.max(1)));
+            self.queue.retry_at(uid, record.asks_again);
         }
     }
 
     /// Sends the questions whose turn has come.
     pub(super) fn send_questions(&mut self, now: Instant) {
         for _ in 0..super::DECISIONS_MAX {
-            let Some(ticket) = self.consultations.lines.next() else { return };
+            let Some(ticket) = self.extender_lines.next() else { return };
             let uid = ticket.uid.clone();
             let Some(queued) = self.queue.get(&uid) else { continue };
-            let second = self.consultations.open.get(&uid).and_then(|open| open.second.clone());
-            let nodes = second.unwrap_or_else(|| self.first_question(queued));
+            let nodes = self.pending.question_mut(&uid).and_then(|question| question.nodes.clone());
+            let nodes = nodes.unwrap_or_else(|| self.first_question(queued));
             if nodes.is_empty() {
                 self.resume(&ticket, Ok(ExtenderAnswer::default()), now);
                 continue;
@@ -171,13 +154,13 @@ impl Scheduler {
             let calls: Duration = extenders.iter().map(|at| 2 * configured[*at].timeout()).sum();
             let op = RepairOp::Consult { pod: queued.pod.key.clone(), uid, extenders, nodes };
             let id = self.binder.calls.emit(Op::Repair(op), CALL_DEADLINE + calls, now);
-            self.consultations.lines.note_sent(ticket, id);
+            self.extender_lines.note_sent(ticket, id);
         }
     }
 
     /// Returns whether the reply is one to a question.
     pub(super) fn on_extender_reply(&mut self, reply: &mut Reply, now: Instant) -> bool {
-        let Some(ticket) = self.consultations.lines.note_reply(reply.id) else { return false };
+        let Some(ticket) = self.extender_lines.note_reply(reply.id) else { return false };
         let answer = reply.extenders.take().map(|answer| *answer);
         let error = || match reply.message.is_empty() {
             true => "the extenders have not answered in time".into(),
@@ -189,14 +172,13 @@ impl Scheduler {
 
     fn resume(&mut self, ticket: &Ticket, reply: Result<ExtenderAnswer, Str>, now: Instant) {
         let uid = &ticket.uid;
-        let attempt = self.consultations.open.get_mut(uid);
-        let Some(attempt) = attempt.filter(|attempt| attempt.ticket == *ticket) else { return };
+        let question = self.pending.question_mut(uid).filter(|question| question.ticket == *ticket);
+        let Some(question) = question else { return };
         let Some(binding) = self.binder.securing(uid) else {
-            attempt.reply = Some((now, reply));
+            question.reply = Some((now, reply));
             return self.queue.put_back(uid);
         };
         if reply.is_ok_and(|answer| answer.accepted.contains_key(&binding.node)) {
-            self.consultations.forget(uid);
             self.binder.note_accepted(uid, now);
             self.begin_binding(uid, now);
         } else {
@@ -215,11 +197,7 @@ impl Scheduler {
         let Some(binding) = binding.filter(|it| it.accepted_at.is_some_and(is_old)) else {
             return false;
         };
-        let extenders = self.cache.snapshot.extenders.needed_by(&binding.pod);
-        let ticket = self.consultations.lines.ticket(&binding.pod, extenders);
-        self.consultations.lines.join(&ticket);
-        let attempt = Attempt { ticket, second: Some(vec![binding.node.clone()]), reply: None };
-        self.consultations.open.insert(uid.clone(), attempt);
+        self.begin_asking(&binding.pod.clone(), Some(vec![binding.node.clone()]), now);
         true
     }
 
