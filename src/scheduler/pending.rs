@@ -4,10 +4,13 @@
 //! So a phase owns its data, `change_phase` is the only way from one phase to the next, and
 //! `end_pending` is the only exit.
 
+use std::collections::BTreeSet;
+
 use rustc_hash::FxHashMap;
 
 use self::Phase::{Asking, Binding, Gated, Preempting, Queued, Securing, Unschedulable, Waiting};
 use super::extenders::Question;
+use super::holds::{Arrivals, Stage};
 use super::placeholders::Ask;
 use super::{Refusal, Scheduler};
 use crate::model::{Instant, Str};
@@ -19,6 +22,8 @@ use crate::waiting::Wait;
 pub(super) struct Pending {
     /// By uid.
     records: FxHashMap<Str, Record>,
+    /// An index of the pods in `Securing` that have a hold, because each turn visits them.
+    held: BTreeSet<Str>,
 }
 
 #[derive(Debug, Default)]
@@ -47,7 +52,7 @@ pub(super) enum Phase {
     /// Other pods have to leave a node first. A member that also fits on an unsafe node has a wait.
     Preempting { wait: Option<Box<Wait>>, ask: Option<Box<Ask>> },
     /// The node is chosen, and nothing is written until a hold keeps the room there.
-    Securing,
+    Securing(Stage),
     /// The binder orders the volumes and binds the pod.
     Binding,
 }
@@ -64,7 +69,7 @@ impl Phase {
 
     /// Whether this leader has looked at the pod, and has given it no node.
     pub(super) fn is_refused(&self) -> bool {
-        !matches!(self.base(), Queued | Securing | Binding)
+        !matches!(self.base(), Queued | Securing(_) | Binding)
     }
 
     pub(super) fn wait(&self) -> Option<&Wait> {
@@ -118,6 +123,14 @@ impl Pending {
         self.phase(uid).is_some_and(Phase::is_refused)
     }
 
+    /// The pods in `Securing` that have a hold, each with its wait for other bindings.
+    pub(super) fn held(&self) -> impl Iterator<Item = (Str, Option<Arrivals>)> {
+        self.held.iter().filter_map(|uid| match self.phase(uid)? {
+            Securing(Stage::Held(wait)) => Some((uid.clone(), *wait)),
+            _ => None,
+        })
+    }
+
     pub(super) fn question_mut(&mut self, uid: &str) -> Option<&mut Question> {
         let Asking { question, .. } = &mut self.get_mut(uid)?.phase else { return None };
         Some(question)
@@ -158,20 +171,26 @@ impl Scheduler {
     ) {
         let Some(record) = self.pending.records.get_mut(uid) else { return };
         let old = std::mem::take(&mut record.phase);
-        if let Asking { question, .. } = &old {
-            self.extender_lines.leave(&question.ticket);
+        match &old {
+            Asking { question, .. } => self.extender_lines.leave(&question.ticket),
+            Securing(Stage::InLine(place)) => self.holds.line.leave(place),
+            Securing(Stage::Held(_)) => _ = self.pending.held.remove(uid),
+            _ => {}
         }
         let had_ask = old.ask().is_some();
         record.phase = next(old);
 
         let phase = &record.phase;
+        if matches!(phase, Securing(Stage::Held(_))) {
+            self.pending.held.insert(uid.clone());
+        }
         if !phase.is_refused() {
             record.refusals.clear();
         }
         if !matches!(phase.base(), Preempting { .. }) {
             self.evictions.cancel(uid);
         }
-        if matches!(phase.base(), Gated | Securing | Binding) {
+        if matches!(phase.base(), Gated | Securing(_) | Binding) {
             self.cache.snapshot.extenders.answers.remove(uid);
             record.asks_again = Instant::default();
         }
@@ -187,7 +206,6 @@ impl Scheduler {
         // This phase owns nothing.
         self.enter(uid, Gated, now);
         self.pending.records.remove(uid);
-        self.holds.securing.forget(&queued.pod);
         self.waste.forget(uid);
         self.repair.iter_mut().for_each(|repair| _ = repair.rounds.pending.remove(uid));
         Some(queued)

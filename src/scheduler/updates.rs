@@ -91,7 +91,6 @@ impl Scheduler {
         let uid = &binding.pod.uid;
         self.cache.forget(uid);
         self.enter(uid, Phase::Queued, now);
-        self.holds.securing.forget(&binding.pod);
         self.count_holds();
         // The pod would keep others away from its nominated node. This can be another node than
         // that of the binding, and the watch may not show it yet.

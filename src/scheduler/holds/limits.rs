@@ -7,10 +7,11 @@ use std::time::Duration;
 
 use rustc_hash::FxHashMap;
 
-use super::Holds;
 use super::hold::Hold;
+use super::{Holds, Stage};
 use crate::cache::Cache;
 use crate::model::{Instant, Str};
+use crate::scheduler::pending::{Pending, Phase};
 
 /// The most holds. Each costs the API server one pod that never runs, and 4,096 are under 3 % of
 /// the pods that Kubernetes supports. Moves, of which there are few, get theirs in any case.
@@ -38,11 +39,12 @@ impl Holds {
 
     /// A pod has its turn until its room is secured. While volumes flow, it has it until it is
     /// bound: the next pod then takes over the pod of its hold, which saves two calls of nine.
-    pub(super) fn turns(&self, cache: &Cache, now: Instant) -> Turns {
+    pub(super) fn turns(&self, cache: &Cache, pending: &Pending, now: Instant) -> Turns {
         let flows = self.last_served.is_some_and(|time| now < time.plus(FLOWS_FOR));
         let has_turn = |hold: &&Hold| {
+            let phase = hold.heir(cache).and_then(|pod| pending.phase(&pod.uid));
             (flows && now < hold.changed.plus(VOLUME_EXPECTED_WITHIN))
-                || hold.heir(cache).is_some_and(|pod| self.securing.has(&pod.uid))
+                || matches!(phase, Some(Phase::Securing(Stage::Held(_))))
         };
         let mut turns = Turns::default();
         let for_bindings = self.table.values().filter(|hold| hold.room.purpose.is_for_binding());

@@ -4,61 +4,55 @@
 //! is looked at, so that they cost the others no time.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
 use crate::model::Str;
 use crate::snapshot::PodInfo;
 
-/// The priority, then the order of arrival.
-pub(super) type Place = (Reverse<i32>, u64);
+/// Sorts by the priority, and then by the order of arrival.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::scheduler) struct Place {
+    rank: (Reverse<i32>, u64),
+    pub namespace: Str,
+    pub uid: Str,
+}
 
 #[derive(Debug, Default)]
-pub(super) struct Line {
-    /// The uids of the pods.
-    by_namespace: BTreeMap<Str, BTreeMap<Place, Str>>,
-    /// The place of the first pod of each namespace.
-    firsts: BTreeMap<Place, Str>,
+pub(in crate::scheduler) struct Line {
+    by_namespace: BTreeMap<Str, BTreeSet<Place>>,
+    /// The first pod of each namespace.
+    firsts: BTreeSet<Place>,
     arrivals: u64,
 }
 
 impl Line {
-    pub(super) fn is_empty(&self) -> bool {
-        self.firsts.is_empty()
-    }
-
-    pub(super) fn join(&mut self, pod: &PodInfo) {
+    pub(super) fn join(&mut self, pod: &PodInfo) -> Place {
         self.arrivals += 1;
-        let place = (Reverse(pod.template.priority), self.arrivals);
-        self.change(&pod.key.namespace, |pods| _ = pods.insert(place, pod.uid.clone()));
+        let rank = (Reverse(pod.template.priority), self.arrivals);
+        let place = Place { rank, namespace: pod.key.namespace.clone(), uid: pod.uid.clone() };
+        self.change(&place.namespace, |pods| _ = pods.insert(place.clone()));
+        place
     }
 
-    /// The place and the uid of the next pod that is the first of its namespace.
-    pub(super) fn next_after(&self, place: Option<Place>) -> Option<(Place, Str)> {
+    /// The next pod that is the first of its namespace.
+    pub(super) fn next_after(&self, place: Option<Place>) -> Option<Place> {
         let start = place.map_or(Bound::Unbounded, Bound::Excluded);
-        let (place, namespace) = self.firsts.range((start, Bound::Unbounded)).next()?;
-        Some((*place, self.by_namespace.get(namespace)?.get(place)?.clone()))
+        self.firsts.range((start, Bound::Unbounded)).next().cloned()
     }
 
-    /// Removes a pod that [`Self::next_after`] has returned.
-    pub(super) fn leave(&mut self, place: Place) {
-        if let Some(namespace) = self.firsts.get(&place).cloned() {
-            self.change(&namespace, |pods| _ = pods.remove(&place));
-        }
+    pub(in crate::scheduler) fn leave(&mut self, place: &Place) {
+        self.change(&place.namespace, |pods| _ = pods.remove(place));
     }
 
-    pub(super) fn remove(&mut self, pod: &PodInfo) {
-        self.change(&pod.key.namespace, |pods| pods.retain(|_, uid| *uid != pod.uid));
-    }
-
-    fn change(&mut self, namespace: &Str, change: impl FnOnce(&mut BTreeMap<Place, Str>)) {
+    fn change(&mut self, namespace: &Str, change: impl FnOnce(&mut BTreeSet<Place>)) {
         let pods = self.by_namespace.entry(namespace.clone()).or_default();
-        if let Some(first) = pods.keys().next() {
+        if let Some(first) = pods.first() {
             self.firsts.remove(first);
         }
         change(pods);
-        match pods.keys().next() {
-            Some(first) => _ = self.firsts.insert(*first, namespace.clone()),
+        match pods.first() {
+            Some(first) => _ = self.firsts.insert(first.clone()),
             None => _ = self.by_namespace.remove(namespace),
         }
     }

@@ -25,7 +25,8 @@ use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 
 use self::hold::{Hold, covers};
-use self::securing::Securing;
+use self::line::Line;
+pub(super) use self::securing::{Arrivals, Stage};
 use self::successors::{NextScheduler, Readiness};
 use super::Scheduler;
 pub(super) use super::own_pods::OrderState as HoldState;
@@ -75,7 +76,9 @@ pub(super) struct Holds {
     changes: u64,
     /// Whether the keeper and the metric know of any hold.
     has_orders: bool,
-    pub securing: Securing,
+    pub line: Line,
+    /// The pods in `Securing`, each with the time at which it is overdue.
+    overdue_at: std::collections::VecDeque<(Instant, Str)>,
     /// The holds that have ended in the last check, and whose pods other members can get.
     served: Vec<Hold>,
     /// When there last were any.

@@ -16,12 +16,12 @@
 //! it can place without regard to the hold is known by the time that the watch shows the hold. If
 //! the node has room for all of those, there is nothing to wait for.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use super::hold::{Hold, covers};
-use super::line::Line;
+use super::line::Place;
 use super::{AT_LIMIT, HoldState};
 use crate::api::hold::{HeldRoom, Purpose};
 use crate::api::is_default_scheduler;
@@ -45,34 +45,20 @@ const OVERDUE_AFTER: Duration = Duration::from_secs(20);
 /// second adds no more delay than `ARRIVES_WITHIN` does.
 const LINE_PAUSE: Duration = Duration::from_secs(1);
 
-/// The pods that have a node, and whose room is not secured yet.
-#[derive(Debug, Default)]
-pub(in crate::scheduler) struct Securing {
-    line: Line,
-    /// The pods that have a hold, by uid, each with its wait for other schedulers' bindings. The
-    /// wait is None until the hold has taken effect or has failed.
-    held: BTreeMap<Str, Option<Arrivals>>,
-    /// The uids of all these pods, each with the time at which it is overdue, the earliest first.
-    overdue_at: VecDeque<(Instant, Str)>,
+/// How far a pod in the phase `Securing` has come.
+#[derive(Debug)]
+pub(in crate::scheduler) enum Stage {
+    /// The pod has no hold yet.
+    InLine(Place),
+    /// Its hold is ordered. The wait is None until the hold has taken effect or has failed.
+    Held(Option<Arrivals>),
 }
 
 /// The wait for bindings that other schedulers had decided before a hold took effect.
 #[derive(Clone, Copy, Debug)]
-struct Arrivals {
+pub(in crate::scheduler) struct Arrivals {
     since: Instant,
     until: Instant,
-}
-
-impl Securing {
-    pub(in crate::scheduler) fn forget(&mut self, pod: &PodInfo) {
-        self.held.remove(&pod.uid);
-        self.line.remove(pod);
-    }
-
-    /// Whether a pod has its hold, and its binding has not begun.
-    pub(super) fn has(&self, uid: &str) -> bool {
-        self.held.contains_key(uid)
-    }
 }
 
 impl Scheduler {
@@ -86,14 +72,14 @@ impl Scheduler {
 
     /// Reuses the pod's hold on its chosen node, or puts the pod in line for a new hold.
     pub(in crate::scheduler) fn begin_securing(&mut self, pod: &PodInfo, now: Instant) {
-        self.enter(&pod.uid, Phase::Securing, now);
-        let securing = &mut self.holds.securing;
-        securing.held.remove(&pod.uid);
-        securing.overdue_at.push_back((now.plus(OVERDUE_AFTER), pod.uid.clone()));
+        self.holds.overdue_at.push_back((now.plus(OVERDUE_AFTER), pod.uid.clone()));
         // A member that restarts or has preempted has its hold already, and does not queue.
         match self.hold_of_binding(&pod.uid) {
             Some(_) => self.hold_for_binding(&pod.uid, now),
-            None => self.holds.securing.line.join(pod),
+            None => {
+                let place = self.holds.line.join(pod);
+                self.enter(&pod.uid, Phase::Securing(Stage::InLine(place)), now);
+            }
         }
     }
 
@@ -102,9 +88,11 @@ impl Scheduler {
     /// follow.
     pub(in crate::scheduler) fn note_arrival(&mut self, first_seen: Instant, now: Instant) {
         let until = now.plus(self.arrives_within(now));
-        let waits = self.holds.securing.held.values_mut().flatten();
-        for wait in waits.filter(|wait| first_seen <= wait.since) {
-            wait.until = until;
+        for (uid, wait) in self.pending.held().collect::<Vec<_>>() {
+            if let Some(wait) = wait.filter(|wait| first_seen <= wait.since) {
+                let stage = Stage::Held(Some(Arrivals { until, ..wait }));
+                self.enter(&uid, Phase::Securing(stage), now);
+            }
         }
     }
 
@@ -141,17 +129,13 @@ impl Scheduler {
     pub(in crate::scheduler) fn hold_for_bindings(&mut self, now: Instant) {
         let mut last = None;
         let mut turns = None;
-        while let Some((place, uid)) = self.holds.securing.line.next_after(last) {
-            last = Some(place);
-            let has_turn = self.binder.securing(&uid).is_none_or(|binding| {
-                let namespace = &binding.pod.key.namespace;
-                let turns = turns.get_or_insert_with(|| self.holds.turns(&self.cache, now));
-                self.holds.has_slot(namespace) && turns.take(namespace)
-            });
-            if has_turn {
-                self.hold_for_binding(&uid, now);
-                self.holds.securing.line.leave(place);
+        while let Some(place) = self.holds.line.next_after(last) {
+            let turns =
+                turns.get_or_insert_with(|| self.holds.turns(&self.cache, &self.pending, now));
+            if self.holds.has_slot(&place.namespace) && turns.take(&place.namespace) {
+                self.hold_for_binding(&place.uid, now);
             }
+            last = Some(place);
         }
         self.attend_to_overdue(now);
     }
@@ -159,13 +143,13 @@ impl Scheduler {
     /// Tells the pods that have waited long for a hold why they wait. Those without a new volume go
     /// on without one: at worst, a kubelet rejects them, and their controller tries again.
     fn attend_to_overdue(&mut self, now: Instant) {
-        while let Some((due, uid)) = self.holds.securing.overdue_at.front().cloned() {
+        while let Some((due, uid)) = self.holds.overdue_at.front().cloned() {
             let binding = self.binder.securing(&uid);
             let binding = binding.filter(|it| it.decided_at.plus(OVERDUE_AFTER) <= due);
             if binding.is_some() && now < due {
                 return;
             }
-            self.holds.securing.overdue_at.pop_front();
+            self.holds.overdue_at.pop_front();
             let Some(binding) = binding else { continue };
 
             let hold = self.hold_of_binding(&uid);
@@ -176,11 +160,10 @@ impl Scheduler {
                 None => "",
             };
             if binding.claims.is_empty() && !hold.is_some_and(|hold| self.is_unwatched(hold)) {
-                self.holds.securing.forget(&binding.pod);
                 self.begin_binding(&uid, now);
             } else if cause.is_empty() {
                 // The line moves, and an event for each pod would only slow it down.
-                self.holds.securing.overdue_at.push_back((now.plus(OVERDUE_AFTER), uid));
+                self.holds.overdue_at.push_back((now.plus(OVERDUE_AFTER), uid));
             } else {
                 let text = format!("waiting for a hold on node {}: {cause}", binding.node);
                 let pod = Arc::clone(&binding.pod);
@@ -198,38 +181,40 @@ impl Scheduler {
 
     /// Lets the bindings begin whose room is secured. They check the room again first.
     pub(in crate::scheduler) fn release_bindings(&mut self, now: Instant) {
-        for (uid, earlier) in std::mem::take(&mut self.holds.securing.held) {
-            let Some(binding) = self.binder.securing(&uid) else { continue };
-            let Some(hold) = self.hold_of_binding(&uid) else {
-                self.holds.securing.line.join(&binding.pod);
-                continue;
-            };
-            if !self.is_settled(hold) {
-                self.holds.securing.held.insert(uid, None);
-                continue;
+        for (uid, earlier) in self.pending.held().collect::<Vec<_>>() {
+            match self.next_stage(&uid, earlier, now) {
+                Some(stage) => self.enter(&uid, Phase::Securing(stage), now),
+                None => self.begin_binding(&uid, now),
             }
-
-            // Before a new volume, the wait starts now even if the hold is old. The room has only
-            // just become free, and another scheduler may be binding pods to the part that this
-            // hold does not cover.
-            let starts_now = earlier.is_none() && !binding.claims.is_empty();
-            let since = hold.kept_since.max(earlier.map(|wait| wait.since));
-            let since = since.filter(|_| !starts_now).unwrap_or(now);
-            let first = Arrivals { since, until: since.plus(self.arrives_within(now)) };
-            let mut wait = earlier.filter(|wait| wait.since == since).unwrap_or(first);
-            if earlier.is_none() || wait.end() <= now {
-                let rivals = self.rivals_of(&binding.pod, &binding.node);
-                if wait.end() <= now && rivals.iter().any(|rival| wait.expects(rival, now)) {
-                    wait.until = now.plus(ARRIVES_WITHIN);
-                }
-                let is_over = rivals.is_empty() || (wait.end() <= now && self.has_seen(&uid, wait));
-                if is_over {
-                    self.begin_binding(&uid, now);
-                    continue;
-                }
-            }
-            self.holds.securing.held.insert(uid, Some(wait));
         }
+    }
+
+    /// The stage of a pod whose hold is ordered. None if its room is secured.
+    fn next_stage(&mut self, uid: &str, earlier: Option<Arrivals>, now: Instant) -> Option<Stage> {
+        let binding = self.binder.securing(uid)?;
+        let hold = match self.hold_of_binding(uid) {
+            Some(hold) if self.is_settled(hold) => hold,
+            Some(_) => return Some(Stage::Held(None)),
+            None => return Some(Stage::InLine(self.holds.line.join(&binding.pod))),
+        };
+
+        // Before a new volume, the wait starts now even if the hold is old. The room has only just
+        // become free, and another scheduler may be binding pods to the part outside this hold.
+        let starts_now = earlier.is_none() && !binding.claims.is_empty();
+        let since = hold.kept_since.max(earlier.map(|wait| wait.since));
+        let since = since.filter(|_| !starts_now).unwrap_or(now);
+        let first = Arrivals { since, until: since.plus(self.arrives_within(now)) };
+        let mut wait = earlier.filter(|wait| wait.since == since).unwrap_or(first);
+        if earlier.is_none() || wait.end() <= now {
+            let rivals = self.rivals_of(&binding.pod, &binding.node);
+            if wait.end() <= now && rivals.iter().any(|rival| wait.expects(rival, now)) {
+                wait.until = now.plus(ARRIVES_WITHIN);
+            }
+            if rivals.is_empty() || (wait.end() <= now && self.has_seen(uid, wait)) {
+                return None;
+            }
+        }
+        Some(Stage::Held(Some(wait)))
     }
 
     /// Ends the securing of a pod's room.
@@ -242,13 +227,14 @@ impl Scheduler {
 
     /// When the next binding can begin, if nothing happens before.
     pub(in crate::scheduler) fn next_release(&self, now: Instant) -> Option<Instant> {
-        let Securing { line, held, overdue_at } = &self.holds.securing;
-        let due = held.iter().filter_map(|(uid, wait)| match wait {
+        let due = self.pending.held().filter_map(|(uid, wait)| match wait {
             Some(wait) => Some(wait.end()).filter(|end| now < *end),
-            None => self.hold_of_binding(uid).filter(|hold| self.is_settled(hold)).map(|_| now),
+            None => self.hold_of_binding(&uid).filter(|hold| self.is_settled(hold)).map(|_| now),
         });
-        let overdue = overdue_at.front().map(|(due, _)| *due);
-        due.chain(overdue).chain((!line.is_empty()).then(|| now.plus(LINE_PAUSE))).min()
+        let overdue = self.holds.overdue_at.front().map(|(due, _)| *due);
+        due.chain(overdue)
+            .chain(self.holds.line.next_after(None).map(|_| now.plus(LINE_PAUSE)))
+            .min()
     }
 
     /// Whether the pod watch has caught up with the end of a wait. A silent watch may just be
@@ -300,7 +286,7 @@ impl Scheduler {
         if let Some(room) = room {
             self.keep_room(room, &pod, now);
         }
-        self.holds.securing.held.entry(uid.clone()).or_default();
+        self.enter(uid, Phase::Securing(Stage::Held(None)), now);
     }
 
     /// The hold for a pod on its chosen node, while its binding waits to begin. If the controller
