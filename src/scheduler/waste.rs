@@ -28,8 +28,6 @@ pub(super) struct Waste {
     pods: BTreeMap<Str, Attempts>,
     /// By namespace.
     unheld: BTreeMap<Str, Unheld>,
-    /// The namespaces of the pods for which preemption has stopped, by uid.
-    stopped: BTreeMap<Str, Str>,
 }
 
 #[derive(Debug, Default)]
@@ -45,6 +43,8 @@ struct Attempts {
     resumed: Option<Instant>,
     /// The API server has refused its binding because of its size.
     is_too_large: bool,
+    /// The namespace of the pod, while preemption has stopped for it.
+    stopped_in: Option<Str>,
 }
 
 /// The rounds of one namespace that were wasted without a hold.
@@ -124,7 +124,7 @@ impl Waste {
             }
             None if attempts.wasted.len() >= WASTED_ROUNDS_MAX => "for this pod".to_owned(),
             None => {
-                self.stopped.remove(&pod.uid);
+                attempts.stopped_in = None;
                 return None;
             }
         };
@@ -133,13 +133,13 @@ impl Waste {
             "{STOPPED}{WASTED_ROUNDS_MAX} times in {minutes} minutes, others took the room that \
              was made {why}."
         );
-        let is_new = self.stopped.insert(pod.uid.clone(), pod.key.namespace.clone()).is_none();
+        let is_new = attempts.stopped_in.replace(pod.key.namespace.clone()).is_none();
         Some(Stop { message, is_new, probes, next_probe })
     }
 
     /// Preemption would evict nobody for a pod, so the limit is not why the pod waits.
     pub(super) fn note_no_victims(&mut self, uid: &str) {
-        self.stopped.remove(uid);
+        self.pods.get_mut(uid).into_iter().for_each(|attempts| attempts.stopped_in = None);
     }
 
     /// Until when a pod may keep the hold that it has asked for as a probe.
@@ -151,7 +151,7 @@ impl Waste {
     /// the pods to try again.
     pub(super) fn resume(&mut self, pod: &PodInfo) -> Vec<Str> {
         let attempts = self.pods.get_mut(&pod.uid).filter(|attempts| attempts.probed.is_some());
-        let Some(attempts) = attempts.filter(|_| self.stopped.contains_key(&pod.uid)) else {
+        let Some(attempts) = attempts.filter(|it| it.stopped_in.is_some()) else {
             return Vec::new();
         };
         if self.unheld.remove(&pod.key.namespace).is_none() {
@@ -163,18 +163,18 @@ impl Waste {
             attempts.resumed = attempts.probed;
             attempts.wasted.truncate(WASTED_ROUNDS_MAX - 1);
         }
-        let beside = self.stopped.iter().filter(|(_, namespace)| **namespace == pod.key.namespace);
+        let namespace = Some(&pod.key.namespace);
+        let beside = self.pods.iter().filter(|(_, other)| other.stopped_in.as_ref() == namespace);
         beside.map(|(uid, _)| uid.clone()).collect()
     }
 
     /// A pod has a node, or is gone.
     pub(super) fn forget(&mut self, uid: &str) {
         self.pods.remove(uid);
-        self.stopped.remove(uid);
     }
 
     /// The number of pods for which preemption has stopped.
     pub(super) fn stopped(&self) -> usize {
-        self.stopped.len()
+        self.pods.values().filter(|attempts| attempts.stopped_in.is_some()).count()
     }
 }
