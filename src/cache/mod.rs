@@ -47,15 +47,21 @@ pub struct Cache {
     /// The uids of pods that an API response has shown as deleted or finished, while the watch
     /// still shows them.
     told_gone: FxHashMap<PodKey, Str>,
-    /// Nominations that Quorate has ended, by pod uid, so that a stale `nominatedNodeName` reserves
-    /// no room. Each entry has the ended node, and the node in the pod's status at that time.
-    ended_nominations: FxHashMap<Str, [Str; 2]>,
-    /// Nodes that Quorate has nominated and the API server does not show yet, by the uid of the
-    /// pod.
-    new_nominations: FxHashMap<Str, Str>,
+    /// By the uid of the pending pod.
+    nominations: FxHashMap<Str, Nomination>,
     /// The nodes on which pending pods of other schedulers count, by the uid of the pod.
     promised: FxHashMap<Str, Str>,
     sharing: Sharing,
+}
+
+/// What Quorate has decided about the nominated node of a pod, whatever the pod's status shows.
+#[derive(Debug)]
+enum Nomination {
+    /// The API server does not show this node yet.
+    New(Str),
+    /// A stale `nominatedNodeName` reserves no room on these nodes: the one that was given up, and
+    /// the one that the status had at that time.
+    Ended([Str; 2]),
 }
 
 /// Hashes and compares a pod by namespace and name, so that a set can serve as an index.
@@ -135,8 +141,7 @@ impl Cache {
             entry.state = PodState::Bound;
             entry.is_bound_by_us = assumed.as_ref() == Some(&new.node_name);
             self.promised.remove(&new.uid);
-            self.new_nominations.remove(&new.uid);
-            self.ended_nominations.remove(&new.uid);
+            self.nominations.remove(&new.uid);
             self.snapshot.withdraw_nomination(&new.uid);
             self.snapshot.settle_claims(&new.uid);
             return PodChange::Landed { pod: new, waited: Some(old), assumed };
@@ -174,8 +179,7 @@ impl Cache {
             return PodChange::Nothing;
         };
         self.names.remove(key);
-        self.ended_nominations.remove(&uid);
-        self.new_nominations.remove(&uid);
+        self.nominations.remove(&uid);
         self.promised.remove(&uid);
         let Some(entry) = self.pods.remove(&uid) else {
             return PodChange::Nothing;
@@ -241,7 +245,9 @@ impl Cache {
         if entry.state == PodState::Pending && !planted(Bug::AssumeNothing) {
             // The pod now counts as a pod of the node, so its nomination must not count too.
             self.snapshot.withdraw_nomination(uid);
-            self.new_nominations.remove(uid);
+            if matches!(self.nominations.get(uid), Some(Nomination::New(_))) {
+                self.nominations.remove(uid);
+            }
             entry.state = PodState::Assumed { node: node.clone() };
             self.snapshot.place(entry.info.clone(), node);
             self.snapshot.assume_claims(uid, claims);
@@ -285,7 +291,7 @@ impl Cache {
         };
         if entry.state.node().is_some() {
             entry.state = PodState::Pending;
-            if let Some(node) = nominated(&entry.info, &self.ended_nominations) {
+            if let Some(node) = nominated(&entry.info, &self.nominations) {
                 self.snapshot.nominate(entry.info.clone(), node);
             }
             if !planted(Bug::LeakReservation) {
@@ -320,28 +326,30 @@ impl Cache {
         else {
             return;
         };
-        self.ended_nominations.remove(uid);
-        self.new_nominations.insert(uid.clone(), node.clone());
+        self.nominations.insert(uid.clone(), Nomination::New(node.clone()));
         self.snapshot.withdraw_nomination(uid);
         self.snapshot.nominate(entry.info.clone(), node);
     }
 
     /// The node that is nominated for a pending pod, which the API server may not show yet.
     pub fn nominated_node<'a>(&'a self, pod: &'a PodInfo) -> &'a Str {
-        self.new_nominations.get(&pod.uid).unwrap_or(&pod.nominated_node)
+        match self.nominations.get(&pod.uid) {
+            Some(Nomination::New(node)) => node,
+            _ => &pod.nominated_node,
+        }
     }
 
     fn update_nomination(&mut self, old: &PodInfo, new: &Arc<PodInfo>) {
-        if let Some(node) = self.new_nominations.get(&new.uid) {
+        if let Some(Nomination::New(node)) = self.nominations.get(&new.uid) {
             if *node != new.nominated_node {
                 return;
             }
-            self.new_nominations.remove(&new.uid);
+            self.nominations.remove(&new.uid);
         }
         if !old.nominated_node.is_empty() {
             self.snapshot.withdraw_nomination(&new.uid);
         }
-        if let Some(node) = nominated(new, &self.ended_nominations) {
+        if let Some(node) = nominated(new, &self.nominations) {
             self.snapshot.nominate(new.clone(), node);
         }
     }
@@ -350,18 +358,21 @@ impl Cache {
     /// there was one.
     pub fn end_nomination(&mut self, uid: &Str, node: &Str) -> bool {
         let was_kept = self.snapshot.is_nominated(uid, node);
-        self.new_nominations.remove(uid);
         self.snapshot.withdraw_nomination(uid);
         let shown = self.pods.get(uid).map(|entry| entry.info.nominated_node.clone());
-        self.ended_nominations.insert(uid.clone(), [node.clone(), shown.unwrap_or_default()]);
+        let ended = Nomination::Ended([node.clone(), shown.unwrap_or_default()]);
+        self.nominations.insert(uid.clone(), ended);
         was_kept
     }
 }
 
 /// The node that is reserved for a pod by its nomination, if any.
-fn nominated<'a>(pod: &'a PodInfo, ended: &FxHashMap<Str, [Str; 2]>) -> Option<&'a Str> {
+fn nominated<'a>(pod: &'a PodInfo, own: &FxHashMap<Str, Nomination>) -> Option<&'a Str> {
     let node = Some(&pod.nominated_node).filter(|node| !node.is_empty());
-    node.filter(|node| !ended.get(&pod.uid).is_some_and(|ended| ended.contains(node)))
+    match own.get(&pod.uid) {
+        Some(Nomination::Ended(ended)) => node.filter(|node| !ended.contains(node)),
+        _ => node,
+    }
 }
 
 impl Borrow<PodKey> for PodByName {
