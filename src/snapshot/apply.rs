@@ -10,7 +10,7 @@ use super::volumes::{
     AttachmentInfo, CapacityInfo, ClaimInfo, ClassInfo, DriverInfo, NodeDrivers, VolumeInfo,
 };
 use super::{NodeInfo, PodInfo, Snapshot};
-use crate::api::hold::{HeldRoom, Purpose};
+use crate::api::hold::HeldRoom;
 use crate::api::operators::withholds_votes;
 use crate::api::{self, Change, Object, ObjectChange, Objects};
 use crate::groups::{Catalogue, Roles};
@@ -123,7 +123,7 @@ impl Snapshot {
         }
         self.set_waiting(&pod);
         let held = held.filter(|_| pod.is_hold());
-        if let Some(held) = held.as_ref().filter(|held| held.purpose == Purpose::Restart) {
+        if let Some(held) = held.as_ref().filter(|held| held.properties().awaits_controller) {
             self.old_nodes.insert(held.member.clone(), held.node.clone());
         }
         if !pod.nominated_node.is_empty() {

@@ -8,7 +8,7 @@ use super::HoldState;
 use super::overlap::{Barrier, Overlap};
 use super::raising::{RAISED_SUFFIX, Raise};
 use super::successors::Readiness;
-use crate::api::hold::{HeldRoom, Purpose};
+use crate::api::hold::HeldRoom;
 use crate::cache::Cache;
 use crate::framework::Framework;
 use crate::model::{Instant, PodKey, Resources, Str};
@@ -99,11 +99,6 @@ impl Hold {
     /// The newest pod of the member that exists, or else the model.
     pub(super) fn latest_pod<'a>(&'a self, cache: &'a Cache) -> &'a Arc<PodInfo> {
         self.heir(cache).or_else(|| cache.pod(&self.room.predecessor)).unwrap_or(&self.model)
-    }
-
-    /// Whether the hold began for a pod that existed already.
-    pub(super) fn is_for_pending(&self) -> bool {
-        !matches!(self.room.purpose, Purpose::Restart | Purpose::Move)
     }
 
     pub(super) fn is_raised(&self) -> bool {
@@ -282,7 +277,7 @@ pub(super) fn follow<'a>(
     }
     for (namespace, holds) in by_namespace {
         let mut claimed = cache.requests.of(&namespace);
-        for hold in holds.iter().filter(|hold| hold.room.purpose == Purpose::Restart) {
+        for hold in holds.iter().filter(|hold| hold.room.properties().awaits_controller) {
             if cache.pod(&hold.room.predecessor).or_else(|| hold.heir(cache)).is_none() {
                 claimed.add(&hold.model.template.usage.requested);
             }
@@ -303,9 +298,7 @@ pub(super) fn count<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &mut C
     let mut restarting: BTreeMap<Str, Vec<Arc<PodInfo>>> = BTreeMap::new();
     for hold in holds {
         let mut is_counted = !hold.is_covered(cache);
-        if is_counted
-            && matches!(hold.room.purpose, Purpose::Restart | Purpose::Wait | Purpose::Start)
-        {
+        if is_counted && hold.room.properties().must_fit {
             let others = restarting.entry(hold.room.node.clone()).or_default();
             is_counted = hold.fits_beside(others, cache);
             others.extend(is_counted.then(|| hold.model.clone()));

@@ -127,7 +127,7 @@ impl Holds {
         let beyond = |count: usize, first: usize| {
             u32::try_from(count.saturating_sub(first)).unwrap_or(u32::MAX)
         };
-        let for_bindings = self.table.values().filter(|hold| hold.room.purpose.is_for_binding());
+        let for_bindings = self.table.values().filter(|hold| hold.room.properties().is_for_binding);
         let in_burst = PAUSE_FOR_HOLD * beyond(for_bindings.count(), WITHOUT_PAUSE_MAX);
         in_burst.min(PAUSE_MAX).max(PAUSE_IN_CROWD * beyond(self.table.len(), CROWD_FROM))
     }
@@ -178,12 +178,12 @@ impl Scheduler {
     pub(super) fn keep_room(&mut self, room: HeldRoom, model: &Arc<PodInfo>, now: Instant) {
         let key = key_of(&room);
         let old = self.holds.table.get(&key);
-        let is_off = self.holds.settings.is_none() && room.purpose != Purpose::Move;
+        let is_off = self.holds.settings.is_none() && !room.properties().is_essential;
         if is_off || old.is_some_and(|old| old.room == room && covers(&old.model, model)) {
             return;
         }
         let is_new = old.is_none();
-        if is_new && room.purpose != Purpose::Move && !self.holds.has_slot(&model.key.namespace) {
+        if is_new && !room.properties().is_essential && !self.holds.has_slot(&model.key.namespace) {
             let calls = &mut self.binder.calls;
             return report_failure(OwnPodKind::Hold, Some(model), AT_LIMIT, calls, now);
         }
@@ -254,7 +254,7 @@ impl Scheduler {
 
     fn note_unknown_heirs(&mut self) {
         let is_unknown = |hold: &Hold| {
-            hold.room.purpose == Purpose::Restart
+            hold.room.properties().awaits_controller
                 && hold.heir(&self.cache).is_none()
                 && self.next_scheduler(&hold.model) != NextScheduler::Quorate
         };

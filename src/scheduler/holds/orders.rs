@@ -28,7 +28,7 @@ impl Holds {
         let left = keeper.adopt(OwnPodKind::Hold);
         let Some(settings) = &self.settings else { return };
         for shown in left {
-            let room = shown.room.filter(|room| room.purpose != Purpose::Overlap);
+            let room = shown.room.filter(|room| room.properties().is_adopted);
             let (Some(room), Some(pod)) = (room, cache.pod(&shown.uid)) else { continue };
             let lacks_pod = |hold: &Hold| {
                 keeper.get(&PodKey::new(settings.namespace.clone(), &*hold.pod_name)).is_none()

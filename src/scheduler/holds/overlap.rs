@@ -6,7 +6,7 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-use crate::api::hold::{HeldRoom, Purpose};
+use crate::api::hold::HeldRoom;
 use crate::api::is_default_scheduler;
 use crate::framework::Framework;
 use crate::model::{CPU, MEMORY};
@@ -62,7 +62,7 @@ impl Overlap<'_> {
                 return if priority == own { Barrier::Full } else { Barrier::Against(pod.clone()) };
             }
             // Rivals of lower priority may still be kept out. That is not enough to begin a move.
-            let lower = priority.checked_sub(1).filter(|_| self.room.purpose != Purpose::Move);
+            let lower = priority.checked_sub(1).filter(|_| !self.room.properties().is_essential);
             rival = lower.and_then(|lower| self.highest_rival(framework, lower));
         }
         without_hold

@@ -5,7 +5,7 @@
 //! time. So a member gets the pod of a hold that has just served another one, with one call.
 
 use super::hold::Hold;
-use crate::api::hold::{HeldRoom, Purpose};
+use crate::api::hold::HeldRoom;
 use crate::cache::{Cache, PodState};
 use crate::model::{PodKey, Str};
 use crate::scheduler::Scheduler;
@@ -16,7 +16,7 @@ impl Hold {
     /// hold is deleted, because older kube-schedulers need that event to try its room again.
     pub(super) fn has_served(&self, cache: &Cache) -> bool {
         let is_bound = |uid: &str| cache.state(uid) == Some(&PodState::Bound);
-        self.room.purpose == Purpose::Volume
+        self.room.properties().guards_new_volume
             && self.since == self.changed
             && self.kept_since.is_some()
             && self.heir(cache).is_some_and(|member| is_bound(&member.uid))
@@ -33,7 +33,7 @@ impl Scheduler {
             let other = PodKey::new(namespace.clone(), hold.name_of_pod(!hold.is_raised()));
             // Only a new node in the watch proves that kube-scheduler can know of the change.
             hold.room.node != room.node
-                && room.purpose == Purpose::Volume
+                && room.properties().guards_new_volume
                 && old.usage.requested == new.usage.requested
                 && (&old.priority_class, old.priority) == (&new.priority_class, new.priority)
                 && self.holds.pod_of(hold).is_some_and(|pod| self.keeper.is_at_rest(&pod))

@@ -135,7 +135,8 @@ impl Scheduler {
         });
         let chosen = heir.and_then(|pod| snapshot.node_of(&pod.uid));
         // Whoever places the next pod, Quorate is binding this one.
-        let is_being_bound = chosen == Some(index) && (hold.is_ordered || purpose.is_for_binding());
+        let is_being_bound =
+            chosen == Some(index) && (hold.is_ordered || hold.room.properties().is_for_binding);
         if is_over || (!is_being_bound && self.is_lost_to_quorate(hold.latest_pod(&self.cache))) {
             return None;
         }
@@ -143,7 +144,9 @@ impl Scheduler {
         // A volume can take hours to fill, so no time counts while it is ordered.
         let latest = hold.ordered_until.unwrap_or(hold.since).plus(LIFETIME_MAX);
         let is_terminating = heir.is_some_and(|pod| pod.terminating);
-        let heir = heir.filter(|pod| self.queue.get(&pod.uid).is_some() || !hold.is_for_pending());
+        let heir = heir.filter(|pod| {
+            self.queue.get(&pod.uid).is_some() || !hold.room.properties().is_for_pending
+        });
         match purpose {
             _ if hold.is_ordered => Some(latest),
             Purpose::Preemption => {
@@ -166,7 +169,9 @@ impl Scheduler {
             Purpose::Volume | Purpose::Binding | Purpose::Start => {
                 let is_needed = match chosen {
                     Some(chosen) => chosen == index,
-                    None if *purpose == Purpose::Start => self.awaits_start(hold, heir?, index),
+                    None if purpose.properties().awaits_node => {
+                        self.awaits_start(hold, heir?, index)
+                    }
                     None => self.will_try_again(heir?, node),
                 };
                 is_needed.then_some(latest).or_else(|| self.end_while_refused(hold, heir?))
@@ -217,12 +222,12 @@ impl Scheduler {
     fn end_while_refused(&self, hold: &Hold, pod: &PodInfo) -> Option<Instant> {
         let snapshot = &self.cache.snapshot;
         let node = snapshot.node(&hold.room.node)?;
-        let waits = hold.room.purpose != Purpose::Start
+        let waits = !hold.room.properties().awaits_node
             && !node.taints.iter().any(Taint::is_leaving)
             && snapshot.node_of(&pod.uid).is_none()
             && !self.has_nominated_room(pod)
             && self.has_volume_on(pod, &node.name)
-            && (hold.room.purpose == Purpose::Volume || !may_have_run(pod, &snapshot.view()))
+            && (hold.room.properties().guards_new_volume || !may_have_run(pod, &snapshot.view()))
             && (has_untolerated_taint(&node.taints, &pod.spec)
                 || self.may_soon_fit(pod, &node.name));
         waits.then(|| hold.ordered_until.unwrap_or(hold.changed).plus(LONG_WAIT))

@@ -8,7 +8,6 @@
 use std::time::Duration;
 
 use super::HoldState;
-use crate::api::hold::Purpose;
 use crate::api::own_pod::OwnPodKind;
 use crate::model::Instant;
 use crate::plugins::demands::{Demand, demands};
@@ -64,7 +63,8 @@ impl Scheduler {
         let changes = holds.changes;
         let view = &self.cache.snapshot.view();
 
-        for hold in holds.table.values_mut().filter(|hold| hold.room.purpose == Purpose::Volume) {
+        for hold in holds.table.values_mut().filter(|hold| hold.room.properties().guards_new_volume)
+        {
             let is_due = |raise: Raise| raise.next_look(changes).is_some_and(|due| due <= now);
             let has_failed = matches!(hold.state, HoldState::Failed(_));
             let is_paused = !has_class || (now < holds.raises_from && !hold.is_raised());

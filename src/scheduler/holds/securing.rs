@@ -115,7 +115,7 @@ impl Scheduler {
                 // A member that waits for a safer node holds room here only as a fallback. That
                 // hold must not displace this pod, so it stops counting until it is found to fit
                 // again.
-                let is_wait = |room: &HeldRoom| room.purpose == Purpose::Wait && room.node == *node;
+                let is_wait = |room: &HeldRoom| room.properties().is_fallback && room.node == *node;
                 for hold in self.holds.table.values_mut().filter(|hold| is_wait(&hold.room)) {
                     hold.uncount(&mut self.cache.snapshot);
                 }
@@ -280,7 +280,9 @@ impl Scheduler {
             None => Some(new),
             // Turn the existing hold into one for a volume. Only that kind can get a higher
             // priority, and stays if the binding fails.
-            Some(old) if purpose == Purpose::Volume && old.is_for_pending() => Some(new),
+            Some(old) if !binding.claims.is_empty() && old.room.properties().is_for_pending => {
+                Some(new)
+            }
             Some(old) => (!covers(&old.model, &pod)).then(|| old.room.clone()),
         };
         if let Some(room) = room {

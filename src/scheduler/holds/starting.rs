@@ -43,8 +43,7 @@ impl Scheduler {
         }
         // The hold of a binding or a preemption that has failed is about to end. The others stay.
         let is_free = |node: &Str| {
-            let purpose = self.holds.get(&pod.key, node).map(|hold| hold.room.purpose);
-            matches!(purpose, None | Some(Purpose::Volume | Purpose::Binding | Purpose::Preemption))
+            self.holds.get(&pod.key, node).is_none_or(|old| old.room.properties().is_of_one_attempt)
         };
         if let Some(node) = node.filter(is_free) {
             self.keep_room(HeldRoom::for_pending(&pod.key, &node, Purpose::Start), pod, now);
@@ -70,7 +69,7 @@ impl Scheduler {
     /// that came before would take the same zone, and both would have to compete for room again.
     pub(super) fn call_members_of_open_nodes(&mut self) {
         let view = self.cache.snapshot.view();
-        for hold in self.holds.table.values().filter(|hold| hold.room.purpose == Purpose::Start) {
+        for hold in self.holds.table.values().filter(|hold| hold.room.properties().awaits_node) {
             if let Some((pod, node)) =
                 hold.heir(&self.cache).zip(view.nodes().find(&hold.room.node))
                 && !is_about_to_open(node, pod, &Drivers::of(pod, &view), &view)
