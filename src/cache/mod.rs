@@ -50,7 +50,7 @@ pub struct Cache {
     /// By the uid of the pending pod.
     nominations: FxHashMap<Str, Nomination>,
     /// The nodes on which pending pods of other schedulers count, by the uid of the pod.
-    promised: FxHashMap<Str, Str>,
+    booked: FxHashMap<Str, Str>,
     sharing: Sharing,
 }
 
@@ -130,7 +130,7 @@ impl Cache {
         self.requests.add(&new);
         self.requests.remove(&old);
         self.snapshot.unset_waiting(&old);
-        let expected_on = entry.state.node().or(self.promised.get(&new.uid));
+        let expected_on = entry.state.node().or(self.booked.get(&new.uid));
         let is_expected = expected_on.is_some();
         let node = if new.node_name.is_empty() { expected_on } else { Some(&new.node_name) };
         if let Some(node) = node {
@@ -140,7 +140,7 @@ impl Cache {
             let assumed = entry.state.node().cloned();
             entry.state = PodState::Bound;
             entry.is_bound_by_us = assumed.as_ref() == Some(&new.node_name);
-            self.promised.remove(&new.uid);
+            self.booked.remove(&new.uid);
             self.nominations.remove(&new.uid);
             self.snapshot.withdraw_nomination(&new.uid);
             self.snapshot.settle_claims(&new.uid);
@@ -180,7 +180,7 @@ impl Cache {
         };
         self.names.remove(key);
         self.nominations.remove(&uid);
-        self.promised.remove(&uid);
+        self.booked.remove(&uid);
         let Some(entry) = self.pods.remove(&uid) else {
             return PodChange::Nothing;
         };
@@ -256,9 +256,9 @@ impl Cache {
     }
 
     /// Counts a pending pod on the node that another scheduler has chosen for it.
-    pub(crate) fn promise(&mut self, uid: &Str, node: &Str) {
+    pub(crate) fn book(&mut self, uid: &Str, node: &Str) {
         if let Some(entry) = self.pods.get(uid).filter(|entry| entry.state == PodState::Pending) {
-            self.promised.insert(uid.clone(), node.clone());
+            self.booked.insert(uid.clone(), node.clone());
             self.snapshot.withdraw_nomination(uid);
             self.snapshot.place(entry.info.clone(), node);
             self.snapshot.unset_waiting(&entry.info);
@@ -266,8 +266,8 @@ impl Cache {
     }
 
     /// Stops counting a pod on the node that another scheduler chose but did not bind it to.
-    pub(crate) fn end_promise(&mut self, uid: &str) {
-        if let Some(entry) = self.promised.remove(uid).and_then(|_| self.pods.get(uid)) {
+    pub(crate) fn end_booking(&mut self, uid: &str) {
+        if let Some(entry) = self.booked.remove(uid).and_then(|_| self.pods.get(uid)) {
             self.snapshot.remove_pod(uid);
             self.snapshot.set_waiting(&entry.info);
         }

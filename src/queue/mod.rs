@@ -14,13 +14,13 @@
 //!  Gated
 //! ```
 //!
-//! A pod is *held* back while its namespace or its controller has too many open bindings, so that
+//! A pod is *deferred* while its namespace or its controller has too many open bindings, so that
 //! one tenant cannot use up all API calls. It keeps its place in the order. No event can arrive
 //! during an attempt, so the queue does not have to remember events for the pod being tried.
 
 mod backoff;
+mod deferred;
 mod gang;
-mod held;
 mod origin;
 mod pod;
 #[cfg(test)]
@@ -67,7 +67,7 @@ pub struct Queue {
     failing: BTreeSet<(Place, Str)>,
     gated: BTreeSet<Str>,
     /// Pods that would be next, but whose namespace or controller has too many open bindings.
-    held: BTreeMap<Origin, BTreeSet<(SortKey, Str)>>,
+    deferred: BTreeMap<Origin, BTreeSet<(SortKey, Str)>>,
     /// Pods for which no node fits, grouped by the plugins that rejected them, because most events
     /// help none of a group. Sorted by the end of their last attempt.
     unschedulable: BTreeMap<Refusers, BTreeSet<(Place, Str)>>,
@@ -105,7 +105,7 @@ impl Queue {
             backoff: BTreeSet::new(),
             failing: BTreeSet::new(),
             gated: BTreeSet::new(),
-            held: BTreeMap::new(),
+            deferred: BTreeMap::new(),
             unschedulable: BTreeMap::new(),
             patient: BTreeSet::new(),
             turns: 0,
@@ -176,9 +176,9 @@ impl Queue {
             }
             // Insert the pod again, because the update may have changed its sort key.
             (Section::Active(_), None) => self.activate(&pod.uid),
-            (Section::Held(origin, _), None) => {
+            (Section::Deferred(origin, _), None) => {
                 let origin = origin.clone();
-                self.move_to_held(&pod.uid, origin);
+                self.move_to_deferred(&pod.uid, origin);
             }
             _ => {}
         }
@@ -299,8 +299,8 @@ impl Queue {
         self.activate(uid);
     }
 
-    /// Moves a pod ahead of all others of its priority. This does nothing if the pod is gated, held
-    /// back, being scheduled, or backing off after an error.
+    /// Moves a pod ahead of all others of its priority. This does nothing if the pod is gated,
+    /// deferred, being scheduled, or backing off after an error.
     pub(crate) fn put_first(&mut self, uid: &str) {
         let Some(queued) = self.pods.get(uid) else { return };
         if matches!(
@@ -366,7 +366,7 @@ impl Queue {
             backoff: self.backoff.len() + self.failing.len(),
             unschedulable: self.unschedulable.values().map(BTreeSet::len).sum(),
             gated: self.gated.len(),
-            held: self.held.values().map(BTreeSet::len).sum(),
+            held: self.deferred.values().map(BTreeSet::len).sum(),
         }
     }
 
@@ -429,9 +429,9 @@ impl Queue {
         }
     }
 
-    fn move_to_held(&mut self, uid: &str, origin: Origin) {
+    fn move_to_deferred(&mut self, uid: &str, origin: Origin) {
         if let Some(queued) = self.pods.get(uid) {
-            self.move_to(uid, Section::Held(origin, self.sort_key(queued)));
+            self.move_to(uid, Section::Deferred(origin, self.sort_key(queued)));
         }
     }
 
@@ -461,8 +461,8 @@ impl Queue {
             Section::Backoff(until) => _ = self.backoff.insert((*until, uid)),
             Section::Failing(until) => _ = self.failing.insert((*until, uid)),
             Section::Gated => _ = self.gated.insert(uid),
-            Section::Held(origin, key) => {
-                self.held.entry(origin.clone()).or_default().insert((*key, uid));
+            Section::Deferred(origin, key) => {
+                self.deferred.entry(origin.clone()).or_default().insert((*key, uid));
             }
             Section::Unschedulable(since) => {
                 let alike = self.unschedulable.entry(queued.refusers()).or_default();
@@ -483,11 +483,11 @@ impl Queue {
             Section::Backoff(until) => _ = self.backoff.remove(&(until, uid)),
             Section::Failing(until) => _ = self.failing.remove(&(until, uid)),
             Section::Gated => _ = self.gated.remove(&uid),
-            Section::Held(origin, key) => {
-                if let Some(pods) = self.held.get_mut(&origin) {
+            Section::Deferred(origin, key) => {
+                if let Some(pods) = self.deferred.get_mut(&origin) {
                     pods.remove(&(key, uid));
                     if pods.is_empty() {
-                        self.held.remove(&origin);
+                        self.deferred.remove(&origin);
                     }
                 }
             }

@@ -23,7 +23,7 @@ pub struct QueuedPod {
     pub(super) failed: u32,
     /// How many of the last bindings in a row got no answer.
     pub no_answer: u32,
-    /// Whether an event has reported that the pod is held.
+    /// Whether an event has reported that the pod is deferred.
     pub is_held_reported: bool,
     /// The end of the last attempt, or the time when the pod was added.
     pub(super) since: Instant,
@@ -45,7 +45,7 @@ pub(super) enum Section {
     Failing(Place),
     Unschedulable(Place),
     Gated,
-    Held(Origin, SortKey),
+    Deferred(Origin, SortKey),
     InCycle,
 }
 

@@ -206,7 +206,7 @@ impl Scheduler {
                 }
                 self.wake(&ClusterEvent::PodUpdated { old: &old, new: &new }, now);
             }
-            PodChange::Gone { pod, held } => {
+            PodChange::Gone { pod, held: had_room } => {
                 self.note_departure(&pod);
                 self.forget_rival(&pod, now);
                 self.specs.remove(&pod.uid);
@@ -216,7 +216,7 @@ impl Scheduler {
                 self.end_rounds(ended, now);
                 let binding = self.binder.remove(&pod.uid);
                 self.free_claims(binding.as_ref(), now);
-                if held {
+                if had_room {
                     self.wake_after_removal(&pod, now);
                 } else if !pod.volumes.is_empty() {
                     // Other pods of its controller may have been kept off a node because this

@@ -113,7 +113,7 @@ pub struct Scheduler {
     pub(crate) start_time: jiff::Timestamp,
     synced: bool,
     /// When storage that Quorate has counted as used by new volumes next counts as free again.
-    promises_end: Option<Instant>,
+    estimates_end: Option<Instant>,
     rejections: Rejections,
     nominations: Nominations,
     rivals: Rivals,
@@ -175,7 +175,7 @@ impl Scheduler {
             seed,
             start_time: jiff::Timestamp::UNIX_EPOCH,
             synced: false,
-            promises_end: None,
+            estimates_end: None,
             rejections: Rejections::default(),
             nominations: Nominations::default(),
             rivals: Rivals::default(),
@@ -219,9 +219,9 @@ impl Scheduler {
         self.cache.snapshot.time = self.time_of(now);
         self.find_groups(now);
         self.end_nominations(now);
-        self.expire_promises(now);
+        self.expire_storage_estimates(now);
         self.rivals.forget_old_bindings(now);
-        let promise = self.count_promises(now).filter(|_| !self.queue.is_empty());
+        let booking = self.count_bookings(now).filter(|_| !self.queue.is_empty());
         let may_write = self.binder.calls.may_write(now);
         let mut load = if may_write { self.binder.load(credit, now) } else { Load::default() };
         let pause = self.holds.paused_until(now);
@@ -248,7 +248,7 @@ impl Scheduler {
             queued.failed_on.append(&mut self.rejections.nodes_against(&queued.pod, now));
             decisions += match load.full_of(&queued.pod) {
                 Some(full) => {
-                    self.hold_back(&queued, full, &load, now);
+                    self.defer(&queued, full, &load, now);
                     1
                 }
                 None => self.schedule_one(&queued, &mut load, now),
@@ -269,7 +269,7 @@ impl Scheduler {
         self.binder.calls.hand_out(out);
         // A replica that may not write needs no timer: it gets an event when it has the lease.
         let wakes = may_write
-            .then(|| [self.next_wake(now, &load), promise, repair, placeholders, own_pods]);
+            .then(|| [self.next_wake(now, &load), booking, repair, placeholders, own_pods]);
         wakes.into_iter().flatten().flatten().min()
     }
 
@@ -441,11 +441,11 @@ impl Scheduler {
         let next_room = self.binder.next_room(load, now).filter(|_| self.synced);
         let queue = next_room.and_then(|room| Some(self.queue.next_wake(now)?.max(room)));
         let waits = self.queue.lengths().unschedulable > 0;
-        let promises = self.promises_end.filter(|_| waits);
+        let estimates = self.estimates_end.filter(|_| waits);
         let next_nomination = self.nominations.next_due().filter(|_| waits);
         let binding = self.binder.next_wake(load, now);
         let eviction = self.evictions.next_due();
-        [binding, queue, next_nomination, promises, eviction].into_iter().flatten().min()
+        [binding, queue, next_nomination, estimates, eviction].into_iter().flatten().min()
     }
 
     fn note_decision(&mut self, pod: &PodInfo, node: &Str) {

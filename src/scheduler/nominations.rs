@@ -6,7 +6,7 @@
 //! Another scheduler nominates a node for a pod when it evicts others there, and binds the pod once
 //! they have ended. Until then the room is not for our pods. A nomination that nobody takes back
 //! must not keep the room for ever, so it counts only while pods are leaving the node, and for a
-//! moment before and after. `rivals/promises.rs` has the nominations of pods that wait for volumes.
+//! moment before and after. `rivals/bookings.rs` has the nominations of pods that wait for volumes.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

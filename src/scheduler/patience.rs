@@ -20,7 +20,7 @@ use crate::steps::Command;
 use crate::waiting::{Delay, Obstacle, Question, Wait, how_to_end};
 
 impl Scheduler {
-    /// Whether the pod is held back from its node. It then has been put back into the queue.
+    /// Whether the pod waits instead of taking its node. It then has been put back into the queue.
     pub(super) fn waits_for_better(
         &mut self,
         pod: &Arc<PodInfo>,

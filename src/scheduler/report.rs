@@ -83,14 +83,8 @@ impl Scheduler {
         self.binder.calls.record(pod, "Warning", "FailedScheduling", "Scheduling", &text, now);
     }
 
-    /// Holds back a pod that would be next, because one of its origins has no room for a call.
-    pub(super) fn hold_back(
-        &mut self,
-        queued: &QueuedPod,
-        full: Origin,
-        load: &Load,
-        now: Instant,
-    ) {
+    /// Defers a pod that would be next, because one of its origins has no room for a call.
+    pub(super) fn defer(&mut self, queued: &QueuedPod, full: Origin, load: &Load, now: Instant) {
         let pod = &queued.pod;
         if load.is_stuck(&full) && !queued.is_held_reported {
             let text = format!("waiting until the API server answers earlier bindings of {full}");

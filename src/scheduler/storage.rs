@@ -31,10 +31,10 @@ impl Scheduler {
     }
 
     /// Lets room be used again of which drivers had nothing new to say.
-    pub(super) fn expire_promises(&mut self, now: Instant) {
+    pub(super) fn expire_storage_estimates(&mut self, now: Instant) {
         let volumes = &mut self.cache.snapshot.volumes;
         let (freed, next) = volumes.expire_promises(now, TOLD_WITHIN);
-        self.promises_end = next;
+        self.estimates_end = next;
         if freed {
             self.wake(&ClusterEvent::Storage(StorageEvent::Freed), now);
         }

@@ -50,7 +50,7 @@ pub(super) fn in_the_way(
 }
 
 /// The pod fits only where pods of another scheduler wait for their volumes.
-pub(super) fn promised_room(
+pub(super) fn booked_room(
     question: &ExplainQuestion<'_>,
     pod: &PodInfo,
 ) -> Option<SuggestedChange> {
@@ -62,14 +62,14 @@ pub(super) fn promised_room(
     let others = view
         .waiting(pod)
         .filter(|other| other.template.scheduler_name != pod.template.scheduler_name);
-    let promised = others.filter_map(|other| {
+    let booked = others.filter_map(|other| {
         let node = selected_node(other, view)?;
         Some((other.clone(), view.nodes().find(node).filter(|node| open.contains(node))?))
     });
-    let added: Vec<_> = promised.collect();
+    let added: Vec<_> = booked.collect();
     let (other, node) = added.first().cloned()?;
-    let with_promised = view.with(Overlay { added, ..Overlay::default() });
-    framework.filter(pod, &with_promised).ok().filter(|left| left.feasible.is_empty())?;
+    let with_booked = view.with(Overlay { added, ..Overlay::default() });
+    framework.filter(pod, &with_booked).ok().filter(|left| left.feasible.is_empty())?;
 
     let node = view.nodes().name(node);
     let cause = format!(

@@ -213,8 +213,8 @@ pub(crate) fn explain_with_copy(
     });
     let Attempt { pod: info, feasible, verdicts, .. } = attempt;
     if unblock.is_empty() && question.node.is_none() {
-        let promised = holds::promised_room(question, &info);
-        unblock.extend(promised.or_else(|| delays::delay(question, &info, feasible.len())));
+        let booked = holds::booked_room(question, &info);
+        unblock.extend(booked.or_else(|| delays::delay(question, &info, feasible.len())));
     } else if question.node.is_none() && unblock.iter().all(|it| it.plugin == scheduler::FIELD) {
         // This is what happens once the scheduler runs.
         unblock.extend(waits::wait(question, &info));

@@ -174,9 +174,9 @@ impl Anchors {
         // A pending member takes its new node at once, but a move can take minutes to begin.
         let is_running =
             |member| cluster.cache.pod_named(member).is_some_and(|pod| !pod.node_name.is_empty());
-        let promised =
+        let awaited =
             deliveries.awaited(cluster, pending).filter(|(_, member, _)| is_running(*member));
-        let promised = promised.filter_map(|(node, ..)| cluster.node(node)).collect();
+        let awaited = awaited.filter_map(|(node, ..)| cluster.node(node)).collect();
 
         let mut exposed = Exposed::new();
         for (node, remover) in nodes {
@@ -190,7 +190,7 @@ impl Anchors {
                 (*remover != Remover::Unknown || has_anchor(pod) || has_asked(pod))
                     && is_guarded(pod, cluster)
                     && ((has_anchor(pod) && !is_whole(pod, view))
-                        || is_exposed(pod, *node, &promised, cluster))
+                        || is_exposed(pod, *node, &awaited, cluster))
             });
             let mut pods: Vec<_> = pods.collect();
             pods.sort_by_key(|pod| (!has_anchor(pod), &pod.key));

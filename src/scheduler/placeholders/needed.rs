@@ -178,16 +178,16 @@ pub(super) fn is_guarded(pod: &PodInfo, cluster: &Cluster<'_>) -> bool {
 
 /// Whether an autoscaler could count on a place that is no good for a member. Mostly it cannot,
 /// because a zonal volume keeps the member in a zone that it has for itself.
-/// The room on the `promised` nodes looks free, but is meant for other members.
+/// The room on the `awaited` nodes looks free, but is meant for other members.
 pub(super) fn is_exposed(
     pod: &PodInfo,
     node: NodeIndex,
-    promised: &NodeSet,
+    awaited: &NodeSet,
     cluster: &Cluster<'_>,
 ) -> bool {
     let reach = reach(pod, cluster);
     FatalPlaces::of(pod, cluster.view, cluster.domains).are_within(&reach, node)
-        || reach.intersection(promised).any(|other| other != node)
+        || reach.intersection(awaited).any(|other| other != node)
         || has_needed_new_node(pod, node, cluster.view)
 }
 

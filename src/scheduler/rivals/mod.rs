@@ -2,15 +2,15 @@
 //!
 //! A scheduler counts its pod on a node from the decision on, but others see the pod there only
 //! when the binding arrives. So the room on a node is certain only as far as no pending pod could
-//! be on its way there. [`promises`] has the pods whose node is known already.
+//! be on its way there. [`bookings`] has the pods whose node is known already.
 
-mod promises;
+mod bookings;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use self::promises::Promise;
+use self::bookings::Booking;
 use super::Scheduler;
 use crate::api::DEFAULT_SCHEDULER;
 use crate::api::moves::PLACEHOLDER_LABEL;
@@ -26,7 +26,7 @@ const UNSEEN_FOR: Duration = Duration::from_secs(5);
 #[derive(Debug, Default)]
 pub(super) struct Rivals {
     pending: BTreeMap<PodKey, Rival>,
-    promises: BTreeMap<PodKey, Promise>,
+    bookings: BTreeMap<PodKey, Booking>,
     /// The uids of the pods that Quorate has just bound while there were rivals.
     unseen: BTreeSet<Str>,
     /// The same with the end of that time, the oldest first.
@@ -121,15 +121,15 @@ impl Scheduler {
 
         let rival = self.rivals.pending.entry(pod.key.clone());
         rival.or_insert_with(|| Rival { pod: pod.clone(), first_seen: now }).pod = pod.clone();
-        self.look_for_promise(&pod.key, now);
+        self.look_for_booking(&pod.key, now);
     }
 
     /// A pod has a node, or will get none. Returns since when it was a rival.
     pub(super) fn forget_rival(&mut self, pod: &PodInfo, now: Instant) -> Option<Instant> {
         let rival = self.rivals.pending.remove(&pod.key)?;
-        let promise = self.rivals.promises.remove(&pod.key);
-        if let Some(promise) = promise.filter(|promise| promise.node != pod.node_name) {
-            self.release_promised_room(&rival.pod, &promise, now);
+        let booking = self.rivals.bookings.remove(&pod.key);
+        if let Some(booking) = booking.filter(|booking| booking.node != pod.node_name) {
+            self.release_booked_room(&rival.pod, &booking, now);
         }
         Some(rival.first_seen)
     }

@@ -151,12 +151,12 @@ impl Assumed {
     }
 
     /// The capacity objects beside which anything counts.
-    pub(super) fn promised(&self) -> impl Iterator<Item = &PodKey> {
+    pub(super) fn estimated(&self) -> impl Iterator<Item = &PodKey> {
         self.ledger.keys()
     }
 
     /// Whether anything counts beside what a capacity object says.
-    pub(super) fn is_promised(&self, capacity: &PodKey) -> bool {
+    pub(super) fn is_estimated(&self, capacity: &PodKey) -> bool {
         self.ledger.contains_key(capacity)
     }
 

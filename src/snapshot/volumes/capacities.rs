@@ -162,7 +162,7 @@ impl<'a> View<'a> {
 
         let volumes = self.volumes();
         let mut taken = vec![0; published.len()];
-        for at in volumes.promised().filter_map(|key| position(published, key).ok()) {
+        for at in volumes.estimated().filter_map(|key| position(published, key).ok()) {
             taken[at] = volumes.taken(&published[at].info);
         }
         FreeStorage { published, reach, taken }

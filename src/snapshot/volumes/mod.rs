@@ -261,16 +261,16 @@ impl Volumes {
     }
 
     pub fn set_capacity(&mut self, capacity: CapacityInfo) -> Option<Arc<CapacityInfo>> {
-        self.forget_published_promises(&capacity.key);
+        self.forget_published_estimates(&capacity.key);
         self.capacities.set(capacity)
     }
 
     pub fn remove_capacity(&mut self, key: &PodKey) -> Option<Arc<CapacityInfo>> {
-        self.forget_published_promises(key);
+        self.forget_published_estimates(key);
         self.capacities.remove(key)
     }
 
-    fn forget_published_promises(&mut self, key: &PodKey) {
+    fn forget_published_estimates(&mut self, key: &PodKey) {
         let claims = &self.claims;
         let claimed = &self.claimed;
         // The volume exists before the claim shows it, and the driver has counted it.
@@ -289,7 +289,7 @@ impl Volumes {
 
     /// Whether volumes have been decided that a capacity object does not know of.
     pub fn is_promised(&self, capacity: &PodKey) -> bool {
-        self.assumed.is_promised(capacity)
+        self.assumed.is_estimated(capacity)
     }
 
     /// Volumes that were made count beside what their driver has said, for so long at most. Returns

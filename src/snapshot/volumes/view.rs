@@ -95,12 +95,12 @@ impl<'a> VolumesView<'a> {
     }
 
     /// The capacity objects of which something may be [taken](Self::taken).
-    pub(super) fn promised(&self) -> impl Iterator<Item = &'a PodKey> {
+    pub(super) fn estimated(&self) -> impl Iterator<Item = &'a PodKey> {
         let added = self.added.values().flatten().filter_map(|decision| match decision {
             ClaimDecision::Provision { capacity, .. } => capacity.as_ref(),
             ClaimDecision::Bind { .. } => None,
         });
-        self.volumes.assumed.promised().chain(added)
+        self.volumes.assumed.estimated().chain(added)
     }
 
     /// How much of the room is taken by volumes that are decided and that it does not know of, in

@@ -1,13 +1,14 @@
-//! Pods that would be next, but have to wait for calls.
+//! Pods that would be next, but have to wait for calls. Released names call them "held", which has
+//! nothing to do with holds.
 
 use super::{Origin, Queue, Section, SortKey};
 use crate::model::Str;
 
 impl Queue {
-    /// Holds the last pod from `pop`. It was not tried, and keeps its place.
+    /// Defers the last pod from `pop`. It was not tried, and keeps its place.
     pub fn hold(&mut self, uid: &str, origin: Origin) {
         self.park(uid);
-        self.move_to_held(uid, origin);
+        self.move_to_deferred(uid, origin);
     }
 
     /// The last pod from `pop` was not tried. Nothing wakes it until it is put back.
@@ -17,17 +18,17 @@ impl Queue {
         }
     }
 
-    /// Notes that an event has reported that the pod is held.
+    /// Notes that an event has reported that the pod is deferred.
     pub fn note_held_reported(&mut self, uid: &str) {
         if let Some(queued) = self.pods.get_mut(uid) {
             queued.is_held_reported = true;
         }
     }
 
-    /// Activates held pods, as many as each namespace and controller has room for.
+    /// Activates deferred pods, as many as each namespace and controller has room for.
     pub fn release(&mut self, room_of: impl Fn(&Origin) -> u32) {
         let released: Vec<(SortKey, Str)> = self
-            .held
+            .deferred
             .iter()
             .flat_map(|(origin, pods)| pods.iter().take(room_of(origin) as usize).cloned())
             .collect();

@@ -1,4 +1,4 @@
-//! Room that another scheduler has promised to a pod which waits for its volumes.
+//! Room that another scheduler has booked for a pod which waits for its volumes.
 //!
 //! kube-scheduler binds such a pod minutes after its decision, and does not check the node again.
 //! If Quorate took the room meanwhile, the kubelet would reject the pod, whatever its priority. So
@@ -19,12 +19,12 @@ use crate::snapshot::{PodInfo, View};
 
 /// How long kube-scheduler waits for a volume: the default of `bindTimeoutSeconds`.
 const VOLUME_WAIT_MAX: Duration = Duration::from_secs(600);
-/// How long a promise counts while no volume is being created. kube-scheduler writes to the claims
+/// How long a booking counts while no volume is being created. kube-scheduler writes to the claims
 /// right after the nomination, and looks for bound claims once a second.
 const NEXT_STEP_WITHIN: Duration = Duration::from_secs(5);
 
 #[derive(Debug)]
-pub(super) struct Promise {
+pub(super) struct Booking {
     pub node: Str,
     /// Whether a volume is being created or bound for the pod.
     has_ordered_volume: bool,
@@ -33,7 +33,7 @@ pub(super) struct Promise {
     is_counted: bool,
 }
 
-impl Promise {
+impl Booking {
     fn new(node: Str, has_ordered_volume: bool, now: Instant) -> Self {
         let lasts = if has_ordered_volume { VOLUME_WAIT_MAX } else { NEXT_STEP_WITHIN };
         Self { node, has_ordered_volume, until: now.plus(lasts), is_counted: false }
@@ -41,7 +41,7 @@ impl Promise {
 }
 
 impl Scheduler {
-    /// A claim has changed, which may show or end a promise.
+    /// A claim has changed, which may show or end a booking.
     pub(in crate::scheduler) fn note_claim_of_rivals(&mut self, claim: &PodKey, now: Instant) {
         let first = PodKey::new(claim.namespace.clone(), "");
         let pods = self.rivals.pending.range(first..).map(|(_, rival)| &rival.pod);
@@ -50,14 +50,14 @@ impl Scheduler {
             names.any(|(name, _)| *name == claim.name)
         });
         for key in users.map(|pod| pod.key.clone()).collect::<Vec<_>>() {
-            self.look_for_promise(&key, now);
+            self.look_for_booking(&key, now);
         }
     }
 
-    /// Reads from a rival and its claims whether it has been promised a node.
-    pub(super) fn look_for_promise(&mut self, key: &PodKey, now: Instant) {
+    /// Reads from a rival and its claims whether its scheduler has booked a node for it.
+    pub(super) fn look_for_booking(&mut self, key: &PodKey, now: Instant) {
         let Some(pod) = self.rivals.pending.get(key).map(|rival| rival.pod.clone()) else { return };
-        let known = self.rivals.promises.get(key);
+        let known = self.rivals.bookings.get(key);
         let (node, has_ordered_volume) = match (shown(&pod, &self.cache.snapshot.view()), known) {
             (Some(shown), _) => shown,
             // The claims are bound, and the pod comes next. Or the provisioner has given up.
@@ -69,47 +69,47 @@ impl Scheduler {
             return;
         }
 
-        let mut promise = Promise::new(node, has_ordered_volume, now);
-        match self.rivals.promises.remove(key) {
-            Some(old) if old.node == promise.node => promise.is_counted = old.is_counted,
-            Some(old) => self.release_promised_room(&pod, &old, now),
+        let mut booking = Booking::new(node, has_ordered_volume, now);
+        match self.rivals.bookings.remove(key) {
+            Some(old) if old.node == booking.node => booking.is_counted = old.is_counted,
+            Some(old) => self.release_booked_room(&pod, &old, now),
             None => {}
         }
-        self.rivals.promises.insert(key.clone(), promise);
+        self.rivals.bookings.insert(key.clone(), booking);
     }
 
-    /// Lets the snapshot count the promises that hold now. Returns when the next one ends.
-    pub(in crate::scheduler) fn count_promises(&mut self, now: Instant) -> Option<Instant> {
+    /// Lets the snapshot count the bookings that hold now. Returns when the next one ends.
+    pub(in crate::scheduler) fn count_bookings(&mut self, now: Instant) -> Option<Instant> {
         let mut freed = Vec::new();
         let mut taken = Vec::new();
-        for (key, promise) in &mut self.rivals.promises {
+        for (key, booking) in &mut self.rivals.bookings {
             let Some(pod) = self.rivals.pending.get(key).map(|rival| &rival.pod) else { continue };
-            if promise.until <= now {
-                if std::mem::take(&mut promise.is_counted) {
-                    self.cache.end_promise(&pod.uid);
+            if booking.until <= now {
+                if std::mem::take(&mut booking.is_counted) {
+                    self.cache.end_booking(&pod.uid);
                     freed.push(pod.clone());
                 }
-            } else if !promise.is_counted && fits(pod, &promise.node, &self.cache.snapshot.view()) {
-                self.cache.promise(&pod.uid, &promise.node);
-                promise.is_counted = true;
-                taken.push(promise.node.clone());
+            } else if !booking.is_counted && fits(pod, &booking.node, &self.cache.snapshot.view()) {
+                self.cache.book(&pod.uid, &booking.node);
+                booking.is_counted = true;
+                taken.push(booking.node.clone());
             }
         }
         freed.iter().for_each(|pod| self.wake_after_removal(pod, now));
         taken.iter().for_each(|node| self.recheck_unsecured(node, now));
 
-        let counted = self.rivals.promises.values().filter(|promise| promise.is_counted);
-        counted.map(|promise| promise.until).min()
+        let counted = self.rivals.bookings.values().filter(|booking| booking.is_counted);
+        counted.map(|booking| booking.until).min()
     }
 
-    pub(super) fn release_promised_room(
+    pub(super) fn release_booked_room(
         &mut self,
         pod: &Arc<PodInfo>,
-        promise: &Promise,
+        booking: &Booking,
         now: Instant,
     ) {
-        if promise.is_counted {
-            self.cache.end_promise(&pod.uid);
+        if booking.is_counted {
+            self.cache.end_booking(&pod.uid);
             self.wake_after_removal(pod, now);
         }
     }
@@ -126,7 +126,7 @@ fn shown(pod: &PodInfo, view: &View<'_>) -> Option<(Str, bool)> {
     Some((pod.nominated_node.clone(), has_static_volume))
 }
 
-/// No scheduler promises room that bound pods have, or a node that the pod may not use. Anybody
+/// No scheduler books room that bound pods have, or a node that the pod may not use. Anybody
 /// can write a node into a claim.
 fn fits(pod: &PodInfo, node: &str, view: &View<'_>) -> bool {
     let usable = view.snapshot().node(node).filter(|node| may_use(pod, node));
