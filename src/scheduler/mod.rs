@@ -216,61 +216,27 @@ impl Scheduler {
         credit: Credit,
         out: &mut Vec<Effect>,
     ) -> Option<Instant> {
-        self.cache.snapshot.time = self.time_of(now);
-        self.find_groups(now);
-        self.end_nominations(now);
-        self.expire_storage_estimates(now);
-        self.rivals.forget_old_bindings(now);
-        let booking = self.count_bookings(now).filter(|_| !self.queue.is_empty());
         let may_write = self.binder.calls.may_write(now);
+        let holds_pause = self.holds.paused_until(now);
+        let booking_ends = self.pass_time(now);
         let mut load = if may_write { self.binder.load(credit, now) } else { Load::default() };
-        let pause = self.holds.paused_until(now);
-        if pause.is_none() {
+        if holds_pause.is_none() {
             self.update_holds(now);
             self.release_bindings(now);
         }
-        if may_write {
+
+        // A replica that may not write needs no timer: it gets an event when it has the lease.
+        let wakes = may_write.then(|| {
             self.continue_bindings(&mut load, now);
-            self.release_evictions(now);
-            if self.evictions.next_due().is_some_and(|due| due <= now) {
-                self.end_needless_rounds(now);
-                self.evictions.go_on(&mut self.binder.calls, now);
-            }
-            self.queue.release(|origin| load.room_of(origin));
-        }
-        // No pod is scheduled until the first lists are complete (`synced`), because a node whose
-        // pods are not listed yet would look empty.
-        let mut decisions = 0;
-        while decisions < DECISIONS_MAX && self.synced && self.binder.has_room(&load, now) {
-            let Some(mut queued) = self.queue.pop(now) else {
-                break;
-            };
-            queued.failed_on.append(&mut self.rejections.nodes_against(&queued.pod, now));
-            decisions += match load.full_of(&queued.pod) {
-                Some(full) => {
-                    self.defer(&queued, full, &load, now);
-                    1
-                }
-                None => self.schedule_one(&queued, &mut load, now),
-            };
-        }
-        self.attempts = self.attempts.wrapping_add(decisions);
-        if may_write && credit.binds > 0 {
-            self.send_questions(now);
-        }
-        let may_hold = may_write && self.synced && pause.is_none();
-        // Repair and placeholders can wait. They pause while the caller allows no new bindings,
-        // which means that the API server is busy or the cache may be out of date.
-        let may_repair = may_hold && credit.binds > 0;
-        let repair = may_repair.then(|| self.advance_repair(now)).flatten();
-        let placeholders = may_repair.then(|| self.order_placeholders(now)).flatten();
-        let own_pods = may_hold.then(|| self.keep_own_pods(now)).flatten().or(pause);
+            self.continue_evictions(now);
+            self.schedule_queued(&mut load, now);
+            self.send_questions(credit, now);
+            let own_pods = holds_pause.or_else(|| self.keep_own_pods(credit, now));
+            [self.next_wake(now, &load), booking_ends, own_pods]
+        });
         self.report_lengths(&load);
         self.binder.calls.hand_out(out);
-        // A replica that may not write needs no timer: it gets an event when it has the lease.
-        let wakes = may_write
-            .then(|| [self.next_wake(now, &load), booking, repair, placeholders, own_pods]);
-        wakes.into_iter().flatten().flatten().min()
+        wakes?.into_iter().flatten().min()
     }
 
     #[cfg(feature = "kubernetes")]
@@ -330,12 +296,39 @@ impl Scheduler {
         self.binder.in_doubt(&self.cache.snapshot.volumes) + self.evictions.in_doubt()
     }
 
+    /// Brings the snapshot up to this time. Returns when room that others have booked is free.
+    fn pass_time(&mut self, now: Instant) -> Option<Instant> {
+        self.cache.snapshot.time = self.time_of(now);
+        self.find_groups(now);
+        self.end_nominations(now);
+        self.expire_storage_estimates(now);
+        self.rivals.forget_old_bindings(now);
+        self.count_bookings(now).filter(|_| !self.queue.is_empty())
+    }
+
+    /// No pod is scheduled until the first lists are complete (`synced`), because a node whose
+    /// pods are not listed yet would look empty.
+    fn schedule_queued(&mut self, load: &mut Load, now: Instant) {
+        self.queue.release(|origin| load.room_of(origin));
+        let mut decisions = 0;
+        while decisions < DECISIONS_MAX && self.synced && self.binder.has_room(load, now) {
+            let Some(mut queued) = self.queue.pop(now) else { break };
+            queued.failed_on.append(&mut self.rejections.nodes_against(&queued.pod, now));
+            decisions += self.schedule_one(&queued, load, now);
+        }
+        self.attempts = self.attempts.wrapping_add(decisions);
+    }
+
     /// Schedules a pod, or all pods of its gang together. Returns how many decisions were made.
     fn schedule_one(&mut self, queued: &QueuedPod, load: &mut Load, now: Instant) -> u32 {
         let pod = &queued.pod;
         let Some(framework) = self.frameworks.get(&pod.template.scheduler_name).cloned() else {
             return 1;
         };
+        if let Some(full) = load.full_of(pod) {
+            self.defer(queued, full, load, now);
+            return 1;
+        }
         self.report_unknown_level(queued, now);
         if let Some(decisions) = self.schedule_in_group(queued, load, now) {
             return decisions;
@@ -429,12 +422,19 @@ impl Scheduler {
         self.apply(update, now);
     }
 
-    /// Sends the calls for holds, placeholders and anchors. Returns when to call again.
-    fn keep_own_pods(&mut self, now: Instant) -> Option<Instant> {
+    /// Runs repair, and sends the calls for Quorate's own pods. Returns when to call again.
+    fn keep_own_pods(&mut self, credit: Credit, now: Instant) -> Option<Instant> {
+        if !self.synced {
+            return None;
+        }
+        // Repair and placeholders can wait. They pause while the caller allows no new bindings,
+        // which means that the API server is busy or the cache may be out of date.
+        let repair = (credit.binds > 0).then(|| self.advance_repair(now)).flatten();
+        let placeholders = (credit.binds > 0).then(|| self.order_placeholders(now)).flatten();
         self.hold_for_bindings(now);
         let holds = self.order_holds(now);
         let calls = self.keeper.reconcile(&self.cache, &mut self.binder.calls, now);
-        [holds, calls, self.next_release(now)].into_iter().flatten().min()
+        [repair, placeholders, holds, calls, self.next_release(now)].into_iter().flatten().min()
     }
 
     fn next_wake(&self, now: Instant, load: &Load) -> Option<Instant> {

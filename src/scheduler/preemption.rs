@@ -133,8 +133,8 @@ impl Scheduler {
         }
     }
 
-    /// Lets the evictions begin whose room is held, or cannot be held.
-    pub(super) fn release_evictions(&mut self, now: Instant) {
+    /// Lets the evictions begin whose room is held, or cannot be held, and sends their calls.
+    pub(super) fn continue_evictions(&mut self, now: Instant) {
         let settled = self.evictions.unreleased().filter_map(|round| {
             let unheld_because = match self.holds.state(&round.pod.key, &round.node) {
                 HoldState::Pending => return None,
@@ -149,6 +149,10 @@ impl Scheduler {
             let victims = victims.iter().map(|victim| victim.uid.clone()).collect();
             self.waste.note_round(&uid, victims, unheld_because);
             self.evictions.release(&uid, now);
+        }
+        if self.evictions.next_due().is_some_and(|due| due <= now) {
+            self.end_needless_rounds(now);
+            self.evictions.go_on(&mut self.binder.calls, now);
         }
     }
 
@@ -329,7 +333,7 @@ impl Scheduler {
     /// Evicts nobody else for pods that have room by now, or that cannot use it any more: somebody
     /// else may have taken the disk that they need, or the node may be cordoned. The same
     /// holds if a victim is protected by now, because another member of its database is down.
-    pub(super) fn end_needless_rounds(&mut self, now: Instant) {
+    fn end_needless_rounds(&mut self, now: Instant) {
         if planted(Bug::EvictWithoutRecheck) {
             return;
         }

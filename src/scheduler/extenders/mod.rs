@@ -22,7 +22,7 @@ pub(super) use self::lines::{Lines, Ticket};
 use super::binder::binding::ANSWER_AGE_MAX;
 use super::effect::{CALL_DEADLINE, Op, RepairOp};
 use super::pending::Phase;
-use super::{Reply, Scheduler};
+use super::{Credit, Reply, Scheduler};
 use crate::framework::{EXTENDERS, Framework};
 use crate::metrics;
 use crate::model::{Instant, Str};
@@ -136,8 +136,9 @@ impl Scheduler {
     }
 
     /// Sends the questions whose turn has come.
-    pub(super) fn send_questions(&mut self, now: Instant) {
-        for _ in 0..super::DECISIONS_MAX {
+    pub(super) fn send_questions(&mut self, credit: Credit, now: Instant) {
+        let most = if credit.binds > 0 { super::DECISIONS_MAX } else { 0 };
+        for _ in 0..most {
             let Some(ticket) = self.extender_lines.next() else { return };
             let uid = ticket.uid.clone();
             let Some(queued) = self.queue.get(&uid) else { continue };
