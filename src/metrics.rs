@@ -253,14 +253,14 @@ impl Metrics {
         let mut all = Registered::default();
         Self {
             schedule_attempts: all.counters(SCHEDULE_ATTEMPTS),
-            attempt_duration: all.histograms(ATTEMPT_DURATION, (0.001, 15)),
-            algorithm_duration: all.histogram(ALGORITHM_DURATION, (0.000_01, 20)),
-            sli_duration: all.histograms(SLI_DURATION, (0.01, 20)),
-            attempts_per_pod: all.histogram(ATTEMPTS_PER_POD, (1.0, 5)),
+            attempt_duration: all.histograms(ATTEMPT_DURATION, 0.001, 15),
+            algorithm_duration: all.histogram(ALGORITHM_DURATION, 0.000_01, 20),
+            sli_duration: all.histograms(SLI_DURATION, 0.01, 20),
+            attempts_per_pod: all.histogram(ATTEMPTS_PER_POD, 1.0, 5),
             pending_pods: all.gauges(PENDING_PODS),
             queue_incoming: all.counters(QUEUE_INCOMING),
             preemption_attempts: all.counter(PREEMPTION_ATTEMPTS),
-            preemption_victims: all.histogram(PREEMPTION_VICTIMS, (1.0, 7)),
+            preemption_victims: all.histogram(PREEMPTION_VICTIMS, 1.0, 7),
             plugin_misbehaviour: all.counters(PLUGIN_MISBEHAVIOUR),
             bind_conflicts: all.counter(BIND_CONFLICTS),
             bind_unknown: all.counter(BIND_UNKNOWN),
@@ -316,11 +316,11 @@ impl Registered {
     }
 
     /// A histogram whose buckets start at `first` and double `count` times.
-    fn histogram(&mut self, family: Family, (first, count): (f64, usize)) -> Histogram {
+    fn histogram(&mut self, family: Family, first: f64, count: usize) -> Histogram {
         self.register(family, Histogram::with_opts(family.histogram_opts(first, count)))
     }
 
-    fn histograms(&mut self, family: Family, (first, count): (f64, usize)) -> HistogramVec {
+    fn histograms(&mut self, family: Family, first: f64, count: usize) -> HistogramVec {
         let opts = family.histogram_opts(first, count);
         self.register(family, HistogramVec::new(opts, family.labels))
     }

@@ -91,7 +91,8 @@ struct Aftermath<'a> {
 /// snapshot of the question's cluster.
 pub(crate) fn recovery(
     question: &AuditQuestion<'_>,
-    (domains, groups): (&FailureDomains, &[GroupStanding<'_>]),
+    domains: &FailureDomains,
+    groups: &[GroupStanding<'_>],
     quorate: &Framework,
     copy: Snapshot,
 ) -> Result<Sequel, LossError> {

@@ -92,7 +92,7 @@ impl From<WholeResource> for CustomResource {
             let spec = kept_node_claim(&spec, &status);
             return Self { group, kind, metadata: identity(metadata), spec };
         }
-        let reading = operators::read((&group, &kind), &metadata, &mut spec);
+        let reading = operators::read(&group, &kind, &metadata, &mut spec);
         let spec = kept_spec(&metadata, &spec, &status).unwrap_or_else(|| numbers(spec, reading));
         Self { group, kind, metadata: identity(metadata), spec }
     }

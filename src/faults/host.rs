@@ -69,7 +69,8 @@ impl ProcessHost {
         who: Who,
         clock: SkewedClock,
         now: Instant,
-        (scheduler, tap): (Scheduler, Option<Box<dyn Tap + Send>>),
+        scheduler: Scheduler,
+        tap: Option<Box<dyn Tap + Send>>,
         election: Option<Election>,
         seed: u64,
     ) -> Self {

@@ -224,11 +224,11 @@ impl World<'_> {
         for seat in &self.seats {
             if let Some(host) = &seat.host {
                 let stores = self.history.stores();
-                check_liveness(&mut self.checker, host, &waiting, (&scene, &self.history));
+                check_liveness(&mut self.checker, host, &waiting, &scene, &self.history);
                 check_stores(&mut self.checker, host, stores);
                 check_queue(&mut self.checker, host, &waiting);
                 check_stop(&mut self.checker, host, self.now);
-                check_cache(&mut self.checker, host, (&waiting, others), &scene);
+                check_cache(&mut self.checker, host, &waiting, others, &scene);
             }
         }
     }
@@ -240,7 +240,8 @@ fn check_liveness(
     checker: &mut Checker,
     host: &ProcessHost,
     waiting: &[&api::Pod],
-    (scene, history): (&Scene<'_>, &History),
+    scene: &Scene<'_>,
+    history: &History,
 ) {
     let workloads = checker.repair.workloads.clone().unwrap_or_default();
     let is_usable =
@@ -308,7 +309,8 @@ fn check_queue(checker: &mut Checker, host: &ProcessHost, waiting: &[&api::Pod])
 fn check_cache(
     checker: &mut Checker,
     host: &ProcessHost,
-    (waiting, others): (&[&api::Pod], usize),
+    waiting: &[&api::Pod],
+    others: usize,
     scene: &Scene<'_>,
 ) {
     let cache = host.process.scheduler().cache();

@@ -327,7 +327,7 @@ impl<'a> World<'a> {
         let difference = self.replay_difference.clone();
         let second = self.extender.is_some().then(build).transpose()?;
         let tap = second.map(|scheduler| Box::new(Replayer { scheduler, difference }) as _);
-        let scheduler = (build()?, tap);
+        let scheduler = build()?;
         let Some(place) = self.seats.get_mut(seat).filter(|place| place.host.is_none()) else {
             return Ok(());
         };
@@ -337,7 +337,8 @@ impl<'a> World<'a> {
         let election =
             (self.plan.seats > 1).then(|| Election::new(candidacy(seat, place.incarnation)));
         let own = clock.read(now);
-        let host = place.host.insert(ProcessHost::new(who, clock, own, scheduler, election, seed));
+        let host =
+            place.host.insert(ProcessHost::new(who, clock, own, scheduler, tap, election, seed));
         host.has_moves = self.plan.has_repair;
         self.checker.started(seat);
         self.tell(|| format!("process {seat} starts"));

@@ -34,7 +34,7 @@ impl ExtenderMetrics {
         Self {
             calls: all.counters(CALLS),
             errors: all.counters(ERRORS),
-            duration: all.histograms(DURATION, (0.001, 16)),
+            duration: all.histograms(DURATION, 0.001, 16),
         }
     }
 }

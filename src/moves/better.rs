@@ -51,7 +51,7 @@ pub(crate) fn better_places(
     let Some(from) = view.snapshot().node_of(&pod.uid) else { return better };
     let before = groups_of(view, domains, pod);
 
-    for (nodes, after) in outcomes(view, domains, &before, (pod, from), nodes) {
+    for (nodes, after) in outcomes(view, domains, &before, pod, from, nodes) {
         let mut changes = before.iter().zip(&after).map(|(before, after)| {
             Exposure::of(after, domains).cmp(&Exposure::of(before, domains))
         });
@@ -81,7 +81,8 @@ pub(super) fn outcomes<'a>(
     view: &View<'a>,
     domains: &FailureDomains,
     groups: &[GroupStanding<'_>],
-    (pod, from): (&Arc<PodInfo>, NodeIndex),
+    pod: &Arc<PodInfo>,
+    from: NodeIndex,
     nodes: &NodeSet,
 ) -> Vec<(NodeSet, Vec<GroupStanding<'a>>)> {
     let mut targets = targets_of(view, domains, pod, from);

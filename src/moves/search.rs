@@ -357,7 +357,7 @@ impl<'a> Search<'a> {
             nodes.difference_with(&known);
             known.union_with(&nodes);
 
-            let outcomes = outcomes(&view, self.domains, &own, (pod, member.node), &nodes);
+            let outcomes = outcomes(&view, self.domains, &own, pod, member.node, &nodes);
             choices.extend(outcomes.into_iter().filter_map(|(nodes, after)| {
                 let first = nodes.iter().next()?;
                 let mut outlook = others;

@@ -89,7 +89,7 @@ impl Departure<'_> {
             losing.try_for_each(|group| data_is_spare(view, group, pod, away))?;
             Ok(match new_volumes && !has_node {
                 true => vec![Restriction::NewVolume],
-                false => restrictions(view, domains, (pod, &groups), new_volumes),
+                false => restrictions(view, domains, pod, &groups, new_volumes),
             })
         };
         self.verdict(check())

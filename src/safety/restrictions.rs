@@ -91,7 +91,8 @@ impl Restriction {
 pub(crate) fn restrictions(
     view: &View<'_>,
     domains: &FailureDomains,
-    (pod, groups): (&PodInfo, &[GroupStanding<'_>]),
+    pod: &PodInfo,
+    groups: &[GroupStanding<'_>],
     new_volumes: bool,
 ) -> Vec<Restriction> {
     if planted(Bug::MoveAnyMember) && !new_volumes {

@@ -43,14 +43,15 @@ pub fn schedule(
     seed: u64,
     reasoning: Option<&Reasoning>,
 ) -> Verdict {
-    schedule_among(framework, queued, (view, view.nodes().present()), seed, reasoning)
+    schedule_among(framework, queued, view, view.nodes().present(), seed, reasoning)
 }
 
 /// Like [`schedule`], but considers only the nodes in `among`.
 pub(super) fn schedule_among(
     framework: &Framework,
     queued: &QueuedPod,
-    (view, among): (&View<'_>, &NodeSet),
+    view: &View<'_>,
+    among: &NodeSet,
     seed: u64,
     reasoning: Option<&Reasoning>,
 ) -> Verdict {

@@ -1,5 +1,5 @@
 //! Carries out what [`crate::waiting`] decides for a member that fits only on unsafe nodes: the
-//! preemption, the timers, the reports and the request for a node.
+//! timers, the reports and the request for a node.
 
 use std::sync::Arc;
 
@@ -8,7 +8,6 @@ use jiff::Timestamp;
 use super::Scheduler;
 use super::cycle::Decision;
 use super::pending::Phase;
-use crate::api::wait::WaitRecord;
 use crate::framework::Framework;
 use crate::groups::Membership;
 use crate::model::{Instant, Str, later};
@@ -40,7 +39,7 @@ impl Scheduler {
                 self.report_if_unsafe(pod, &decision.node, answer.is_unsafe, now);
                 return false;
             };
-            self.wait(pod, framework, (answer.plugin, wait), now);
+            self.wait(pod, framework, answer.plugin, wait, now);
         }
         self.note_decision(pod, &"".into());
         true
@@ -63,7 +62,8 @@ impl Scheduler {
         &mut self,
         pod: &Arc<PodInfo>,
         framework: &Framework,
-        (plugin, mut wait): (Str, Wait),
+        plugin: Str,
+        mut wait: Wait,
         now: Instant,
     ) {
         let view = self.cache.snapshot.view();
@@ -186,35 +186,7 @@ impl Scheduler {
         later(self.start_time, instant.since(Instant::default()))
     }
 
-    fn instant_of(&self, time: Timestamp) -> Instant {
+    pub(super) fn instant_of(&self, time: Timestamp) -> Instant {
         Instant::default().plus(time.duration_since(self.start_time).try_into().unwrap_or_default())
-    }
-
-    /// Whether pods are leaving a safer node for the member.
-    fn preempts_for_safety(
-        &mut self,
-        pod: &Arc<PodInfo>,
-        framework: &Framework,
-        answer: &Delay,
-        now: Instant,
-    ) -> bool {
-        let Delay { plugin, preempts_on, preempts_until: until, .. } = answer;
-        let message = format!(
-            "waiting until {until} for preempted pods to leave a node that is safer for its \
-             database."
-        );
-        let record =
-            answer.wait.as_ref().map(|wait| WaitRecord { until: *until, ..wait.record.clone() });
-        let report = (plugin, &*message, record.as_ref());
-        if !self.preempt_among(pod, framework, preempts_on, report, now) {
-            return false;
-        }
-
-        let wait = answer.wait.clone().map(Box::new);
-        self.enter(&pod.uid, Phase::Preempting { wait, ask: None }, now);
-        self.note_refusal(pod, plugin, &message);
-        let next_look = answer.wait.as_ref().map_or(*until, |wait| wait.next_look);
-        self.queue.retry_at(&pod.uid, self.instant_of(next_look));
-        true
     }
 }

@@ -15,7 +15,7 @@ use crate::metrics;
 use crate::model::{Instant, Str};
 use crate::planted::{Bug, planted};
 use crate::snapshot::{NodeSet, PodInfo};
-use crate::waiting::Wait;
+use crate::waiting::{Delay, Wait};
 
 const RUNNING: &str = "preemption: waiting for the preemption for this pod to be finished";
 const REPAIRING: &str = "preemption: not needed, because repair is making room for this pod";
@@ -54,8 +54,8 @@ impl Scheduler {
         self.note_decision(pod, &"".into());
         self.note_refusals(pod, Refusal::rows(diagnosis));
         let help = self.look_for_room(pod, framework, diagnosis, now);
-        if let Some(wait) = help.wait {
-            return self.wait(pod, framework, wait, now);
+        if let Some((plugin, wait)) = help.wait {
+            return self.wait(pod, framework, plugin, wait, now);
         }
         let ask = diagnosis.rejected.is_none().then(|| self.ask_for_any_node(pod, framework, now));
         let phase = match help.found.is_some() || help.waits || help.is_early {
@@ -73,7 +73,7 @@ impl Scheduler {
         let mut rejectors = diagnosis.unschedulable_plugins();
         rejectors.extend(help.rejectors);
         match help.found {
-            Some(found) => self.make_room(pod, &found, (own, rejectors), now),
+            Some(found) => self.make_room(pod, &found, own, rejectors, now),
             None => {
                 if !help.waits {
                     self.give_up_nomination(pod, now);
@@ -92,16 +92,16 @@ impl Scheduler {
         }
     }
 
-    /// Evicts pods from one of these nodes, although the pod would fit on another one. Returns
-    /// whether pods are leaving for it; it then has been put back into the queue.
-    pub(super) fn preempt_among(
+    /// Evicts pods from a safer node, although the member would fit on an unsafe one. Returns
+    /// whether pods are leaving for the member, which is then back in the queue.
+    pub(super) fn preempts_for_safety(
         &mut self,
         pod: &Arc<PodInfo>,
         framework: &Framework,
-        nodes: &NodeSet,
-        (plugin, reason, wait): (&Str, &str, Option<&WaitRecord>),
+        delay: &Delay,
         now: Instant,
     ) -> bool {
+        let Delay { plugin, preempts_on: nodes, preempts_until: until, wait, .. } = delay;
         let view = self.cache.snapshot.view();
         let is_lower = |other: &Arc<PodInfo>| other.template.priority < pod.template.priority;
         if !nodes.iter().any(|node| view.pods_on(node).any(is_lower)) {
@@ -114,14 +114,24 @@ impl Scheduler {
             return false;
         }
 
+        let reason = format!(
+            "waiting until {until} for preempted pods to leave a node that is safer for its \
+             database."
+        );
+        let record = wait.as_ref().map(|wait| WaitRecord { until: *until, ..wait.record.clone() });
         let message = format!("{reason} {}", help.message);
-        self.binder.calls.report_unscheduled(pod, ("Unschedulable", &message), wait, now);
+        self.binder.calls.report_unscheduled(pod, "Unschedulable", &message, record.as_ref(), now);
         let mut rejectors = diagnosis.unschedulable_plugins();
         rejectors.insert(plugin.clone());
         match help.found {
-            Some(found) => self.make_room(pod, &found, (reason.to_owned(), rejectors), now),
+            Some(found) => self.make_room(pod, &found, reason.clone(), rejectors, now),
             None => self.put_off(pod, help.is_early, rejectors, now),
         }
+        let next_look = wait.as_ref().map_or(*until, |wait| wait.next_look);
+        self.queue.retry_at(&pod.uid, self.instant_of(next_look));
+        let wait = wait.clone().map(Box::new);
+        self.enter(&pod.uid, Phase::Preempting { wait, ask: None }, now);
+        self.note_refusal(pod, plugin, &reason);
         true
     }
 
@@ -274,7 +284,8 @@ impl Scheduler {
         &mut self,
         pod: &Arc<PodInfo>,
         found: &Candidate,
-        (message, rejectors): (String, BTreeSet<Str>),
+        message: String,
+        rejectors: BTreeSet<Str>,
         now: Instant,
     ) {
         let node = self.cache.snapshot.nodes().name(found.node).clone();

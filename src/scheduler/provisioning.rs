@@ -41,7 +41,7 @@ impl Scheduler {
         let view = if has_timed_out { view.without_selected_nodes(pod) } else { view };
         let choose = |nodes: &NodeSet| {
             let why = self.reasoning.as_ref();
-            let verdict = schedule_among(framework, queued, (&view, nodes), self.seed, why);
+            let verdict = schedule_among(framework, queued, &view, nodes, self.seed, why);
             let Verdict::Node(decision) = verdict else { return None };
             let answer = self.ask(pod, framework, &view, view.nodes().find(&decision.node)?);
             let is_unsafe = answer.as_ref().is_some_and(|answer| answer.is_unsafe);

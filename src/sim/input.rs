@@ -108,13 +108,15 @@ impl Input {
 
     /// Reads an experiment, as if it also had these manifests.
     pub fn of_experiment(path: &Path, manifests: &[PathBuf]) -> Result<Self, SimulationError> {
-        Self::of_parsed(path, Experiment::read(path)?, manifests)
+        let (experiment, folder) = Experiment::read(path)?;
+        Self::of_parsed(path, experiment, folder, manifests)
     }
 
     /// The same for an experiment that has been read, with its folder.
     pub(super) fn of_parsed(
         path: &Path,
-        (mut experiment, folder): (Experiment, PathBuf),
+        mut experiment: Experiment,
+        folder: PathBuf,
         manifests: &[PathBuf],
     ) -> Result<Self, SimulationError> {
         let mut input = Self::of_objects(path.to_owned(), Objects::default());

@@ -33,7 +33,7 @@ impl Probe {
         scheduler.on_decision = Some(Box::new(move |framework, view, pod, node| {
             if *pod.key.name == *name || pod.key.to_string() == name {
                 let explanation =
-                    explain_decision((framework, &profile), (view, &topology), pod, node);
+                    explain_decision((framework, &profile), view, &topology, pod, node);
                 _ = sender.send((pod.key.clone(), explanation));
             }
         }));

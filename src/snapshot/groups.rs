@@ -406,7 +406,8 @@ impl Groups {
     /// The groups of the pods of a StatefulSet, for example of the pod with this name.
     fn memberships_of_set(
         &self,
-        (key, set): (&PodKey, &Set),
+        key: &PodKey,
+        set: &Set,
         pod: &Str,
         namespace_labels: &Labels,
     ) -> Vec<Membership> {

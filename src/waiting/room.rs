@@ -121,7 +121,7 @@ impl Room {
         room.add_open_nodes(question, &open);
 
         if !room.is_empty() {
-            room.add_orders(question, (model, &growth), start.is_promised);
+            room.add_orders(question, model, &growth, start.is_promised);
         }
 
         let mut recorded = pod.template.wait.iter().flat_map(|record| &record.zones);
@@ -147,7 +147,8 @@ impl Room {
     fn helpful_zones(
         &self,
         question: &Question<'_>,
-        (model, growth): (NodeIndex, &Growth<'_>),
+        model: NodeIndex,
+        growth: &Growth<'_>,
     ) -> Vec<Str> {
         let Question { pod, view, domains, .. } = *question;
         let mut zones = growth.zones_that_may_grow();
@@ -169,11 +170,12 @@ impl Room {
     fn add_orders(
         &mut self,
         question: &Question<'_>,
-        (model, growth): (NodeIndex, &Growth<'_>),
+        model: NodeIndex,
+        growth: &Growth<'_>,
         was_promised: bool,
     ) {
         let Question { pod, view, refusal, .. } = *question;
-        self.zones_to_ask = self.helpful_zones(question, (model, growth));
+        self.zones_to_ask = self.helpful_zones(question, model, growth);
         let mut zones = zones_of(&self.all_nodes(), view);
         zones.extend(self.zones_to_ask.iter().cloned());
         // An autoscaler adds no node to a zone in which the placeholder fits.

@@ -44,7 +44,8 @@ pub(crate) fn unprepared_for_autoscaler(question: &AuditQuestion<'_>) -> [BTreeS
 /// The first change that a database lacks. Two groups can share one field of an operator.
 pub(super) fn finding<'a>(
     question: &AuditQuestion<'_>,
-    (remedies, replay): (&Remedies<'a>, &Replay<'a>),
+    remedies: &Remedies<'a>,
+    replay: &Replay<'a>,
     groups: &[GroupStanding<'_>],
     database: &str,
 ) -> Option<Finding> {

@@ -233,7 +233,8 @@ impl DrainObstacle<'_> {
         &self,
         group: Option<&GroupStanding<'_>>,
         remedies: &Remedies<'_>,
-        (most, is_safe): (usize, bool),
+        most: usize,
+        is_safe: bool,
     ) -> Remedy {
         match self {
             Self::Overlap(_) => "keep only one of these PodDisruptionBudgets".to_owned().into(),
@@ -308,7 +309,7 @@ pub(super) fn add_findings(
         let most = several.iter().map(|blocked| blocked.pods.len()).max().unwrap_or(0);
         findings.add(Finding {
             text,
-            remedy: first.obstacle.remedy(group, findings.remedies(), (most, is_safe)),
+            remedy: first.obstacle.remedy(group, findings.remedies(), most, is_safe),
             domains: nodes.cloned().collect(),
             group: group.map(|group| group.key.to_string()),
             ..Finding::about_cluster(Severity::Medium, FindingKind::DrainBlocked)

@@ -110,7 +110,7 @@ pub(crate) fn lost_hosts(
                 declared.push(name);
             }
             Loss::Labelled { key, value } => {
-                hosts.union_with(&labelled(question, domains, loss, (key, value))?)
+                hosts.union_with(&labelled(question, domains, loss, key, value)?)
             }
         }
     }
@@ -243,7 +243,8 @@ fn labelled(
     question: &AuditQuestion<'_>,
     domains: &FailureDomains,
     loss: &Loss,
-    (key, value): (&Str, &Str),
+    key: &Str,
+    value: &Str,
 ) -> Result<NodeSet, LossError> {
     let mut hosts = NodeSet::default();
     let nodes = question.view.nodes();

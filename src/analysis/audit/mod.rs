@@ -142,7 +142,7 @@ pub(crate) fn audit_for(
         evictions::add_findings(&budgets, groups, &mut findings);
     }
     let replay = Replay::new(view, question.framework, question.pods).with_domains(&domains);
-    let apart = |name| autoscaled::finding(question, (findings.remedies(), &replay), groups, name);
+    let apart = |name| autoscaled::finding(question, findings.remedies(), &replay, groups, name);
     focus.and_then(apart).into_iter().for_each(|one| findings.add(one));
     let topology = TopologyMemo::new(question.topology.clone());
     let drains = Drains::new(replay.scheduling(&topology, None), &budgets);

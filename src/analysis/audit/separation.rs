@@ -114,7 +114,7 @@ impl<'s> Separation<'s, '_> {
         let Replay { view, domains, .. } = self.replay;
         let voters = self.group.pods.voters();
         let mut all = voters.flat_map(|Member { pod, .. }| {
-            restrictions(view, domains, (pod, &groups_of(view, domains, pod)), false)
+            restrictions(view, domains, pod, &groups_of(view, domains, pod), false)
         });
         if let Some(risk) =
             all.find(|risk| NO_RESTARTS.contains(risk) || matches!(risk, Restriction::Admission(_)))

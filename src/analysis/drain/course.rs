@@ -365,8 +365,8 @@ impl<'c, 'a> Course<'c, 'a> {
     fn note_stops(&mut self, member: &PodInfo) {
         let Drains { scheduling, budgets, dependents, .. } = self.drains;
         let is_guarded = self.guard_refusal(member, &self.absences.unprotected).is_some();
-        let absences = (&self.absences, is_guarded);
-        dependents.note_stops((scheduling.view, budgets), member, absences, &mut self.report);
+        let Self { absences, report, .. } = self;
+        dependents.note_stops(scheduling.view, budgets, member, absences, is_guarded, report);
     }
 
     fn is_member(&self, pod: &PodInfo) -> bool {

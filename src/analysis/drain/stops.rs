@@ -48,9 +48,11 @@ impl<'a> Dependents<'a> {
     /// the eviction guard makes kubectl wait until the earlier members are ready again.
     pub(super) fn note_stops(
         &self,
-        (view, budgets): (&View<'_>, &BudgetIndex<'_>),
+        view: &View<'_>,
+        budgets: &BudgetIndex<'_>,
         member: &PodInfo,
-        (absences, is_guarded): (&Absences, bool),
+        absences: &Absences,
+        is_guarded: bool,
         report: &mut DrainReport,
     ) {
         let node = view.snapshot().node_of(&member.uid);

@@ -158,7 +158,7 @@ fn tried(
     copy: &ClusterCopy,
 ) -> Option<Proposal> {
     if let Some(new) = proposal.new_node.take()
-        && !copy.fits(question, pod, (&verdict.plugin, &new))
+        && !copy.fits(question, pod, &verdict.plugin, &new)
     {
         proposal.advice.text = new.otherwise?;
     }

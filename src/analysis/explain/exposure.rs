@@ -40,8 +40,10 @@ struct Trial<'a> {
 impl Exposure {
     /// The widest such domain of the first group that has one.
     pub(super) fn of(
-        (view, domains): (&View<'_>, &FailureDomains),
-        (pod, node): (&PodInfo, NodeIndex),
+        view: &View<'_>,
+        domains: &FailureDomains,
+        pod: &PodInfo,
+        node: NodeIndex,
         verdicts: &[StageVerdict],
         feasible: &[NodeIndex],
     ) -> Option<Self> {

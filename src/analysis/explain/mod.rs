@@ -232,8 +232,7 @@ pub(crate) fn explain_with_copy(
     }
 
     let stages = (framework, question.profile);
-    let explanation =
-        filters_and_scores(stages, view, (&info, question.node), &verdicts, &feasible)?;
+    let explanation = filters_and_scores(stages, view, &info, question.node, &verdicts, &feasible)?;
     let in_order = unblock.first().filter(|first| first.plugin == uncreated::IN_ORDER);
     let awaits = in_order.and_then(|_| uncreated::awaited(question, &info));
     let awaits = awaits.map(|pod| pod.metadata.name.clone());
@@ -243,7 +242,8 @@ pub(crate) fn explain_with_copy(
 /// Why a scheduler has chosen this node, in the cluster that it saw.
 pub(crate) fn explain_decision(
     stages: Stages<'_>,
-    (view, topology): (&View<'_>, &Topology),
+    view: &View<'_>,
+    topology: &Topology,
     pod: &PodInfo,
     node: &Str,
 ) -> Result<Explanation, CycleError> {
@@ -253,9 +253,9 @@ pub(crate) fn explain_decision(
     let verdicts = verdicts(stages.0, pod, view, &feasible)?;
     let exposure = view.nodes().find(node).and_then(|node| {
         let domains = FailureDomains::of(view, topology);
-        Exposure::of((view, &domains), (pod, node), &verdicts, &feasible)
+        Exposure::of(view, &domains, pod, node, &verdicts, &feasible)
     });
-    let explanation = filters_and_scores(stages, view, (pod, Some(node)), &verdicts, &feasible)?;
+    let explanation = filters_and_scores(stages, view, pod, Some(node), &verdicts, &feasible)?;
     Ok(Explanation { exposure, ..explanation })
 }
 
@@ -265,7 +265,8 @@ type Stages<'a> = (&'a Framework, &'a EffectiveProfile);
 fn filters_and_scores(
     stages: Stages<'_>,
     view: &View<'_>,
-    (pod, node): (&PodInfo, Option<&Str>),
+    pod: &PodInfo,
+    node: Option<&Str>,
     verdicts: &[StageVerdict],
     feasible: &[NodeIndex],
 ) -> Result<Explanation, CycleError> {

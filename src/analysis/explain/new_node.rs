@@ -26,7 +26,8 @@ impl ClusterCopy {
         &self,
         question: &ExplainQuestion<'_>,
         pod: &PodInfo,
-        (plugin, new): (&str, &NewNode),
+        plugin: &str,
+        new: &NewNode,
     ) -> bool {
         let ExplainQuestion { view, objects, framework, .. } = *question;
         let model = view.nodes().name(new.like);

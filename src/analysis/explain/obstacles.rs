@@ -38,7 +38,7 @@ pub(super) fn obstacles(
             }
             Subject::OtherPods => {
                 let new = NewNode::better_than(nodes.iter().next()?);
-                let can_move = || can_move && copy.fits(question, pod, (&verdict.plugin, &new));
+                let can_move = || can_move && copy.fits(question, pod, &verdict.plugin, &new);
                 pods_that_keep_away(question, pod, &nodes, can_move)?
             }
             Subject::NodeLabels => (Effort::Command, lost_node(question, pod, &nodes, replay)?),

@@ -110,5 +110,5 @@ pub(crate) fn plan_and_moves(
         remedies: Remedies::new(question.presets, question.pods, question.view.snapshot()),
         today: &today,
     };
-    writer.plan((remainders, changes), &moves, &view, &afterwards, &blocked)
+    writer.plan(remainders, changes, &moves, &view, &afterwards, &blocked)
 }

@@ -190,7 +190,8 @@ impl Failures {
 impl PlanWriter<'_, '_> {
     pub(super) fn plan(
         &self,
-        (remainders, changes): (Vec<Remainder>, Vec<RoleChange>),
+        remainders: Vec<Remainder>,
+        changes: Vec<RoleChange>,
         moves: &[Moved],
         view: &View<'_>,
         afterwards: &[GroupStanding<'_>],

@@ -179,7 +179,8 @@ pub(crate) fn withholds_votes(spec: &Value) -> bool {
 /// The field to add to the kept spec, if there is anything to say. It also writes into `spec` what
 /// the operator makes of it, where a preset reads that.
 pub(super) fn read(
-    (group, kind): (&str, &str),
+    group: &str,
+    kind: &str,
     meta: &ObjectMeta,
     spec: &mut Value,
 ) -> Option<(String, Value)> {

@@ -177,7 +177,7 @@ pub(super) fn kafka(object: &Value, beside: &[&Value]) -> Vec<Members> {
     let parts =
         parts.filter(|part| !spec[part]["replicas"].is_null() && (*part != "kafka" || !has_pools));
     let all = parts.map(|part| {
-        let mut members = strimzi(name, (part, part), &spec[part], &spec[part]["template"]["pod"]);
+        let mut members = strimzi(name, part, part, &spec[part], &spec[part]["template"]["pod"]);
         if part == "kafka" {
             members.labels["strimzi.io/broker-role"] = json!("true");
         }
@@ -196,7 +196,7 @@ pub(super) fn kafka_pool(pool: &Value, beside: &[&Value]) -> Vec<Members> {
     let own = &spec["template"]["pod"];
     let pod = if own.is_null() { &kafka["spec"]["kafka"]["template"]["pod"] } else { own };
 
-    let mut members = strimzi(cluster, (name, "kafka"), spec, pod);
+    let mut members = strimzi(cluster, name, "kafka", spec, pod);
     members.labels["strimzi.io/pool-name"] = json!(name);
     members.selector = json!({"strimzi.io/cluster": cluster, "strimzi.io/pool-name": name});
     for role in ["broker", "controller"] {
@@ -210,7 +210,7 @@ fn kafka_of(pool: &Value) -> &str {
     text(&pool["metadata"]["labels"]["strimzi.io/cluster"])
 }
 
-fn strimzi(cluster: &str, (name, component): (&str, &str), spec: &Value, pod: &Value) -> Members {
+fn strimzi(cluster: &str, name: &str, component: &str, spec: &Value, pod: &Value) -> Members {
     let labels = json!({
         "strimzi.io/cluster": cluster, "strimzi.io/kind": "Kafka",
         "strimzi.io/component-type": component, "strimzi.io/name": format!("{cluster}-{component}"),

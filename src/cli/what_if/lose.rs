@@ -132,7 +132,7 @@ fn consequences(
         let groups = &ClusterStanding::of_namespace(view, domains, question.namespace).groups;
         let hosts = lost_hosts(question, domains)?;
         let sequel =
-            recovery(question, (domains, groups), &scope.profile(config.as_ref(), view)?, copy)?;
+            recovery(question, domains, groups, &scope.profile(config.as_ref(), view)?, copy)?;
         let mut if_lost = if_lost(question, domains, groups)?;
         if let Some(if_lost) = &mut if_lost {
             if_lost.unknown.extend(sequel.endangered);

@@ -81,7 +81,8 @@ impl LeaderSign {
 impl Elector {
     pub(super) fn new(
         settings: ElectionSettings,
-        (place, own): (LeaseName, Option<LeaseName>),
+        place: LeaseName,
+        own: Option<LeaseName>,
         client: Client,
         clock: Clock,
         tenure: Arc<Tenure>,

@@ -275,7 +275,7 @@ fn answers(
     let FeedSource { kind, name, path, fields } = source.clone();
     if matches!(request, Request::List { .. }) {
         let page = async move {
-            let page = read_page(&client, &path, fields, (&request, &limit)).await;
+            let page = read_page(&client, &path, fields, &request, &limit).await;
             if let (Some(whole), Ok(text)) = (&whole, &page) {
                 wire::raw_items(text).into_iter().for_each(|node| whole.set(node));
             }

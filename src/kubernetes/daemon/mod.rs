@@ -306,7 +306,7 @@ impl ElectionHandle {
         let lease = own.as_ref().unwrap_or(&place).to_string();
         let identity = &*settings.identity;
         tracing::info!(lease, identity, "Taking part in leader election.");
-        let elector = Elector::new(settings, (place, own), client, clock, tenure.clone());
+        let elector = Elector::new(settings, place, own, client, clock, tenure.clone());
         let standings = Some(elector.standings());
         let leader = elector.sign();
         let (resign, asked) = oneshot::channel();

@@ -39,7 +39,8 @@ pub(super) async fn read_page(
     client: &Client,
     path: &str,
     fields: Option<&'static str>,
-    (request, usual): (&Request, &PageLimit),
+    request: &Request,
+    usual: &PageLimit,
 ) -> Result<String, kube::Error> {
     let mut request = request.clone();
     let is_paged = matches!(request, Request::List { limit: Some(2..), .. });

@@ -26,7 +26,8 @@ pub(super) fn safer_places(
     pod: &PodInfo,
     view: &View<'_>,
     node: NodeIndex,
-    (memo, kind): (&TopologyMemo, UnitKind),
+    memo: &TopologyMemo,
+    kind: UnitKind,
 ) -> Option<SaferPlaces> {
     let memberships = view.memberships(pod);
     memberships.first()?;
@@ -55,7 +56,7 @@ pub(super) fn safer_places(
         limits.leave_out_narrower_than(level, &domains);
         out_of_reach = safer(&limits);
 
-        let (tipped, mut gaining) = gains(&crowded, (level, &domains), node, &out_of_reach);
+        let (tipped, mut gaining) = gains(&crowded, level, &domains, node, &out_of_reach);
         if tipped == 0 {
             zones.clear();
         }
@@ -71,7 +72,7 @@ pub(super) fn safer_places(
             out_of_reach = gaining;
         }
     }
-    let (_, mut protecting) = gains(&crowded, (&HOST.into(), &domains), node, &nodes);
+    let (_, mut protecting) = gains(&crowded, &HOST.into(), &domains, node, &nodes);
     let growth = Growth::like(node, pod, view);
     if is_precaution && nodes.is_empty() {
         nodes = usable.iter().filter(|other| limits.prefer_for_shrinking(*other, node)).collect();
@@ -130,7 +131,8 @@ fn without_members(nodes: &NodeSet, groups: &[Others<'_>], domains: &FailureDoma
 /// returns those of `nodes` where it would push fewer. Only these are worth a wait.
 fn gains(
     groups: &[Others<'_>],
-    (level, domains): (&Str, &FailureDomains),
+    level: &Str,
+    domains: &FailureDomains,
     node: NodeIndex,
     nodes: &NodeSet,
 ) -> (usize, NodeSet) {

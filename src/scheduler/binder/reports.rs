@@ -38,14 +38,15 @@ impl OpenCalls {
 
     /// Reports that a pod was not placed. The condition is written only if it changes.
     pub fn report_failure(&mut self, pod: &PodInfo, reason: &str, message: &str, now: Instant) {
-        self.report_unscheduled(pod, (reason, message), None, now);
+        self.report_unscheduled(pod, reason, message, None, now);
     }
 
     /// The same, and stores the wait of a member in its pod.
     pub(crate) fn report_unscheduled(
         &mut self,
         pod: &PodInfo,
-        (reason, message): (&str, &str),
+        reason: &str,
+        message: &str,
         wait: Option<&WaitRecord>,
         now: Instant,
     ) {

@@ -115,12 +115,7 @@ impl Hold {
 
     /// Notes that the predecessor is gone, and whether it has a successor. `claimed` is what the
     /// namespace requests, in pods and in holds without a pod.
-    fn follow(
-        &mut self,
-        (cache, readiness): (&Cache, &Readiness),
-        claimed: &Resources,
-        now: Instant,
-    ) {
+    fn follow(&mut self, cache: &Cache, readiness: &Readiness, claimed: &Resources, now: Instant) {
         let quota = self.proven_quota.get_or_insert_with(|| claimed.clone());
         let is_within_quota = claimed.iter().all(|(name, amount)| amount <= quota.get(name));
         if cache.pod(&self.room.predecessor).is_none() {
@@ -139,7 +134,8 @@ impl Hold {
     /// From which pods of kube-scheduler the room is kept, after so many `changes` of the cluster.
     pub(super) fn barrier(
         &mut self,
-        (cache, framework): (&Cache, &Framework),
+        cache: &Cache,
+        framework: &Framework,
         changes: u64,
         now: Instant,
     ) -> Barrier {
@@ -267,7 +263,8 @@ impl Hold {
 /// Brings each hold up to date with the old and the new pod of its member.
 pub(super) fn follow<'a>(
     holds: impl Iterator<Item = &'a mut Hold>,
-    (cache, readiness): (&Cache, &Readiness),
+    cache: &Cache,
+    readiness: &Readiness,
     now: Instant,
 ) {
     let mut by_namespace: BTreeMap<Str, Vec<&mut Hold>> = BTreeMap::new();
@@ -282,7 +279,7 @@ pub(super) fn follow<'a>(
                 claimed.add(&hold.model.template.usage.requested);
             }
         }
-        holds.into_iter().for_each(|hold| hold.follow((cache, readiness), &claimed, now));
+        holds.into_iter().for_each(|hold| hold.follow(cache, readiness, &claimed, now));
     }
 }
 

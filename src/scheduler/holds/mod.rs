@@ -222,7 +222,7 @@ impl Scheduler {
             self.holds.adopt(&mut self.keeper, &self.cache, now);
         }
 
-        hold::follow(self.holds.table.values_mut(), (&self.cache, &self.holds.readiness), now);
+        hold::follow(self.holds.table.values_mut(), &self.cache, &self.holds.readiness, now);
         self.count_holds();
         self.note_ordered_volumes(now);
         let ends = self.holds.table.values().map(|hold| self.end_of(hold).filter(|end| *end > now));
@@ -274,7 +274,7 @@ impl Scheduler {
         self.count_holds();
         self.decide_raises(now);
         let framework = self.frameworks.values().next()?;
-        let due = self.holds.order_pods(&mut self.keeper, (&self.cache, framework), now);
+        let due = self.holds.order_pods(&mut self.keeper, &self.cache, framework, now);
         due.into_iter().chain(self.holds.next_end).min()
     }
 

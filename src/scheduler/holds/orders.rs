@@ -62,7 +62,8 @@ impl Holds {
     pub(super) fn order_pods(
         &mut self,
         keeper: &mut Keeper,
-        (cache, framework): (&Cache, &Framework),
+        cache: &Cache,
+        framework: &Framework,
         now: Instant,
     ) -> Option<Instant> {
         let HoldSettings { namespace, priority_class, .. } = self.settings.as_ref()?;
@@ -75,7 +76,7 @@ impl Holds {
         let mut orders = Orders { keeper, cache, namespace, names, set: Vec::new(), now };
         let mut spare = HOLDS_MAX.saturating_sub(self.table.len());
         for hold in self.table.values_mut() {
-            let barrier = hold.barrier((cache, framework), self.changes, now);
+            let barrier = hold.barrier(cache, framework, self.changes, now);
             let Hold { room, model, pod_name, .. } = &*hold;
             let second = match &barrier {
                 Barrier::Full | Barrier::Unneeded => None,
@@ -88,7 +89,7 @@ impl Holds {
                     spare -= 1;
                     let name = format!("{pod_name}-{:x}", rival.template.priority).into();
                     let room = HeldRoom { purpose: Purpose::Overlap, ..room.clone() };
-                    Some(orders.add(&name, &room, (model, rank_of(rival)), true))
+                    Some(orders.add(&name, &room, model, rank_of(rival), true))
                 }
             };
 
@@ -96,10 +97,10 @@ impl Holds {
             let is_nominated = hands_over || matches!(barrier, Barrier::Full);
             let first = match hold.is_raised() {
                 true => {
-                    let rank = (&**priority_class, RAISED_PRIORITY);
-                    orders.add(&hold.name_of_pod(true), room, (model, rank), is_nominated)
+                    let rank = Rank { class: priority_class, priority: RAISED_PRIORITY };
+                    orders.add(&hold.name_of_pod(true), room, model, rank, is_nominated)
                 }
-                false => orders.add(pod_name, room, (model, rank_of(model)), is_nominated),
+                false => orders.add(pod_name, room, model, rank_of(model), is_nominated),
             };
 
             // While a hold is raised or lowered, its earlier pod still keeps the room.
@@ -146,21 +147,22 @@ impl Orders<'_> {
         })
     }
 
-    /// Orders a pod with the requests of `sized_like`, and with this PriorityClass and its value.
+    /// Orders a pod with the requests of `sized_like`.
     fn add(
         &mut self,
         name: &Str,
         room: &HeldRoom,
-        (sized_like, (class, priority)): (&PodInfo, (&str, i32)),
+        sized_like: &PodInfo,
+        rank: Rank<'_>,
         is_nominated: bool,
     ) -> HoldState {
         let key = PodKey::new(self.namespace.clone(), name.clone());
         let label = self.keeper.hold_label();
-        let shape = (&sized_like.template.usage.requested, class);
+        let requested = &sized_like.template.usage.requested;
         let creation = |template: &OwnPodTemplate| RepairOp::CreateHold {
             pod: key.clone(),
-            manifest: template.hold(&key, &label, room, shape),
-            priority,
+            manifest: template.hold(&key, &label, room, requested, rank.class),
+            priority: rank.priority,
         };
         if self.cache.pod_named(&key).is_some_and(|pod| !is_as_large(pod, sized_like)) {
             self.keeper.reject(&key, SHRUNK);
@@ -181,6 +183,12 @@ impl Orders<'_> {
     }
 }
 
-fn rank_of(pod: &PodInfo) -> (&str, i32) {
-    (&pod.template.priority_class, pod.template.priority)
+/// A PriorityClass and its value.
+struct Rank<'a> {
+    class: &'a str,
+    priority: i32,
+}
+
+fn rank_of(pod: &PodInfo) -> Rank<'_> {
+    Rank { class: &pod.template.priority_class, priority: pod.template.priority }
 }

@@ -44,7 +44,8 @@ impl OwnPodTemplate {
         key: &PodKey,
         scheduler: &str,
         room: &HeldRoom,
-        (requests, priority_class): (&Resources, &str),
+        requests: &Resources,
+        priority_class: &str,
     ) -> Value {
         let mut pod = self.idle_pod(key, PAUSE_IMAGE, priority_class, requests);
         pod["metadata"]["labels"][HOLD] = json!(scheduler);
@@ -88,7 +89,8 @@ impl OwnPodTemplate {
         key: &PodKey,
         settings: &PlaceholderSettings,
         member: Option<&PodKey>,
-        (node, node_uid): (&str, &str),
+        node: &str,
+        node_uid: &str,
     ) -> Value {
         let PlaceholderSettings { image, priority_class, .. } = settings;
         let mut pod = self.idle_pod(key, image, priority_class, &Resources::default());
@@ -186,7 +188,7 @@ mod tests {
             is_for_set: false,
         };
         let requests = Resources::default();
-        let hold = OwnPodTemplate::default().hold(&key, "quorate", &room, (&requests, ""));
+        let hold = OwnPodTemplate::default().hold(&key, "quorate", &room, &requests, "");
         let hold: Pod = serde_json::from_str(&hold.to_string()).unwrap();
         for label in [("kubernetes.io/os", "linux"), ("other", "")] {
             let labels = [label].into_iter().collect();

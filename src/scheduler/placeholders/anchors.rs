@@ -88,7 +88,7 @@ impl Anchors {
                 continue;
             }
             let Some(cause) = self.obstacle(index, &member, cluster) else {
-                let anchor = Anchor::new((node, self.nodes.uid_of(node)), member, settings);
+                let anchor = Anchor::new(node, self.nodes.uid_of(node), member, settings);
                 self.by_node.insert(node.clone(), anchor);
                 continue;
             };
@@ -217,7 +217,7 @@ impl Anchors {
 }
 
 impl Anchor {
-    fn new((node, node_uid): (&Str, Str), member: PodKey, settings: &PlaceholderSettings) -> Self {
+    fn new(node: &Str, node_uid: Str, member: PodKey, settings: &PlaceholderSettings) -> Self {
         let name =
             format!("anchor-{:016x}", xxh3_64(format!("{node} {node_uid} {member}").as_bytes()));
         let key = PodKey::new(settings.namespace.clone(), name);
@@ -263,7 +263,7 @@ impl Anchor {
         let Self { key, member, node, node_uid, .. } = self;
         let creation = |template: &OwnPodTemplate| RepairOp::CreatePlaceholder {
             pod: key.clone(),
-            manifest: template.anchor(key, settings, member.as_ref(), (node, node_uid)),
+            manifest: template.anchor(key, settings, member.as_ref(), node, node_uid),
         };
         let order = Order {
             kind: OwnPodKind::Anchor,

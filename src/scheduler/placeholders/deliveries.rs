@@ -107,7 +107,8 @@ impl Deliveries {
     /// call again.
     pub(super) fn review(
         &mut self,
-        (requests, settings): (&[NodeRequest], &PlaceholderSettings),
+        requests: &[NodeRequest],
+        settings: &PlaceholderSettings,
         cluster: &Cluster<'_>,
         calls: &mut OpenCalls,
         now: Instant,

@@ -32,7 +32,7 @@ impl Scheduler {
         now: Instant,
     ) -> Option<Box<Ask>> {
         let view = self.cache.snapshot.view();
-        let request = NodeRequest::new(pod, (nodes, zones), &view, &self.domains.domains(&view))?;
+        let request = NodeRequest::new(pod, nodes, zones, &view, &self.domains.domains(&view))?;
         self.next_ask(request, Cause::Wait, now)
     }
 
@@ -117,12 +117,7 @@ impl Scheduler {
             WaitRecord { refusal, ..stored.cloned().unwrap_or(empty) }
         });
         let reason = self.pending_reason(pod);
-        self.binder.calls.report_unscheduled(
-            pod,
-            (reason, &message),
-            wait.or(record.as_ref()),
-            now,
-        );
+        self.binder.calls.report_unscheduled(pod, reason, &message, wait.or(record.as_ref()), now);
     }
 
     fn sees_autoscaler(&self) -> bool {

@@ -273,7 +273,7 @@ impl Scheduler {
 
         all.has_requests = !requests.is_empty() || !before.is_empty();
         let calls = &mut binder.calls;
-        let judged = all.deliveries.review((&requests, &all.settings), cluster, calls, now);
+        let judged = all.deliveries.review(&requests, &all.settings, cluster, calls, now);
         let ordered = all.order(&requests, cluster, keeper, pending, now);
         if !all.deliveries.new_nodes.is_empty() {
             all.anchors.wake_at(now);

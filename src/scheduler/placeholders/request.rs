@@ -36,11 +36,12 @@ impl NodeRequest {
     /// Asks for a node in the domains of the `full` nodes, or in one of `zones`.
     pub(in crate::scheduler) fn new(
         member: &Arc<PodInfo>,
-        (full, zones): (&NodeSet, &[Str]),
+        full: &NodeSet,
+        zones: &[Str],
         view: &View<'_>,
         domains: &FailureDomains,
     ) -> Option<Self> {
-        Self::for_places(member, (full, zones), view, domains)
+        Self::for_places(member, full, zones, view, domains)
             .filter(|request| !request.zones.is_empty())
     }
 
@@ -64,12 +65,13 @@ impl NodeRequest {
         nodes.difference_with(&refused);
         zones.extend(zones_of(&nodes, view));
         let full = if refused.is_empty() { framework.safest(member, view, &nodes) } else { nodes };
-        Self::for_places(member, (&full, &zones), view, &topology.domains(view))
+        Self::for_places(member, &full, &zones, view, &topology.domains(view))
     }
 
     fn for_places(
         member: &Arc<PodInfo>,
-        (full, more): (&NodeSet, &[Str]),
+        full: &NodeSet,
+        more: &[Str],
         view: &View<'_>,
         domains: &FailureDomains,
     ) -> Option<Self> {

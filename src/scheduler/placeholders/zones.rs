@@ -159,7 +159,9 @@ mod tests {
     /// `limit` members, and `placed` are the zones of those that have nodes.
     #[track_caller]
     fn check(
-        (placed, limit, takes_any_zone): (&str, usize, bool),
+        placed: &str,
+        limit: usize,
+        takes_any_zone: bool,
         members: &[&str],
         expected: &[&str],
     ) {
@@ -187,22 +189,22 @@ mod tests {
 
     #[test]
     fn no_zone_gets_more_requests_than_it_takes_members() {
-        check(("a", 1, false), &["bc", "bc"], &["b", "c"]);
-        check(("a", 1, false), &["bc", "b"], &["c", "b"]);
-        check(("a", 1, false), &["b", "b"], &["b", ""]);
-        check(("a", 1, false), &["bcd", "bcd"], &["bd", "c"]);
-        check(("", 2, true), &["abc"; 5], &["a", "b", "c", "a", "b"]);
-        check(("", 1, true), &["ab"; 3], &["a", "b", "a"]);
-        check(("a", 1, true), &["a*", "a*"], &["*", ""]);
+        check("a", 1, false, &["bc", "bc"], &["b", "c"]);
+        check("a", 1, false, &["bc", "b"], &["c", "b"]);
+        check("a", 1, false, &["b", "b"], &["b", ""]);
+        check("a", 1, false, &["bcd", "bcd"], &["bd", "c"]);
+        check("", 2, true, &["abc"; 5], &["a", "b", "c", "a", "b"]);
+        check("", 1, true, &["ab"; 3], &["a", "b", "a"]);
+        check("a", 1, true, &["a*", "a*"], &["*", ""]);
     }
 
     #[test]
     fn a_member_keeps_its_zone_until_that_is_taken_or_refused() {
-        check(("", 1, true), &["abc", "abc/a"], &["bc", "a"]);
-        check(("a", 1, true), &["abc/a", "abc/b"], &["c", "b"]);
-        check(("d", 1, true), &["abcd/c", "abcd/ad"], &["c", "ab"]);
-        check(("a", 1, false), &["bcd/bd", "bcd/c/c"], &["b", "dc"]);
-        check(("ab", 1, false), &["c/c/c"], &["c"]);
-        check(("ab", 1, true), &["abc/c/c"], &["ac"]);
+        check("", 1, true, &["abc", "abc/a"], &["bc", "a"]);
+        check("a", 1, true, &["abc/a", "abc/b"], &["c", "b"]);
+        check("d", 1, true, &["abcd/c", "abcd/ad"], &["c", "ab"]);
+        check("a", 1, false, &["bcd/bd", "bcd/c/c"], &["b", "dc"]);
+        check("ab", 1, false, &["c/c/c"], &["c"]);
+        check("ab", 1, true, &["abc/c/c"], &["ac"]);
     }
 }

@@ -253,7 +253,7 @@ impl Context<'_> {
 
     /// Asks for a node in the zones of the `full` nodes, or in one of `zones`.
     fn request(&self, pod: &Arc<PodInfo>, full: &NodeSet, zones: Vec<Str>) -> Option<NodeRequest> {
-        NodeRequest::new(pod, (full, &zones), &self.view(), &self.domains)
+        NodeRequest::new(pod, full, &zones, &self.view(), &self.domains)
     }
 }
 

@@ -33,7 +33,7 @@ pub(crate) fn clusters() -> impl Iterator<Item = Result<(&'static str, Input), S
         let path = Path::new(name);
         let mut experiment = Experiment::parse(text, path)?;
         let files = std::mem::take(&mut experiment.manifests);
-        let mut input = Input::of_parsed(path, (experiment, Default::default()), &[])?;
+        let mut input = Input::of_parsed(path, experiment, Default::default(), &[])?;
         for file in files {
             for (_, text) in MANIFESTS.iter().filter(|(known, _)| file.ends_with(known)) {
                 input.objects.extend(decode(text, Format::Yaml)?)?;

@@ -260,8 +260,7 @@ fn what_if(objects: &Objects, cause: Cause) -> Option<u32> {
             let domains = crate::placement::FailureDomains::of(question.view, question.topology);
             let standing =
                 crate::placement::ClusterStanding::of_namespace(question.view, &domains, None);
-            let lost =
-                recovery(&question, (&domains, &standing.groups), &quorate, snapshot(objects));
+            let lost = recovery(&question, &domains, &standing.groups, &quorate, snapshot(objects));
             lost.unwrap().members[0].next.wait_seconds
         }
         _ => {

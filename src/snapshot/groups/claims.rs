@@ -56,7 +56,7 @@ impl Groups {
             return Vec::new();
         };
         if let Some((key, set, name)) = self.replica_of_claim(&claim.key) {
-            return self.memberships_of_set((key, set), &name, namespace_labels);
+            return self.memberships_of_set(key, set, &name, namespace_labels);
         }
         let claimed = claim.claimed();
         let mut memberships =

@@ -93,7 +93,7 @@ impl Groups {
         set: &Set,
         labels: &Labels,
     ) -> Vec<(Membership, Option<Vec<u32>>)> {
-        let of_template = self.memberships_of_set((key, set), &key.name, labels);
+        let of_template = self.memberships_of_set(key, set, &key.name, labels);
         let differ = self.catalogue.as_ref().is_some_and(|all| all.tells_pods_apart(&of_template));
         if !differ || !(1..=DISTINCT_PODS_MAX).contains(&set.replicas) {
             return of_template.into_iter().map(|membership| (membership, None)).collect();
@@ -102,7 +102,7 @@ impl Groups {
         let mut groups: Vec<(Membership, Option<Vec<u32>>)> = Vec::new();
         for position in 0..set.replicas {
             let pod = set.pod(&key.name, position).into();
-            for membership in self.memberships_of_set((key, set), &pod, labels) {
+            for membership in self.memberships_of_set(key, set, &pod, labels) {
                 let is_alike = |known: &Membership| {
                     known.key == membership.key && known.voter == membership.voter
                 };

@@ -62,10 +62,10 @@ pub(super) fn sample(
                 is_for_set: false,
             };
             let class = flags.value("--hold-priority-class").unwrap_or(DEFAULT_HOLD_PRIORITY_CLASS);
-            template.hold(&key, SCHEDULER_NAME, &room, (requests, class))
+            template.hold(&key, SCHEDULER_NAME, &room, requests, class)
         }
         OwnPodKind::Placeholder => template.placeholder(&key, &settings?, &member, requests),
-        OwnPodKind::Anchor => template.anchor(&key, &settings?, Some(&member), ("node", "uid")),
+        OwnPodKind::Anchor => template.anchor(&key, &settings?, Some(&member), "node", "uid"),
     };
     Some((key.namespace, manifest))
 }

@@ -95,7 +95,7 @@ impl SetPlugin for DeclaredRack {
         node: NodeIndex,
         _away: &NodeSet,
     ) -> Option<SaferPlaces> {
-        safer_places(pod, view, node, (&self.memo, UnitKind::Racks))
+        safer_places(pod, view, node, &self.memo, UnitKind::Racks)
     }
 
     fn hint(&self, pod: &PodInfo, event: &ClusterEvent<'_>) -> Hint {

@@ -106,7 +106,7 @@ impl SetPlugin for QuorumSpread {
         node: NodeIndex,
         _away: &NodeSet,
     ) -> Option<SaferPlaces> {
-        safer_places(pod, view, node, (&self.memo, UnitKind::Voters))
+        safer_places(pod, view, node, &self.memo, UnitKind::Voters)
     }
 
     fn hint(&self, pod: &PodInfo, event: &ClusterEvent<'_>) -> Hint {
