@@ -117,13 +117,10 @@ impl Framework {
 
     /// Whether the pod fits on this node.
     pub fn fits(&self, pod: &PodInfo, view: &View<'_>, node: NodeIndex) -> bool {
-        let Some((prepared, mut alone)) = self.prepare_for(pod, view, node) else { return false };
-        let mut refusals = self.no_refusals();
-        let run = self.run_filters(pod, view, &prepared, &mut alone, &mut refusals);
-        run.is_ok() && !alone.is_empty()
+        self.fits_apart_from(&[], pod, view, node)
     }
 
-    /// Whether the pod would fit on this node without these plugins and without extenders.
+    /// Whether the pod would fit on this node without these plugins.
     pub(crate) fn fits_apart_from(
         &self,
         plugins: &[&str],
@@ -134,10 +131,7 @@ impl Framework {
         let Some((mut prepared, mut alone)) = self.prepare_for(pod, view, node) else {
             return false;
         };
-        prepared.filters.retain(|(position, _)| {
-            let name = &*self.filters[*position].0;
-            name != EXTENDERS && !plugins.contains(&name)
-        });
+        prepared.filters.retain(|(position, _)| !plugins.contains(&&*self.filters[*position].0));
         let run = self.run_filters(pod, view, &prepared, &mut alone, &mut self.no_refusals());
         run.is_ok() && !alone.is_empty()
     }

@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 
 use super::map::{Database, Map};
+use super::stops::Findings;
 use super::{ClusterStanding, DownReason, FailureDomains, Gap, GroupStanding, Rating, Serves};
 use crate::groups::Outage;
 use crate::model::Str;
@@ -112,23 +113,18 @@ impl MapHealth {
     }
 
     /// Rates a database from the fields that [`Stops`](super::Stops) has filled in the map. The
-    /// result must agree with `Stops::rating`. The map has no field for it, because adding one
-    /// would break programs that construct maps.
+    /// map has no field for the rating, because adding one would break programs that build maps.
     pub(crate) fn rating(&self, map: &Map, database: &Database) -> Rating {
         let health = self.database(&database.name);
-        if database.is_down {
-            if health.serves.is_some() { Rating::Down } else { Rating::Unknown }
-        } else if database.is_at_risk() {
-            Rating::AtRisk
-        } else if database.can_lose == 0 || map.hosts.len() == 1 {
-            Rating::Fragile
-        } else if !health.unknown.is_empty() {
-            Rating::Unknown
-        } else if database.rule_is_guess {
-            Rating::Guessed
-        } else {
-            Rating::Safe
+        Findings {
+            is_stopped: database.is_down && health.serves.is_some(),
+            lacks_members: database.is_down,
+            is_at_risk: database.is_at_risk(),
+            is_fragile: database.can_lose == 0 || map.hosts.len() == 1,
+            has_unknowns: !health.unknown.is_empty(),
+            is_guess: database.rule_is_guess,
         }
+        .rating()
     }
 
     /// The domains of a level of the map in which all hosts are down.

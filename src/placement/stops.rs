@@ -51,6 +51,30 @@ pub(crate) enum Rating {
     Safe,
 }
 
+/// What a rating follows from. A group has these facts, and so has its copy in a map.
+pub(super) struct Findings {
+    pub is_stopped: bool,
+    pub lacks_members: bool,
+    pub is_at_risk: bool,
+    pub is_fragile: bool,
+    pub has_unknowns: bool,
+    pub is_guess: bool,
+}
+
+impl Findings {
+    pub(super) fn rating(self) -> Rating {
+        match self {
+            Self { is_stopped: true, .. } => Rating::Down,
+            Self { lacks_members: true, .. } => Rating::Unknown,
+            Self { is_at_risk: true, .. } => Rating::AtRisk,
+            Self { is_fragile: true, .. } => Rating::Fragile,
+            Self { has_unknowns: true, .. } => Rating::Unknown,
+            Self { is_guess: true, .. } => Rating::Guessed,
+            _ => Rating::Safe,
+        }
+    }
+}
+
 impl<'g> Stops<'g> {
     /// Collects the domains whose loss stops the group or a database that it needs. A level with a
     /// single domain is left out, because no placement survives that loss.
@@ -124,15 +148,15 @@ impl<'g> Stops<'g> {
 
     pub(crate) fn rating(&self) -> Rating {
         let group = self.group;
-        match group.serves() {
-            Serves::No(_) => Rating::Down,
-            _ if group.is_down() => Rating::Unknown,
-            _ if self.possible().any(|stop| stop.is_certain) => Rating::AtRisk,
-            _ if group.may_lose() == 0 || group.has_only_host => Rating::Fragile,
-            _ if !group.gaps.is_empty() || self.open_doubt().is_some() => Rating::Unknown,
-            _ if group.definition.rule_is_guess => Rating::Guessed,
-            _ => Rating::Safe,
+        Findings {
+            is_stopped: matches!(group.serves(), Serves::No(_)),
+            lacks_members: group.is_down(),
+            is_at_risk: self.possible().any(|stop| stop.is_certain),
+            is_fragile: group.may_lose() == 0 || group.has_only_host,
+            has_unknowns: !group.gaps.is_empty() || self.open_doubt().is_some(),
+            is_guess: group.definition.rule_is_guess,
         }
+        .rating()
     }
 }
 

@@ -7,7 +7,7 @@ use super::hold::{Hold, covers};
 use super::successors::{NextScheduler, may_be_of_set, replaced_within};
 use crate::api::hold::{HeldRoom, LIFETIME_MAX, Purpose};
 use crate::cache::PodState;
-use crate::framework::Framework;
+use crate::framework::{EXTENDERS, Framework};
 use crate::model::{Instant, PodKey, Str, Taint, later};
 use crate::plugins::eligibility::has_untolerated_taint;
 use crate::plugins::growth::{Growth, zone_of};
@@ -239,7 +239,7 @@ impl Scheduler {
         let framework = self.frameworks.get(&pod.template.scheduler_name);
         let found = framework.zip(view.nodes().find(node));
         found.is_some_and(|(framework, node)| {
-            framework.fits_apart_from(&BETWEEN_PODS, pod, &view, node)
+            framework.fits_apart_from(&[&BETWEEN_PODS[..], &[EXTENDERS]].concat(), pod, &view, node)
         })
     }
 
