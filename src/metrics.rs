@@ -5,6 +5,7 @@ mod admission;
 mod exposure;
 pub(crate) mod extenders;
 mod holds;
+mod phases;
 mod repair;
 
 use std::sync::LazyLock;
@@ -23,6 +24,7 @@ pub use self::exposure::{
     ClusterFigures, LevelFigures, degraded_placement, exposure, group_health,
 };
 pub(crate) use self::holds::{holds, own_pod_failed, preemptions_stopped};
+pub(crate) use self::phases::phases;
 pub(crate) use self::repair::{members_waiting_long, move_ended, moves, repair_eviction};
 
 /// The process's metrics.
@@ -89,6 +91,7 @@ struct Metrics {
     exposure: exposure::Exposure,
     repair: repair::RepairMetrics,
     holds: holds::HoldMetrics,
+    phases: phases::PhaseMetrics,
     admission_reviews: IntCounterVec,
     extenders: extenders::ExtenderMetrics,
 }
@@ -283,6 +286,7 @@ impl Metrics {
             exposure: exposure::Exposure::new(&mut all),
             repair: repair::RepairMetrics::new(&mut all),
             holds: holds::HoldMetrics::new(&mut all),
+            phases: phases::PhaseMetrics::new(&mut all),
             admission_reviews: admission::register(&mut all),
             extenders: extenders::ExtenderMetrics::new(&mut all),
             all,

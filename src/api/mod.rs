@@ -25,6 +25,7 @@ pub mod node;
 pub(crate) mod node_pool;
 pub(crate) mod operators;
 pub(crate) mod own_pod;
+pub(crate) mod phase;
 pub mod pod;
 pub mod pod_group;
 pub mod policy;

@@ -239,7 +239,7 @@ impl Scheduler {
         let Some((old, queued)) = old.zip(self.queue.get(&new.uid)) else {
             let gate = self.gate(new).filter(|_| !planted(Bug::IgnoreGates));
             self.queue.add(new.clone(), gate.as_ref().map(|(plugin, _)| plugin.clone()), now);
-            self.pending.add(&new.uid);
+            self.pending.start_clock(&new.uid, now);
             return self.note_gate(new, gate, now);
         };
 

@@ -17,6 +17,7 @@ mod audited;
 mod auditing;
 mod binder;
 pub mod cycle;
+mod delays;
 pub mod effect;
 pub mod event;
 mod evictions;
@@ -232,9 +233,10 @@ impl Scheduler {
             self.schedule_queued(&mut load, now);
             self.send_questions(credit, now);
             let own_pods = holds_pause.or_else(|| self.keep_own_pods(credit, now));
-            [self.next_wake(now, &load), booking_ends, own_pods]
+            let delays = self.attend_to_delays(now);
+            [self.next_wake(now, &load), booking_ends, own_pods, delays]
         });
-        self.report_lengths(&load);
+        self.update_gauges(&load, now);
         self.binder.calls.hand_out(out);
         wakes?.into_iter().flatten().min()
     }
@@ -262,7 +264,7 @@ impl Scheduler {
 
     /// Why a waiting pod fitted nowhere the last time it was tried.
     pub fn refusals(&self, uid: &str) -> &[Refusal] {
-        self.pending.get(uid).map_or(&[], |record| &record.refusals)
+        self.pending.records.get(uid).map_or(&[], |record| &record.refusals)
     }
 
     pub fn cache(&self) -> &Cache {

@@ -139,14 +139,7 @@ impl Scheduler {
             && let Some(text) =
                 unknown_required_level(&queued.pod, view, &self.domains.domains(view))
         {
-            self.binder.calls.record(
-                &queued.pod,
-                "Warning",
-                "UnknownLevel",
-                "Scheduling",
-                &text,
-                now,
-            );
+            self.binder.calls.warn(&queued.pod, "UnknownLevel", &text, now);
         }
     }
 
@@ -179,7 +172,7 @@ impl Scheduler {
             "no safer node takes the pod.{refusal} With the pod on node {node}, the failure of one \
              domain stops its database. When there is room, see how to move it: {plan}"
         );
-        self.binder.calls.record(pod, "Warning", "PlacedUnsafely", "Scheduling", &text, now);
+        self.binder.calls.warn(pod, "PlacedUnsafely", &text, now);
     }
 
     pub(crate) fn time_of(&self, instant: Instant) -> Timestamp {

@@ -9,10 +9,12 @@ use std::collections::BTreeSet;
 use rustc_hash::FxHashMap;
 
 use self::Phase::{Asking, Binding, Gated, Preempting, Queued, Securing, Unschedulable, Waiting};
+use super::delays::REPORTED_AFTER;
 use super::extenders::Question;
 use super::holds::{Arrivals, Stage};
 use super::placeholders::Ask;
 use super::{Refusal, Scheduler};
+use crate::api::phase::PhaseName;
 use crate::model::{Instant, Str};
 use crate::queue::QueuedPod;
 use crate::waiting::Wait;
@@ -21,14 +23,20 @@ use crate::waiting::Wait;
 #[derive(Debug, Default)]
 pub(super) struct Pending {
     /// By uid.
-    records: FxHashMap<Str, Record>,
+    pub records: FxHashMap<Str, Record>,
     /// An index of the pods in `Securing` that have a hold, because each turn visits them.
     held: BTreeSet<Str>,
+    /// When to search for delayed pods, and when to count all pods for the metrics.
+    pub next_search: Option<Instant>,
+    pub next_count: Instant,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct Record {
     phase: Phase,
+    /// When the pod entered this phase, and when an event reports that it is still there.
+    pub since: Instant,
+    pub report_at: Option<Instant>,
     /// Why the last attempt found no node. Only reports read this.
     pub refusals: Vec<Refusal>,
     /// When extenders that have refused a node are asked again.
@@ -58,6 +66,19 @@ pub(super) enum Phase {
 }
 
 impl Phase {
+    pub(super) fn name(&self) -> PhaseName {
+        match self {
+            Gated => PhaseName::Gated,
+            Queued => PhaseName::Queued,
+            Asking { .. } => PhaseName::Asking,
+            Unschedulable { .. } => PhaseName::Unschedulable,
+            Waiting { .. } => PhaseName::Waiting,
+            Preempting { .. } => PhaseName::Preempting,
+            Securing(_) => PhaseName::Securing,
+            Binding => PhaseName::Binding,
+        }
+    }
+
     /// The phase itself, or the one that a question to extenders has interrupted.
     fn base(&self) -> &Self {
         if let Asking { before, .. } = self { before } else { self }
@@ -98,20 +119,16 @@ impl Phase {
 }
 
 impl Pending {
-    pub(super) fn add(&mut self, uid: &Str) {
-        self.records.insert(uid.clone(), Record::default());
-    }
-
-    pub(super) fn get(&self, uid: &str) -> Option<&Record> {
-        self.records.get(uid)
-    }
-
-    pub(super) fn get_mut(&mut self, uid: &str) -> Option<&mut Record> {
-        self.records.get_mut(uid)
+    /// Starts the clock of a phase. A pod without a record gets one, in the phase `Queued`.
+    pub(super) fn start_clock(&mut self, uid: &Str, now: Instant) {
+        let record = self.records.entry(uid.clone()).or_default();
+        record.since = now;
+        record.report_at = Some(now.plus(REPORTED_AFTER));
+        self.next_search = self.next_search.into_iter().chain(record.report_at).min();
     }
 
     pub(super) fn phase(&self, uid: &str) -> Option<&Phase> {
-        self.get(uid).map(|record| &record.phase)
+        self.records.get(uid).map(|record| &record.phase)
     }
 
     /// All pods by uid, in no particular order.
@@ -132,7 +149,7 @@ impl Pending {
     }
 
     pub(super) fn question_mut(&mut self, uid: &str) -> Option<&mut Question> {
-        let Asking { question, .. } = &mut self.get_mut(uid)?.phase else { return None };
+        let Asking { question, .. } = &mut self.records.get_mut(uid)?.phase else { return None };
         Some(question)
     }
 
@@ -145,7 +162,7 @@ impl Pending {
     }
 
     pub(super) fn ask_mut(&mut self, uid: &str) -> Option<&mut Ask> {
-        self.get_mut(uid)?.phase.ask_mut()
+        self.records.get_mut(uid)?.phase.ask_mut()
     }
 
     pub(super) fn asks(&self) -> impl Iterator<Item = (&Str, &Ask)> {
@@ -177,6 +194,7 @@ impl Scheduler {
             Securing(Stage::Held(_)) => _ = self.pending.held.remove(uid),
             _ => {}
         }
+        let old_name = old.name();
         let had_ask = old.ask().is_some();
         record.phase = next(old);
 
@@ -194,7 +212,11 @@ impl Scheduler {
             self.cache.snapshot.extenders.answers.remove(uid);
             record.asks_again = Instant::default();
         }
-        if had_ask && phase.ask().is_none() {
+        let stops_asking = had_ask && phase.ask().is_none();
+        if phase.name() != old_name {
+            self.pending.start_clock(uid, now);
+        }
+        if stops_asking {
             self.review_placeholders(now);
         }
     }

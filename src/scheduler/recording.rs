@@ -17,9 +17,10 @@ use xxhash_rust::xxh3::Xxh3;
 pub(crate) use self::annotations::redacted;
 pub(crate) use self::annotations::remove_unread;
 use super::{
-    Credit, Effect, Event, HoldSettings, OwnPodTemplate, RepairSettings, Scheduler, topology,
+    Credit, Effect, Event, HoldSettings, Op, OwnPodTemplate, RepairSettings, Scheduler, topology,
 };
 use crate::api::decode::from_json;
+use crate::api::phase::DELAYED;
 use crate::config::{self, ConfigError, EffectiveConfiguration, SchedulerConfiguration};
 use crate::framework::{ProfileError, Registry};
 use crate::groups::{Preset, PresetError, Presets};
@@ -265,7 +266,12 @@ pub fn replay<R: BufRead>(
 
 /// A hash of effects in their order, ids and deadlines included.
 pub fn effects_hash(effects: &[Effect]) -> Result<String, serde_json::Error> {
-    hash_lines(effects.iter())
+    hash_lines(effects.iter().filter(is_hashed))
+}
+
+/// Earlier releases wrote no events about delays, and their recordings must still match.
+fn is_hashed(effect: &&Effect) -> bool {
+    !matches!(&effect.op, Op::Record { note } if note.reason == DELAYED)
 }
 
 fn hash_lines(effects: impl Iterator<Item = impl Serialize>) -> Result<String, serde_json::Error> {

@@ -51,7 +51,7 @@ impl Scheduler {
         };
         let info = info.clone();
         tracing::warn!(pod = %info.key, %excess, "A pod is too large. Part of it is ignored.");
-        self.binder.calls.record(&info, "Warning", "TooLarge", "Scheduling", excess, now);
+        self.binder.calls.warn(&info, "TooLarge", excess, now);
     }
 
     /// Reports that a plugin failed on a pod, which is tried again.
@@ -73,14 +73,14 @@ impl Scheduler {
     }
 
     pub(super) fn note_refusals(&mut self, pod: &PodInfo, refusals: Vec<Refusal>) {
-        if let Some(record) = self.pending.get_mut(&pod.uid) {
+        if let Some(record) = self.pending.records.get_mut(&pod.uid) {
             record.refusals = refusals;
         }
     }
 
     pub(super) fn report_deleting(&mut self, pod: &PodInfo, now: Instant) {
         let text = format!("skip schedule deleting pod: {}", pod.key);
-        self.binder.calls.record(pod, "Warning", "FailedScheduling", "Scheduling", &text, now);
+        self.binder.calls.warn(pod, "FailedScheduling", &text, now);
     }
 
     /// Defers a pod that would be next, because one of its origins has no room for a call.
@@ -89,13 +89,13 @@ impl Scheduler {
         if load.is_stuck(&full) && !queued.is_held_reported {
             let text = format!("waiting until the API server answers earlier bindings of {full}");
             let calls = &mut self.binder.calls;
-            calls.record(pod, "Warning", "FailedScheduling", "Scheduling", &text, now);
+            calls.warn(pod, "FailedScheduling", &text, now);
             self.queue.note_held_reported(&pod.uid);
         }
         self.queue.hold(&pod.uid, full);
     }
 
-    pub(super) fn report_lengths(&self, load: &Load) {
+    pub(super) fn update_gauges(&mut self, load: &Load, now: Instant) {
         let lengths = self.queue_lengths();
         metrics::pending_pods("active", lengths.active);
         metrics::pending_pods("backoff", lengths.backoff);
@@ -103,6 +103,12 @@ impl Scheduler {
         metrics::pending_pods("gated", lengths.gated);
         metrics::pending_pods("held", lengths.held);
         metrics::bindings_in_doubt(load.in_doubt);
+        if now < self.pending.next_count {
+            return;
+        }
+        // The rest reads all pending pods. With 10,000 of them, it runs once a second.
+        self.pending.next_count = now.plus(Duration::from_micros(100 * self.queue.len() as u64));
+        metrics::phases(self.pending.phases().map(|(_, phase)| phase.name()));
         metrics::preemptions_stopped(self.waste.stopped());
         let waits = self.pending.phases().filter_map(|(_, phase)| phase.wait());
         let time = self.cache.snapshot.time;

@@ -2,6 +2,8 @@
 
 use super::waits::wait;
 use super::{ExplainQuestion, SuggestedChange, volumes};
+use crate::api::event::Event;
+use crate::api::phase::DELAYED;
 use crate::framework::describe;
 use crate::model::Str;
 use crate::plugins::REASON_NO_SPACE;
@@ -29,8 +31,36 @@ pub(super) fn delay(
             .or_else(|| provisioning(question, claim))
             .or_else(|| no_free_storage(question, pod, claim))
     });
-    let change = change.or_else(|| wait(question, pod))?;
+    let change = change.or_else(|| wait(question, pod)).or_else(|| phase(question, pod))?;
     Some(SuggestedChange { nodes, ..change })
+}
+
+/// Quorate has reported in an event that the pod stays in one phase.
+pub(super) fn phase(question: &ExplainQuestion<'_>, pod: &PodInfo) -> Option<SuggestedChange> {
+    let event = newest_event(question, pod, DELAYED)?;
+    // Events outlast their pod, and its successor has the same name.
+    let created = event.metadata.creation_timestamp;
+    let time = created.filter(|time| Some(*time) > pod.creation_time())?;
+    let cause = format!("Quorate reported at {time} that {}", event.message);
+    let step =
+        Step::wait("wait for that. If it lasts, read the events of the pod, and check Quorate");
+    let step = step.with([describe("pod", &pod.key), Command::quorate("check")]);
+    Some(SuggestedChange::new("", cause, vec![step], 0))
+}
+
+/// No scheduler places a pod that is being deleted.
+pub(super) fn terminating(
+    question: &ExplainQuestion<'_>,
+    pod: &PodInfo,
+) -> Option<SuggestedChange> {
+    (pod.terminating && question.node.is_none()).then(|| {
+        let cause = "it is being deleted, so it gets no node, but a finalizer keeps it".to_owned();
+        let show = Command::kubectl("get --output=yaml")
+            .namespace(&pod.key.namespace)
+            .object("pod", &pod.key.name);
+        let text = "look for metadata.finalizers, and check the controller that has added them";
+        SuggestedChange::new("", cause, vec![Step::inspect(text, show)], 0)
+    })
 }
 
 /// The provisioner has handed the claim back, and the scheduler tries again.
@@ -91,13 +121,21 @@ pub(super) fn last_refusal<'a>(
     pod: &'a PodInfo,
 ) -> Option<&'a Str> {
     let condition = pod.unscheduled.as_deref().map(|(_, message)| message);
-    condition.filter(|message| !message.is_empty()).or_else(|| {
-        let events = question.objects.events.iter().filter(|event| {
-            let object = &event.involved_object;
-            &*event.reason == FAILED_SCHEDULING
-                && object.namespace == pod.key.namespace
-                && object.name == pod.key.name
-        });
-        events.max_by_key(|event| &event.metadata.name).map(|event| &event.message)
-    })
+    condition
+        .filter(|message| !message.is_empty())
+        .or_else(|| Some(&newest_event(question, pod, FAILED_SCHEDULING)?.message))
+}
+
+fn newest_event<'a>(
+    question: &ExplainQuestion<'a>,
+    pod: &PodInfo,
+    reason: &str,
+) -> Option<&'a Event> {
+    let events = question.objects.events.iter().filter(|event| {
+        let object = &event.involved_object;
+        event.reason == reason
+            && object.namespace == pod.key.namespace
+            && object.name == pod.key.name
+    });
+    events.max_by_key(|event| &event.metadata.name)
 }

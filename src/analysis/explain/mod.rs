@@ -205,7 +205,8 @@ pub(crate) fn explain_with_copy(
 
     let replaced = successors::advice(question, &attempt, down, copy)?;
     let replaced = replaced.or_else(|| {
-        Some(vec![scheduler::extender(question, &attempt.pod, attempt.feasible.len())?])
+        let extender = || scheduler::extender(question, &attempt.pod, attempt.feasible.len());
+        Some(vec![delays::terminating(question, &attempt.pod).or_else(extender)?])
     });
     let mut unblock = replaced.unwrap_or_else(|| match question.node.zip(down) {
         Some((node, reason)) => down::changes(question, &attempt.pod, node, reason),

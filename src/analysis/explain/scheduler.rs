@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::json;
 use strsim::normalized_damerau_levenshtein as similarity;
 
-use super::delays::last_refusal;
+use super::delays::{last_refusal, phase};
 use super::edit::{edited, stateful_set};
 use super::{ExplainQuestion, SuggestedChange, holds};
 use crate::analysis::unserved::is_unserved;
@@ -28,7 +28,7 @@ pub(super) fn absent(
     nodes: usize,
 ) -> Vec<SuggestedChange> {
     let is_pending = !question.pod.metadata.uid.is_empty() && question.node.is_none();
-    if !is_pending || !is_unserved(question.view, pod) {
+    if !is_pending || !is_unserved(question.view, pod) || phase(question, pod).is_some() {
         return Vec::new();
     }
 

@@ -9,6 +9,7 @@ use kube::Client;
 use kube::config::KubeconfigError;
 use serde::Deserialize;
 
+use crate::api::phase::DELAYED;
 use crate::api::{DecodeError, Format, Kind, Need, Objects, admission, decode};
 use crate::groups::{Presets, ResourceKind};
 use crate::kubernetes::connection::{ConnectError, ConnectOptions, Connection, Purpose, describe};
@@ -187,7 +188,7 @@ pub fn list_cluster(access: &Access<'_>) -> Result<ListedCluster, ListError> {
     Ok(list_objects(&access.connect()?, Reach::Whole, &Presets::default())?.cluster)
 }
 
-/// Lists the events that show why controllers cannot create pods, or kubelets reject them.
+/// Lists the events that show why pods are not created, are delayed, or are rejected by kubelets.
 pub fn list_failed_creations(access: &Access<'_>) -> Result<ListedCluster, ListError> {
     list_events(&access.connect()?, None)
 }
@@ -225,7 +226,9 @@ pub(crate) fn list_events(
         let events = lister.list_permitted(&path, Some("type=Warning")).await;
         lister.take_in(&path, events)?;
         let events = &mut lister.listing.cluster.objects.events;
-        events.retain(|event| &*event.reason == "FailedCreate" || event.is_rejection());
+        events.retain(|event| {
+            matches!(&*event.reason, "FailedCreate" | DELAYED) || event.is_rejection()
+        });
         Ok(lister.listing.cluster)
     })
 }

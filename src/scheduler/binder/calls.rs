@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use super::binding::{ANSWER_MAX, pause_after};
 use super::leadership::Leadership;
+use crate::api::phase::DELAYED;
 use crate::framework::Write;
 use crate::lease::Term;
 use crate::model::{Instant, Str};
@@ -24,6 +25,7 @@ pub struct OpenCalls {
     pub(in crate::scheduler) extenders: Extenders,
     outbox: Vec<Effect>,
     last_id: u64,
+    last_delay_id: u64,
     open: BTreeMap<EffectId, OpenCall>,
     leadership: Leadership,
     /// Nothing is decided or bound before: the API server answered 429.
@@ -49,6 +51,7 @@ impl OpenCalls {
             extenders: Extenders::default(),
             outbox: Vec::new(),
             last_id: 0,
+            last_delay_id: u64::MAX / 2,
             open: BTreeMap::new(),
             leadership: Leadership::default(),
             paused_until: Instant::default(),
@@ -108,6 +111,14 @@ impl OpenCalls {
         let (epoch, not_after) = self.leadership.limits(now, CALL_DEADLINE);
         self.outbox.push(Effect { id, epoch, not_after, answer_within, op });
         id
+    }
+
+    /// Writes the event about a delay. Its id comes from another range, so that the replies in a
+    /// recording of a release without these events still find their calls.
+    pub fn report_delay(&mut self, pod: &PodInfo, type_: &str, text: &str, now: Instant) {
+        std::mem::swap(&mut self.last_id, &mut self.last_delay_id);
+        self.record(pod, type_, DELAYED, "Scheduling", text, now);
+        std::mem::swap(&mut self.last_id, &mut self.last_delay_id);
     }
 
     /// Moves what is to be sent to `out`.

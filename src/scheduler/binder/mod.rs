@@ -247,6 +247,10 @@ impl Binder {
         self.bindings.get(uid).is_some_and(|binding| !binding.claims.is_empty())
     }
 
+    pub fn get(&self, uid: &str) -> Option<&OpenBinding> {
+        self.bindings.get(uid)
+    }
+
     pub fn has(&self, uid: &str) -> bool {
         self.bindings.get(uid).is_some()
     }

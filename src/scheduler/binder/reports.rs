@@ -36,6 +36,10 @@ impl OpenCalls {
         self.emit(Op::Record { note }, CALL_DEADLINE, now);
     }
 
+    pub fn warn(&mut self, pod: &PodInfo, reason: &str, text: &str, now: Instant) {
+        self.record(pod, "Warning", reason, "Scheduling", text, now);
+    }
+
     /// Reports that a pod was not placed. The condition is written only if it changes.
     pub fn report_failure(&mut self, pod: &PodInfo, reason: &str, message: &str, now: Instant) {
         self.report_unscheduled(pod, reason, message, None, now);
@@ -54,7 +58,7 @@ impl OpenCalls {
         let wait = wait.filter(|_| pod.annotation_bytes <= OTHER_ANNOTATIONS_MAX);
         let is_new_wait = wait.is_some() && wait != pod.template.wait.as_deref();
         let message = cut(message);
-        self.record(pod, "Warning", "FailedScheduling", "Scheduling", message, now);
+        self.warn(pod, "FailedScheduling", message, now);
         let condition = Condition {
             reason: reason.into(),
             message: message.into(),

@@ -106,7 +106,7 @@ impl Scheduler {
 
     fn begin_deciding(&mut self, pod: &PodInfo, mut answer: ExtenderAnswer, now: Instant) {
         for error in &answer.skipped {
-            self.binder.calls.record(pod, "Warning", "ExtenderSkipped", "Scheduling", error, now);
+            self.binder.calls.warn(pod, "ExtenderSkipped", error, now);
         }
         // A node that has just joined has not reported its disks yet. Its refusal would end the
         // wait of the member for which an autoscaler has added it.
@@ -127,7 +127,7 @@ impl Scheduler {
             return;
         };
         // If an attempt that an event has caused set a timer too, the timers would multiply.
-        let record = self.pending.get_mut(uid).filter(|record| record.asks_again <= now);
+        let record = self.pending.records.get_mut(uid).filter(|record| record.asks_again <= now);
         let may_help = !answer.refused.is_empty() || queued.rejectors.contains(EXTENDERS);
         if let Some(record) = record.filter(|_| may_help) {
             record.asks_again = now.plus(self.queue.backoff(queued.attempts.max(1)));

@@ -77,8 +77,6 @@ pub(super) struct Holds {
     /// Whether the keeper and the metric know of any hold.
     has_orders: bool,
     pub line: Line,
-    /// The pods in `Securing`, each with the time at which it is overdue.
-    overdue_at: std::collections::VecDeque<(Instant, Str)>,
     /// The holds that have ended in the last check, and whose pods other members can get.
     served: Vec<Hold>,
     /// When there last were any.

@@ -72,7 +72,6 @@ impl Scheduler {
 
     /// Reuses the pod's hold on its chosen node, or puts the pod in line for a new hold.
     pub(in crate::scheduler) fn begin_securing(&mut self, pod: &PodInfo, now: Instant) {
-        self.holds.overdue_at.push_back((now.plus(OVERDUE_AFTER), pod.uid.clone()));
         // A member that restarts or has preempted has its hold already, and does not queue.
         match self.hold_of_binding(&pod.uid) {
             Some(_) => self.hold_for_binding(&pod.uid, now),
@@ -137,45 +136,37 @@ impl Scheduler {
             }
             last = Some(place);
         }
-        self.attend_to_overdue(now);
     }
 
-    /// Tells the pods that have waited long for a hold why they wait. Those without a new volume go
-    /// on without one: at worst, a kubelet rejects them, and their controller tries again.
-    fn attend_to_overdue(&mut self, now: Instant) {
-        while let Some((due, uid)) = self.holds.overdue_at.front().cloned() {
-            let binding = self.binder.securing(&uid);
-            let binding = binding.filter(|it| it.decided_at.plus(OVERDUE_AFTER) <= due);
-            if binding.is_some() && now < due {
-                return;
+    /// Lets pods without a new volume go on if their hold is overdue: at worst, a kubelet rejects
+    /// them, and their controller tries again. Returns whether any pod was being secured.
+    pub(in crate::scheduler) fn skip_late_holds(&mut self, now: Instant) -> bool {
+        let pods = self.pending.phases().filter(|(_, phase)| matches!(phase, Phase::Securing(_)));
+        let uids: Vec<Str> = pods.map(|(uid, _)| uid.clone()).collect();
+        for uid in &uids {
+            let is_slow =
+                |hold: &Hold| hold.state == HoldState::Pending && !self.is_unwatched(hold);
+            if self
+                .pending
+                .records
+                .get(uid)
+                .is_some_and(|pod| now.since(pod.since) >= OVERDUE_AFTER)
+                && !self.binder.orders_volume(uid)
+                && self.hold_of_binding(uid).is_none_or(is_slow)
+            {
+                self.begin_binding(uid, now);
             }
-            self.holds.overdue_at.pop_front();
-            let Some(binding) = binding else { continue };
+        }
+        !uids.is_empty()
+    }
 
-            let hold = self.hold_of_binding(&uid);
-            let cause = match hold {
-                Some(hold) if hold.state != HoldState::Pending => continue,
-                Some(_) => "the API server has not confirmed the hold",
-                None if !self.holds.has_slot(&binding.pod.key.namespace) => AT_LIMIT,
-                None => "",
-            };
-            if binding.claims.is_empty() && !hold.is_some_and(|hold| self.is_unwatched(hold)) {
-                self.begin_binding(&uid, now);
-            } else if cause.is_empty() {
-                // The line moves, and an event for each pod would only slow it down.
-                self.holds.overdue_at.push_back((now.plus(OVERDUE_AFTER), uid));
-            } else {
-                let text = format!("waiting for a hold on node {}: {cause}", binding.node);
-                let pod = Arc::clone(&binding.pod);
-                self.binder.calls.record(
-                    &pod,
-                    "Warning",
-                    "FailedScheduling",
-                    "Scheduling",
-                    &text,
-                    now,
-                );
-            }
+    /// What keeps a pod in the phase `Securing`, for its event.
+    pub(in crate::scheduler) fn why_unsecured(&self, pod: &PodInfo) -> &'static str {
+        match self.hold_of_binding(&pod.uid) {
+            Some(hold) if self.is_settled(hold) => "bindings of other schedulers may still arrive",
+            Some(_) => "the API server has not confirmed the hold",
+            None if self.holds.has_slot(&pod.key.namespace) => "other pods get theirs first",
+            None => AT_LIMIT,
         }
     }
 
@@ -231,10 +222,7 @@ impl Scheduler {
             Some(wait) => Some(wait.end()).filter(|end| now < *end),
             None => self.hold_of_binding(&uid).filter(|hold| self.is_settled(hold)).map(|_| now),
         });
-        let overdue = self.holds.overdue_at.front().map(|(due, _)| *due);
-        due.chain(overdue)
-            .chain(self.holds.line.next_after(None).map(|_| now.plus(LINE_PAUSE)))
-            .min()
+        due.chain(self.holds.line.next_after(None).map(|_| now.plus(LINE_PAUSE))).min()
     }
 
     /// Whether the pod watch has caught up with the end of a wait. A silent watch may just be

@@ -363,6 +363,6 @@ pub(super) fn report_failure(
     let pod = member.map(|pod| pod.key.to_string());
     tracing::warn!(pod, kind = kind.name(), cause, "A pod of Quorate could not be set.");
     if let Some(pod) = member {
-        calls.record(pod, "Warning", reason, "Scheduling", &format!("{effect}: {cause}"), now);
+        calls.warn(pod, reason, &format!("{effect}: {cause}"), now);
     }
 }

@@ -200,7 +200,7 @@ impl Delivery {
                 "the pod cannot use node {node}, which has joined for it. The node may lack a \
                  volume for the pod. Quorate asks for no other node for this pod for a day."
             );
-            calls.record(pod, "Warning", "NodeDidNotHelp", "Scheduling", &text, now);
+            calls.warn(pod, "NodeDidNotHelp", &text, now);
         }
         self.since.plus(STOPPED_FOR)
     }

@@ -32,7 +32,7 @@ pub(super) fn upgrade(mut call: Value) -> serde_json::Result<RecordedCall> {
 }
 
 pub(super) fn effects_hash(effects: &[Effect]) -> serde_json::Result<String> {
-    hash_lines(effects.iter().map(|effect| HashedEffect {
+    hash_lines(effects.iter().filter(super::is_hashed).map(|effect| HashedEffect {
         id: effect.id,
         epoch: effect.epoch,
         not_after: effect.not_after,
