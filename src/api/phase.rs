@@ -29,3 +29,20 @@ impl PhaseName {
         Self::Binding,
     ];
 }
+
+/// A table of the scheduler that can have an entry for a pending pod.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Table {
+    Records,
+    Queue,
+    Nominations,
+    Answers,
+    ExtenderLines,
+    Evictions,
+    Waste,
+    HoldLine,
+    Bindings,
+    Holds,
+    Repair,
+    Placeholders,
+}

@@ -339,6 +339,11 @@ impl Cache {
         }
     }
 
+    /// The uids of the pods whose nomination Quorate has set or ended.
+    pub(crate) fn nominating(&self) -> impl Iterator<Item = &Str> {
+        self.nominations.keys()
+    }
+
     fn update_nomination(&mut self, old: &PodInfo, new: &Arc<PodInfo>) {
         if let Some(Nomination::New(node)) = self.nominations.get(&new.uid) {
             if *node != new.nominated_node {

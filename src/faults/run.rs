@@ -39,6 +39,10 @@ fn play(
     if let Some(text) = world.replay_difference.get() {
         world.checker.report("R3", text.clone(), &[]);
     }
+    // This comes last, so that a run which also does harm reports the harm.
+    if let Some(text) = world.stray_entry.take() {
+        world.checker.report("S27", text, &[]);
+    }
     Ok(RunOutcome {
         faults,
         injected: world.injected,

@@ -32,6 +32,7 @@ use crate::lease::Election;
 use crate::model::{Instant, PodKey, Str};
 use crate::scheduler::{self, EffectId, Outcome, Reply};
 use crate::sim::agenda::Agenda;
+use crate::sim::tables::stray_entry;
 use crate::sim::volumes::Storage;
 
 /// What a message takes on its way at least and at most, in microseconds.
@@ -87,6 +88,8 @@ pub struct World<'a> {
     pub(super) extender: Option<ExtenderModel>,
     /// The first difference in a replay. Only runs with an extender are replayed.
     pub(super) replay_difference: Arc<OnceLock<String>>,
+    /// The first entry of a table that the phase of its pod has forbidden.
+    pub(super) stray_entry: Option<String>,
     /// Until then, pods may wait although they fit: see `let_pods_wait`.
     pub(super) may_wait_until: Instant,
     /// For the uid of each member of a move: when the phase Evicting was stored, and the target.
@@ -167,6 +170,7 @@ impl<'a> World<'a> {
             rival: Rival::new(seed),
             extender: setup.has_extender().then(|| ExtenderModel::new(seed)),
             replay_difference: Arc::default(),
+            stray_entry: None,
             evicting: BTreeMap::new(),
             may_wait_until: Instant::default(),
             under_way: Agenda::default(),
@@ -392,6 +396,10 @@ impl<'a> World<'a> {
             delivered.into_iter().for_each(|kind| mirror.told(kind));
         }
         self.checker.note_choices(seat, host.process.scheduler().cache());
+        // A process that stops still takes in events, but its scheduler has no more turns.
+        if self.stray_entry.is_none() && host.stops_since.is_none() {
+            self.stray_entry = stray_entry(host.process.scheduler(), own);
+        }
         if !effects.is_empty() {
             self.pause_now(seat);
         }

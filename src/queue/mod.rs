@@ -370,6 +370,11 @@ impl Queue {
         }
     }
 
+    /// The uids of all pods and of all timers.
+    pub(crate) fn uids(&self) -> impl Iterator<Item = &Str> {
+        self.pods.keys().chain(self.patient.iter().map(|(_, uid)| uid))
+    }
+
     pub fn len(&self) -> usize {
         self.pods.len()
     }

@@ -41,6 +41,7 @@ mod rivals;
 mod setup;
 mod specs;
 mod storage;
+mod tables;
 #[cfg(test)]
 mod tests;
 mod updates;

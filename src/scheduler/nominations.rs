@@ -23,24 +23,20 @@ pub const COUNTS_FOR: Duration = Duration::from_millis(500);
 /// The pods of others with a node that is set aside, by uid.
 #[derive(Debug, Default)]
 pub(super) struct Nominations {
-    due: BTreeMap<Str, NominationCheck>,
+    pub due: BTreeMap<Str, NominationCheck>,
     /// Whether the nominations of our own gated pods count without an end.
     trusts_gated: bool,
 }
 
 /// When to look at a nomination again.
 #[derive(Clone, Copy, Debug)]
-struct NominationCheck {
+pub(super) struct NominationCheck {
     at: Instant,
     /// Pods were leaving the node the last time.
     had_victims: bool,
 }
 
 impl Nominations {
-    pub(super) fn forget(&mut self, uid: &str) {
-        self.due.remove(uid);
-    }
-
     /// When to look at the next one.
     pub(super) fn next_due(&self) -> Option<Instant> {
         self.due.values().map(|check| check.at).min()

@@ -80,7 +80,7 @@ impl Phase {
     }
 
     /// The phase itself, or the one that a question to extenders has interrupted.
-    fn base(&self) -> &Self {
+    pub(super) fn base(&self) -> &Self {
         if let Asking { before, .. } = self { before } else { self }
     }
 
@@ -223,12 +223,12 @@ impl Scheduler {
 
     /// Drops all that is kept for a pending pod, because it is bound, terminating or gone.
     pub(super) fn end_pending(&mut self, uid: &Str, now: Instant) -> Option<QueuedPod> {
-        self.nominations.forget(uid);
+        self.nominations.due.remove(uid);
         let queued = self.queue.remove(uid)?;
         // This phase owns nothing.
         self.enter(uid, Gated, now);
         self.pending.records.remove(uid);
-        self.waste.forget(uid);
+        self.waste.pods.remove(uid);
         self.repair.iter_mut().for_each(|repair| _ = repair.rounds.pending.remove(uid));
         Some(queued)
     }

@@ -24,6 +24,7 @@ use crate::cache::PodState;
 use crate::config::resolve;
 use crate::model::{Instant, PodKey};
 use crate::plugins::registry;
+use crate::sim::tables::stray_entry;
 use crate::testing::{node, pod};
 
 const PROFILE: &str = "quorate";
@@ -72,6 +73,7 @@ impl Cluster {
     fn advance_with(&mut self, credit: Credit) -> Vec<Effect> {
         let mut all = Vec::new();
         self.scheduler.advance(self.now, credit, &mut all);
+        assert_eq!(stray_entry(&self.scheduler, self.now), None);
         self.out.extend(all.iter().cloned());
         all.retain(|effect| !matches!(effect.op, Op::Record { .. } | Op::PatchCondition { .. }));
         all

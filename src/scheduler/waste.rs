@@ -25,13 +25,13 @@ const STOPPED: &str = "preemption: stopped, because ";
 #[derive(Debug, Default)]
 pub(super) struct Waste {
     /// The pending pods that have preempted, by uid.
-    pods: BTreeMap<Str, Attempts>,
+    pub pods: BTreeMap<Str, Attempts>,
     /// By namespace.
     unheld: BTreeMap<Str, Unheld>,
 }
 
 #[derive(Debug, Default)]
-struct Attempts {
+pub(super) struct Attempts {
     /// The uids of the victims of the last round.
     victims: Vec<Str>,
     /// Why the last round had no hold.
@@ -166,11 +166,6 @@ impl Waste {
         let namespace = Some(&pod.key.namespace);
         let beside = self.pods.iter().filter(|(_, other)| other.stopped_in.as_ref() == namespace);
         beside.map(|(uid, _)| uid.clone()).collect()
-    }
-
-    /// A pod has a node, or is gone.
-    pub(super) fn forget(&mut self, uid: &str) {
-        self.pods.remove(uid);
     }
 
     /// The number of pods for which preemption has stopped.

@@ -27,6 +27,7 @@ mod spread;
 pub(crate) mod strategy;
 pub(crate) mod summary;
 pub(crate) mod sweep;
+pub(crate) mod tables;
 #[cfg(test)]
 mod tests;
 pub(crate) mod timeline;

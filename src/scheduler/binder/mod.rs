@@ -255,6 +255,10 @@ impl Binder {
         self.bindings.get(uid).is_some()
     }
 
+    pub fn uids(&self) -> impl Iterator<Item = &Str> {
+        self.bindings.all().map(|binding| &binding.pod.uid)
+    }
+
     pub fn len(&self) -> usize {
         self.bindings.len()
     }

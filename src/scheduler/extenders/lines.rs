@@ -88,6 +88,10 @@ impl Lines {
         self.by_extenders.values().map(|line| line.open.len() + waiting(line)).sum()
     }
 
+    pub(in crate::scheduler) fn waiting(&self) -> impl Iterator<Item = &Ticket> {
+        self.by_extenders.values().flat_map(|line| line.waiting.values().flatten())
+    }
+
     fn line_of(&mut self, ticket: &Ticket) -> &mut Line {
         self.by_extenders.entry(ticket.extenders.clone()).or_default()
     }

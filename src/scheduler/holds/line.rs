@@ -45,6 +45,10 @@ impl Line {
         self.change(&place.namespace, |pods| _ = pods.remove(place));
     }
 
+    pub(in crate::scheduler) fn uids(&self) -> impl Iterator<Item = &Str> {
+        self.by_namespace.values().flatten().map(|place| &place.uid)
+    }
+
     fn change(&mut self, namespace: &Str, change: impl FnOnce(&mut BTreeSet<Place>)) {
         let pods = self.by_namespace.entry(namespace.clone()).or_default();
         if let Some(first) = pods.first() {

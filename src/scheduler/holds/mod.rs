@@ -120,6 +120,15 @@ impl Holds {
         }
     }
 
+    /// The members whose holds end with their pending pods. Empty while the checks pause.
+    pub(super) fn pending_members(&self, now: Instant) -> impl Iterator<Item = &PodKey> {
+        let rooms = self.table.values().map(|hold| &hold.room).filter(move |room| {
+            let kind = room.properties();
+            kind.is_for_pending && !kind.guards_new_volume && self.next_check <= now
+        });
+        rooms.map(|room| &room.member)
+    }
+
     /// The time from one check to the next.
     fn pause(&self) -> Duration {
         let beyond = |count: usize, first: usize| {

@@ -109,6 +109,11 @@ impl Placeholders {
         }
     }
 
+    /// The members that have a placeholder or wait for one. Empty while a review is due.
+    pub(super) fn members(&self, now: Instant) -> impl Iterator<Item = &PodKey> {
+        self.slots.shares.keys().filter(move |_| self.due.is_none_or(|due| now.plus(SOON) < due))
+    }
+
     fn wake_at(&mut self, at: Instant) {
         self.due = Some(self.due.map_or(at, |due| due.min(at)));
     }

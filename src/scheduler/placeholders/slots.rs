@@ -19,13 +19,13 @@ const LATER_TURN: Duration = Duration::from_secs(60 * 60);
 
 #[derive(Debug, Default)]
 pub(super) struct Slots {
-    shares: BTreeMap<PodKey, Share>,
+    pub shares: BTreeMap<PodKey, Share>,
     /// When the next turn ends. None if nobody waits for a slot.
     pub next_change: Option<Instant>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
-struct Share {
+pub(super) struct Share {
     /// When its last turn ended. None before its first one has.
     last_turn: Option<Instant>,
     /// When its current turn began. None without a slot.

@@ -19,6 +19,7 @@ use crate::scheduler::{
 };
 use crate::sim::api_server::ApiServer;
 use crate::sim::rules::{key_of, lease_version};
+use crate::sim::tables::stray_entry;
 use crate::snapshot::ExtenderAnswer;
 use crate::testing::storage::{claim, class, volume};
 use crate::testing::{NodeBuilder, PodBuilder, node, pod};
@@ -262,6 +263,7 @@ impl Site {
             }
             let mut effects = Vec::new();
             let wake = self.scheduler.advance(self.now, Credit { binds: 32 }, &mut effects);
+            assert_eq!(stray_entry(&self.scheduler, self.now), None);
             let timeout = self.timeouts.first().map(|(at, _)| *at);
             let wake = [wake, timeout, self.neighbours.next_due()].into_iter().flatten().min();
             if effects.is_empty() {

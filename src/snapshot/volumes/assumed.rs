@@ -11,7 +11,7 @@ use crate::model::{Instant, PodKey, Str};
 /// The decisions of pods that are on their way, and the room that they take.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Assumed {
-    decisions: BTreeMap<Str, Vec<ClaimDecision>>,
+    pub decisions: BTreeMap<Str, Vec<ClaimDecision>>,
     /// The pods that have decided on a claim. Several may share one.
     by_claim: FxHashMap<PodKey, BTreeSet<Str>>,
     /// The pods that have decided to take a volume.

@@ -270,6 +270,11 @@ impl Volumes {
         self.capacities.remove(key)
     }
 
+    /// The uids of the pods whose decisions about claims count, although the pods are not bound.
+    pub(crate) fn assuming_pods(&self) -> impl Iterator<Item = &Str> {
+        self.assumed.decisions.keys()
+    }
+
     fn forget_published_estimates(&mut self, key: &PodKey) {
         let claims = &self.claims;
         let claimed = &self.claimed;
