@@ -8,10 +8,11 @@ use serde::Serialize;
 use serde_json::json;
 
 use super::{FOUND, Format, new_table, print, print_json, print_yaml, progress};
+use crate::api::phase::PhaseName;
 use crate::config::{EffectiveConfiguration, SchedulerConfiguration, resolve};
 use crate::faults::{
-    Campaign, CampaignMode, CampaignReport, FAULTS, FaultSet, RepairCounts, SCHEMA, Setup,
-    Violation,
+    Campaign, CampaignMode, CampaignReport, FAULTS, FaultSet, Meetings, RepairCounts, SCHEMA,
+    Setup, Violation,
 };
 use crate::framework::Registry;
 use crate::planted::{Bug, PLANTED};
@@ -46,6 +47,7 @@ struct FaultsReport {
     campaign: CampaignReport,
     #[serde(skip_serializing_if = "Option::is_none")]
     repair: Option<RepairCounts>,
+    phases: Meetings,
 }
 
 /// How many seeds were needed to find each planted bug.
@@ -160,13 +162,13 @@ impl Runner<'_> {
         let bar = progress::bar(seeds, "{bar:40} {pos}/{len} seeds, {eta} left {msg}");
         bar.set_message(bug.map(Bug::name).unwrap_or_default());
         let progress = |done| bar.set_position(done);
-        let (campaign, counts) = campaign.run_in(self.mode, progress)?;
+        let (campaign, counts, phases) = campaign.run_in(self.mode, progress)?;
         bar.finish_and_clear();
-        Ok(FaultsReport { campaign, repair: self.mode.repair.then_some(counts) })
+        Ok(FaultsReport { campaign, repair: self.mode.repair.then_some(counts), phases })
     }
 }
 
-fn text(FaultsReport { campaign: report, repair }: &FaultsReport) -> String {
+fn text(FaultsReport { campaign: report, repair, phases }: &FaultsReport) -> String {
     let mut table = new_table(&["fault", "times", "what happens"], 1..2);
     for ((name, times), (_, _, what)) in report.injected.iter().zip(FAULTS) {
         table.add_row([name.to_owned(), times.to_string(), what.to_owned()]);
@@ -178,6 +180,7 @@ fn text(FaultsReport { campaign: report, repair }: &FaultsReport) -> String {
         report.repeated,
         table.trim_fmt(),
     );
+    text += &phases_text(phases);
     text.extend(repair.as_ref().map(repair_text));
     if !report.extender.is_empty() {
         let counts = report.extender.iter().map(|(what, times)| format!("{times} {what}"));
@@ -192,6 +195,19 @@ fn text(FaultsReport { campaign: report, repair }: &FaultsReport) -> String {
         many => format!("{many} seeds broke a promise"),
     };
     text + &format!("\n{violated}\ndecisionsHash {}\n", report.decisions_hash)
+}
+
+/// How often each disturbance has met a pod in each phase. The names are cut to fit 80 columns.
+fn phases_text(meetings: &Meetings) -> String {
+    let row = |name: &str, cells: [String; 8]| {
+        format!(" {name:<16}{}\n", cells.map(|cell| format!(" {cell:>6}")).concat())
+    };
+    let names = PhaseName::ALL.map(|phase| format!("{phase:?}").chars().take(6).collect());
+    let rows = meetings.0.iter().map(|(disturbance, phases)| {
+        let times = PhaseName::ALL.map(|phase| phases.get(&phase).unwrap_or(&0).to_string());
+        row(&format!("{disturbance:?}"), times)
+    });
+    format!("\n{}{}", row("met in phase", names), rows.collect::<String>())
 }
 
 fn repair_text(counts: &RepairCounts) -> String {

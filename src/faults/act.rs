@@ -53,6 +53,8 @@ pub enum Act {
     ReleaseClaim(PodKey),
     /// Somebody deletes a disk, unless it is bound.
     DropDisk(PodKey),
+    /// The controller of namespaces finishes a deletion.
+    EmptyNamespace(Str),
     Controller(ControllerAct),
 }
 

@@ -85,6 +85,7 @@ impl World<'_> {
             Act::DropClaims(pod) => self.drop_claims(&pod),
             Act::ReleaseClaim(claim) => self.release_claim(&claim),
             Act::DropDisk(disk) => self.drop_disk(&disk),
+            Act::EmptyNamespace(name) => self.empty_namespace(&name),
             Act::Controller(act) => self.control(act),
             Act::Forget => self.replicas.iter_mut().for_each(|replica| replica.forget(0)),
         }
@@ -236,12 +237,18 @@ impl World<'_> {
 
     fn flap(&mut self, key: &PodKey) {
         let Some(node) = self.history.nodes.get(key).cloned() else { return };
+        let next = pods::flapped(&node, self.fault_dice(Fault::NodeFlap));
+        self.replace_node(&node, next);
+    }
+
+    /// Changes a node, or deletes it if there is no `next` state.
+    pub(super) fn replace_node(&mut self, node: &api::Node, next: Option<api::Node>) {
+        let key = &node.key();
         let dice = &mut self.dice.faults[Fault::NodeFlap as usize];
-        let next = pods::flapped(&node, dice);
         let back = self.now.plus(dice.millis(AWAY_MS.0, AWAY_MS.1));
         let away = self.away.contains(&node.metadata.name);
         self.inject(Fault::NodeFlap, || key.to_string());
-        let mut restored = (*node).clone();
+        let mut restored = node.clone();
         match next {
             Some(next) => self.write(Writer::Other, StoredObject::Node(Arc::new(next)), None),
             None => {

@@ -60,6 +60,12 @@ impl World<'_> {
         let pod = self.pod(key);
         let is_full = pod.is_some_and(tenant::is_full);
         match rule(op, pod) {
+            // The API server answers 403, which the daemon reads as the end of the pod.
+            _ if matches!(op, Op::Bind { .. })
+                && self.terminating_namespaces.contains(&key.namespace) =>
+            {
+                Ruling::Refused(404)
+            }
             // Each renewal writes another time, which the rules for all simulations do not know.
             Ruling::Unchanged if matches!(op, Op::Repair(RepairOp::RenewHold { .. })) => {
                 let mut hold = pod.cloned().unwrap_or_default();

@@ -10,6 +10,7 @@ use xxhash_rust::xxh3::Xxh3;
 
 use super::checker::Broken;
 use super::fault::{FaultSet, Injected};
+use super::meetings::Meetings;
 use super::outcome::{RepairCounts, RunOutcome};
 use super::plan::Scope;
 use super::run::run;
@@ -103,11 +104,13 @@ impl Campaign<'_> {
         &self,
         mode: CampaignMode,
         progress: impl Fn(u64) + Sync,
-    ) -> Result<(CampaignReport, RepairCounts), ProfileError> {
+    ) -> Result<(CampaignReport, RepairCounts, Meetings), ProfileError> {
         let results = self.run_seeds(mode.repair, progress)?;
         let mut counts = RepairCounts::default();
         results.values().for_each(|outcome| counts.add(&outcome.repair));
-        Ok((self.report(&results, mode)?, counts))
+        let mut meetings = Meetings::default();
+        results.values().for_each(|outcome| meetings.add(&outcome.meetings));
+        Ok((self.report(&results, mode)?, counts, meetings))
     }
 
     fn run_seeds(

@@ -262,7 +262,7 @@ impl World<'_> {
     }
 
     /// A node stops reporting for a while, and its pods are marked as not ready.
-    fn fail_node(&mut self, key: &PodKey) {
+    pub(super) fn fail_node(&mut self, key: &PodKey) {
         let Some(healthy) = self.history.nodes.get(key).cloned() else { return };
         if self.healed || !self.away.insert(key.name.clone()) {
             return;

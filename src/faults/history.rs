@@ -28,6 +28,7 @@ pub enum StoredObject {
     Capacity(Arc<api::CsiStorageCapacity>),
     Class(Arc<api::StorageClass>),
     Driver(Arc<api::CsiDriver>),
+    Namespace(Arc<api::Namespace>),
     StatefulSet(Arc<api::StatefulSet>),
     ReplicaSet(Arc<api::ReplicaSet>),
     Budget(Arc<api::PodDisruptionBudget>),
@@ -65,7 +66,7 @@ pub struct History {
     pub capacities: BTreeMap<PodKey, Arc<api::CsiStorageCapacity>>,
     pub budgets: BTreeMap<PodKey, Arc<api::PodDisruptionBudget>>,
     pub moves: BTreeMap<PodKey, Arc<api::Move>>,
-    /// Classes, drivers and workloads, which never change.
+    /// Classes, drivers and workloads, which never change, and namespaces that are being deleted.
     others: BTreeMap<(Kind, PodKey), StoredObject>,
 }
 
@@ -79,6 +80,7 @@ impl StoredObject {
             Self::Capacity(_) => Kind::CsiStorageCapacity,
             Self::Class(_) => Kind::StorageClass,
             Self::Driver(_) => Kind::CsiDriver,
+            Self::Namespace(_) => Kind::Namespace,
             Self::StatefulSet(_) => Kind::StatefulSet,
             Self::ReplicaSet(_) => Kind::ReplicaSet,
             Self::Budget(_) => Kind::PodDisruptionBudget,
@@ -95,6 +97,7 @@ impl StoredObject {
             Self::Capacity(capacity) => &capacity.metadata,
             Self::Class(class) => &class.metadata,
             Self::Driver(driver) => &driver.metadata,
+            Self::Namespace(namespace) => &namespace.metadata,
             Self::StatefulSet(set) => &set.metadata,
             Self::ReplicaSet(set) => &set.metadata,
             Self::Budget(budget) => &budget.metadata,
@@ -114,6 +117,7 @@ impl StoredObject {
             }
             Self::Class(class) => Change::upsert(api::StorageClass::clone(class)).into(),
             Self::Driver(driver) => Change::upsert(api::CsiDriver::clone(driver)).into(),
+            Self::Namespace(namespace) => Change::upsert(api::Namespace::clone(namespace)).into(),
             Self::StatefulSet(set) => Change::upsert(api::StatefulSet::clone(set)).into(),
             Self::ReplicaSet(set) => Change::upsert(api::ReplicaSet::clone(set)).into(),
             Self::Budget(budget) => Change::upsert(api::PodDisruptionBudget::clone(budget)).into(),
@@ -147,6 +151,7 @@ impl StoredObject {
             Self::Capacity(capacity) => &mut Arc::make_mut(capacity).metadata,
             Self::Class(class) => &mut Arc::make_mut(class).metadata,
             Self::Driver(driver) => &mut Arc::make_mut(driver).metadata,
+            Self::Namespace(namespace) => &mut Arc::make_mut(namespace).metadata,
             Self::StatefulSet(set) => &mut Arc::make_mut(set).metadata,
             Self::ReplicaSet(set) => &mut Arc::make_mut(set).metadata,
             Self::Budget(budget) => &mut Arc::make_mut(budget).metadata,
@@ -214,6 +219,7 @@ impl History {
             }
             StoredObject::Class(_)
             | StoredObject::Driver(_)
+            | StoredObject::Namespace(_)
             | StoredObject::StatefulSet(_)
             | StoredObject::ReplicaSet(_) => {
                 self.others.insert((kind, key.clone()), object.clone())

@@ -47,6 +47,7 @@ impl World<'_> {
         host.sent(effect.id);
         let give_up = host.clock.when(own.plus(effect.answer_within));
         let post = self.checker.leaves(Wanted { process: who.seat, effect: &effect, now: own });
+        self.observer.note_call(who, &effect, &self.history, own);
         self.push(give_up, WorldEvent::GiveUp(who, effect.id));
         self.tell(|| format!("process {} sends {:?}", who.seat, effect.op));
         let Effect { id, op, .. } = effect;
@@ -268,6 +269,7 @@ impl World<'_> {
         if !host.answer(own, reply.clone()) {
             return;
         }
+        self.observer.note_reply(who, &reply, own);
         if let Some(extender) = &mut self.extender {
             extender.note_reply(who, &reply);
         }

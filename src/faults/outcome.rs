@@ -6,6 +6,7 @@ use serde::Serialize;
 
 use super::checker::Broken;
 use super::fault::{FaultSet, Injected};
+use super::meetings::Meetings;
 use crate::framework::ProfileError;
 
 /// What came of a run.
@@ -16,6 +17,7 @@ pub struct RunOutcome {
     pub injected: Injected,
     pub repair: RepairCounts,
     pub extender: BTreeMap<&'static str, u64>,
+    pub(super) meetings: Meetings,
     pub broken: Option<Broken>,
     /// Of everything that was written and decided.
     pub hash: String,
@@ -70,6 +72,7 @@ impl RunOutcome {
         }
         let mut next = next()?;
         next.injected.add(&self.injected);
+        next.meetings.add(&self.meetings);
         next.hash = self.hash + &next.hash;
         if next.broken.is_none() {
             next.faults = self.faults;

@@ -15,6 +15,8 @@ pub const PLACEHOLDER_NAMESPACE: &str = "placeholders";
 
 pub const HOST: &str = "kubernetes.io/hostname";
 pub const ZONE: &str = "topology.kubernetes.io/zone";
+/// The key of the taint that a fault adds to a node.
+pub const FLAP: &str = "flap";
 const DISK: &str = "disk";
 const NODES: (u64, u64) = (3, 50);
 const PODS: (u64, u64) = (20, 200);
@@ -91,7 +93,7 @@ pub fn flapped(node: &api::Node, dice: &mut Dice) -> Option<api::Node> {
     match dice.range(0, 5) {
         0 => return None,
         1 => node.spec.unschedulable = !node.spec.unschedulable,
-        2 if node.spec.taints.is_empty() => node = tainted(node, "flap"),
+        2 if node.spec.taints.is_empty() => node = tainted(node, FLAP),
         2 => node.spec.taints.clear(),
         3 => node = relabelled(node, ZONE, &format!("zone-{}", dice.range(0, 2))),
         4 => {
@@ -211,7 +213,7 @@ fn priority(dice: &mut Dice) -> i32 {
     dice.pick(&[0, 0, 0, 100, 1000]).copied().unwrap_or(0)
 }
 
-fn tainted(mut node: api::Node, key: &str) -> api::Node {
+pub fn tainted(mut node: api::Node, key: &str) -> api::Node {
     let effect = "NoSchedule".into();
     node.spec.taints.push(crate::model::Taint { key: key.into(), value: "".into(), effect });
     node

@@ -51,6 +51,7 @@ fn play(
         extender: world.extender.take().map(|model| model.counts).unwrap_or_default(),
         hash: world.hash(),
         trace: world.trace(),
+        meetings: world.observer.meetings,
     })
 }
 

@@ -1,6 +1,7 @@
 //! Claims and volumes: the controller of volumes and the driver act some time after what they see,
 //! and the scheduler's writes meet the same misfortune as its other calls.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::act::Act;
@@ -172,11 +173,14 @@ impl World<'_> {
 
     /// Somebody deletes the claims of a pod. They stay while a pod on a node uses them.
     pub(super) fn drop_claims(&mut self, pod: &PodKey) {
-        for claim in self.plan.claims.get(&*pod.name).cloned().unwrap_or_default() {
+        let planned =
+            self.plan.claims.get(&*pod.name).into_iter().flatten().map(|claim| claim.key());
+        let mounted = self.pod(pod).into_iter().flat_map(|pod| claims::names(pod));
+        for claim in planned.chain(mounted).collect::<BTreeSet<_>>() {
             self.storage.resume_at(self.history.revision());
-            let doomed = self.storage.doom_claim(&claim.key());
+            let doomed = self.storage.doom_claim(&claim);
             self.carry(Writer::Other, doomed);
-            self.will_release(claim.key());
+            self.will_release(claim);
         }
     }
 

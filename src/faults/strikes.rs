@@ -58,6 +58,7 @@ impl World<'_> {
         self.checker.repair.is_healed = true;
         self.tell(|| "all faults end".to_owned());
         let now = self.now;
+        self.observer.pending.clear();
         self.late.clear();
         for replica in &mut self.replicas {
             replica.cut_off_until = now;
@@ -205,6 +206,7 @@ impl World<'_> {
         if place.host.take().is_none() {
             return;
         }
+        self.observer.note_end_of_process(seat);
         place.died = now;
         place.held = None;
         place.turn_at = None;

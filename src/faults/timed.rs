@@ -7,6 +7,7 @@ use std::time::Duration;
 use super::act::Act;
 use super::dice::Dice;
 use super::fault::{Fault, FaultSet};
+use super::meetings::Meetings;
 use super::outcome::{RepairCounts, RunOutcome};
 use super::plan::{self, RunPlan, Scope};
 use super::pods::OURS;
@@ -54,6 +55,7 @@ pub fn run(
         faults: ALONE,
         injected: beside.injected,
         repair: RepairCounts::default(),
+        meetings: Meetings::default(),
         extender: BTreeMap::new(),
         broken: broken.or_else(delayed),
         hash: without.hash() + &beside.hash(),

@@ -19,13 +19,14 @@ use super::fault::{FAULTS, Fault, Injected};
 use super::history::{History, StoredObject, Writer};
 use super::host::{ProcessHost, Turn};
 use super::lease::{LeaseObject, candidacy};
+use super::meetings::Observer;
 use super::plan::RunPlan;
 use super::replays::Replayer;
 use super::replica::ServerReplica;
 use super::rival_memory::Rival;
-use super::scene::is_ready;
 use crate::api;
 use crate::api::Kind;
+use crate::api::phase::PhaseName;
 use crate::config::EffectiveConfiguration;
 use crate::framework::{ProfileError, Registry};
 use crate::lease::Election;
@@ -90,6 +91,10 @@ pub struct World<'a> {
     pub(super) replay_difference: Arc<OnceLock<String>>,
     /// The first entry of a table that the phase of its pod has forbidden.
     pub(super) stray_entry: Option<String>,
+    pub(super) observer: Observer,
+    /// The phases in which a pod has been disturbed on purpose.
+    pub(super) aimed: BTreeSet<PhaseName>,
+    pub(super) terminating_namespaces: BTreeSet<Str>,
     /// Until then, pods may wait although they fit: see `let_pods_wait`.
     pub(super) may_wait_until: Instant,
     /// For the uid of each member of a move: when the phase Evicting was stored, and the target.
@@ -130,6 +135,7 @@ pub(super) struct WorldDice {
     pub evictions: Dice,
     pub workloads: Dice,
     pub drains: Dice,
+    pub aiming: Dice,
 }
 
 impl<'a> World<'a> {
@@ -141,6 +147,7 @@ impl<'a> World<'a> {
             faults: faults.collect(),
             others: Dice::new(seed, "others"),
             evictions: Dice::new(seed, "evictions"),
+            aiming: Dice::new(seed, "aiming"),
             drains: Dice::new(seed, "drains"),
             workloads: Dice::new(seed, "controllers"),
         };
@@ -171,6 +178,9 @@ impl<'a> World<'a> {
             extender: setup.has_extender().then(|| ExtenderModel::new(seed)),
             replay_difference: Arc::default(),
             stray_entry: None,
+            observer: Observer::default(),
+            aimed: BTreeSet::new(),
+            terminating_namespaces: BTreeSet::new(),
             evicting: BTreeMap::new(),
             may_wait_until: Instant::default(),
             under_way: Agenda::default(),
@@ -268,7 +278,7 @@ impl<'a> World<'a> {
         if let Some(StoredObject::Pod(pod)) = &write.new {
             self.hash.update(pod.spec.node_name.as_bytes());
         }
-        self.tell(|| describe(write));
+        self.tell(|| write.describe());
         self.checker.wrote(write, post, &self.history);
         self.checker.delays.note(write, self.now);
         for replica in 0..self.replicas.len() {
@@ -400,6 +410,8 @@ impl<'a> World<'a> {
         if self.stray_entry.is_none() && host.stops_since.is_none() {
             self.stray_entry = stray_entry(host.process.scheduler(), own);
         }
+        let entered = (!self.healed && host.process.leads(own))
+            .then(|| self.observer.after_turn(seat, host.process.scheduler(), &self.history));
         if !effects.is_empty() {
             self.pause_now(seat);
         }
@@ -417,6 +429,7 @@ impl<'a> World<'a> {
         for (kind, ask) in asks {
             self.ask(who, kind, ask);
         }
+        entered.into_iter().flatten().for_each(|pod| self.aim_at(pod));
         self.turn_by(seat, wake);
     }
 
@@ -443,58 +456,5 @@ impl Seat {
             pauses: None,
             ends_after: None,
         }
-    }
-}
-
-fn describe(write: &super::history::StoredWrite) -> String {
-    let by = write.by;
-    let key = &write.key;
-    let revision = write.revision;
-    match &write.new {
-        None => format!("{by:?} deletes {} {key} @{revision}", write.kind.plural()),
-        Some(StoredObject::Node(node)) => {
-            let labels = &node.metadata.labels;
-            let spec = &node.spec;
-            let offered = &node.status.allocatable;
-            format!(
-                "{by:?} writes node {key} @{revision}: {offered:?} {labels:?} cordoned {} {:?}",
-                spec.unschedulable, spec.taints
-            )
-        }
-        Some(StoredObject::Claim(claim)) => format!(
-            "{by:?} writes claim {key} @{revision}: {:?} on {:?}",
-            claim.metadata.annotations, &*claim.spec.volume_name
-        ),
-        Some(StoredObject::Volume(volume)) => format!(
-            "{by:?} writes volume {key} @{revision}: of {:?}, {}",
-            volume.spec.claim_ref, volume.status.phase
-        ),
-        Some(StoredObject::Capacity(room)) => {
-            format!("{by:?} writes capacity {key} @{revision}: {:?}", room.capacity)
-        }
-        Some(StoredObject::Move(plan)) => {
-            format!("{by:?} writes move {key} @{revision}: {:?} {:?}", plan.status, plan.spec)
-        }
-        Some(StoredObject::Budget(budget)) => {
-            let allowed = budget.status.disruptions_allowed;
-            format!("{by:?} writes budget {key} @{revision}: allows {allowed:?}")
-        }
-        Some(
-            StoredObject::Class(_)
-            | StoredObject::Driver(_)
-            | StoredObject::StatefulSet(_)
-            | StoredObject::ReplicaSet(_),
-        ) => {
-            format!("{by:?} writes {} {key} @{revision}", write.kind.plural())
-        }
-        Some(StoredObject::Pod(pod)) => format!(
-            "{by:?} writes pod {key} @{revision}: uid {} on {:?} nominated {:?} {}{}{}",
-            pod.metadata.uid,
-            &*pod.spec.node_name,
-            &*pod.status.nominated_node_name,
-            pod.status.phase,
-            if is_ready(pod) { ", ready" } else { "" },
-            if pod.metadata.deletion_timestamp.is_some() { ", going" } else { "" },
-        ),
     }
 }
