@@ -22,7 +22,7 @@ fn a_hold_is_set_with_one_slow_call() {
     site.set(with_disk(0));
     site.pass(30 * SECOND);
     assert_eq!((creations(&site), site.ordered_volumes()), (1, vec![]));
-    assert!(events(&site, "FailedScheduling")[0].starts_with("waiting for a hold on node a1"));
+    assert!(events(&site, "SchedulingDelayed")[0].contains("waits for a hold on node a1"));
 
     let creation = site.lost.remove(0);
     assert!(creation.answer_within > 30 * SECOND);

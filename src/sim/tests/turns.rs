@@ -31,6 +31,8 @@ fn crowded(count: usize) -> Site {
 #[test]
 fn stuck_claims_keep_their_holds_delay_nobody_and_cost_few_writes() {
     let mut site = crowded(100);
+    // Each pod reports its delay once.
+    site.pass(MINUTE / 3);
     site.calls.clear();
     site.pass(MINUTE / 6);
     assert!((15..=21).contains(&site.calls.len()), "{:?}", site.calls);
@@ -49,8 +51,9 @@ fn at_the_limit_on_holds_a_volume_is_not_ordered_but_that_of_another_tenant_is()
     (0..2_050).for_each(|number| create(&mut site, "default", &format!("slow-{number}"), 0));
     site.pass_selecting(65);
     assert_eq!((holds(&site).len(), site.ordered_volumes().len()), (2_048, 2_048));
-    let told = events(&site, "FailedScheduling");
-    assert_eq!(told, ["waiting for a hold on node a1: the limit on holds is reached"; 2]);
+    site.pass(MINUTE);
+    let told = events(&site, "SchedulingDelayed").into_iter();
+    assert_eq!(told.filter(|text| text.ends_with("a1: the limit on holds is reached")).count(), 2);
 
     create(&mut site, "other", "neighbour", 0);
     site.pass_selecting(2);
