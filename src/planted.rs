@@ -320,8 +320,8 @@ mod tests {
             include_str!("../tests/it/faults/planted.rs"),
             include_str!("scheduler/tests/planted.rs"),
             include_str!("scheduler/tests/preemption.rs"),
-            include_str!("sim/tests/proofs.rs"),
-            include_str!("sim/tests/repair.rs"),
+            include_str!("sim/tests/repair/proofs.rs"),
+            include_str!("sim/tests/repair/mod.rs"),
         ];
         for bug in Bug::every() {
             assert!(tests.iter().any(|text| text.contains(&format!("(Bug::{bug:?}"))), "{bug:?}");

@@ -1,32 +1,19 @@
 //! Small clusters, simulated from start to end: who waits, for how long, and who does not.
 
-mod anchors;
-mod asking;
 mod bad_days;
-mod bystanders;
 mod extenders;
 mod histories;
 mod holds;
-mod leaving;
-mod making_room;
 mod neighbours;
 mod one_answer;
-mod passing;
 mod passing_states;
 mod phases;
 mod placeholders;
-mod proofs;
 mod releases;
 mod repair;
 mod restores;
-mod retrying;
-mod securing;
 mod site;
-mod slow_calls;
-mod slow_volumes;
-mod starting;
 mod tenants;
-mod turns;
 mod wait_reasons;
 mod waiting;
 

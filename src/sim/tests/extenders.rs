@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
+use super::holds::rivals::app;
 use super::holds::{SECOND, events, holds, is_creation, local_disks, with_disk};
-use super::securing::app;
 use super::site::{MINUTE, Site, host, member, ready};
 use super::waiting::{fill_zone_c, minutes_waited, third, two_members};
 use crate::api::MovePhase;

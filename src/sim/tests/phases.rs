@@ -3,10 +3,10 @@
 use serde_json::{Value, json};
 
 use super::extenders::extend;
+use super::holds::rivals::app;
 use super::holds::{SECOND, events, holds, is_creation, with_disk};
 use super::one_answer::advice_for_third;
 use super::placeholders::full;
-use super::securing::app;
 use super::site::{HOLDS, MINUTE, Site, host, member};
 use super::waiting::third;
 use crate::api::Object;

@@ -2,13 +2,13 @@
 
 use serde_json::json;
 
-use super::holds::{SECOND, holds, with_disk};
-use super::site::{HOLDS, MINUTE, Site, host, member, ready, web};
-use super::waiting::{fill_zone_c, third, two_members};
+use super::{SECOND, holds, with_disk};
 use crate::api::Kind;
 use crate::model::PodKey;
 use crate::placement::HOST;
 use crate::scheduler::{Event, Op, RepairOp};
+use crate::sim::tests::site::{HOLDS, MINUTE, Site, host, member, ready, web};
+use crate::sim::tests::waiting::{fill_zone_c, third, two_members};
 use crate::testing::storage::volume;
 use crate::testing::{PodBuilder, pod};
 
@@ -26,7 +26,7 @@ impl Site {
     }
 
     /// The priorities of the holds that kube-scheduler counts.
-    pub(super) fn barriers(&self) -> Vec<i32> {
+    pub(in crate::sim::tests) fn barriers(&self) -> Vec<i32> {
         let pods = self.api.pods().filter(|pod| pod.metadata.namespace == HOLDS);
         let nominated = pods.filter(|pod| !pod.status.nominated_node_name.is_empty());
         nominated.map(|pod| pod.priority()).collect()

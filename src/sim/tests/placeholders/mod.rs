@@ -1,5 +1,8 @@
 //! Members that ask for a node without repair, and the anchors that keep it.
 
+mod anchors;
+mod asking;
+
 use std::collections::BTreeSet;
 
 use serde_json::json;

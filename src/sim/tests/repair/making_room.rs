@@ -2,11 +2,11 @@
 
 use serde_json::json;
 
-use super::site::{MINUTE, Site, host, ready, web};
-use super::waiting::{fill_zone_c, third, two_members};
 use crate::api::Kind;
 use crate::placement::HOST;
 use crate::scheduler::{Event, RepairSettings};
+use crate::sim::tests::site::{MINUTE, Site, host, ready, web};
+use crate::sim::tests::waiting::{fill_zone_c, third, two_members};
 use crate::testing::{PodBuilder, namespace, pod};
 
 fn with_repair() -> Site {

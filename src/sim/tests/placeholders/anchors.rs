@@ -2,14 +2,14 @@
 
 use serde_json::json;
 
-use super::holds::{SECOND, events};
-use super::placeholders::labelled;
-use super::site::{MINUTE, Site, host, member, ready, web};
+use super::labelled;
 use crate::api::Kind;
 use crate::api::autoscaler::{DELETION_CANDIDATE, SCALE_DOWN_DISABLED};
 use crate::api::moves::ANCHOR_LABEL;
 use crate::api::node_pool::POOL_LABEL;
 use crate::scheduler::Event;
+use crate::sim::tests::holds::{SECOND, events};
+use crate::sim::tests::site::{MINUTE, Site, host, member, ready, web};
 
 const NODES: [&str; 3] = ["a1", "a2", "a3"];
 

@@ -2,11 +2,11 @@
 
 use serde_json::json;
 
-use super::holds::{SECOND, events, holds, is_creation, with_disk};
-use super::site::{HOLDS, MINUTE, Site, host, ready, web};
+use super::{SECOND, events, holds, is_creation, with_disk};
 use crate::api::DEFAULT_SCHEDULER;
 use crate::placement::HOST;
 use crate::scheduler::{Event, Op};
+use crate::sim::tests::site::{HOLDS, MINUTE, Site, host, ready, web};
 use crate::testing::storage::claim;
 use crate::testing::{PodBuilder, pod};
 

@@ -2,12 +2,12 @@
 
 use serde_json::{Value, json};
 
-use super::holds::{SECOND, events, holds, with_disk};
-use super::securing::{app, rival};
-use super::site::{MINUTE, Site, host};
+use super::rivals::{app, rival};
+use super::{SECOND, events, holds, with_disk};
 use crate::api::{self, Kind};
 use crate::placement::HOST;
 use crate::scheduler::{Event, Outcome, Reply};
+use crate::sim::tests::site::{MINUTE, Site, host};
 use crate::testing::storage::{claim, volume};
 
 fn source() -> Value {

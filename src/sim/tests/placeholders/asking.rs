@@ -2,15 +2,15 @@
 
 use serde_json::json;
 
-use super::holds::{SECOND, events};
-use super::one_answer::advice_for_third;
-use super::placeholders::{full, labelled};
-use super::site::{MINUTE, Site, host, member, ready};
-use super::waiting::{minutes_waited, third};
+use super::{full, labelled};
 use crate::api::moves::PLACEHOLDER_LABEL;
 use crate::model::PodKey;
 use crate::placement::{HOST, ZONE};
 use crate::scheduler::{Event, ObjectChange};
+use crate::sim::tests::holds::{SECOND, events};
+use crate::sim::tests::one_answer::advice_for_third;
+use crate::sim::tests::site::{MINUTE, Site, host, member, ready};
+use crate::sim::tests::waiting::{minutes_waited, third};
 use crate::testing::storage::{claim, volume};
 
 const AT_MAX: &str = "1 max node group size reached";

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use serde_json::json;
 
-use super::holds::{SECOND, events, holds, is_creation, with_disk};
-use super::securing::{rival, unschedulable};
-use super::site::{MINUTE, Site, member};
+use super::rivals::{rival, unschedulable};
+use super::{SECOND, events, holds, is_creation, with_disk};
 use crate::scheduler::{Op, Outcome, RepairOp, Reply};
+use crate::sim::tests::site::{MINUTE, Site, member};
 
 const NO_WEBHOOK: (u16, &str) = (424, "failed calling webhook");
 

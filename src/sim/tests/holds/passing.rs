@@ -1,9 +1,9 @@
 //! The pod of a hold goes on to the next member, if it suits that member.
 
-use super::holds::{SECOND, holds, is_creation, with_disk};
-use super::site::{HOLDS, Site, host};
+use super::{SECOND, holds, is_creation, with_disk};
 use crate::placement::HOST;
 use crate::scheduler::{Event, Op, Outcome, RepairOp, Reply};
+use crate::sim::tests::site::{HOLDS, Site, host};
 use crate::testing::storage::claim;
 use crate::testing::{PodBuilder, pod};
 

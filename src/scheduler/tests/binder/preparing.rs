@@ -18,7 +18,7 @@ impl Cluster {
         self.scheduler.observe(self.now, Event::upsert(class));
     }
 
-    pub(super) fn see_claim(&mut self, claim: ClaimBuilder) {
+    pub(in crate::scheduler::tests) fn see_claim(&mut self, claim: ClaimBuilder) {
         let change = Change::Upsert(Box::new(claim.build()));
         self.scheduler
             .observe(self.now, Event::Object(ObjectChange::PersistentVolumeClaim(change)));
@@ -33,7 +33,7 @@ impl Cluster {
         self.scheduler.observe(self.now, Event::Object(ObjectChange::CsiStorageCapacity(change)));
     }
 
-    pub(super) fn see_volume(&mut self, volume: VolumeBuilder) {
+    pub(in crate::scheduler::tests) fn see_volume(&mut self, volume: VolumeBuilder) {
         let change = Change::Upsert(Box::new(volume.build()));
         self.scheduler.observe(self.now, Event::Object(ObjectChange::PersistentVolume(change)));
     }
@@ -381,7 +381,7 @@ fn writes_that_are_refused_for_too_long_end_the_binding() {
     }
     cluster.answer(id, refused(409));
     cluster.pass(SECOND);
-    assert!(cluster.told()[0].ends_with("context deadline exceeded"), "{:?}", cluster.told());
+    assert!(cluster.told()[1].ends_with("context deadline exceeded"), "{:?}", cluster.told());
 }
 
 #[test]

@@ -1,5 +1,15 @@
 //! Room that Quorate makes or a member leaves is kept from kube-scheduler's pending pods.
 
+mod bystanders;
+mod leaving;
+mod own_pods;
+mod passing;
+mod retrying;
+pub mod rivals;
+mod slow_volumes;
+mod starting;
+mod turns;
+
 use std::time::Duration;
 
 use super::repair::usual;

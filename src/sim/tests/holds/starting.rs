@@ -2,14 +2,14 @@
 
 use serde_json::json;
 
-use super::holds::{SECOND, holds, is_creation, with_disk};
-use super::securing::{rival, unschedulable};
-use super::site::{MINUTE, Site, host, web};
-use super::waiting::{third, two_members};
+use super::rivals::{rival, unschedulable};
+use super::{SECOND, holds, is_creation, with_disk};
 use crate::api::{DEFAULT_SCHEDULER, Kind};
 use crate::model::CORDONED;
 use crate::placement::HOST;
 use crate::scheduler::Event;
+use crate::sim::tests::site::{MINUTE, Site, host, web};
+use crate::sim::tests::waiting::{third, two_members};
 use crate::testing::storage::{claim, csi_node};
 use crate::testing::{NodeBuilder, pod};
 

@@ -2,9 +2,7 @@
 
 use serde_json::json;
 
-use super::repair::{add_budget, bring_back, crowded, is_eviction, usual};
-use super::site::{MINUTE, Site, host, member, ready};
-use super::waiting::{fill_zone_c, third};
+use super::{add_budget, bring_back, crowded, is_eviction, usual};
 use crate::api::MovePhase::{Cancelled, Evicting, Failed, Proposed, Returning, Succeeded};
 use crate::api::admission::UNREAD;
 use crate::api::{CustomResource, Kind, MovePhase, ObjectChange};
@@ -12,6 +10,8 @@ use crate::model::PodKey;
 use crate::placement::HOST;
 use crate::planted::{Bug, plant};
 use crate::scheduler::{Event, Op, Outcome, RepairOp, RepairSettings, Reply};
+use crate::sim::tests::site::{MINUTE, Site, host, member, ready};
+use crate::sim::tests::waiting::{fill_zone_c, third};
 use crate::testing::storage::volume;
 use crate::testing::{PodBuilder, pod};
 

@@ -1,5 +1,8 @@
 //! What repair does, and above all what it leaves alone.
 
+mod making_room;
+mod proofs;
+
 use serde_json::json;
 
 use super::site::{MINUTE, Site, host, member, ready, web};

@@ -1,10 +1,10 @@
 //! A member with a new volume keeps its room between two attempts to bind it.
 
-use super::holds::{SECOND, holds, is_creation, with_disk};
-use super::securing::{app, rival, waiting_for_volume};
-use super::site::{MINUTE, Site, host, web};
+use super::rivals::{app, rival, waiting_for_volume};
+use super::{SECOND, holds, is_creation, with_disk};
 use crate::model::{CORDONED, PodKey};
 use crate::scheduler::{Event, Op};
+use crate::sim::tests::site::{MINUTE, Site, host, web};
 use crate::testing::pod;
 use crate::testing::storage::claim;
 

@@ -2,13 +2,13 @@
 
 use serde_json::json;
 
-use super::holds::{SECOND, holds, with_disk};
-use super::site::{Site, host, ready};
+use super::{SECOND, holds, with_disk};
 use crate::api::{DEFAULT_SCHEDULER, Kind};
 use crate::groups::admission::NAMESPACE_LABEL;
 use crate::model::{CORDONED, PodKey};
 use crate::placement::HOST;
 use crate::scheduler::{Change, Event, ObjectChange};
+use crate::sim::tests::site::{Site, host, ready};
 use crate::snapshot::REVISION;
 use crate::testing::namespace;
 use crate::testing::storage::{claim, volume};

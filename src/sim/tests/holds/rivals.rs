@@ -1,21 +1,21 @@
 //! A member gets its room before it gets its volume, and takes none that another scheduler has
 //! promised.
 
-use super::holds::{SECOND, events, holds, is_creation, with_disk};
-use super::neighbours;
-use super::one_answer::advice_for_third;
-use super::site::{HOLDS, MINUTE, Site, host, member, web};
+use super::{SECOND, events, holds, is_creation, with_disk};
 use crate::api::{self, Change, ObjectChange};
 use crate::framework::Write;
 use crate::model::PodKey;
 use crate::placement::HOST;
 use crate::scheduler::{Event, Op, Outcome, RepairOp, Reply};
+use crate::sim::tests::neighbours;
+use crate::sim::tests::one_answer::advice_for_third;
+use crate::sim::tests::site::{HOLDS, MINUTE, Site, host, member, web};
 use crate::testing::storage::{claim, class, volume};
 use crate::testing::{PodBuilder, pod};
 
 impl Site {
     /// Only `a1` takes pods, and has so many CPUs. The claims of the members have no volumes yet.
-    pub(super) fn with_one_node(cpus: &str) -> Self {
+    pub(in crate::sim::tests) fn with_one_node(cpus: &str) -> Self {
         let mut site = Self::new(None);
         site.add_node(host("a1", cpus));
         ["a2", "b1"].into_iter().for_each(|name| site.remove_node(name));
@@ -26,13 +26,13 @@ impl Site {
         site
     }
 
-    pub(super) fn remove_node(&mut self, name: &str) {
+    pub(in crate::sim::tests) fn remove_node(&mut self, name: &str) {
         let gone = Change::Delete { key: PodKey::new("", name), uid: "".into() };
         self.see(Event::Object(ObjectChange::Node(gone)));
     }
 
     /// Each write to a claim or a volume, as `claim node` or `claim volume`.
-    pub(super) fn ordered_volumes(&self) -> Vec<String> {
+    pub(in crate::sim::tests) fn ordered_volumes(&self) -> Vec<String> {
         let orders = self.calls.iter().filter_map(|op| match op {
             Op::Write { write: Write::SelectNode { claim, node: to, .. } }
             | Op::Write { write: Write::BindVolume { claim, volume: to, .. } } => {
@@ -44,7 +44,7 @@ impl Site {
     }
 
     /// Lets time pass in which claims get their selected nodes, but no volumes.
-    pub(super) fn pass_selecting(&mut self, seconds: u32) {
+    pub(in crate::sim::tests) fn pass_selecting(&mut self, seconds: u32) {
         for _ in 0..seconds * 10 {
             self.pass(SECOND / 10);
             for effect in std::mem::take(&mut self.lost) {
@@ -62,22 +62,22 @@ impl Site {
     }
 
     /// The node that the API server shows for a pod.
-    pub(super) fn shown_on(&self, namespace: &str, name: &str) -> &str {
+    pub(in crate::sim::tests) fn shown_on(&self, namespace: &str, name: &str) -> &str {
         &self.api.pod(&PodKey::new(namespace, name)).unwrap().spec.node_name
     }
 }
 
 /// A pending pod of kube-scheduler that the site does not bind, so that a test can do so late.
-pub(super) fn rival(name: &str, cpus: &str) -> PodBuilder {
+pub(in crate::sim::tests) fn rival(name: &str, cpus: &str) -> PodBuilder {
     pod(name).scheduler_name(api::DEFAULT_SCHEDULER).requests(&[("cpu", cpus)])
 }
 
 /// One that the site binds as soon as it fits.
-pub(super) fn app(name: &str, cpus: &str) -> PodBuilder {
+pub(in crate::sim::tests) fn app(name: &str, cpus: &str) -> PodBuilder {
     rival(name, cpus).namespace("web").owner("ReplicaSet", name)
 }
 
-pub(super) fn unschedulable(pod: PodBuilder) -> PodBuilder {
+pub(in crate::sim::tests) fn unschedulable(pod: PodBuilder) -> PodBuilder {
     pod.with(|pod| pod.status.conditions.push(neighbours::unschedulable()))
 }
 
@@ -264,7 +264,7 @@ fn a_large_pod_does_not_take_the_room_on_a_roomy_node() {
 }
 
 /// A member waits for its volume on `a1`, where it leaves one CPU.
-pub(super) fn waiting_for_volume(refuses: fn(&Op) -> bool) -> Site {
+pub(in crate::sim::tests) fn waiting_for_volume(refuses: fn(&Op) -> bool) -> Site {
     let mut site = Site::with_one_node("3");
     site.refuses = refuses;
     site.set(with_disk(0));
