@@ -62,7 +62,7 @@ pub(super) struct Observer {
     /// By the seat of the leader.
     pub pending: BTreeMap<usize, BTreeMap<PodKey, Sighting>>,
     /// The pod of each open call, when the call was sent, and how long it may take.
-    calls: FxHashMap<(Who, EffectId), (PodKey, Instant, Duration)>,
+    calls: FxHashMap<(Who, EffectId), (Arc<PodInfo>, Instant, Duration)>,
 }
 
 impl Meetings {
@@ -137,6 +137,7 @@ impl Observer {
                 room.map_or_else(|| key.clone(), |room| room.member)
             }),
         };
+        let pod = pod.and_then(|key| Some(self.pending.get(&who.seat)?.get(&key)?.pod.clone()));
         self.calls.extend(pod.map(|pod| ((who, effect.id), (pod, now, effect.answer_within))));
     }
 
@@ -148,7 +149,8 @@ impl Observer {
             Outcome::Unknown if now.since(sent) >= timeout => Disturbance::CallUnanswered,
             _ => Disturbance::CallFailed,
         };
-        if let Some(sighting) = self.pending.get(&who.seat).and_then(|pods| pods.get(&pod)) {
+        let sighting = self.pending.get(&who.seat).and_then(|pods| pods.get(&pod.key));
+        if let Some(sighting) = sighting.filter(|it| it.pod.uid == pod.uid) {
             self.meetings.count(disturbance, sighting.phase, 1);
         }
     }

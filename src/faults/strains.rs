@@ -5,12 +5,14 @@ use std::time::Duration;
 use super::act::Act;
 use super::dice::Dice;
 use super::pods::{FOREIGN, ZONE};
-use super::workloads::Workloads;
+use super::workloads::{Disk, Workloads};
 use crate::api;
 use crate::model::{CPU, Instant, Quantity};
 
 /// So many in a thousand clusters with databases have a strain.
 const STRAINED_PERMILLE: u64 = 150;
+/// So many in a thousand of the others have closed zones. Without them, hardly any member waits.
+const CLOSED_PERMILLE: u64 = 300;
 const RESTART_AFTER: Duration = Duration::from_secs(20);
 const ROOM_AFTER: Duration = Duration::from_secs(180);
 const SLOW_STOP: Duration = Duration::from_secs(30);
@@ -24,13 +26,16 @@ pub enum Strain {
     SlowStops,
     /// The nodes of one zone have no room at first.
     LateRoom,
+    /// The databases are new, and all zones but two are cordoned at first. So members wait.
+    ClosedZones,
 }
 
 impl Strain {
     pub(super) fn draw(seed: u64) -> Option<Self> {
         let mut dice = Dice::new(seed, "strain");
         let strain = dice.pick(&[Self::FullQuota, Self::SlowStops, Self::LateRoom]).copied();
-        strain.filter(|_| dice.permille(STRAINED_PERMILLE))
+        let strain = strain.filter(|_| dice.permille(STRAINED_PERMILLE));
+        strain.or(dice.permille(CLOSED_PERMILLE).then_some(Self::ClosedZones))
     }
 
     /// How much longer than usual a member takes to stop.
@@ -53,6 +58,11 @@ impl Strain {
                 apps.for_each(|app| app.template.spec.priority = Some(-10));
                 restarts(workloads)
             }
+            Self::ClosedZones => {
+                let databases = workloads.databases.iter_mut().filter(|it| it.disk != Disk::Local);
+                databases.for_each(|database| database.nodes.clear());
+                nodes.iter_mut().filter_map(cordon_beyond_two_zones).collect()
+            }
             Self::LateRoom => {
                 nodes.iter_mut().filter(|node| is_in_third_zone(node)).map(shrink).collect()
             }
@@ -74,4 +84,12 @@ fn shrink(node: &mut api::Node) -> (Instant, Act) {
     let restore = Act::Restore(Box::new(node.clone()));
     node.status.allocatable.insert(CPU.into(), Quantity::from_milli(100));
     (Instant(0).plus(ROOM_AFTER), restore)
+}
+
+/// Returns the act that opens the node again.
+fn cordon_beyond_two_zones(node: &mut api::Node) -> Option<(Instant, Act)> {
+    node.metadata.labels.get(ZONE).filter(|zone| !["zone-0", "zone-1"].contains(&&***zone))?;
+    let restore = Act::Restore(Box::new(node.clone()));
+    node.spec.unschedulable = true;
+    Some((Instant(0).plus(ROOM_AFTER), restore))
 }
