@@ -222,6 +222,8 @@ impl Scheduler {
     fn end_while_refused(&self, hold: &Hold, pod: &PodInfo) -> Option<Instant> {
         let snapshot = &self.cache.snapshot;
         let node = snapshot.node(&hold.room.node)?;
+        // A pod that preempts counts beside its victims, so the node only looks full.
+        let preempts = |other: &Arc<PodInfo>| self.pending.phase(&other.uid).is_some();
         let waits = !hold.room.properties().awaits_node
             && !node.taints.iter().any(Taint::is_leaving)
             && snapshot.node_of(&pod.uid).is_none()
@@ -229,6 +231,7 @@ impl Scheduler {
             && self.has_volume_on(pod, &node.name)
             && (hold.room.properties().guards_new_volume || !may_have_run(pod, &snapshot.view()))
             && (has_untolerated_taint(&node.taints, &pod.spec)
+                || snapshot.nominated_for(&node.name).any(preempts)
                 || self.may_soon_fit(pod, &node.name));
         waits.then(|| hold.ordered_until.unwrap_or(hold.changed).plus(LONG_WAIT))
     }
