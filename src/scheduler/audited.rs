@@ -1,4 +1,4 @@
-//! What an audit compares: each object of a list beside what is known of it, kind by kind.
+//! Compares an object from a list of the API server with its copy in the cache, for each kind.
 
 use std::collections::BTreeMap;
 
@@ -12,15 +12,15 @@ use crate::snapshot::volumes::{
 };
 use crate::snapshot::{Budget, NodeInfo, PodInfo};
 
-/// The field of what is not there at all, in list or cache.
+/// Reported in place of a field if the object is missing from the list or from the cache.
 pub(super) const PRESENCE: &str = "presence";
-/// The field where all that decisions read is the same, and the version is not.
+/// Reported if two copies of an object differ, but in none of the fields that are checked by name.
 const VERSION: &str = "metadata.resourceVersion";
 
-/// In which field a listed object is known otherwise.
+/// The first field in which a listed object differs from its cached copy. None if they agree.
 type Differs = Option<&'static str>;
 
-/// The names of all objects of a kind that are known.
+/// The names of all cached objects of a kind.
 pub(super) fn known(cache: &Cache, kind: Kind) -> Vec<PodKey> {
     let snapshot = &cache.snapshot;
     let owners = &snapshot.owners;
@@ -51,7 +51,7 @@ pub(super) fn known(cache: &Cache, kind: Kind) -> Vec<PodKey> {
     }
 }
 
-/// In which field a listed object is known otherwise.
+/// Compares a listed object with its cached copy.
 pub(super) fn differs(cache: &Cache, listed: &ObjectChange) -> Differs {
     let snapshot = &cache.snapshot;
     let owners = &snapshot.owners;
@@ -94,8 +94,8 @@ pub(super) fn differs(cache: &Cache, listed: &ObjectChange) -> Differs {
     }
 }
 
-/// In which field a listed pod is known otherwise. An answer may have told more of it than the
-/// list, and a version that is known is never given up for an older one.
+/// A cached pod that is newer than the listed one is no difference: an API response can be ahead of
+/// the list, and the cache never goes back to an older version.
 fn pod_differs(cache: &Cache, pod: &api::Pod) -> Differs {
     let listed = PodInfo::new(pod);
     let Some(known) = cache.pod(&listed.uid) else {
@@ -159,7 +159,7 @@ fn storage_differs(cache: &Cache, listed: &ObjectChange) -> Differs {
         }
         ObjectChange::VolumeAttachment(Change::Upsert(attachment)) => {
             let known = volumes.attachment(&attachment.metadata.name);
-            // One that says too little to count is not kept.
+            // The cache does not keep an attachment that lacks the fields needed to count it.
             match AttachmentInfo::new(attachment) {
                 Some(listed) => compare(known, &listed, "spec"),
                 None => known.map(|_| "spec"),

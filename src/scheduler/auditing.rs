@@ -1,6 +1,6 @@
-//! The audit: the objects of a consistent list beside those that are known, kind by kind. Room is
-//! counted from pods and nodes, so one that is missing, or a dead one that stays, would overbook a
-//! node or leave one empty for ever; a claim or a volume that is known wrongly keeps its pod away.
+//! An audit compares the cache with a consistent list, and corrects the cache. Otherwise, a pod or
+//! node that is missing or stale would overbook a node or leave one empty for ever, and a stale
+//! claim or volume would keep its pod pending.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::metrics;
 use crate::model::{Instant, PodKey, Str};
 use crate::watch::{CacheComparison, CacheDifference};
 
-/// The audits that run, and what came of those before.
+/// The audits in progress, and the results of earlier ones.
 #[derive(Debug, Default)]
 pub(super) struct Audits {
     running: BTreeMap<Kind, CacheComparison>,
@@ -29,7 +29,7 @@ pub struct AuditResults {
 }
 
 impl Audits {
-    /// An object changes while its kind is compared: the list may have it as it was before.
+    /// Excludes a changed object from a running audit, because the list may have its old version.
     pub(super) fn note(&mut self, change: &ObjectChange) {
         if self.running.is_empty() {
             return;
@@ -39,7 +39,7 @@ impl Audits {
         }
     }
 
-    /// The cached state of an object changes.
+    /// Like [`Self::note`], for an object that is given by its kind and name.
     pub(super) fn touch(&mut self, kind: Kind, key: &PodKey) {
         if let Some(comparison) = self.running.get_mut(&kind) {
             comparison.touch(key);

@@ -41,7 +41,7 @@ impl Scheduler {
         self.pending.next_search
     }
 
-    /// Returns None if the pod needs no event.
+    /// Writes the event about a delayed pod. Returns None if the pod needs no event.
     fn report_delay(&mut self, uid: &str, now: Instant) -> Option<()> {
         let pod = self.cache.pod(uid)?;
         let text = self.describe_delay(pod);
@@ -59,7 +59,7 @@ impl Scheduler {
         Some(())
     }
 
-    /// The phase of a pod, and the fact that ends it. None if the pod's condition says so already.
+    /// Names the phase of a pod and what it waits for. None if the pod's condition says so already.
     fn describe_delay(&self, pod: &PodInfo) -> Option<String> {
         let phase = self.pending.phase(&pod.uid)?;
         let binding = self.binder.get(&pod.uid);

@@ -11,21 +11,21 @@ pub use crate::lease::LeaseEpoch;
 use crate::model::{Instant, PodKey, Str};
 use crate::moves::Call;
 
-/// A call is not sent later than this, and its answer may take as long.
+/// The default time within which a call must be sent, and the default timeout for its answer.
 pub const CALL_DEADLINE: Duration = Duration::from_secs(4);
 
-/// Names an effect, so that its reply finds the machine that waits for it. Never used twice.
+/// Identifies an effect, so that its reply can be matched to it. No id is used twice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct EffectId(pub u64);
 
-/// One thing to do.
+/// One API call for the shell to make.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Effect {
     pub id: EffectId,
     pub epoch: LeaseEpoch,
     /// Do not send later than this; answer [`Outcome::NotSent`] instead.
     pub not_after: Instant,
-    /// How long the answer may take; then answer [`Outcome::Unknown`].
+    /// How long to wait for the response before answering [`Outcome::Unknown`].
     #[serde(default)]
     pub answer_within: Duration,
     pub op: Op,
@@ -40,7 +40,7 @@ pub enum Op {
         uid: Str,
         resource_version: Str,
         node: Str,
-        /// Why this node. It goes into an annotation.
+        /// Why this node was chosen, for an annotation.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         reasons: Option<Box<Reasons>>,
     },
@@ -138,7 +138,7 @@ pub enum RepairOp {
     Consult {
         pod: PodKey,
         uid: Str,
-        /// Their positions in the configuration, in the order of the calls.
+        /// The positions of the extenders in the configuration, in the order of the calls.
         extenders: Vec<usize>,
         nodes: Vec<Str>,
     },
@@ -171,12 +171,12 @@ pub struct Condition {
     pub reason: Str,
     pub message: Str,
     pub observed_generation: i64,
-    /// The pod has no such condition yet, so that this is the time of its last transition.
+    /// Whether to set `lastTransitionTime`, because the pod has no such condition yet.
     pub transition: bool,
     /// The annotation `quorate.dev/wait`, which the same call writes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait: Option<Str>,
-    /// Whether it also writes the annotation `quorate.dev/extenders`.
+    /// Whether the call also writes the annotation `quorate.dev/extenders`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub needs_extender: bool,
 }
@@ -199,11 +199,11 @@ pub struct Note {
 /// How an effect ended.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Outcome {
-    /// The API server did it; with the resourceVersion of the written object where it told.
+    /// The call succeeded. Has the resourceVersion of the object, if the response gave one.
     Applied(Option<Str>),
     /// The API server refused, and nothing was written.
     Refused { code: u16, retry_after: Option<Duration> },
-    /// It never left this process.
+    /// The call never left this process.
     NotSent,
     /// Nobody knows: a timeout, a broken connection, or an answer 5xx.
     Unknown,

@@ -31,7 +31,7 @@ pub enum Event {
 }
 
 impl Event {
-    /// The object is there, and looks like this.
+    /// The event for an object that was created or updated.
     pub fn upsert<T: Watched>(object: T) -> Self {
         Change::upsert(object).into()
     }
@@ -51,7 +51,7 @@ pub struct Reply {
     /// The pod that the answer carried: of a GET, or of a status patch.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pod: Option<Box<api::Pod>>,
-    /// Why it was not done, in the words of the API server.
+    /// Why the call failed, in the words of the API server.
     #[serde(default, skip_serializing_if = "str::is_empty")]
     pub message: Str,
     /// The answer to a question to extenders.

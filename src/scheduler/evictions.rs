@@ -22,11 +22,11 @@ use crate::model::{Instant, Str};
 use crate::planted::{Bug, planted};
 use crate::snapshot::PodInfo;
 
-/// How long a pod stays whose eviction the API server has refused.
+/// How long a pod is not chosen as a victim after the API server has refused its eviction.
 pub const REFUSED_FOR: Duration = Duration::from_secs(5 * 60);
 /// What the API server writes if a role lacks a permission, and not if a webhook refuses a call.
 const NO_PERMISSION: &str = "cannot delete resource";
-/// The answer of the API server would name the pod.
+/// Replaces the API server's message, which would name a pod of another tenant.
 const FOREIGN_REFUSED: &str = "failed to evict a pod of another namespace; Quorate's log shows why";
 const CANNOT_LEAVE: &str = "node(s) with pods that cannot be evicted";
 /// How long to wait before a call without an answer is sent again.
@@ -43,16 +43,16 @@ pub(super) struct Evictions {
     rounds: BTreeMap<Str, Round>,
     /// The victims, by uid, until they are deleted.
     victims: BTreeMap<Str, EvictedPod>,
-    /// The pods whose deletion had no answer, by uid. They may be deleted until then, even if
-    /// nobody needs their room any more.
+    /// The pods whose deletion had no answer, by uid, each with the time until which the deletion
+    /// may still happen, even if nobody needs their room any more.
     unanswered: BTreeMap<Str, Instant>,
-    /// The pods that the API server does not let go, by uid, until then.
+    /// The pods whose eviction was refused, by uid, each with the time until which it is spared.
     refused: BTreeMap<Str, (Instant, Protection)>,
-    /// Quorate is not allowed to evict any pod, as far as it knows until then.
+    /// Until when Quorate assumes that it lacks the permission to evict any pod.
     forbidden: Option<Instant>,
 }
 
-/// Room is being made for one pod.
+/// The evictions that make room for one pod.
 #[derive(Debug)]
 pub(super) struct Round {
     pub pod: Arc<PodInfo>,
@@ -82,7 +82,7 @@ struct EvictedPod {
 enum RoundState {
     /// The nomination or the hold is not written yet.
     Planned,
-    /// The next call is sent then, if the room is still needed.
+    /// The next call is sent at this time, if the room is still needed.
     Due(Instant, EvictionStep),
     Calling(EffectId, EvictionStep),
     /// The pod is leaving. The watch may not show it yet.
@@ -107,8 +107,7 @@ pub(super) struct EndedRound {
 pub(super) enum RoundResult {
     /// All victims are leaving.
     Evicted,
-    /// The nomination was not written, so that nobody was evicted. The API server may give a
-    /// reason.
+    /// Writing the nomination failed, so no pod was evicted. Has the API server's reason, if any.
     NotNominated(Option<Str>),
     /// The API server refuses an eviction, for this reason.
     Refused(Str),
@@ -125,7 +124,7 @@ impl Evictions {
         self.rounds.insert(round.pod.uid.clone(), round);
     }
 
-    /// What the snapshot does not show yet.
+    /// The evictions in progress and the refused ones, which the snapshot does not show.
     pub(super) fn known(&self, now: Instant) -> framework::KnownEvictions {
         let refused = self.refused.iter().filter(|(_, (until, _))| *until > now);
         framework::KnownEvictions {
@@ -170,15 +169,14 @@ impl Evictions {
         due.filter(|victim| victim.is_deletion_sent).count()
     }
 
-    /// A pod needs no room any more: it has a node or is deleted. Its victims stay, as far as they
-    /// have not been deleted.
+    /// Ends the round of a pod that no longer needs room. Victims that are not deleted yet stay.
     pub(super) fn cancel(&mut self, uid: &str) {
         if !planted(Bug::EvictForNobody) {
             self.end(uid);
         }
     }
 
-    /// The watch shows that a pod is being deleted. Returns the rounds that end with it.
+    /// Marks a victim as leaving when the watch shows it terminating. Returns the rounds that end.
     pub(super) fn note_leaving(
         &mut self,
         uid: &str,
@@ -194,7 +192,7 @@ impl Evictions {
         self.evicted()
     }
 
-    /// A pod loses its node without being evicted. Returns the rounds that end with it.
+    /// Spares a victim that has lost its node without an eviction. Returns the rounds that end.
     pub(super) fn note_moved(&mut self, uid: &str) -> Vec<EndedRound> {
         let Some(victim) = self.victims.get_mut(uid) else { return Vec::new() };
         victim.wanted_by.clear();
@@ -204,7 +202,7 @@ impl Evictions {
         self.evicted()
     }
 
-    /// A pod is deleted. Returns the rounds that end with it.
+    /// Forgets a deleted pod, both as preemptor and as victim. Returns the rounds that end.
     pub(super) fn forget(&mut self, uid: &str) -> Vec<EndedRound> {
         self.end(uid);
         self.refused.remove(uid);
@@ -361,8 +359,7 @@ impl Evictions {
         }
     }
 
-    /// The API server does not let a pod go. If the reason is a missing permission, no other one is
-    /// tried.
+    /// Spares a pod for a while after a refused eviction, or all pods if a permission is missing.
     fn refuse(&mut self, uid: &Str, reason: &Str, now: Instant) {
         let until = now.plus(REFUSED_FOR);
         self.refused.retain(|_, (until, _)| *until > now);

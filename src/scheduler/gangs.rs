@@ -34,16 +34,16 @@ pub(super) struct Gangs {
 
 #[derive(Clone, Copy, Debug)]
 struct Failed {
-    /// How often in a row.
+    /// How many attempts in a row have failed.
     times: u32,
     rests_until: Instant,
 }
 
-/// What came of a pod of a group.
+/// The result for one pod in an attempt to place its group.
 enum MemberResult {
     Placed(Decision),
     Refused(Diagnosis),
-    /// The result was clear without it.
+    /// The result for the group was clear without this pod, or a plugin has failed.
     Untried,
 }
 
@@ -75,7 +75,7 @@ impl Scheduler {
         Some((GANG_SCHEDULING.into(), Status::unresolvable(reason)))
     }
 
-    /// A new pod may be the last one that its group needs.
+    /// Retries a PodGroup if this new pod is the last one that the group needs.
     pub(super) fn note_member(&mut self, pod: &PodInfo, now: Instant) {
         let group = pod.pod_group();
         let complete = group.filter(|key| self.cache.snapshot.pod_groups().is_just_complete(key));
@@ -84,7 +84,7 @@ impl Scheduler {
         }
     }
 
-    /// Tries the pods of a group again that wait because of the group.
+    /// Retries the pods that are pending because of their PodGroup.
     pub(super) fn reconsider_group(&mut self, group: &PodKey, now: Instant) {
         for pod in self.cache.snapshot.pod_groups().waiting(group) {
             let Some(queued) = self.queue.get(&pod.uid) else { continue };
@@ -96,8 +96,7 @@ impl Scheduler {
         }
     }
 
-    /// Schedules a pod whose PodGroup has a say in it. Returns how many decisions that took; none
-    /// if the pod can be placed alone.
+    /// Schedules a pod with its PodGroup, and counts the decisions. None if it can be placed alone.
     pub(super) fn schedule_in_group(
         &mut self,
         queued: &QueuedPod,

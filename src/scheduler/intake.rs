@@ -251,8 +251,8 @@ impl Scheduler {
         self.update_queued(new, event.label(), hint, now);
     }
 
-    /// Ends a pending pod that is being deleted, because a finalizer can keep it for ever. The API
-    /// server binds no such pod, so even a binding without an answer has failed.
+    /// Forgets a pending pod that is being deleted, because a finalizer can keep it for ever. The
+    /// API server binds no such pod, so even a binding without an answer has failed.
     fn on_terminating(&mut self, pod: &Arc<PodInfo>, now: Instant) {
         self.end_pending(&pod.uid, now);
         if let Some(binding) = self.binder.remove(&pod.uid) {

@@ -309,8 +309,8 @@ impl Scheduler {
         self.count_bookings(now).filter(|_| !self.queue.is_empty())
     }
 
-    /// No pod is scheduled until the first lists are complete (`synced`), because a node whose
-    /// pods are not listed yet would look empty.
+    /// Schedules pods from the queue, but only once the first lists are complete (`synced`): a node
+    /// whose pods are not listed yet would look empty.
     fn schedule_queued(&mut self, load: &mut Load, now: Instant) {
         self.queue.release(|origin| load.room_of(origin));
         let mut decisions = 0;

@@ -1,4 +1,4 @@
-//! Nodes that are set aside for pods that wait.
+//! Decides how long the nominated node of a pending pod keeps room for that pod.
 //!
 //! A nomination of our own ends as soon as the pod does not get the node, whether or not the API
 //! server learns that.
@@ -20,7 +20,7 @@ use crate::snapshot::{PodInfo, Snapshot};
 /// after it, and the pod is bound a moment after the last one has ended.
 pub const COUNTS_FOR: Duration = Duration::from_millis(500);
 
-/// The pods of others with a node that is set aside, by uid.
+/// The nominations that can expire, by uid: those of other schedulers' pods, and of gated pods.
 #[derive(Debug, Default)]
 pub(super) struct Nominations {
     pub due: BTreeMap<Str, NominationCheck>,
@@ -37,7 +37,7 @@ pub(super) struct NominationCheck {
 }
 
 impl Nominations {
-    /// When to look at the next one.
+    /// When the next nomination is checked.
     pub(super) fn next_due(&self) -> Option<Instant> {
         self.due.values().map(|check| check.at).min()
     }
@@ -51,8 +51,8 @@ impl Scheduler {
         self
     }
 
-    /// Takes in a pod without a node. Of our own pods we know what becomes of them, as long as they
-    /// are not gated.
+    /// Starts or stops the timer for a pending pod's nomination. Quorate's pods need a timer only
+    /// while they are gated, because otherwise their next attempt settles the nomination.
     pub(super) fn note_nomination(&mut self, pod: &PodInfo, now: Instant) {
         let is_ours = self.frameworks.contains_key(&pod.template.scheduler_name);
         let trusts_gated = self.nominations.trusts_gated;
@@ -75,8 +75,7 @@ impl Scheduler {
         was_kept
     }
 
-    /// A node is deleted. The pods that were waiting for room there look for another one, or lose
-    /// their nominations.
+    /// Retries the pods that were nominated for a deleted node, and cancels their evictions.
     pub(super) fn retry_nominated(&mut self, node: &str) {
         for pod in self.cache.snapshot.nominated_for(node) {
             self.evictions.cancel(&pod.uid);

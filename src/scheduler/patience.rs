@@ -19,7 +19,7 @@ use crate::steps::Command;
 use crate::waiting::{Delay, Obstacle, Question, Wait, how_to_end};
 
 impl Scheduler {
-    /// Whether the pod waits instead of taking its node. It then has been put back into the queue.
+    /// Makes a member wait or preempt for a safer node. If true, the pod is back in the queue.
     pub(super) fn waits_for_better(
         &mut self,
         pod: &Arc<PodInfo>,
@@ -94,7 +94,7 @@ impl Scheduler {
         self.hold_for_wait(pod, framework, &wait, now);
     }
 
-    /// A member has a node, which changes the safe places of the others.
+    /// Retries the waiting siblings of a bound member, because its node changes their safe places.
     pub(super) fn review_waits_beside(&mut self, pod: &PodInfo) {
         let groups = self.cache.snapshot.groups();
         let own = groups.of_known(&pod.uid).iter().filter_map(|member| groups.get(&member.key));
@@ -105,7 +105,7 @@ impl Scheduler {
         }
     }
 
-    /// The rule's answer for a pod whose best node is `node`.
+    /// Asks [`crate::waiting`] whether a pod whose best node is `node` should wait for a safer one.
     pub(super) fn ask(
         &self,
         pod: &PodInfo,
@@ -143,7 +143,7 @@ impl Scheduler {
         }
     }
 
-    /// The rule for waiting knows that a node is unsafe only if it knows a safer place.
+    /// Warns if the node is unsafe. `is_known` can miss that, because it needs a safer place.
     pub(super) fn report_if_unsafe(
         &mut self,
         pod: &PodInfo,

@@ -225,7 +225,7 @@ impl Scheduler {
     pub(super) fn end_pending(&mut self, uid: &Str, now: Instant) -> Option<QueuedPod> {
         self.nominations.due.remove(uid);
         let queued = self.queue.remove(uid)?;
-        // This phase owns nothing.
+        // Entering `Gated` releases all that the old phase had, because `Gated` owns nothing.
         self.enter(uid, Gated, now);
         self.pending.records.remove(uid);
         self.waste.pods.remove(uid);

@@ -269,7 +269,7 @@ impl Scheduler {
         }
     }
 
-    /// The pod does not fit on the node that was nominated for it either, so others may have the
+    /// Withdraws the nomination of a pod that cannot use the node, so that others may have the
     /// room.
     pub(super) fn give_up_nomination(&mut self, pod: &Arc<PodInfo>, now: Instant) {
         let node = self.cache.nominated_node(pod).clone();
@@ -315,7 +315,7 @@ impl Scheduler {
         self.evictions.begin(round, &victims);
     }
 
-    /// A victim whose volumes are still being made ready loses the node without being deleted.
+    /// Ends a victim's unposted binding, so that the pod need not be deleted. True if that worked.
     fn gives_way(&mut self, victim: &PodInfo, pod: &PodInfo, node: &Str, now: Instant) -> bool {
         let update = self.binder.give_way(&victim.uid, &self.cache, now);
         let gives_way = update.is_some();
@@ -376,7 +376,7 @@ impl Scheduler {
         self.binder.calls.report_failure(pod, "Unschedulable", &message, now);
     }
 
-    /// Does what follows from the end of rounds.
+    /// Requeues the pods whose rounds of evictions have ended, and reports refusals.
     pub(super) fn end_rounds(&mut self, ended: Vec<EndedRound>, now: Instant) {
         for EndedRound { round, how } in ended {
             let pod = self.cache.pod(&round.pod.uid).cloned().unwrap_or(round.pod);

@@ -58,7 +58,7 @@ impl Scheduler {
     }
 }
 
-/// All nodes but the `failed` ones, and those of the zones that have so many of them.
+/// All nodes except the `failed` ones, and except zones with at least `failures_max` failed nodes.
 fn nodes_to_try(failed: &NodeSet, failures_max: usize, view: &View<'_>) -> NodeSet {
     let zones = view.topology(&ZONE.into());
     let mut failures = BTreeMap::new();

@@ -1,5 +1,5 @@
-//! Why a pod goes to the node that was decided. It is written on the binding, from where the API
-//! server copies it to the pod.
+//! Explains why a pod's node was chosen. The explanation is an annotation of the binding, which the
+//! API server copies to the pod.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,16 +26,16 @@ pub const ANNOTATION_BYTES_MAX: usize = 2 << 10;
 /// pod, and network plugins and kubelets have to add theirs.
 pub const OTHER_ANNOTATIONS_MAX: u32 = 128 << 10;
 
-/// Why this node.
+/// Why a node was chosen for a pod.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Reasons {
     /// How many nodes there were, and on how many of them the pod fitted.
     pub nodes: usize,
     pub feasible: usize,
-    /// The node's score. A node that was the only one has none.
+    /// The node's score. Zero if it was the only feasible node.
     pub total: i64,
-    /// What each plugin added to it, its weight included; those that added something.
+    /// The weighted score of each plugin, without those that are zero.
     pub scores: BTreeMap<Str, i64>,
     /// The best of the other nodes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -46,7 +46,7 @@ pub struct Reasons {
     /// Whether extenders have accepted the node.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub extenders: bool,
-    /// The replica groups of the pod, with itself on the node.
+    /// The replica groups of the pod, with the pod counted on the node.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub groups: Vec<GroupReasons>,
 }
@@ -61,7 +61,7 @@ pub struct RunnerUp {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupReasons {
     pub group: String,
-    /// The rack that the database was told; racks are then counted, and not voters.
+    /// The rack that the database has assigned to the pod. If set, racks are counted, not voters.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rack: Option<Str>,
     /// The levels, the widest first.
@@ -74,29 +74,28 @@ pub struct GroupReasons {
 pub struct LevelReasons {
     pub level: Str,
     pub domain: Str,
-    /// How many voters or racks of the group it has, and how many it may have.
+    /// How many voters or racks of the group the domain has, and how many it may have.
     pub voters: u32,
     pub max: u32,
 }
 
-/// The nodes that were scored, with what came of it.
+/// The feasible nodes and their scores.
 #[derive(Clone, Copy, Debug)]
 pub struct Scored<'a> {
     pub nodes: &'a [NodeIndex],
-    /// None where there was one node only.
+    /// Empty if only one node was feasible.
     pub totals: &'a [i64],
     pub columns: &'a [BriefColumn],
 }
 
-/// Says why.
+/// Builds the [`Reasons`] for each decision.
 #[derive(Debug, Default)]
 pub struct Reasoning {
     domains: TopologyMemo,
 }
 
 impl Scheduler {
-    /// From now on each binding says why its node was chosen. It is not said otherwise, as it takes
-    /// a part of the time of a decision.
+    /// Makes each binding explain its node. This is off by default, because it slows decisions.
     #[must_use]
     pub fn with_reasons(mut self, topology: Topology) -> Self {
         self.reasoning = Some(Reasoning { domains: TopologyMemo::new(topology) });
@@ -104,7 +103,7 @@ impl Scheduler {
     }
 }
 
-/// The failure domains of a configuration, as it hands them to the plugins that know them.
+/// The failure domains that a configuration declares in the arguments of its plugins.
 pub fn topology(configuration: &EffectiveConfiguration) -> Result<Topology, ProfileError> {
     for profile in &configuration.profiles {
         for (plugin, args) in &profile.args {
@@ -183,7 +182,7 @@ impl Scored<'_> {
     }
 }
 
-/// A group in which the pod stands on its node already.
+/// Describes one group of the pod. The view `placed` already has the pod on `node`.
 fn group(
     membership: &Membership,
     placed: &View<'_>,

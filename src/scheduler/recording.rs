@@ -73,7 +73,7 @@ pub enum RecordedCall<E = Event> {
     Advance {
         now: Instant,
         credit: Credit,
-        /// The hash of what came out, see [`effects_hash`].
+        /// The hash of the returned effects, see [`effects_hash`].
         effects: String,
     },
 }
@@ -92,7 +92,7 @@ pub struct Reader<R> {
     own_pods: OwnPodTemplate,
 }
 
-/// What came of running a recording again.
+/// The result of replaying a recording.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Replay {
@@ -101,7 +101,7 @@ pub struct Replay {
     pub effects: u64,
     /// The recorder was killed while it wrote: the last line is incomplete and was left out.
     pub cut_short: bool,
-    /// The first `advance` that gave back something else.
+    /// The first `advance` whose effects differ from the recorded ones.
     pub divergence: Option<Divergence>,
     pub decisions_hash: String,
 }
@@ -149,7 +149,7 @@ impl RecordingHeader {
         }
     }
 
-    /// What the configuration file means, or the default one.
+    /// Loads the recorded configuration file, or the default configuration if there was none.
     pub fn configuration(
         &self,
         registry: &Registry,
@@ -230,7 +230,7 @@ impl<R: BufRead> Reader<R> {
     }
 }
 
-/// Repeats all calls and compares what comes out.
+/// Repeats all recorded calls, and compares their effects with the recorded hashes.
 pub fn replay<R: BufRead>(
     mut reader: Reader<R>,
     scheduler: &mut Scheduler,

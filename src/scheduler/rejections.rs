@@ -19,7 +19,7 @@ use crate::model::{Instant, Str};
 use crate::queue::Origin;
 use crate::snapshot::PodInfo;
 
-/// How long a rejection counts. Watches lag by less, and a node that is full is seen to be by then.
+/// How long a rejection counts. Watches lag by less, so by then the cache shows the node as full.
 pub const COUNTS_FOR: Duration = Duration::from_secs(10);
 /// Two bindings to a node can have raced if the kubelet rejects one within this time of both. It
 /// reports within seconds, unless it is overloaded.
@@ -53,7 +53,7 @@ struct Rejection {
 }
 
 impl Rejections {
-    /// A pending pod has got its node, from Quorate or from another scheduler.
+    /// Remembers that Quorate or another scheduler has just bound a pod.
     pub(super) fn note_binding(&mut self, pod: &PodInfo, is_ours: bool, now: Instant) {
         let old = self.bindings.partition_point(|binding| binding.at.plus(RACED_WITHIN) <= now);
         self.bindings.drain(..old.max((self.bindings.len() + 1).saturating_sub(BINDINGS_MAX)));
@@ -100,9 +100,9 @@ impl Rejections {
 }
 
 impl Scheduler {
-    /// Looks whether a pod that we have bound, or one beside it, has failed because its kubelet did
-    /// not admit it.
-    /// A pod that names its node in its own spec says nothing about our picture of the node.
+    /// Reports a pod that its kubelet has rejected, if Quorate bound it or raced with its binding.
+    /// A pod that was created with a `nodeName` is ignored: it does not show that the cache is
+    /// stale.
     pub(super) fn note_kubelet(&mut self, pod: &api::Pod, now: Instant) {
         let uid = &pod.metadata.uid;
         let node = &pod.spec.node_name;
@@ -134,7 +134,7 @@ impl Scheduler {
     }
 }
 
-/// The kubelet's reasons for a pod that a scheduler should not have sent.
+/// Whether a kubelet has rejected the pod for a reason that its scheduler should have seen.
 fn is_rejection(pod: &api::Pod) -> bool {
     let reason = &*pod.status.reason;
     &*pod.status.phase == "Failed"

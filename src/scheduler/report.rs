@@ -44,7 +44,7 @@ impl Refusal {
 }
 
 impl Scheduler {
-    /// A pod on a node is so large that some of it is not kept.
+    /// Warns if a bound pod is so large that the cache ignores a part of it.
     pub(super) fn report_excess(&mut self, pod: &api::Pod, now: Instant) {
         let (Some(excess), Some(info)) = (&pod.excess, self.cache.pod(&pod.metadata.uid)) else {
             return;
@@ -65,7 +65,7 @@ impl Scheduler {
         self.binder.calls.report_failure(pod, "SchedulerError", &error.to_string(), now);
     }
 
-    /// Notes what keeps a pod from any node, whichever it is.
+    /// Records one reason that keeps a pod from all nodes.
     pub(super) fn note_refusal(&mut self, pod: &PodInfo, plugin: &Str, reason: &str) {
         let nodes = self.cache.snapshot.nodes().present().len();
         let reason = cut(reason).into();
@@ -83,7 +83,7 @@ impl Scheduler {
         self.binder.calls.warn(pod, "FailedScheduling", &text, now);
     }
 
-    /// Defers a pod that would be next, because one of its origins has no room for a call.
+    /// Defers a pod because its namespace or controller has reached its limit on open calls.
     pub(super) fn defer(&mut self, queued: &QueuedPod, full: Origin, load: &Load, now: Instant) {
         let pod = &queued.pod;
         if load.is_stuck(&full) && !queued.is_held_reported {

@@ -25,7 +25,7 @@ struct Spec {
 }
 
 impl Scheduler {
-    /// Takes in a pod after the cache has. Anchors need only the specs of possible members.
+    /// Stores the spec of a pod that the cache has. Anchors need only those of possible members.
     pub(super) fn note_spec(&mut self, pod: &api::Pod) {
         let Some(known) = self.cache.pod(&pod.metadata.uid) else { return };
         let is_ours = self.frameworks.contains_key(&pod.spec.scheduler_name);

@@ -8,9 +8,9 @@ use super::event::ObjectChange;
 use crate::framework::{ClusterEvent, StorageEvent};
 use crate::model::Instant;
 
-/// A volume that was made counts beside what its driver has said of its room until the driver says
-/// something else. One that would say the same again says nothing, so this has an end: drivers look
-/// every minute.
+/// How long a new volume is subtracted from its driver's reported capacity if no new report comes.
+/// A driver does not report an unchanged capacity, so this needs a limit. Drivers check each
+/// minute.
 const TOLD_WITHIN: Duration = Duration::from_secs(120);
 
 impl Scheduler {
@@ -30,7 +30,7 @@ impl Scheduler {
         }
     }
 
-    /// Lets room be used again of which drivers had nothing new to say.
+    /// Stops subtracting new volumes from the capacity after `TOLD_WITHIN`, and wakes pending pods.
     pub(super) fn expire_storage_estimates(&mut self, now: Instant) {
         let volumes = &mut self.cache.snapshot.volumes;
         let (freed, next) = volumes.expire_promises(now, TOLD_WITHIN);
@@ -40,7 +40,7 @@ impl Scheduler {
         }
     }
 
-    /// A binding has failed: others may have what was decided for its claims.
+    /// Wakes the pods that may use the storage which a failed binding had reserved.
     pub(super) fn free_claims(&mut self, binding: Option<&OpenBinding>, now: Instant) {
         if binding.is_some_and(|binding| !binding.claims.is_empty()) {
             self.wake(&ClusterEvent::Storage(StorageEvent::Freed), now);

@@ -1,4 +1,4 @@
-//! What the binder reports, applied to cache and queue.
+//! Applies API responses and the results of bindings to the cache and the queue.
 
 use super::Scheduler;
 use super::binder::{Load, OpenBinding, Requeue, Update};
@@ -10,7 +10,7 @@ use crate::model::{Instant, Str};
 use crate::planted::{Bug, planted};
 
 impl Scheduler {
-    /// Takes in the answer to an effect.
+    /// Passes a reply to the part of the scheduler that made the call.
     pub(super) fn on_reply(&mut self, mut reply: Reply, now: Instant) {
         if self.on_extender_reply(&mut reply, now) {
             return;
@@ -40,9 +40,8 @@ impl Scheduler {
         self.apply(update, now);
     }
 
-    /// The answer to a call about the pod of this uid carried a pod. It counts as if the watch had
-    /// shown it. It may be newer than what the watch has shown, or older, and then it must not
-    /// bring back a pod that is deleted.
+    /// Applies the pod in the response to a call about `uid`, as if the watch had shown it. The
+    /// response can be older than the watch, so it must not bring back a deleted pod.
     fn on_answered_pod(&mut self, uid: &Str, pod: Box<api::Pod>, now: Instant) {
         if self.cache.pod(uid).is_none() {
             return;
@@ -53,14 +52,14 @@ impl Scheduler {
             self.cache.note_gone(key.clone(), uid.clone());
         }
         if is_other {
-            // The name has a new owner, which the watch will show.
+            // Another pod has the name now. The watch will show that pod.
             self.change_pod(&Change::Delete { key, uid: uid.clone() }, now);
         } else {
             self.change_pod(&Change::Upsert(pod), now);
         }
     }
 
-    /// Lets the bindings go on whose time has come.
+    /// Carries out the steps of bindings that are due.
     pub(super) fn continue_bindings(&mut self, load: &mut Load, now: Instant) {
         for (uid, step) in self.binder.due(now) {
             let update = self.binder.step(&uid, step, &self.cache, now);
@@ -72,7 +71,7 @@ impl Scheduler {
         }
     }
 
-    /// Does in cache and queue what follows from a step of a binding.
+    /// Applies the result of a binding's step to the cache and the queue.
     pub(super) fn apply(&mut self, update: Option<Update>, now: Instant) {
         match update {
             None => {}

@@ -73,14 +73,14 @@ pub(crate) fn reported_stop(message: &str) -> Option<&str> {
 }
 
 impl Waste {
-    /// The evictions for a pod begin. `unheld_because` is the reason if it has no hold.
+    /// Records the victims of a round that begins. `unheld_because` says why the pod has no hold.
     pub(super) fn note_round(&mut self, uid: &Str, victims: Vec<Str>, unheld_because: Option<Str>) {
         let attempts = self.pods.entry(uid.clone()).or_default();
         attempts.victims = victims;
         attempts.unheld_because = unheld_because;
     }
 
-    /// No room would help a pod that is too large to be bound.
+    /// Keeps a pod that is too large to be bound from preempting, because no room would help.
     pub(super) fn note_too_large(&mut self, uid: &Str) {
         self.pods.entry(uid.clone()).or_default().is_too_large = true;
     }
@@ -89,7 +89,7 @@ impl Waste {
         self.pods.get(uid).is_some_and(|attempts| attempts.is_too_large)
     }
 
-    /// A pod needs new victims. Returns why it may not have them.
+    /// Counts the wasted rounds of a pod that needs new victims. Returns why it must stop, if so.
     pub(super) fn check(&mut self, pod: &PodInfo, cache: &Cache, now: Instant) -> Option<Stop> {
         let counts = |at: &Instant| now.since(*at) < COUNTS_FOR;
         self.unheld.retain(|_, unheld| {
@@ -137,7 +137,7 @@ impl Waste {
         Some(Stop { message, is_new, probes, next_probe })
     }
 
-    /// Preemption would evict nobody for a pod, so the limit is not why the pod waits.
+    /// Stops counting a pod as stopped, because it has no victims even without the limit.
     pub(super) fn note_no_victims(&mut self, uid: &str) {
         self.pods.get_mut(uid).into_iter().for_each(|attempts| attempts.stopped_in = None);
     }
@@ -147,8 +147,8 @@ impl Waste {
         self.pods.get(uid)?.probed.map(|at| at.plus(PROBE_TIME))
     }
 
-    /// A hold for this pod is set. If preemption had stopped for want of one, returns the uids of
-    /// the pods to try again.
+    /// Resumes preemption in a stopped namespace once this pod has a hold. Returns the uids to
+    /// retry.
     pub(super) fn resume(&mut self, pod: &PodInfo) -> Vec<Str> {
         let attempts = self.pods.get_mut(&pod.uid).filter(|attempts| attempts.probed.is_some());
         let Some(attempts) = attempts.filter(|it| it.stopped_in.is_some()) else {

@@ -26,7 +26,7 @@
 //! a pod that is found on a node is bound, as if the watch had shown it.
 //!
 //! A 429 does not prove that the POST is not carried out either: a proxy may have sent it a second
-//! time, and the answer is that to one of the two. While the pod has the same version, a binding
+//! time, and the 429 answers only one copy. While the pod has the same version, a binding
 //! that got a 429 is therefore fenced before its pod can get another node.
 //!
 //! A binding is posted again only after a 429, or if it met another version of its pod. Pod, node
@@ -91,7 +91,7 @@ pub struct OpenBinding {
     pub(super) claims_changed: bool,
     /// The node's name was written to the pod, or is being written.
     pub is_nominated: bool,
-    /// Why this node; none if bindings need not say why.
+    /// Why this node was chosen. None if the binding carries no explanation.
     pub reasons: Option<Box<Reasons>>,
     /// Writes about the claims that have no answer yet.
     pub writes: BTreeSet<EffectId>,
@@ -102,9 +102,9 @@ pub struct OpenBinding {
     pub decided_at: Instant,
     /// When extenders last accepted the node. None if the pod needs no extender.
     pub accepted_at: Option<Instant>,
-    /// When its room was secured. The timeout for its claims counts from then.
+    /// When the pod's room was secured. The timeout for its claims counts from then.
     pub(super) began_at: Instant,
-    /// An event reports that the pod is bound.
+    /// Whether the event that reports the pod as bound has been sent.
     pub is_reported: bool,
 }
 
@@ -112,9 +112,9 @@ pub struct OpenBinding {
 pub enum BindingState {
     /// Nothing is sent until a hold keeps the room: see `holds/securing.rs`.
     Securing,
-    /// Nothing has been sent yet. It may wait for room.
+    /// Nothing has been sent yet. The binding may be waiting for a free call slot.
     Reserved,
-    /// The pod's claims are being made ready. They are checked again then at the latest.
+    /// The pod's claims are being made ready. They are checked again at `until` at the latest.
     Preparing { until: Instant },
     /// A POST has no answer yet.
     Posting(EffectId),
@@ -133,7 +133,7 @@ pub enum BindingState {
 pub enum BindingStep {
     /// See what the pod's claims need.
     Prepare,
-    /// Post as soon as there is room for the call, if pod and node are still as they were decided.
+    /// Post as soon as a call slot is free, if the pod is unchanged and still fits on the node.
     Post,
     Fence,
     Check,
@@ -153,10 +153,10 @@ pub enum Again {
     Check,
 }
 
-/// When a pod is tried again whose binding was rolled back.
+/// When to retry a pod after its binding was rolled back.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Requeue {
-    /// At once: nothing was wrong with it.
+    /// At once: nothing was wrong with the pod.
     AtOnce,
     /// After a back-off.
     AfterBackoff,
@@ -166,7 +166,7 @@ pub enum Requeue {
     AfterError(CycleError),
     /// Once the pod has changed: it is too large to get a node.
     OnceChanged,
-    /// Never: the watch is about to show that it is deleted or has a node.
+    /// Never: the watch is about to show that the pod is deleted or has a node.
     No,
 }
 
@@ -221,7 +221,7 @@ impl OpenBinding {
             posted_version: Str::default(),
             throttled_version: None,
             state: BindingState::Reserved,
-            // The second time it is as long as most webhooks may take.
+            // After one unanswered binding, the timeout is long enough for most webhooks.
             answer_within: longer(CALL_DEADLINE, 2 * no_answer),
             conflicts: 0,
             claims,
@@ -256,7 +256,7 @@ impl OpenBinding {
         self.throttled_version.as_ref() == Some(&self.pod_now(cache).resource_version)
     }
 
-    /// When it can be posted, if that is what it waits for.
+    /// When the POST may be sent. None if the binding is not waiting to be posted.
     pub(super) fn post_due(&self) -> Option<Instant> {
         match self.state {
             BindingState::Reserved => Some(self.decided_at),
@@ -265,7 +265,7 @@ impl OpenBinding {
         }
     }
 
-    /// Until when it has nothing to do unless its claims change. None if it waits for more.
+    /// Until when turns can skip the binding, unless its claims change. None if they cannot.
     pub(super) fn sleeps_until(&self, now: Instant) -> Option<Instant> {
         match self.state {
             BindingState::Securing => Some(now.plus(LIFETIME_MAX)),
@@ -276,7 +276,7 @@ impl OpenBinding {
         }
     }
 
-    /// The step for which it is time now, except for a POST, which has to wait for room.
+    /// The step that is due now. Never a POST, because that also needs a free call slot.
     pub fn due(&self, now: Instant) -> Option<BindingStep> {
         match self.state {
             BindingState::Preparing { until } => {
@@ -296,8 +296,8 @@ impl OpenBinding {
         }
     }
 
-    /// What follows from the answer to the call of the present state. `pod` is the pod that the
-    /// answer carried, if it is still this one and without a node.
+    /// Returns the next step after the response to the binding's open call. `pod` is the pod in the
+    /// response, if it has the same uid and no node.
     pub fn on_reply(
         &mut self,
         outcome: &Outcome,
@@ -373,7 +373,7 @@ impl OpenBinding {
         }
     }
 
-    /// The pod as the API server has it now, unbound, beside the one that was posted.
+    /// Chooses the next step after a look-up has shown that the pod is still unbound.
     fn compare(&mut self, now: &PodInfo) -> BindingStep {
         if now.terminating {
             return BindingStep::RollBack(Requeue::No);

@@ -46,7 +46,7 @@ impl Bindings {
         self.awake.get(uid).or_else(asleep).map(Box::as_ref)
     }
 
-    /// Wakes the binding, because it may change.
+    /// Also wakes the binding, because the caller may change its state.
     pub(super) fn get_mut(&mut self, uid: &str) -> Option<&mut OpenBinding> {
         self.wake(uid);
         self.awake.get_mut(uid).map(Box::as_mut)

@@ -28,18 +28,18 @@ pub struct OpenCalls {
     last_delay_id: u64,
     open: BTreeMap<EffectId, OpenCall>,
     leadership: Leadership,
-    /// Nothing is decided or bound before: the API server answered 429.
+    /// Nothing is decided or bound before this time, because the API server answered 429.
     pub(super) paused_until: Instant,
 }
 
 /// A call that has no answer yet.
 #[derive(Debug)]
 pub struct OpenCall {
-    /// The uid of the pod that it is about.
+    /// The uid of the pod that the call is about.
     pub pod: Str,
-    /// What it writes about a claim or a volume.
+    /// The change that the call makes to a claim or a volume.
     pub(super) write: Option<Write>,
-    /// The tenants whose share of calls it takes.
+    /// The namespace and the controller against whose limits the call counts.
     pub(super) origins: Vec<Origin>,
     pub(super) sent: Instant,
 }
@@ -88,13 +88,13 @@ impl OpenCalls {
         id
     }
 
-    /// Sends a call of repair. It takes no tenant's share, and a 429 from a budget pauses nobody.
+    /// Sends a call outside the tenants' limits. A 429, as from a budget, pauses no other call.
     pub(crate) fn send_unshared(&mut self, op: Op, now: Instant) -> EffectId {
         self.emit(op, CALL_DEADLINE, now)
     }
 
-    /// The same for one of Quorate's own pods. Webhooks for new pods are common, and the API server
-    /// drops a call that its client gives up, so this one gets the longest time at once.
+    /// Like [`Self::send_unshared`], with the longest timeout: webhooks for new pods are common,
+    /// and the API server drops a call that its client gives up.
     pub(in crate::scheduler) fn send_for_own_pod(&mut self, op: Op, now: Instant) -> EffectId {
         self.emit(op, ANSWER_MAX, now)
     }
@@ -126,7 +126,7 @@ impl OpenCalls {
         out.append(&mut self.outbox);
     }
 
-    /// Takes in an answer. Returns its call, unless nobody waits for that.
+    /// Closes and returns the call that a reply answers. None unless [`Self::send`] has sent it.
     pub fn end(&mut self, reply: &Reply, now: Instant) -> Option<OpenCall> {
         let call = self.open.remove(&reply.id)?;
         if let Outcome::Refused { code: 429, retry_after } = reply.outcome

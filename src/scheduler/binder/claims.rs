@@ -29,14 +29,14 @@ const CONFLICT_PAUSE: Duration = Duration::from_millis(250);
 pub(super) struct LostWrites(Vec<Write>);
 
 impl LostWrites {
-    /// How many may still be carried out.
+    /// How many of these writes may still be carried out.
     pub(super) fn in_doubt(&self, volumes: &Volumes) -> usize {
         self.0.iter().filter(|write| may_land(write, volumes)).count()
     }
 
-    /// Takes in the answer to a write.
+    /// Remembers a write whose outcome is unknown, and forgets those that can no longer succeed.
     pub(super) fn note_answer(&mut self, write: &Write, outcome: &Outcome, volumes: &Volumes) {
-        // The object has another version now, which refuses an earlier write of the same.
+        // The object has another version now, so an earlier copy of this write must fail.
         let has_moved =
             matches!(outcome, Outcome::Applied(_) | Outcome::Refused { code: 404 | 409, .. });
         self.0.retain(|lost| may_land(lost, volumes) && !(has_moved && lost == write));
@@ -46,7 +46,7 @@ impl LostWrites {
     }
 }
 
-/// Whether the object still has the version for which the write holds.
+/// Whether the object still has the version that the write has as its precondition.
 fn may_land(write: &Write, volumes: &Volumes) -> bool {
     match write {
         Write::BindVolume { volume, resource_version, .. } => {
@@ -127,7 +127,7 @@ impl OpenBinding {
                 let until = now.plus(pause_after(*retry_after));
                 self.state = BindingState::Waiting { until, then: Again::Prepare };
             }
-            // The object has changed or is deleted, or nobody knows: see how it is now.
+            // The object has changed or is deleted, or the write may be lost. Check again soon.
             Outcome::Refused { code: 404 | 409, .. } | Outcome::NotSent | Outcome::Unknown => {
                 if reply.outcome == Outcome::Unknown {
                     self.answer_within = longer(self.answer_within, 2);
@@ -149,8 +149,8 @@ impl OpenBinding {
         None
     }
 
-    /// A write holds for one version of its object. An object of another version that lacks the
-    /// write was changed after it.
+    /// Records the version that a write has as its precondition. If another version of the object
+    /// lacks the write, somebody else has changed the object since.
     fn note_version(&mut self, write: &Write) {
         let (Write::BindVolume { resource_version: sent, .. }
         | Write::SelectNode { resource_version: sent, .. }) = write;
@@ -169,7 +169,7 @@ impl OpenBinding {
     }
 }
 
-/// Remembers that an object shows what was decided. Its answer may have been lost.
+/// Marks a decision as written if the claim or volume shows it, because the response may be lost.
 fn note_shown(decision: &mut ClaimDecision, volumes: &Volumes) {
     let claim = volumes.claim(decision.claim());
     match decision {

@@ -24,8 +24,8 @@ impl Leadership {
         }
     }
 
-    /// The epoch and the deadline of an effect that may take so long. After the end of the term the
-    /// deadline has already passed, so that the effect is not sent.
+    /// The epoch and the deadline of an effect with this timeout. After the end of the term, the
+    /// deadline has already passed, so the effect is not sent.
     pub(super) fn limits(self, now: Instant, timeout: Duration) -> (LeaseEpoch, Instant) {
         let latest = now.plus(timeout);
         match self {

@@ -13,21 +13,19 @@ use crate::queue::Origin;
 use crate::scheduler::effect::Credit;
 use crate::snapshot::PodInfo;
 
-/// Calls that were sent a moment ago and have no answer yet. More at the same time would not bind
-/// more pods per second.
+/// The most open calls that are not slow yet. More would not bind more pods per second.
 pub const CALLS_MAX: u32 = 32;
 /// After this time without an answer a call is slow, and another one may start in its place.
 pub const SLOW_AFTER: Duration = Duration::from_millis(250);
-/// Calls and bindings in doubt of one namespace. This is enough for the full speed.
+/// The most open calls and bindings in doubt of one namespace. This is enough for full speed.
 pub const NAMESPACE_CALLS_MAX: u32 = 16;
-/// Calls and bindings in doubt of one controller, so that there is room for the rest of its
-/// namespace.
+/// The same limit for one controller. It is lower, to leave calls for the rest of the namespace.
 pub const OWNER_CALLS_MAX: u32 = 12;
 /// With so many bindings in doubt nothing new is decided. They are of many namespaces, so the API
 /// server does not answer at all.
 pub const IN_DOUBT_MAX: u32 = 256;
 
-/// What is under way, and what may still be added.
+/// The calls in flight, and how many more may start.
 #[derive(Debug, Default)]
 pub struct Load {
     /// How many calls may start now.
@@ -41,7 +39,7 @@ pub struct Load {
     of_origin: FxHashMap<Origin, Share>,
 }
 
-/// What one origin has under way.
+/// The calls in flight of one namespace or controller.
 #[derive(Clone, Copy, Debug, Default)]
 struct Share {
     calls: u32,
@@ -50,7 +48,7 @@ struct Share {
 }
 
 impl Load {
-    /// The origin of a pod that has as many calls as it may have.
+    /// The pod's controller or namespace, if that has reached its limit on calls.
     pub fn full_of(&self, pod: &PodInfo) -> Option<Origin> {
         Origin::of(pod).find(|origin| self.room_of(origin) == 0)
     }
@@ -94,7 +92,7 @@ fn calls_max(origin: &Origin) -> u32 {
 }
 
 impl Binder {
-    /// What is under way now.
+    /// Counts the calls in flight and the bindings in doubt.
     pub fn load(&self, credit: Credit, now: Instant) -> Load {
         let mut load = Load { slow_at: now.plus(SLOW_AFTER), ..Load::default() };
         let mut quick = 0;

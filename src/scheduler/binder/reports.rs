@@ -21,7 +21,7 @@ impl OpenCalls {
         text: &str,
         now: Instant,
     ) {
-        // Pods of other schedulers have events of ours, too.
+        // Quorate also writes events about pods of other schedulers, as its first profile.
         let profile = self.profiles.get(&pod.template.scheduler_name);
         let note = Note {
             pod: pod.key.clone(),
@@ -45,7 +45,7 @@ impl OpenCalls {
         self.report_unscheduled(pod, reason, message, None, now);
     }
 
-    /// The same, and stores the wait of a member in its pod.
+    /// Like [`Self::report_failure`], and also stores the wait of a member in an annotation.
     pub(crate) fn report_unscheduled(
         &mut self,
         pod: &PodInfo,
@@ -76,7 +76,7 @@ impl OpenCalls {
         }
     }
 
-    /// Writes on a pod for which node it is meant; an empty name takes that back.
+    /// Sets the nominated node of a pod. An empty name clears the nomination.
     pub fn nominate(&mut self, pod: &PodInfo, node: &Str, now: Instant) -> EffectId {
         let key = pod.key.clone();
         let uid = pod.uid.clone();
@@ -86,7 +86,7 @@ impl OpenCalls {
 }
 
 impl OpenBinding {
-    /// Reports what the answer to a call means.
+    /// Reports the result of a call: the pod is bound, or the binding is not confirmed yet.
     pub(super) fn report_step(
         &mut self,
         step: &BindingStep,

@@ -78,8 +78,8 @@ impl OpenBinding {
         None
     }
 
-    /// Posts if pod, node and claims are still as they were decided. Claims that nobody has made
-    /// ready yet come first.
+    /// Posts if the node and the claims still suit the pod. A new binding first prepares the
+    /// claims.
     pub(super) fn post_again(
         &mut self,
         calls: &mut OpenCalls,
@@ -117,7 +117,7 @@ impl OpenBinding {
         (!fits).then_some(Requeue::AtOnce)
     }
 
-    /// Claims may have been deleted and created again since they were made ready.
+    /// Checks that the claims are still ready: they may have been deleted and created again.
     fn recheck_claims(&self, cache: &Cache) -> Option<Requeue> {
         if planted(Bug::NoRecheck) {
             return None;

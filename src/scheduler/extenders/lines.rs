@@ -1,4 +1,4 @@
-//! Whose question is sent next.
+//! Decides about which pod the extenders are asked next.
 //!
 //! A call can hang for the pods of one tenant, or for all pods of one extender. So each set of
 //! extenders has its own line, and in a line, the namespaces take turns with one question each.
@@ -14,7 +14,7 @@ use crate::snapshot::PodInfo;
 /// for many, and each question can have several megabytes of nodes.
 const OPEN_MAX: usize = 8;
 
-/// The place of a pod. It keeps this place for its second question.
+/// The place of a pod in its line. The pod keeps this place for its second question.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::scheduler) struct Ticket {
     priority: Reverse<i32>,
@@ -51,7 +51,7 @@ impl Lines {
         }
     }
 
-    /// Does nothing for a pod that is in line already, or whose question is open.
+    /// Puts a pod in line, unless it is in line already or its question is open.
     pub(super) fn join(&mut self, ticket: &Ticket) {
         let Line { waiting, turns, open } = self.line_of(ticket);
         if open.values().all(|asked| asked != ticket) {
@@ -63,7 +63,7 @@ impl Lines {
         }
     }
 
-    /// An open question keeps its slot until the reply comes.
+    /// Takes a pod out of its line. An open question keeps its slot until the reply comes.
     pub(in crate::scheduler) fn leave(&mut self, ticket: &Ticket) {
         if let Some(pods) = self.line_of(ticket).waiting.get_mut(&ticket.namespace) {
             pods.remove(ticket);

@@ -119,14 +119,14 @@ impl Scheduler {
         extenders.deciding = Some(pod.uid.clone());
     }
 
-    /// The cycle is over. If another answer could help the pod, it is tried again after a back-off.
+    /// Ends a cycle that used extenders. Sets a retry if another answer could help the pod.
     pub(super) fn end_deciding(&mut self, uid: &Str, now: Instant) {
         let extenders = &mut self.cache.snapshot.extenders;
         extenders.deciding = None;
         let Some((answer, queued)) = extenders.answers.get(uid).zip(self.queue.get(uid)) else {
             return;
         };
-        // If an attempt that an event has caused set a timer too, the timers would multiply.
+        // Keep one timer per pod. If each attempt after an event set one, they would multiply.
         let record = self.pending.records.get_mut(uid).filter(|record| record.asks_again <= now);
         let may_help = !answer.refused.is_empty() || queued.rejectors.contains(EXTENDERS);
         if let Some(record) = record.filter(|_| may_help) {
@@ -159,7 +159,7 @@ impl Scheduler {
         }
     }
 
-    /// Returns whether the reply is one to a question.
+    /// Handles a reply from extenders. Returns false if the reply is for another call.
     pub(super) fn on_extender_reply(&mut self, reply: &mut Reply, now: Instant) -> bool {
         let Some(ticket) = self.extender_lines.note_reply(reply.id) else { return false };
         let answer = reply.extenders.take().map(|answer| *answer);
@@ -188,8 +188,8 @@ impl Scheduler {
         }
     }
 
-    /// Asks the extenders about the chosen node again, if securing its room has taken long. Returns
-    /// whether it does. A new attempt would lose the hold, and could take as long each time.
+    /// Asks the extenders about the chosen node again if securing its room has taken long, and then
+    /// returns true. A new attempt would lose the hold, and could take as long each time.
     pub(super) fn asks_again(&mut self, uid: &Str, now: Instant) -> bool {
         let binding = self.binder.securing(uid).filter(|binding| {
             !binding.claims.is_empty() && self.cache.snapshot.node(&binding.node).is_some()

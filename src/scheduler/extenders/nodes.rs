@@ -81,8 +81,8 @@ impl Scheduler {
         Some(names(nodes, view))
     }
 
-    /// Orders nodes so that any first part has all zones, and another part comes first in each
-    /// attempt. Nodes on which room is kept for the pod lead.
+    /// Orders nodes so that the zones alternate and a shortened list still has all zones. The order
+    /// differs in each attempt. Nodes on which room is kept for the pod come first.
     fn in_turns(&self, nodes: &NodeSet, queued: &QueuedPod) -> Vec<NodeIndex> {
         let pod = &queued.pod;
         let view = self.cache.snapshot.view();
@@ -123,7 +123,7 @@ fn with_victims(pod: &PodInfo, view: &View<'_>) -> NodeSet {
     reaching_claims_of(pod, nodes, view)
 }
 
-/// The first different nodes, as many as a question takes.
+/// The names of the first `NODES_MAX` distinct nodes.
 fn names(nodes: Vec<NodeIndex>, view: &View<'_>) -> Vec<Str> {
     let mut chosen = NodeSet::default();
     for node in nodes {

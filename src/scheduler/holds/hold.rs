@@ -131,7 +131,7 @@ impl Hold {
         self.stand_in.is_some()
     }
 
-    /// From which pods of kube-scheduler the room is kept, after so many `changes` of the cluster.
+    /// Finds from which pods of kube-scheduler to keep the room. `changes` counts cluster changes.
     pub(super) fn barrier(
         &mut self,
         cache: &Cache,
@@ -254,7 +254,7 @@ impl Hold {
         }
     }
 
-    /// Returns the pod whose room has become free.
+    /// Removes the stand-in from the snapshot. Returns the stand-in if that has freed room.
     pub(super) fn uncount(&mut self, snapshot: &mut Snapshot) -> Option<Arc<PodInfo>> {
         self.stand_in.take().filter(|pod| snapshot.withdraw_nomination(&pod.uid))
     }

@@ -16,10 +16,10 @@ use crate::scheduler::pending::{Pending, Phase};
 /// The most holds. Each costs the API server one pod that never runs, and 4,096 are under 3 % of
 /// the pods that Kubernetes supports. Moves, of which there are few, get theirs in any case.
 pub(super) const HOLDS_MAX: usize = 4096;
-/// The most pods that have their turn. They are enough to keep all calls of the keeper busy, so
-/// more would only make each of them wait longer.
+/// The most pods for which holds are being set at a time: these pods have their *turn*. They keep
+/// all calls of the keeper busy, so more would only make each of them wait longer.
 const TURNS_MAX: usize = 128;
-/// Volumes count as flowing for so long after one has arrived. In a burst, dozens do each second.
+/// Volumes *flow* for this long after one has become ready. In a burst, dozens do each second.
 const FLOWS_FOR: Duration = Duration::from_secs(1);
 /// Cloud disks take seconds. After this time, the next pod no longer expects the hold to end soon.
 const VOLUME_EXPECTED_WITHIN: Duration = Duration::from_secs(15);
@@ -37,8 +37,8 @@ impl Holds {
         is_within_share(HOLDS_MAX, self.table.len(), || self.of_namespace(namespace).count())
     }
 
-    /// A pod has its turn until its room is secured. While volumes flow, it has it until it is
-    /// bound: the next pod then takes over the pod of its hold, which saves two calls of nine.
+    /// Counts the turns. A turn lasts until the pod's room is secured or, while volumes flow, until
+    /// the pod is bound. The next pod then reuses the pod of the hold, and saves two calls of nine.
     pub(super) fn turns(&self, cache: &Cache, pending: &Pending, now: Instant) -> Turns {
         let flows = self.last_served.is_some_and(|time| now < time.plus(FLOWS_FOR));
         let has_turn = |hold: &&Hold| {

@@ -57,7 +57,7 @@ pub(crate) struct HoldSettings {
     /// The PriorityClass of raised holds. Empty if no hold is raised.
     #[serde(default, skip_serializing_if = "str::is_empty")]
     pub priority_class: Str,
-    /// Placeholders beside the holds. Those of repair replace them.
+    /// The settings for placeholders. If repair has its own, those are used instead.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub placeholders: Option<PlaceholderSettings>,
 }
@@ -79,11 +79,11 @@ pub(super) struct Holds {
     pub line: Line,
     /// The holds that have ended in the last check, and whose pods other members can get.
     served: Vec<Hold>,
-    /// When there last were any.
+    /// When `served` last had a hold.
     last_served: Option<Instant>,
     /// When the next check may run.
     next_check: Instant,
-    /// No hold is raised before, because the API server has refused one.
+    /// No hold is raised before this time, because the API server has refused a raised hold.
     raises_from: Instant,
     pub readiness: Readiness,
 }
@@ -96,8 +96,8 @@ impl Holds {
         self.changes += 1;
     }
 
-    /// The end of the pause, if this turn leaves the holds alone. A member that has left its node
-    /// cannot wait.
+    /// When the checks of holds resume, if they pause. A member that leaves its node ends the
+    /// pause.
     pub(super) fn paused_until(&self, now: Instant) -> Option<Instant> {
         Some(self.next_check).filter(|next| now < *next && self.departures.is_empty())
     }
@@ -111,7 +111,7 @@ impl Holds {
         self.node_of(member, Purpose::Restart)
     }
 
-    /// While a hold is pending, nothing may be evicted for its member.
+    /// The state of a hold. While the hold is pending, nothing may be evicted for its member.
     pub(super) fn state(&self, member: &PodKey, node: &Str) -> HoldState {
         match (&self.settings, self.get(member, node)) {
             (None, _) => HoldState::Failed("holds are turned off".into()),
@@ -163,7 +163,7 @@ impl Holds {
 }
 
 impl Scheduler {
-    /// Gives holds their pods. Call it before the first event.
+    /// Enables the pods that show holds to kube-scheduler. Call this before the first event.
     pub(super) fn turn_on_holds(&mut self, settings: HoldSettings) {
         if self.placeholders.is_none() {
             self.placeholders = settings.placeholders.clone().map(Placeholders::new);

@@ -1,4 +1,4 @@
-//! How room is held that a leaving pod still takes.
+//! How to hold room that a leaving pod still uses.
 //!
 //! kube-scheduler counts the pod and the hold, so it could preempt although everything fits. The
 //! hold therefore stays out of its sight, unless a pending pod would take the room.
@@ -13,7 +13,7 @@ use crate::model::{CPU, MEMORY};
 use crate::plugins::demands::{Demand, demands};
 use crate::snapshot::{NodeIndex, Overlay, PodInfo, View};
 
-/// The filters run for so many pending pods. The next one counts as a rival without them.
+/// The filters run for at most this many pending pods. The next one is assumed to be a rival.
 const FILTERED_MAX: usize = 64;
 
 /// From which pods of kube-scheduler a hold keeps its room.
@@ -129,7 +129,7 @@ impl Overlap<'_> {
             .all(|demand| demand.request <= self.left(demand, pod.template.priority, &is_gone))
     }
 
-    /// What a pod of this priority finds on the node, beside other holds and nominations.
+    /// How much of a resource is free for a pod of this priority, beside holds and nominations.
     fn left(&self, demand: &Demand<'_>, priority: i32, is_gone: impl Fn(&PodInfo) -> bool) -> i64 {
         let nominated = self.view.snapshot().nominated_for(&self.room.node);
         let kept = nominated.filter(|pod| pod.template.priority >= priority);

@@ -18,7 +18,7 @@ use crate::scheduler::Scheduler;
 use crate::snapshot::{NodeIndex, PodInfo};
 use crate::waiting::{LONG_WAIT, Wait, closed_nodes, may_have_run};
 
-/// How long the place of a member is held after its old pod is gone. It waits as long for its node.
+/// How long a member's place is held after its old pod is gone: as long as the member would wait.
 const RESTART_MAX: Duration = LONG_WAIT;
 /// The same if Quorate cannot see whether the controller still wants the pod.
 const UNCONFIRMED_RESTART_MAX: Duration = Duration::from_secs(60);
@@ -36,8 +36,8 @@ impl Scheduler {
         self.keep_room(HeldRoom::for_pending(&pod.key, node, Purpose::Preemption), pod, now);
     }
 
-    /// Holds the unsafe room that a member takes if its wait is in vain. Whoever sets a longer
-    /// wait does not want that room, and repair needs it for the pods that it displaces.
+    /// Holds the unsafe room that a member takes if no safer node comes. Skipped if a longer wait
+    /// shows that the user does not want that room, or if repair needs it for displaced pods.
     pub(in crate::scheduler) fn hold_for_wait(
         &mut self,
         pod: &PodInfo,
@@ -75,7 +75,7 @@ impl Scheduler {
         }
     }
 
-    /// A pod on a node is being deleted, or is gone.
+    /// Remembers a pod that is terminating or gone, so that the next turn can hold its place.
     pub(in crate::scheduler) fn note_departure(&mut self, pod: &Arc<PodInfo>) {
         let may_return = self.holds.settings.is_some()
             && !pod.node_name.is_empty()
@@ -134,7 +134,7 @@ impl Scheduler {
                 || !self.frameworks.contains_key(&pod.template.scheduler_name)
         });
         let chosen = heir.and_then(|pod| snapshot.node_of(&pod.uid));
-        // Whoever places the next pod, Quorate is binding this one.
+        // While Quorate binds this pod, the hold stays, whichever scheduler the next pod names.
         let is_being_bound =
             chosen == Some(index) && (hold.is_ordered || hold.room.properties().is_for_binding);
         if is_over || (!is_being_bound && self.is_lost_to_quorate(hold.latest_pod(&self.cache))) {
@@ -217,8 +217,8 @@ impl Scheduler {
         })
     }
 
-    /// When the hold ends if a member is kept from the node on which its first volume was created,
-    /// by something that can pass. Once it does, kube-scheduler would be faster than a new hold.
+    /// When a hold ends while a temporary obstacle keeps its member from the node of its first
+    /// volume. The hold stays, because afterwards kube-scheduler would be faster than a new hold.
     fn end_while_refused(&self, hold: &Hold, pod: &PodInfo) -> Option<Instant> {
         let snapshot = &self.cache.snapshot;
         let node = snapshot.node(&hold.room.node)?;
@@ -313,7 +313,7 @@ impl Scheduler {
     }
 
     /// How long the place of a pod is held after the pod is gone. None if it will not return to
-    /// its volumes. `is_for_set` tells what the model of an adopted hold does not.
+    /// its volumes. `is_for_set` is needed because the model of an adopted hold has no owner.
     fn restart_limit(&self, pod: &PodInfo, is_for_set: bool) -> Option<Duration> {
         let snapshot = &self.cache.snapshot;
         let is_kept = |name: &Str| {

@@ -98,7 +98,7 @@ fn can_raise(member: &PodInfo, node: NodeIndex, view: &View<'_>, rivals: &Rivals
 }
 
 /// Whether a node that takes the same pods has room for the member, and more room than the member
-/// leaves on its own node. The resource decides of which the member leaves the smallest share.
+/// leaves on its own node. Room is compared in the resource that is scarcest on its own node.
 fn has_other_node(
     member: &PodInfo,
     own: NodeIndex,

@@ -50,7 +50,7 @@ const LINE_PAUSE: Duration = Duration::from_secs(1);
 pub(in crate::scheduler) enum Stage {
     /// The pod has no hold yet.
     InLine(Place),
-    /// Its hold is ordered. The wait is None until the hold has taken effect or has failed.
+    /// The pod's hold is ordered. The wait is None until the hold has taken effect or has failed.
     Held(Option<Arrivals>),
 }
 
@@ -95,8 +95,8 @@ impl Scheduler {
         }
     }
 
-    /// How long a binding of another scheduler can be under way. If Quorate's own calls are slow,
-    /// so are those. The factor allows for calls that differ.
+    /// How long a binding of another scheduler can be in flight. If Quorate's own calls are slow,
+    /// so are that scheduler's. The factor allows for calls that take longer than others.
     fn arrives_within(&self, now: Instant) -> Duration {
         ARRIVES_WITHIN.max(2 * self.keeper.latency(now))
     }
@@ -170,7 +170,7 @@ impl Scheduler {
         }
     }
 
-    /// Lets the bindings begin whose room is secured. They check the room again first.
+    /// Starts the bindings whose room is secured. Each checks its node again first.
     pub(in crate::scheduler) fn release_bindings(&mut self, now: Instant) {
         for (uid, earlier) in self.pending.held().collect::<Vec<_>>() {
             match self.next_stage(&uid, earlier, now) {
@@ -208,7 +208,7 @@ impl Scheduler {
         Some(Stage::Held(Some(wait)))
     }
 
-    /// Ends the securing of a pod's room.
+    /// Lets a binding begin, unless extenders must first confirm its node.
     pub(in crate::scheduler) fn begin_binding(&mut self, uid: &Str, now: Instant) {
         if !self.asks_again(uid, now) {
             self.enter(uid, Phase::Binding, now);

@@ -51,7 +51,7 @@ impl Scheduler {
         }
     }
 
-    /// No filter wakes a pod for a node that takes no pods yet, so pending members are told here.
+    /// Retries pending members for a new node that takes no pods yet, because no filter wakes them.
     pub(in crate::scheduler) fn note_joined_node(&mut self, node: &NodeInfo) {
         let is_closed = node.is_not_ready() || node.taints.iter().any(|taint| taint.is_passing());
         if !is_closed || !self.cache.snapshot.is_new_node(&node.name) {
@@ -106,7 +106,7 @@ impl Scheduler {
             && self.leaves_room_for_daemons(pod, node, &self.cache.snapshot.view())
     }
 
-    /// A pod still shows its nomination for a moment after Quorate has taken that back.
+    /// Whether a pod's nomination still counts. The pod shows a withdrawn one for a moment longer.
     pub(super) fn has_nominated_room(&self, pod: &PodInfo) -> bool {
         self.cache.snapshot.is_nominated(&pod.uid, self.cache.nominated_node(pod))
     }
@@ -119,7 +119,7 @@ impl Scheduler {
             && self.holds.has_slot(&pod.key.namespace)
     }
 
-    /// The best starting node if all were open. The `held` one wins among equally safe ones.
+    /// The starting node that would be best if all were open. `held` wins among equally safe nodes.
     fn starting_node(
         &self,
         pod: &PodInfo,

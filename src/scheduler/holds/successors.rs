@@ -27,7 +27,7 @@ pub(super) enum NextScheduler {
 }
 
 impl Scheduler {
-    /// Notes when a pod becomes ready that has to stay so for a while before the next one starts.
+    /// Records when a pod becomes ready, if its StatefulSet has `minReadySeconds`.
     pub(in crate::scheduler) fn note_readiness(&mut self, change: &PodChange, now: Instant) {
         let pod = match change {
             PodChange::Landed { pod, .. } => pod,
@@ -39,8 +39,8 @@ impl Scheduler {
         }
     }
 
-    /// Only the template of a StatefulSet shows this. A pod whose template has not changed since
-    /// its creation has got its `schedulerName` from admission.
+    /// Predicts the scheduler of a member's next pod, which only a StatefulSet's template shows. If
+    /// an unchanged template names another scheduler, admission has set the pod's `schedulerName`.
     pub(super) fn next_scheduler(&self, pod: &PodInfo) -> NextScheduler {
         let snapshot = &self.cache.snapshot;
         let named = snapshot.groups().scheduler_in_template(&pod.key);
@@ -69,7 +69,7 @@ impl Scheduler {
     }
 }
 
-/// The model of an adopted hold has no owner.
+/// Whether a pod may belong to a StatefulSet. The model of an adopted hold has no owner to tell.
 pub(super) fn may_be_of_set(pod: &PodInfo) -> bool {
     pod.is_of("StatefulSet") || pod.template.owner.is_none()
 }

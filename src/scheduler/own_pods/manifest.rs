@@ -31,7 +31,7 @@ pub(crate) struct OwnPodTemplate {
     pub image: Option<Str>,
     pub labels: BTreeMap<Str, Str>,
     pub pull_secrets: Vec<Str>,
-    /// For each resource that the pod would not request otherwise.
+    /// Default requests, for each resource that the pod would not request otherwise.
     pub requests: Resources,
 }
 
@@ -68,8 +68,8 @@ impl OwnPodTemplate {
         pod
     }
 
-    /// No scheduler binds it. If it arrived on the new node together with its member, the kubelet
-    /// could reject the member.
+    /// No scheduler binds a placeholder. If it arrived on the new node together with its member,
+    /// the kubelet could reject the member.
     pub(crate) fn placeholder(
         &self,
         key: &PodKey,
@@ -140,7 +140,7 @@ impl OwnPodTemplate {
                     "readinessProbe": {
                         "exec": {"command": PROBE}, "periodSeconds": PROBE_PERIOD_SECONDS,
                     },
-                    // It never starts, so it cannot restart an image that lacks the program.
+                    // This probe never starts, so it cannot fail on an image without the program.
                     "livenessProbe": {"exec": {"command": PROBE}, "initialDelaySeconds": i32::MAX},
                     "securityContext": {
                         "allowPrivilegeEscalation": false,

@@ -32,14 +32,14 @@ use crate::snapshot::PodInfo;
 
 /// The most calls without an answer. A webhook that hangs must leave connections for bindings.
 const OPEN_CALLS_MAX: usize = 32;
-/// Renewals leave the other calls to new holds, which must be set before a pod has ended.
+/// Renewals pause at this many open calls, because a new hold must be set before a pod has ended.
 const RENEWS_BELOW_OPEN_CALLS: usize = 8;
 /// The least time between two renewals of any holds. Ten holds are still renewed on time, and
 /// thousands cost the API server no more than those ten.
 const RENEWAL_PAUSE: Duration = Duration::from_millis(500);
 /// The API server gives up a call after a minute. A pod that has not appeared by then never will.
 const CREATED_WITHIN: Duration = Duration::from_secs(60);
-/// A slow call counts for as long as the API server can work on another one.
+/// How long a slow call counts in `latency`: as long as the API server can work on another call.
 const LATENCY_COUNTS_FOR: Duration = CREATED_WITHIN;
 /// The longest value of a label.
 const LABEL_LENGTH_MAX: usize = 63;
@@ -61,8 +61,8 @@ pub(super) struct Keeper {
     next_renewal: Instant,
     /// How long the slowest recent call took, and when it ended.
     slowest: (Duration, Instant),
-    /// The first and the last failed call since a hold was last set. Members that start in order
-    /// share the time that these calls may fail.
+    /// The first and the last failed call since a hold was last set. `FAILING_MAX` counts from the
+    /// first, so that members that start in order do not each wait that long.
     outage: Option<(Instant, Instant)>,
 }
 
@@ -115,7 +115,7 @@ impl Keeper {
         self.shown.remove(&key).map(|pod| pod.kind)
     }
 
-    /// The watch has shown a pod, after all changes of pods that came before.
+    /// Records the version of a pod that the watch has shown, after all earlier changes of pods.
     pub(super) fn note_watched(&mut self, key: &PodKey, pod: &api::Pod) {
         if let Some(shown) = self.shown.get_mut(key).filter(|shown| shown.uid == pod.metadata.uid) {
             shown.watched_node = pod.status.nominated_node_name.clone();
@@ -131,8 +131,8 @@ impl Keeper {
         self.wanted.get(key).is_some_and(WantedPod::is_ahead_of_watch)
     }
 
-    /// Whether the watch has shown all changes of pods up to a time that has passed. It has once it
-    /// shows a later renewal of this hold, which the first call asks for.
+    /// Whether the watch has shown all changes of pods up to `time`. The proof is a later renewal
+    /// of this hold in the watch. The first call of this function requests that renewal.
     pub(super) fn is_watched_past(&mut self, hold: &PodKey, time: Instant) -> bool {
         let pods = self.wanted.get_mut(hold).zip(self.shown.get(hold));
         pods.is_some_and(|(wanted, shown)| wanted.is_watched_past(time, shown))
@@ -300,7 +300,7 @@ impl Keeper {
         })
     }
 
-    /// Returns when each of these pods is due again.
+    /// Deletes the pods that are no longer ordered. Returns when each deletion may be repeated.
     fn remove_unwanted(&mut self, calls: &mut OpenCalls, now: Instant) -> Vec<Instant> {
         let mut times = Vec::new();
         for (key, shown) in &mut self.shown {
@@ -339,7 +339,7 @@ impl Keeper {
     }
 }
 
-/// Whether there is room for a call, and the same one is not still under way.
+/// Whether a call slot is free, and the same call is not in flight already.
 fn may_send(open: &BTreeMap<EffectId, Call>, key: &PodKey, step: Step) -> bool {
     open.len() < OPEN_CALLS_MAX && open.values().all(|call| call.step != step || call.pod != *key)
 }

@@ -10,7 +10,7 @@ pub(in crate::scheduler) struct ShownPod {
     pub kind: OwnPodKind,
     pub key: PodKey,
     pub uid: Str,
-    /// None if the annotations do not name one.
+    /// None if the annotations name no member.
     pub member: Option<PodKey>,
     /// What a hold keeps.
     pub room: Option<HeldRoom>,
@@ -28,11 +28,11 @@ pub(in crate::scheduler) struct ShownPod {
     pub(super) is_spent: bool,
     /// Its deletion has been sent and may arrive at any time, so no order can count on it again.
     pub is_deleted: bool,
-    /// Whether a call may still change it: one without an answer, or one of an earlier leader.
+    /// Whether a call may still change the pod: one without an answer, or one of an earlier leader.
     pub(super) is_in_doubt: bool,
     /// Whether this process has looked at the pod as the leader.
     pub(super) is_adopted: bool,
-    /// When the next call to remove it may be sent.
+    /// When the next call to remove the pod may be sent.
     pub(super) removal_due: Instant,
 }
 

@@ -20,7 +20,7 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 const CONFLICT_PAUSE: Duration = Duration::from_millis(50);
 /// So many failed calls in a row are reported. Fewer happen whenever a webhook restarts.
 const FAILURES_REPORTED: u32 = 3;
-/// A pod needs two calls. After so many, somebody undoes them, and they count as failing.
+/// A pod needs two calls. After this many, somebody must be undoing them, so they count as failing.
 const QUICK_CALLS_MAX: u32 = 20;
 /// Calls that have failed for so long count as a denial. Otherwise, a broken webhook for the
 /// namespace of holds would stop all new databases. It is as long as a member waits for a node.
@@ -48,7 +48,7 @@ pub(in crate::scheduler) enum OrderState {
     Set {
         since: Instant,
     },
-    /// It does not, for this reason, and nothing waits for that to change.
+    /// The pod could not be set, for this reason. Nothing waits for the pod any longer.
     Failed(Str),
 }
 
@@ -70,7 +70,7 @@ pub(super) struct WantedPod {
     pub unreported: Option<Str>,
     /// Why the pod that exists is of no use.
     pub flaw: Option<&'static str>,
-    /// Since when no call has brought the pod any closer.
+    /// Since when the calls for the pod have made no progress.
     pub failing_since: Option<Instant>,
     /// A binding waits for the next renewal, so no budget delays it.
     pub is_renewal_awaited: bool,
@@ -96,7 +96,7 @@ pub(super) enum Answer {
     Settled,
     /// The same call may succeed after this pause.
     Failed(Duration),
-    /// It would be refused again.
+    /// The same call would be refused again.
     Denied,
 }
 
@@ -209,7 +209,7 @@ impl WantedPod {
         self.answered.as_deref().is_some_and(is_behind)
     }
 
-    /// A pod that has failed because the watch was behind gets a second try.
+    /// Records the watched version. An order that failed while the watch lagged gets a second try.
     pub(super) fn note_watched(&mut self, version: &Str) {
         let was_delayed = matches!(self.state, OrderState::Failed(_)) && self.is_ahead_of_watch();
         self.watched = Some(version.clone());

@@ -38,7 +38,7 @@ pub(super) struct Anchors {
     pub nodes: NodeMarks,
     /// The nodes whose room makes an anchor needless.
     spare: BTreeSet<Str>,
-    /// The nodes that lack their anchor, which has been reported.
+    /// The nodes whose missing anchor has been reported.
     unprotected: BTreeSet<Str>,
     /// Whether the changes of pods matter. They do not in a cluster without an autoscaler.
     pub is_active: bool,
@@ -251,7 +251,7 @@ impl Anchor {
         Some(self.vacant_since?.plus(grace?))
     }
 
-    /// A ReplicaSet gives each successor of the member another suffix.
+    /// Whether a pod is the anchor's member. A ReplicaSet gives each successor another suffix.
     fn is_for(&self, pod: &PodInfo) -> bool {
         let Some(member) = &self.member else { return true };
         let stems = [member, &pod.key].map(|key| key.name.rsplit_once('-').map(|(stem, _)| stem));

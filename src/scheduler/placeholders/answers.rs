@@ -1,4 +1,4 @@
-//! Finds out whether an autoscaler adds a node for a placeholder. It says so only in events.
+//! Finds out whether an autoscaler adds a node for a placeholder. Only events show that.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use crate::snapshot::NODE_START_MAX;
 
 /// Cluster Autoscaler looks at pending pods every ten seconds.
 const LOOK_EVERY: Duration = Duration::from_secs(15);
-/// After the longest wait, an answer changes only what the member shows.
+/// Events are read less often after the longest wait, when an answer changes only the reports.
 const LATER_LOOK_EVERY: Duration = Duration::from_secs(10 * 60);
 
 #[derive(Debug, Default)]
@@ -26,7 +26,7 @@ pub(super) struct Answers {
 pub(super) struct Answer {
     /// The autoscaler has ordered a node for this placeholder.
     pub has_ordered: bool,
-    /// Its last word, if that is a refusal.
+    /// The message of the autoscaler's last event, if that is a refusal.
     pub refusal: Option<Str>,
 }
 

@@ -1,8 +1,8 @@
-//! What each pending member has asked an autoscaler for, and what has come of it.
+//! The request of each pending member to an autoscaler, and the state of that request.
 //!
 //! An autoscaler adds a node for each unschedulable pod that fits nowhere, so it would add one
-//! for the placeholder, and another in any zone for the member. While the placeholder speaks for
-//! it, the member therefore has another reason in its condition, which autoscalers ignore.
+//! for the placeholder, and another in any zone for the member. So while a member has a
+//! placeholder, its condition has a reason that autoscalers ignore.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -23,27 +23,27 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(90);
 /// Why a member is pending.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Cause {
-    /// It fits on an unsafe node, and waits for a safer one.
+    /// The member fits on an unsafe node, and waits for a safer one.
     Wait,
-    /// It fits nowhere, and would take a node in any zone.
+    /// The member fits nowhere, and would take a node in any zone.
     NoRoom,
-    /// It fits nowhere, and its zones or racks are `Required`.
+    /// The member fits nowhere, and its zones or racks are `Required`.
     Required,
 }
 
 #[derive(Debug)]
 pub(in crate::scheduler) struct Ask {
-    /// With all zones in which a node helps.
+    /// The request with all zones in which a node helps.
     pub request: NodeRequest,
     membership: Membership,
     cause: Cause,
     takes_any_zone: bool,
-    /// From when it gets a placeholder.
+    /// The earliest time at which the member gets a placeholder.
     pub from: Instant,
     pub(super) progress: Progress,
 }
 
-/// What outlasts the attempts to schedule the member.
+/// The state of a request, which is kept from one scheduling attempt to the next.
 #[derive(Debug, Default)]
 pub(super) struct Progress {
     /// The zones of the placeholder.
@@ -78,7 +78,7 @@ impl Ask {
         Some(Self { request, membership, cause, takes_any_zone, from, progress })
     }
 
-    /// The request with its share of the zones. None if it has none.
+    /// The request, narrowed to the zones that were assigned to the member. None without any.
     pub(super) fn planned(&self) -> Option<NodeRequest> {
         let zones = &self.progress.zones;
         (!zones.is_empty()).then(|| self.request.narrowed_to(zones))
@@ -109,7 +109,7 @@ impl Ask {
         Some(self.progress.since?.plus(limit))
     }
 
-    /// Takes in what the autoscaler has said, or has not said in time.
+    /// Applies the autoscaler's latest answer, and gives up the zones if the deadline has passed.
     pub(super) fn read_answer(&mut self, view: &View<'_>, now: Instant) {
         let is_ordered = self.is_ordered(view);
         match self.progress.unread.take() {
@@ -149,7 +149,7 @@ impl Progress {
         self.since = None;
     }
 
-    /// The member has no placeholder that could bring it a node.
+    /// Stops waiting for an answer, because the member has no placeholder that could bring a node.
     pub(super) fn note_failure(&mut self) {
         self.since = None;
     }

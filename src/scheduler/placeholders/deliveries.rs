@@ -20,7 +20,7 @@ const NODES_MAX: usize = 100;
 const NEW_FOR: Duration = Duration::from_secs(30 * 60);
 /// A node has not helped if its member still asks for one this long after it has started.
 const HELPS_WITHIN: Duration = Duration::from_secs(60);
-/// How long a member then asks for no other node.
+/// How long a member asks for no other node after one that has not helped.
 const STOPPED_FOR: Duration = Duration::from_secs(24 * 60 * 60);
 
 #[derive(Debug, Default)]
@@ -167,7 +167,7 @@ impl Delivery {
             && (self.is_useless || is_expected())
     }
 
-    /// Whether other pods have taken the room. The agents of a node would do so on each new node.
+    /// Whether other pods have taken the room. Node agents do not count: each new node has them.
     fn is_taken(&self, cluster: &Cluster<'_>) -> bool {
         let Some(node) = cluster.node(&self.node) else { return false };
         let nominated = cluster.view.snapshot().nominated_for(&self.node);
@@ -176,7 +176,7 @@ impl Delivery {
             && !self.requester.is_served_by(&self.node, cluster)
     }
 
-    /// The member still asks for a node. Returns when to judge again.
+    /// Reports the node as useless if its member keeps asking for one. Returns when to check again.
     fn judge(
         &mut self,
         member: &PodInfo,

@@ -17,7 +17,7 @@ use crate::snapshot::{NodeSet, PodInfo};
 
 /// A member asks for a node after this time, because preemption and repair search for room first.
 const ASKS_AFTER: Duration = Duration::from_secs(10);
-/// Without repair, one that fits nowhere waits only for the other pods of a parallel start.
+/// The delay without repair for a member that fits nowhere. It covers the pods of a parallel start.
 const SIBLINGS_WITHIN: Duration = Duration::from_secs(1);
 /// The reason in the condition of a member for which no autoscaler is to add a node of its own.
 const WAITING_FOR_NODE: &str = "WaitingForNode";
@@ -47,7 +47,7 @@ impl Scheduler {
         let view = &self.cache.snapshot.view();
         let membership = view.memberships(pod).into_iter().find(|member| member.voter)?;
         let group = view.group(&membership.key);
-        // An autoscaler takes the nodes that a `Required` level refuses for room, and adds none.
+        // An autoscaler sees room on the nodes that a `Required` level refuses, so it adds none.
         let refused = refused_by_required_levels(pod, view, &self.domains);
         let is_refused = !reaching_claims_of(pod, refused, view).is_empty();
         let may_gain = self.sees_autoscaler()

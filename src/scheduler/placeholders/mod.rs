@@ -1,5 +1,5 @@
-//! Tells an autoscaler where a database needs nodes. It cannot tell from the members, which to it
-//! fit on any node. A placeholder asks for a node, and an anchor keeps one.
+//! Tells an autoscaler where a database needs nodes, because to the autoscaler, members fit on any
+//! node. A placeholder asks for a node, and an anchor keeps one.
 //!
 //! ```text
 //!  members ─▶ asks ─▶ zones ─▶ slots ─▶ the pod of a request ─▶ answers, deliveries
@@ -51,7 +51,7 @@ const LATER: Duration = Duration::from_secs(60);
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct PlaceholderSettings {
-    /// A namespace that holds nothing else.
+    /// A namespace that is used for nothing else.
     pub namespace: Str,
     pub image: Str,
     /// A PriorityClass that does not preempt; empty for none.
@@ -171,21 +171,21 @@ impl Placeholders {
 }
 
 impl Scheduler {
-    /// The requests for nodes may have changed.
+    /// Schedules a review of the placeholders, because the requests for nodes may have changed.
     pub(super) fn review_placeholders(&mut self, now: Instant) {
         if let Some(placeholders) = &mut self.placeholders {
             placeholders.wake_at(now.plus(SOON));
         }
     }
 
-    /// A node, a pool or an anchor has changed.
+    /// Schedules a review of the anchors, because a node, a pool or an anchor has changed.
     pub(super) fn review_anchors(&mut self, now: Instant) {
         if let Some(placeholders) = &mut self.placeholders {
             placeholders.anchors.wake_at(now.plus(SOON));
         }
     }
 
-    /// Takes in a change before the cache does.
+    /// Notes new nodes, and schedules reviews after a change. Runs before the cache is updated.
     pub(super) fn note_for_placeholders(&mut self, change: &ObjectChange, now: Instant) {
         let Some(placeholders) = &mut self.placeholders else { return };
         let Placeholders { deliveries, anchors, .. } = placeholders;

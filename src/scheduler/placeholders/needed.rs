@@ -33,7 +33,7 @@ const TRIED_MAX: usize = 16;
 /// keep Karpenter from replacing the first one.
 pub(super) const DRIFT_TURN_SECONDS: u32 = 15 * 60;
 
-/// The members on each node for which [`is_exposed`] holds.
+/// The members on each node for which [`is_exposed`] is true.
 pub(super) type Exposed<'a> = BTreeMap<NodeIndex, Vec<&'a Arc<PodInfo>>>;
 
 /// The search, and its result.
@@ -43,7 +43,7 @@ pub(super) struct Needed<'a> {
     pub anchored: BTreeMap<NodeIndex, PodKey>,
     /// The members that would go to each node if theirs were removed.
     pub booked: BTreeMap<NodeIndex, Vec<&'a Arc<PodInfo>>>,
-    /// The same for each database.
+    /// The same moves as in `booked`, by database.
     moves: BTreeMap<String, Overlay>,
     /// The open nodes that no autoscaler removes.
     staying: NodeSet,
@@ -122,7 +122,7 @@ impl<'a> Needed<'a> {
         }
     }
 
-    /// An autoscaler evicts all pods of a node at once, unless a budget makes it wait.
+    /// Whether removing a node stops a database. Its pods are evicted at once, as budgets allow.
     fn removal_stops(&self, node: NodeIndex, members: &[&Arc<PodInfo>]) -> bool {
         let Cluster { view, domains, .. } = self.cluster;
         let pods: Vec<_> = members.iter().copied().cloned().collect();
@@ -221,7 +221,7 @@ pub(super) fn is_leaving(node: NodeIndex, view: &View<'_>) -> bool {
     info.is_cordoned() || info.taints.iter().any(Taint::is_leaving)
 }
 
-/// Gives up one drifted node of each database that works in full. Karpenter adds no node for a
+/// Leaves one drifted node of each healthy database unanchored. Karpenter adds no node for a
 /// member that fits on an unsafe one, so it would evict the next member while the first waits.
 fn yield_to_drift(exposed: &mut Exposed<'_>, drifted: &NodeSet, view: &View<'_>) {
     let turn = view.snapshot().time.as_second().unsigned_abs() / u64::from(DRIFT_TURN_SECONDS);

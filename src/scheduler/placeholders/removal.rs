@@ -30,12 +30,12 @@ struct Marks {
     uid: Str,
     /// An annotation tells its autoscaler to keep the node.
     is_kept: bool,
-    /// Cluster Autoscaler has wanted to remove it. The anchor ends that taint, so it is remembered.
+    /// Whether Cluster Autoscaler has ever tainted the node for removal. An anchor ends that taint.
     was_candidate: bool,
 }
 
 impl NodeMarks {
-    /// Returns whether anything has changed.
+    /// Stores the marks of a node. Returns whether they have changed.
     pub(super) fn set(&mut self, node: &api::Node) -> bool {
         let meta = &node.metadata;
         let old = self.0.get(&meta.name).filter(|old| old.uid == meta.uid);
@@ -103,7 +103,7 @@ fn remover_by_pools(
     }
 }
 
-/// A node names its NodePool. It may be of any MachineDeployment that its labels do not contradict.
+/// Whether a node may be in a pool: the NodePool it names, or a MachineDeployment its labels allow.
 fn may_be_of(node: &NodeInfo, pool: &NodePool) -> bool {
     let allows = |key: &str, values: &[Str]| {
         values.is_empty() || node.labels.get(key).is_none_or(|value| values.contains(value))

@@ -136,7 +136,7 @@ impl NodeRequest {
         Self { zones: zones.iter().cloned().collect(), ..self.clone() }
     }
 
-    /// A request for another kind of node gets another pod.
+    /// The name of the placeholder. A request for another kind of node gets another name.
     pub(super) fn key(&self, settings: &PlaceholderSettings) -> PodKey {
         let Self { member, siblings, .. } = self;
         let spec = &member.spec;

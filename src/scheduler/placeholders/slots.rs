@@ -6,10 +6,10 @@ use std::time::Duration;
 use super::NodeRequest;
 use crate::model::{Instant, PodKey, Str};
 
-/// Each one costs a read of its events every 15 s.
+/// Each placeholder costs a read of its events every 15 s.
 const PLACEHOLDERS_MAX: usize = 100;
-/// The most for the databases of one namespace. A member beyond the limit gets its node one start
-/// of a node later, so it is high enough for a namespace that starts all its databases at once.
+/// The most for one namespace. A member beyond the limit must wait until another node has started,
+/// so the limit is high enough for a namespace that starts all its databases at once.
 const OF_NAMESPACE_MAX: usize = 50;
 /// After so much time with a placeholder, a member comes after those that have had less. An
 /// autoscaler that has seen the placeholder does not cancel its node.
@@ -26,9 +26,9 @@ pub(super) struct Slots {
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Share {
-    /// When its last turn ended. None before its first one has.
+    /// When the member's last turn ended. None until its first turn has ended.
     last_turn: Option<Instant>,
-    /// When its current turn began. None without a slot.
+    /// When the member's current turn began. None without a slot.
     turn_began: Option<Instant>,
 }
 

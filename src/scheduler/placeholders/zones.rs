@@ -12,13 +12,13 @@ use crate::placement::{UnitKind, Units};
 use crate::plugins::growth::{OTHER_ZONE, zone_of};
 use crate::snapshot::{PodInfo, View};
 
-/// What the zones have of a group, without one of its members.
+/// The voters or racks of a group in each zone, apart from one member.
 #[derive(Clone, Debug)]
 pub(super) struct Occupancy {
     /// The name of the member, or of its rack if the database counts racks.
     own: Str,
     others: BTreeMap<Str, BTreeSet<Str>>,
-    /// How many of these a safe zone has at most.
+    /// The most voters or racks that a zone can safely have.
     limit: usize,
 }
 
@@ -26,15 +26,15 @@ pub(super) struct Occupancy {
 pub(super) struct Applicant<'a> {
     pub occupancy: Occupancy,
     pub candidates: &'a BTreeSet<Str>,
-    /// The zones for which it has asked in vain.
+    /// The zones for which the member has asked without getting a node.
     pub given_up: &'a BTreeSet<Str>,
-    /// Its result of the last time. The autoscaler may have ordered a node there.
+    /// The zones that the member got last time. The autoscaler may have ordered a node there.
     pub previous: &'a [Str],
-    /// Whether a node helps it also in a zone that is not safe.
+    /// Whether a node in an unsafe zone also helps the member.
     pub takes_any_zone: bool,
 }
 
-/// The best comes first.
+/// How useful a node in a zone would be, the best first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Prospect {
     Safe,
@@ -84,7 +84,7 @@ impl Applicant<'_> {
         (self.candidates.contains(zone) && (self.takes_any_zone || !is_crowded)).then_some(prospect)
     }
 
-    /// The zone of the last time, while it is as good as it was.
+    /// The member's first zone of the last time, unless that is now crowded or given up.
     fn kept_zone(&self) -> Option<&Str> {
         let is_good =
             |zone: &&Str| matches!(self.prospect(zone), Some(Prospect::Safe | Prospect::Unknown));
@@ -113,7 +113,7 @@ impl Applicant<'_> {
     }
 }
 
-/// The zones of each applicant. It counts in the first one, and has none if no node helps it now.
+/// Assigns zones to each applicant, which counts in its first zone. It gets none if no node helps.
 pub(super) fn divide(mut applicants: Vec<Applicant<'_>>) -> Vec<Vec<Str>> {
     let mut shares = vec![Vec::new(); applicants.len()];
     let mut order: Vec<usize> = (0..applicants.len()).collect();
@@ -140,7 +140,7 @@ pub(super) fn divide(mut applicants: Vec<Applicant<'_>>) -> Vec<Vec<Str>> {
         let takers = applicants.iter().zip(&mut shares).filter(|(member, share)| {
             share.first().is_some_and(|first| member.also_takes(zone, first))
         });
-        // A member whose node another one has taken inherits the order of that one.
+        // If a sibling has taken a member's node, the member gets the zone ordered for the sibling.
         let taker = takers.min_by_key(|(member, share)| {
             let has_all =
                 member.previous.iter().all(|old| member.prospect(old) == Some(Prospect::Safe));

@@ -20,7 +20,7 @@ struct HashedEffect<'a> {
     op: &'a Op,
 }
 
-/// Each kind of object had an event of its own, where there is now `Object`.
+/// Converts a call to the current format. In v1, each kind had its own event instead of `Object`.
 pub(super) fn upgrade(mut call: Value) -> serde_json::Result<RecordedCall> {
     if let Some(event) = call.pointer_mut("/observe/event")
         && event.is_object()

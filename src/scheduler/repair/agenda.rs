@@ -40,7 +40,7 @@ pub(super) struct Agenda {
 }
 
 impl Agenda {
-    /// Something has changed that may allow a move.
+    /// Schedules a round, because a change in the cluster may allow a move.
     pub(super) fn note_change(&mut self, now: Instant) {
         self.wake_at(now.plus(ROUND_DELAY));
     }
@@ -61,7 +61,7 @@ impl Agenda {
         self.is_all_changed = true;
     }
 
-    /// Leaves a group alone until then, unless it changes.
+    /// Skips a group until this time, unless the group changes.
     pub(super) fn rest(&mut self, key: &GroupKey, until: Instant) {
         self.exposed.entry(key.clone()).and_modify(|rest| *rest = until);
     }

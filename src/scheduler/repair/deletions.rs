@@ -10,7 +10,7 @@ use crate::model::{Instant, PodKey};
 /// After this time, repair no longer waits for the room of a terminating pod.
 pub(super) const STUCK_AFTER: Duration = Duration::from_secs(10 * 60);
 
-/// When each terminating pod was first seen so.
+/// When each pod was first seen as terminating.
 #[derive(Debug, Default)]
 pub(super) struct Deletions(BTreeMap<PodKey, Instant>);
 

@@ -79,7 +79,7 @@ impl Scheduler {
         self.repair.as_ref().map(|repair| &repair.settings)
     }
 
-    /// Takes in a change before the cache does.
+    /// Marks the groups that a change affects, and schedules a round. Runs before the cache update.
     pub(super) fn note_for_repair(&mut self, change: &ObjectChange, now: Instant) {
         let Some(repair) = &mut self.repair else { return };
         let snapshot = &self.cache.snapshot;
@@ -141,7 +141,7 @@ impl Scheduler {
         }
     }
 
-    /// A pod has a node, and may be the member that crowds a domain.
+    /// Marks the groups of a newly bound pod for a check, because the pod may crowd a domain.
     pub(super) fn note_placed_for_repair(&mut self, pod: &PodInfo) {
         if let Some(repair) = &mut self.repair {
             let groups = self.cache.snapshot.groups().of_known(&pod.uid);
@@ -149,7 +149,7 @@ impl Scheduler {
         }
     }
 
-    /// A pod has not got a node.
+    /// Adds a pod that got no node to those for which repair may make room.
     pub(super) fn note_pending_for_repair(&mut self, queued: &QueuedPod, now: Instant) {
         // An extender could refuse the room that repair makes.
         if !self.needs_extenders(&queued.pod)

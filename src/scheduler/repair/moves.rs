@@ -36,7 +36,7 @@ pub(super) struct Moves {
 }
 
 impl Moves {
-    /// Takes in what the watch shows. Returns a move that another process has started.
+    /// Applies a change of a Move. Returns the move if another process has just started it.
     pub(super) fn observe(&mut self, change: Change<Move>, now: Instant) -> Option<&Move> {
         let key = change.key();
         self.is_changed = true;
@@ -78,8 +78,8 @@ impl Moves {
         self.due
     }
 
-    /// One member of a database moves at a time, but one that is pending may get room meanwhile.
-    /// A target takes one move at a time.
+    /// Whether a move may start. One member of a database moves at a time, but a pending one may
+    /// get room meanwhile. A target takes one move at a time.
     pub(super) fn has_slot_for(&self, new: &Move, holds: &Holds) -> bool {
         let namespace = &new.metadata.namespace;
         // A new leader would take a move whose end is not stored for one in progress.
@@ -107,7 +107,7 @@ impl Moves {
             && beside.len() < ACTIVE_IN_NAMESPACE_MAX
     }
 
-    /// The nodes that have not shown yet that an earlier member starts on them.
+    /// The targets of earlier moves whose members have not yet been seen to start there.
     pub(super) fn unproven_targets(&self, context: &Context<'_>) -> NodeSet {
         let view = context.view();
         let all = self.records.values().map(Record::wanted);

@@ -65,7 +65,7 @@ impl Scheduler {
         records.map(Record::wanted).filter(|object| !object.is_of_command())
     }
 
-    /// The pending pod that will arrive on the target, or its likeness if it does not exist yet.
+    /// The pending pod that will arrive on the target, or a model of it if it does not exist yet.
     fn arriving(&self, object: &Move) -> Option<Arc<PodInfo>> {
         let pod = self.cache.pod(self.cache.uid_of(&object.pod())?)?;
         let is_member = pod.uid == object.spec.pod_uid;
@@ -79,8 +79,8 @@ impl Scheduler {
     }
 }
 
-/// kube-scheduler counts a hold in addition to the running member. So the old place is held only
-/// after the displaced pods have found their nodes.
+/// The nodes to hold for a move. kube-scheduler counts a hold in addition to the running member, so
+/// the old place is held only after the displaced pods have found their nodes.
 pub(super) fn places(object: &Move) -> impl Iterator<Item = &Str> {
     let is_leaving = !object.spec.from.is_empty() && object.status.phase != MovePhase::MakingRoom;
     [&object.spec.to].into_iter().chain(is_leaving.then_some(&object.spec.from))

@@ -76,7 +76,7 @@ impl Search {
         }
     }
 
-    /// A member that waits for a safe node, or that fits on none.
+    /// Finds target nodes for a member that waits for a safe node, or that fits on none.
     fn look_at_pending(&mut self, pod: &Arc<PodInfo>, context: &Context<'_>) -> Option<()> {
         let view = context.view();
         let framework = context.framework_of(pod)?;
@@ -107,7 +107,7 @@ impl Search {
         Some(())
     }
 
-    /// A member of a group that one failure would stop.
+    /// Searches for a safer place for a running member of a group that one failure would stop.
     fn look_at_placed(
         &mut self,
         pod: &Arc<PodInfo>,
@@ -203,7 +203,7 @@ impl Search {
         Some(())
     }
 
-    /// The cluster may have changed since the target was chosen.
+    /// Plans to make room on a target. Checks the target again, as the cluster may have changed.
     fn try_target(&mut self, uid: &str, name: &Str, context: &Context<'_>) -> Option<()> {
         let pod = context.cache.pod(uid)?;
         let target = context.cache.snapshot.nodes().find(name)?;

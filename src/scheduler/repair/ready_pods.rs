@@ -1,4 +1,4 @@
-//! Counts the ready pods of applications, so that making room takes the last one last.
+//! Counts the ready pods of each application, so that its last ready pod is displaced last.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

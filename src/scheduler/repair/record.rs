@@ -42,7 +42,7 @@ pub(super) struct Record {
 pub(super) enum Retention {
     Keep,
     Delete,
-    /// Somebody has deleted it. A member that may have left is still brought back.
+    /// Somebody has deleted the Move. A member that may have left is still brought back.
     Deleted,
 }
 
@@ -81,7 +81,7 @@ impl Record {
         self.executor.phase()
     }
 
-    /// Two groups with the same members can ask for different moves, and each keeps its own.
+    /// Whether the move is for this need. Two groups with the same members each keep their own.
     pub(super) fn is_for(&self, need: &Need, snapshot: &Snapshot) -> bool {
         let concerns = || need.concerns(&self.wanted().spec.pod_uid, snapshot);
         self.need.as_ref().map_or_else(concerns, |own| own == need)

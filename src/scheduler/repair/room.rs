@@ -43,8 +43,8 @@ impl<'a> RoomSearch<'a> {
             && Self { obeys_budgets: false, ..self }.displaced_from(target).is_some()
     }
 
-    /// Those of the nodes on which stateless pods take enough. Those on which each application
-    /// can keep a ready pod come first, and then the ones that lack least.
+    /// The nodes on which evicting stateless pods would free enough room. Those on which each
+    /// application can keep a ready pod come first, and then the ones that lack least.
     pub(super) fn targets(&self, nodes: &NodeSet) -> Vec<NodeIndex> {
         let view = self.context.view();
         let demands = demands(self.member.template.requests.iter(), &view);
@@ -168,7 +168,7 @@ impl<'a> RoomSearch<'a> {
         pods.cloned().collect()
     }
 
-    /// The same pods by their rank.
+    /// The displaceable pods of a node, sorted by [`rank`].
     fn candidates(&self, target: NodeIndex, ready: &mut ReadyPods<'_>) -> Vec<Arc<PodInfo>> {
         let mut pods = self.displaceable(target);
         pods.sort_by_cached_key(|pod| rank(pod, &[], ready));

@@ -23,7 +23,7 @@ use crate::scheduler::placeholders::NodeRequest;
 /// The pause after a move that displaces pods. Their successors take room elsewhere first, which
 /// the next search must not count on.
 const DISPLACEMENT_PAUSE: Duration = Duration::from_secs(2);
-/// How long a group rests that only a person can help.
+/// How long repair skips a group that only a person can help.
 const REST: Duration = Duration::from_secs(30 * 60);
 /// After this time, a step of the search is taken although pods are waiting for their cycles.
 const YIELDS_FOR: Duration = Duration::from_secs(10);

@@ -27,7 +27,7 @@ pub(super) struct Running<'a> {
     pub calls: &'a mut OpenCalls,
 }
 
-/// What repair asks of a move, beyond the verdict.
+/// The conditions that repair sets for a move, in addition to the safety checks of the executor.
 struct Conditions<'a> {
     context: &'a Context<'a>,
     is_deleted: bool,
@@ -189,7 +189,7 @@ impl Caller for Conditions<'_> {
         require(fits, "the target cannot take the member any more")
     }
 
-    /// Nothing waits for a hold that has failed.
+    /// Since when all places of a move are held. A failed hold does not delay the move.
     fn held_since(&self, object: &Move) -> Option<Instant> {
         places(object).try_fold(Instant::default(), |latest, node| {
             match self.context.holds.state(&object.pod(), node) {

@@ -41,7 +41,7 @@ impl Booking {
 }
 
 impl Scheduler {
-    /// A claim has changed, which may show or end a booking.
+    /// Updates the bookings of the rivals that use a changed claim.
     pub(in crate::scheduler) fn note_claim_of_rivals(&mut self, claim: &PodKey, now: Instant) {
         let first = PodKey::new(claim.namespace.clone(), "");
         let pods = self.rivals.pending.range(first..).map(|(_, rival)| &rival.pod);
@@ -78,7 +78,7 @@ impl Scheduler {
         self.rivals.bookings.insert(key.clone(), booking);
     }
 
-    /// Lets the snapshot count the bookings that hold now. Returns when the next one ends.
+    /// Lets the snapshot count the bookings that are valid now. Returns when the next one ends.
     pub(in crate::scheduler) fn count_bookings(&mut self, now: Instant) -> Option<Instant> {
         let mut freed = Vec::new();
         let mut taken = Vec::new();
@@ -126,8 +126,8 @@ fn shown(pod: &PodInfo, view: &View<'_>) -> Option<(Str, bool)> {
     Some((pod.nominated_node.clone(), has_static_volume))
 }
 
-/// No scheduler books room that bound pods have, or a node that the pod may not use. Anybody
-/// can write a node into a claim.
+/// Whether a booking is plausible, because anybody can write a node into a claim. No scheduler
+/// books room that bound pods have, or a node that the pod may not use.
 fn fits(pod: &PodInfo, node: &str, view: &View<'_>) -> bool {
     let usable = view.snapshot().node(node).filter(|node| may_use(pod, node));
     let Some(node) = usable.and(view.nodes().find(node)) else { return false };

@@ -29,7 +29,7 @@ pub(super) struct Rivals {
     bookings: BTreeMap<PodKey, Booking>,
     /// The uids of the pods that Quorate has just bound while there were rivals.
     unseen: BTreeSet<Str>,
-    /// The same with the end of that time, the oldest first.
+    /// The same uids, each with the end of its `UNSEEN_FOR`, the oldest first.
     unseen_until: VecDeque<(Instant, Str)>,
 }
 
@@ -41,7 +41,7 @@ pub(super) struct Rival {
 }
 
 impl Rivals {
-    /// The watch shows a binding of Quorate. A rival that appears later knows of it.
+    /// Remembers a binding of Quorate that current rivals may have missed. Later rivals know of it.
     pub(super) fn note_own_binding(&mut self, pod: &PodInfo, now: Instant) {
         if !self.pending.is_empty() && self.unseen.insert(pod.uid.clone()) {
             self.unseen_until.push_back((now.plus(UNSEEN_FOR), pod.uid.clone()));
@@ -106,7 +106,7 @@ impl Rivals {
 }
 
 impl Scheduler {
-    /// Takes in a pod without a node.
+    /// Tracks a pending pod as a rival if another scheduler may bind it.
     pub(super) fn note_rival(&mut self, pod: &Arc<PodInfo>, now: Instant) {
         // Without kube-scheduler, Quorate decides as kube-scheduler would, which sees no rivals.
         let is_rival = !self.frameworks.contains_key(&pod.template.scheduler_name)
@@ -124,7 +124,7 @@ impl Scheduler {
         self.look_for_booking(&pod.key, now);
     }
 
-    /// A pod has a node, or will get none. Returns since when it was a rival.
+    /// Forgets a rival that is bound or will not be. Returns when the rival was first seen.
     pub(super) fn forget_rival(&mut self, pod: &PodInfo, now: Instant) -> Option<Instant> {
         let rival = self.rivals.pending.remove(&pod.key)?;
         let booking = self.rivals.bookings.remove(&pod.key);
