@@ -1,7 +1,5 @@
 //! Compares an object from a list of the API server with its copy in the cache, for each kind.
 
-use std::collections::BTreeMap;
-
 use super::event::{Change, Kind, ObjectChange};
 use crate::api::{self, Object};
 use crate::cache::Cache;
@@ -63,19 +61,19 @@ pub(super) fn differs(cache: &Cache, listed: &ObjectChange) -> Differs {
             compare(known, &namespace.metadata.labels, "metadata.labels")
         }
         ObjectChange::Service(Change::Upsert(service)) => {
-            selector_differs(&owners.services, &**service, &service.spec.selector)
+            compare(owners.services.get(&service.key()), &service.spec.selector, "spec.selector")
         }
         ObjectChange::ReplicationController(Change::Upsert(controller)) => {
-            let selector = &controller.spec.selector;
-            selector_differs(&owners.replication_controllers, &**controller, selector)
+            let known = owners.replication_controllers.get(&controller.key());
+            compare(known, &controller.spec.selector, "spec.selector")
         }
         ObjectChange::ReplicaSet(Change::Upsert(set)) => {
-            selector_differs(&owners.replica_sets, &**set, &set.spec.selector)
+            compare(owners.replica_sets.get(&set.key()), &set.spec.selector, "spec.selector")
         }
         ObjectChange::StatefulSet(Change::Upsert(set)) => {
             let replicas = set.spec.template.as_ref().map(|_| groups::replicas(set));
             let known = snapshot.groups().replicas(&set.key());
-            selector_differs(&owners.stateful_sets, &**set, &set.spec.selector)
+            compare(owners.stateful_sets.get(&set.key()), &set.spec.selector, "spec.selector")
                 .or_else(|| (known != replicas).then_some("spec.replicas"))
         }
         ObjectChange::PlacementPolicy(Change::Upsert(policy)) => {
@@ -117,9 +115,7 @@ fn pod_differs(cache: &Cache, pod: &api::Pod) -> Differs {
 
 fn node_differs(cache: &Cache, node: &api::Node) -> Differs {
     let listed = NodeInfo::new(node);
-    let Some(known) = cache.snapshot.node(&listed.name) else {
-        return Some(PRESENCE);
-    };
+    let Some(known) = cache.snapshot.node(&listed.name) else { return Some(PRESENCE) };
     first(&[
         ("metadata.labels", known.labels != listed.labels),
         ("spec.taints", known.taints != listed.taints),
@@ -196,19 +192,9 @@ fn volume_differs(known: Option<&VolumeInfo>, volume: &api::PersistentVolume) ->
     ])
 }
 
-fn selector_differs<T: Object, S: PartialEq>(
-    known: &BTreeMap<PodKey, S>,
-    object: &T,
-    selector: &S,
-) -> Differs {
-    compare(known.get(&object.key()), selector, "spec.selector")
-}
-
 fn compare<T: PartialEq>(known: Option<&T>, listed: &T, field: &'static str) -> Differs {
-    match known {
-        None => Some(PRESENCE),
-        Some(known) => (known != listed).then_some(field),
-    }
+    let Some(known) = known else { return Some(PRESENCE) };
+    (known != listed).then_some(field)
 }
 
 fn first(fields: &[(&'static str, bool)]) -> Differs {

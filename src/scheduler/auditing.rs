@@ -57,10 +57,9 @@ impl Scheduler {
         match audit {
             Audit::Begin => _ = self.audits.running.insert(kind, CacheComparison::default()),
             Audit::Page { items, unreadable } => {
-                let Some(mut comparison) = self.audits.running.remove(&kind) else { return };
+                let Some(comparison) = self.audits.running.get_mut(&kind) else { return };
                 let items = items.into_iter().filter(|change| change.kind() == Some(kind));
                 comparison.page(items, unreadable, |listed| differs(&self.cache, listed));
-                self.audits.running.insert(kind, comparison);
             }
             Audit::End => {
                 let Some(comparison) = self.audits.running.remove(&kind) else { return };

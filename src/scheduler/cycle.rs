@@ -44,6 +44,7 @@ pub fn schedule(
     reasoning: Option<&Reasoning>,
 ) -> Verdict {
     schedule_among(framework, queued, view, view.nodes().present(), seed, reasoning)
+        .unwrap_or_else(Verdict::Failed)
 }
 
 /// Like [`schedule`], but considers only the nodes in `among`.
@@ -54,53 +55,34 @@ pub(super) fn schedule_among(
     among: &NodeSet,
     seed: u64,
     reasoning: Option<&Reasoning>,
-) -> Verdict {
+) -> Result<Verdict, CycleError> {
     let pod = &*queued.pod;
     let _timer = metrics::time_algorithm();
     // A nominated node that fits is taken without a look at the others. If the pod has already
     // failed on that node, ignore the nomination, or the pod would go there again.
-    let is_over = queued.failed_on.contains(&pod.nominated_node);
-    let filtered = match is_over {
-        true => framework.filter_among(
-            &PodInfo { nominated_node: "".into(), ..pod.clone() },
-            view,
-            among,
-        ),
-        false => framework.filter_among(pod, view, among),
-    };
-    let filtered = match filtered {
-        Ok(filtered) => filtered,
-        Err(error) => return Verdict::Failed(error),
-    };
+    let has_failed = queued.failed_on.contains(&pod.nominated_node);
+    let unnominated = has_failed.then(|| PodInfo { nominated_node: "".into(), ..pod.clone() });
+    let filtered = framework.filter_among(unnominated.as_ref().unwrap_or(pod), view, among)?;
     let nodes = &*without_failed(filtered.feasible, queued, view);
     let mut totals = Vec::new();
     let mut columns = Vec::new();
     let node = match nodes {
-        [] => return Verdict::Unschedulable(filtered.diagnosis),
+        [] => return Ok(Verdict::Unschedulable(filtered.diagnosis)),
         [only] => *only,
         nodes => {
-            let keep = match reasoning {
-                Some(_) => Keep::Brief(&mut columns),
-                None => Keep::Nothing,
-            };
-            match framework.score(pod, view, nodes, keep) {
-                Ok(scores) => totals = scores,
-                Err(error) => return Verdict::Failed(error),
-            }
+            let keep = if reasoning.is_some() { Keep::Brief(&mut columns) } else { Keep::Nothing };
+            totals = framework.score(pod, view, nodes, keep)?;
             // After a failure, ties go to another node in each attempt, because the cause may
             // affect a whole zone.
             let retries = if queued.failed_on.is_empty() { 0 } else { queued.attempts };
             best(nodes, &totals, view, pod, seed.wrapping_add(retries.into()))
         }
     };
-    let claims = match framework.reserve(pod, view, node) {
-        Ok(claims) => claims,
-        Err(error) => return Verdict::Failed(error),
-    };
+    let claims = framework.reserve(pod, view, node)?;
     let scored = Scored { nodes, totals: &totals, columns: &columns };
     let reasons =
         reasoning.map(|why| Box::new(why.of(framework, &queued.pod, view, node, &scored)));
-    Verdict::Node(Decision { node: view.nodes().name(node).clone(), claims, reasons })
+    Ok(Verdict::Node(Decision { node: view.nodes().name(node).clone(), claims, reasons }))
 }
 
 /// Leaves out the nodes on which the pod or its volumes have failed, unless it has no others.

@@ -50,12 +50,8 @@ impl Scheduler {
         // Many provisioners take this long, so that is no reason for a warning.
         let is_usual =
             self.binder.has(uid) && selected_node(pod, &self.cache.snapshot.view()).is_some();
-        self.binder.calls.report_delay(
-            pod,
-            if is_usual { "Normal" } else { "Warning" },
-            &text?,
-            now,
-        );
+        let type_ = if is_usual { "Normal" } else { "Warning" };
+        self.binder.calls.report_delay(pod, type_, &text?, now);
         Some(())
     }
 

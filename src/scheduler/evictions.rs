@@ -140,11 +140,9 @@ impl Evictions {
 
     /// The victims that have yet to be evicted for a pod.
     pub(super) fn victims_of(&self, uid: &str) -> Vec<Arc<PodInfo>> {
-        self.victims
-            .values()
-            .filter(|victim| victim.state != RoundState::Leaving && victim.wanted_by.contains(uid))
-            .map(|victim| victim.pod.clone())
-            .collect()
+        let own = self.victims.values().filter(|victim| victim.wanted_by.contains(uid));
+        let staying = own.filter(|victim| victim.state != RoundState::Leaving);
+        staying.map(|victim| victim.pod.clone()).collect()
     }
 
     /// Whether some victims of a pod have yet to be evicted.
@@ -207,10 +205,7 @@ impl Evictions {
         self.end(uid);
         self.refused.remove(uid);
         self.unanswered.remove(uid);
-        match self.victims.remove(uid) {
-            Some(_) => self.evicted(),
-            None => Vec::new(),
-        }
+        if self.victims.remove(uid).is_some() { self.evicted() } else { Vec::new() }
     }
 
     /// Takes in the answer to a call. Returns the rounds that end with it.
@@ -220,29 +215,15 @@ impl Evictions {
         calls: &mut OpenCalls,
         now: Instant,
     ) -> Vec<EndedRound> {
-        let mut rounds = self.rounds.iter();
-        let nominated = rounds.find(|(_, round)| round.nomination == Some(reply.id));
-        let mut victims = self.victims.iter();
-        let called = victims.find(|(_, victim)| victim.awaits(reply.id));
+        let nominated = self.rounds.iter().find(|(_, round)| round.nomination == Some(reply.id));
+        let called = self.victims.iter().find(|(_, victim)| victim.awaits(reply.id));
         let mut ended = match (nominated, called) {
-            (Some((uid, _)), _) => {
-                let uid = uid.clone();
-                self.on_nominated(&uid, reply).into_iter().collect()
-            }
-            (_, Some((uid, _))) => {
-                let uid = uid.clone();
-                self.on_called(&uid, reply, calls, now)
-            }
+            (Some((uid, _)), _) => self.on_nominated(&uid.clone(), reply).into_iter().collect(),
+            (_, Some((uid, _))) => self.on_called(&uid.clone(), reply, calls, now),
             (None, None) => return Vec::new(),
         };
         ended.extend(self.evicted());
         ended
-    }
-
-    /// Whether a call of an eviction waits for this answer.
-    pub(super) fn awaits(&self, id: EffectId) -> bool {
-        self.rounds.values().any(|round| round.nomination == Some(id))
-            || self.victims.values().any(|victim| victim.awaits(id))
     }
 
     /// The pods that need room, each with its node.

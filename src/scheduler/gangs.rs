@@ -8,7 +8,6 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use super::Scheduler;
 use super::binder::Load;
@@ -18,7 +17,7 @@ use super::report::Refusal;
 use crate::framework::{CycleError, Diagnosis, GANG_SCHEDULING, Hint, Status};
 use crate::metrics;
 use crate::model::{Instant, PodKey, Str};
-use crate::queue::QueuedPod;
+use crate::queue::{Queue, QueuedPod};
 use crate::snapshot::{GANG_PODS_MAX, Gang, PodInfo};
 
 /// The reasons of the condition PodScheduled. Autoscalers add nodes for the first one only.
@@ -59,11 +58,11 @@ struct Attempt {
 }
 
 impl Gangs {
-    fn fail(&mut self, group: &PodKey, backoff: impl Fn(u32) -> Duration, now: Instant) {
+    fn fail(&mut self, group: &PodKey, queue: &Queue, now: Instant) {
         // A group that has had time for two more tries starts again.
-        self.failed.retain(|_, one| one.rests_until.plus(2 * backoff(one.times)) > now);
+        self.failed.retain(|_, one| one.rests_until.plus(2 * queue.backoff(one.times)) > now);
         let times = self.failed.get(group).map_or(0, |failed| failed.times).saturating_add(1);
-        let rests_until = now.plus(backoff(times));
+        let rests_until = now.plus(queue.backoff(times));
         self.failed.insert(group.clone(), Failed { times, rests_until });
     }
 }
@@ -148,7 +147,7 @@ impl Scheduler {
                 "all pods in a single pod group should have the same priority as the pod group's \
                  priority, got {odd} and {priority}"
             );
-            self.note_failure(group, now);
+            self.gangs.fail(group, &self.queue, now);
             for member in &members {
                 self.refuse_member(member, SCHEDULER_ERROR, &reason, None, now);
             }
@@ -160,27 +159,19 @@ impl Scheduler {
             self.gangs.failed.remove(group);
             self.bind_gang(attempt, load, now);
         } else {
-            self.note_failure(group, now);
+            self.gangs.fail(group, &self.queue, now);
             self.give_up_gang(attempt, gang, now);
         }
         u32::try_from(decisions).unwrap_or(u32::MAX)
-    }
-
-    fn note_failure(&mut self, group: &PodKey, now: Instant) {
-        let queue = &self.queue;
-        self.gangs.fail(group, |times| queue.backoff(times), now);
     }
 
     /// Takes the other pods of a group out of the queue. Those that failed most often come first,
     /// so that a group that does not fit is given up early.
     fn take_members(&mut self, queued: &QueuedPod, gang: &Gang, now: Instant) -> Vec<QueuedPod> {
         let mut members = vec![queued.clone()];
-        for pod in gang.waiting.iter().filter(|pod| pod.uid != queued.pod.uid && !pod.terminating) {
-            if members.len() == GANG_PODS_MAX {
-                break;
-            }
-            members.extend(self.queue.take(&pod.uid));
-        }
+        let others =
+            gang.waiting.iter().filter(|pod| pod.uid != queued.pod.uid && !pod.terminating);
+        members.extend(others.filter_map(|pod| self.queue.take(&pod.uid)).take(GANG_PODS_MAX - 1));
         for member in members.iter_mut().skip(1) {
             member.failed_on.append(&mut self.rejections.nodes_against(&member.pod, now));
         }
@@ -214,9 +205,7 @@ impl Scheduler {
         attempt.remaining -= 1;
         let uid = &member.pod.uid;
         let profile = &member.pod.template.scheduler_name;
-        let Some(framework) = self.frameworks.get(profile) else {
-            return MemberResult::Untried;
-        };
+        let Some(framework) = self.frameworks.get(profile) else { return MemberResult::Untried };
         let stopwatch = metrics::time_attempt();
         let view = self.cache.snapshot.view();
         match cycle::schedule(framework, member, &view, self.seed, self.reasoning.as_ref()) {

@@ -18,7 +18,7 @@ use super::pending::Phase;
 use crate::api::own_pod::OwnPodKind;
 use crate::api::{self, Object};
 use crate::cache::PodChange;
-use crate::framework::{self, ClusterEvent, Framework, Hint, Status, StorageEvent};
+use crate::framework::{ChangedObject, ClusterEvent, Framework, Hint, Status, StorageEvent};
 use crate::metrics;
 use crate::model::{Instant, Str};
 use crate::planted::{Bug, planted};
@@ -29,36 +29,31 @@ impl Scheduler {
     /// Applies the creation, update or deletion of one object.
     pub(super) fn on_change(&mut self, change: ObjectChange, now: Instant) {
         self.audits.note(&change);
-        self.holds.note_change();
+        self.holds.changes += 1;
         self.note_for_placeholders(&change, now);
         self.note_for_repair(&change, now);
-        match change {
-            ObjectChange::Pod(change) => self.on_pod(change, now),
-            change => {
-                self.note_storage_change(&change);
-                let may_be_pool = change.kind().is_none();
-                let applied = self.cache.snapshot.apply(change);
-                if matches!(
-                    (&applied, may_be_pool),
-                    (Applied::Node { .. }, _) | (Applied::Owner, true)
-                ) {
-                    self.review_anchors(now);
-                }
-                self.wake_after(&applied, now);
-                if let Applied::Node { old: Some(old), new } = &applied {
-                    self.wake_after_move(old, new.as_ref(), now);
-                }
-                match &applied {
-                    Applied::Claim(claim) => self.note_claim_of_rivals(&claim.new.key, now),
-                    Applied::Node { old: Some(old), new: None } => self.retry_nominated(&old.name),
-                    Applied::Node { old, new: Some(new) }
-                        if old.as_ref().is_none_or(|old| old.labels != new.labels) =>
-                    {
-                        self.note_joined_node(new);
-                    }
-                    _ => {}
-                }
+        if let ObjectChange::Pod(change) = change {
+            return self.on_pod(change, now);
+        }
+        self.note_storage_change(&change);
+        let may_be_pool = change.kind().is_none();
+        let applied = self.cache.snapshot.apply(change);
+        if matches!((&applied, may_be_pool), (Applied::Node { .. }, _) | (Applied::Owner, true)) {
+            self.review_anchors(now);
+        }
+        self.wake_after(&applied, now);
+        if let Applied::Node { old: Some(old), new } = &applied {
+            self.wake_after_move(old, new.as_ref(), now);
+        }
+        match &applied {
+            Applied::Claim(claim) => self.note_claim_of_rivals(&claim.new.key, now),
+            Applied::Node { old: Some(old), new: None } => self.retry_nominated(&old.name),
+            Applied::Node { old, new: Some(new) }
+                if old.as_ref().is_none_or(|old| old.labels != new.labels) =>
+            {
+                self.note_joined_node(new);
             }
+            _ => {}
         }
     }
 
@@ -200,8 +195,7 @@ impl Scheduler {
                     if !old.terminating {
                         self.note_departure(&new);
                     }
-                    let calls = &mut self.binder.calls;
-                    let ended = self.evictions.note_leaving(&new.uid, calls, now);
+                    let ended = self.evictions.note_leaving(&new.uid, &mut self.binder.calls, now);
                     self.end_rounds(ended, now);
                 }
                 self.wake(&ClusterEvent::PodUpdated { old: &old, new: &new }, now);
@@ -232,7 +226,8 @@ impl Scheduler {
         let Some(framework) = self.frameworks.get(&new.template.scheduler_name) else { return };
         if new.terminating && !planted(Bug::BindDeleting) {
             if old.is_none_or(|old| !old.terminating) && self.binder.calls.may_write(now) {
-                self.report_deleting(new, now);
+                let text = format!("skip schedule deleting pod: {}", new.key);
+                self.binder.calls.warn(new, "FailedScheduling", &text, now);
             }
             return self.on_terminating(new, now);
         }
@@ -371,11 +366,8 @@ fn wake(
 }
 
 fn storage<'a, T>(
-    event: fn(framework::ChangedObject<'a, T>) -> StorageEvent<'a>,
+    event: fn(ChangedObject<'a, T>) -> StorageEvent<'a>,
     replaced: &'a Replaced<T>,
 ) -> ClusterEvent<'a> {
-    ClusterEvent::Storage(event(framework::ChangedObject::new(
-        replaced.old.as_ref(),
-        &replaced.new,
-    )))
+    ClusterEvent::Storage(event(ChangedObject::new(replaced.old.as_ref(), &replaced.new)))
 }

@@ -361,7 +361,8 @@ impl Scheduler {
         let attempt = metrics::time_attempt();
         let view = self.cache.snapshot.view();
         let why = self.reasoning.as_ref();
-        let steered = self.steered(queued).or_else(|| self.steered_to_new_node(queued));
+        let target = self.move_target(pod).or_else(|| self.held_start(pod));
+        let steered = target.map(|node| queued.steered_to(node));
         match cycle::schedule(&framework, steered.as_ref().unwrap_or(queued), &view, self.seed, why)
         {
             Verdict::Node(decision) => {

@@ -85,11 +85,8 @@ impl Scheduler {
 
     /// Ends the nominations that nobody needs any more.
     pub(super) fn end_nominations(&mut self, now: Instant) {
-        let due = self.nominations.due.iter().filter(|(_, check)| check.at <= now);
-        let due: Vec<(Str, NominationCheck)> =
-            due.map(|(uid, check)| (uid.clone(), *check)).collect();
+        let due: Vec<_> = self.nominations.due.extract_if(.., |_, check| check.at <= now).collect();
         for (uid, check) in due {
-            self.nominations.due.remove(&uid);
             let Some(pod) = self.cache.pod(&uid).cloned() else { continue };
             let has_victims = is_being_left(&self.cache.snapshot, &pod.nominated_node);
             if has_victims || check.had_victims {

@@ -151,21 +151,18 @@ impl Scheduler {
         is_known: bool,
         now: Instant,
     ) {
-        let is_fatal = || {
-            let view = &self.cache.snapshot.view();
-            let domains = &self.domains.domains(view);
-            view.nodes()
-                .find(node)
-                .is_some_and(|node| FatalPlaces::of(pod, view, domains).contains(node, view))
-        };
-        if !is_known && (self.cache.snapshot.groups().of_known(&pod.uid).is_empty() || !is_fatal())
-        {
+        if !is_known && self.cache.snapshot.groups().of_known(&pod.uid).is_empty() {
+            return;
+        }
+        let view = &self.cache.snapshot.view();
+        let domains = self.domains.domains(view);
+        let places = FatalPlaces::of(pod, view, &domains);
+        if !is_known && !view.nodes().find(node).is_some_and(|node| places.contains(node, view)) {
             return;
         }
         let plan = Command::quorate("plan").namespace(&pod.key.namespace);
         let (_, refusal) = self.answer_for(pod);
-        let view = &self.cache.snapshot.view();
-        let fatal = FatalPlaces::of(pod, view, &self.domains.domains(view)).nodes(view);
+        let fatal = places.nodes(view);
         let refusal = refusal.map(|refusal| format!(" {}.", refusal.describe()));
         let refusal: String = refusal.into_iter().chain(self.safer_refusal(pod, &fatal)).collect();
         let text = format!(

@@ -239,33 +239,26 @@ impl Scheduler {
         }
         let view = self.cache.snapshot.view();
         let evictions = KnownEvictions { leaving: self.leaving(now), ..self.evictions.known(now) };
-        match framework.post_filter(pod, &view, diagnosis, &evictions, self.seed) {
-            Ok(None) => Help::default(),
-            Ok(Some(result)) => {
-                metrics::preemption_attempt();
-                if let PostFiltered::Found { candidates, .. } = &result
-                    && let Some(best) = candidates.first()
-                    && let Some(wait) = self.wait_despite(pod, framework, best.node)
-                {
-                    return Help { wait: Some(wait), ..Help::default() };
-                }
-                let message = result.message().to_owned();
-                match result {
-                    PostFiltered::Found { candidates, .. } => {
-                        Help { message, found: candidates.into_iter().next(), ..Help::default() }
-                    }
-                    PostFiltered::NotEligible { waits, .. } => {
-                        Help { message, waits, ..Help::default() }
-                    }
-                    PostFiltered::Nothing { rejectors, .. } => {
-                        Help { message, rejectors, ..Help::default() }
-                    }
-                }
-            }
+        let result = match framework.post_filter(pod, &view, diagnosis, &evictions, self.seed) {
+            Ok(Some(result)) => result,
+            Ok(None) => return Help::default(),
             Err(error) => {
                 tracing::warn!(pod = %pod.key, %error, "Preemption failed.");
-                Help { message: format!("preemption: {error}"), ..Help::default() }
+                return Help { message: format!("preemption: {error}"), ..Help::default() };
             }
+        };
+        metrics::preemption_attempt();
+        let help = Help { message: result.message().to_owned(), ..Help::default() };
+        match result {
+            PostFiltered::Found { candidates, .. } => {
+                let found = candidates.into_iter().next();
+                match found.as_ref().and_then(|best| self.wait_despite(pod, framework, best.node)) {
+                    Some(wait) => Help { wait: Some(wait), ..Help::default() },
+                    None => Help { found, ..help },
+                }
+            }
+            PostFiltered::NotEligible { waits, .. } => Help { waits, ..help },
+            PostFiltered::Nothing { rejectors, .. } => Help { rejectors, ..help },
         }
     }
 
@@ -361,8 +354,7 @@ impl Scheduler {
                     && !planted(Bug::PreemptWithoutRecheck);
             Some(!has_room && !is_protected && framework.fits_after_evictions(pod, &view, node))
         };
-        let rounds = self.evictions.rounds();
-        let needless = rounds.filter(|round| helps(round) == Some(false));
+        let needless = self.evictions.rounds().filter(|round| helps(round) == Some(false));
         let needless: Vec<Str> = needless.map(|(uid, _)| uid.clone()).collect();
         for uid in needless {
             self.evictions.cancel(&uid);

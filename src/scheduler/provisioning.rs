@@ -42,7 +42,7 @@ impl Scheduler {
         let choose = |nodes: &NodeSet| {
             let why = self.reasoning.as_ref();
             let verdict = schedule_among(framework, queued, &view, nodes, self.seed, why);
-            let Verdict::Node(decision) = verdict else { return None };
+            let Ok(Verdict::Node(decision)) = verdict else { return None };
             let answer = self.ask(pod, framework, &view, view.nodes().find(&decision.node)?);
             let is_unsafe = answer.as_ref().is_some_and(|answer| answer.is_unsafe);
             answer.is_none_or(|answer| answer.wait.is_none()).then_some((decision, is_unsafe))

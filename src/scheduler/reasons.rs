@@ -193,9 +193,7 @@ fn group(
     let mut reasons = GroupReasons { group: key.to_string(), rack: None, levels: Vec::new() };
     let standing = GroupStanding::in_state(placed, domains, key, State::Placement)
         .filter(|_| membership.voter);
-    let Some(standing) = standing else {
-        return reasons;
-    };
+    let Some(standing) = standing else { return reasons };
     if standing.units.kind == UnitKind::Racks {
         reasons.rack = membership.rack.clone();
     }

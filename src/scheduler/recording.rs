@@ -81,15 +81,15 @@ pub enum RecordedCall<E = Event> {
 /// Reads a recording line by line.
 #[derive(Debug)]
 pub struct Reader<R> {
+    lines: JsonLines<R>,
+    first: FirstLine,
+}
+
+#[derive(Debug)]
+struct JsonLines<R> {
     input: R,
     line: u64,
     cut_short: bool,
-    is_v1: bool,
-    started: Option<jiff::Timestamp>,
-    presets: Vec<String>,
-    repair: Option<RepairSettings>,
-    holds: Option<HoldSettings>,
-    own_pods: OwnPodTemplate,
 }
 
 /// The result of replaying a recording.
@@ -131,9 +131,7 @@ pub enum RecordingError {
 
 impl RecordingHeader {
     pub fn new(version: &str, seed: u64, config: Option<String>) -> Self {
-        let schema = SCHEMA.to_owned();
-        let version = version.to_owned();
-        Self { schema, version, seed, config, reasons: true }
+        Self { schema: SCHEMA.to_owned(), version: version.to_owned(), seed, config, reasons: true }
     }
 
     /// The scheduler that was recorded.
@@ -164,41 +162,23 @@ impl RecordingHeader {
 impl<R: BufRead> Reader<R> {
     /// Reads the header.
     pub fn open(input: R) -> Result<(RecordingHeader, Self), RecordingError> {
-        let mut reader = Self {
-            input,
-            line: 0,
-            cut_short: false,
-            is_v1: false,
-            repair: None,
-            holds: None,
-            own_pods: OwnPodTemplate::default(),
-            started: None,
-            presets: Vec::new(),
-        };
-        let FirstLine { header, repair, holds, own_pods, started, presets } =
-            reader.next_line()?.ok_or(RecordingError::Empty)?;
-        reader.repair = repair;
-        reader.holds = holds;
-        reader.own_pods = own_pods;
-        reader.started = started;
-        reader.presets = presets;
-        reader.is_v1 = header.schema == v1::SCHEMA;
-        if header.schema != SCHEMA && !reader.is_v1 {
-            let found = header.schema;
-            return Err(RecordingError::Schema { found });
+        let mut lines = JsonLines { input, line: 0, cut_short: false };
+        let first: FirstLine = lines.next_line()?.ok_or(RecordingError::Empty)?;
+        if first.header.schema != SCHEMA && first.header.schema != v1::SCHEMA {
+            return Err(RecordingError::Schema { found: first.header.schema });
         }
-        Ok((header, reader))
+        Ok((first.header.clone(), Self { lines, first }))
     }
 
     /// The settings for `Scheduler::with_repair`; none if repair was off.
     pub fn repair(&self) -> Option<&RepairSettings> {
-        self.repair.as_ref()
+        self.first.repair.as_ref()
     }
 
     /// The presets of the user; none if the recording has none.
     pub(crate) fn presets(&self) -> Result<Option<Presets>, PresetError> {
-        let own =
-            self.presets.iter().map(|text| Ok((Preset::parse("presets", text)?, text.clone())));
+        let texts = self.first.presets.iter();
+        let own = texts.map(|text| Ok((Preset::parse("presets", text)?, text.clone())));
         let own: Vec<_> = own.collect::<Result<_, PresetError>>()?;
         Ok((!own.is_empty()).then(|| Presets::new(own)))
     }
@@ -206,14 +186,15 @@ impl<R: BufRead> Reader<R> {
     /// The next call, or none at the end. A last line without its end is not a call: whoever wrote
     /// it was killed before it took effect.
     pub fn next_call(&mut self) -> Result<Option<RecordedCall>, RecordingError> {
-        if !self.is_v1 {
-            return self.next_line();
+        if self.first.header.schema == SCHEMA {
+            return self.lines.next_line();
         }
-
-        let call = self.next_line()?.map(v1::upgrade).transpose();
-        call.map_err(|source| RecordingError::Line { line: self.line, source })
+        let call = self.lines.next_line()?.map(v1::upgrade).transpose();
+        call.map_err(|source| RecordingError::Line { line: self.lines.line, source })
     }
+}
 
+impl<R: BufRead> JsonLines<R> {
     fn next_line<T: for<'de> Deserialize<'de>>(&mut self) -> Result<Option<T>, RecordingError> {
         let mut bytes = Vec::new();
         self.line += 1;
@@ -235,14 +216,13 @@ pub fn replay<R: BufRead>(
     mut reader: Reader<R>,
     scheduler: &mut Scheduler,
 ) -> Result<Replay, RecordingError> {
-    if let Some(settings) = reader.holds.take() {
+    if let Some(settings) = reader.first.holds.take() {
         scheduler.turn_on_holds(settings);
     }
     scheduler.call_extenders();
-    scheduler.keeper.template = reader.own_pods.clone();
-    if let Some(time) = reader.started {
-        scheduler.start_time = time;
-    }
+    scheduler.keeper.template = reader.first.own_pods.clone();
+    scheduler.start_time = reader.first.started.unwrap_or(scheduler.start_time);
+    let hash = if reader.first.header.schema == SCHEMA { effects_hash } else { v1::effects_hash };
     let mut replay = Replay::default();
     let mut effects = Vec::new();
     while let Some(call) = reader.next_call()? {
@@ -253,13 +233,18 @@ pub fn replay<R: BufRead>(
             }
             RecordedCall::Advance { now, credit, effects: recorded } => {
                 scheduler.advance(now, credit, &mut effects);
-                let hash = if reader.is_v1 { v1::effects_hash } else { effects_hash };
-                replay.note_advance(&effects, recorded, hash(&effects).unwrap_or_default());
+                let replayed = hash(&effects).unwrap_or_default();
+                if replay.divergence.is_none() && recorded != replayed {
+                    let index = replay.advances;
+                    replay.divergence = Some(Divergence { index, recorded, replayed });
+                }
+                replay.advances += 1;
+                replay.effects += effects.len() as u64;
                 effects.clear();
             }
         }
     }
-    replay.cut_short = reader.cut_short;
+    replay.cut_short = reader.lines.cut_short;
     replay.decisions_hash = scheduler.decisions_hash();
     Ok(replay)
 }
@@ -281,15 +266,4 @@ fn hash_lines(effects: impl Iterator<Item = impl Serialize>) -> Result<String, s
         hash.update(b"\n");
     }
     Ok(format!("{:016x}", hash.digest()))
-}
-
-impl Replay {
-    fn note_advance(&mut self, effects: &[Effect], recorded: String, replayed: String) {
-        let index = self.advances;
-        self.advances += 1;
-        self.effects += effects.len() as u64;
-        if self.divergence.is_none() && recorded != replayed {
-            self.divergence = Some(Divergence { index, recorded, replayed });
-        }
-    }
 }

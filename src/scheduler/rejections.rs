@@ -69,26 +69,12 @@ impl Rejections {
             && on_node.any(|binding| *binding.uid == *uid)
     }
 
-    fn add(&mut self, node: &Str, pod: &PodInfo, now: Instant) {
-        let rejections = self.of_node.entry(node.clone()).or_default();
-        let namespace = pod.key.namespace.clone();
-        let origin = Origin::of(pod).next();
-        rejections.push(Rejection { at: now, namespace, origin });
-    }
-
-    fn forget_old(&mut self, now: Instant) {
+    /// The nodes that a pod is to try last.
+    pub(super) fn nodes_against(&mut self, pod: &PodInfo, now: Instant) -> BTreeSet<Str> {
         self.of_node.retain(|_, rejections| {
             rejections.retain(|rejection| rejection.at.plus(COUNTS_FOR) > now);
             !rejections.is_empty()
         });
-    }
-
-    /// The nodes that a pod is to try last.
-    pub(super) fn nodes_against(&mut self, pod: &PodInfo, now: Instant) -> BTreeSet<Str> {
-        if self.of_node.is_empty() {
-            return BTreeSet::new();
-        }
-        self.forget_old(now);
         let own = Origin::of(pod).next();
         let counts = |rejections: &[Rejection]| {
             let namespaces: BTreeSet<&Str> = rejections.iter().map(|one| &one.namespace).collect();
@@ -106,9 +92,7 @@ impl Scheduler {
     pub(super) fn note_kubelet(&mut self, pod: &api::Pod, now: Instant) {
         let uid = &pod.metadata.uid;
         let node = &pod.spec.node_name;
-        let Some(info) = is_rejection(pod).then(|| self.cache.pod(uid).cloned()).flatten() else {
-            return;
-        };
+        let Some(info) = is_rejection(pod).then(|| self.cache.pod(uid)).flatten() else { return };
         let reason = &pod.status.reason;
         let is_ours = self.cache.is_bound_by_us(uid, node);
         let is_bystander = reason.starts_with("OutOf") && self.rejections.has_raced(uid, node, now);
@@ -127,9 +111,11 @@ impl Scheduler {
             false => "Quorate had just bound another pod to this node".to_owned(),
         };
         let text = format!("the kubelet of {node} rejected the pod: {reason}: {message}; {sequel}");
-        self.binder.calls.record(&info, "Warning", "RejectedByKubelet", "Binding", &text, now);
+        self.binder.calls.record(info, "Warning", "RejectedByKubelet", "Binding", &text, now);
         if is_ours {
-            self.rejections.add(node, &info, now);
+            let namespace = info.key.namespace.clone();
+            let rejection = Rejection { at: now, namespace, origin: Origin::of(info).next() };
+            self.rejections.of_node.entry(node.clone()).or_default().push(rejection);
         }
     }
 }

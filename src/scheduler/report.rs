@@ -34,24 +34,18 @@ pub struct Refusal {
 impl Refusal {
     pub fn rows(diagnosis: &Diagnosis) -> Vec<Self> {
         let rows = diagnosis.by_plugin().into_iter();
-        let row = |(plugin, reason, nodes): (Str, Str, usize)| Self {
-            plugin,
-            nodes,
-            reason: cut(&reason).into(),
-        };
-        rows.map(row).collect()
+        rows.map(|(plugin, reason, nodes)| Self { plugin, nodes, reason: cut(&reason).into() })
+            .collect()
     }
 }
 
 impl Scheduler {
     /// Warns if a bound pod is so large that the cache ignores a part of it.
     pub(super) fn report_excess(&mut self, pod: &api::Pod, now: Instant) {
-        let (Some(excess), Some(info)) = (&pod.excess, self.cache.pod(&pod.metadata.uid)) else {
-            return;
-        };
-        let info = info.clone();
+        let Some(excess) = &pod.excess else { return };
+        let Some(info) = self.cache.pod(&pod.metadata.uid) else { return };
         tracing::warn!(pod = %info.key, %excess, "A pod is too large. Part of it is ignored.");
-        self.binder.calls.warn(&info, "TooLarge", excess, now);
+        self.binder.calls.warn(info, "TooLarge", excess, now);
     }
 
     /// Reports that a plugin failed on a pod, which is tried again.
@@ -78,18 +72,12 @@ impl Scheduler {
         }
     }
 
-    pub(super) fn report_deleting(&mut self, pod: &PodInfo, now: Instant) {
-        let text = format!("skip schedule deleting pod: {}", pod.key);
-        self.binder.calls.warn(pod, "FailedScheduling", &text, now);
-    }
-
     /// Defers a pod because its namespace or controller has reached its limit on open calls.
     pub(super) fn defer(&mut self, queued: &QueuedPod, full: Origin, load: &Load, now: Instant) {
         let pod = &queued.pod;
         if load.is_stuck(&full) && !queued.is_held_reported {
             let text = format!("waiting until the API server answers earlier bindings of {full}");
-            let calls = &mut self.binder.calls;
-            calls.warn(pod, "FailedScheduling", &text, now);
+            self.binder.calls.warn(pod, "FailedScheduling", &text, now);
             self.queue.note_held_reported(&pod.uid);
         }
         self.queue.hold(&pod.uid, full);
@@ -119,6 +107,5 @@ impl Scheduler {
 
 /// The part of a message that is reported.
 pub(super) fn cut(message: &str) -> &str {
-    let mut ends = (0..=MESSAGE_BYTES_MAX.min(message.len())).rev();
-    ends.find_map(|end| message.get(..end)).unwrap_or_default()
+    &message[..message.floor_char_boundary(MESSAGE_BYTES_MAX)]
 }

@@ -21,8 +21,7 @@ impl Scheduler {
                 self.binder.note_claim_changed(&claim.key());
             }
             ObjectChange::PersistentVolume(volume) => {
-                let name = volume.key().name;
-                for claim in self.cache.snapshot.volumes.claims_wanting(&name) {
+                for claim in self.cache.snapshot.volumes.claims_wanting(&volume.key().name) {
                     self.binder.note_claim_changed(claim);
                 }
             }

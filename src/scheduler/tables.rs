@@ -20,10 +20,8 @@ impl Scheduler {
         let assumed = self.cache.snapshot.volumes.assuming_pods();
         add(Table::Records, self.pending.records.keys().collect());
         add(Table::Queue, self.queue.uids().collect());
-        add(
-            Table::Nominations,
-            self.nominations.due.keys().chain(self.cache.nominating()).collect(),
-        );
+        let nominated = self.nominations.due.keys().chain(self.cache.nominating());
+        add(Table::Nominations, nominated.collect());
         add(Table::Answers, self.cache.snapshot.extenders.answers.keys().collect());
         add(Table::ExtenderLines, self.extender_lines.waiting().map(|it| &it.uid).collect());
         add(Table::Evictions, self.evictions.rounds().map(|(uid, _)| uid).collect());

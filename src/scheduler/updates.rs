@@ -26,15 +26,12 @@ impl Scheduler {
             return;
         };
         let uid = &call.pod;
-        let answered = reply.pod.take();
-        let has_pod = answered.is_some();
-        if let Some(pod) = answered {
+        let has_pod = reply.pod.is_some();
+        if let Some(pod) = reply.pod.take() {
             self.on_answered_pod(uid, pod, now);
         }
-        if self.evictions.awaits(reply.id) {
-            let ended = self.evictions.on_reply(&reply, &mut self.binder.calls, now);
-            self.end_rounds(ended, now);
-        }
+        let ended = self.evictions.on_reply(&reply, &mut self.binder.calls, now);
+        self.end_rounds(ended, now);
         let pod = self.cache.pod(uid).filter(|_| has_pod).map(AsRef::as_ref);
         let update = self.binder.on_reply(&call, &reply, pod, &self.cache, now);
         self.apply(update, now);

@@ -150,11 +150,9 @@ impl Waste {
     /// Resumes preemption in a stopped namespace once this pod has a hold. Returns the uids to
     /// retry.
     pub(super) fn resume(&mut self, pod: &PodInfo) -> Vec<Str> {
-        let attempts = self.pods.get_mut(&pod.uid).filter(|attempts| attempts.probed.is_some());
-        let Some(attempts) = attempts.filter(|it| it.stopped_in.is_some()) else {
-            return Vec::new();
-        };
-        if self.unheld.remove(&pod.key.namespace).is_none() {
+        let Some(attempts) = self.pods.get_mut(&pod.uid) else { return Vec::new() };
+        let has_probed = attempts.probed.is_some() && attempts.stopped_in.is_some();
+        if !has_probed || self.unheld.remove(&pod.key.namespace).is_none() {
             return Vec::new();
         }
         // Holds can come and go, so this gives a pod only one more round.

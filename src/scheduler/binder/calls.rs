@@ -17,7 +17,7 @@ use crate::scheduler::event::Reply;
 use crate::snapshot::{Extenders, PodInfo};
 
 /// Everything that the scheduler writes to the API server goes through here.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct OpenCalls {
     /// The schedulerNames of our profiles.
     pub(super) profiles: BTreeSet<Str>,
@@ -46,16 +46,7 @@ pub struct OpenCall {
 
 impl OpenCalls {
     pub(super) fn new(profiles: BTreeSet<Str>) -> Self {
-        Self {
-            profiles,
-            extenders: Extenders::default(),
-            outbox: Vec::new(),
-            last_id: 0,
-            last_delay_id: u64::MAX / 2,
-            open: BTreeMap::new(),
-            leadership: Leadership::default(),
-            paused_until: Instant::default(),
-        }
+        Self { profiles, last_delay_id: u64::MAX / 2, ..Self::default() }
     }
 
     /// Takes in what the elector reports: the term for which the lease is ours, or none.

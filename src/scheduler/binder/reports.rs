@@ -70,17 +70,14 @@ impl OpenCalls {
         };
         let written = pod.unscheduled.as_deref();
         if is_new_wait || written != Some(&(condition.reason.clone(), condition.message.clone())) {
-            let key = pod.key.clone();
-            let uid = pod.uid.clone();
-            self.send(pod, Op::PatchCondition { pod: key, uid, condition }, CALL_DEADLINE, now);
+            let op = Op::PatchCondition { pod: pod.key.clone(), uid: pod.uid.clone(), condition };
+            self.send(pod, op, CALL_DEADLINE, now);
         }
     }
 
     /// Sets the nominated node of a pod. An empty name clears the nomination.
     pub fn nominate(&mut self, pod: &PodInfo, node: &Str, now: Instant) -> EffectId {
-        let key = pod.key.clone();
-        let uid = pod.uid.clone();
-        let op = Op::Nominate { pod: key, uid, node: node.clone() };
+        let op = Op::Nominate { pod: pod.key.clone(), uid: pod.uid.clone(), node: node.clone() };
         self.send(pod, op, CALL_DEADLINE, now)
     }
 }
@@ -97,13 +94,11 @@ impl OpenBinding {
         if *step == BindingStep::Confirm {
             return self.report_scheduled(calls, now);
         }
-        let pod = &self.pod;
-        let node = &self.node;
+        let Self { pod, node, failure, .. } = &*self;
         tracing::info!(pod = %pod.key, %node, ?step, ?outcome, "A binding is not confirmed yet.");
         // Nobody knows whether the pod is bound, and the first try to find out has failed.
         if matches!(step, BindingStep::Pause(_, Again::Fence | Again::Check)) && self.failures == 1
         {
-            let failure = &self.failure;
             let text = format!(
                 "the outcome of the binding to {node} is unknown and is being checked: {failure}"
             );
@@ -126,8 +121,7 @@ impl OpenBinding {
 
     /// Reports that the pod's claims cannot be made ready on the node.
     pub(super) fn report_claims(&self, reason: &str, calls: &mut OpenCalls, now: Instant) {
-        let pod = &self.pod;
-        let node = &self.node;
+        let Self { pod, node, .. } = self;
         let message = format!("running PreBind: {reason}");
         tracing::warn!(pod = %pod.key, %node, %message, "The claims of a pod were not bound.");
         calls.report_failure(pod, "SchedulerError", &message, now);
@@ -138,13 +132,10 @@ impl OpenBinding {
         if self.failure.is_empty() {
             return;
         }
-        let pod = &self.pod;
-        let node = &self.node;
-        let failure = &self.failure;
+        let Self { pod, node, failure, framework, .. } = self;
         metrics::bind_failed();
         tracing::warn!(pod = %pod.key, %node, %failure, "A binding failed.");
-        let message =
-            format!("running Bind plugin \"{}\": {failure}", self.framework.bind_plugin());
+        let message = format!("running Bind plugin \"{}\": {failure}", framework.bind_plugin());
         calls.report_failure(pod, "SchedulerError", &message, now);
     }
 }

@@ -54,7 +54,7 @@ impl OpenBinding {
         now: Instant,
     ) -> Option<Requeue> {
         let pod = self.pod_now(cache).clone();
-        let written = match self.framework.binding(&pod, &self.node) {
+        let mut written = match self.framework.binding(&pod, &self.node) {
             Ok(written) => written,
             Err(error) => return Some(Requeue::AfterError(error)),
         };
@@ -62,18 +62,16 @@ impl OpenBinding {
         if pod.annotation_bytes > OTHER_ANNOTATIONS_MAX {
             self.reasons = None;
         }
-        let mut op = Op::Bind {
+        if planted(Bug::NoPreconditions) {
+            (written.uid, written.resource_version) = ("".into(), "".into());
+        }
+        let op = Op::Bind {
             pod: pod.key.clone(),
             uid: written.uid,
             resource_version: written.resource_version,
             node: written.node,
             reasons: self.reasons.clone(),
         };
-        if let Op::Bind { uid, resource_version, .. } = &mut op
-            && planted(Bug::NoPreconditions)
-        {
-            (*uid, *resource_version) = ("".into(), "".into());
-        }
         self.state = BindingState::Posting(calls.send(&pod, op, self.answer_within, now));
         None
     }
@@ -106,8 +104,7 @@ impl OpenBinding {
         if planted(Bug::NoRecheck) {
             return None;
         }
-        let removed = [pod.uid.clone()].into_iter().collect();
-        let view = cache.snapshot.view_with(Overlay { removed, ..Overlay::default() });
+        let view = cache.snapshot.view_with(Overlay::without([pod]));
         // After a timeout, a claim still names the node on which its volume has failed.
         let has_old_node = new_claims(pod, &view)
             .any(|claim| claim.selected_node.as_ref().is_some_and(|node| *node != self.node));

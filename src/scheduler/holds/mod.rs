@@ -73,7 +73,7 @@ pub(super) struct Holds {
     /// When the next hold ends, if nothing happens before.
     next_end: Option<Instant>,
     /// Counts the changes of all objects.
-    changes: u64,
+    pub changes: u64,
     /// Whether the keeper and the metric know of any hold.
     has_orders: bool,
     pub line: Line,
@@ -92,10 +92,6 @@ pub(super) struct Holds {
 type HoldKey = (PodKey, Str);
 
 impl Holds {
-    pub(super) fn note_change(&mut self) {
-        self.changes += 1;
-    }
-
     /// When the checks of holds resume, if they pause. A member that leaves its node ends the
     /// pause.
     pub(super) fn paused_until(&self, now: Instant) -> Option<Instant> {

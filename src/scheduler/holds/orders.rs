@@ -8,7 +8,7 @@ use super::hold::{Hold, covers, is_as_large};
 use super::limits::HOLDS_MAX;
 use super::overlap::Barrier;
 use super::raising::{RAISED_PRIORITY, RAISED_SUFFIX};
-use super::{HoldSettings, HoldState, Holds, key_of};
+use super::{AT_LIMIT, HoldSettings, HoldState, Holds, key_of};
 use crate::api::hold::{HeldRoom, Purpose};
 use crate::api::own_pod::OwnPodKind;
 use crate::cache::Cache;
@@ -81,9 +81,7 @@ impl Holds {
             let second = match &barrier {
                 Barrier::Full | Barrier::Unneeded => None,
                 Barrier::Harmful => Some(HoldState::Failed(HARMFUL.into())),
-                Barrier::Against(_) if spare == 0 => {
-                    Some(HoldState::Failed(super::AT_LIMIT.into()))
-                }
+                Barrier::Against(_) if spare == 0 => Some(HoldState::Failed(AT_LIMIT.into())),
                 // The priority of a pod cannot change, so this takes a second one.
                 Barrier::Against(rival) => {
                     spare -= 1;

@@ -113,10 +113,8 @@ impl Overlap<'_> {
             matches!(demand.resource, Some(CPU | MEMORY))
                 && self.left(demand, priority, is_lower) <= demand.request
         };
-        self.view.pods_on(self.node).any(is_victim)
-            && !demands(self.member.template.usage.requested.iter(), self.view)
-                .iter()
-                .any(is_used_up)
+        let demands = demands(self.member.template.usage.requested.iter(), self.view);
+        self.view.pods_on(self.node).any(is_victim) && !demands.iter().any(is_used_up)
     }
 
     fn is_leaving(&self, pod: &PodInfo) -> bool {

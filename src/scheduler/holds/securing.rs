@@ -146,11 +146,8 @@ impl Scheduler {
         for uid in &uids {
             let is_slow =
                 |hold: &Hold| hold.state == HoldState::Pending && !self.is_unwatched(hold);
-            if self
-                .pending
-                .records
-                .get(uid)
-                .is_some_and(|pod| now.since(pod.since) >= OVERDUE_AFTER)
+            let record = self.pending.records.get(uid);
+            if record.is_some_and(|record| now.since(record.since) >= OVERDUE_AFTER)
                 && !self.binder.orders_volume(uid)
                 && self.hold_of_binding(uid).is_none_or(is_slow)
             {

@@ -15,7 +15,6 @@ use crate::plugins::demands::demands;
 use crate::plugins::drivers::Drivers;
 use crate::plugins::has_volume;
 use crate::plugins::usable::soon_usable_nodes;
-use crate::queue::QueuedPod;
 use crate::scheduler::Scheduler;
 use crate::snapshot::{NodeIndex, NodeInfo, NodeSet, PodInfo, View};
 use crate::waiting::{is_about_to_open, may_have_run, without_new_claims};
@@ -30,7 +29,7 @@ impl Scheduler {
         safer: Option<&NodeSet>,
         now: Instant,
     ) {
-        let held = self.holds.node_of(&pod.key, Purpose::Start).cloned();
+        let held = self.held_start(pod).cloned();
         let may_hold = held.is_some() || self.may_hold_start(pod);
         let node = may_hold.then(|| self.starting_node(pod, framework, safer, held.as_ref()));
         let node = node.flatten();
@@ -70,8 +69,8 @@ impl Scheduler {
     pub(super) fn call_members_of_open_nodes(&mut self) {
         let view = self.cache.snapshot.view();
         for hold in self.holds.table.values().filter(|hold| hold.room.properties().awaits_node) {
-            if let Some((pod, node)) =
-                hold.heir(&self.cache).zip(view.nodes().find(&hold.room.node))
+            if let Some(pod) = hold.heir(&self.cache)
+                && let Some(node) = view.nodes().find(&hold.room.node)
                 && !is_about_to_open(node, pod, &Drivers::of(pod, &view), &view)
             {
                 self.queue.put_first(&pod.uid);
@@ -79,19 +78,15 @@ impl Scheduler {
         }
     }
 
-    /// The pod as the cycle should see it, if room on a new node is held for it.
-    pub(in crate::scheduler) fn steered_to_new_node(
-        &self,
-        queued: &QueuedPod,
-    ) -> Option<QueuedPod> {
-        Some(queued.steered_to(self.holds.node_of(&queued.pod.key, Purpose::Start)?))
+    /// The starting node on which room is held for a pod.
+    pub(in crate::scheduler) fn held_start(&self, pod: &PodInfo) -> Option<&Str> {
+        self.holds.node_of(&pod.key, Purpose::Start)
     }
 
     /// Whether a pod holds room on a node that has joined and has not opened yet.
     pub(in crate::scheduler) fn holds_new_node(&self, pod: &PodInfo) -> bool {
         let snapshot = &self.cache.snapshot;
-        let held = self.holds.node_of(&pod.key, Purpose::Start);
-        held.and_then(|name| snapshot.node(name)).is_some_and(|node| {
+        self.held_start(pod).and_then(|name| snapshot.node(name)).is_some_and(|node| {
             let is_lost =
                 node.taints.iter().any(|taint| taint.key == "node.kubernetes.io/unreachable");
             snapshot.is_new_node(&node.name) && !node.is_cordoned() && !is_lost
@@ -102,7 +97,7 @@ impl Scheduler {
     pub(super) fn awaits_start(&self, hold: &Hold, pod: &PodInfo, node: NodeIndex) -> bool {
         self.queue.get(&pod.uid).is_some_and(|queued| !queued.is_gated())
             && !self.has_nominated_room(pod)
-            && self.holds.node_of(&pod.key, Purpose::Start) == Some(&hold.room.node)
+            && self.held_start(pod) == Some(&hold.room.node)
             && self.leaves_room_for_daemons(pod, node, &self.cache.snapshot.view())
     }
 
@@ -155,10 +150,8 @@ impl Scheduler {
         let patient = &without_new_claims(tolerant, view);
         let fitting = framework.filter_among(patient, view, &nodes.collect()).ok()?.feasible;
         let safest = framework.safest(patient, view, &fitting.into_iter().collect()).to_vec();
-        if let Some(held) =
-            held.filter(|name| safest.iter().any(|n| view.nodes().name(*n) == *name))
-        {
-            return Some(held.clone());
+        if safest.iter().any(|node| Some(view.nodes().name(*node)) == held) {
+            return held.cloned();
         }
 
         safest.first()?;

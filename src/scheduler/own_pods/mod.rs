@@ -243,10 +243,8 @@ impl Keeper {
             || self.open.values().any(|call| call.step == Step::Renew);
         if let Some(pod) = self.wanted.get_mut(&key).filter(|_| due <= now && !is_busy) {
             let op = pod.take(Step::Renew, self.shown.get(&key), now);
-            self.open.insert(
-                calls.send_for_own_pod(op, now),
-                Call { pod: key, step: Step::Renew, sent: now },
-            );
+            let call = calls.send_for_own_pod(op, now);
+            self.open.insert(call, Call { pod: key, step: Step::Renew, sent: now });
             self.next_renewal = now.plus(RENEWAL_PAUSE);
         }
         due
@@ -328,10 +326,8 @@ impl Keeper {
             if shown.removal_due <= now && may_send(&self.open, key, Step::Remove) {
                 shown.removal_due = now.plus(SHOWN_WITHIN);
                 shown.is_deleted = true;
-                self.open.insert(
-                    calls.send_for_own_pod(op, now),
-                    Call { pod: key.clone(), step: Step::Remove, sent: now },
-                );
+                let call = calls.send_for_own_pod(op, now);
+                self.open.insert(call, Call { pod: key.clone(), step: Step::Remove, sent: now });
             }
             times.push(shown.removal_due);
         }

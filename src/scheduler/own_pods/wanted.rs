@@ -198,9 +198,8 @@ impl WantedPod {
             return false;
         };
         self.is_renewal_awaited = version.is_none();
-        version
-            .as_ref()
-            .is_some_and(|version| version.is_empty() || !is_older(&shown.watched_version, version))
+        let Some(version) = version else { return false };
+        version.is_empty() || !is_older(&shown.watched_version, version)
     }
 
     /// Whether the API server has confirmed a write that the watch has not shown yet.

@@ -37,7 +37,7 @@ pub(super) struct Anchors {
     by_node: BTreeMap<Str, Anchor>,
     pub nodes: NodeMarks,
     /// The nodes whose room makes an anchor needless.
-    spare: BTreeSet<Str>,
+    pub spare: BTreeSet<Str>,
     /// The nodes whose missing anchor has been reported.
     unprotected: BTreeSet<Str>,
     /// Whether the changes of pods matter. They do not in a cluster without an autoscaler.
@@ -61,10 +61,6 @@ impl Anchors {
     pub(super) fn wake_at(&mut self, at: Instant) {
         let at = at.max(self.paused_until);
         self.due = Some(self.due.map_or(at, |due| due.min(at)));
-    }
-
-    pub(super) fn counts_on(&self, node: &str) -> bool {
-        self.spare.contains(node)
     }
 
     /// Begins and ends anchors, so that the `wanted` nodes have one.

@@ -97,10 +97,9 @@ impl Ask {
 
     /// Whether Cluster Autoscaler waits for a node that may suit the placeholder.
     fn is_ordered(&self, view: &View<'_>) -> bool {
-        let growth =
-            view.snapshot().node_pools.is_growing().then(|| Growth::of(&self.request.member, view));
-        growth
-            .is_some_and(|growth| self.progress.zones.iter().any(|zone| growth.is_ordered_in(zone)))
+        let zones = &self.progress.zones;
+        let has_order = |growth: Growth<'_>| zones.iter().any(|zone| growth.is_ordered_in(zone));
+        view.snapshot().node_pools.is_growing() && has_order(Growth::of(&self.request.member, view))
     }
 
     /// When the member gives up its zones, unless an answer comes before.

@@ -98,8 +98,7 @@ impl Deliveries {
 
         self.new_nodes.retain(|_, node| now.since(node.joined) < NEW_FOR);
         if !requesters.is_empty() && self.new_nodes.len() < NODES_MAX {
-            let node = NewNode { joined: now, requesters };
-            self.new_nodes.insert(name.clone(), node);
+            self.new_nodes.insert(name.clone(), NewNode { joined: now, requesters });
         }
     }
 

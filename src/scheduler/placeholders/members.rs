@@ -122,10 +122,7 @@ impl Scheduler {
 
     fn sees_autoscaler(&self) -> bool {
         self.cache.snapshot.node_pools.has_autoscaler()
-            || self
-                .placeholders
-                .as_ref()
-                .is_some_and(|placeholders| placeholders.answers.are_given())
+            || self.placeholders.as_ref().is_some_and(|all| all.answers.are_given())
     }
 
     /// The ask for the next phase of a member. It takes over the progress of the present one.

@@ -217,7 +217,7 @@ impl Scheduler {
         let is_new = deliveries.new_nodes.contains_key(node);
         if anchors.is_active {
             let is_urgent =
-                is_new || anchors.counts_on(node) || self.frameworks.contains_key(scheduler);
+                is_new || anchors.spare.contains(node) || self.frameworks.contains_key(scheduler);
             anchors.wake_at(now.plus(if is_urgent { SOON } else { LATER }));
         }
         if is_new || placeholders.has_requests {

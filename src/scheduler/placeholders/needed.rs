@@ -234,11 +234,9 @@ fn yield_to_drift(exposed: &mut Exposed<'_>, drifted: &NodeSet, view: &View<'_>)
         let memberships = pods.iter().flat_map(|pod| view.snapshot().groups().of_known(&pod.uid));
         let keys: Vec<&GroupKey> = memberships.map(|membership| &membership.key).collect();
         let is_calm = |key: &&GroupKey| {
+            let group = view.group(key);
             !yielding.contains(key)
-                && view
-                    .group(key)
-                    .voters()
-                    .all(|member| member.pod.ready && !is_leaving(member.node, view))
+                && group.voters().all(|member| member.pod.ready && !is_leaving(member.node, view))
         };
         if keys.iter().all(is_calm) && pods.iter().all(|pod| is_whole(pod, view)) {
             yielding.extend(keys);

@@ -100,12 +100,8 @@ impl NodeRequest {
         let mut levels = vec![Str::from(HOST)];
         let keys = domains.levels.iter().map(|level| &level.key);
         for key in keys.filter(|key| knows_racks && *key != ZONE && *key != HOST) {
-            let values = |nodes: &NodeSet| -> BTreeSet<Str> {
-                nodes
-                    .iter()
-                    .filter_map(|node| view.nodes().info(node).labels.get(key).cloned())
-                    .collect()
-            };
+            let value = |node| view.nodes().info(node).labels.get(key).cloned();
+            let values = |nodes: &NodeSet| nodes.iter().filter_map(value).collect::<BTreeSet<_>>();
             let free = values(full);
             let taken = &values(&hosts) - &free;
             racks.extend((!taken.is_empty()).then(|| rule(key, "NotIn", taken)));

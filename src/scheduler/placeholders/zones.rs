@@ -124,12 +124,8 @@ pub(super) fn divide(mut applicants: Vec<Applicant<'_>>) -> Vec<Vec<Str>> {
         let Some(zone) = applicants[*index].best_zone() else { continue };
         let name = applicants[*index].occupancy.own.clone();
         for later in &order[turn + 1..] {
-            applicants[*later]
-                .occupancy
-                .others
-                .entry(zone.clone())
-                .or_default()
-                .insert(name.clone());
+            let others = &mut applicants[*later].occupancy.others;
+            others.entry(zone.clone()).or_default().insert(name.clone());
         }
         shares[*index].push(zone);
     }

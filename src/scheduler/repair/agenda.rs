@@ -29,7 +29,7 @@ pub(super) enum Need {
 #[derive(Debug, Default)]
 pub(super) struct Agenda {
     /// When the next round starts.
-    due: Option<Instant>,
+    pub due: Option<Instant>,
     /// The groups that may have changed since they were checked.
     changed: BTreeSet<GroupKey>,
     is_all_changed: bool,
@@ -64,10 +64,6 @@ impl Agenda {
     /// Skips a group until this time, unless the group changes.
     pub(super) fn rest(&mut self, key: &GroupKey, until: Instant) {
         self.exposed.entry(key.clone()).and_modify(|rest| *rest = until);
-    }
-
-    pub(super) fn due(&self) -> Option<Instant> {
-        self.due
     }
 
     /// Checks some of the changed groups. Returns whether all are checked.

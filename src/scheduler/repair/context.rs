@@ -12,7 +12,7 @@ use crate::model::{Instant, Str};
 use crate::moves::is_better;
 use crate::placement::{FailureDomains, GroupStanding};
 use crate::safety::consent::is_enabled;
-use crate::safety::{Exposure, Readiness, is_displaceable};
+use crate::safety::{Exposure, Readiness};
 use crate::scheduler::holds::Holds;
 use crate::scheduler::pending::Pending;
 use crate::scheduler::specs::Specs;
@@ -64,11 +64,6 @@ impl<'a> Context<'a> {
     /// Whether a pod is being deleted, and its room can be counted on.
     pub(super) fn is_leaving(&self, pod: &PodInfo) -> bool {
         pod.terminating && !self.deletions.is_stuck(&pod.key, self.now)
-    }
-
-    /// Whether a pod belongs to no database, and may make room for one of this priority.
-    pub(super) fn is_displaceable(&self, pod: &PodInfo, priority: i32) -> bool {
-        is_displaceable(&self.view(), pod, priority) && self.specs.has(&pod.uid)
     }
 
     /// Whether a pod is a member of ours for which repair may act.

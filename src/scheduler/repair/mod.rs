@@ -37,7 +37,7 @@ use crate::safety::Readiness;
 use crate::snapshot::PodInfo;
 
 /// The state of repair.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Repair {
     settings: RepairSettings,
     deletions: Deletions,
@@ -63,14 +63,7 @@ impl Scheduler {
             self.keeper.add_namespace(&own.namespace);
             self.placeholders = Some(Placeholders::new(own));
         }
-        self.repair = Some(Repair {
-            rounds: Rounds::default(),
-            settings,
-            deletions: Deletions::default(),
-            history: History::default(),
-            readiness: Readiness::default(),
-            moves: Moves::default(),
-        });
+        self.repair = Some(Repair { settings, ..Repair::default() });
         self
     }
 
@@ -188,13 +181,14 @@ impl Scheduler {
     /// Takes the next steps of the moves. If no pod is waiting for its cycle, it also takes one
     /// step of the search for new ones. Returns when to call again.
     pub(super) fn advance_repair(&mut self, now: Instant) -> Option<Instant> {
-        let lengths = self.queue.lengths();
-        let repair = self.repair.as_ref()?;
-        let is_free = lengths.active == 0 || repair.rounds.is_overdue(now);
-        let searches = is_free && repair.rounds.due().is_some_and(|due| due <= now);
-
-        if searches {
-            let pending = self.pending_members();
+        let repair = self.repair.as_mut()?;
+        let is_free = self.queue.lengths().active == 0 || repair.rounds.is_overdue(now);
+        if is_free && repair.rounds.due().is_some_and(|due| due <= now) {
+            // The pods that have been refused, and for which preemption does nothing.
+            let pending = repair.rounds.pending(|uid| {
+                let pod = self.cache.pod(uid).filter(|_| self.pending.is_refused(uid))?;
+                Some(self.cache.nominated_node(pod).is_empty() && !self.evictions.is_running(uid))
+            });
             let Turn { context, moves, rounds, calls } = self.turn(now)?;
             if let Some(started) = rounds.step(pending, moves, &context, calls) {
                 self.repair.as_mut()?.history.add(&started, now);
@@ -209,16 +203,7 @@ impl Scheduler {
         }
 
         let Repair { moves, rounds, .. } = self.repair.as_ref()?;
-        moves.due().into_iter().chain(rounds.due().filter(|_| is_free)).min()
-    }
-
-    /// The pods that have been refused, and for which preemption does nothing.
-    fn pending_members(&mut self) -> Vec<Str> {
-        let Some(repair) = &mut self.repair else { return Vec::new() };
-        repair.rounds.pending(|uid| {
-            let pod = self.cache.pod(uid).filter(|_| self.pending.is_refused(uid))?;
-            Some(self.cache.nominated_node(pod).is_empty() && !self.evictions.is_running(uid))
-        })
+        moves.due.into_iter().chain(rounds.due().filter(|_| is_free)).min()
     }
 
     fn turn(&mut self, now: Instant) -> Option<Turn<'_>> {

@@ -31,7 +31,7 @@ pub(super) struct Moves {
     records: BTreeMap<PodKey, Record>,
     /// Whether a record has changed since the last turn.
     is_changed: bool,
-    due: Option<Instant>,
+    pub due: Option<Instant>,
     has_active: bool,
 }
 
@@ -74,10 +74,6 @@ impl Moves {
         !self.has_active && !self.is_changed && self.due.is_none_or(|due| now < due)
     }
 
-    pub(super) fn due(&self) -> Option<Instant> {
-        self.due
-    }
-
     /// Whether a move may start. One member of a database moves at a time, but a pending one may
     /// get room meanwhile. A target takes one move at a time.
     pub(super) fn has_slot_for(&self, new: &Move, holds: &Holds) -> bool {
@@ -87,8 +83,7 @@ impl Moves {
             record.phase().is_active()
                 || record.stored.as_ref().is_some_and(|(_, status)| status.phase.is_active())
         };
-        let active: Vec<&Move> =
-            self.records.values().filter(is_open).map(|record| record.wanted()).collect();
+        let active: Vec<_> = self.records.values().filter(is_open).map(Record::wanted).collect();
         let beside: Vec<_> =
             active.iter().filter(|one| one.metadata.namespace == *namespace).collect();
 
@@ -222,7 +217,9 @@ impl Moves {
         self.due = times.into_iter().min();
         self.is_changed = false;
         self.has_active = self.records.values().any(|one| one.phase().is_active());
-        self.report();
+        for (phase, name) in MovePhase::OPEN {
+            metrics::moves(name, self.records.values().filter(|one| one.phase() == phase).count());
+        }
     }
 
     /// Deletes old moves, and forgets those that have no object.
@@ -252,12 +249,6 @@ impl Moves {
         for record in proposed.filter(|record| is_outdated(record)) {
             record.retention = Retention::Delete;
             self.is_changed = true;
-        }
-    }
-
-    fn report(&self) {
-        for (phase, name) in MovePhase::OPEN {
-            metrics::moves(name, self.records.values().filter(|one| one.phase() == phase).count());
         }
     }
 }

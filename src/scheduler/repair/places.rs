@@ -6,7 +6,6 @@ use super::record::Record;
 use crate::api::hold::{HeldRoom, Purpose};
 use crate::api::{Move, MovePhase};
 use crate::model::{Instant, PodKey, Str};
-use crate::queue::QueuedPod;
 use crate::scheduler::Scheduler;
 use crate::snapshot::PodInfo;
 
@@ -22,13 +21,8 @@ impl Scheduler {
             let spec = &object.spec;
             let predecessor = if spec.from.is_empty() { "".into() } else { spec.pod_uid.clone() };
             for node in nodes.filter(|node| self.cache.snapshot.node(node).is_some()) {
-                let room = HeldRoom {
-                    is_for_set: false,
-                    member: member.clone(),
-                    node: node.clone(),
-                    purpose: Purpose::Move,
-                    predecessor: predecessor.clone(),
-                };
+                let mut room = HeldRoom::for_pending(&member, node, Purpose::Move);
+                room.predecessor = predecessor.clone();
                 missing.push((room, model.clone()));
             }
         }
@@ -44,13 +38,12 @@ impl Scheduler {
         own.any(|object| places(object).any(|place| place == node))
     }
 
-    /// The pod as the cycle should see it if a move holds a target for it.
-    pub(in crate::scheduler) fn steered(&self, queued: &QueuedPod) -> Option<QueuedPod> {
-        let pod = &queued.pod;
+    /// The target that a move holds for a pending pod.
+    pub(in crate::scheduler) fn move_target(&self, pod: &PodInfo) -> Option<&Str> {
         let object = self.active_moves().find(|object| {
             self.heir_of(&object.pod(), &object.spec.to).is_some_and(|heir| heir.uid == pod.uid)
         })?;
-        Some(queued.steered_to(&object.spec.to))
+        Some(&object.spec.to)
     }
 
     /// Whether a move is displacing pods for this pending pod.

@@ -10,6 +10,7 @@ use crate::framework::choice::favourites;
 use crate::planted::{Bug, planted};
 use crate::plugins::demands::demands;
 use crate::safety::consent::{is_switched_off, may_displace};
+use crate::safety::is_displaceable;
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
 
 /// The most pods that leave for one member.
@@ -58,9 +59,7 @@ impl<'a> RoomSearch<'a> {
         let is_enough = |node: NodeIndex, displaced: &[Arc<PodInfo>]| {
             demands.iter().all(|demand| {
                 let leaving = view.pods_on(node).filter(|pod| self.context.is_leaving(pod));
-                let freed = leaving.chain(displaced).map(|pod| {
-                    demand.resource.map_or(1, |name| pod.template.usage.requested.get(name))
-                });
+                let freed = leaving.chain(displaced).map(|pod| demand.of(pod));
                 freed.fold(demand.left(node), i64::saturating_add) >= demand.request
             })
         };
@@ -131,11 +130,8 @@ impl<'a> RoomSearch<'a> {
 
     /// Whether the member has room on a node although no pod leaves it.
     pub(super) fn fits_now(&self, target: NodeIndex) -> bool {
-        self.framework.fits(
-            self.member,
-            &self.context.view().with(Overlay::without([self.member])),
-            target,
-        )
+        let view = self.context.view().with(Overlay::without([self.member]));
+        self.framework.fits(self.member, &view, target)
     }
 
     /// Whether the filters that compare nodes let the member take the target without these pods.
@@ -162,7 +158,8 @@ impl<'a> RoomSearch<'a> {
 
         let pods = view.pods_on(target).filter(|pod| {
             !pod.terminating
-                && self.context.is_displaceable(pod, self.member.template.priority)
+                && is_displaceable(&view, pod, self.member.template.priority)
+                && self.context.specs.has(&pod.uid)
                 && !is_switched_off(pod, &view)
         });
         pods.cloned().collect()

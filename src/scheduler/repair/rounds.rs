@@ -34,7 +34,7 @@ pub(in crate::scheduler) struct Rounds {
     /// The refused pods by uid, with their order: the highest priority first, then the oldest.
     pub pending: BTreeMap<Str, (Reverse<i32>, Instant)>,
     /// The need that is being looked at.
-    current: Option<(Need, Search)>,
+    current: Option<(Search, Need)>,
     /// When the round goes on; none between rounds.
     next_step: Option<Instant>,
     pub(super) requests: BTreeMap<Need, NodeRequest>,
@@ -43,7 +43,7 @@ pub(in crate::scheduler) struct Rounds {
 
 impl Rounds {
     pub(super) fn due(&self) -> Option<Instant> {
-        self.next_step.or(self.agenda.due())
+        self.next_step.or(self.agenda.due)
     }
 
     pub(super) fn is_overdue(&self, now: Instant) -> bool {
@@ -90,14 +90,13 @@ impl Rounds {
         self.next_step = Some(now);
         let next =
             || self.agenda.round.pop_front().map(|need| (Search::begin(&need, context), need));
-        let current = self.current.take().map(|(need, search)| (search, need)).or_else(next);
-        let Some((mut search, need)) = current else {
+        let Some((mut search, need)) = self.current.take().or_else(next) else {
             self.next_step = None;
             return None;
         };
 
         if !search.step(context, &moves.unproven_targets(context)) {
-            self.current = Some((need, search));
+            self.current = Some((search, need));
             return None;
         }
         self.conclude(&need, search, moves, context, calls)

@@ -71,9 +71,8 @@ impl Running<'_> {
 
     /// Takes in an answer, if it is for one of the calls of this move.
     pub(super) fn on_reply(&mut self, reply: &Reply) {
-        let mut own = self.record.calls.extract_if(.., |(id, _)| *id == reply.id);
-        let Some((_, call)) = own.next() else { return };
-        drop(own);
+        let own = self.record.calls.extract_if(.., |(id, _)| *id == reply.id).next();
+        let Some((_, call)) = own else { return };
 
         let answer = match (&reply.outcome, &call) {
             (Outcome::Applied(_), Call::Fence) => {
@@ -201,9 +200,8 @@ impl Caller for Conditions<'_> {
     }
 
     fn has_room(&self, object: &Move) -> bool {
-        let (Some(target), Some(member)) = (self.target(object), self.arriving(object)) else {
-            return false;
-        };
+        let Some(target) = self.target(object) else { return false };
+        let Some(member) = self.arriving(object) else { return false };
         RoomSearch::new(self.context, &member).is_some_and(|search| search.fits_now(target))
     }
 }
@@ -225,9 +223,8 @@ impl Conditions<'_> {
     fn target_will_fit(&self, object: &Move, member: &Arc<PodInfo>, next: &Next) -> bool {
         let context = self.context;
         let spec = &object.spec;
-        let (Some(target), Some(pending)) = (self.target(object), self.arriving(object)) else {
-            return false;
-        };
+        let Some(target) = self.target(object) else { return false };
+        let Some(pending) = self.arriving(object) else { return false };
         let Some(search) = RoomSearch::new(context, &pending) else { return false };
         let displaced = spec.displaced.iter().filter_map(|pod| context.cache.pod(&pod.uid));
         let displaced: Vec<_> = displaced.cloned().collect();
@@ -248,10 +245,8 @@ impl Conditions<'_> {
         }
 
         let view = context.view();
-        let (Some(node), Some(framework)) = (view.nodes().find(from), context.framework_of(member))
-        else {
-            return false;
-        };
+        let Some(node) = view.nodes().find(from) else { return false };
+        let Some(framework) = context.framework_of(member) else { return false };
         let after = view.with(Overlay::without([member]));
         let rivals = view.waiting(member).filter(|pod| context.framework_of(pod).is_none());
         let rivals = rivals.filter(|pod| pod.spec.scheduling_gates.is_empty());

@@ -33,13 +33,6 @@ pub(super) struct Booking {
     is_counted: bool,
 }
 
-impl Booking {
-    fn new(node: Str, has_ordered_volume: bool, now: Instant) -> Self {
-        let lasts = if has_ordered_volume { VOLUME_WAIT_MAX } else { NEXT_STEP_WITHIN };
-        Self { node, has_ordered_volume, until: now.plus(lasts), is_counted: false }
-    }
-}
-
 impl Scheduler {
     /// Updates the bookings of the rivals that use a changed claim.
     pub(in crate::scheduler) fn note_claim_of_rivals(&mut self, claim: &PodKey, now: Instant) {
@@ -69,7 +62,9 @@ impl Scheduler {
             return;
         }
 
-        let mut booking = Booking::new(node, has_ordered_volume, now);
+        let lasts = if has_ordered_volume { VOLUME_WAIT_MAX } else { NEXT_STEP_WITHIN };
+        let until = now.plus(lasts);
+        let mut booking = Booking { node, has_ordered_volume, until, is_counted: false };
         match self.rivals.bookings.remove(key) {
             Some(old) if old.node == booking.node => booking.is_counted = old.is_counted,
             Some(old) => self.release_booked_room(&pod, &old, now),
