@@ -175,11 +175,15 @@ impl Scheduler {
         let uid = &ticket.uid;
         let question = self.pending.question_mut(uid).filter(|question| question.ticket == *ticket);
         let Some(question) = question else { return };
-        let Some(binding) = self.binder.securing(uid) else {
+        let chosen = self.binder.securing(uid).map(|it| (it.pod.clone(), it.node.clone()));
+        let Some((pod, node)) = chosen else {
             question.reply = Some((now, reply));
             return self.queue.put_back(uid);
         };
-        if reply.is_ok_and(|answer| answer.accepted.contains_key(&binding.node)) {
+        if let Err(error) = &reply {
+            self.binder.calls.warn(&pod, "FailedScheduling", error, now);
+        }
+        if reply.is_ok_and(|answer| answer.accepted.contains_key(&node)) {
             self.binder.note_accepted(uid, now);
             self.begin_binding(uid, now);
         } else {
