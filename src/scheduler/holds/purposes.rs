@@ -257,7 +257,7 @@ impl Scheduler {
     }
 
     /// Whether the member will get no other pod that Quorate places.
-    pub(super) fn is_lost_to_quorate(&self, pod: &PodInfo) -> bool {
+    pub(in crate::scheduler) fn is_lost_to_quorate(&self, pod: &PodInfo) -> bool {
         self.cache.snapshot.is_terminating(&pod.key.namespace)
             || self.next_scheduler(pod) == NextScheduler::Other
     }

@@ -16,7 +16,8 @@ impl Scheduler {
         for object in self.active_moves() {
             let member = object.pod();
             let mut nodes = places(object).filter(|node| !self.holds.has(&member, node)).peekable();
-            let Some(model) = nodes.peek().and_then(|_| self.arriving(object)) else { continue };
+            let model = nodes.peek().and_then(|_| self.arriving(object));
+            let Some(model) = model.filter(|pod| !self.is_lost_to_quorate(pod)) else { continue };
 
             let spec = &object.spec;
             let predecessor = if spec.from.is_empty() { "".into() } else { spec.pod_uid.clone() };

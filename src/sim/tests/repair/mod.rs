@@ -436,3 +436,18 @@ fn a_placeholder_asks_for_a_node_in_the_safe_zone_until_there_is_one() {
     site.pass(MINUTE);
     assert_eq!((&*site.node_of("db-2"), asking(&site)), ("c2", vec![]));
 }
+
+#[test]
+fn a_move_creates_no_holds_while_its_namespace_is_being_deleted() {
+    let mut site = usual();
+    site.loses = |op| matches!(op, Op::Repair(RepairOp::ReadLease { .. }));
+    assert!((0..3600).any(|_| {
+        site.pass(MINUTE / 60);
+        !site.lost.is_empty()
+    }));
+    site.calls.clear();
+    let namespace = json!({"metadata": {"name": "default", "deletionTimestamp": site.ago(0)}});
+    site.see_json(Some(Kind::Namespace), namespace);
+    (0..5).for_each(|_| site.pass(MINUTE / 60));
+    assert!(!site.calls.iter().any(super::holds::is_creation), "{:?}", site.calls);
+}
