@@ -318,7 +318,11 @@ impl Feed {
         Told {
             synced: self.watch.is_synced(),
             caught_up: self.newest == Newest::Known && self.watch.has_reached(),
-            heard: self.watch.heard(),
+            // Part of a list can show a hold, but not the pod that has taken its room before.
+            heard: self
+                .watch
+                .heard()
+                .filter(|_| self.kind != Some(Kind::Pod) || !self.watch.is_listing()),
         }
     }
 

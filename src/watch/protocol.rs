@@ -355,6 +355,11 @@ impl Watch {
         self.goal.is_none()
     }
 
+    /// Whether a list is due or incomplete. A list has the order of names, not that of time.
+    pub(crate) fn is_listing(&self) -> bool {
+        !matches!(self.phase, WatchPhase::Resume { .. } | WatchPhase::Watching { .. })
+    }
+
     /// The number of completed lists.
     pub fn lists(&self) -> u64 {
         self.lists
