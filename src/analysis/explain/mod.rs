@@ -204,9 +204,9 @@ pub(crate) fn explain_with_copy(
     let down = down.or(attempt.pod.terminal.then_some(DownReason::NotReady));
 
     let replaced = successors::advice(question, &attempt, down, copy)?;
-    let replaced = replaced.or_else(|| {
-        let extender = || scheduler::extender(question, &attempt.pod, attempt.feasible.len());
-        Some(vec![delays::terminating(question, &attempt.pod).or_else(extender)?])
+    let terminating = delays::terminating(question, &attempt.pod).map(|change| vec![change]);
+    let replaced = terminating.or(replaced).or_else(|| {
+        Some(vec![scheduler::extender(question, &attempt.pod, attempt.feasible.len())?])
     });
     let mut unblock = replaced.unwrap_or_else(|| match question.node.zip(down) {
         Some((node, reason)) => down::changes(question, &attempt.pod, node, reason),

@@ -143,7 +143,7 @@ impl Scheduler {
 
         // A volume can take hours to fill, so no time counts while it is ordered.
         let latest = hold.ordered_until.unwrap_or(hold.since).plus(LIFETIME_MAX);
-        let is_terminating = heir.is_some_and(|pod| pod.terminating);
+        // A pending pod that is being deleted counts as gone.
         let heir = heir.filter(|pod| {
             self.queue.get(&pod.uid).is_some() || !hold.room.properties().is_for_pending
         });
@@ -159,11 +159,8 @@ impl Scheduler {
             // The volume is on its way, and so is a successor of the pod that was deleted.
             Purpose::Volume if heir.is_none() => {
                 let is_wanted = snapshot.groups().is_wanted_by_set(member) == Some(true);
-                let since = hold.unclaimed_since.unwrap_or(hold.changed);
-                let end = match is_terminating {
-                    true => hold.ordered_until.unwrap_or(since).plus(LONG_WAIT),
-                    false => since.plus(replaced_within(&hold.model)),
-                };
+                let since = hold.unclaimed_since.or(hold.ordered_until).unwrap_or(hold.changed);
+                let end = since.plus(replaced_within(&hold.model));
                 (is_wanted && self.has_volume_on(&hold.model, node)).then_some(end)
             }
             Purpose::Volume | Purpose::Binding | Purpose::Start => {

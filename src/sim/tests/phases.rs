@@ -53,9 +53,9 @@ fn the_room_at_an_ordered_volume_is_kept_for_a_successor_but_not_for_ever() {
         terminate(&mut site, "db-0");
         site.pass(SECOND);
         assert_eq!((site.scheduler.in_flight(), holds(&site).len()), (0, kept));
-        site.pass(14 * MINUTE);
+        site.pass(25 * SECOND);
         assert_eq!(holds(&site).len(), kept);
-        site.pass(2 * MINUTE);
+        site.pass(10 * SECOND);
         assert_eq!(holds(&site), [""; 0]);
     }
 }
