@@ -210,7 +210,13 @@ impl Scheduler {
         let queued = self.queue.get(&pod.uid).filter(|queued| !queued.is_gated());
         queued.is_some_and(|queued| {
             let may_fit = || !self.pending.is_refused(&pod.uid) || self.binder.is_settling_on(node);
-            queued.attempts == 0 || (may_fit() && self.has_volume_on(pod, node))
+            // A volume that all nodes reach does not help a member for which none has room.
+            let has_volumes = || {
+                pod.has_claims() && new_claims(pod, &self.cache.snapshot.view()).next().is_none()
+            };
+            queued.attempts == 0
+                || (has_volumes() && self.binder.is_settling_on(node))
+                || (may_fit() && self.has_volume_on(pod, node))
         })
     }
 
