@@ -87,6 +87,11 @@ fn too_large(plugin: &NodeResourcesFit, blocked: &BlockedPod<'_>) -> Proposal {
             .into();
     }
     if has == 0 {
+        let columns = blocked.view.columns();
+        let is_offered = columns
+            .resource(name)
+            .is_some_and(|id| columns.allocatable(id).iter().any(|it| *it > 0));
+        let with = if is_offered { format!("{with} that it may use") } else { with };
         let text = format!("add a node with {name}, or start its device plugin");
         return Advice::new(Effort::Node, text, 1)
             .because(format!("it requests {name}, which no node{with} has"))
