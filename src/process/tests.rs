@@ -10,6 +10,7 @@ use crate::plugins::registry;
 use crate::process::feed::Told;
 use crate::scheduler::{Effect, Event, Op, Reply, Scheduler};
 use crate::testing::{node, pod};
+use crate::watch::{Failure, StreamEvent};
 
 /// A process with one node and one pod that fits there.
 struct Daemon {
@@ -139,4 +140,28 @@ fn a_process_with_nothing_to_do_sleeps() {
     daemon.deliver(Kind::Pod, Vec::new(), false);
     let ProcessStep::Wait(until) = daemon.turn().1 else { panic!("it has ended") };
     assert_eq!(until.since(daemon.now), Duration::from_secs(10));
+}
+
+#[test]
+fn nothing_is_decided_while_the_pods_are_listed_again() {
+    let mut daemon = Daemon::new(false);
+    daemon.list_all_but(Kind::Pod, false);
+    let mut feed = Feed::new(Kind::Pod, None);
+    let mut asks = Vec::new();
+    let mut hear = |daemon: &mut Daemon, event| {
+        daemon.now = daemon.now.plus(Duration::from_secs(5));
+        let earlier = asks.len();
+        feed.drive(daemon.now, &mut || 0, &mut asks);
+        let number = asks.last().unwrap().number;
+        if asks.len() > earlier {
+            feed.hear(daemon.now, number, Heard::Opened, 0);
+        }
+        assert!(feed.hear(daemon.now, number, Heard::Event(event), 0));
+        daemon.process.accept(daemon.now, feed.deliver());
+        daemon.turn().0.len()
+    };
+    let end = || StreamEvent::Bookmark { resource_version: "5".into(), ends_list: true };
+    let expired = StreamEvent::Error(Failure::with_code(410, "Expired"));
+    let pod = StreamEvent::Upsert(api::Change::upsert(waiting("a")).into());
+    assert_eq!([end(), expired, pod, end()].map(|event| hear(&mut daemon, event)), [0, 0, 0, 1]);
 }
