@@ -41,6 +41,8 @@ pub(super) struct Spread {
     peers: String,
     levels: Vec<Level>,
     rack: Option<Rack>,
+    /// The labels that its own constraints name, and that none of its nodes has.
+    missing_labels: Vec<Str>,
     nodes_may_fail: bool,
 }
 
@@ -115,12 +117,19 @@ fn members(
                 peers: peers.clone(),
                 levels: if is_voter { levels.clone() } else { Vec::new() },
                 rack: rack.map(|rack| if is_new { rack } else { rack.unpinned() }),
+                missing_labels: missing_labels(pod, usable, view),
                 nodes_may_fail: false,
             };
             members.push((pod.clone(), spread));
         }
     }
     members
+}
+
+fn missing_labels(pod: &api::Pod, usable: &NodeSet, view: &View<'_>) -> Vec<Str> {
+    let keys = pod.spec.topology_spread_constraints.iter().map(|own| own.topology_key.clone());
+    keys.filter(|key| usable.iter().all(|node| view.nodes().info(node).labels.get(key).is_none()))
+        .collect()
 }
 
 impl Spread {
@@ -156,6 +165,14 @@ impl Spread {
         let selector = LabelSelector { match_labels: [label].into(), ..LabelSelector::default() };
 
         let constraints = &mut pod.spec.topology_spread_constraints;
+        if !is_hard {
+            // kube-scheduler scores only nodes with the labels of all soft constraints. In racks
+            // without zones, an operator's constraint for zones would switch off the added ones.
+            constraints.retain(|own| {
+                own.when_unsatisfiable != "ScheduleAnyway"
+                    || !self.missing_labels.contains(&own.topology_key)
+            });
+        }
         for level in self.levels.iter().filter(|level| level.values > 1) {
             if !is_hard && constraints.iter().any(|other| other.topology_key == level.key) {
                 continue;
