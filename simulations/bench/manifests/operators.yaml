@@ -1,10 +1,16 @@
-# Eighteen databases, with the owners, labels and placement rules that their operators and charts give
-# them by default. The mix and the sizes are an assumption.
+# Twenty databases, with the owners, labels and placement rules that their operators and charts give
+# them by default. The mix and the sizes are an assumption. src/sim/bench/suite.rs names the situation of each.
 apiVersion: v1
 kind: List
 items:
-# CloudNativePG creates the pods itself, and a Job that no Service selects chooses each zone. So
-# kube-scheduler does not spread them over zones, as it would the pods of a StatefulSet.
+# CloudNativePG creates the pods itself. Its Service -r selects them, so kube-scheduler spreads them.
+# In 1.30, a Job that no Service selects chooses each zone. This is the operator without these Jobs:
+# https://github.com/cloudnative-pg/cloudnative-pg/pull/11319
+- {apiVersion: v1, kind: Service, metadata: {name: accounts-r}, spec: {selector: {cnpg.io/cluster: accounts, cnpg.io/podRole: instance}}}
+- {apiVersion: v1, kind: Service, metadata: {name: billing-r}, spec: {selector: {cnpg.io/cluster: billing, cnpg.io/podRole: instance}}}
+- {apiVersion: v1, kind: Service, metadata: {name: catalog-r}, spec: {selector: {cnpg.io/cluster: catalog, cnpg.io/podRole: instance}}}
+- {apiVersion: v1, kind: Service, metadata: {name: orders-r}, spec: {selector: {cnpg.io/cluster: orders, cnpg.io/podRole: instance}}}
+- {apiVersion: v1, kind: Service, metadata: {name: payments-r}, spec: {selector: {cnpg.io/cluster: payments, cnpg.io/podRole: instance}}}
 - {apiVersion: postgresql.cnpg.io/v1, kind: Cluster, metadata: {name: accounts, uid: accounts}, spec: {instances: 2}}
 - apiVersion: v1
   kind: Pod
@@ -181,6 +187,202 @@ items:
           podAntiAffinity:
             preferredDuringSchedulingIgnoredDuringExecution:
             - {weight: 1, podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: *cache}}}
+# Altinity's operator has a StatefulSet for each pod, as in tests/data/operators/altinity-clickhouse.json.
+# kube-scheduler spreads only within one StatefulSet, whatever a Service selects.
+- apiVersion: clickhouse.altinity.com/v1
+  kind: ClickHouseInstallation
+  metadata: {name: clicks}
+  spec:
+    configuration:
+      clusters: [{name: main, layout: {shardsCount: 2, replicasCount: 3}}]
+      zookeeper: {nodes: [{host: keeper-clicks, port: 2181}]}
+- apiVersion: clickhouse-keeper.altinity.com/v1
+  kind: ClickHouseKeeperInstallation
+  metadata: {name: clicks}
+  spec: {configuration: {clusters: [{name: keeper, layout: {replicasCount: 3}}]}}
+- {apiVersion: v1, kind: Service, metadata: {name: keeper-clicks}, spec: {selector: {clickhouse-keeper.altinity.com/chk: clicks}}}
+- apiVersion: apps/v1
+  kind: StatefulSet
+  metadata: {name: chi-clicks-main-0-0}
+  spec:
+    replicas: 1
+    selector: {matchLabels: &chi-clicks-main-0-0 {clickhouse.altinity.com/chi: clicks, clickhouse.altinity.com/cluster: main, clickhouse.altinity.com/shard: "0", clickhouse.altinity.com/replica: "0"}}
+    volumeClaimTemplates: *claims
+    template:
+      metadata: {labels: *chi-clicks-main-0-0}
+      spec:
+        containers: [{name: main, image: clickhouse-server, resources: {requests: {cpu: 500m, memory: 2048Mi}}}]
+- apiVersion: apps/v1
+  kind: StatefulSet
+  metadata: {name: chi-clicks-main-0-1}
+  spec:
+    replicas: 1
+    selector: {matchLabels: &chi-clicks-main-0-1 {clickhouse.altinity.com/chi: clicks, clickhouse.altinity.com/cluster: main, clickhouse.altinity.com/shard: "0", clickhouse.altinity.com/replica: "1"}}
+    volumeClaimTemplates: *claims
+    template:
+      metadata: {labels: *chi-clicks-main-0-1}
+      spec:
+        containers: [{name: main, image: clickhouse-server, resources: {requests: {cpu: 500m, memory: 2048Mi}}}]
+- apiVersion: apps/v1
+  kind: StatefulSet
+  metadata: {name: chi-clicks-main-0-2}
+  spec:
+    replicas: 1
+    selector: {matchLabels: &chi-clicks-main-0-2 {clickhouse.altinity.com/chi: clicks, clickhouse.altinity.com/cluster: main, clickhouse.altinity.com/shard: "0", clickhouse.altinity.com/replica: "2"}}
+    volumeClaimTemplates: *claims
+    template:
+      metadata: {labels: *chi-clicks-main-0-2}
+      spec:
+        containers: [{name: main, image: clickhouse-server, resources: {requests: {cpu: 500m, memory: 2048Mi}}}]
+- apiVersion: apps/v1
+  kind: StatefulSet
+  metadata: {name: chi-clicks-main-1-0}
+  spec:
+    replicas: 1
+    selector: {matchLabels: &chi-clicks-main-1-0 {clickhouse.altinity.com/chi: clicks, clickhouse.altinity.com/cluster: main, clickhouse.altinity.com/shard: "1", clickhouse.altinity.com/replica: "0"}}
+    volumeClaimTemplates: *claims
+    template:
+      metadata: {labels: *chi-clicks-main-1-0}
+      spec:
+        containers: [{name: main, image: clickhouse-server, resources: {requests: {cpu: 500m, memory: 2048Mi}}}]
+- apiVersion: apps/v1
+  kind: StatefulSet
+  metadata: {name: chi-clicks-main-1-1}
+  spec:
+    replicas: 1
+    selector: {matchLabels: &chi-clicks-main-1-1 {clickhouse.altinity.com/chi: clicks, clickhouse.altinity.com/cluster: main, clickhouse.altinity.com/shard: "1", clickhouse.altinity.com/replica: "1"}}
+    volumeClaimTemplates: *claims
+    template:
+      metadata: {labels: *chi-clicks-main-1-1}
+      spec:
+        containers: [{name: main, image: clickhouse-server, resources: {requests: {cpu: 500m, memory: 2048Mi}}}]
+- apiVersion: apps/v1
+  kind: StatefulSet
+  metadata: {name: chi-clicks-main-1-2}
+  spec:
+    replicas: 1
+    selector: {matchLabels: &chi-clicks-main-1-2 {clickhouse.altinity.com/chi: clicks, clickhouse.altinity.com/cluster: main, clickhouse.altinity.com/shard: "1", clickhouse.altinity.com/replica: "2"}}
+    volumeClaimTemplates: *claims
+    template:
+      metadata: {labels: *chi-clicks-main-1-2}
+      spec:
+        containers: [{name: main, image: clickhouse-server, resources: {requests: {cpu: 500m, memory: 2048Mi}}}]
+- apiVersion: apps/v1
+  kind: StatefulSet
+  metadata: {name: chk-clicks-keeper-0-0}
+  spec:
+    replicas: 1
+    selector: {matchLabels: &chk-clicks-keeper-0-0 {clickhouse-keeper.altinity.com/chk: clicks, clickhouse-keeper.altinity.com/cluster: keeper, clickhouse-keeper.altinity.com/replica: "0"}}
+    volumeClaimTemplates: *claims
+    template:
+      metadata: {labels: *chk-clicks-keeper-0-0}
+      spec:
+        containers: [{name: main, image: clickhouse-keeper, resources: {requests: {cpu: 200m, memory: 512Mi}}}]
+- apiVersion: apps/v1
+  kind: StatefulSet
+  metadata: {name: chk-clicks-keeper-0-1}
+  spec:
+    replicas: 1
+    selector: {matchLabels: &chk-clicks-keeper-0-1 {clickhouse-keeper.altinity.com/chk: clicks, clickhouse-keeper.altinity.com/cluster: keeper, clickhouse-keeper.altinity.com/replica: "1"}}
+    volumeClaimTemplates: *claims
+    template:
+      metadata: {labels: *chk-clicks-keeper-0-1}
+      spec:
+        containers: [{name: main, image: clickhouse-keeper, resources: {requests: {cpu: 200m, memory: 512Mi}}}]
+- apiVersion: apps/v1
+  kind: StatefulSet
+  metadata: {name: chk-clicks-keeper-0-2}
+  spec:
+    replicas: 1
+    selector: {matchLabels: &chk-clicks-keeper-0-2 {clickhouse-keeper.altinity.com/chk: clicks, clickhouse-keeper.altinity.com/cluster: keeper, clickhouse-keeper.altinity.com/replica: "2"}}
+    volumeClaimTemplates: *claims
+    template:
+      metadata: {labels: *chk-clicks-keeper-0-2}
+      spec:
+        containers: [{name: main, image: clickhouse-keeper, resources: {requests: {cpu: 200m, memory: 512Mi}}}]
+# Percona's operator has a StatefulSet for each role in a replica set, as in tests/data/operators/psmdb.json.
+- apiVersion: psmdb.percona.com/v1
+  kind: PerconaServerMongoDB
+  metadata: {name: carts, uid: carts}
+  spec:
+    replsets:
+    - {name: rs0, size: 3}
+    - {name: rs1, size: 4, arbiter: {enabled: true, size: 1}, nonvoting: {enabled: true, size: 2}}
+    sharding: {enabled: true, configsvrReplSet: {size: 3}}
+- apiVersion: apps/v1
+  kind: StatefulSet
+  metadata: {name: carts-cfg, ownerReferences: &of-carts [{apiVersion: psmdb.percona.com/v1, kind: PerconaServerMongoDB, name: carts, uid: carts, controller: true}]}
+  spec:
+    replicas: 3
+    selector: {matchLabels: &carts-cfg {app.kubernetes.io/name: percona-server-mongodb, app.kubernetes.io/instance: carts, app.kubernetes.io/replset: cfg, app.kubernetes.io/component: cfg}}
+    volumeClaimTemplates: *claims
+    template:
+      metadata: {labels: *carts-cfg}
+      spec:
+        containers: [{name: main, image: percona-server-mongodb, resources: {requests: {cpu: 200m, memory: 512Mi}}}]
+        affinity:
+          podAntiAffinity:
+            requiredDuringSchedulingIgnoredDuringExecution:
+            - {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: *carts-cfg}}
+- apiVersion: apps/v1
+  kind: StatefulSet
+  metadata: {name: carts-rs0, ownerReferences: *of-carts}
+  spec:
+    replicas: 3
+    selector: {matchLabels: &carts-rs0 {app.kubernetes.io/name: percona-server-mongodb, app.kubernetes.io/instance: carts, app.kubernetes.io/replset: rs0, app.kubernetes.io/component: mongod}}
+    volumeClaimTemplates: *claims
+    template:
+      metadata: {labels: *carts-rs0}
+      spec:
+        containers: [{name: main, image: percona-server-mongodb, resources: {requests: {cpu: 500m, memory: 2048Mi}}}]
+        affinity:
+          podAntiAffinity:
+            requiredDuringSchedulingIgnoredDuringExecution:
+            - {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: *carts-rs0}}
+- apiVersion: apps/v1
+  kind: StatefulSet
+  metadata: {name: carts-rs1, ownerReferences: *of-carts}
+  spec:
+    replicas: 4
+    selector: {matchLabels: &carts-rs1 {app.kubernetes.io/name: percona-server-mongodb, app.kubernetes.io/instance: carts, app.kubernetes.io/replset: rs1, app.kubernetes.io/component: mongod}}
+    volumeClaimTemplates: *claims
+    template:
+      metadata: {labels: *carts-rs1}
+      spec:
+        containers: [{name: main, image: percona-server-mongodb, resources: {requests: {cpu: 500m, memory: 2048Mi}}}]
+        affinity:
+          podAntiAffinity:
+            requiredDuringSchedulingIgnoredDuringExecution:
+            - {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: *carts-rs1}}
+- apiVersion: apps/v1
+  kind: StatefulSet
+  metadata: {name: carts-rs1-arbiter, ownerReferences: *of-carts}
+  spec:
+    replicas: 1
+    selector: {matchLabels: &carts-rs1-arbiter {app.kubernetes.io/name: percona-server-mongodb, app.kubernetes.io/instance: carts, app.kubernetes.io/replset: rs1, app.kubernetes.io/component: arbiter}}
+    template:
+      metadata: {labels: *carts-rs1-arbiter}
+      spec:
+        containers: [{name: main, image: percona-server-mongodb, resources: {requests: {cpu: 200m, memory: 512Mi}}}]
+        affinity:
+          podAntiAffinity:
+            requiredDuringSchedulingIgnoredDuringExecution:
+            - {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: *carts-rs1-arbiter}}
+- apiVersion: apps/v1
+  kind: StatefulSet
+  metadata: {name: carts-rs1-nv, ownerReferences: *of-carts}
+  spec:
+    replicas: 2
+    selector: {matchLabels: &carts-rs1-nv {app.kubernetes.io/name: percona-server-mongodb, app.kubernetes.io/instance: carts, app.kubernetes.io/replset: rs1, app.kubernetes.io/component: nonVoting}}
+    volumeClaimTemplates: *claims
+    template:
+      metadata: {labels: *carts-rs1-nv}
+      spec:
+        containers: [{name: main, image: percona-server-mongodb, resources: {requests: {cpu: 500m, memory: 2048Mi}}}]
+        affinity:
+          podAntiAffinity:
+            requiredDuringSchedulingIgnoredDuringExecution:
+            - {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: *carts-rs1-nv}}
 # The simulator derives the pods of these resources.
 - apiVersion: postgres-operator.crunchydata.com/v1beta1
   kind: PostgresCluster
