@@ -53,7 +53,7 @@ parts:
         kubectl wait --namespace $namespace cluster.postgresql.cnpg.io/$object --for
         jsonpath='{.status.readyInstances}'=$size --timeout 60m
       caughtUp:
-        why: a new instance starts only after a Job has copied the primary with pg_basebackup
+        why: a new instance starts only after pg_basebackup has copied the primary
 scheduler:
   field: spec.schedulerName
   note: a Pooler has its own, spec.template.spec.schedulerName
