@@ -2,6 +2,8 @@
 //! load.
 
 mod plot;
+mod shares;
+mod situations;
 mod verdict;
 
 use std::collections::BTreeSet;
@@ -12,17 +14,22 @@ use minijinja::value::Serde;
 use serde::Serialize;
 
 use self::plot::Plot;
+use self::situations::SituationResults;
 use self::verdict::bad_share;
 use super::figures::{Cells, Series, csv_of_several};
 use super::page::{PageError, render};
 use super::screen::Screen;
 use super::simulation::{input_notes, warning_lines};
 use crate::model::{all_of, counted, plain};
-use crate::sim::bench::{ClusterResults, SPREAD_AT_PERCENT};
+use crate::sim::bench::suite::Situation;
+use crate::sim::bench::{ClusterResults, OrderState, SPREAD_AT_PERCENT};
 use crate::sim::sweep::Statistics;
 
 const SCHEMA: &str = "quorate.dev/bench/v1";
-const FIT: &str = "fitSafely";
+/// The measure of room. `fitSafely` is none: it stops at the first bad database, such as a Redis
+/// Cluster on nodes that are half empty.
+const SAFE_AT_END: &str = "safeAtEnd";
+const NEVER_SAFE_AT_END: &str = "neverSafeAtEnd";
 const BAD: &str = "badAtLoad";
 const SAFE: &str = "safeAtLoad";
 const NAMES_SHOWN_MAX: usize = 3;
@@ -49,6 +56,8 @@ pub(crate) struct BenchReport {
     seeds: Range<u64>,
     load_percent: u64,
     strategies: Vec<String>,
+    /// Empty, except for the built-in suite.
+    situations: Vec<SituationResults>,
     /// One, or those of the built-in suite.
     clusters: Vec<ClusterResults>,
 }
@@ -57,7 +66,11 @@ impl BenchReport {
     pub fn new(seeds: Range<u64>, load_percent: u64, clusters: Vec<ClusterResults>) -> Self {
         let runs = clusters.iter().take(1).flat_map(|cluster| &cluster.runs);
         let strategies = runs.filter(|run| run.seed == seeds.start).map(|run| run.strategy.clone());
-        Self { schema: SCHEMA, strategies: strategies.collect(), seeds, load_percent, clusters }
+        let strategies: Vec<String> = strategies.collect();
+        let situations = Situation::ALL.into_iter().filter(|_| clusters.len() > 1);
+        let situations =
+            situations.map(|name| SituationResults::of(name, &clusters, &strategies)).collect();
+        Self { schema: SCHEMA, seeds, load_percent, strategies, situations, clusters }
     }
 
     pub fn text(&self, screen: &Screen) -> String {
@@ -90,7 +103,7 @@ impl BenchReport {
         render("bench.html", values)
     }
 
-    /// For the suite, the two results have a table each, with a row for each cluster.
+    /// The suite has a table of its situations, and one of its clusters for each result.
     fn tables(&self) -> Vec<Cells> {
         let table = |title: &str, rows| {
             let names = self.strategies.iter().map(|name| plain(name).replace(' ', "\n"));
@@ -121,18 +134,22 @@ impl BenchReport {
         if let [only] = all.as_slice() {
             let mut rows = vec![
                 shares(&format!("bad {at_load}"), all),
-                medians(("fit safely", FIT, count), all),
+                medians(("safe at the end", SAFE_AT_END, count), all),
             ];
             if !only.never_safe.is_empty() {
-                rows.push(medians(("never safe", "neverSafe", count), all));
+                rows.push(medians(("never safe", NEVER_SAFE_AT_END, count), all));
             }
             return vec![table("", rows.into_iter().chain(others).collect())];
         }
         let bad = all.chunks(1).map(|cluster| shares(&cluster[0].name, cluster));
-        let fit = all.chunks(1).map(|cluster| medians((&cluster[0].name, FIT, count), cluster));
+        let fit =
+            all.chunks(1).map(|cluster| medians((&cluster[0].name, SAFE_AT_END, count), cluster));
+        let situations =
+            self.situations.iter().map(|own| self.row(own.title, |name| own.bad_share(name)));
         vec![
-            table(&format!("Bad databases {at_load}"), bad.collect()),
-            table("Safe databases before the first bad one", fit.collect()),
+            table(&format!("Bad databases {at_load}"), situations.collect()),
+            table("The same, by cluster", bad.collect()),
+            table("Safe databases at the end", fit.collect()),
             table("All clusters", others.collect()),
         ]
     }
@@ -142,17 +159,17 @@ impl BenchReport {
         [plain(title)].into_iter().chain(cells).collect()
     }
 
-    /// The capacity, and what neither result counts.
+    /// The rest of the verdict, and what neither result counts.
     fn summary(&self) -> String {
         let runs = series(&self.clusters, self.strategies.first().map_or("", String::as_str));
         let [never, bad, safe] = ["neverSafeAtLoad", BAD, SAFE].map(|figure| runs.sum(figure));
         if never == 0 {
-            return self.capacity();
+            return self.details();
         }
         format!(
             "{} Neither result counts the {} of all databases that no placement protects, such as \
              single instances, or a majority in two zones.",
-            self.capacity(),
+            self.details(),
             percent(1e6 * never as f64 / (never + bad + safe) as f64)
         )
     }
@@ -203,7 +220,13 @@ impl BenchReport {
 
 fn series(clusters: &[ClusterResults], strategy: &str) -> Series {
     let runs = clusters.iter().flat_map(|cluster| &cluster.runs);
-    let runs = runs.filter(|run| run.strategy == strategy).map(|run| run.figures.clone());
+    let runs = runs.filter(|run| run.strategy == strategy).map(|run| {
+        let count = |state| run.orders.iter().filter(|order| order.state == state).count() as u64;
+        let mut figures = run.figures.clone();
+        figures.insert(SAFE_AT_END.to_owned(), count(OrderState::Good));
+        figures.insert(NEVER_SAFE_AT_END.to_owned(), count(OrderState::NeverSafe));
+        figures
+    });
     Series { name: strategy.to_owned(), runs: runs.collect() }
 }
 

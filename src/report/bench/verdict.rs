@@ -1,16 +1,25 @@
 //! The two results of a benchmark in words: the share of bad databases at one load, and how many
-//! fit before the first bad one.
+//! are safe at the end.
 
-use super::{BAD, BenchReport, FIT, SAFE, series};
+use super::shares::{is_noise, share};
+use super::situations::SituationResults;
+use super::{BAD, BenchReport, SAFE, SAFE_AT_END, series};
 use crate::model::all_of;
 use crate::sim::bench::ClusterResults;
 
 impl BenchReport {
     pub fn verdict(&self) -> String {
-        format!("{} {}", self.headline(), self.capacity())
+        format!("{} {}", self.headline(), self.details())
+    }
+
+    /// What follows the headline: who wins in each situation, and the capacity.
+    pub(super) fn details(&self) -> String {
+        let situations = self.situations.iter().filter_map(SituationResults::sentence);
+        situations.chain([self.capacity()]).collect::<Vec<_>>().join(" ")
     }
 
     /// The share of each strategy. Those that the seeds cannot tell from the first are a tie.
+    /// The clusters of the suite are too unlike for one share.
     pub(super) fn headline(&self) -> String {
         let load = self.load_percent;
         let share = |name: &String| bad_share(&self.clusters, name);
@@ -20,6 +29,12 @@ impl BenchReport {
                 "Up to {load}% load, no placement protects any of the requested databases."
             );
         };
+        if !self.situations.is_empty() {
+            return format!(
+                "At {load}% load, the share of databases that are pending or stopped by one \
+                 failure depends on the situation."
+            );
+        }
         let others = others.iter().filter_map(|name| {
             let tie = if self.is_tie(&self.clusters, BAD, name) { " (a tie)" } else { "" };
             Some(format!("{} with {name}{tie}", share(name)?))
@@ -33,33 +48,33 @@ impl BenchReport {
     }
 
     /// Compares the first strategy with the best of the others, by the sum of their medians.
-    pub(super) fn capacity(&self) -> String {
+    fn capacity(&self) -> String {
         let total = |name: &String| self.clusters.iter().map(|own| fit(own, name)).sum::<f64>();
         let Some((first, others)) = self.strategies.split_first() else { return String::new() };
         let rival = others.iter().rev().max_by(|a, b| total(a).total_cmp(&total(b)));
         let is_known = self.clusters.iter().all(|cluster| cluster.unknown.is_empty());
-        let fits = match (total(first), is_known) {
-            (1.0, true) => "1 database fits safely".to_owned(),
-            (1.0, false) => "1 database may fit safely".to_owned(),
-            (total, true) => format!("{total} databases fit safely"),
-            (total, false) => format!("{total} databases may fit safely"),
+        let safe = match (total(first), is_known) {
+            (1.0, true) => "1 database is safe".to_owned(),
+            (1.0, false) => "1 database may be safe".to_owned(),
+            (total, true) => format!("{total} databases are safe"),
+            (total, false) => format!("{total} databases may be safe"),
         };
         if self.strategies.iter().all(|name| total(name) == 0.0) {
             let stops = if is_known { "stops" } else { "may stop" };
-            let cause = format!("one failure {stops} the first database, or it stays pending");
+            let cause = format!("one failure {stops} each database, or it stays pending");
             return format!("With each strategy, {cause}.");
         }
-        let Some(rival) = rival else { return format!("With {first}, {fits}.") };
+        let Some(rival) = rival else { return format!("With {first}, {safe} at the end.") };
 
         let gain = total(first) - total(rival);
-        let compared = match gain == 0.0 || self.is_tie(&self.clusters, FIT, rival) {
+        let compared = match gain == 0.0 || self.is_tie(&self.clusters, SAFE_AT_END, rival) {
             true => format!(", a tie with {rival}"),
             false if gain > 0.0 => format!(": {gain} more than with {rival}"),
             false => format!(": {} fewer than with {rival}", -gain),
         };
         let lost = self.clusters.chunks(1).filter(|cluster| {
             let wins = |name: &String| fit(&cluster[0], name) > fit(&cluster[0], first);
-            others.iter().any(|name| wins(name) && !self.is_tie(cluster, FIT, name))
+            others.iter().any(|name| wins(name) && !self.is_tie(cluster, SAFE_AT_END, name))
         });
         let lost: Vec<&String> = lost.map(|cluster| &cluster[0].name).collect();
         let losses = match self.clusters.len() > 1 && !lost.is_empty() {
@@ -68,7 +83,7 @@ impl BenchReport {
             }
             false => String::new(),
         };
-        format!("With {first}, {fits}{compared}.{losses}")
+        format!("With {first}, {safe} at the end{compared}.{losses}")
     }
 
     /// Whether a strategy and the first differ only by the noise of seeds.
@@ -85,36 +100,14 @@ impl BenchReport {
     }
 }
 
-/// Whether the mean is at most twice its standard error. A single seed shows no noise.
-fn is_noise(differences: &[f64]) -> bool {
-    let seeds = differences.len() as f64;
-    let mean = differences.iter().sum::<f64>() / seeds;
-    let squares: f64 = differences.iter().map(|difference| (difference - mean).powi(2)).sum();
-    mean.abs() <= 2.0 * (squares / (seeds - 1.0).max(1.0) / seeds).sqrt()
-}
-
 /// The unsafe and pending databases of all seeds, as a share of these and the safe ones.
 pub(super) fn bad_share(clusters: &[ClusterResults], strategy: &str) -> Option<String> {
     let runs = series(clusters, strategy);
-    let [bad, safe] = [BAD, SAFE].map(|figure| runs.sum(figure) as f64);
-    // A single bad database must not be rounded away.
-    let ppm = (1e6 * bad / (bad + safe)).max(1e3 * bad.min(1.0));
-    (bad + safe > 0.0).then(|| super::percent(ppm))
+    share(runs.sum(BAD), runs.sum(SAFE))
 }
 
-/// The median number of databases that fit safely, rounded down.
+/// The median number of databases that are safe at the end, rounded down.
 fn fit(cluster: &ClusterResults, strategy: &str) -> f64 {
-    let found = series(std::slice::from_ref(cluster), strategy).statistics(FIT);
+    let found = series(std::slice::from_ref(cluster), strategy).statistics(SAFE_AT_END);
     found.map_or(0.0, |found| found.median.floor())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_difference_counts_only_if_the_seeds_agree_on_it() {
-        assert!(is_noise(&[5.0, -2.0, 4.0, -1.0]) && is_noise(&[0.0]));
-        assert!(!is_noise(&[1.0, 2.0, 1.0, 2.0]) && !is_noise(&[-1.0]));
-    }
 }

@@ -1,6 +1,7 @@
 //! One run of the benchmark: one strategy places the orders of one seed.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::iter::repeat;
 use std::time::Duration;
 
 use serde::Serialize;
@@ -32,6 +33,9 @@ pub(crate) struct BenchRun {
     pub strategy: String,
     pub figures: Figures,
     pub orders: Vec<PlacedOrder>,
+    /// The database and the state of each order up to the load at which bad ones are counted.
+    #[serde(skip)]
+    pub at_load: Vec<(String, OrderState)>,
     /// The times of a rival are those of Quorate's code, and say nothing of kube-scheduler.
     #[serde(skip)]
     pub is_rival: bool,
@@ -123,9 +127,8 @@ impl Bench {
 
         let spread = spread.unwrap_or_else(|| player.spread());
         let speed = speed(player.trial.take_decision_times());
-        let below =
-            orders.partition_point(|next| next.load_ppm <= self.load_percent * PPM_PER_PERCENT);
-        let figures = at_load(&player.orders, below).into_iter().chain(capacity(&player.orders));
+        let at_load = self.at_load(&orders, &player.orders);
+        let figures = count_states(&at_load).into_iter().chain(capacity(&player.orders));
         let figures = figures.chain(spread).chain(speed);
         Ok(BenchRun {
             seed,
@@ -133,8 +136,17 @@ impl Bench {
             figures: figures.map(|(name, value)| (name.to_owned(), value)).collect(),
             is_rival: !contender.strategy.is_quorate(),
             orders: player.orders,
+            at_load,
             unknown: player.unknown,
         })
+    }
+
+    /// The orders that a run has given up on are pending.
+    fn at_load(&self, orders: &[Order], placed: &[PlacedOrder]) -> Vec<(String, OrderState)> {
+        let limit_ppm = self.load_percent * PPM_PER_PERCENT;
+        let below = orders.iter().take_while(|order| order.load_ppm <= limit_ppm);
+        let states = placed.iter().map(|order| order.state).chain(repeat(OrderState::Pending));
+        below.map(|order| self.plans.all[order.plan].name(0)).zip(states).collect()
     }
 }
 
@@ -238,13 +250,12 @@ impl<'a> Player<'a> {
     }
 }
 
-/// Counts the first orders. Those that a run has given up on are pending.
-fn at_load(orders: &[PlacedOrder], first: usize) -> [(&'static str, u64); 3] {
-    let count = |state| orders.iter().take(first).filter(|order| order.state == state).count();
+fn count_states(orders: &[(String, OrderState)]) -> [(&'static str, u64); 3] {
+    let count = |state| orders.iter().filter(|(_, own)| *own == state).count();
     let [safe, never_safe] = [OrderState::Good, OrderState::NeverSafe].map(count);
     [
         ("safeAtLoad", safe as u64),
-        ("badAtLoad", (first - safe - never_safe) as u64),
+        ("badAtLoad", (orders.len() - safe - never_safe) as u64),
         ("neverSafeAtLoad", never_safe as u64),
     ]
 }

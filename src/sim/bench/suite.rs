@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use serde::Serialize;
+
 use crate::api::decode::{Format, decode};
 use crate::sim::error::SimulationError;
 use crate::sim::experiment::Experiment;
@@ -26,6 +28,42 @@ const MANIFESTS: [(&str, &str); 3] = [
     ("apps.yaml", include_str!("../../../simulations/bench/manifests/apps.yaml")),
     ("zone-a.yaml", include_str!("../../../simulations/bench/manifests/zone-a.yaml")),
 ];
+
+/// The databases of `operators.yaml` that are not one StatefulSet. Their objects do not always show
+/// this, because the simulator derives StatefulSets for Crunchy's operator and for Strimzi.
+const SEVERAL_WORKLOADS: [&str; 9] =
+    ["accounts", "billing", "carts", "catalog", "clicks", "events", "geo", "orders", "payments"];
+
+/// Databases that pose the same problem to a scheduler. An average over all situations would
+/// mostly say how often the suite has each.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) enum Situation {
+    /// One StatefulSet in zones, which kube-scheduler spreads by default.
+    PlainStatefulSets,
+    /// Several StatefulSets or an operator's own pods, in zones.
+    SeveralWorkloads,
+    /// kube-scheduler does not know the label of racks.
+    Racks,
+    /// No label shows a shard, so no constraint selects one, in zones or in racks.
+    RedisCluster,
+}
+
+impl Situation {
+    pub const ALL: [Self; 4] =
+        [Self::PlainStatefulSets, Self::SeveralWorkloads, Self::Racks, Self::RedisCluster];
+
+    /// The situation of a database of the suite. `four-hosts` has neither zones nor racks.
+    pub fn of(cluster: &str, database: &str) -> Option<Self> {
+        match (cluster, database.trim_start_matches("default/")) {
+            ("four-hosts", _) => None,
+            (_, "cache") => Some(Self::RedisCluster),
+            ("racks", _) => Some(Self::Racks),
+            (_, name) if SEVERAL_WORKLOADS.contains(&name) => Some(Self::SeveralWorkloads),
+            _ => Some(Self::PlainStatefulSets),
+        }
+    }
+}
 
 /// Each cluster with its name.
 pub(crate) fn clusters() -> impl Iterator<Item = Result<(&'static str, Input), SimulationError>> {

@@ -156,23 +156,90 @@ fn what_cannot_be_measured_is_refused_with_a_reason() {
 
 #[test]
 #[ignore = "needs an optimized build"]
-fn the_built_in_suite_gives_the_headline_of_the_readme() {
-    let readme = include_str!("../../../README.md");
-    let rows = [
-        "| Quorate |",
-        "| kube-scheduler |",
-        "hard spread constraints |",
-        "soft spread constraints |",
-    ];
+fn the_built_in_suite_gives_the_table_of_the_readme() {
+    let readme = include_str!("../../../README.md").to_lowercase();
+    let row = |text: &str| -> Vec<&str> {
+        let found = readme.lines().find(|line| line.starts_with('|') && line.contains(text));
+        found.unwrap_or_else(|| panic!("no row has `{text}`")).split('|').collect()
+    };
+    let columns = ["quorate", "kube-scheduler", "hard", "soft"]
+        .map(|name| row("kube-scheduler").iter().position(|cell| cell.contains(name)).unwrap());
+    let rows = ["plain statefulsets", "several statefulsets", "racks", "redis cluster"].map(row);
     for seeds in ["1..11", "11..21", "21..31"] {
         let report = answer(&format!("bench --seeds {seeds}"));
-        let verdict = report["verdict"].as_str().unwrap();
-        assert!(!verdict.contains("a tie") && !verdict.contains("fits more in"), "{verdict}");
-        for (row, share) in rows.iter().zip(&numbers(verdict)[1..]) {
-            let range = numbers(readme.lines().find(|line| line.contains(row)).unwrap());
-            assert!((range[0]..=range[1]).contains(share), "{row} {verdict}");
+        for (at, row) in rows.iter().enumerate() {
+            for (counts, column) in list(&report["situations"][at]["results"]).iter().zip(columns) {
+                let range = numbers(row[column]);
+                let range = range[0]..=range[range.len() - 1];
+                assert!(range.contains(&printed_share(counts)), "{seeds}: {row:?}: {counts}");
+            }
         }
     }
+}
+
+/// The bad databases in percent, rounded as in the table.
+fn printed_share(counts: &Value) -> f64 {
+    let [bad, safe] = ["badAtLoad", "safeAtLoad"].map(|name| counts[name].as_f64().unwrap());
+    let share = (100.0 * bad / (bad + safe)).max(0.1 * bad.min(1.0));
+    format!("{share:.*}", usize::from(share < 10.0)).parse().unwrap()
+}
+
+#[test]
+#[ignore = "needs an optimized build"]
+fn the_suite_counts_each_database_in_one_situation_and_has_no_average() {
+    let line = "bench --seeds 1 --compare kube-scheduler";
+    let report = answer(line);
+    let situations = list(&report["situations"]);
+    assert_eq!(situations.len(), 4);
+    for figure in ["badAtLoad", "safeAtLoad"] {
+        let clusters = list(&report["clusters"]).iter().filter(|it| it["name"] != "four-hosts");
+        let all: u64 = clusters.map(|it| it["runs"][1]["figures"][figure].as_u64().unwrap()).sum();
+        let parts = situations.iter().map(|it| it["results"][1][figure].as_u64().unwrap());
+        assert_eq!(parts.sum::<u64>(), all, "{figure}");
+    }
+    let verdict = report["verdict"].as_str().unwrap();
+    assert_eq!(verdict.matches('%').count(), 1, "only the load: {verdict}");
+    let racks = format!("racks 0% {}% Redis Cluster", printed_share(&situations[2]["results"][1]));
+    check(line, 0, &[&racks, "For racks, Quorate beats kube-scheduler."]);
+}
+
+/// The databases that a rival leaves unsafe in a cluster of the suite, up to 75 % load.
+fn unsafe_with(rival: &str, cluster: &str) -> BTreeSet<String> {
+    let input = format!("../../../simulations/bench/{cluster}.yaml");
+    let report = answer(&format!("bench {input} --seeds 1 --compare {rival}"));
+    let orders = list(&runs(&report)[1]["orders"]).iter();
+    let bad = orders.filter(|it| it["state"] == "unsafe" && it["loadPpm"].as_u64() < Some(750_000));
+    bad.map(|order| order["like"].as_str().unwrap().replace("default/", "")).collect()
+}
+
+#[test]
+#[ignore = "needs an optimized build"]
+fn the_soft_rival_spreads_over_racks_although_an_operator_asks_for_zones() {
+    let found = unsafe_with("soft-spread", "racks");
+    assert!(["jobs", "mail", "geo"].iter().all(|name| !found.contains(*name)), "{found:?}");
+}
+
+#[test]
+#[ignore = "needs an optimized build"]
+fn kube_scheduler_spreads_cloudnative_pg_without_jobs_but_not_clickhouse() {
+    let found = unsafe_with("kube-scheduler", "uneven-nodes");
+    let postgres = ["accounts", "billing", "catalog", "orders", "payments"];
+    assert!(postgres.iter().all(|name| !found.contains(*name)), "{found:?}");
+    assert!(found.contains("clicks"), "{found:?}");
+}
+
+#[test]
+fn an_early_bad_database_of_the_rival_is_no_gain_of_room() {
+    let fields = "pools: [{name: db, zones: {a: 2, b: 2, c: 2}, cpu: 12, memory: 64Gi}]
+databases: [{engine: redis-cluster, cpu: 1}, {engine: etcd, count: 4, cpu: 1}]";
+    let input = experiment("bench-room.yaml", fields);
+    let report = answer(&format!("bench {input} --seeds 1 --compare hard-spread"));
+    let [ours, theirs] = [0, 1].map(|at| {
+        list(&runs(&report)[at]["orders"]).iter().filter(|order| order["state"] == "good").count()
+    });
+    assert_ne!(runs(&report)[1]["figures"]["fitSafely"], theirs);
+    let expected = format!("safe at the end: {} more than with hard spread", ours - theirs);
+    assert!(report["verdict"].as_str().unwrap().contains(&expected), "{}", report["verdict"]);
 }
 
 fn numbers(text: &str) -> Vec<f64> {
