@@ -73,9 +73,9 @@ BY_PATH = {
     "tests/nodes/*": "drills",
     "tests/memory.rs tests/conformance/* tests/data/* fuzz/*": "long data",
     "tests/bad-input/*": "long busy",
-    "examples/chaos/*": "timed",
+    "tests/chaos/*": "timed",
     "examples/custom_plugin.rs": "live",
-    "benches/* examples/* tests/karpenter/*": "",
+    "benches/* examples/* tests/karpenter/* tests/operators/*": "",
 }
 
 # The files of each module of the integration tests.
@@ -84,7 +84,7 @@ MODULES = {
     for path in sorted(ROOT.glob("tests/it/*"))
 } | {
     "compatibility": [*ROOT.glob("tests/compatibility/*.rs")],
-    "scenarios": [*ROOT.glob("examples/chaos/scenarios/**/*.rs")],
+    "scenarios": [*ROOT.glob("tests/chaos/scenarios/**/*.rs")],
 }
 
 IGNORED_TEST = re.compile(r'#\[ignore = "needs ([^"]+)"\]\s*(?:#\[.*\s*)*fn (\w+)')

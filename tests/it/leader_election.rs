@@ -1,5 +1,5 @@
 //! Several daemons compete for a lease on a real API server. One schedules, and another one takes
-//! over when it is paused, killed or shut down. The scenario is in `examples/chaos`.
+//! over when it is paused, killed or shut down. The scenario is in `tests/chaos`.
 
 use crate::scenarios::leader::{paused, replaced};
 

@@ -105,8 +105,8 @@ mod repair;
 mod roles;
 mod safe_advice;
 #[cfg(feature = "kubernetes")]
-#[allow(dead_code, reason = "the longer scenarios run on demand: examples/chaos")]
-#[path = "../../examples/chaos/scenarios/mod.rs"]
+#[allow(dead_code, reason = "the longer scenarios run on demand: tests/chaos")]
+#[path = "../chaos/scenarios/mod.rs"]
 mod scenarios;
 mod screens;
 #[cfg(feature = "kubernetes")]

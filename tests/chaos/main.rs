@@ -9,11 +9,11 @@
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used)]
 
 #[allow(dead_code, unused_imports, reason = "the tests need more of it than chaos does")]
-#[path = "../../tests/it/control_plane/mod.rs"]
+#[path = "../it/control_plane/mod.rs"]
 mod control_plane;
 mod scenarios;
 #[allow(dead_code, reason = "the tests need more of it than chaos does")]
-#[path = "../../tests/it/storage.rs"]
+#[path = "../it/storage.rs"]
 mod storage;
 
 use std::process::ExitCode;

@@ -15,7 +15,7 @@ mod advice;
 mod altinity;
 mod cloudnative_pg;
 #[allow(dead_code, unused_imports, reason = "the tests need more of it")]
-#[path = "../../tests/it/control_plane/mod.rs"]
+#[path = "../it/control_plane/mod.rs"]
 mod control_plane;
 mod drains;
 mod moco;
@@ -24,7 +24,7 @@ mod percona_mongodb;
 mod shell;
 mod stage;
 #[allow(dead_code, reason = "the tests need more of it")]
-#[path = "../../tests/it/storage.rs"]
+#[path = "../it/storage.rs"]
 mod storage;
 mod zalando;
 
