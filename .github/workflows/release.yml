@@ -1,23 +1,46 @@
-# Builds the artefacts of a release from its tag and creates a draft: docs/development/building.md.
+# A tag builds a release, pushes its image and chart, and creates a draft: deploy/releasing.md.
+# A manual run is a rehearsal, even on a tag. It builds the same files, and pushes nothing.
 name: Release
 
 on:
   push:
     tags: ["v*"]
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 env:
-  TAG: ${{ github.ref_name }}
+  # Empty in a rehearsal.
+  TAG: ${{ github.event_name == 'push' && github.ref_name || '' }}
 
 jobs:
+  names:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    outputs:
+      image: ${{ steps.names.outputs.image }}
+      version: ${{ steps.names.outputs.version }}
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - name: Compare the tag with Cargo.toml, the chart and the changelog
+        run: .ci/release notes "$TAG"
+      - name: Name the image
+        id: names
+        # Registries accept only lower case.
+        run: |
+          echo "image=ghcr.io/${GITHUB_REPOSITORY,,}" >> "$GITHUB_OUTPUT"
+          echo "version=$(.ci/release version)" >> "$GITHUB_OUTPUT"
+
   tests:
+    needs: names
+    if: github.event_name == 'push'
     uses: ./.github/workflows/full.yml
 
-  # This pushes images, so it waits for the tests.
-  build:
-    needs: tests
+  linux:
+    needs: names
     strategy:
       matrix:
         include:
@@ -27,50 +50,40 @@ jobs:
             runner: ubuntu-24.04-arm
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 60
-    permissions:
-      contents: read
-      packages: write
     env:
+      IMAGE: ${{ needs.names.outputs.image }}
+      VERSION: ${{ needs.names.outputs.version }}
       ARCH: ${{ matrix.arch }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - name: Name the image
-        # Registries accept only lower case.
-        run: echo "IMAGE=ghcr.io/${GITHUB_REPOSITORY,,}" >> "$GITHUB_ENV"
-      - name: Compare the tag with Cargo.toml and the changelog
-        run: |
-          grep --line-regexp "version = \"${TAG#v}\"" Cargo.toml
-          awk -v version="${TAG#v}" '/^## / { show = $2 == version; next } show' CHANGELOG.md > notes.md
-          grep --quiet . notes.md
       - name: Build the image
-        run: docker build --tag "$IMAGE:${TAG#v}-$ARCH" .
+        run: docker build --tag "$IMAGE:$VERSION-$ARCH" .
       # The image has no libraries, so this fails if the binary is not static.
       - name: Run the binary
-        run: docker run --rm "$IMAGE:${TAG#v}-$ARCH" --version
+        run: docker run --rm "$IMAGE:$VERSION-$ARCH" --version
       - name: Pack the binary
         run: |
-          folder="quorate-$TAG-linux-$ARCH"
-          mkdir "$folder"
-          docker create --name quorate "$IMAGE:${TAG#v}-$ARCH"
-          docker cp quorate:/quorate "$folder/"
-          docker cp quorate:/licenses/. "$folder/"
-          cp README.md "$folder/"
-          tar --create --gzip --file "$folder.tar.gz" "$folder"
-      - name: Push the image
-        env:
-          TOKEN: ${{ github.token }}
-        run: |
-          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
-          docker push "$IMAGE:${TAG#v}-$ARCH"
+          docker create --name quorate "$IMAGE:$VERSION-$ARCH"
+          docker cp quorate:/quorate .
+          docker cp quorate:/licenses/LICENSES-THIRD-PARTY .
+          .ci/release archive "linux-$ARCH" quorate LICENSES-THIRD-PARTY .
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
-          name: ${{ matrix.arch }}
+          name: archive-linux-${{ matrix.arch }}
           path: "*.tar.gz"
+          if-no-files-found: error
+      - name: Save the image
+        run: docker save --output "$ARCH.tar" "$IMAGE:$VERSION-$ARCH"
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: image-${{ matrix.arch }}
+          path: ${{ matrix.arch }}.tar
           if-no-files-found: error
 
   macos:
+    needs: names
     strategy:
       matrix:
         include:
@@ -97,27 +110,57 @@ jobs:
         run: target/"$TARGET"/dist/quorate what-if lose zone=a --demo
       - name: Pack the binary
         run: |
-          folder="quorate-$TAG-darwin-$ARCH"
-          mkdir "$folder"
-          cp "target/$TARGET/dist/quorate" LICENSE README.md "$folder/"
-          .ci/licenses > "$folder/LICENSES-THIRD-PARTY"
-          tar -czf "$folder.tar.gz" "$folder"
+          .ci/licenses > LICENSES-THIRD-PARTY
+          .ci/release archive "darwin-$ARCH" "target/$TARGET/dist/quorate" LICENSES-THIRD-PARTY .
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
-          name: darwin-${{ matrix.arch }}
+          name: archive-darwin-${{ matrix.arch }}
           path: "*.tar.gz"
           if-no-files-found: error
 
+  pack:
+    needs: [names, linux, macos]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    env:
+      IMAGE: ${{ needs.names.outputs.image }}
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with:
+          pattern: archive-*
+          path: artefacts
+          merge-multiple: true
+      - name: Write the software bill of materials
+        run: |
+          rustup toolchain install
+          cargo install cargo-cyclonedx --version 0.5.10 --locked
+          cargo cyclonedx --format json --target x86_64-unknown-linux-musl
+          mv quorate.cdx.json artefacts/
+      - name: Write the manifests, the chart and the checksums
+        run: .ci/release manifests "$IMAGE" "https://github.com/$GITHUB_REPOSITORY" artefacts
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: release
+          path: artefacts
+          if-no-files-found: error
+
+  # Only this job has the permission to publish anything.
   draft:
-    needs: [build, macos]
+    needs: [names, tests, pack]
+    if: github.event_name == 'push'
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:
       contents: write # the draft
-      packages: write # the image for both architectures
+      packages: write # the image and the chart
       id-token: write # the signature of the provenance
       attestations: write
     env:
+      IMAGE: ${{ needs.names.outputs.image }}
+      VERSION: ${{ needs.names.outputs.version }}
       # A private repository has attestations only with GitHub Enterprise Cloud. There, set its variable ATTEST to true.
       ATTEST: ${{ !github.event.repository.private || vars.ATTEST == 'true' }}
     steps:
@@ -126,17 +169,23 @@ jobs:
           persist-credentials: false
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
+          name: release
           path: artefacts
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with:
+          pattern: image-*
+          path: images
           merge-multiple: true
-      - name: Name the image
-        # Registries accept only lower case.
-        run: echo "IMAGE=ghcr.io/${GITHUB_REPOSITORY,,}" >> "$GITHUB_ENV"
-      - name: Join the images of both architectures
+      - name: Push the images of both architectures, and join them
         env:
           TOKEN: ${{ github.token }}
         run: |
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
-          image="$IMAGE:${TAG#v}"
+          image="$IMAGE:$VERSION"
+          for arch in amd64 arm64; do
+            docker load --input "images/$arch.tar"
+            docker push "$image-$arch"
+          done
           docker buildx imagetools create --tag "$image" "$image-amd64" "$image-arm64"
           digest=$(docker buildx imagetools inspect "$image" --format '{{ .Manifest.Digest }}')
           echo "DIGEST=$digest" >> "$GITHUB_ENV"
@@ -145,27 +194,13 @@ jobs:
         with:
           subject-name: ${{ env.IMAGE }}
           subject-digest: ${{ env.DIGEST }}
-      - name: Write the manifests with the published image
+      - name: Push the chart
+        env:
+          TOKEN: ${{ github.token }}
+        # Helm appends quorate:VERSION. Beside the image, the chart would replace it.
         run: |
-          kubectl kustomize deploy | sed "s|image: quorate:|image: $IMAGE:|" > artefacts/install.yaml
-          grep --fixed-strings "image: $IMAGE:${TAG#v}" artefacts/install.yaml
-      - name: Pack the chart with the published image
-        run: |
-          sed --in-place "s|^  repository: \"\"$|  repository: $IMAGE|" deploy/chart/values.yaml
-          helm package deploy/chart --destination artefacts
-          helm template "artefacts/quorate-${TAG#v}.tgz" | grep --fixed-strings "image: $IMAGE:${TAG#v}"
-      - name: Write the manifest for krew
-        run: |
-          url="https://github.com/$GITHUB_REPOSITORY/releases/download/$TAG"
-          .ci/krew "$TAG" "$url" artefacts > artefacts/quorate.yaml
-      - name: Write the software bill of materials
-        run: |
-          cargo install cargo-cyclonedx --version 0.5.10 --locked
-          cargo cyclonedx --format json --target x86_64-unknown-linux-musl
-          mv quorate.cdx.json artefacts/
-      - name: Write the checksums
-        working-directory: artefacts
-        run: sha256sum -- * > ../SHA256SUMS && mv ../SHA256SUMS .
+          helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
+          helm push "artefacts/quorate-$VERSION.tgz" "oci://$IMAGE/charts"
       - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
         if: env.ATTEST == 'true'
         with:
@@ -173,7 +208,6 @@ jobs:
       - name: Create the draft
         env:
           GH_TOKEN: ${{ github.token }}
-        # The notes are the section of this version in the changelog.
         run: |
-          awk -v version="${TAG#v}" '/^## / { show = $2 == version; next } show' CHANGELOG.md > notes.md
+          .ci/release notes "$TAG" > notes.md
           gh release create "$TAG" --draft --verify-tag --title "$TAG" --notes-file notes.md artefacts/*

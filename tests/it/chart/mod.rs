@@ -14,6 +14,7 @@ mod own_pods;
 mod platforms;
 mod presets;
 pub mod prometheus;
+mod release;
 mod repair;
 mod replicas;
 mod shadow;
