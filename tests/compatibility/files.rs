@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::{fields, json, path, read};
 
 /// The releases that have a dump, a Move, presets and a timeline.
-const RELEASES: [&str; 4] = ["e0ed4b8", "1ead4f7", "9183ded6", "53e1ed0b"];
+const RELEASES: [&str; 5] = ["e0ed4b8", "1ead4f7", "9183ded6", "53e1ed0b", "d8f43412"];
 
 /// Unpacks an archive of a release into a folder of its own.
 fn unpacked(release: &str, archive: &str, folder: &str) -> PathBuf {
@@ -95,6 +95,15 @@ fn an_interrupted_rebuild_keeps_its_marks_and_is_finished() {
 }
 
 #[test]
+fn a_configuration_keeps_its_extender_and_the_recorded_answers_replay() {
+    let config = json("check-config tests/compatibility/d8f43412/extenders.yaml -o json");
+    assert_eq!(config["extenders"][0], "http://127.0.0.1:35681/scheduler");
+
+    let report = json("replay tests/compatibility/d8f43412/extenders.jsonl -o json");
+    assert!(report["effects"] == 3 && report["divergence"].is_null(), "{report}");
+}
+
+#[test]
 fn stored_answers_decide_the_verdict() {
     let file = "tests/compatibility/9183ded6/answers.json";
     let report = json(&format!("--snapshot {file} --if-lost zone=c -o json"));
@@ -124,7 +133,7 @@ fn a_dump_gets_the_same_verdict() {
 
 #[test]
 fn preset_files_are_read_and_find_their_databases() {
-    for (release, expected) in RELEASES.into_iter().zip([7, 8, 8, 8]) {
+    for (release, expected) in RELEASES.into_iter().zip([7, 8, 8, 8, 8]) {
         let file = format!("tests/compatibility/{release}/dump.json");
         let folder = unpacked(release, "inputs.tar.gz", "presets").join("config/presets");
         let mut count = 0;

@@ -117,6 +117,12 @@ fn the_chart_with_its_own_priority_class_upgrades_and_keeps_its_moves() {
     check_chart_with_repair("53e1ed0b");
 }
 
+#[test]
+#[ignore = "needs the control plane"]
+fn the_chart_with_holds_for_volumes_upgrades_and_keeps_its_moves() {
+    check_chart_with_repair("d8f43412");
+}
+
 fn check_chart_with_repair(release: &str) {
     let plane = install(
         release,

@@ -13,6 +13,9 @@
 //! `rebuild.json` is the dump by 53e1ed0b of an etcd whose rebuild has stopped after the deletion
 //! of the claim, with the patches of its plan applied offline. `rebuild-changes.txt` has the
 //! changes with which it finishes that rebuild.
+//! The daemon of d8f43412 recorded `extenders.jsonl` on a real API server, with `extenders.yaml`
+//! and a stand-in extender. `volume.json` has the objects of that server after the daemon has
+//! ordered a volume, with its hold.
 //! `.ci/api` writes and checks `plugin-api.txt`.
 
 mod files;
@@ -27,7 +30,8 @@ use serde_json::Value;
 
 use crate::command::{quorate, tested_presets};
 
-const RELEASES: [&str; 6] = ["1a58461", "81d88c8", "e0ed4b8", "1ead4f7", "9183ded6", "53e1ed0b"];
+const RELEASES: [&str; 7] =
+    ["1a58461", "81d88c8", "e0ed4b8", "1ead4f7", "9183ded6", "53e1ed0b", "d8f43412"];
 
 fn path(release: &str, file: &str) -> String {
     format!("{}/tests/compatibility/{release}/{file}", env!("CARGO_MANIFEST_DIR"))
@@ -128,7 +132,7 @@ fn all_metrics_exist() {
 
 #[test]
 fn recordings_replay_to_the_same_calls() {
-    for release in ["1a58461", "81d88c8", "1ead4f7", "9183ded6", "53e1ed0b"] {
+    for release in ["1a58461", "81d88c8", "1ead4f7", "9183ded6", "53e1ed0b", "d8f43412"] {
         let report =
             json(&format!("replay tests/compatibility/{release}/recording.jsonl --output json"));
         assert!(report["effects"] == 2 && report["divergence"].is_null(), "{release}: {report}");

@@ -8,6 +8,7 @@ use quorate::plugins::registry;
 use quorate::scheduler::recording::{Reader, replay};
 use quorate::scheduler::{Credit, Event, Op};
 use quorate::testing::{NodeBuilder, node, pod};
+use serde_json::{Value, json};
 
 use super::read;
 
@@ -21,8 +22,13 @@ fn host(name: &str) -> NodeBuilder {
     node(name).allocatable(&[("cpu", "2"), ("pods", "10")])
 }
 
-/// What a scheduler with the recorded settings does in its first seconds.
 fn calls(node: NodeBuilder, pods: &[&api::Pod]) -> Vec<Op> {
+    let pods = pods.iter().map(|&pod| Event::upsert(pod.clone()));
+    calls_after([Event::upsert(node.build())].into_iter().chain(pods))
+}
+
+/// What a scheduler with the recorded settings does in its first seconds.
+fn calls_after(events: impl Iterator<Item = Event>) -> Vec<Op> {
     let recording = read(RELEASE, "recording.jsonl");
     let first_line = recording.split_inclusive('\n').next().unwrap();
     let (header, reader) = Reader::open(first_line.as_bytes()).unwrap();
@@ -32,8 +38,7 @@ fn calls(node: NodeBuilder, pods: &[&api::Pod]) -> Vec<Op> {
     replay(reader, &mut scheduler).unwrap();
 
     let start = Instant(0);
-    scheduler.observe(start, Event::upsert(node.build()));
-    pods.iter().for_each(|&pod| scheduler.observe(start, Event::upsert(pod.clone())));
+    events.for_each(|event| scheduler.observe(start, event));
     scheduler.observe(start, Event::Synced);
     let mut effects = Vec::new();
     for time in (0..20).map(Duration::from_secs) {
@@ -55,6 +60,22 @@ fn a_hold_keeps_its_room_for_its_member() {
         calls(host("b1"), &[&hold, &pod]).iter().any(|op| matches!(op, Op::Bind { .. }))
     };
     assert_eq!(["db-1", "other"].map(is_bound), [true, false]);
+}
+
+#[test]
+fn a_hold_for_a_volume_stays_until_its_member_is_gone() {
+    let list: Value = serde_json::from_str(&read("d8f43412", "volume.json")).unwrap();
+    let is_ended_without = |gone: &[&str]| {
+        let items = list["items"].as_array().unwrap().iter();
+        let items = items.filter(|item| !gone.iter().any(|name| item["metadata"]["name"] == *name));
+        let calls = calls_after(items.map(|item| {
+            let kind = item["kind"].as_str().unwrap();
+            serde_json::from_str(&json!({"Object": {kind: {"Upsert": item}}}).to_string()).unwrap()
+        }));
+        calls.iter().any(|op| matches!(op, Op::DeletePod { .. }))
+    };
+    assert!(!is_ended_without(&[]));
+    assert!(is_ended_without(&["etcd", "etcd-0"]));
 }
 
 #[test]
