@@ -13,8 +13,8 @@ from fnmatch import fnmatch
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
-PARTS = """lints unit long data browser chart storage holds moves live timed busy extenders e2e
-    judge drills"""
+PARTS = """lints unit long data browser chart storage holds moves live timed busy chaos extenders
+    e2e judge drills"""
 
 # The part of a test that needs no control plane, by the reason for which it is ignored.
 BY_NEED = {
@@ -34,6 +34,8 @@ BY_MODULE = {
     "leader_election": "timed",
     # These keep an API server busy, and would make the timeouts of other tests expire.
     "bad_input large_pods": "busy",
+    # These compare delays, so they run one at a time.
+    "chaos": "chaos",
     # The Go program has no kube-controller-manager.
     "main_job": "gate",
 }
@@ -45,10 +47,10 @@ BY_PATH = {
     "docs/start.md docs/development/plugins.md": "live",
     "*.md docs/* LICENSE .github/* .gitignore Dockerfile .dockerignore": "",
     "src/scheduler/* src/process/* src/waiting/* src/cache/* src/queue/* src/watch/* src/lease/*": (
-        "unit long storage holds moves live timed busy extenders e2e"
+        "unit long storage holds moves live timed busy chaos extenders e2e"
     ),
     "src/kubernetes/* src/metrics*": (
-        "lints long chart storage holds moves live timed busy extenders e2e"
+        "lints long chart storage holds moves live timed busy chaos extenders e2e"
     ),
     "src/plugin* src/framework/* src/snapshot/* src/config/* src/api/* src/model/*": (
         "unit long data storage holds moves live extenders e2e"
@@ -62,8 +64,8 @@ BY_PATH = {
     ),
     "src/report/*": "long browser",
     "src/cli/*": "lints long chart moves live extenders",
-    "deploy/* config/*": "chart storage holds moves live timed busy e2e drills",
-    "tests/promtool/* tests/compatibility/*": "chart",
+    "deploy/* config/*": "chart storage holds moves live timed busy chaos e2e drills",
+    "tests/promtool/* tests/compatibility/* .ci/release .ci/krew": "chart",
     "tests/csi/*": "lints storage extenders",
     "tests/control-plane/e2e/*": "lints e2e",
     "tests/upstream/e2e.py": "e2e",
@@ -73,7 +75,7 @@ BY_PATH = {
     "tests/nodes/*": "drills",
     "tests/memory.rs tests/conformance/* tests/data/* fuzz/*": "long data",
     "tests/bad-input/*": "long busy",
-    "tests/chaos/*": "timed",
+    "tests/chaos/*": "timed chaos",
     "examples/custom_plugin.rs": "live",
     "benches/* examples/* tests/karpenter/* tests/operators/*": "",
 }

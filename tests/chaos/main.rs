@@ -22,7 +22,7 @@ use clap::{Parser, Subcommand, ValueEnum};
 use serde::Serialize;
 use serde_json::Value;
 
-use scenarios::{kills, leader, lost_replies, rbac, rival, servers, soak, tenants};
+use scenarios::{kills, leader, lost_replies, rbac, rival, servers, tenants};
 
 /// Causes faults around a running scheduler on a real control plane.
 #[derive(Debug, Parser)]
@@ -51,16 +51,12 @@ enum Scenario {
     LostReplies(lost_replies::Args),
     /// The leader of three replicas is paused, shut down and killed.
     Leader(leader::Args),
-    /// kube-apiserver is killed and restarted, finally without its history.
-    Apiserver(servers::Args),
-    /// etcd is killed and restarted.
+    /// etcd is killed and restarted. Then kube-apiserver restarts without its history.
     Etcd(servers::Args),
     /// kube-scheduler binds pods to the same nodes, which are almost full.
     Rival(rival::Args),
-    /// Checks the permissions of the scheduler, and removes each one for a while.
-    Rbac(rbac::Args),
-    /// Pods are created and deleted for a long time, with a fault every minute.
-    Soak(soak::Args),
+    /// The scheduler lacks one permission after another.
+    Rbac,
     /// A tenant causes trouble, which must not delay others.
     Tenants(tenants::Args),
 }
@@ -75,11 +71,9 @@ fn main() -> ExitCode {
         Scenario::Kills(args) => value(&kills::run(args)),
         Scenario::LostReplies(args) => value(&lost_replies::run(args)),
         Scenario::Leader(args) => value(&leader::run(args)),
-        Scenario::Apiserver(args) => value(&servers::run_apiserver(args)),
-        Scenario::Etcd(args) => value(&servers::run_etcd(args)),
+        Scenario::Etcd(args) => value(&servers::run(args)),
         Scenario::Rival(args) => value(&rival::run(args)),
-        Scenario::Rbac(args) => value(&rbac::run(args)),
-        Scenario::Soak(args) => value(&soak::run(args)),
+        Scenario::Rbac => value(&rbac::run()),
         Scenario::Tenants(args) => value(&tenants::run(args, |row| match arguments.output {
             Output::Json => eprintln!("{row}"),
             Output::Text => println!("{row}"),

@@ -19,6 +19,8 @@ mod bad_input;
 mod broken_cluster;
 mod cases;
 #[cfg(feature = "kubernetes")]
+mod chaos;
+#[cfg(feature = "kubernetes")]
 mod chart;
 mod check;
 mod check_config;
@@ -105,7 +107,7 @@ mod repair;
 mod roles;
 mod safe_advice;
 #[cfg(feature = "kubernetes")]
-#[allow(dead_code, reason = "the longer scenarios run on demand: tests/chaos")]
+#[allow(dead_code, reason = "the program in tests/chaos needs more of it than the tests do")]
 #[path = "../chaos/scenarios/mod.rs"]
 mod scenarios;
 mod screens;

@@ -1,4 +1,4 @@
-//! Creates and deletes pods.
+//! Creates pods while a scenario causes faults.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use k8s_openapi::api::core::v1::Pod;
 
-use super::stage::{NAMESPACE, pods};
+use super::stage::pods;
 use crate::control_plane::Cluster;
 
 /// Creates pods at a constant rate until it is stopped, also while the API server is down.
@@ -16,42 +16,19 @@ pub struct Stream {
     thread: JoinHandle<u32>,
 }
 
-/// The lifetime of pods.
-#[derive(Clone, Copy, Debug)]
-pub struct Life {
-    /// The maximum number of pods. After that, each new pod replaces the oldest one.
-    pub population: u32,
-}
-
 impl Stream {
-    /// Pods that are not deleted.
     pub fn start(cluster: &Cluster, per_second: u32, cpu: &'static str) -> Self {
-        Self::start_with(cluster, per_second, cpu, None)
-    }
-
-    pub fn start_with(
-        cluster: &Cluster,
-        per_second: u32,
-        cpu: &'static str,
-        life: Option<Life>,
-    ) -> Self {
         let enough = Arc::new(AtomicBool::new(false));
         let cluster = cluster.clone();
         let ended = enough.clone();
         let pause = Duration::from_secs(1) / per_second;
         let thread = thread::spawn(move || {
             let mut created = 0;
-            let mut deleted = 0;
             let mut next = Instant::now();
             while !ended.load(Ordering::Relaxed) {
                 let pod = &pods("p", created..created + 1, cpu)[0];
                 if is_created(&cluster, pod) {
                     created += 1;
-                }
-                if life.is_some_and(|life| created - deleted > life.population)
-                    && cluster.try_delete::<Pod>(NAMESPACE, &format!("p{deleted}")).is_ok()
-                {
-                    deleted += 1;
                 }
                 next = (next + pause).max(Instant::now() - pause * 10);
                 thread::sleep(next.saturating_duration_since(Instant::now()));

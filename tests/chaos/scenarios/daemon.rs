@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use crate::control_plane::{ControlPlane, Process, free_port, get, wait_for};
+use crate::control_plane::{ControlPlane, Process, free_port, get};
 
 /// A daemon reacts faster than this, even on a busy machine.
 const SOON: Duration = Duration::from_secs(60);
@@ -26,10 +26,6 @@ impl Daemon {
     /// Waits until it makes decisions: it holds the lease, and its cache is complete.
     pub fn wait_until_it_leads(&mut self) {
         self.process.wait_for_line("The caches have caught up with the previous leader.", SOON);
-    }
-
-    pub fn wait_until_ready(&self) {
-        wait_for("a daemon that is ready", SOON, || self.is_ready().then_some(()));
     }
 
     pub fn is_ready(&self) -> bool {

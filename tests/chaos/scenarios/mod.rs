@@ -17,5 +17,4 @@ pub mod lost_replies;
 pub mod rbac;
 pub mod rival;
 pub mod servers;
-pub mod soak;
 pub mod tenants;

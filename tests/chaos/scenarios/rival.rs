@@ -126,7 +126,8 @@ fn report(
     let mut broken: Vec<String> =
         unexplained.iter().map(|rejection| format!("no race explains {rejection:?}")).collect();
     let quorate = side(OURS, history, &judged);
-    if (noticed - quorate.rejected as f64).abs() > 0.5 {
+    // The metric can also count pods of kube-scheduler, on nodes that Quorate has just bound to.
+    if noticed < quorate.rejected as f64 || noticed > rejections.len() as f64 {
         broken.push(format!("Quorate noticed {noticed} of {} rejections", quorate.rejected));
     }
     if lost > 0 {

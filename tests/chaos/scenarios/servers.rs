@@ -1,4 +1,4 @@
-//! kube-apiserver and etcd are killed and restarted, finally without their history.
+//! etcd is killed and restarted. Then kube-apiserver restarts without its history.
 
 use std::thread;
 use std::time::{Duration, Instant};
@@ -47,15 +47,7 @@ pub struct Report {
     pub broken: Vec<String>,
 }
 
-pub fn run_apiserver(args: &Args) -> Report {
-    run(args, Stage::restart_apiserver)
-}
-
-pub fn run_etcd(args: &Args) -> Report {
-    run(args, Stage::restart_etcd)
-}
-
-fn run(args: &Args, kill: impl Fn(&mut Stage)) -> Report {
+pub fn run(args: &Args) -> Report {
     let mut stage = Stage::set(NODES);
     let kubeconfig = stage.plane.kubeconfig(QUORATE);
     let mut daemon = Daemon::start(&stage.plane, &kubeconfig, &PATIENCE);
@@ -64,7 +56,7 @@ fn run(args: &Args, kill: impl Fn(&mut Stage)) -> Report {
     let mut binding_again_seconds = Vec::new();
     for _ in 0..args.kills {
         thread::sleep(CALM);
-        kill(&mut stage);
+        stage.restart_etcd();
         binding_again_seconds.push(until_bound(&stage, Timestamp::now()));
     }
     let pods = stream.end();

@@ -14,8 +14,8 @@ use crate::control_plane::{
 pub const NAMESPACE: &str = "db";
 /// The permissions of the daemon.
 pub const ROLES: &str = include_str!("../../../deploy/rbac.yaml");
-const HOLDS: &str = include_str!("../../../deploy/holds.yaml");
-const PRIORITY_CLASSES: &str = include_str!("../../../deploy/priorityclass.yaml");
+pub const HOLDS: &str = include_str!("../../../deploy/holds.yaml");
+pub const PRIORITY_CLASSES: &str = include_str!("../../../deploy/priorityclass.yaml");
 /// The user name of the daemon in the API server.
 pub const ACCOUNT: &str = "system:serviceaccount:quorate-system:quorate";
 /// The namespace of the daemon's ServiceAccount.

@@ -1,5 +1,4 @@
-//! Checks that the permissions of the scheduler are sufficient and necessary, and removes each one
-//! for a while.
+//! Removes permissions of the scheduler for a while. It must say so, and recover without a restart.
 
 mod permissions;
 mod reasons;
@@ -22,21 +21,21 @@ const SOON: Duration = Duration::from_secs(60);
 const SHOWN_MAX: Duration = Duration::from_secs(30);
 /// How long everything has to work again after a permission is restored.
 const RECOVERED_MAX: Duration = Duration::from_secs(30);
-
-#[derive(Clone, Debug, clap::Args)]
-pub struct Args {
-    /// Only checks the normal permissions.
-    #[arg(long)]
-    pub quick: bool,
-}
+/// The permissions of unlike calls: one watch stands for all. Each takes about 10 s.
+const REMOVED: [&str; 8] = [
+    "list nodes",
+    "watch nodes",
+    "create leases",
+    "create pods/binding",
+    "patch pods/status",
+    "patch persistentvolumeclaims",
+    "patch placementpolicies/status",
+    "create events",
+];
 
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Report {
-    /// Requests that the normal permissions do not allow.
-    pub forbidden: usize,
-    /// Permissions that no request needed.
-    pub unused: Vec<Permission>,
     pub denied: Vec<Denied>,
     pub broken: Vec<String>,
 }
@@ -68,47 +67,19 @@ struct Deprived<'a> {
     rounds: u32,
 }
 
-pub fn run(args: &Args) -> Report {
+pub fn run() -> Report {
     let mut stage = Stage::set(NODES);
     let _controllers = reasons::prepare(&stage);
     let roles = Roles::shipped();
-    let (forbidden, unused) = with_the_shipped_roles(&stage, &roles);
-    let mut broken = Vec::new();
-    if forbidden > 0 {
-        broken.push(format!("{forbidden} requests are not allowed by the shipped roles"));
+    let mut report = Report { denied: Vec::new(), broken: Vec::new() };
+    for (number, name) in REMOVED.into_iter().enumerate() {
+        let permission = roles.allowed().into_iter().find(|one| one.to_string() == name);
+        let (denied, broken) = without(&mut stage, &roles, permission.expect(name), number);
+        eprintln!("{denied:?}");
+        report.denied.push(denied);
+        report.broken.extend(broken);
     }
-    broken.extend(unused.iter().map(|permission| format!("nothing uses {permission}")));
-    let mut denied = Vec::new();
-    if !args.quick {
-        for (number, permission) in roles.allowed().into_iter().enumerate() {
-            let (missed, missing) = without(&mut stage, &roles, permission, number);
-            eprintln!("{missed:?}");
-            denied.push(missed);
-            broken.extend(missing);
-        }
-    }
-    Report { forbidden, unused, denied, broken }
-}
-
-/// Makes the daemon use all permissions. Returns how often one was missing, and which ones were not
-/// needed.
-fn with_the_shipped_roles(stage: &Stage, roles: &Roles) -> (usize, Vec<Permission>) {
-    let mut daemon = Daemon::start(&stage.plane, &stage.plane.kubeconfig(QUORATE), &[]);
-    daemon.wait_until_it_leads();
-    daemon.wait_until_ready();
-    reasons::create(&stage.cluster, "all");
-    let start = Instant::now();
-    let mut round = 0;
-    let mut unused = roles.allowed();
-    while !unused.is_empty() && start.elapsed() < SOON {
-        reasons::repeat(&stage.cluster, "all", round);
-        round += 1;
-        let asked = asked(&stage.plane);
-        unused.retain(|permission| !asked.iter().any(|entry| permission.is_for(entry)));
-    }
-    daemon.process.end(Signal::Term);
-    reasons::clear(&stage.cluster);
-    (refusals(&asked(&stage.plane)), unused.into_iter().collect())
+    report
 }
 
 /// Starts a daemon without a permission, observes it, and restores the permission. Returns the

@@ -7,7 +7,7 @@ use k8s_openapi::api::core::v1::{Node, Pod};
 use serde_json::Value;
 
 use super::super::daemon::Daemon;
-use super::super::stage::{OWN_NAMESPACE, ROLES};
+use super::super::stage::{HOLDS, OWN_NAMESPACE, PRIORITY_CLASSES, ROLES};
 use super::others;
 use crate::control_plane::{
     Cluster, ControlPlane, Options, PodBuilder, Process, QUORATE, Signal, node, pod,
@@ -51,7 +51,9 @@ impl Site {
         for namespace in [OWN_NAMESPACE, TENANT, others::NAMESPACE] {
             self.cluster.create_namespace(namespace);
         }
-        self.cluster.apply(ROLES);
+        for manifests in [ROLES, HOLDS, PRIORITY_CLASSES] {
+            self.cluster.apply(manifests);
+        }
         let nodes = NODES.map(|(name, zone)| {
             let node = node(name).label(ZONE, zone).resource("cpu", NODE_CPU);
             node.resource("pods", "3000").build()
