@@ -136,7 +136,7 @@ impl Checker {
             {
                 self.orders.open.values_mut().for_each(|order| order.note_arrival(new, history));
             }
-            // No hold outlasts its node, so nothing keeps room on a new one of the same name.
+            // A hold outlasts its node only for a while.
             (Some(StoredObject::Node(old)), None) => {
                 self.orders.open.retain(|_, order| order.node != old.metadata.name);
                 return;

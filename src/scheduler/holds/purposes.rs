@@ -126,7 +126,9 @@ impl Scheduler {
     pub(super) fn end_of(&self, hold: &Hold) -> Option<Instant> {
         let HeldRoom { member, node, purpose, .. } = &hold.room;
         let snapshot = &self.cache.snapshot;
-        let index = snapshot.node(node).and_then(|_| snapshot.nodes().find(node))?;
+        let Some(index) = snapshot.node(node).and_then(|_| snapshot.nodes().find(node)) else {
+            return self.end_without_node(hold);
+        };
         let heir = hold.heir(&self.cache);
         // kube-scheduler would keep the room from a successor of its own.
         let is_over = heir.is_some_and(|pod| {
@@ -173,20 +175,7 @@ impl Scheduler {
                 };
                 is_needed.then_some(latest).or_else(|| self.end_while_refused(hold, heir?))
             }
-            Purpose::Restart => {
-                let is_adopted = hold.model.template.owner.is_none();
-                let known = if is_adopted { hold.latest_pod(&self.cache) } else { &hold.model };
-                let limit = self.restart_limit(known, hold.room.is_for_set)?;
-                let unused = match heir {
-                    Some(heir) => self.end_if_unusable(hold, heir, index),
-                    None if self.may_exceed_quota(hold) => return None,
-                    None => {
-                        hold.unclaimed_since.map(|since| since.plus(replaced_within(&hold.model)))
-                    }
-                };
-                let ends = [Some(latest), hold.vacant_since.map(|since| since.plus(limit)), unused];
-                ends.into_iter().flatten().min()
-            }
+            Purpose::Restart => self.end_of_restart(hold, index, latest),
             Purpose::Wait => {
                 let heir = heir?;
                 // A new leader has not tried the pod yet.
@@ -201,6 +190,29 @@ impl Scheduler {
             Purpose::Move => self.is_place_of_move(member, node).then_some(latest),
             Purpose::Overlap => None,
         }
+    }
+
+    fn end_of_restart(&self, hold: &Hold, node: NodeIndex, latest: Instant) -> Option<Instant> {
+        let is_adopted = hold.model.template.owner.is_none();
+        let known = if is_adopted { hold.latest_pod(&self.cache) } else { &hold.model };
+        let limit = self.restart_limit(known, hold.room.is_for_set)?;
+        let unused = match hold.heir(&self.cache) {
+            Some(heir) => self.end_if_unusable(hold, heir, node),
+            None if self.may_exceed_quota(hold) => return None,
+            None => hold.unclaimed_since.map(|since| since.plus(replaced_within(&hold.model))),
+        };
+        let ends = [Some(latest), hold.vacant_since.map(|since| since.plus(limit)), unused];
+        ends.into_iter().flatten().min()
+    }
+
+    /// Only the hold for a new volume outlasts its Node, because a kubelet can register it again.
+    fn end_without_node(&self, hold: &Hold) -> Option<Instant> {
+        let pod = hold.heir(&self.cache).filter(|pod| self.pending.phase(&pod.uid).is_some())?;
+        let is_tied = match self.binder.get(&pod.uid) {
+            Some(binding) => binding.node == hold.room.node,
+            None => self.has_volume_on(pod, &hold.room.node) && !self.is_lost_to_quorate(pod),
+        };
+        (is_tied && hold.room.properties().guards_new_volume).then(|| hold.changed.plus(LONG_WAIT))
     }
 
     /// Whether a pod is between two attempts to bind it to a node: a new leader has not tried it

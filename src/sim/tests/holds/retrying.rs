@@ -118,8 +118,21 @@ fn a_member_keeps_the_room_at_its_new_volume_while_another_pod_preempts_there() 
     site.loses = |op| matches!(op, Op::MarkVictim { .. });
     site.set(rival("urgent", "2").scheduler_name("quorate").priority(10));
     site.pass(SECOND);
-    site.add_volume(0, &["a"]);
     site.change_leader();
+    site.pass(SECOND);
+    site.add_volume(0, &["a"]);
     site.pass(MINUTE);
+    assert_eq!(&*site.node_of("db-0"), "");
     assert_eq!(holds(&site), ["db-0 a1 Volume", "urgent a1 Preemption"]);
+}
+
+#[test]
+fn the_hold_for_a_volume_waits_a_while_for_a_deleted_node() {
+    for (minutes, expected) in [(1, &["db-0 a1 Volume"][..]), (16, &[])] {
+        let mut site = waiting_for_volume(|_| false);
+        site.remove_node("a1");
+        site.add_volume(0, &["a"]);
+        site.pass(minutes * MINUTE);
+        assert_eq!(holds(&site), expected, "{minutes} min");
+    }
 }
