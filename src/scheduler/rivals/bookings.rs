@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::may_use;
+use crate::api::is_default_scheduler;
 use crate::model::{Instant, PodKey, Str};
 use crate::plugins::demands::demands;
 use crate::plugins::usable::{new_claims, selected_node};
@@ -112,7 +113,10 @@ impl Scheduler {
 
 /// The node for which a pod's volumes are made ready, and whether one has been ordered yet.
 fn shown(pod: &PodInfo, view: &View<'_>) -> Option<(Str, bool)> {
-    if let Some(node) = selected_node(pod, view) {
+    // A pod can name a scheduler that does not exist. A nomination proves that one is at work.
+    let is_served =
+        is_default_scheduler(&pod.template.scheduler_name) || !pod.nominated_node.is_empty();
+    if let Some(node) = selected_node(pod, view).filter(|_| is_served) {
         return Some((node.clone(), true));
     }
     let mut claims = new_claims(pod, view).peekable();

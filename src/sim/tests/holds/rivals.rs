@@ -412,13 +412,15 @@ fn a_higher_priority_gets_promised_room_only_by_preemption() {
 }
 
 #[test]
-fn a_claim_promises_no_room_that_the_node_does_not_have() {
-    let mut site = Site::with_one_node("4");
-    site.see(Event::upsert(claim("files").class("disks").selected("a1").build()));
-    site.set(rival("other", "5").claim("files"));
-    site.set(with_disk(0));
-    site.pass(SECOND);
-    assert_eq!(site.ordered_volumes(), ["data-0 a1"]);
+fn a_claim_books_no_room_for_a_pod_that_is_too_large_or_has_no_scheduler() {
+    for other in [rival("other", "5"), rival("other", "3").scheduler_name("nobody")] {
+        let mut site = Site::with_one_node("4");
+        site.see(Event::upsert(claim("files").class("disks").selected("a1").build()));
+        site.set(other.claim("files"));
+        site.set(with_disk(0));
+        site.pass(5 * SECOND);
+        assert_eq!(site.ordered_volumes(), ["data-0 a1"]);
+    }
 }
 
 #[test]
