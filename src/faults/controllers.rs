@@ -233,6 +233,12 @@ impl World<'_> {
                 node: &other.status.nominated_node_name,
                 doubtful: false,
             }));
+            // It is the scheduler of `rival.rs`, and so knows of the bindings under way there.
+            let unbound = self.history.pods.values().filter(|own| own.spec.node_name.is_empty());
+            scene.placed.extend(unbound.filter_map(|own| {
+                let node = self.rival.assumed.get(&own.metadata.uid)?;
+                Some(PodOnNode { pod: own, node, doubtful: false })
+            }));
 
             let nodes = self.history.nodes.keys().map(|key| &key.name);
             let nodes: Vec<&Str> =
