@@ -12,8 +12,6 @@ use crate::model::{Instant, Str};
 use crate::plugins::usable::selected_node;
 use crate::snapshot::PodInfo;
 
-/// In a healthy cluster, a pod passes each of these phases sooner, and so costs no event.
-pub(super) const REPORTED_AFTER: Duration = Duration::from_secs(10);
 /// The API server deletes an event after an hour.
 const REPEATED_EVERY: Duration = Duration::from_secs(30 * 60);
 /// In a burst, thousands of pods are delayed. 20 events a second leave the API server to bindings.

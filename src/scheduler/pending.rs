@@ -5,11 +5,11 @@
 //! `end_pending` is the only exit.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use rustc_hash::FxHashMap;
 
 use self::Phase::{Asking, Binding, Gated, Preempting, Queued, Securing, Unschedulable, Waiting};
-use super::delays::REPORTED_AFTER;
 use super::extenders::Question;
 use super::holds::{Arrivals, Stage};
 use super::placeholders::Ask;
@@ -18,6 +18,9 @@ use crate::api::phase::PhaseName;
 use crate::model::{Instant, Str};
 use crate::queue::QueuedPod;
 use crate::waiting::Wait;
+
+/// In a healthy cluster, a pod passes a phase sooner, and so costs no event.
+const REPORTED_AFTER: Duration = Duration::from_secs(10);
 
 /// Quorate's pods that are neither bound nor terminating.
 #[derive(Debug, Default)]

@@ -29,8 +29,7 @@ pub(super) fn safer_places(
     memo: &TopologyMemo,
     kind: UnitKind,
 ) -> Option<SaferPlaces> {
-    let memberships = view.memberships(pod);
-    memberships.first()?;
+    let memberships = Some(view.memberships(pod)).filter(|groups| !groups.is_empty())?;
     let domains = memo.domains(view);
     let crowded = crowded_groups(pod, voting(&memberships, view, kind), view, node, &domains);
     let definition = &crowded.first()?.membership.definition;
