@@ -81,15 +81,16 @@ impl OpenBinding {
             calls.nominate(&pod, &self.node, now);
             self.is_nominated = true;
         }
-        let is_expired = |time: Instant| now.since(time) + CALL_DEADLINE > ANSWER_AGE_MAX;
+        // Once all volumes are ordered, a new answer of the extenders could not change the node.
+        let is_expired =
+            self.accepted_at.is_some_and(|at| now.since(at) + CALL_DEADLINE > ANSWER_AGE_MAX)
+                && !self.claims.iter().all(ClaimDecision::is_written);
         let until = match progress {
             Progress::Done if is_first => return self.post(calls, cache, now),
             Progress::Done => return self.step(BindingStep::Post, calls, cache, now),
             Progress::Wait(pause) => now.plus(pause),
             Progress::Do(_) if now < calls.paused_until => calls.paused_until,
-            Progress::Do(_) if self.accepted_at.is_some_and(is_expired) => {
-                return Some(Requeue::AtOnce);
-            }
+            Progress::Do(_) if is_expired => return Some(Requeue::AtOnce),
             Progress::Do(writes) => {
                 // A write that is sent again comes seconds after the last check of the room.
                 if !is_first && let Some(requeue) = self.recheck_place(cache) {

@@ -225,3 +225,20 @@ fn a_write_to_a_claim_is_not_repeated_on_an_expired_answer() {
     site.pass(2 * MINUTE);
     assert_eq!(site.ordered_volumes().len(), 1);
 }
+
+#[test]
+fn an_ordered_volume_keeps_its_node_while_the_watch_lags_and_the_answer_expires() {
+    let mut site = extend(Site::with_one_node("4"), &[Value::Null]);
+    site.set(with_disk(0));
+    site.pass(SECOND);
+    site.extender = |_| None;
+    let mut outcome = Outcome::Applied(None);
+    for _ in 0..60 {
+        for write in std::mem::take(&mut site.lost) {
+            let conflict = Outcome::Refused { code: 409, retry_after: None };
+            site.answer(Reply::new(write.id, std::mem::replace(&mut outcome, conflict)));
+        }
+        site.pass(SECOND);
+    }
+    assert_eq!(&*site.node_of("db-0"), "a1");
+}

@@ -35,6 +35,10 @@ pub enum ClaimDecision {
 }
 
 impl ClaimDecision {
+    pub(crate) fn is_written(&self) -> bool {
+        matches!(self, Self::Bind { written: true, .. } | Self::Provision { written: true, .. })
+    }
+
     pub fn claim(&self) -> &PodKey {
         match self {
             Self::Bind { claim, .. } | Self::Provision { claim, .. } => claim,
