@@ -61,9 +61,7 @@ impl World<'_> {
         let is_full = pod.is_some_and(tenant::is_full);
         match rule(op, pod) {
             // The API server answers 403, which the daemon reads as the end of the pod.
-            _ if matches!(op, Op::Bind { .. })
-                && self.terminating_namespaces.contains(&key.namespace) =>
-            {
+            _ if matches!(op, Op::Bind { .. }) && self.history.is_terminating(&key.namespace) => {
                 Ruling::Refused(404)
             }
             // Each renewal writes another time, which the rules for all simulations do not know.

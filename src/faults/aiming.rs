@@ -67,7 +67,7 @@ impl World<'_> {
     }
 
     fn delete_namespace(&mut self, name: &Str) {
-        if self.terminating_namespaces.insert(name.clone()) {
+        if !self.history.is_terminating(name) {
             let mut namespace = api::Namespace::default();
             namespace.metadata.name = name.clone();
             namespace.metadata.deletion_timestamp = self.timestamp();
@@ -83,7 +83,6 @@ impl World<'_> {
         for key in pods.cloned().collect::<Vec<_>>() {
             self.remove(Kind::Pod, &key);
         }
-        self.terminating_namespaces.remove(name);
         self.remove(Kind::Namespace, &PodKey::new("", name.clone()));
     }
 

@@ -171,6 +171,10 @@ impl StoredObject {
 }
 
 impl History {
+    pub(super) fn is_terminating(&self, namespace: &str) -> bool {
+        self.others.contains_key(&(Kind::Namespace, PodKey::new("", namespace)))
+    }
+
     /// The version of the last write.
     pub fn revision(&self) -> u64 {
         self.log.len() as u64

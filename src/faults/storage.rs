@@ -175,7 +175,7 @@ impl World<'_> {
     pub(super) fn drop_claims(&mut self, pod: &PodKey) {
         let planned =
             self.plan.claims.get(&*pod.name).into_iter().flatten().map(|claim| claim.key());
-        let mounted = self.pod(pod).into_iter().flat_map(|pod| claims::names(pod));
+        let mounted = self.pod(pod).into_iter().flat_map(claims::names);
         for claim in planned.chain(mounted).collect::<BTreeSet<_>>() {
             self.storage.resume_at(self.history.revision());
             let doomed = self.storage.doom_claim(&claim);

@@ -94,7 +94,6 @@ pub struct World<'a> {
     pub(super) observer: Observer,
     /// The phases in which a pod has been disturbed on purpose.
     pub(super) aimed: BTreeSet<PhaseName>,
-    pub(super) terminating_namespaces: BTreeSet<Str>,
     /// Until then, pods may wait although they fit: see `let_pods_wait`.
     pub(super) may_wait_until: Instant,
     /// For the uid of each member of a move: when the phase Evicting was stored, and the target.
@@ -180,7 +179,6 @@ impl<'a> World<'a> {
             stray_entry: None,
             observer: Observer::default(),
             aimed: BTreeSet::new(),
-            terminating_namespaces: BTreeSet::new(),
             evicting: BTreeMap::new(),
             may_wait_until: Instant::default(),
             under_way: Agenda::default(),

@@ -218,6 +218,7 @@ impl VolumeOrder {
             pod.metadata.uid == self.uid
                 && pod.spec.node_name.is_empty()
                 && pod.metadata.deletion_timestamp.is_none()
+                && !history.is_terminating(&self.pod.namespace)
         })
     }
 }
