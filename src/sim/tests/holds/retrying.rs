@@ -111,12 +111,12 @@ fn a_member_keeps_its_hold_until_a_higher_priority_really_has_its_room() {
 
 #[test]
 fn a_member_keeps_the_room_at_its_new_volume_while_another_pod_preempts_there() {
-    let mut site = Site::with_one_node("4");
+    let mut site = Site::with_one_node("5");
     site.set(web("victim", "a1").requests(&[("cpu", "2")]).priority(-1));
     site.set(with_disk(0).with(|pod| pod.spec.preemption_policy = Some("Never".into())));
     site.pass_selecting(2);
     site.loses = |op| matches!(op, Op::MarkVictim { .. });
-    site.set(rival("urgent", "2").scheduler_name("quorate").priority(10));
+    site.set(rival("urgent", "3").scheduler_name("quorate").priority(10));
     site.pass(SECOND);
     site.change_leader();
     site.pass(SECOND);
