@@ -440,12 +440,12 @@ fn a_placeholder_asks_for_a_node_in_the_safe_zone_until_there_is_one() {
 #[test]
 fn a_move_creates_no_holds_while_its_namespace_is_being_deleted() {
     let mut site = usual();
-    site.loses = |op| matches!(op, Op::Repair(RepairOp::ReadLease { .. }));
+    site.loses = is_eviction;
     assert!((0..3600).any(|_| {
         site.pass(MINUTE / 60);
         !site.lost.is_empty()
     }));
-    site.calls.clear();
+    assert!(site.calls.drain(..).any(|op| super::holds::is_creation(&op)));
     let namespace = json!({"metadata": {"name": "default", "deletionTimestamp": site.ago(0)}});
     site.see_json(Some(Kind::Namespace), namespace);
     (0..5).for_each(|_| site.pass(MINUTE / 60));
