@@ -15,10 +15,10 @@ use crate::model::{Instant, PodKey, Resources, Str};
 use crate::plugins::demands::demands;
 use crate::snapshot::{PodInfo, Snapshot};
 
-/// The search for rivals reads all pending pods, so it is not repeated any sooner.
+/// The least time between two searches for rivals, because each search reads all pending pods.
 const LOOK_PAUSE: Duration = Duration::from_millis(50);
-/// A barrier outlasts its rival by this time. A rival that is bound has often preempted a pod,
-/// whose replacement is the next rival.
+/// How long a hold keeps blocking a rival's priority after that rival stops competing. A rival that
+/// is bound has often preempted a pod, whose replacement is the next rival.
 const LOWERED_AFTER: Duration = Duration::from_secs(3);
 
 /// Room on one node for one member.
@@ -27,7 +27,7 @@ pub(super) struct Hold {
     pub room: HeldRoom,
     /// The pod whose requests and priority the hold has.
     pub model: Arc<PodInfo>,
-    /// The name of the pod that gets the room. A ReplicaSet gives each successor another one.
+    /// The name of the pod that gets the room. It changes if the replacement pod has a new name.
     pub heir_name: PodKey,
     pub since: Instant,
     /// When the hold got its present purpose.
@@ -35,17 +35,17 @@ pub(super) struct Hold {
     /// Whether the member waits for a new volume on this node, and when it last did.
     pub is_ordered: bool,
     pub ordered_until: Option<Instant>,
-    /// Since when the watch shows kube-scheduler a pod that keeps all of the room.
+    /// Since when the watch has shown the main or the raised hold pod as nominated to the node.
     pub kept_since: Option<Instant>,
-    /// None if the hold cannot be raised.
+    /// The last decision whether to use the raised PriorityClass. None if the hold cannot use it.
     pub raise: Option<Raise>,
-    /// When the predecessor was first found to be gone.
+    /// When the member's old pod was first found to be gone.
     pub vacant_since: Option<Instant>,
     /// Since when the controller could have created a successor, and has not.
     pub unclaimed_since: Option<Instant>,
-    /// What its namespace requested when the hold began, and its quota therefore allows.
+    /// The namespace's total requests when the hold began. Its quota allows at least that much.
     proven_quota: Option<Resources>,
-    /// What the snapshot counts on the node in place of the member.
+    /// A copy of the member, nominated in the snapshot so that Quorate leaves the room free.
     stand_in: Option<Arc<PodInfo>>,
     /// Whether other pods have taken the room, and the hold has not got it back.
     is_displaced: bool,
@@ -56,14 +56,14 @@ pub(super) struct Hold {
     look: Option<Look>,
 }
 
-/// The last search for rivals.
+/// The cached result of the last search for pending pods that could take the held room.
 #[derive(Debug)]
 struct Look {
     barrier: Barrier,
     at: Instant,
-    /// How many changes the cluster had had by then.
+    /// The value of `Holds::changes` at the time of the search.
     changes: u64,
-    /// When the barrier ends, if it has no rival any more.
+    /// When `barrier` expires. Set only once no rival of that priority is left.
     lowered_at: Option<Instant>,
 }
 
@@ -96,7 +96,7 @@ impl Hold {
         cache.pod_named(&self.heir_name).filter(|pod| pod.uid != self.room.predecessor)
     }
 
-    /// The newest pod of the member that exists, or else the model.
+    /// The newest existing pod of the member, or else the pod from which the hold was sized.
     pub(super) fn latest_pod<'a>(&'a self, cache: &'a Cache) -> &'a Arc<PodInfo> {
         self.heir(cache).or_else(|| cache.pod(&self.room.predecessor)).unwrap_or(&self.model)
     }
@@ -105,7 +105,7 @@ impl Hold {
         self.raise.is_some_and(|raise| raise.is_raised)
     }
 
-    /// The name of the pod while the hold is raised, or while it is not.
+    /// The name of the hold pod with the raised priority, or of that with the member's priority.
     pub(super) fn name_of_pod(&self, is_raised: bool) -> Str {
         match is_raised {
             true => [&self.pod_name, RAISED_SUFFIX].concat().into(),
@@ -113,8 +113,8 @@ impl Hold {
         }
     }
 
-    /// Notes that the predecessor is gone, and whether it has a successor. `claimed` is what the
-    /// namespace requests, in pods and in holds without a pod.
+    /// Records since when the member's old pod is gone, and since when a replacement is missing.
+    /// `claimed` sums the requests of the namespace's pods and of its holds that await a new pod.
     fn follow(&mut self, cache: &Cache, readiness: &Readiness, claimed: &Resources, now: Instant) {
         let quota = self.proven_quota.get_or_insert_with(|| claimed.clone());
         let is_within_quota = claimed.iter().all(|(name, amount)| amount <= quota.get(name));
@@ -131,7 +131,7 @@ impl Hold {
         self.stand_in.is_some()
     }
 
-    /// Finds from which pods of kube-scheduler to keep the room. `changes` counts cluster changes.
+    /// Decides which kube-scheduler pods to keep out of the room. `changes` counts cluster changes.
     pub(super) fn barrier(
         &mut self,
         cache: &Cache,
@@ -139,7 +139,7 @@ impl Hold {
         changes: u64,
         now: Instant,
     ) -> Barrier {
-        // Until the heir shows its scheduler, only the rivals that were there before are kept out.
+        // The next pod may use kube-scheduler and must not be blocked, so keep the last result.
         if self.is_counted() && self.may_lose_heir {
             let Some(look) = &mut self.look else { return Barrier::Unneeded };
             (look.changes, look.lowered_at) = (changes, None);
@@ -173,7 +173,7 @@ impl Hold {
         self.look.insert(look).barrier.clone()
     }
 
-    /// When to search for rivals again. None if the answer would be the same.
+    /// When to search for rivals again. None if there is no cached result, or it stays valid.
     pub(super) fn next_look(&self, changes: u64) -> Option<Instant> {
         let look = self.look.as_ref()?;
         (look.changes != changes).then(|| look.at.plus(LOOK_PAUSE)).or(look.lowered_at)
@@ -204,7 +204,7 @@ impl Hold {
         self.is_on_node(&self.room.predecessor, &cache.snapshot) || self.has_heir_on_node(cache)
     }
 
-    /// Whether the new pod is being bound to the node, or preempts there.
+    /// Whether the member's new pod is being bound to the held node, or preempts there.
     fn has_heir_on_node(&self, cache: &Cache) -> bool {
         let snapshot = &cache.snapshot;
         self.heir(cache).is_some_and(|pod| {
@@ -216,8 +216,8 @@ impl Hold {
         snapshot.node_of(uid).is_some_and(|node| *snapshot.nodes().name(node) == self.room.node)
     }
 
-    /// Whether the node has room for the member beside these others: now, and when the pods that
-    /// preempt there have replaced their victims.
+    /// Whether the held node has room for both the member and `others`: now, and after the pods
+    /// that preempt there have replaced their victims.
     fn fits_beside(&self, others: &[Arc<PodInfo>], cache: &Cache) -> bool {
         let view = cache.snapshot.view();
         let Some(node) = view.nodes().find(&self.room.node) else { return false };
@@ -254,7 +254,7 @@ impl Hold {
         }
     }
 
-    /// Removes the stand-in from the snapshot. Returns the stand-in if that has freed room.
+    /// Removes the pod that reserves the room in the snapshot. Returns it if that has freed room.
     pub(super) fn uncount(&mut self, snapshot: &mut Snapshot) -> Option<Arc<PodInfo>> {
         self.stand_in.take().filter(|pod| snapshot.withdraw_nomination(&pod.uid))
     }
@@ -283,11 +283,11 @@ pub(super) fn follow<'a>(
     }
 }
 
-/// Lets the snapshot count each hold whose member does not count on its node.
+/// Reserves each hold's room in the snapshot, unless a pod of its member already counts there.
 ///
-/// If others have taken some of the room of members that restart or wait, only those count that
-/// still fit, and the pending ones first. Otherwise, two would keep the last place from each other.
-/// A member that has lost its place comes last, so that it does not take that of the next one.
+/// Holds of restarting or waiting members count only if they still fit, those with a pending pod
+/// first. Otherwise, two holds would block each other from the last free place. A member that has
+/// already lost its room comes last, so that it does not take the room of another member.
 pub(super) fn count<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &mut Cache) {
     let mut holds: Vec<&mut Hold> = holds.collect();
     holds.sort_by_cached_key(|hold| (hold.is_displaced, hold.heir(cache).is_none()));
@@ -305,7 +305,7 @@ pub(super) fn count<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &mut C
     }
 }
 
-/// Whether a hold like `pod` keeps enough room for `member`, against the same pods.
+/// Whether `pod` has the same priority as `member`, and requests at least as much of each resource.
 pub(super) fn covers(pod: &PodInfo, member: &PodInfo) -> bool {
     pod.template.priority == member.template.priority && is_as_large(pod, member)
 }

@@ -1,7 +1,7 @@
 //! How many holds there may be, and how many are set at a time.
 //!
-//! No hold gives way to another, because its member may have ordered a volume that cannot follow.
-//! At a limit, the next member waits before it orders.
+//! No hold is dropped for another, because its member may be getting a volume that cannot move.
+//! When a limit is reached, the next member waits before its volume is provisioned.
 
 use std::time::Duration;
 
@@ -13,18 +13,18 @@ use crate::cache::Cache;
 use crate::model::{Instant, Str};
 use crate::scheduler::pending::{Pending, Phase};
 
-/// The most holds. Each costs the API server one pod that never runs, and 4,096 are under 3 % of
-/// the pods that Kubernetes supports. Moves, of which there are few, get theirs in any case.
+/// The maximum number of holds. Each costs the API server one pod that never runs, and 4,096 are
+/// under 3 % of the pods that Kubernetes supports. Holds for moves are few, and are exempt.
 pub(super) const HOLDS_MAX: usize = 4096;
-/// The most pods for which holds are being set at a time: these pods have their *turn*. They keep
-/// all calls of the keeper busy, so more would only make each of them wait longer.
+/// The most pods for which holds are being set at a time: these pods have their *turn*. So many
+/// already use all of `Keeper`'s concurrent API calls, so more would only make each wait longer.
 const TURNS_MAX: usize = 128;
-/// Volumes *flow* for this long after one has become ready. In a burst, dozens do each second.
+/// Volumes count as arriving quickly for this long after one is ready. Bursts have dozens a second.
 const FLOWS_FOR: Duration = Duration::from_secs(1);
-/// Cloud disks take seconds. After this time, the next pod no longer expects the hold to end soon.
+/// How long a pod awaiting its volume can count against `TURNS_MAX`. Cloud disks take seconds.
 const VOLUME_EXPECTED_WITHIN: Duration = Duration::from_secs(15);
 
-/// The pods that have their turn, by namespace.
+/// How many pods count against `TURNS_MAX`, in total and by namespace.
 #[derive(Default)]
 pub(super) struct Turns {
     all: usize,
@@ -37,8 +37,8 @@ impl Holds {
         is_within_share(HOLDS_MAX, self.table.len(), || self.of_namespace(namespace).count())
     }
 
-    /// Counts the turns. A turn lasts until the pod's room is secured or, while volumes flow, until
-    /// the pod is bound. The next pod then reuses the pod of the hold, and saves two calls of nine.
+    /// Counts the pods against `TURNS_MAX`: until their room is secured or, while volumes arrive
+    /// quickly, until they are bound. The next pod then reuses the hold pod, saving 2 of 9 calls.
     pub(super) fn turns(&self, cache: &Cache, pending: &Pending, now: Instant) -> Turns {
         let flows = self.last_served.is_some_and(|time| now < time.plus(FLOWS_FOR));
         let has_turn = |hold: &&Hold| {
@@ -54,7 +54,7 @@ impl Holds {
 }
 
 impl Turns {
-    /// Gives a pod of this namespace its turn, if one is left.
+    /// Counts one more pod against `TURNS_MAX`. Returns false instead if the namespace must wait.
     pub(super) fn take(&mut self, namespace: &Str) -> bool {
         let own = || self.of_namespace.get(namespace).copied().unwrap_or(0);
         let is_left = is_within_share(TURNS_MAX, self.all, own);
@@ -70,8 +70,8 @@ impl Turns {
     }
 }
 
-/// Whether a namespace may take another of `most` places. It may while it has fewer than are still
-/// free, so that one namespace gets half of them, and never stops another.
+/// Whether a namespace may take another of `most` slots. It may while it has fewer than are still
+/// free, so that a single namespace gets at most half, and cannot block the other namespaces.
 fn is_within_share(most: usize, taken: usize, own: impl FnOnce() -> usize) -> bool {
     let free = most.saturating_sub(taken);
     taken < free || own() < free

@@ -1,7 +1,7 @@
-//! The line in which pods wait for a hold while the limit is reached: the highest priority first.
+//! The queue of pods that wait for a hold because of the limits in `limits.rs`, by priority.
 //!
-//! Thousands of pods of a namespace at its limit may stand in it. Only the first of each namespace
-//! is looked at, so that they cost the others no time.
+//! A namespace that has used up its share may have thousands of pods here. Only the first pod of
+//! each namespace is examined, so that the rest do not slow down other namespaces.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,7 +10,7 @@ use std::ops::Bound;
 use crate::model::Str;
 use crate::snapshot::PodInfo;
 
-/// Sorts by the priority, and then by the order of arrival.
+/// A pod's position in the queue for holds: highest priority first, then in order of arrival.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::scheduler) struct Place {
     rank: (Reverse<i32>, u64),

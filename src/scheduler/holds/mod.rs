@@ -1,9 +1,9 @@
 //! Holds keep room on a node for a member that is not there yet. `docs/reference/holds.md` has the
 //! rules.
 //!
-//! A hold counts twice. Quorate's own decisions see a stand-in in the snapshot, and kube-scheduler
-//! sees a gated pod with a nomination. Each turn checks all holds against the cluster, so no caller
-//! has to release one.
+//! A hold has two forms. Quorate sees a nominated copy of the member in its snapshot, and
+//! kube-scheduler sees a gated pod with a nomination. Each scheduler turn checks all holds against
+//! the cluster, so no caller has to release a hold.
 
 mod hold;
 mod limits;
@@ -37,14 +37,14 @@ use crate::api::own_pod::OwnPodKind;
 use crate::model::{Instant, PodKey, Str};
 use crate::snapshot::PodInfo;
 
-/// A check reads all holds, and a burst of new members brings hundreds of events a second. So each
-/// hold for a binding, beyond the first few, adds this much to a pause between two checks.
+/// What each hold for a binding, beyond `WITHOUT_PAUSE_MAX`, adds to the pause between checks of
+/// the holds. A check reads all holds, and a burst of members brings hundreds of events a second.
 const PAUSE_FOR_HOLD: Duration = Duration::from_micros(500);
 const WITHOUT_PAUSE_MAX: usize = 8;
-/// Up to this pause, the calls of a hold still follow each other quickly.
+/// Caps the pause from `PAUSE_FOR_HOLD`, so that a hold's API calls still follow in quick order.
 const PAUSE_MAX: Duration = Duration::from_millis(60);
-/// With very many holds of any purpose, the pause grows further, so that checks leave time for
-/// scheduling. Each hold beyond the first hundreds adds several times what its check takes.
+/// The pause between checks of the holds, per hold beyond `CROWD_FROM`. It is several times the
+/// cost of checking one hold, so that very many holds still leave time for scheduling.
 const PAUSE_IN_CROWD: Duration = Duration::from_micros(100);
 const CROWD_FROM: usize = 256;
 const AT_LIMIT: &str = "the limit on holds is reached";
@@ -54,7 +54,7 @@ const AT_LIMIT: &str = "the limit on holds is reached";
 #[serde(rename_all = "camelCase")]
 pub(crate) struct HoldSettings {
     pub namespace: Str,
-    /// The PriorityClass of raised holds. Empty if no hold is raised.
+    /// The PriorityClass for holds that must outrank their member. Empty turns such holds off.
     #[serde(default, skip_serializing_if = "str::is_empty")]
     pub priority_class: Str,
     /// The settings for placeholders. If repair has its own, those are used instead.
@@ -66,24 +66,24 @@ pub(crate) struct HoldSettings {
 #[derive(Debug, Default)]
 pub(super) struct Holds {
     table: BTreeMap<HoldKey, Hold>,
-    /// None if holds get no pods. Moves then keep their room only from Quorate's own pods.
+    /// None if hold pods are disabled. A move's hold then blocks only pods that Quorate schedules.
     settings: Option<HoldSettings>,
     /// The pods that have left their nodes since the last turn.
     departures: BTreeMap<PodKey, Arc<PodInfo>>,
     /// When the next hold ends, if nothing happens before.
     next_end: Option<Instant>,
-    /// Counts the changes of all objects.
+    /// Counts the changes to cluster objects, to detect that a cached decision is outdated.
     pub changes: u64,
-    /// Whether the keeper and the metric know of any hold.
+    /// Whether the last `order_pods` saw any hold, so that pods and the metric may need clearing.
     has_orders: bool,
     pub line: Line,
-    /// The holds that have ended in the last check, and whose pods other members can get.
+    /// The holds that the last check ended because their member is bound. Their pods can be reused.
     served: Vec<Hold>,
     /// When `served` last had a hold.
     last_served: Option<Instant>,
-    /// When the next check may run.
+    /// The earliest time at which the holds are checked against the cluster again.
     next_check: Instant,
-    /// No hold is raised before this time, because the API server has refused a raised hold.
+    /// No hold gets the raised priority until this time, because the API server refused such a pod.
     raises_from: Instant,
     pub readiness: Readiness,
 }
@@ -125,7 +125,7 @@ impl Holds {
         rooms.map(|room| &room.member)
     }
 
-    /// The time from one check to the next.
+    /// The time between two checks of all holds. It grows with the number of holds.
     fn pause(&self) -> Duration {
         let beyond = |count: usize, first: usize| {
             u32::try_from(count.saturating_sub(first)).unwrap_or(u32::MAX)
@@ -139,7 +139,7 @@ impl Holds {
         self.table.get(&(member.clone(), node.clone()))
     }
 
-    /// The pod that a hold has now. None if holds get no pods.
+    /// The key of the hold's current pod. None if hold pods are disabled.
     fn pod_of(&self, hold: &Hold) -> Option<PodKey> {
         let namespace = self.settings.as_ref()?.namespace.clone();
         Some(PodKey::new(namespace, hold.name_of_pod(hold.is_raised())))
@@ -166,11 +166,11 @@ impl Scheduler {
         }
         settings.placeholders.iter().for_each(|it| self.keeper.add_namespace(&it.namespace));
         self.keeper.add_namespace(&settings.namespace);
-        // Holds keep kube-scheduler out, which does not run if Quorate has its name.
+        // No hold pods are needed if Quorate is `default-scheduler`: kube-scheduler does not run.
         self.holds.settings = Some(settings).filter(|_| !self.serves_default_scheduler());
     }
 
-    /// None if holds get no pods.
+    /// The settings for holds, or None if hold pods are disabled.
     #[cfg(feature = "kubernetes")]
     pub(crate) fn hold_settings(&self) -> Option<&HoldSettings> {
         self.holds.settings.as_ref()
@@ -214,7 +214,7 @@ impl Scheduler {
         self.holds.get(member, node)?.heir(&self.cache)
     }
 
-    /// Begins and ends holds. This comes before any pod is scheduled.
+    /// Begins and ends holds. Each turn calls it before scheduling any pod.
     pub(super) fn update_holds(&mut self, now: Instant) {
         if !self.synced {
             return;
@@ -267,7 +267,7 @@ impl Scheduler {
         }
     }
 
-    /// Brings the stand-ins up to date. Call it after a pod has got or lost a node.
+    /// Updates the room that holds reserve in the snapshot. Call when a pod gets or loses a node.
     pub(super) fn count_holds(&mut self) {
         hold::count(self.holds.table.values_mut(), &mut self.cache);
     }

@@ -23,7 +23,7 @@ const HARMFUL: &str = "a hold could make kube-scheduler preempt other pods";
 const SHRUNK: &str = "a webhook has lowered the requests of the hold";
 
 impl Holds {
-    /// Takes over the pods of an earlier leader. The next check ends those without a purpose.
+    /// Takes over the hold pods of an earlier leader. The next check ends those no longer needed.
     pub(super) fn adopt(&mut self, keeper: &mut Keeper, cache: &Cache, now: Instant) {
         let left = keeper.adopt(OwnPodKind::Hold);
         let Some(settings) = &self.settings else { return };
@@ -34,14 +34,14 @@ impl Holds {
                 keeper.get(&PodKey::new(settings.namespace.clone(), &*hold.pod_name)).is_none()
             };
             match self.table.get_mut(&key_of(&room)) {
-                // A standby wants the same holds for restarts, but has created no pods.
+                // Reuse the pod: as a standby, this process tracked the hold but created no pod.
                 Some(hold) if lacks_pod(hold) && covers(pod, &hold.model) => {
                     hold.pod_name = shown.key.name;
                 }
                 Some(_) => {}
                 None => {
                     let (name, model) = match shown.key.name.strip_suffix(RAISED_SUFFIX) {
-                        // A raised hold does not show the priority of its member.
+                        // A raised hold pod lacks the member's priority, so use the member's pod.
                         Some(name) => {
                             let member = cache.pod_named(&room.member);
                             (name.into(), member.filter(|member| is_as_large(pod, member)).cloned())
@@ -58,7 +58,7 @@ impl Holds {
         }
     }
 
-    /// Orders the pods of all holds, and notes their states. Returns when to call again.
+    /// Requests each hold's pods from `keeper` and records its state. Returns when to call again.
     pub(super) fn order_pods(
         &mut self,
         keeper: &mut Keeper,
@@ -82,7 +82,7 @@ impl Holds {
                 Barrier::Full | Barrier::Unneeded => None,
                 Barrier::Harmful => Some(HoldState::Failed(HARMFUL.into())),
                 Barrier::Against(_) if spare == 0 => Some(HoldState::Failed(AT_LIMIT.into())),
-                // The priority of a pod cannot change, so this takes a second one.
+                // A pod's priority is immutable, so add a second hold pod at the rival's priority.
                 Barrier::Against(rival) => {
                     spare -= 1;
                     let name = format!("{pod_name}-{:x}", rival.template.priority).into();
@@ -101,7 +101,7 @@ impl Holds {
                 false => orders.add(pod_name, room, model, rank_of(model), is_nominated),
             };
 
-            // While a hold is raised or lowered, its earlier pod still keeps the room.
+            // Check both pods: while the hold's priority changes, the old pod still keeps the room.
             let is_kept = orders.is_watched(pod_name, &room.node)
                 || orders.is_watched(&hold.name_of_pod(true), &room.node);
             hold.kept_since = is_kept.then(|| hold.kept_since.unwrap_or(now));
@@ -120,7 +120,7 @@ impl Holds {
     }
 }
 
-/// The orders of one turn.
+/// Collects the hold pods that one call of `order_pods` requests from the keeper.
 struct Orders<'a> {
     keeper: &'a mut Keeper,
     cache: &'a Cache,
@@ -137,7 +137,7 @@ impl Orders<'_> {
         pod.is_some_and(|pod| !pod.nominated_node.is_empty())
     }
 
-    /// Whether the pod has this node, and the watch has shown that.
+    /// Whether the hold pod `name` is nominated to `node`, and the watch has shown that.
     fn is_watched(&self, name: &Str, node: &Str) -> bool {
         let pod = self.keeper.get(&PodKey::new(self.namespace.clone(), name.clone()));
         pod.is_some_and(|pod| {
@@ -145,7 +145,7 @@ impl Orders<'_> {
         })
     }
 
-    /// Orders a pod with the requests of `sized_like`.
+    /// Asks the keeper for a hold pod with the requests of `sized_like`, and returns its state.
     fn add(
         &mut self,
         name: &Str,
@@ -181,7 +181,6 @@ impl Orders<'_> {
     }
 }
 
-/// A PriorityClass and its value.
 struct Rank<'a> {
     class: &'a str,
     priority: i32,

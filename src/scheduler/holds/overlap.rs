@@ -1,7 +1,7 @@
 //! How to hold room that a leaving pod still uses.
 //!
-//! kube-scheduler counts the pod and the hold, so it could preempt although everything fits. The
-//! hold therefore stays out of its sight, unless a pending pod would take the room.
+//! kube-scheduler counts both the pod and the hold, so it could preempt although everything fits.
+//! The hold therefore gets no nominated node, unless a pending pod (a *rival*) would take the room.
 
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -16,21 +16,21 @@ use crate::snapshot::{NodeIndex, Overlay, PodInfo, View};
 /// The filters run for at most this many pending pods. The next one is assumed to be a rival.
 const FILTERED_MAX: usize = 64;
 
-/// From which pods of kube-scheduler a hold keeps its room.
+/// Which of kube-scheduler's pods a hold keeps out of its room.
 #[derive(Clone, Debug)]
 pub(super) enum Barrier {
-    /// From all up to the priority of the member.
+    /// Blocks all pods up to the priority of the member.
     Full,
-    /// From all up to the priority of this pending pod, which is lower.
+    /// Blocks all pods up to the priority of this pending pod, which is below the member's.
     Against(Arc<PodInfo>),
-    /// From none: nobody waits for the room, or the member will not fit.
+    /// Blocks nothing: no pending pod would take the room, or the member will not fit.
     Unneeded,
-    /// From none, although a pod waits for the room. A hold could get a bystander preempted.
+    /// Blocks nothing although a pod wants the room: a hold could get an unrelated pod preempted.
     Harmful,
 }
 
 impl Barrier {
-    /// The highest priority that is kept from the room of this member.
+    /// The highest priority that is kept out of the member's room. None if nothing is blocked.
     pub(super) fn priority(&self, member: &PodInfo) -> Option<i32> {
         match self {
             Self::Full => Some(member.template.priority),
@@ -61,14 +61,14 @@ impl Overlap<'_> {
             if !self.invites_preemption(priority) {
                 return if priority == own { Barrier::Full } else { Barrier::Against(pod.clone()) };
             }
-            // Rivals of lower priority may still be kept out. That is not enough to begin a move.
+            // Try to block rivals of lower priority, except for a move, which must block them all.
             let lower = priority.checked_sub(1).filter(|_| !self.room.properties().is_essential);
             rival = lower.and_then(|lower| self.highest_rival(framework, lower));
         }
         without_hold
     }
 
-    /// Whether a hold of this priority helps the member and costs no bystander its pod.
+    /// Whether the member will fit, and a hold of this priority cannot get another pod preempted.
     pub(super) fn allows(&self, priority: i32) -> bool {
         self.will_fit() && !self.invites_preemption(priority)
     }
@@ -77,7 +77,8 @@ impl Overlap<'_> {
         self.has_room_for(self.member, |pod| self.is_leaving(pod))
     }
 
-    /// A rival is a pending pod that lacks room on the node now, and could get it afterwards.
+    /// The pending pod of highest priority, up to `at_most`, that lacks room on the node now but
+    /// would fit without the leaving pods and those that it can preempt.
     fn highest_rival(&self, framework: &Framework, at_most: i32) -> Option<&Arc<PodInfo>> {
         let pending = self.view.waiting(self.member).filter(|pod| {
             is_default_scheduler(&pod.template.scheduler_name)

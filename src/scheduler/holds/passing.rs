@@ -1,8 +1,8 @@
 //! Passes the pod of a hold on to the next member.
 //!
-//! A hold costs the API server three calls: it is created, nominated and deleted. While many new
-//! members wait in line, one hold ends for each that begins, and those calls take a third of the
-//! time. So a member gets the pod of a hold that has just served another one, with one call.
+//! A hold pod costs three API calls: create, nominate and delete. While many new members wait for
+//! holds, a hold ends for each that begins, and those calls take a third of the time. So a new hold
+//! reuses the pod of a hold whose member has just been bound, which takes one call.
 
 use super::hold::Hold;
 use crate::api::hold::HeldRoom;
@@ -12,8 +12,8 @@ use crate::scheduler::Scheduler;
 use crate::snapshot::PodInfo;
 
 impl Hold {
-    /// Whether the pod was made for the volume of this member, and the member is bound. An unused
-    /// hold is deleted, because older kube-schedulers need that event to try its room again.
+    /// Whether the hold pod can be reused: it was set for a new volume, and its member is bound. An
+    /// unused hold is deleted instead: older kube-schedulers need that event to retry pending pods.
     pub(super) fn has_served(&self, cache: &Cache) -> bool {
         let is_bound = |uid: &str| cache.state(uid) == Some(&PodState::Bound);
         self.room.properties().guards_new_volume
@@ -24,14 +24,14 @@ impl Hold {
 }
 
 impl Scheduler {
-    /// The name of a pod that has served another member in this turn, and suits a new hold.
+    /// Takes a hold pod that was freed in this turn and suits `member`, and returns its name.
     pub(super) fn take_served_pod(&mut self, room: &HeldRoom, member: &PodInfo) -> Option<Str> {
         let namespace = &self.holds.settings.as_ref()?.namespace;
         let suits = |hold: &Hold| {
             let old = &hold.model.template;
             let new = &member.template;
             let other = PodKey::new(namespace.clone(), hold.name_of_pod(!hold.is_raised()));
-            // Only a new node in the watch proves that kube-scheduler can know of the change.
+            // Require another node: only a changed nomination shows the reuse in the watch.
             hold.room.node != room.node
                 && room.properties().guards_new_volume
                 && old.usage.requested == new.usage.requested

@@ -20,9 +20,9 @@ use crate::waiting::{LONG_WAIT, Wait, closed_nodes, may_have_run};
 
 /// How long a member's place is held after its old pod is gone: as long as the member would wait.
 const RESTART_MAX: Duration = LONG_WAIT;
-/// The same if Quorate cannot see whether the controller still wants the pod.
+/// Replaces `RESTART_MAX` if Quorate cannot see whether the controller still wants the pod.
 const UNCONFIRMED_RESTART_MAX: Duration = Duration::from_secs(60);
-/// A successor has this long to take its place. For example, its ephemeral claims come after it.
+/// How long a hold waits for a new pod that cannot use it yet, e.g. for lack of ephemeral claims.
 const TAKEN_WITHIN: Duration = Duration::from_secs(10);
 
 impl Scheduler {
@@ -36,8 +36,9 @@ impl Scheduler {
         self.keep_room(HeldRoom::for_pending(&pod.key, node, Purpose::Preemption), pod, now);
     }
 
-    /// Holds the unsafe room that a member takes if no safer node comes. Skipped if a longer wait
-    /// shows that the user does not want that room, or if repair needs it for displaced pods.
+    /// Holds room on the unsafe node that a member takes if no safer node comes. Skipped if the
+    /// wait exceeds `LONG_WAIT`, which shows that the user does not want that node, or if repair is
+    /// on, which needs the room for displaced pods.
     pub(in crate::scheduler) fn hold_for_wait(
         &mut self,
         pod: &PodInfo,
@@ -46,7 +47,8 @@ impl Scheduler {
         now: Instant,
     ) {
         let view = self.cache.snapshot.view();
-        // Karpenter does not see holds, and would evict pods from other nodes to fill this room.
+        // Hold nothing if Karpenter can add such a node. It does not see holds, and would evict
+        // pods from other nodes to fill this room.
         let can_be_ordered = view.nodes().info(wait.instead).is_of_karpenter()
             && Growth::like(wait.instead, pod, &view).is_possible_in(&zone_of(wait.instead, &view));
         let is_wanted = !can_be_ordered
@@ -130,7 +132,7 @@ impl Scheduler {
             return self.end_without_node(hold);
         };
         let heir = hold.heir(&self.cache);
-        // kube-scheduler would keep the room from a successor of its own.
+        // End the hold if the new pod is bound, or uses another scheduler: the hold would block it.
         let is_over = heir.is_some_and(|pod| {
             self.cache.state(&pod.uid) == Some(&PodState::Bound)
                 || !self.frameworks.contains_key(&pod.template.scheduler_name)
@@ -143,7 +145,7 @@ impl Scheduler {
             return None;
         }
 
-        // A volume can take hours to fill, so no time counts while it is ordered.
+        // The lifetime counts from the last wait for a volume, which can take hours to fill.
         let latest = hold.ordered_until.unwrap_or(hold.since).plus(LIFETIME_MAX);
         // A pending pod that is being deleted counts as gone.
         let heir = heir.filter(|pod| {
@@ -155,10 +157,10 @@ impl Scheduler {
                 let uid = &heir?.uid;
                 let is_expected = snapshot.is_nominated(uid, node) || chosen == Some(index);
                 let end = is_expected.then_some(latest).or_else(|| self.waste.end_of_probe(uid));
-                // The pod of a hold names its first purpose, which is all that a new leader sees.
+                // This may be a volume's hold by now: a new leader sees only the first purpose.
                 end.or_else(|| self.end_while_refused(hold, heir?))
             }
-            // The volume is on its way, and so is a successor of the pod that was deleted.
+            // The pod was deleted. If its volume exists or is ordered, wait for a replacement pod.
             Purpose::Volume if heir.is_none() => {
                 let is_wanted = snapshot.groups().is_wanted_by_set(member) == Some(true);
                 let since = hold.unclaimed_since.or(hold.ordered_until).unwrap_or(hold.changed);
@@ -178,7 +180,7 @@ impl Scheduler {
             Purpose::Restart => self.end_of_restart(hold, index, latest),
             Purpose::Wait => {
                 let heir = heir?;
-                // A new leader has not tried the pod yet.
+                // A pod that has not been refused counts too: a new leader has not tried it yet.
                 let waits = self.pending.wait_of(&heir.uid).is_some()
                     || !self.pending.is_refused(&heir.uid);
                 let is_needed = match chosen {
@@ -205,7 +207,8 @@ impl Scheduler {
         ends.into_iter().flatten().min()
     }
 
-    /// Only the hold for a new volume outlasts its Node, because a kubelet can register it again.
+    /// When a hold whose Node is deleted ends. None (at once) unless the hold is for a new volume,
+    /// which stays because a kubelet can register the Node again.
     fn end_without_node(&self, hold: &Hold) -> Option<Instant> {
         let pod = hold.heir(&self.cache).filter(|pod| self.pending.phase(&pod.uid).is_some())?;
         let is_tied = match self.binder.get(&pod.uid) {
@@ -222,7 +225,7 @@ impl Scheduler {
         let queued = self.queue.get(&pod.uid).filter(|queued| !queued.is_gated());
         queued.is_some_and(|queued| {
             let may_fit = || !self.pending.is_refused(&pod.uid) || self.binder.is_settling_on(node);
-            // A volume that all nodes reach does not help a member for which none has room.
+            // Existing volumes count even if all nodes reach them: no other node may have room.
             let has_volumes = || {
                 pod.has_claims() && new_claims(pod, &self.cache.snapshot.view()).next().is_none()
             };
@@ -237,7 +240,7 @@ impl Scheduler {
     fn end_while_refused(&self, hold: &Hold, pod: &PodInfo) -> Option<Instant> {
         let snapshot = &self.cache.snapshot;
         let node = snapshot.node(&hold.room.node)?;
-        // A pod that preempts counts beside its victims, so the node only looks full.
+        // Wait while another pod preempts here: it counts with its victims, so the node looks full.
         let preempts = |other: &Arc<PodInfo>| self.pending.phase(&other.uid).is_some();
         let waits = !hold.room.properties().awaits_node
             && !node.taints.iter().any(Taint::is_leaving)
@@ -251,7 +254,7 @@ impl Scheduler {
         waits.then(|| hold.ordered_until.unwrap_or(hold.changed).plus(LONG_WAIT))
     }
 
-    /// Whether only an extender or the places of other pods keep a pod from a node.
+    /// Whether a pod fits on a node if extenders and the rules between pods are ignored.
     fn may_soon_fit(&self, pod: &PodInfo, node: &Str) -> bool {
         let view = self.cache.snapshot.view();
         let framework = self.frameworks.get(&pod.template.scheduler_name);
@@ -277,13 +280,13 @@ impl Scheduler {
             || self.next_scheduler(pod) == NextScheduler::Other
     }
 
-    /// When a hold ends whose room is free, but no longer what the successor needs: it has another
-    /// size, a gate, or a rule that excludes the node. It still waits for a closed node.
+    /// When a restart hold ends if the new pod cannot use the room: it has another size, a gate, or
+    /// a rule that excludes the node. None if it can, or while the node temporarily takes no pods.
     fn end_if_unusable(&self, hold: &Hold, heir: &PodInfo, node: NodeIndex) -> Option<Instant> {
         let view = self.cache.snapshot.view();
         let queued = self.queue.get(&heir.uid)?;
         let framework = self.frameworks.get(&heir.template.scheduler_name)?;
-        // An extender can refuse a node for a moment, such as while it reserves a disk there.
+        // Ignore an extender's refusal: it can be brief, such as while a disk is being reserved.
         let is_refused = || view.refused_by_extenders(heir).contains(node);
         let is_unusable = !closed_nodes(&view).contains(node)
             && match view.snapshot().node_of(&heir.uid) {
@@ -294,12 +297,12 @@ impl Scheduler {
         Some(queued.first_seen.max(hold.vacant_since?).plus(TAKEN_WITHIN)).filter(|_| is_unusable)
     }
 
-    /// Pods that have run at the same time fit into the quota of their namespace. A hold without a
-    /// successor therefore yields to another such hold whose pod was created after its own ended.
+    /// Whether another hold in the namespace also awaits a new pod, and its old pod was created
+    /// after this hold's old pod ended. They never ran together, so both may exceed the quota.
     fn may_exceed_quota(&self, hold: &Hold) -> bool {
         let Some(vacated) = hold.vacant_since else { return false };
         self.holds.of_namespace(&hold.room.member.namespace).any(|other| {
-            // The model of an adopted hold has no owner, and not the time of the member.
+            // Skip holds from an earlier leader (no owner): the member's creation time is unknown.
             other.model.template.owner.is_some()
                 && other.vacant_since > Some(vacated)
                 && i64::from(other.model.created) >= self.time_of(vacated).as_second()
@@ -307,8 +310,9 @@ impl Scheduler {
         })
     }
 
-    /// Whether a volume ties the pod to its node, or to its zone while its node takes pods. A
-    /// member that would wait for a safe node gets its place too.
+    /// Whether a departing pod needs a hold on its node: it is a voter and the node is ready, or it
+    /// has a volume and the node either takes pods or is the only node that reaches the volume.
+    /// Voters count because they would wait for a safe node.
     fn needs_its_place(&self, pod: &PodInfo) -> bool {
         let view = self.cache.snapshot.view();
         let Some(node) = view.snapshot().node(&pod.node_name) else { return false };
@@ -327,8 +331,8 @@ impl Scheduler {
         has_volume(pod, &view) && (takes_pods || nodes().len() == 1)
     }
 
-    /// How long the place of a pod is held after the pod is gone. None if it will not return to
-    /// its volumes. `is_for_set` is needed because the model of an adopted hold has no owner.
+    /// How long a pod's room is held after the pod is gone. None if it will not return to its
+    /// volumes. `is_for_set` marks a StatefulSet's pod: one rebuilt from a hold pod has no owner.
     fn restart_limit(&self, pod: &PodInfo, is_for_set: bool) -> Option<Duration> {
         let snapshot = &self.cache.snapshot;
         let is_kept = |name: &Str| {

@@ -1,4 +1,4 @@
-//! When a hold for a new volume also keeps out pods of a higher priority than its member's.
+//! When a hold for a new volume is *raised*: it also blocks pods that outrank its member.
 //!
 //! Such a pod ignores an ordinary hold, and strands the member although it may fit elsewhere. But
 //! kube-scheduler cannot preempt a hold. A pod that a raised hold keeps out, and that fits nowhere
@@ -19,15 +19,15 @@ use crate::snapshot::{NodeIndex, PodInfo, View};
 
 /// The value of the PriorityClass of raised holds: the highest below the classes of the system.
 pub(super) const RAISED_PRIORITY: i32 = 1_000_000_000;
-/// The priority of a pod cannot change, so a raised hold is another pod. Its name ends in this.
+/// The name suffix of a raised hold pod. It is a separate pod, because priority is immutable.
 pub(super) const RAISED_SUFFIX: &str = "-high";
-/// After the API server has refused a raised hold, the next ones are not raised for so long. Mostly
-/// the class does not exist, and each member would lose a call to it.
+/// How long no further hold is raised after the API server has refused a raised hold pod. Usually
+/// the PriorityClass does not exist, and each member would waste a call on it.
 const REFUSAL_PAUSE: Duration = Duration::from_secs(60);
-/// The search for another node can read all nodes, so it is not repeated any sooner.
+/// The least time between two decisions whether to raise a hold, because each can read all nodes.
 const LOOK_PAUSE: Duration = Duration::from_millis(250);
-/// While a burst fills the cluster, the answer changes with each pod. kube-scheduler counts both
-/// pods of a hold during a change, so a hold that was lowered stays so for a while.
+/// How long a lowered hold is not raised again. In a burst, the decision could flip with each pod,
+/// and kube-scheduler counts both pods of the hold during each switch.
 const LOWERED_FOR: Duration = Duration::from_secs(3);
 
 /// The last decision whether a hold is raised.
@@ -35,12 +35,12 @@ const LOWERED_FOR: Duration = Duration::from_secs(3);
 pub(super) struct Raise {
     pub is_raised: bool,
     stands_until: Instant,
-    /// How many changes the cluster had had by then.
+    /// The value of `Holds::changes` at the time of the decision.
     changes: u64,
 }
 
 impl Raise {
-    /// When to decide again. None if the answer would be the same.
+    /// When to decide again. None if the cluster has not changed since this decision.
     pub(super) fn next_look(&self, changes: u64) -> Option<Instant> {
         (self.changes != changes).then_some(self.stands_until)
     }
@@ -97,8 +97,8 @@ fn can_raise(member: &PodInfo, node: NodeIndex, view: &View<'_>, rivals: &Rivals
         && has_other_node(member, node, &demands, view)
 }
 
-/// Whether a node that takes the same pods has room for the member, and more room than the member
-/// leaves on its own node. Room is compared in the resource that is scarcest on its own node.
+/// Whether another node that accepts the same pods as `own` has room for the member, and more room
+/// than the member leaves on `own`. Room is compared in the resource that is scarcest on `own`.
 fn has_other_node(
     member: &PodInfo,
     own: NodeIndex,
@@ -121,7 +121,7 @@ fn has_other_node(
             && taints.all(|taint| table.info(own).taints.contains(taint))
             && affinity.matches(&info.name, &info.labels).unwrap_or(false)
     };
-    // The columns rule out most nodes, before their nominations are looked up.
+    // Compare free resources first: that rules out most nodes without looking up nominations.
     let others = table.present().iter().filter(|node| *node != own);
     others.filter(|node| scarcest.left(*node) > left_beside_member).any(|node| {
         demands.iter().all(|demand| left(demand, node, view) >= demand.request)
@@ -130,7 +130,7 @@ fn has_other_node(
     })
 }
 
-/// What a node has left beside its pods, and those that are expected there.
+/// How much of a resource is free on a node, after subtracting its pods and its nominated pods.
 fn left(demand: &Demand<'_>, node: NodeIndex, view: &View<'_>) -> i64 {
     let expected = view.snapshot().nominated_for(view.nodes().name(node));
     expected.map(|pod| demand.of(pod)).fold(demand.left(node), i64::saturating_sub)

@@ -39,10 +39,10 @@ const ARRIVES_WITHIN: Duration = Duration::from_secs(1);
 /// The longest wait for kube-scheduler's bindings. In a burst, it decides faster than its limit of
 /// 50 calls a second lets it bind. 30 seconds cover a backlog of 1,500 pods.
 const BACKLOG_MAX: Duration = Duration::from_secs(30);
-/// A hold takes two calls, and a webhook has 10 s for each by default.
+/// How long a pod without a new volume waits for its hold: 2 calls, each with 10 s for a webhook.
 const OVERDUE_AFTER: Duration = Duration::from_secs(20);
-/// How often the line is looked at without an event, because turns also end as time passes. A
-/// second adds no more delay than `ARRIVES_WITHIN` does.
+/// How often pods that wait for a hold are checked without an event, because slots also free up as
+/// time passes. A second adds no more delay than `ARRIVES_WITHIN` does.
 const LINE_PAUSE: Duration = Duration::from_secs(1);
 
 /// How far a pod in the phase `Securing` has come.
@@ -50,7 +50,7 @@ const LINE_PAUSE: Duration = Duration::from_secs(1);
 pub(in crate::scheduler) enum Stage {
     /// The pod has no hold yet.
     InLine(Place),
-    /// The pod's hold is ordered. The wait is None until the hold has taken effect or has failed.
+    /// The pod's hold is requested. The value is None until the hold has taken effect or failed.
     Held(Option<Arrivals>),
 }
 
@@ -111,9 +111,8 @@ impl Scheduler {
         });
         for (has_hold, _, uid) in unstarted.collect::<BTreeSet<_>>() {
             if has_hold {
-                // A member that waits for a safer node holds room here only as a fallback. That
-                // hold must not displace this pod, so it stops counting until it is found to fit
-                // again.
+                // Stop counting the fallback holds of members that wait for a safer node, until
+                // they are found to fit again. They must not displace this pod.
                 let is_wait = |room: &HeldRoom| room.properties().is_fallback && room.node == *node;
                 for hold in self.holds.table.values_mut().filter(|hold| is_wait(&hold.room)) {
                     hold.uncount(&mut self.cache.snapshot);
@@ -157,7 +156,7 @@ impl Scheduler {
         !uids.is_empty()
     }
 
-    /// What keeps a pod in the phase `Securing`, for its event.
+    /// Why a pod is still in the phase `Securing`, as text for its event.
     pub(in crate::scheduler) fn why_unsecured(&self, pod: &PodInfo) -> &'static str {
         match self.hold_of_binding(&pod.uid) {
             Some(hold) if self.is_settled(hold) => "bindings of other schedulers may still arrive",
@@ -177,7 +176,7 @@ impl Scheduler {
         }
     }
 
-    /// The stage of a pod whose hold is ordered. None if its room is secured.
+    /// The next stage of a pod whose hold is requested. None if its binding can begin.
     fn next_stage(&mut self, uid: &str, earlier: Option<Arrivals>, now: Instant) -> Option<Stage> {
         let binding = self.binder.securing(uid)?;
         let hold = match self.hold_of_binding(uid) {
@@ -236,8 +235,7 @@ impl Scheduler {
         match hold.state {
             HoldState::Pending => false,
             HoldState::Set { .. } => hold.kept_since.is_some(),
-            // If a hold with a raised priority is refused, one with the normal priority is tried
-            // next.
+            // A refused hold with the raised priority is tried again with the member's priority.
             HoldState::Failed(_) if hold.is_raised() => false,
             HoldState::Failed(_) => !self.is_unwatched(hold),
         }
@@ -253,8 +251,7 @@ impl Scheduler {
     fn hold_for_binding(&mut self, uid: &Str, now: Instant) {
         let Some(binding) = self.binder.securing(uid) else { return };
         if self.cache.snapshot.node(&binding.node).is_none() {
-            // The node is deleted. Let the binding begin, so that its own check of the node ends
-            // it.
+            // The node is deleted. Begin the binding, so that its own node check cancels it.
             return self.begin_binding(uid, now);
         }
 
@@ -295,9 +292,8 @@ impl Scheduler {
 }
 
 impl Arrivals {
-    /// Whether kube-scheduler may still bind this pod without having seen the hold: the pod is
-    /// older than the hold, is not marked as unschedulable, and appeared less than `BACKLOG_MAX`
-    /// ago.
+    /// Whether kube-scheduler may still bind `rival` without having seen the hold: it appeared
+    /// before this wait began and less than `BACKLOG_MAX` ago, and is not marked unschedulable.
     fn expects(&self, rival: &Rival, now: Instant) -> bool {
         is_default_scheduler(&rival.pod.template.scheduler_name)
             && rival.pod.unscheduled.is_none()

@@ -1,4 +1,4 @@
-//! Holds room on a node that is starting, or closed for a while, for a member that waits for it.
+//! Holds room for a member that waits for a node which is starting or temporarily takes no pods.
 //!
 //! When a node opens, kube-scheduler fills it with its pending pods within milliseconds. A hold
 //! that begins then comes too late, and the member loses a node that may have been added for it.
@@ -40,7 +40,7 @@ impl Scheduler {
         if let Some(node) = held {
             self.end_hold(&(pod.key.clone(), node), now);
         }
-        // The hold of a binding or a preemption that has failed is about to end. The others stay.
+        // Replace an existing hold only if a failed binding or preemption left it: it ends anyway.
         let is_free = |node: &Str| {
             self.holds.get(&pod.key, node).is_none_or(|old| old.room.properties().is_of_one_attempt)
         };
@@ -64,8 +64,8 @@ impl Scheduler {
         }
     }
 
-    /// Puts the members first whose held node has opened, or is no longer expected to. A sibling
-    /// that came before would take the same zone, and both would have to compete for room again.
+    /// Puts a member first in the queue once its held node takes pods, or is no longer expected to.
+    /// Otherwise a sibling could take that zone first, and both would compete for room again.
     pub(super) fn call_members_of_open_nodes(&mut self) {
         let view = self.cache.snapshot.view();
         for hold in self.holds.table.values().filter(|hold| hold.room.properties().awaits_node) {
@@ -83,7 +83,7 @@ impl Scheduler {
         self.holds.node_of(&pod.key, Purpose::Start)
     }
 
-    /// Whether a pod holds room on a node that has joined and has not opened yet.
+    /// Whether a pod has a hold on a new node that is neither cordoned nor unreachable.
     pub(in crate::scheduler) fn holds_new_node(&self, pod: &PodInfo) -> bool {
         let snapshot = &self.cache.snapshot;
         self.held_start(pod).and_then(|name| snapshot.node(name)).is_some_and(|node| {
@@ -101,7 +101,7 @@ impl Scheduler {
             && self.leaves_room_for_daemons(pod, node, &self.cache.snapshot.view())
     }
 
-    /// Whether a pod's nomination still counts. The pod shows a withdrawn one for a moment longer.
+    /// Whether the snapshot counts the pod's nomination. The pod's status lags after a withdrawal.
     pub(super) fn has_nominated_room(&self, pod: &PodInfo) -> bool {
         self.cache.snapshot.is_nominated(&pod.uid, self.cache.nominated_node(pod))
     }
@@ -114,7 +114,7 @@ impl Scheduler {
             && self.holds.has_slot(&pod.key.namespace)
     }
 
-    /// The starting node that would be best if all were open. `held` wins among equally safe nodes.
+    /// The best node for `pod` among those about to take pods. `held` wins among equally safe ones.
     fn starting_node(
         &self,
         pod: &PodInfo,
@@ -124,7 +124,7 @@ impl Scheduler {
     ) -> Option<Str> {
         let view = &self.cache.snapshot.view();
         let drivers = Drivers::of(pod, view);
-        // Among the old nodes, the hold for a restart keeps the place of a member that has run.
+        // A member that has run considers only new nodes. Its restart hold covers its old node.
         let has_old_node = has_volume(pod, view) && may_have_run(pod, view);
         let nodes = safer.unwrap_or(view.nodes().present()).iter();
         let nodes = nodes
@@ -140,7 +140,7 @@ impl Scheduler {
         let tolerations = vec![Toleration { operator: "Exists".into(), ..Toleration::default() }];
         let spec = Arc::new(PodSpec { tolerations, ..PodSpec::clone(&pod.spec) });
         let tolerant = &PodInfo { spec, ..pod.clone() };
-        // Only a node that starts or is down can get more storage by opening.
+        // Require storage now, except on a node that is starting or down: it may report more later.
         let nodes = nodes.filter(|node| {
             let info = view.nodes().info(*node);
             let is_starting =
@@ -159,7 +159,8 @@ impl Scheduler {
         Some(view.nodes().name(best(&safest, &totals.ok()?, view, pod, self.seed)).clone())
     }
 
-    /// A node may not open before the pods of its DaemonSets run, so no hold keeps them out.
+    /// Whether the node fits both `pod` and its pending DaemonSet pods. A hold must not block
+    /// those, because the node may take no other pods until they run.
     fn leaves_room_for_daemons(&self, pod: &PodInfo, node: NodeIndex, view: &View<'_>) -> bool {
         let info = view.nodes().info(node);
         let daemons: Vec<_> = self.rivals.daemons_for(info).collect();

@@ -14,7 +14,7 @@ use crate::snapshot::{PodInfo, REVISION};
 
 /// A StatefulSet replaces a pod within this time, even if its controller gets a new leader.
 const OF_STATEFUL_SET_WITHIN: Duration = Duration::from_secs(30);
-/// Operators can be slower.
+/// How long any other controller gets to replace a pod. Operators can be slower than StatefulSets.
 const OF_OPERATOR_WITHIN: Duration = Duration::from_secs(60);
 
 /// Who will place the next pod of a member. kube-scheduler would count the member's own hold
@@ -69,7 +69,7 @@ impl Scheduler {
     }
 }
 
-/// Whether a pod may belong to a StatefulSet. The model of an adopted hold has no owner to tell.
+/// Whether a pod may belong to a StatefulSet. A pod rebuilt from an old leader's hold has no owner.
 pub(super) fn may_be_of_set(pod: &PodInfo) -> bool {
     pod.is_of("StatefulSet") || pod.template.owner.is_none()
 }
@@ -79,8 +79,8 @@ pub(super) fn replaced_within(pod: &PodInfo) -> Duration {
     if pod.is_of("StatefulSet") { OF_STATEFUL_SET_WITHIN } else { OF_OPERATOR_WITHIN }
 }
 
-/// When pods became ready, by uid, if their StatefulSet has `minReadySeconds`. One that has been
-/// ready since before this process started counts as ready from that start.
+/// When pods became ready, by uid, if their StatefulSet has `minReadySeconds`. A pod that was ready
+/// before this process started counts as ready from that start.
 #[derive(Debug, Default)]
 pub(in crate::scheduler) struct Readiness(FxHashMap<Str, Instant>);
 
@@ -89,8 +89,8 @@ impl Readiness {
         self.0.remove(uid);
     }
 
-    /// Whether a StatefulSet starts its pods in order, and waits until a lower ordinal that has its
-    /// node is available. One that is pending may need the held room itself.
+    /// Whether an ordered StatefulSet delays `member` until lower ordinals are available. False if
+    /// any of those pods has no node, because that pod may need the held room itself.
     pub(super) fn delays(&self, member: &PodKey, cache: &Cache, now: Instant) -> bool {
         let lower = predecessors(member, |set| cache.snapshot.groups().starts_in_order(set));
         let lower = lower.filter_map(|name| cache.pod_named(&name));

@@ -16,15 +16,15 @@ use crate::api::own_pod::{MEMBER, PLACEHOLDER_SCHEDULER};
 use crate::model::{CPU, EPHEMERAL_STORAGE, MEMORY, PodKey, Resources, Str};
 use crate::scheduler::PlaceholderSettings;
 
-/// Does nothing, and runs without privileges.
+/// The default image of Quorate's own pods. It does nothing, and runs without privileges.
 pub(crate) const PAUSE_IMAGE: &str = "registry.k8s.io/pause:3.10";
 /// Prints the version of the pause program. A probe over the network would fail, because the
 /// program opens no port.
 const PROBE: [&str; 2] = ["/pause", "-v"];
-/// Nothing depends on the readiness of an anchor, so the kubelet rarely has to start the probe.
+/// The readiness probe runs rarely, because nothing depends on the readiness of an anchor.
 const PROBE_PERIOD_SECONDS: u32 = 300;
 
-/// What an administrator sets for all three kinds of pods, to satisfy the policies of a cluster.
+/// Administrator settings for holds, placeholders and anchors, to satisfy a cluster's policies.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(crate) struct OwnPodTemplate {
@@ -36,9 +36,9 @@ pub(crate) struct OwnPodTemplate {
 }
 
 impl OwnPodTemplate {
-    /// kube-scheduler keeps room for its own nominated pods, even for gated ones. If somebody
-    /// removes the gate, the node affinity still matches no node: it contradicts itself. It has a
-    /// standard key, because GKE Autopilot refuses others.
+    /// Builds a hold pod. kube-scheduler keeps room for its own nominated pods, even gated ones.
+    /// The node affinity contradicts itself, so no node matches if somebody removes the gate. It
+    /// uses a standard label key, because GKE Autopilot refuses others.
     pub(crate) fn hold(
         &self,
         key: &PodKey,
@@ -68,8 +68,8 @@ impl OwnPodTemplate {
         pod
     }
 
-    /// No scheduler binds a placeholder. If it arrived on the new node together with its member,
-    /// the kubelet could reject the member.
+    /// Builds a placeholder pod, which no scheduler binds. If it arrived on the new node together
+    /// with its member, the kubelet could reject the member.
     pub(crate) fn placeholder(
         &self,
         key: &PodKey,
@@ -160,7 +160,7 @@ impl OwnPodTemplate {
         });
         let mut amounts: Map<String, Value> = amounts.collect();
         if !requests.is_zero() {
-            // A LimitRange would add its defaults, and huge pages need CPU or memory.
+            // Write zeros, or a LimitRange adds its defaults. Huge pages also need CPU or memory.
             for name in [CPU, MEMORY, EPHEMERAL_STORAGE] {
                 amounts.entry(name).or_insert("0".into());
             }

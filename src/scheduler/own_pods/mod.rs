@@ -1,5 +1,5 @@
-//! The keeper of Quorate's own pods: holds, placeholders and anchors. Others decide which should
-//! exist. The keeper creates, renews, replaces and removes them, and reports what is refused.
+//! `Keeper` manages Quorate's own pods: holds, placeholders and anchors. Other modules *order* the
+//! pods that should exist. It creates, renews, replaces and removes them, and reports refusals.
 //!
 //! ```text
 //!  ordered ─▶ created ─▶ shown by the watch ─▶ nominated or marked ─▶ cancelled ─▶ deleted
@@ -30,9 +30,9 @@ use crate::metrics;
 use crate::model::{Instant, PodKey, Str, is_older};
 use crate::snapshot::PodInfo;
 
-/// The most calls without an answer. A webhook that hangs must leave connections for bindings.
+/// The most API calls in flight, so that a hanging webhook leaves connections free for bindings.
 const OPEN_CALLS_MAX: usize = 32;
-/// Renewals pause at this many open calls, because a new hold must be set before a pod has ended.
+/// Renewals pause at this many calls in flight: a new hold must be set before the old pod is gone.
 const RENEWS_BELOW_OPEN_CALLS: usize = 8;
 /// The least time between two renewals of any holds. Ten holds are still renewed on time, and
 /// thousands cost the API server no more than those ten.
@@ -41,22 +41,20 @@ const RENEWAL_PAUSE: Duration = Duration::from_millis(500);
 const CREATED_WITHIN: Duration = Duration::from_secs(60);
 /// How long a slow call counts in `latency`: as long as the API server can work on another call.
 const LATENCY_COUNTS_FOR: Duration = CREATED_WITHIN;
-/// The longest value of a label.
 const LABEL_LENGTH_MAX: usize = 63;
 
 #[derive(Debug, Default)]
 pub(super) struct Keeper {
     pub template: OwnPodTemplate,
-    /// Pods elsewhere are not ours, whatever their labels.
+    /// The namespaces of Quorate's own pods. Pods elsewhere are ignored, whatever their labels.
     namespaces: BTreeSet<Str>,
     /// The values of the label that mark a hold as ours.
     hold_labels: Vec<Str>,
     wanted: BTreeMap<PodKey, WantedPod>,
     shown: BTreeMap<PodKey, ShownPod>,
-    /// The holds that this process has created and no watch has shown yet, with the time of the
-    /// call. One that has ended meanwhile must not be taken for that of an earlier leader.
+    /// The hold pods that this process has created and not yet seen, with the time of the call. If
+    /// the hold ends meanwhile, its pod must not be mistaken for that of an earlier leader.
     created: BTreeMap<PodKey, Instant>,
-    /// The calls without an answer.
     open: BTreeMap<EffectId, Call>,
     next_renewal: Instant,
     /// How long the slowest recent call took, and when it ended.
@@ -98,7 +96,7 @@ impl Keeper {
         match change {
             Change::Upsert(pod) => {
                 let known = known.filter(|known| known.uid == pod.metadata.uid);
-                // An answer may have been newer than the watch.
+                // Ignore an outdated event: an API reply may already have shown a newer version.
                 if known.is_some_and(|it| is_older(&pod.metadata.resource_version, &it.version)) {
                     return None;
                 }
@@ -115,7 +113,7 @@ impl Keeper {
         self.shown.remove(&key).map(|pod| pod.kind)
     }
 
-    /// Records the version of a pod that the watch has shown, after all earlier changes of pods.
+    /// Records a pod's version from the watch, which has then also shown all earlier pod changes.
     pub(super) fn note_watched(&mut self, key: &PodKey, pod: &api::Pod) {
         if let Some(shown) = self.shown.get_mut(key).filter(|shown| shown.uid == pod.metadata.uid) {
             shown.watched_node = pod.status.nominated_node_name.clone();
@@ -159,7 +157,7 @@ impl Keeper {
         self.shown.values().filter(move |pod| pod.kind == kind)
     }
 
-    /// The pods that an earlier leader has left. From now on, they stay only if they are ordered.
+    /// Takes over and returns an earlier leader's pods. They are deleted unless passed to `order`.
     pub(super) fn adopt(&mut self, kind: OwnPodKind) -> Vec<ShownPod> {
         let new = self.shown.values_mut().filter(|pod| pod.kind == kind && !pod.is_adopted);
         let new = new.filter_map(|pod| {
@@ -170,7 +168,7 @@ impl Keeper {
         new.collect()
     }
 
-    /// Orders a pod, or changes its order. The first order decides its manifest.
+    /// Declares that a pod should exist. Returns its state. Only the first call runs `creation`.
     pub(super) fn order(
         &mut self,
         order: Order,
@@ -231,12 +229,12 @@ impl Keeper {
         times.extend(self.remove_unwanted(calls, now));
         times.extend(renewal.map(|(due, key)| self.renew(key, due, calls, now)));
 
-        // A call that is overdue waits for the answer to another one.
+        // Set no timer for an overdue call: it is sent when another call gets its reply.
         times.into_iter().filter(|due| *due > now).min()
     }
 
-    /// Renews a hold if it is due and the budget allows it. One renewal waits for the answer to the
-    /// last, so a slow API server gets fewer. Returns when to try again.
+    /// Renews a hold if it is due and the rate limit allows it. Each renewal waits for the reply to
+    /// the previous one, so a slow API server gets fewer. Returns when to try again.
     fn renew(&mut self, key: PodKey, due: Instant, calls: &mut OpenCalls, now: Instant) -> Instant {
         let due = due.max(self.next_renewal);
         let is_busy = self.open.len() >= RENEWS_BELOW_OPEN_CALLS
@@ -250,7 +248,7 @@ impl Keeper {
         due
     }
 
-    /// Takes in an answer. Returns whether the call was the keeper's.
+    /// Handles an API reply. Returns whether the keeper had sent the call.
     pub(super) fn on_reply(&mut self, reply: &Reply, now: Instant) -> bool {
         let Some(Call { pod: key, step, sent }) = self.open.remove(&reply.id) else { return false };
         if now.since(sent) >= self.latency(now) {
@@ -282,7 +280,7 @@ impl Keeper {
             pod.removal_due = now.plus(answer.pause(0));
             pod.is_deleted &= answer != Answer::Denied;
         }
-        // The cache has no pods that have ended, so a new list does not show their deletion.
+        // Forget an ended pod on a 404. It is not in the cache, so a relist reports no deletion.
         if pod.is_spent && matches!(reply.outcome, Outcome::Refused { code: 404, .. }) {
             self.shown.remove(&key);
         }
@@ -303,7 +301,7 @@ impl Keeper {
         let mut times = Vec::new();
         for (key, shown) in &mut self.shown {
             let keeps_room = !shown.nominated_node.is_empty();
-            // A hold stays until the one that takes over its room is set.
+            // Keep a hold pod until its replacement for the same member and node is set.
             let takes_over = |WantedPod { order, state, .. }: &WantedPod| {
                 (&order.member, &order.nominated_node) == (&shown.member, &shown.nominated_node)
                     && !matches!(state, OrderState::Set { .. })
@@ -319,7 +317,7 @@ impl Keeper {
             let uid = shown.uid.clone();
             let op = match (shown.is_terminating, keeps_room) {
                 (false, _) => Op::DeletePod { pod, uid },
-                // A finalizer keeps the pod, but must not keep the room.
+                // A finalizer keeps the pod, so clear its nomination to free the room.
                 (true, true) => Op::Nominate { pod, uid, node: Str::default() },
                 (true, false) => continue,
             };
@@ -340,7 +338,7 @@ fn may_send(open: &BTreeMap<EffectId, Call>, key: &PodKey, step: Step) -> bool {
     open.len() < OPEN_CALLS_MAX && open.values().all(|call| call.step != step || call.pod != *key)
 }
 
-/// Says that a member lacks one of these pods: in a metric, in the log, and in an event.
+/// Reports a failed hold, placeholder or anchor in a metric, the log and an event on `member`.
 pub(super) fn report_failure(
     kind: OwnPodKind,
     member: Option<&Arc<PodInfo>>,

@@ -12,13 +12,13 @@ pub(in crate::scheduler) struct ShownPod {
     pub uid: Str,
     /// None if the annotations name no member.
     pub member: Option<PodKey>,
-    /// What a hold keeps.
+    /// The room that a hold pod reserves, read from its annotations.
     pub room: Option<HeldRoom>,
-    /// The node of an anchor, and its uid.
+    /// The node of an anchor, and the uid of that Node.
     pub node: Str,
     pub node_uid: Str,
     pub nominated_node: Str,
-    /// The nominated node according to the watch. An answer can show it sooner.
+    /// The nominated node according to the watch. An API reply can update `nominated_node` sooner.
     pub watched_node: Str,
     pub(super) watched_version: Str,
     pub(super) version: Str,
@@ -26,11 +26,11 @@ pub(in crate::scheduler) struct ShownPod {
     pub(super) is_terminating: bool,
     /// The pod has ended, or is a placeholder that has a node. Autoscalers ignore both.
     pub(super) is_spent: bool,
-    /// Its deletion has been sent and may arrive at any time, so no order can count on it again.
+    /// Whether a deletion was sent. It may take effect at any time, so the pod cannot be reused.
     pub is_deleted: bool,
     /// Whether a call may still change the pod: one without an answer, or one of an earlier leader.
     pub(super) is_in_doubt: bool,
-    /// Whether this process has looked at the pod as the leader.
+    /// Whether this process created the pod or took it over as leader, and so may delete it.
     pub(super) is_adopted: bool,
     /// When the next call to remove the pod may be sent.
     pub(super) removal_due: Instant,

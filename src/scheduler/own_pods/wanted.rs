@@ -1,7 +1,7 @@
 //! One pod that should exist, and the calls that bring it about.
 //!
-//! New volumes and evictions go ahead once a hold has failed, and cannot be undone. So only a
-//! denial fails a pod at once. A call that is slow or fails in any other way is repeated.
+//! New volumes and evictions go ahead once a hold has failed, and cannot be undone. So a pod counts
+//! as failed at once only if the API server denies it. Other failed or slow calls are repeated.
 
 use std::time::Duration;
 
@@ -12,22 +12,23 @@ use crate::scheduler::binder::longer;
 use crate::scheduler::{Condition, Op, Outcome, RepairOp, Reply};
 use crate::waiting::SHORT_WAIT;
 
-/// A call whose result the watch does not show by then is sent again.
+/// A call is sent again if the watch does not show its result within this time.
 pub(super) const SHOWN_WITHIN: Duration = Duration::from_secs(5);
 /// The pause after a call that has failed. It doubles with each failure in a row.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
-/// The same after a conflict. Each creation writes to the quota of the namespace, if it has one.
+/// The first retry pause after a conflict. Creations can conflict on the namespace's ResourceQuota.
 const CONFLICT_PAUSE: Duration = Duration::from_millis(50);
-/// So many failed calls in a row are reported. Fewer happen whenever a webhook restarts.
+/// A failure is reported after this many failed calls in a row. A webhook's restart causes fewer.
 const FAILURES_REPORTED: u32 = 3;
 /// A pod needs two calls. After this many, somebody must be undoing them, so they count as failing.
 const QUICK_CALLS_MAX: u32 = 20;
-/// Calls that have failed for so long count as a denial. Otherwise, a broken webhook for the
-/// namespace of holds would stop all new databases. It is as long as a member waits for a node.
+/// Calls that keep failing for this long count as a denial. Otherwise, a broken webhook for the
+/// namespace of holds would stop all new databases. It equals a member's short wait for a node.
 pub(super) const FAILING_MAX: Duration = SHORT_WAIT;
 /// The pause between the calls for a pod that is denied.
 const FAILURE_PAUSE: Duration = Duration::from_secs(30);
-/// After a restart, kube-scheduler 1.31 and 1.34 ignore a nominated hold until it changes.
+/// How often a nominated hold pod is updated. After a restart, kube-scheduler 1.31 and 1.34 ignore
+/// it until it changes.
 const RENEWED_EVERY: Duration = Duration::from_secs(5);
 
 /// A pod that should exist.
@@ -37,7 +38,7 @@ pub(in crate::scheduler) struct Order {
     pub key: PodKey,
     /// The pod that gets the event about a failure.
     pub member: Option<PodKey>,
-    /// The node on which a hold keeps room now. Empty for none.
+    /// The node to which a hold pod should be nominated. Empty for no nomination.
     pub nominated_node: Str,
 }
 
@@ -56,7 +57,7 @@ pub(in crate::scheduler) enum OrderState {
 pub(super) enum Step {
     Create,
     Nominate,
-    /// Autoscalers add nodes only for pods with the condition that a scheduler writes.
+    /// Sets the `Unschedulable` condition, without which autoscalers add no node for a pod.
     MarkUnschedulable,
     Renew,
     Remove,
@@ -72,7 +73,7 @@ pub(super) struct WantedPod {
     pub flaw: Option<&'static str>,
     /// Since when the calls for the pod have made no progress.
     pub failing_since: Option<Instant>,
-    /// A binding waits for the next renewal, so no budget delays it.
+    /// Whether a binding waits for the next renewal, which then skips the rate limit on renewals.
     pub is_renewal_awaited: bool,
     creation: RepairOp,
     /// The last call, and when it may be sent again.
@@ -83,7 +84,7 @@ pub(super) struct WantedPod {
     renewal_due: Instant,
     /// When the last renewal was sent, and the version that it has written, once that is known.
     renewal: Option<(Instant, Option<Str>)>,
-    /// The version that the last answer has shown. Empty if it has only said that the pod exists.
+    /// The resource version of the last creation or nomination. Empty if the reply had no version.
     answered: Option<Str>,
     watched: Option<Str>,
     has_second_try: bool,
@@ -92,7 +93,7 @@ pub(super) struct WantedPod {
 /// What an answer means for the next call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Answer {
-    /// The watch will show the result, or why there is none.
+    /// The call succeeded, or the pod has changed or is gone. The watch will show its state.
     Settled,
     /// The same call may succeed after this pause.
     Failed(Duration),
@@ -190,7 +191,7 @@ impl WantedPod {
         }
     }
 
-    /// Whether the watch has shown a renewal that was sent at `time` or later. Asks for one if not.
+    /// Whether the watch has shown a renewal sent at `time` or later. Requests one if needed.
     pub(super) fn is_watched_past(&mut self, time: Instant, shown: &ShownPod) -> bool {
         let Some((_, version)) = self.renewal.as_ref().filter(|(sent, _)| time <= *sent) else {
             self.renewal_due = self.renewal_due.min(time);
@@ -279,7 +280,7 @@ impl WantedPod {
         self.last = Some((step, now.plus(pause.max(least))));
     }
 
-    /// The member that a hold is to be nominated for, if its annotations still name other room.
+    /// The new member of a reused hold pod whose annotations still name another member or node.
     fn new_member(&self, shown: Option<&ShownPod>) -> Option<PodKey> {
         let room = shown?.room.as_ref()?;
         let node = &self.order.nominated_node;
@@ -317,7 +318,7 @@ impl Answer {
         }
     }
 
-    /// When to repeat the call, if so many have failed before it.
+    /// The pause before the call is repeated, after `failures` earlier failures in a row.
     pub(super) fn pause(self, failures: u32) -> Duration {
         match self {
             Self::Settled => SHOWN_WITHIN,

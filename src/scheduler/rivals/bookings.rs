@@ -54,7 +54,7 @@ impl Scheduler {
         let known = self.rivals.bookings.get(key);
         let (node, has_ordered_volume) = match (shown(&pod, &self.cache.snapshot.view()), known) {
             (Some(shown), _) => shown,
-            // The claims are bound, and the pod comes next. Or the provisioner has given up.
+            // Keep the node briefly: the pod is about to be bound, or the provisioner has given up.
             (None, Some(known)) => (known.node.clone(), false),
             (None, None) => return,
         };
@@ -111,9 +111,9 @@ impl Scheduler {
     }
 }
 
-/// The node for which a pod's volumes are made ready, and whether one has been ordered yet.
+/// The node that another scheduler chose for a pod's volumes, and whether a volume is ordered yet.
 fn shown(pod: &PodInfo, view: &View<'_>) -> Option<(Str, bool)> {
-    // A pod can name a scheduler that does not exist. A nomination proves that one is at work.
+    // Trust the claim only if the scheduler exists: it is the default, or has nominated the pod.
     let is_served =
         is_default_scheduler(&pod.template.scheduler_name) || !pod.nominated_node.is_empty();
     if let Some(node) = selected_node(pod, view).filter(|_| is_served) {
@@ -125,8 +125,8 @@ fn shown(pod: &PodInfo, view: &View<'_>) -> Option<(Str, bool)> {
     Some((pod.nominated_node.clone(), has_static_volume))
 }
 
-/// Whether a booking is plausible, because anybody can write a node into a claim. No scheduler
-/// books room that bound pods have, or a node that the pod may not use.
+/// Whether `pod` may use `node` and fits beside its bound pods. Anybody can write a node into a
+/// claim, so a booking that fails this check is not taken to come from a scheduler.
 fn fits(pod: &PodInfo, node: &str, view: &View<'_>) -> bool {
     let usable = view.snapshot().node(node).filter(|node| may_use(pod, node));
     let Some(node) = usable.and(view.nodes().find(node)) else { return false };

@@ -19,8 +19,8 @@ use crate::plugins::demands::{Demand, demands};
 use crate::plugins::eligibility::{RequiredNodeAffinity, has_untolerated_taint};
 use crate::snapshot::{NodeIndex, NodeInfo, PodInfo, View};
 
-/// For so long after a binding of Quorate, a rival may arrive that was sent without regard to it.
-/// That takes a second, and the rest is for a watch that lags.
+/// How long after Quorate binds a pod another scheduler may still bind pods without having seen it.
+/// Such a binding takes a second, and the rest allows for a lagging watch.
 const UNSEEN_FOR: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Default)]
@@ -29,7 +29,7 @@ pub(super) struct Rivals {
     bookings: BTreeMap<PodKey, Booking>,
     /// The uids of the pods that Quorate has just bound while there were rivals.
     unseen: BTreeSet<Str>,
-    /// The same uids, each with the end of its `UNSEEN_FOR`, the oldest first.
+    /// The uids in `unseen`, each with the time at which it expires, the oldest first.
     unseen_until: VecDeque<(Instant, Str)>,
 }
 
@@ -54,8 +54,8 @@ impl Rivals {
         }
     }
 
-    /// The rivals that could leave a pod without room on the node where it counts. Empty if the
-    /// node has room for the pod and for all of them.
+    /// The rivals that could take the room of `pod`, which the snapshot already counts on `node`.
+    /// Empty if the node has room for the pod and for all rivals that fit there.
     pub(super) fn contesting(
         &self,
         pod: &PodInfo,
@@ -74,8 +74,8 @@ impl Rivals {
         if demands.iter().any(runs_out) { rivals } else { Vec::new() }
     }
 
-    /// The rivals that their scheduler could send to a node, as far as these resources decide.
-    /// That scheduler does not see the pods which Quorate has yet to bind there, or has just bound.
+    /// The rivals that may use `node` and fit there in the resources of `demands`. Their scheduler
+    /// does not see pods that Quorate is binding or has just bound, so that room counts as free.
     pub(super) fn fitting_on<'a>(
         &'a self,
         node: NodeIndex,
@@ -108,7 +108,7 @@ impl Rivals {
 impl Scheduler {
     /// Tracks a pending pod as a rival if another scheduler may bind it.
     pub(super) fn note_rival(&mut self, pod: &Arc<PodInfo>, now: Instant) {
-        // Without kube-scheduler, Quorate decides as kube-scheduler would, which sees no rivals.
+        // If Quorate replaces kube-scheduler, it tracks no rivals, just as kube-scheduler does not.
         let is_rival = !self.frameworks.contains_key(&pod.template.scheduler_name)
             && !self.serves_default_scheduler()
             && pod.spec.scheduling_gates.is_empty()
@@ -139,8 +139,8 @@ impl Scheduler {
     }
 }
 
-/// Whether a pod's selector and tolerations allow a node. Taints that pass do not count, because
-/// the other scheduler may have seen them go already.
+/// Whether a pod's selector and tolerations allow a node. Temporary taints are ignored, because the
+/// other scheduler may already have seen their removal.
 fn may_use(pod: &PodInfo, node: &NodeInfo) -> bool {
     let repels = |taint: &Taint| {
         !taint.is_passing() && has_untolerated_taint(std::slice::from_ref(taint), &pod.spec)
