@@ -1,5 +1,5 @@
-//! Pods that keep the nodes which members need. To an autoscaler, a member also fits on an unsafe
-//! node, so it would drain half-empty nodes until a whole database runs on one.
+//! Anchors are pods that stop autoscalers from removing nodes that members need. Autoscalers think
+//! that unsafe nodes fit too, and would drain half-empty nodes until a database is on one node.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -20,27 +20,27 @@ use crate::scheduler::pending::Pending;
 use crate::scheduler::{PlaceholderSettings, RepairOp};
 use crate::snapshot::{NodeIndex, PodInfo};
 
-/// The keeper reads all anchors in each turn of the scheduler.
+/// The most anchors in the cluster. Limited because each pass of the scheduler loop reads them all.
 const ANCHORS_MAX: usize = 1000;
-/// The most for the members of one namespace.
+/// The most anchors for the members of one namespace.
 const OF_NAMESPACE_MAX: usize = 500;
 /// How long a node is kept for a member that is on its way, or restarts.
 const GRACE: Duration = Duration::from_secs(10 * 60);
-/// The same if no StatefulSet shows whether the member gets another pod. It may be gone for good.
+/// Replaces `GRACE` if the member has no pod and no known StatefulSet, so it may never return.
 const UNCONFIRMED_GRACE: Duration = Duration::from_secs(60);
-/// A review reads all nodes and their members, so each node adds to the pause before the next one.
-/// That is 10 s for 5,000 nodes, and Karpenter waits 15 s before it removes a node.
+/// The pause between recomputations of the anchors, per node, since each reads all nodes and their
+/// members. It totals 10 s for 5,000 nodes, and Karpenter waits 15 s before it removes a node.
 const PAUSE_FOR_NODE: Duration = Duration::from_millis(2);
 
 #[derive(Debug, Default)]
 pub(super) struct Anchors {
     by_node: BTreeMap<Str, Anchor>,
     pub nodes: NodeMarks,
-    /// The nodes whose room makes an anchor needless.
+    /// The nodes with room that members could move to, so that their own nodes need no anchor.
     pub spare: BTreeSet<Str>,
     /// The nodes whose missing anchor has been reported.
     unprotected: BTreeSet<Str>,
-    /// Whether the changes of pods matter. They do not in a cluster without an autoscaler.
+    /// Whether pod changes trigger an update of the anchors. False if no autoscaler is known.
     pub is_active: bool,
     pub due: Option<Instant>,
     paused_until: Instant,
@@ -51,7 +51,7 @@ struct Anchor {
     key: PodKey,
     node: Str,
     node_uid: Str,
-    /// None for an anchor of release 1ead4f7, which stays for any member that Quorate schedules.
+    /// None if the anchor pod names no member. It then serves any member that Quorate schedules.
     member: Option<PodKey>,
     /// Since when the member has no pod on any node.
     vacant_since: Option<Instant>,
@@ -63,7 +63,7 @@ impl Anchors {
         self.due = Some(self.due.map_or(at, |due| due.min(at)));
     }
 
-    /// Begins and ends anchors, so that the `wanted` nodes have one.
+    /// Creates and deletes anchors, so that only the `wanted` nodes have an anchor.
     pub(super) fn order(
         &mut self,
         wanted: BTreeMap<NodeIndex, PodKey>,
@@ -125,7 +125,7 @@ impl Anchors {
         let may_go = |node: &NodeIndex| {
             removers.get(node).is_some_and(|remover| *remover != Remover::Nobody)
                 && !is_leaving(*node, view)
-                // The members of a dead node return only once it is removed.
+                // Never anchor a dead node: its members are recreated only once it is removed.
                 && !view.nodes().info(*node).is_not_ready()
         };
         self.is_active = !self.by_node.is_empty()
@@ -140,7 +140,7 @@ impl Anchors {
 
         let returning = self.by_node.values_mut().filter_map(|anchor| {
             let end = anchor.awaits_member(cluster, deliveries, now)?;
-            // An anchor that names no member stays for any name.
+            // If the anchor names no member, any key keeps it, so use the anchor's own key.
             Some((&anchor.node, anchor.member.as_ref().unwrap_or(&anchor.key), end))
         });
         let arriving = deliveries
@@ -167,7 +167,7 @@ impl Anchors {
         pending: &Pending,
     ) -> Exposed<'a> {
         let view = cluster.view;
-        // A pending member takes its new node at once, but a move can take minutes to begin.
+        // Keep only nodes for running members, whose moves can take minutes. Others bind at once.
         let is_running =
             |member| cluster.cache.pod_named(member).is_some_and(|pod| !pod.node_name.is_empty());
         let awaited =
@@ -220,7 +220,7 @@ impl Anchor {
         Self { key, node: node.clone(), node_uid, member: Some(member), vacant_since: None }
     }
 
-    /// Until when the node is kept for a member that has none, and may come to this one.
+    /// Until when to keep the anchor while its member has no node and may come to the anchor's.
     fn awaits_member(
         &mut self,
         cluster: &Cluster<'_>,
@@ -247,7 +247,7 @@ impl Anchor {
         Some(self.vacant_since?.plus(grace?))
     }
 
-    /// Whether a pod is the anchor's member. A ReplicaSet gives each successor another suffix.
+    /// Whether `pod` is the anchor's member. Ignores a ReplicaSet pod's name suffix, which changes.
     fn is_for(&self, pod: &PodInfo) -> bool {
         let Some(member) = &self.member else { return true };
         let stems = [member, &pod.key].map(|key| key.name.rsplit_once('-').map(|(stem, _)| stem));

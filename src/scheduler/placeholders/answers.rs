@@ -9,16 +9,16 @@ use crate::scheduler::own_pods::ShownPod;
 use crate::scheduler::{EffectId, Op, Outcome, RepairOp, Reply};
 use crate::snapshot::NODE_START_MAX;
 
-/// Cluster Autoscaler looks at pending pods every ten seconds.
+/// How often a placeholder's events are read. Cluster Autoscaler checks pending pods every 10 s.
 const LOOK_EVERY: Duration = Duration::from_secs(15);
-/// Events are read less often after the longest wait, when an answer changes only the reports.
+/// How often events are read after `NODE_START_MAX`, when an answer only changes status messages.
 const LATER_LOOK_EVERY: Duration = Duration::from_secs(10 * 60);
 
 #[derive(Debug, Default)]
 pub(super) struct Answers {
-    /// By the uid of the placeholder.
+    /// The state of polling each placeholder's events, by the uid of the placeholder.
     looks: BTreeMap<Str, Look>,
-    /// When Quorate last read an answer, for whichever placeholder.
+    /// When Quorate last read an autoscaler's event about any placeholder.
     heard: Option<Instant>,
 }
 
@@ -44,8 +44,8 @@ impl Answers {
         self.heard.is_some()
     }
 
-    /// Whether silence is a promise. An autoscaler that has just answered for other placeholders
-    /// is silent only about a pod that fits on a node which it has ordered already.
+    /// Whether an autoscaler has recently answered any placeholder. If so, a placeholder without
+    /// events is assumed to fit on a node already ordered, the only case that gets no event.
     pub(super) fn are_recent(&self, now: Instant) -> bool {
         self.heard.is_some_and(|time| now.since(time) < NODE_START_MAX)
     }

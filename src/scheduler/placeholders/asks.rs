@@ -16,8 +16,8 @@ use crate::model::{Instant, Str};
 use crate::plugins::growth::{Growth, OTHER_ZONE};
 use crate::snapshot::{NODE_START_MAX, View};
 
-/// An autoscaler that has shown no reaction by then ignores the placeholder. It takes 10 s, or a
-/// minute in a large cluster, and Quorate reads the events every 15 s.
+/// How long to wait for an autoscaler to react before assuming that it ignores the placeholder. It
+/// reacts in 10 s, or a minute in a large cluster, and Quorate reads the events every 15 s.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(90);
 
 /// Why a member is pending.
@@ -43,24 +43,24 @@ pub(in crate::scheduler) struct Ask {
     pub(super) progress: Progress,
 }
 
-/// The state of a request, which is kept from one scheduling attempt to the next.
+/// The state of a request for a node, which is kept from one scheduling attempt to the next.
 #[derive(Debug, Default)]
 pub(super) struct Progress {
     /// The zones of the placeholder.
     zones: Vec<Str>,
     given_up: BTreeSet<Str>,
-    /// Since when the member asks for these zones. None once that has failed.
+    /// When the member began to ask for `zones`. None if it is not asking, or the request failed.
     since: Option<Instant>,
     /// Whether a node seems to be on its way.
     is_expected: bool,
     pub is_promised: bool,
     pub refusal: Option<NodeRefusal>,
-    /// What the autoscaler has said since the last review.
+    /// The autoscaler's latest answer, until `read_answer` applies it.
     pub unread: Option<Answer>,
 }
 
 impl Ask {
-    /// None for a pod that is no voter.
+    /// Returns None if the request's pod is not a voting member of a database.
     pub(super) fn new(
         request: NodeRequest,
         cause: Cause,
@@ -70,7 +70,8 @@ impl Ask {
         let pod = &request.member;
         let membership = view.memberships(pod).into_iter().find(|member| member.voter)?;
         let occupancy = Occupancy::of(pod, &membership, view);
-        // If a crowded zone helps, the member lacks a host or a rack, or its volume is there.
+        // A request lists an overfull zone only if the member lacks a host or a rack, or has its
+        // volume there. In those cases, accept nodes in unsafe zones too.
         let takes_any_zone =
             cause == Cause::NoRoom || request.zones.iter().any(|zone| occupancy.is_crowded(zone));
         let refusal = pod.template.wait.as_ref().and_then(|wait| wait.refusal.clone());
@@ -78,14 +79,14 @@ impl Ask {
         Some(Self { request, membership, cause, takes_any_zone, from, progress })
     }
 
-    /// The request, narrowed to the zones that were assigned to the member. None without any.
+    /// The request, narrowed to the zones assigned to the member. None if no zone is assigned.
     pub(super) fn planned(&self) -> Option<NodeRequest> {
         let zones = &self.progress.zones;
         (!zones.is_empty()).then(|| self.request.narrowed_to(zones))
     }
 
-    /// Whether an autoscaler is to ignore the member itself. One that fits nowhere asks by itself
-    /// once its placeholder has failed, because any node is better than none.
+    /// Whether autoscalers should ignore the member's own pod. A member that fits nowhere is shown
+    /// to them again once its placeholder has failed, because any node is better than no node.
     pub(super) fn hides_member(&self) -> bool {
         let Progress { zones, since, refusal, .. } = &self.progress;
         match (self.cause, refusal) {
@@ -102,7 +103,7 @@ impl Ask {
         view.snapshot().node_pools.is_growing() && has_order(Growth::of(&self.request.member, view))
     }
 
-    /// When the member gives up its zones, unless an answer comes before.
+    /// When the request for the assigned zones times out. That is later if a node is expected.
     pub(super) fn deadline(&self) -> Option<Instant> {
         let limit = if self.progress.is_expected { NODE_START_MAX } else { ANSWERS_WITHIN };
         Some(self.progress.since?.plus(limit))
@@ -112,7 +113,7 @@ impl Ask {
     pub(super) fn read_answer(&mut self, view: &View<'_>, now: Instant) {
         let is_ordered = self.is_ordered(view);
         match self.progress.unread.take() {
-            // For a group that spans zones, Cluster Autoscaler refuses while its node starts.
+            // Skip refusals while the ordered node starts: multi-zone node groups cause false ones.
             Some(Answer { has_ordered, refusal: Some(text) }) if !(has_ordered && is_ordered) => {
                 self.progress.note_refusal(NodeRefusal::new(view.snapshot().time, &text));
             }
@@ -120,13 +121,13 @@ impl Ask {
             None => self.progress.is_expected |= is_ordered,
         }
         if self.deadline().is_some_and(|deadline| deadline <= now) {
-            // The placeholder brings no node. From now on, it allows all zones that help at all.
+            // Timed out. Give up every zone, which lets the placeholder allow all useful zones.
             self.progress.given_up.extend(self.request.zones.iter().cloned());
             self.progress.since = None;
         }
     }
 
-    /// What the condition and the wait of the member depend on.
+    /// The flags that affect the member's pod condition and wait. A change requeues the member.
     pub(super) fn standing(&self) -> [bool; 3] {
         [self.hides_member(), self.progress.is_promised, self.progress.refusal.is_some()]
     }
@@ -141,7 +142,7 @@ impl Progress {
         self.is_expected = true;
     }
 
-    /// The first refusal stays, because Cluster Autoscaler shuffles its reasons each time.
+    /// Gives up the zones. Keeps the first refusal, as Cluster Autoscaler shuffles its reasons.
     fn note_refusal(&mut self, refusal: NodeRefusal) {
         self.given_up.extend(self.zones.iter().cloned());
         self.refusal.get_or_insert(refusal);
@@ -159,15 +160,16 @@ impl Progress {
             self.since = None;
         } else if zones.iter().any(is_new) {
             self.since = Some(now);
-            // A new leader has the refusal from the annotation, and asks for the same zones.
+            // New zones clear the refusal, unless no zone was given up: then a new leader has read
+            // the refusal from the pod's annotation, and is asking for the refused zones again.
             self.refusal.take_if(|_| !self.given_up.is_empty());
         }
         self.zones = zones;
     }
 }
 
-/// Gives each of these members its zones. `view` has the members that are being bound, and those
-/// that hold a starting node count there.
+/// Assigns each asking member the zones for its placeholder. Members that are being bound, or that
+/// have a hold on a starting node, count as already on those nodes.
 pub(super) fn plan<'a>(asks: impl Iterator<Item = &'a mut Ask>, view: &View<'_>, now: Instant) {
     let mut groups: BTreeMap<GroupKey, Vec<&mut Ask>> = BTreeMap::new();
     asks.for_each(|ask| groups.entry(ask.membership.key.clone()).or_default().push(ask));

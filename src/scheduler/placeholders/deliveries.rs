@@ -15,12 +15,12 @@ use crate::scheduler::own_pods::Keeper;
 use crate::scheduler::pending::Pending;
 use crate::snapshot::PodInfo;
 
-/// The most new nodes that are watched, and for how long.
+/// The most newly joined nodes that are tracked, and how long each is tracked.
 const NODES_MAX: usize = 100;
 const NEW_FOR: Duration = Duration::from_secs(30 * 60);
-/// A node has not helped if its member still asks for one this long after it has started.
+/// A new node is useless if its member still asks for a node this long after the node has started.
 const HELPS_WITHIN: Duration = Duration::from_secs(60);
-/// How long a member asks for no other node after one that has not helped.
+/// How long a member gets no placeholder after a node added for it has proved useless.
 const STOPPED_FOR: Duration = Duration::from_secs(24 * 60 * 60);
 
 #[derive(Debug, Default)]
@@ -33,14 +33,14 @@ pub(super) struct Deliveries {
 #[derive(Debug)]
 pub(super) struct NewNode {
     joined: Instant,
-    /// The members that were asking for a node then.
+    /// The members that were asking for a node when this node joined.
     pub requesters: BTreeMap<PodKey, Requester>,
 }
 
 #[derive(Clone, Debug)]
 pub(super) struct Requester {
     pod: Arc<PodInfo>,
-    /// Its placeholder under the name of the member, so that the member's holds do not count.
+    /// The placeholder, renamed to the member so that fit checks ignore the member's own holds.
     placeholder: Arc<PodInfo>,
     /// The real name of the placeholder, which differs for each request.
     request: PodKey,
@@ -60,8 +60,8 @@ impl Deliveries {
         self.by_member.get(member)
     }
 
-    /// The new nodes that members are about to get, each with its member, and since when. That
-    /// includes an unsafe one which the member takes after its wait, or it would order another.
+    /// The new nodes that members are about to use, as (node, member, since when). Includes unsafe
+    /// nodes that members take when their wait ends: if those were removed, they would order more.
     pub(super) fn awaited<'a>(
         &'a self,
         cluster: &'a Cluster<'a>,
@@ -91,7 +91,7 @@ impl Deliveries {
             let placeholder = cache.pod(&shown.uid)?.stand_in(pod.key.clone(), Str::default());
             Some(Requester { pod, placeholder: Arc::new(placeholder), request: shown.key.clone() })
         });
-        // Several members can expect the first node, and only one of them gets it.
+        // Include members already matched to a new node: several may expect it, but one gets it.
         let expecting = self.by_member.values().filter(|delivery| !delivery.is_useless);
         let requesters = asking.chain(expecting.map(|delivery| delivery.requester.clone()));
         let requesters: BTreeMap<_, _> = requesters.map(|it| (it.pod.key.clone(), it)).collect();
@@ -102,8 +102,8 @@ impl Deliveries {
         }
     }
 
-    /// Finds the nodes that members have got, and reports those that do not help. Returns when to
-    /// call again.
+    /// Matches new nodes to the members that asked for them, and warns about nodes that their
+    /// members cannot use. Returns when to call again.
     pub(super) fn review(
         &mut self,
         requests: &[NodeRequest],
@@ -113,7 +113,7 @@ impl Deliveries {
         now: Instant,
     ) -> Option<Instant> {
         self.new_nodes.retain(|_, node| now.since(node.joined) < NEW_FOR);
-        // A node for an earlier request says nothing about the one that the member needs now.
+        // Ignore a node if its member's request has changed since: it may not suit the new request.
         let current: BTreeMap<&PodKey, PodKey> =
             requests.iter().map(|request| (&request.member.key, request.key(settings))).collect();
         let is_unchanged = |requester: &Requester| {
@@ -146,7 +146,6 @@ impl Deliveries {
 }
 
 impl Requester {
-    /// Whether the same pod is still pending, or still on the node that it should leave.
     fn is_unmoved(&self, cluster: &Cluster<'_>) -> bool {
         cluster.cache.pod(&self.pod.uid).is_some_and(|pod| pod.node_name == self.pod.node_name)
     }
@@ -166,7 +165,7 @@ impl Delivery {
             && (self.is_useless || is_expected())
     }
 
-    /// Whether other pods have taken the room. Node agents do not count: each new node has them.
+    /// Whether other pods took the room. Ignores DaemonSet and static pods, which every node has.
     fn is_taken(&self, cluster: &Cluster<'_>) -> bool {
         let Some(node) = cluster.node(&self.node) else { return false };
         let nominated = cluster.view.snapshot().nominated_for(&self.node);
@@ -175,7 +174,7 @@ impl Delivery {
             && !self.requester.is_served_by(&self.node, cluster)
     }
 
-    /// Reports the node as useless if its member keeps asking for one. Returns when to check again.
+    /// Reports the node as useless if the member still asks for a node. Returns when to call again.
     fn judge(
         &mut self,
         member: &PodInfo,

@@ -15,15 +15,15 @@ use crate::safety::consent::is_enabled;
 use crate::scheduler::Scheduler;
 use crate::snapshot::{NodeSet, PodInfo};
 
-/// A member asks for a node after this time, because preemption and repair search for room first.
+/// How long a member is pending before it asks for a node, so preemption and repair can try first.
 const ASKS_AFTER: Duration = Duration::from_secs(10);
-/// The delay without repair for a member that fits nowhere. It covers the pods of a parallel start.
+/// Replaces `ASKS_AFTER` without repair if no node fits. Lets members created in parallel appear.
 const SIBLINGS_WITHIN: Duration = Duration::from_secs(1);
-/// The reason in the condition of a member for which no autoscaler is to add a node of its own.
+/// The `PodScheduled` reason that makes autoscalers ignore a pending member.
 const WAITING_FOR_NODE: &str = "WaitingForNode";
 
 impl Scheduler {
-    /// Asks for a node beside these nodes or in these zones, for a member that waits.
+    /// Requests a safer node for a waiting member, in the failure domains of `nodes` or in `zones`.
     pub(in crate::scheduler) fn ask_for_safer_node(
         &mut self,
         pod: &Arc<PodInfo>,
@@ -36,7 +36,7 @@ impl Scheduler {
         self.next_ask(request, Cause::Wait, now)
     }
 
-    /// Asks for a node for a member that fits nowhere, unless it can do so itself.
+    /// Requests a node for a member that fits nowhere. None if a placeholder would not help.
     pub(in crate::scheduler) fn ask_for_any_node(
         &mut self,
         pod: &Arc<PodInfo>,
@@ -47,7 +47,8 @@ impl Scheduler {
         let view = &self.cache.snapshot.view();
         let membership = view.memberships(pod).into_iter().find(|member| member.voter)?;
         let group = view.group(&membership.key);
-        // An autoscaler sees room on the nodes that a `Required` level refuses, so it adds none.
+        // Check whether a `Required` spread rule rejects nodes that the pod's volumes allow. An
+        // autoscaler would count on those nodes, and add no node without a placeholder.
         let refused = refused_by_required_levels(pod, view, &self.domains);
         let is_refused = !reaching_claims_of(pod, refused, view).is_empty();
         let may_gain = self.sees_autoscaler()
@@ -78,8 +79,8 @@ impl Scheduler {
         }
     }
 
-    /// The reason in the condition of a pending pod. Cluster Autoscaler would count a pod beside
-    /// the hold on its new node.
+    /// The reason for a pending pod's `PodScheduled` condition. A pod with a hold on a new node is
+    /// hidden from autoscalers, because Cluster Autoscaler would count both the pod and the hold.
     pub(in crate::scheduler) fn pending_reason(&self, pod: &PodInfo) -> &'static str {
         let is_hidden = self.sees_autoscaler()
             && (self.pending.ask_of(&pod.uid).is_some_and(Ask::hides_member)
@@ -100,7 +101,7 @@ impl Scheduler {
             Some(refusal) => format!("{message} {}", refusal.describe()),
             None => message.to_owned(),
         };
-        // `quorate why` reads the refusal from the annotation, also if the pod does not wait.
+        // Store a changed refusal in the wait annotation even without a wait, for `quorate why`.
         let stored = pod.template.wait.as_deref();
         let is_new =
             wait.is_none() && stored.and_then(|wait| wait.refusal.as_ref()) != refusal.as_ref();
@@ -125,7 +126,7 @@ impl Scheduler {
             || self.placeholders.as_ref().is_some_and(|all| all.answers.are_given())
     }
 
-    /// The ask for the next phase of a member. It takes over the progress of the present one.
+    /// Builds a member's new `Ask`, carrying over the progress of its current `Ask`, if any.
     fn next_ask(&mut self, request: NodeRequest, cause: Cause, now: Instant) -> Option<Box<Ask>> {
         let view = &self.cache.snapshot.view();
         self.placeholders.as_ref().filter(|_| is_enabled(&request.member, view))?;

@@ -40,17 +40,17 @@ use crate::model::{Instant, PodKey, Str};
 use crate::placement::FailureDomains;
 use crate::snapshot::{NodeIndex, PodInfo, View};
 
-/// How soon the pods follow a change that concerns them. After a second, Karpenter adds another
-/// node for a placeholder whose member has taken the first one.
+/// The delay from a relevant change to the update of placeholders and anchors. It is short because
+/// Karpenter adds a second node if a placeholder remains 1 s after its member took the first.
 const SOON: Duration = Duration::from_millis(200);
-/// How soon anchors follow any other change.
+/// The delay before anchors are updated after a change that is not urgent.
 const LATER: Duration = Duration::from_secs(60);
 
-/// The pending pods that show an autoscaler which zone needs a node.
+/// Settings for placeholders, the pending pods that show an autoscaler which zone needs a node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct PlaceholderSettings {
-    /// A namespace that is used for nothing else.
+    /// The namespace in which placeholders are created. Only Quorate's own pods belong there.
     pub namespace: Str,
     pub image: Str,
     /// A PriorityClass that does not preempt; empty for none.
@@ -68,7 +68,7 @@ pub(super) struct Placeholders {
     due: Option<Instant>,
 }
 
-/// What placeholders and anchors are decided from.
+/// The cluster state that is read to decide which placeholders and anchors should exist.
 struct Cluster<'a> {
     cache: &'a Cache,
     view: &'a View<'a>,
@@ -78,7 +78,7 @@ struct Cluster<'a> {
 }
 
 impl Cluster<'_> {
-    /// None for a pod of another scheduler.
+    /// The scheduling plugins for the pod's `schedulerName`. None if that is another scheduler.
     fn framework_of(&self, pod: &PodInfo) -> Option<&Framework> {
         self.frameworks.get(&pod.template.scheduler_name).map(AsRef::as_ref)
     }
@@ -87,7 +87,7 @@ impl Cluster<'_> {
         self.view.nodes().find(name).filter(|node| self.view.nodes().present().contains(*node))
     }
 
-    /// Whether a node has room for the placeholder of a member. No autoscaler would add another.
+    /// Whether the placeholder fits on an existing node, in which case no autoscaler adds a node.
     fn has_node_for(&self, placeholder: &api::Pod, member: &PodInfo) -> bool {
         let pod = PodInfo { key: member.key.clone(), ..PodInfo::new(placeholder) };
         let filtered = self.framework_of(member).and_then(|it| it.filter(&pod, self.view).ok());
@@ -108,7 +108,7 @@ impl Placeholders {
         }
     }
 
-    /// The members that have a placeholder or wait for one. Empty while a review is due.
+    /// The members that have or await a placeholder. Empty if the list is about to be recomputed.
     pub(super) fn members(&self, now: Instant) -> impl Iterator<Item = &PodKey> {
         self.slots.shares.keys().filter(move |_| self.due.is_none_or(|due| now.plus(SOON) < due))
     }
@@ -117,7 +117,7 @@ impl Placeholders {
         self.due = Some(self.due.map_or(at, |due| due.min(at)));
     }
 
-    /// Orders the placeholders. Returns their names, each with the uid of its member.
+    /// Tells `keeper` which placeholders should exist. Returns their names and their members' uids.
     fn order(
         &mut self,
         requests: &[NodeRequest],
@@ -142,7 +142,7 @@ impl Placeholders {
             }
             let key = request.key(&self.settings);
             let member = Some(request.member.key.clone());
-            // An autoscaler that saw the earlier placeholder too would add two nodes.
+            // Wait until the member's old placeholder is deleted, or an autoscaler adds two nodes.
             if keeper.all(kind).any(|old| old.member == member && old.key != key && !old.is_deleted)
             {
                 continue;
@@ -224,7 +224,7 @@ impl Scheduler {
         }
     }
 
-    /// Takes in a reply, which may have the answer of an autoscaler.
+    /// If an API reply has an autoscaler's answer to a placeholder, stores it for the member.
     pub(super) fn note_answer(&mut self, reply: &Reply, now: Instant) {
         let answer = self.placeholders.as_mut().and_then(|all| all.answers.take_in(reply, now));
         let Some((uid, answer)) = answer else { return };
@@ -234,10 +234,10 @@ impl Scheduler {
         self.review_placeholders(now);
     }
 
-    /// Tells the keeper which placeholders and anchors to keep. Returns when to call again.
+    /// Updates which placeholder and anchor pods should exist. Returns when to call again.
     pub(super) fn order_placeholders(&mut self, now: Instant) -> Option<Instant> {
         let Some(placeholders) = &self.placeholders else {
-            // The keeper then deletes those from the time before they were turned off.
+            // Placeholders are turned off. Take over leftover pods, so that `keeper` deletes them.
             self.keeper.adopt(OwnPodKind::Placeholder);
             self.keeper.adopt(OwnPodKind::Anchor);
             return None;

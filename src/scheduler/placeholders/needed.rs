@@ -1,8 +1,8 @@
 //! Finds the nodes without which a member would have no safe place.
 //!
-//! It is not enough that another safe node has room now. The autoscaler may remove that one in the
-//! same step, and several members may count on the same room. So all nodes of members are kept at
-//! first. One after the other is then let go, if its members fit on the nodes that stay.
+//! It is not enough that another safe node has room now. The autoscaler may remove both nodes at
+//! once, and several members may count on the same room. So the search first marks all members'
+//! nodes as needed, and then unmarks each node whose members fit on the nodes that stay.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -21,36 +21,36 @@ use crate::safety::consent::is_enabled;
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, ResourceId, View};
 use crate::waiting::{CREATED_TOGETHER, closed_nodes};
 
-/// Cluster Autoscaler keeps a node of which more is requested, unless its
-/// `--scale-down-utilization-threshold` is higher. Its taint then shows that in time.
+/// Cluster Autoscaler keeps a node if more than this share is requested. If it runs with a higher
+/// `--scale-down-utilization-threshold`, its deletion-candidate taint warns Quorate in time.
 const BUSY_PERMILLE: i128 = 500;
-/// A member that an eviction has left without room is spared the next one for so long. The anchor
-/// also keeps Karpenter from choosing a cheaper machine, so it is not for ever.
+/// How long a node stays anchored after it joined for a restarted member that had found no room.
+/// The time is limited because the anchor also keeps Karpenter from choosing a cheaper machine.
 const RESTS_FOR: Duration = Duration::from_secs(24 * 60 * 60);
-/// The filters run for so many of the safe nodes with room. If all refuse, the node is kept.
+/// The most alternative nodes filtered for a member. If all fail, its own node keeps its anchor.
 const TRIED_MAX: usize = 16;
-/// After this many seconds, another drifted node of a database gets the turn. Something else may
-/// keep Karpenter from replacing the first one.
+/// How often to choose again which of a database's drifted nodes goes without an anchor. The choice
+/// rotates because something else may keep Karpenter from replacing the chosen node.
 pub(super) const DRIFT_TURN_SECONDS: u32 = 15 * 60;
 
 /// The members on each node for which [`is_exposed`] is true.
 pub(super) type Exposed<'a> = BTreeMap<NodeIndex, Vec<&'a Arc<PodInfo>>>;
 
-/// The search, and its result.
+/// The state and result of the search for the nodes that need an anchor.
 pub(super) struct Needed<'a> {
     cluster: &'a Cluster<'a>,
     /// The nodes that need an anchor, each with a member that needs it.
     pub anchored: BTreeMap<NodeIndex, PodKey>,
-    /// The members that would go to each node if theirs were removed.
+    /// For each node, the members that would move to it if their own nodes were removed.
     pub booked: BTreeMap<NodeIndex, Vec<&'a Arc<PodInfo>>>,
     /// The same moves as in `booked`, by database.
     moves: BTreeMap<String, Overlay>,
-    /// The open nodes that no autoscaler removes.
+    /// The nodes that accept new pods and that no autoscaler will remove.
     staying: NodeSet,
 }
 
 impl<'a> Needed<'a> {
-    /// `has_anchor` keeps the result steady: nodes without an anchor are let go first.
+    /// Runs the search. It tries to do without unanchored nodes first, so that anchors rarely move.
     pub(super) fn find(
         cluster: &'a Cluster<'a>,
         mut exposed: Exposed<'a>,
@@ -86,7 +86,8 @@ impl<'a> Needed<'a> {
             (has_anchor(*node), load(*node, view), view.nodes().name(*node))
         });
         for (node, members) in nodes {
-            // Karpenter can merge any nodes, so a fuller one stays only if it gets this anchor.
+            // A lone member may also count on a fuller Karpenter node. That node then gets the
+            // anchor instead, because Karpenter could consolidate it too.
             let own = load(node, view);
             let fuller = others.iter().filter(|(_, load)| *load > own && members.len() == 1);
             needed.let_go(node, &members, &fuller.map(|(node, _)| *node).collect());
@@ -94,7 +95,7 @@ impl<'a> Needed<'a> {
         needed
     }
 
-    /// Ends the need for a node, if all its members have other places.
+    /// Removes `node` from `anchored` if all of `members` have safe places on other nodes.
     fn let_go(&mut self, node: NodeIndex, members: &[&'a Arc<PodInfo>], fuller: &NodeSet) {
         let view = self.cluster.view;
         if self.booked.contains_key(&node)
@@ -122,7 +123,7 @@ impl<'a> Needed<'a> {
         }
     }
 
-    /// Whether removing a node stops a database. Its pods are evicted at once, as budgets allow.
+    /// Whether a database stops if the node's members are evicted at once, as far as PDBs allow.
     fn removal_stops(&self, node: NodeIndex, members: &[&Arc<PodInfo>]) -> bool {
         let Cluster { view, domains, .. } = self.cluster;
         let pods: Vec<_> = members.iter().copied().cloned().collect();
@@ -133,8 +134,8 @@ impl<'a> Needed<'a> {
         first.iter().any(|(pod, _)| FatalPlaces::of(pod, &view, domains).is_crowded(node))
     }
 
-    /// One of `nodes` that takes a member and is as safe as its `own`, whether or not the other
-    /// members move. `beside` are the places of those that leave the same node.
+    /// Finds a node in `nodes` that fits `pod` and is as safe as its current node `own`, whether or
+    /// not other members move. `beside` has the targets chosen for other members that leave `own`.
     fn place_for(
         &self,
         pod: &Arc<PodInfo>,
@@ -154,7 +155,7 @@ impl<'a> Needed<'a> {
         }
 
         let demands = demands(successor.template.requests.iter(), view);
-        // The pods that are evicted with the member can take its place. Most are replaced sooner.
+        // Also require room for the node's other evicted pods: most are recreated before a member.
         let evicted = view.pods_on(own).filter(|other| other.uid != pod.uid && is_evicted(other));
         let evicted: Vec<_> = evicted.collect();
         let has_room = |node: &NodeIndex| {
@@ -176,9 +177,9 @@ pub(super) fn is_guarded(pod: &PodInfo, cluster: &Cluster<'_>) -> bool {
     cluster.framework_of(pod).is_some() && is_enabled(pod, cluster.view)
 }
 
-/// Whether an autoscaler could count on a place that is no good for a member. Mostly it cannot,
-/// because a zonal volume keeps the member in a zone that it has for itself.
-/// The room on the `awaited` nodes looks free, but is meant for other members.
+/// Whether an autoscaler might remove `node` assuming that the member can move to a node that is
+/// unsafe, or is in `awaited` (it looks free, but is meant for another member). Mostly false,
+/// because a zonal volume keeps the member in a zone without other members.
 pub(super) fn is_exposed(
     pod: &PodInfo,
     node: NodeIndex,
@@ -191,8 +192,8 @@ pub(super) fn is_exposed(
         || has_needed_new_node(pod, node, cluster.view)
 }
 
-/// Whether a member has lately restarted and found no room until this node joined. If other pods
-/// took the place that the autoscaler had in mind, the same would happen every minute.
+/// Whether the member recently restarted and was pending until `node` joined. Without an anchor,
+/// the autoscaler could evict it every minute, counting on room that other pods then take first.
 fn has_needed_new_node(pod: &PodInfo, node: NodeIndex, view: &View<'_>) -> bool {
     let snapshot = view.snapshot();
     let joined = snapshot.times_of(view.nodes().name(node)).created;
@@ -204,8 +205,8 @@ fn has_needed_new_node(pod: &PodInfo, node: NodeIndex, view: &View<'_>) -> bool 
     })
 }
 
-/// Whether all members of the pod's database have ready nodes. Until then, its safe places are
-/// not known.
+/// Whether all members of the pod's database are on ready nodes. Until they are, it is not known
+/// which nodes are safe for the pod.
 pub(super) fn is_whole(pod: &PodInfo, view: &View<'_>) -> bool {
     view.snapshot().groups().of_known(&pod.uid).iter().all(|membership| {
         let group = view.group(&membership.key);
@@ -221,8 +222,8 @@ pub(super) fn is_leaving(node: NodeIndex, view: &View<'_>) -> bool {
     info.is_cordoned() || info.taints.iter().any(Taint::is_leaving)
 }
 
-/// Leaves one drifted node of each healthy database unanchored. Karpenter adds no node for a
-/// member that fits on an unsafe one, so it would evict the next member while the first waits.
+/// Leaves one drifted node per healthy database unanchored, for Karpenter to replace. With more, it
+/// would evict a second member while the first waits: it adds no node if an unsafe node has room.
 fn yield_to_drift(exposed: &mut Exposed<'_>, drifted: &NodeSet, view: &View<'_>) {
     let turn = view.snapshot().time.as_second().unsigned_abs() / u64::from(DRIFT_TURN_SECONDS);
     let mut nodes = drifted.to_vec();
@@ -245,7 +246,7 @@ fn yield_to_drift(exposed: &mut Exposed<'_>, drifted: &NodeSet, view: &View<'_>)
     }
 }
 
-/// Whether a node stays without an anchor.
+/// Whether autoscalers will keep the node even if it has no anchor.
 fn stays(node: NodeIndex, remover: Remover, view: &View<'_>) -> bool {
     let mut pods =
         view.pods_on(node).filter(|pod| is_evicted(pod)).map(|pod| pod.template.mobility);
@@ -261,7 +262,6 @@ fn stays(node: NodeIndex, remover: Remover, view: &View<'_>) -> bool {
     }
 }
 
-/// Whether the removal of its node would evict a pod.
 fn is_evicted(pod: &PodInfo) -> bool {
     !pod.terminating && !pod.is_of("Node") && !pod.is_of("DaemonSet")
 }

@@ -21,7 +21,7 @@ pub(super) enum Remover {
     Unknown,
 }
 
-/// What anchors need to know of each node, and the snapshot does not keep.
+/// By node name: the facts that decisions about anchors need and the snapshot does not store.
 #[derive(Debug, Default)]
 pub(super) struct NodeMarks(BTreeMap<Str, Marks>);
 
@@ -30,7 +30,7 @@ struct Marks {
     uid: Str,
     /// An annotation tells its autoscaler to keep the node.
     is_kept: bool,
-    /// Whether Cluster Autoscaler has ever tainted the node for removal. An anchor ends that taint.
+    /// Whether Cluster Autoscaler ever tainted the node for removal. It untaints anchored nodes.
     was_candidate: bool,
 }
 
@@ -57,7 +57,7 @@ impl NodeMarks {
         self.0.get(node).map(|marks| marks.uid.clone()).unwrap_or_default()
     }
 
-    /// Whether another node is known to have the name of the one with this uid.
+    /// Whether the node with this name now has a uid other than `uid`, so that it is a new node.
     pub(super) fn is_replaced(&self, node: &str, uid: &Str) -> bool {
         self.0.get(node).is_some_and(|marks| !marks.uid.is_empty() && marks.uid != *uid)
     }
@@ -103,7 +103,7 @@ fn remover_by_pools(
     }
 }
 
-/// Whether a node may be in a pool: the NodePool it names, or a MachineDeployment its labels allow.
+/// Whether `pool` could own `node`, judged by Karpenter's pool label, or else by zone and labels.
 fn may_be_of(node: &NodeInfo, pool: &NodePool) -> bool {
     let allows = |key: &str, values: &[Str]| {
         values.is_empty() || node.labels.get(key).is_none_or(|value| values.contains(value))

@@ -22,13 +22,13 @@ pub(in crate::scheduler) struct NodeRequest {
     pub member: Arc<PodInfo>,
     /// The zones in which a node helps. The empty name stands for nodes without a zone.
     pub(super) zones: BTreeSet<Str>,
-    /// The zones that [`OTHER_ZONE`] does not stand for.
+    /// The zones known by name. [`OTHER_ZONE`] means any zone except these.
     known_zones: BTreeSet<Str>,
-    /// Rules against unsafe racks.
+    /// Node affinity requirements that exclude unsafe racks.
     racks: Vec<NodeSelectorRequirement>,
-    /// The database of the member, and the levels at which its placeholders avoid each other.
+    /// The member's database, and the topology keys for anti-affinity between its placeholders.
     apart: (String, Vec<Str>),
-    /// The labels that the member shares with all others.
+    /// The labels that all members of the database share, used for anti-affinity to them.
     siblings: BTreeMap<Str, Str>,
 }
 
@@ -45,8 +45,8 @@ impl NodeRequest {
             .filter(|request| !request.zones.is_empty())
     }
 
-    /// Asks for any node that a member which fits nowhere may use. It has no zones if a `Required`
-    /// level refuses all. None if no new node could take the member.
+    /// Builds the request for a member that fits nowhere. The request has no zones if a `Required`
+    /// spread rule rejects every zone. None if no new node could take the member.
     pub(super) fn for_pending(
         member: &Arc<PodInfo>,
         framework: &Framework,
@@ -95,7 +95,7 @@ impl NodeRequest {
             known_zones.retain(|zone| !zone.is_empty() && zone != OTHER_ZONE);
         }
 
-        // An autoscaler rarely knows the rack of a future node, so the unsafe ones are excluded.
+        // List unsafe racks (`NotIn`), not safe ones: autoscalers rarely know a future node's rack.
         let mut racks = Vec::new();
         let mut levels = vec![Str::from(HOST)];
         let keys = domains.levels.iter().map(|level| &level.key);
@@ -122,12 +122,12 @@ impl NodeRequest {
         Some(Self { member: member.clone(), zones, known_zones, racks, apart, siblings })
     }
 
-    /// Whether the autoscaler could choose a worse place for the member itself.
+    /// Whether an autoscaler could pick a worse zone or rack if it saw only the member's pod.
     pub(super) fn has_choice(&self) -> bool {
         self.zones.len() > 1 || !self.racks.is_empty()
     }
 
-    /// The same request for only these zones.
+    /// A copy of the request that allows only `zones`.
     pub(super) fn narrowed_to(&self, zones: &[Str]) -> Self {
         Self { zones: zones.iter().cloned().collect(), ..self.clone() }
     }
@@ -147,7 +147,7 @@ impl NodeRequest {
         PodKey::new(settings.namespace.clone(), format!("placeholder-{hash:016x}"))
     }
 
-    /// Only the requests and the choice of nodes come from the tenant's pod.
+    /// Builds the placeholder pod. It copies only the member's requests and node constraints.
     pub(super) fn manifest(
         &self,
         template: &OwnPodTemplate,
@@ -157,7 +157,7 @@ impl NodeRequest {
         let key = self.key(settings);
         let mut pod = template.placeholder(&key, settings, &member.key, &member.template.requests);
 
-        // Two zones can have racks of the same name, so the mark differs between zones.
+        // Hash the zones into the anti-affinity label, as two zones can have racks of equal name.
         let (database, levels) = &self.apart;
         let mark = format!("{:016x}", xxh3_64(format!("{database} {:?}", self.zones).as_bytes()));
         pod["metadata"]["labels"][APART_LABEL] = json!(mark);
@@ -171,7 +171,7 @@ impl NodeRequest {
         if !terms.is_empty() {
             spec["affinity"]["nodeAffinity"] = required(json!({"nodeSelectorTerms": terms}));
         }
-        // Karpenter ignores a pod that avoids nodes by their names.
+        // Avoid members' hosts by anti-affinity: Karpenter ignores pods that exclude nodes by name.
         let members = (!self.siblings.is_empty()).then(|| {
             json!({
                 "topologyKey": HOST,

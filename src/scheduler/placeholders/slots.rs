@@ -6,29 +6,29 @@ use std::time::Duration;
 use super::NodeRequest;
 use crate::model::{Instant, PodKey, Str};
 
-/// Each placeholder costs a read of its events every 15 s.
+/// The most placeholders in the cluster. Each costs a read of its events every 15 s.
 const PLACEHOLDERS_MAX: usize = 100;
-/// The most for one namespace. A member beyond the limit must wait until another node has started,
-/// so the limit is high enough for a namespace that starts all its databases at once.
+/// The most placeholders for one namespace. Further members must wait until another node has
+/// started, so the value is high enough for a namespace that starts all its databases at once.
 const OF_NAMESPACE_MAX: usize = 50;
-/// After so much time with a placeholder, a member comes after those that have had less. An
-/// autoscaler that has seen the placeholder does not cancel its node.
+/// How long a member keeps its placeholder before it yields to members waiting for theirs. Yielding
+/// is harmless, because an autoscaler does not cancel a node that it has ordered.
 const TURN: Duration = Duration::from_secs(2 * 60);
-/// The same once each member has had a turn, so that requests in vain cause few writes.
+/// Replaces `TURN` once every member has had a placeholder, so futile requests cause few writes.
 const LATER_TURN: Duration = Duration::from_secs(60 * 60);
 
 #[derive(Debug, Default)]
 pub(super) struct Slots {
     pub shares: BTreeMap<PodKey, Share>,
-    /// When the next turn ends. None if nobody waits for a slot.
+    /// When the next member must yield its placeholder. None if no member waits for a placeholder.
     pub next_change: Option<Instant>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Share {
-    /// When the member's last turn ended. None until its first turn has ended.
+    /// When the member last used up its time with a placeholder. None if it never has.
     last_turn: Option<Instant>,
-    /// When the member's current turn began. None without a slot.
+    /// When the member's current time with a placeholder began. None while it waits for one.
     turn_began: Option<Instant>,
 }
 

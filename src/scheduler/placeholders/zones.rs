@@ -1,8 +1,8 @@
 //! Divides the zones among the members of a database that ask for nodes at the same time.
 //!
-//! If two members both asked for "b or c", the autoscaler could add both nodes to b. So each one
-//! gets a zone as if those before it had their nodes already. The zones that are left are dealt
-//! out, so that the autoscaler keeps a choice.
+//! If two members both asked for "b or c", the autoscaler could add both nodes to b. So members
+//! pick a zone in turn, each as if the earlier members already ran in the zones they picked. The
+//! remaining zones are then distributed among them, so that the autoscaler keeps a choice.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +12,7 @@ use crate::placement::{UnitKind, Units};
 use crate::plugins::growth::{OTHER_ZONE, zone_of};
 use crate::snapshot::{PodInfo, View};
 
-/// The voters or racks of a group in each zone, apart from one member.
+/// A database's voting members (or racks) in each zone, excluding the member that asks for a node.
 #[derive(Clone, Debug)]
 pub(super) struct Occupancy {
     /// The name of the member, or of its rack if the database counts racks.
@@ -63,7 +63,7 @@ impl Occupancy {
         self.count(zone).is_some_and(|count| count >= self.limit)
     }
 
-    /// None if the member adds nothing to the zone, because its rack is there.
+    /// The number of other voters or racks in `zone`. None if the member's rack is already there.
     fn count(&self, zone: &Str) -> Option<usize> {
         let there = self.others.get(zone);
         (!there.is_some_and(|names| names.contains(&self.own)))
@@ -84,7 +84,7 @@ impl Applicant<'_> {
         (self.candidates.contains(zone) && (self.takes_any_zone || !is_crowded)).then_some(prospect)
     }
 
-    /// The member's first zone of the last time, unless that is now crowded or given up.
+    /// The first zone of the member's previous assignment, unless it is now crowded or given up.
     fn kept_zone(&self) -> Option<&Str> {
         let is_good =
             |zone: &&Str| matches!(self.prospect(zone), Some(Prospect::Safe | Prospect::Unknown));
@@ -98,7 +98,7 @@ impl Applicant<'_> {
             Some((self.prospect(zone)?, is_new, self.occupancy.count(zone), place, zone))
         });
         let (prospect, .., zone) = ranked.min()?;
-        // Two nodes in unknown zones could be in the same one, so the members ask in turn.
+        // Only one member at a time may ask for an unknown zone, or two could get the same zone.
         (prospect != Prospect::Unknown || !self.occupancy.others.contains_key(zone))
             .then(|| zone.clone())
     }
@@ -113,7 +113,7 @@ impl Applicant<'_> {
     }
 }
 
-/// Assigns zones to each applicant, which counts in its first zone. It gets none if no node helps.
+/// Returns each applicant's zones, empty if no node helps. It counts as placed in the first zone.
 pub(super) fn divide(mut applicants: Vec<Applicant<'_>>) -> Vec<Vec<Str>> {
     let mut shares = vec![Vec::new(); applicants.len()];
     let mut order: Vec<usize> = (0..applicants.len()).collect();
@@ -136,7 +136,8 @@ pub(super) fn divide(mut applicants: Vec<Applicant<'_>>) -> Vec<Vec<Str>> {
         let takers = applicants.iter().zip(&mut shares).filter(|(member, share)| {
             share.first().is_some_and(|first| member.also_takes(zone, first))
         });
-        // If a sibling has taken a member's node, the member gets the zone ordered for the sibling.
+        // Prefer the member that had this zone, then a member whose old zone is no longer safe. So
+        // if member A took B's new node, B gets the zone in which a node was ordered for A.
         let taker = takers.min_by_key(|(member, share)| {
             let has_all =
                 member.previous.iter().all(|old| member.prospect(old) == Some(Prospect::Safe));

@@ -9,11 +9,11 @@ use crate::model::{Instant, Str};
 use crate::placement::GroupStanding;
 use crate::snapshot::Snapshot;
 
-/// How long a round waits after a change, so that it sees many changes at once.
+/// The delay from a change to the next search for moves, so that one search covers many changes.
 const ROUND_DELAY: Duration = Duration::from_secs(30);
-/// The same after a member has started to wait.
+/// Replaces `ROUND_DELAY` after a pod first fails to find a node, or a Move changes.
 const URGENT_DELAY: Duration = Duration::from_secs(1);
-/// How many groups one turn checks, so that pods do not wait for it.
+/// The most groups checked in one pass of the scheduler loop, so that pending pods are not delayed.
 const CHECKED_MAX: usize = 16;
 
 /// Something that repair should mend.
@@ -25,7 +25,7 @@ pub(super) enum Need {
     Spread(GroupKey),
 }
 
-/// The work that is due.
+/// The groups and pending members that repair has to look at, and when.
 #[derive(Debug, Default)]
 pub(super) struct Agenda {
     /// When the next round starts.
@@ -33,7 +33,7 @@ pub(super) struct Agenda {
     /// The groups that may have changed since they were checked.
     changed: BTreeSet<GroupKey>,
     is_all_changed: bool,
-    /// The exposed groups, each with the time before which it need not be looked at.
+    /// The groups that one failure would stop, each with the time until which repair skips it.
     exposed: BTreeMap<GroupKey, Instant>,
     /// What is left of the current round.
     pub round: VecDeque<Need>,
@@ -66,7 +66,7 @@ impl Agenda {
         self.exposed.entry(key.clone()).and_modify(|rest| *rest = until);
     }
 
-    /// Checks some of the changed groups. Returns whether all are checked.
+    /// Updates `exposed` for a batch of changed groups. Returns whether no changed group is left.
     pub(super) fn check_changed(&mut self, context: &Context<'_>) -> bool {
         let view = context.view();
         if std::mem::take(&mut self.is_all_changed) {
@@ -89,7 +89,7 @@ impl Agenda {
         self.changed.is_empty()
     }
 
-    /// Starts a round with these pending members. Returns all needs, also those that rest.
+    /// Queues the `pending` members and the due groups. Returns all needs, even those not yet due.
     pub(super) fn begin_round(&mut self, pending: Vec<Str>, now: Instant) -> BTreeSet<Need> {
         self.due = None;
         let due = self.exposed.iter().filter(|(_, rest)| **rest <= now);

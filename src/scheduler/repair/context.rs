@@ -1,4 +1,4 @@
-//! What repair reads during one turn.
+//! The state that repair reads during one pass of the scheduler loop.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -56,7 +56,7 @@ impl<'a> Context<'a> {
         node.map(|node| snapshot.nodes().name(node).clone()).unwrap_or_default()
     }
 
-    /// Whether the failure of one domain would stop a group that can lose a member.
+    /// Whether a group could survive the loss of a member, but not of some single failure domain.
     pub(super) fn is_exposed(&self, group: &GroupStanding<'_>) -> bool {
         Exposure::of(group, &self.domains) != Exposure::default()
     }
@@ -66,7 +66,7 @@ impl<'a> Context<'a> {
         pod.terminating && !self.deletions.is_stuck(&pod.key, self.now)
     }
 
-    /// Whether a pod is a member of ours for which repair may act.
+    /// Whether a pod is a member that Quorate schedules and for which repair is enabled.
     pub(super) fn is_enabled_for(&self, pod: &PodInfo) -> bool {
         self.framework_of(pod).is_some() && is_enabled(pod, &self.view())
     }

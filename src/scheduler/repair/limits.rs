@@ -13,7 +13,7 @@ use crate::snapshot::{NodeIndex, View};
 pub(super) const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 pub(super) const HOUR: Duration = Duration::from_secs(60 * 60);
 
-/// The pause after the first move of a member. Each further one is four times as long.
+/// The pause after a member's first move. Each further move within a day quadruples the pause.
 const FIRST_PAUSE: Duration = Duration::from_secs(30);
 /// The most moves of one member in a day.
 const TRIES_MAX: usize = 6;
@@ -44,7 +44,7 @@ impl History {
         self.0.push_back(Attempt { at: now, member: object.pod(), displaced });
     }
 
-    /// When the pause after the earlier moves of a member ends; none if it has ended.
+    /// When a member that was moved recently may move again. None if it may move now.
     pub(super) fn pause_of(&self, member: &PodKey, now: Instant) -> Option<Instant> {
         let own = self.within(DAY, now).filter(|attempt| attempt.member == *member);
         let times: Vec<Instant> = own.map(|attempt| attempt.at).collect();
@@ -62,13 +62,13 @@ impl History {
         own.map(|attempt| attempt.displaced.len()).sum()
     }
 
-    /// How many pods a namespace has lost in the last hour.
+    /// How many pods of a namespace repair has displaced in the last hour.
     pub(super) fn displaced_in(&self, namespace: &str, now: Instant) -> usize {
         let all = self.within(HOUR, now).flat_map(|attempt| &attempt.displaced);
         all.filter(|other| **other == namespace).count()
     }
 
-    /// When the oldest displacement stops counting against the limits of its namespaces.
+    /// When the oldest displacement stops counting against `evictions_per_hour`.
     pub(super) fn next_relief(&self, now: Instant) -> Option<Instant> {
         let oldest = self.within(HOUR, now).find(|attempt| !attempt.displaced.is_empty())?;
         Some(oldest.at.plus(HOUR))

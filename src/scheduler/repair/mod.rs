@@ -47,7 +47,6 @@ pub(super) struct Repair {
     pub rounds: Rounds,
 }
 
-/// The parts that a turn changes.
 struct Turn<'a> {
     context: Context<'a>,
     moves: &'a mut Moves,
@@ -72,7 +71,7 @@ impl Scheduler {
         self.repair.as_ref().map(|repair| &repair.settings)
     }
 
-    /// Marks the groups that a change affects, and schedules a round. Runs before the cache update.
+    /// Marks the groups that `change` affects and schedules a search. Runs before the cache update.
     pub(super) fn note_for_repair(&mut self, change: &ObjectChange, now: Instant) {
         let Some(repair) = &mut self.repair else { return };
         let snapshot = &self.cache.snapshot;
@@ -81,7 +80,7 @@ impl Scheduler {
 
         match change {
             ObjectChange::Move(change) => {
-                // A move that ends lets the next one start.
+                // Search again soon, because the end of a move may allow the next move to start.
                 agenda.hurry(now);
                 if let Some(foreign) = repair.moves.observe(change.clone(), now) {
                     repair.history.add(foreign, now);
@@ -144,7 +143,7 @@ impl Scheduler {
 
     /// Adds a pod that got no node to those for which repair may make room.
     pub(super) fn note_pending_for_repair(&mut self, queued: &QueuedPod, now: Instant) {
-        // An extender could refuse the room that repair makes.
+        // Skip pods that need an extender, which could refuse the room that repair makes.
         if !self.needs_extenders(&queued.pod)
             && let Some(repair) = &mut self.repair
         {
@@ -152,7 +151,7 @@ impl Scheduler {
         }
     }
 
-    /// The nodes that would help members for which no room can be made.
+    /// Repair's requests for new nodes, for members for which it cannot make room.
     pub(super) fn requests_of_repair(&self) -> impl Iterator<Item = NodeRequest> {
         let all = self.repair.iter().flat_map(|repair| &repair.rounds.requests);
         let open = all.filter(|(need, _)| match need {
@@ -171,20 +170,20 @@ impl Scheduler {
         self.repair.iter().flat_map(|repair| repair.moves.leaving())
     }
 
-    /// Takes in the answer to a call that no binding has made.
+    /// Passes the reply to an API call that is not part of a binding on to the moves.
     pub(super) fn on_repair_reply(&mut self, reply: &Reply, now: Instant) {
         if let Some(Turn { context, moves, calls, .. }) = self.turn(now) {
             moves.on_reply(reply, &context, calls);
         }
     }
 
-    /// Takes the next steps of the moves. If no pod is waiting for its cycle, it also takes one
-    /// step of the search for new ones. Returns when to call again.
+    /// Advances the moves in progress. Also takes one step of the search for new moves, if the
+    /// active queue is empty or the search is overdue. Returns when to call again.
     pub(super) fn advance_repair(&mut self, now: Instant) -> Option<Instant> {
         let repair = self.repair.as_mut()?;
         let is_free = self.queue.lengths().active == 0 || repair.rounds.is_overdue(now);
         if is_free && repair.rounds.due().is_some_and(|due| due <= now) {
-            // The pods that have been refused, and for which preemption does nothing.
+            // The pods that found no node, and for which preemption is not making room.
             let pending = repair.rounds.pending(|uid| {
                 let pod = self.cache.pod(uid).filter(|_| self.pending.is_refused(uid))?;
                 Some(self.cache.nominated_node(pod).is_empty() && !self.evictions.is_running(uid))

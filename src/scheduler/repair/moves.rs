@@ -23,20 +23,20 @@ const ACTIVE_IN_NAMESPACE_MAX: usize = 4;
 /// The most proposals, in the cluster and in one namespace.
 const PROPOSED_MAX: usize = 200;
 const PROPOSED_IN_NAMESPACE_MAX: usize = 20;
-/// If more moves have ended, the oldest are deleted before their day is over.
+/// The most finished Moves that are kept. Beyond it, the oldest are deleted before the usual day.
 const ENDED_MAX: usize = 500;
 
 #[derive(Debug, Default)]
 pub(super) struct Moves {
     records: BTreeMap<PodKey, Record>,
-    /// Whether a record has changed since the last turn.
+    /// Whether a record has changed since the last call of `advance`.
     is_changed: bool,
     pub due: Option<Instant>,
     has_active: bool,
 }
 
 impl Moves {
-    /// Applies a change of a Move. Returns the move if another process has just started it.
+    /// Applies a watch event. Returns the Move if it is new to this process and not a proposal.
     pub(super) fn observe(&mut self, change: Change<Move>, now: Instant) -> Option<&Move> {
         let key = change.key();
         self.is_changed = true;
@@ -69,16 +69,16 @@ impl Moves {
         evicting.map(|record| record.wanted().spec.pod_uid.clone())
     }
 
-    /// Whether a turn would do nothing.
+    /// Whether `advance` has nothing to do.
     pub(super) fn is_idle(&self, now: Instant) -> bool {
         !self.has_active && !self.is_changed && self.due.is_none_or(|due| now < due)
     }
 
-    /// Whether a move may start. One member of a database moves at a time, but a pending one may
-    /// get room meanwhile. A target takes one move at a time.
+    /// Whether the move `new` may start. One member of a database moves at a time, but room may be
+    /// made for a pending member meanwhile. A target node takes one move at a time.
     pub(super) fn has_slot_for(&self, new: &Move, holds: &Holds) -> bool {
         let namespace = &new.metadata.namespace;
-        // A new leader would take a move whose end is not stored for one in progress.
+        // Count a finished move until its end is stored: a new leader would see it as running.
         let is_open = |record: &&Record| {
             record.phase().is_active()
                 || record.stored.as_ref().is_some_and(|(_, status)| status.phase.is_active())
@@ -110,8 +110,8 @@ impl Moves {
         unproven.filter_map(|object| view.nodes().find(&object.spec.to)).collect()
     }
 
-    /// When the pause ends that follows a move of the same database which has failed, or which has
-    /// brought this member away from the same node before.
+    /// Until when `new` must wait, if at all. It waits an hour after a move of its database has
+    /// failed, or after its member was already moved off the node that it would now leave.
     pub(super) fn pause_before(&self, new: &Move, now: Instant) -> Option<Instant> {
         let is_reason = |record: &&Record| {
             let old = record.wanted();
@@ -123,7 +123,8 @@ impl Moves {
         ends.max().filter(|end| now < *end && !new.spec.from.is_empty())
     }
 
-    /// Keeps at most this proposal for a need. Returns it if it is new, and if there is room.
+    /// Withdraws the proposals for `need` that differ from `new`. Returns `new` if it is not yet
+    /// proposed and the limits on the number of proposals allow it.
     pub(super) fn renew_proposal(
         &mut self,
         need: &Need,
@@ -132,7 +133,7 @@ impl Moves {
     ) -> Option<Record> {
         let wanted = new.as_ref().map(|record| record.wanted());
         let is_same = |old: &Move| {
-            // Among equally good targets, the old one stays, so that the object does not flap.
+            // Ignore the target, so that the proposal does not flap between equally good nodes.
             wanted.is_some_and(|new| {
                 new.spec.pod_uid == old.spec.pod_uid
                     && new.spec.needs_person == old.spec.needs_person
@@ -148,7 +149,7 @@ impl Moves {
         new.filter(|_| has_room && is_new).map(|new| Record { need: Some(need.clone()), ..new })
     }
 
-    /// Withdraws the proposals for which there is no need any more.
+    /// Withdraws the proposed moves that address none of `needs`.
     pub(super) fn retain_proposals(&mut self, needs: &BTreeSet<Need>, snapshot: &Snapshot) {
         self.withdraw(|old| !needs.iter().any(|need| old.is_for(need, snapshot)));
     }
@@ -182,7 +183,7 @@ impl Moves {
         }
     }
 
-    /// Takes the next step of each move, and sends the writes that are missing.
+    /// Takes the next step of each move, and writes changed Move objects to the API server.
     pub(super) fn advance(&mut self, context: &Context<'_>, calls: &mut OpenCalls) {
         let now = context.now;
         self.expire(now);
@@ -222,7 +223,7 @@ impl Moves {
         }
     }
 
-    /// Deletes old moves, and forgets those that have no object.
+    /// Marks old finished Moves for deletion. Drops finished or withdrawn ones that are not stored.
     fn expire(&mut self, now: Instant) {
         self.records.retain(|_, record| {
             let is_over = has_ended(record) || record.retention == Retention::Delete;

@@ -10,7 +10,7 @@ use crate::scheduler::Scheduler;
 use crate::snapshot::PodInfo;
 
 impl Scheduler {
-    /// Holds the places that moves in progress lack.
+    /// Creates the holds that moves in progress need and do not have yet.
     pub(in crate::scheduler) fn hold_for_moves(&mut self, now: Instant) {
         let mut missing = Vec::new();
         for object in self.active_moves() {
@@ -59,7 +59,7 @@ impl Scheduler {
         records.map(Record::wanted).filter(|object| !object.is_of_command())
     }
 
-    /// The pending pod that will arrive on the target, or a model of it if it does not exist yet.
+    /// The pending pod that will arrive on the target, or a prediction if it is not created yet.
     fn arriving(&self, object: &Move) -> Option<Arc<PodInfo>> {
         let pod = self.cache.pod(self.cache.uid_of(&object.pod())?)?;
         let is_member = pod.uid == object.spec.pod_uid;

@@ -18,25 +18,25 @@ use crate::scheduler::placeholders::NodeRequest;
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
 use crate::waiting::{Obstacle, is_needed};
 
-/// The most members of one group that are tried.
+/// The most members of one group that a search considers moving.
 const MEMBERS_MAX: usize = 8;
 
-/// The state of the search for one need.
+/// The state of the search for a move that helps one pending member or one badly spread group.
 #[derive(Debug, Default)]
 pub(super) struct Search {
     /// The members that are still to be looked at, by uid.
     members: VecDeque<Str>,
     /// The uid of a member, and a node on which room may be made for it.
     targets: VecDeque<(Str, Str)>,
-    /// The best plan so far. The search ends with one that has no restriction.
+    /// The best plan so far. The search stops as soon as a plan has no restrictions.
     pub plan: Option<Move>,
-    /// The node that would help if no room can be made.
+    /// The request for a new node, used if no room can be made.
     pub request: Option<NodeRequest>,
-    /// Room or readiness that comes later may allow a move without a person.
+    /// Whether freed room or pods becoming ready may later allow a move that needs no approval.
     pub may_change: bool,
     /// Pods that are being deleted will make enough room.
     pub awaits_room: bool,
-    /// When the members will have been ready for long enough.
+    /// When the database's members will have been ready for long enough to allow a move.
     pub settles_at: Option<Instant>,
 }
 
@@ -82,7 +82,7 @@ impl Search {
         let framework = context.framework_of(pod)?;
         self.may_change = true;
         if let Some(wait) = context.pending.wait_of(&pod.uid) {
-            // Another member may have taken a safe domain since the wait began.
+            // Rank the nodes again: another member may have taken a safe domain during the wait.
             let mut nodes = wait.room.with(Obstacle::Full);
             nodes.insert(wait.instead);
             let safest = framework.safest(pod, &view, &nodes);
@@ -96,7 +96,7 @@ impl Search {
         safest = framework.full_nodes(pod, &view, &safest);
         self.add_targets(pod, &safest, context);
 
-        // An autoscaler sees this pod itself, but does not know which zones are safe.
+        // Request a node in a safe zone: an autoscaler sees the pod, but not which zones are safe.
         if let Some(unsafe_node) = usable.iter().next() {
             self.request = context.request(pod, &safest, expected_zones(pod, &view, unsafe_node));
         }
@@ -123,8 +123,8 @@ impl Search {
             ..Move::new(pod, context.node_of(pod), view.nodes().name(to).clone())
         };
 
-        // The scheduling stages miss a better place if another member is in a zone that takes no
-        // more pods. But only they know the zones that have no nodes yet.
+        // Try `safer_places` first, as only it knows zones without nodes. Fall back to `better`, as
+        // `safer_places` misses nodes if another member is in a zone that takes no more pods.
         let better = |nodes: &NodeSet| better_places(&context.view(), &context.domains, pod, nodes);
         let safer = framework.safer_places(&successor, &view, from, &NodeSet::default());
         let safer = safer.map(|(_, safer)| (safer.nodes, safer.zones));
@@ -166,7 +166,7 @@ impl Search {
         Some(())
     }
 
-    /// What a person would have to agree to. None if the member must not move now.
+    /// The reasons why moving `pod` needs a person's approval. None if it must not move now.
     fn restrictions(
         &mut self,
         pod: &PodInfo,
@@ -180,7 +180,7 @@ impl Search {
         restrictions
     }
 
-    /// Whether all members have been ready for long enough.
+    /// Whether all members of the pod's database have been ready for long enough to allow a move.
     fn has_settled(&mut self, pod: &PodInfo, context: &Context<'_>) -> Option<bool> {
         let view = context.view();
         let name = context.database_of(pod)?;
@@ -224,7 +224,8 @@ impl Search {
         if is_placed && !search.would_take(target, &displaced) {
             return None;
         }
-        // A scheduler may prefer another node, or keep this one for a pod that cannot start.
+        // Plan a move even if the target has room now. Left alone, a scheduler may prefer another
+        // node, or reserve the target for a pod that cannot start.
         let needs_steering = is_placed && search.fits_now(target);
         if needs_steering || !displaced.is_empty() {
             self.offer(Move { displaced, ..plan });
@@ -251,13 +252,12 @@ impl Context<'_> {
         voters.into_iter().take(MEMBERS_MAX).map(|member| member.pod.uid.clone()).collect()
     }
 
-    /// Asks for a node in the zones of the `full` nodes, or in one of `zones`.
     fn request(&self, pod: &Arc<PodInfo>, full: &NodeSet, zones: Vec<Str>) -> Option<NodeRequest> {
         NodeRequest::new(pod, full, &zones, &self.view(), &self.domains)
     }
 }
 
-/// The node that the scheduler likes best among those of its feasible ones that `keep` returns.
+/// The best-scoring node for `pod`, after `keep` has narrowed down the feasible nodes.
 fn favourite(
     framework: &Framework,
     pod: &PodInfo,

@@ -20,7 +20,7 @@ impl<'a> ReadyPods<'a> {
         Self { context, counts: BTreeMap::new() }
     }
 
-    /// How many ready pods the controller of `pod` keeps if it leaves after the `chosen` pods.
+    /// How many ready pods the controller of `pod` keeps if `pod` and the `chosen` pods leave.
     pub(super) fn left_without(&mut self, pod: &PodInfo, chosen: &[Arc<PodInfo>]) -> usize {
         let context = self.context;
         let namespace = &pod.key.namespace;

@@ -1,4 +1,4 @@
-//! One Move object: what it should say, what the watch shows, and the writes between the two.
+//! One Move object: its desired state, its state in the watch, and the writes that reconcile them.
 
 use std::time::Duration;
 
@@ -12,11 +12,11 @@ use crate::scheduler::{EffectId, Op, RepairOp};
 use crate::snapshot::Snapshot;
 use crate::steps::Command;
 
-/// A write that the watch does not show by then is sent again.
+/// A write is sent again if the watch does not show it within this time.
 const SHOWN_WITHIN: Duration = Duration::from_secs(5);
-/// The pause after a write that is not allowed.
+/// How long to wait before repeating a write that the API server has refused.
 pub(super) const REFUSAL_PAUSE: Duration = Duration::from_secs(5 * 60);
-/// A command may have been killed if its move stays in one phase for so long.
+/// After this long in one phase, repair takes over a move from `plan --apply`, which may have died.
 const COMMAND_EVICTING_MAX: Duration = Duration::from_secs(10 * 60);
 const COMMAND_RETURNING_MAX: Duration = Duration::from_secs(2 * 60 * 60);
 
@@ -27,9 +27,9 @@ pub(super) struct Record {
     /// The version and the status that the watch shows.
     pub stored: Option<(Str, MoveStatus)>,
     pub retention: Retention,
-    /// False for the move of another process, until this one leads.
+    /// Whether this process runs the move. False for another process's move until it is taken over.
     pub is_own: bool,
-    /// What this process has proposed the move for.
+    /// The problem for which this process proposed the move. None for any other move.
     pub need: Option<Need>,
     /// The last write, and when the next one may be sent.
     pub write: Option<(EffectId, Instant)>,
@@ -37,7 +37,7 @@ pub(super) struct Record {
     pub calls: Vec<(EffectId, Call)>,
 }
 
-/// Whether the object is to exist.
+/// Whether the Move object should exist in the API server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Retention {
     Keep,
@@ -47,7 +47,7 @@ pub(super) enum Retention {
 }
 
 impl Record {
-    /// A move with restrictions is only proposed. `salt` tells it from earlier ones of its pod.
+    /// The record for a plan, only `Proposed` if it has restrictions. `salt` makes its name unique.
     pub(super) fn planned(planned: &moves::Move, database: Str, salt: u64, now: Instant) -> Self {
         let mut object = planned.object(database, &format!("{salt} {}", now.0));
         if !planned.restrictions.is_empty() {
@@ -81,13 +81,13 @@ impl Record {
         self.executor.phase()
     }
 
-    /// Whether the move is for this need. Two groups with the same members each keep their own.
+    /// Whether the move addresses `need`. Groups with identical members keep separate proposals.
     pub(super) fn is_for(&self, need: &Need, snapshot: &Snapshot) -> bool {
         let concerns = || need.concerns(&self.wanted().spec.pod_uid, snapshot);
         self.need.as_ref().map_or_else(concerns, |own| own == need)
     }
 
-    /// Until when a move is left to the command that makes it.
+    /// Until when repair leaves a running move of `plan --apply` alone. None for other moves.
     pub(super) fn left_to_command(&self) -> Option<Instant> {
         let limit = match self.phase() {
             MovePhase::Returning => COMMAND_RETURNING_MAX,
@@ -97,17 +97,17 @@ impl Record {
         is_left.then(|| self.executor.since.plus(limit))
     }
 
-    /// Whether a new leader would find the current phase.
+    /// Whether the API server has the current status, so that a new leader would see it.
     pub(super) fn is_stored(&self) -> bool {
         self.stored.as_ref().is_some_and(|(_, status)| *status == self.wanted().status)
     }
 
-    /// Whether the member is leaving, although the watch may not show it yet.
+    /// Whether the member may have been evicted, even if the watch does not show it yet.
     pub(super) fn may_have_evicted(&self) -> bool {
         self.executor.may_have_evicted() || (!self.is_own && self.phase() == MovePhase::Evicting)
     }
 
-    /// Takes in what the watch shows.
+    /// Updates the record from the Move object in a watch event.
     pub(super) fn observe(&mut self, object: Move, now: Instant) {
         let version = object.metadata.resource_version.clone();
         if self.stored.replace((version, object.status.clone())) != self.stored {
@@ -121,7 +121,7 @@ impl Record {
         }
     }
 
-    /// Sends the write that is missing. Returns when to send it again.
+    /// Creates, updates or deletes the Move object to match the record. Returns when to retry.
     pub(super) fn store(&mut self, calls: &mut OpenCalls, now: Instant) -> Option<Instant> {
         let key = self.wanted().key();
         let op = match (self.retention, &self.stored) {

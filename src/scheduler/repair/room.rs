@@ -15,12 +15,12 @@ use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
 
 /// The most pods that leave for one member.
 const DISPLACED_MAX: usize = 16;
-/// The most pods of one node for which another node is searched.
+/// The most pods on one node that are considered for eviction.
 const CANDIDATES_MAX: usize = 32;
 /// The most nodes that are tried for one member.
 const TARGETS_MAX: usize = 32;
 
-/// The search for one member.
+/// The search for pods whose eviction makes room for one member.
 pub(super) struct RoomSearch<'a> {
     context: &'a Context<'a>,
     framework: &'a Framework,
@@ -36,7 +36,7 @@ impl<'a> RoomSearch<'a> {
         Some(Self { context, framework, member, obeys_budgets: true })
     }
 
-    /// Whether only budgets keep pods from making room on a node.
+    /// Whether only PodDisruptionBudgets prevent making room on `target`.
     pub(super) fn waits_for_budget(self, target: NodeIndex) -> bool {
         let view = self.context.view();
         let is_kept = |pod: &Arc<PodInfo>| view.snapshot().budgets().refusing(&view, pod).is_some();
@@ -82,8 +82,8 @@ impl<'a> RoomSearch<'a> {
         nodes
     }
 
-    /// The pods that have to leave a node. The list is empty if those that are leaving anyway make
-    /// enough room.
+    /// The pods to evict so that the member fits on `target`. Empty if pods that are already
+    /// terminating free enough room. None if no room can be made.
     pub(super) fn displaced_from(&self, target: NodeIndex) -> Option<Vec<Arc<PodInfo>>> {
         let ready = &mut ReadyPods::new(self.context);
         let candidates = self.candidates(target, ready);
@@ -91,7 +91,8 @@ impl<'a> RoomSearch<'a> {
             return None;
         }
 
-        // An early pod can take the only other room of a later one, which would be enough alone.
+        // If the greedy choice fails, try each pod alone: a pod chosen early may have used the only
+        // other room for a later pod, whose eviction alone would be enough.
         let candidates = &candidates[..candidates.len().min(CANDIDATES_MAX)];
         self.take_in_order(candidates, target, ready).or_else(|| {
             let mut enough = candidates.chunks(1).filter(|pod| self.fits_without(pod, target));
@@ -99,7 +100,7 @@ impl<'a> RoomSearch<'a> {
         })
     }
 
-    /// Takes the candidates that fit elsewhere, until the member has room.
+    /// Picks pods to evict by `rank`, among those that fit elsewhere, until the member fits.
     fn take_in_order(
         &self,
         candidates: &[Arc<PodInfo>],
@@ -110,7 +111,7 @@ impl<'a> RoomSearch<'a> {
         let mut elsewhere = Overlay::default();
         let mut candidates = candidates.to_vec();
         while !self.fits_without(&displaced, target) {
-            // Each choice can make another pod the last one of its application.
+            // Sort again: each choice can make another pod the last ready pod of its application.
             candidates.sort_by_cached_key(|pod| Reverse(rank(pod, &displaced, ready)));
             let pod = candidates.pop()?;
             if self.is_allowed(&pod, &displaced) && self.relocate(&pod, target, &mut elsewhere) {
@@ -118,7 +119,7 @@ impl<'a> RoomSearch<'a> {
             }
         }
 
-        // An early choice may have become needless.
+        // Spare each chosen pod whose eviction the later choices have made unnecessary.
         for position in (0..displaced.len()).rev() {
             let pod = displaced.remove(position);
             if !self.fits_without(&displaced, target) {
@@ -134,8 +135,8 @@ impl<'a> RoomSearch<'a> {
         self.framework.fits(self.member, &view, target)
     }
 
-    /// Whether the filters that compare nodes let the member take the target without these pods.
-    /// This looks at all nodes.
+    /// Whether the member passes all filters on `target` once `displaced` are gone, including the
+    /// filters that compare nodes with each other. So it has to evaluate all nodes.
     pub(super) fn would_take(&self, target: NodeIndex, displaced: &[Arc<PodInfo>]) -> bool {
         let view = self.view_without(displaced, target);
         let nominated_node = view.nodes().name(target).clone();
@@ -149,7 +150,6 @@ impl<'a> RoomSearch<'a> {
         pods.iter().all(|pod| self.relocate(pod, target, &mut elsewhere))
     }
 
-    /// The pods of a node that may have to leave for the member.
     fn displaceable(&self, target: NodeIndex) -> Vec<Arc<PodInfo>> {
         let view = self.context.view();
         if !may_displace(self.member, &view) {
@@ -165,7 +165,6 @@ impl<'a> RoomSearch<'a> {
         pods.cloned().collect()
     }
 
-    /// The displaceable pods of a node, sorted by [`rank`].
     fn candidates(&self, target: NodeIndex, ready: &mut ReadyPods<'_>) -> Vec<Arc<PodInfo>> {
         let mut pods = self.displaceable(target);
         pods.sort_by_cached_key(|pod| rank(pod, &[], ready));
@@ -183,7 +182,7 @@ impl<'a> RoomSearch<'a> {
         view.with(Overlay::without(leaving.chain(pods).chain([self.member])))
     }
 
-    /// Whether budgets and the limits of the namespaces allow one more eviction.
+    /// Whether PDBs and the hourly limits per namespace allow evicting `pod` after `earlier`.
     fn is_allowed(&self, pod: &PodInfo, earlier: &[Arc<PodInfo>]) -> bool {
         let Context { history, settings, now, .. } = self.context;
         let namespace = &pod.key.namespace;
@@ -196,8 +195,8 @@ impl<'a> RoomSearch<'a> {
             && (!self.obeys_budgets || view.snapshot().budgets().refusing(&view, pod).is_none())
     }
 
-    /// Places the successor of a pod as its scheduler would, while the pod is still terminating.
-    /// Fails if it fits nowhere, or might come back to the target.
+    /// Simulates scheduling the replacement of `pod` while `pod` is still terminating, and records
+    /// it in `elsewhere`. False if the replacement fits nowhere, or might land on `target`.
     fn relocate(&self, pod: &Arc<PodInfo>, target: NodeIndex, elsewhere: &mut Overlay) -> bool {
         let Some(successor) = self.context.specs.successor(pod) else { return false };
         let uid = format!("terminating {}", pod.uid).into();
@@ -218,8 +217,8 @@ impl<'a> RoomSearch<'a> {
     }
 }
 
-/// The pod with the lowest rank is taken next. The last ready pod of an application comes last.
-/// Before that, low priorities come first, then large pods, then applications that keep more pods.
+/// The sort key for eviction, lowest first. An application's last ready pod comes last. Otherwise,
+/// low priorities come first, then large pods, then applications that keep more ready pods.
 fn rank(pod: &PodInfo, chosen: &[Arc<PodInfo>], ready: &mut ReadyPods<'_>) -> impl Ord + use<> {
     let left = ready.left_without(pod, chosen);
     let requests = &pod.template.requests;

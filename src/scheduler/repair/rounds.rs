@@ -1,4 +1,4 @@
-//! A round looks at each need once, and starts the moves that it finds.
+//! A round searches once for a move for each pending member and badly spread group, and starts it.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -20,22 +20,22 @@ use crate::safety::Restriction;
 use crate::scheduler::binder::OpenCalls;
 use crate::scheduler::placeholders::NodeRequest;
 
-/// The pause after a move that displaces pods. Their successors take room elsewhere first, which
-/// the next search must not count on.
+/// How long the search pauses after starting a move that displaces pods. Their replacements must
+/// take their room on other nodes first, so that the next search does not count it as free.
 const DISPLACEMENT_PAUSE: Duration = Duration::from_secs(2);
 /// How long repair skips a group that only a person can help.
 const REST: Duration = Duration::from_secs(30 * 60);
-/// After this time, a step of the search is taken although pods are waiting for their cycles.
+/// The longest time for which the search for moves yields to pods in the scheduling queue.
 const YIELDS_FOR: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Default)]
 pub(in crate::scheduler) struct Rounds {
     pub(super) agenda: Agenda,
-    /// The refused pods by uid, with their order: the highest priority first, then the oldest.
+    /// The pods that found no node, by uid, with a sort key: highest priority first, then oldest.
     pub pending: BTreeMap<Str, (Reverse<i32>, Instant)>,
-    /// The need that is being looked at.
+    /// The search in progress, and the problem that it tries to solve.
     current: Option<(Search, Need)>,
-    /// When the round goes on; none between rounds.
+    /// When the current round takes its next step. None between rounds.
     next_step: Option<Instant>,
     pub(super) requests: BTreeMap<Need, NodeRequest>,
     started: u64,
@@ -59,8 +59,8 @@ impl Rounds {
         }
     }
 
-    /// The pending pods for a new round. `is_open` tells whether repair should look at a pod, or
-    /// none if it is not pending any more.
+    /// The uids of the pending pods for a new round, most urgent first. Empty during a round.
+    /// `is_open` returns whether repair should look at a pod, or None if it is no longer pending.
     pub(super) fn pending(&mut self, is_open: impl Fn(&Str) -> Option<bool>) -> Vec<Str> {
         if self.next_step.is_some() {
             return Vec::new();
@@ -73,7 +73,7 @@ impl Rounds {
         open.into_iter().map(|(uid, _)| uid.clone()).collect()
     }
 
-    /// Takes one small step. Returns a move that it has started.
+    /// Takes one small step of the search for moves. Returns the move that it started, if any.
     pub(super) fn step(
         &mut self,
         pending: Vec<Str>,
@@ -112,7 +112,7 @@ impl Rounds {
         moves.retain_proposals(&needs, &context.cache.snapshot);
         self.requests.retain(|need, _| needs.contains(need));
 
-        // A move that was never stored ends without an event.
+        // Schedule another round, as a move that was never stored ends without a watch event.
         if moves.active().next().is_some() {
             self.agenda.note_change(context.now);
         }
@@ -128,7 +128,7 @@ impl Rounds {
         self.next_step = Some(context.now);
     }
 
-    /// Asks for a node, unless the member could not move there now.
+    /// Sets the node request for `need`. Drops it in a dry run or if the member's move is paused.
     fn request(
         &mut self,
         need: &Need,
@@ -153,7 +153,6 @@ impl Rounds {
         Some(())
     }
 
-    /// Acts on the result of a search.
     fn conclude(
         &mut self,
         need: &Need,

@@ -17,10 +17,10 @@ use crate::scheduler::holds::HoldState;
 use crate::scheduler::{Op, Outcome, RepairOp, Reply};
 use crate::snapshot::{NodeIndex, Overlay, PodInfo};
 
-/// The most pending pods that are asked whether they would take the place of a member.
+/// The most pending pods that are checked for whether they would take the room a member leaves.
 const RIVALS_MAX: usize = 256;
 
-/// A move, and what it acts on.
+/// One move, with the cluster state that it reads and the API calls that it can send.
 pub(super) struct Running<'a> {
     pub record: &'a mut Record,
     pub context: &'a Context<'a>,
@@ -31,14 +31,14 @@ pub(super) struct Running<'a> {
 struct Conditions<'a> {
     context: &'a Context<'a>,
     is_deleted: bool,
-    /// The watch has shown the Move. Until then, it is created again and again.
+    /// Whether the watch has shown the Move object. Until it has, the create call is repeated.
     is_shown: bool,
-    /// A command is moving a member of the same database.
+    /// Whether `quorate plan --apply` is running another move in this move's database.
     has_rival: bool,
 }
 
 impl Running<'_> {
-    /// Takes over from an earlier leader.
+    /// Takes over a move that an earlier leader or `quorate plan --apply` started.
     pub(super) fn adopt(&mut self) {
         self.record.is_own = true;
         self.record.executor.adopt(self.context.now);
@@ -69,7 +69,7 @@ impl Running<'_> {
         due
     }
 
-    /// Takes in an answer, if it is for one of the calls of this move.
+    /// Passes an API reply to the executor, if it answers a call of this move.
     pub(super) fn on_reply(&mut self, reply: &Reply) {
         let own = self.record.calls.extract_if(.., |(id, _)| *id == reply.id).next();
         let Some((_, call)) = own else { return };
@@ -111,7 +111,6 @@ impl Running<'_> {
         }
     }
 
-    /// Carries out what the executor has decided.
     fn flush(&mut self) {
         let now = self.context.now;
         for output in self.record.executor.take_outputs() {
@@ -121,7 +120,7 @@ impl Running<'_> {
                     self.record.calls.retain(|(_, earlier)| *earlier != call);
                     self.record.calls.push((self.calls.send_unshared(op, now), call));
                 }
-                // Repair only evicts.
+                // Repair moves members only by eviction, so it has no commands to run.
                 Output::RunCommands => {}
                 Output::Entered { phase, has_evicted } => self.on_phase(phase, has_evicted),
             }
@@ -167,7 +166,8 @@ impl Caller for Conditions<'_> {
         require(!self.has_rival || object.spec.from.is_empty(), "a command is moving a member")?;
         require(!is_wide_outage(&context.view()), "many nodes are down")?;
         require(context.is_enabled_for(member), "a policy has turned repair off")?;
-        // Nobody checks any more whether such a pod fits elsewhere, so the plan is out of date.
+        // Cancel if a pod to displace is already leaving before the Move is stored. The plan is
+        // then out of date, because nothing checks any more that the pod fits elsewhere.
         let mut displaced = object.spec.displaced.iter().map(|pod| context.cache.pod(&pod.uid));
         let is_leaving = displaced.any(|pod| pod.is_none_or(|pod| pod.terminating));
         require(self.is_shown || !is_leaving, "a pod on the target is leaving by itself")?;
@@ -188,7 +188,7 @@ impl Caller for Conditions<'_> {
         require(fits, "the target cannot take the member any more")
     }
 
-    /// Since when all places of a move are held. A failed hold does not delay the move.
+    /// When the move's last hold was set. None while a hold is pending. Failed holds are ignored.
     fn held_since(&self, object: &Move) -> Option<Instant> {
         places(object).try_fold(Instant::default(), |latest, node| {
             match self.context.holds.state(&object.pod(), node) {
@@ -211,7 +211,6 @@ impl Conditions<'_> {
         self.context.cache.snapshot.nodes().find(&object.spec.to)
     }
 
-    /// The member as the pending pod that arrives on the target.
     fn arriving(&self, object: &Move) -> Option<Arc<PodInfo>> {
         let member = self.context.cache.pod(&object.spec.pod_uid)?;
         match object.spec.from.is_empty() {
@@ -234,8 +233,8 @@ impl Conditions<'_> {
             && (!matches!(next, Next::Evict) || search.would_take(target, &displaced))
     }
 
-    /// Whether the member's place cannot be held, and a pending pod of another scheduler waits for
-    /// this room.
+    /// Whether the hold on the member's current node has failed, and a pending pod of another
+    /// scheduler would fit there only once the member has left.
     fn would_lose_place(&self, object: &Move, member: &Arc<PodInfo>) -> bool {
         let context = self.context;
         let from = &object.spec.from;

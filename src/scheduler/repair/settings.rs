@@ -14,7 +14,7 @@ pub struct RepairSettings {
     /// How many stateless pods the databases of one namespace may displace in an hour, and how many
     /// one namespace may lose.
     pub evictions_per_hour: u32,
-    /// If None, repair adds no settings for placeholders, and those of holds apply.
+    /// Settings for placeholders. If None, the placeholder settings given for holds apply.
     pub placeholders: Option<PlaceholderSettings>,
 }
 
