@@ -21,7 +21,7 @@ pub(super) struct Audits {
 /// What all audits so far have found.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AuditResults {
-    /// Audits that were carried through.
+    /// The number of finished audits. Each kind of object is audited separately.
     pub completed: u64,
     pub differences: u64,
     /// The newest difference, as object and field.
@@ -48,7 +48,7 @@ impl Audits {
 }
 
 impl Scheduler {
-    /// What the audits so far have found.
+    /// The number of finished cache audits, and the differences that they found.
     pub fn audits(&self) -> &AuditResults {
         &self.audits.results
     }

@@ -72,8 +72,8 @@ pub(super) fn schedule_among(
         nodes => {
             let keep = if reasoning.is_some() { Keep::Brief(&mut columns) } else { Keep::Nothing };
             totals = framework.score(pod, view, nodes, keep)?;
-            // After a failure, ties go to another node in each attempt, because the cause may
-            // affect a whole zone.
+            // After a failure on a node, vary the seed so that each attempt breaks ties
+            // differently: the cause may affect a whole zone.
             let retries = if queued.failed_on.is_empty() { 0 } else { queued.attempts };
             best(nodes, &totals, view, pod, seed.wrapping_add(retries.into()))
         }
@@ -85,7 +85,7 @@ pub(super) fn schedule_among(
     Ok(Verdict::Node(Decision { node: view.nodes().name(node).clone(), claims, reasons }))
 }
 
-/// Leaves out the nodes on which the pod or its volumes have failed, unless it has no others.
+/// Removes the nodes on which the pod or its volumes have failed, unless no node would remain.
 fn without_failed(
     mut nodes: Vec<NodeIndex>,
     queued: &QueuedPod,

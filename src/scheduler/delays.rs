@@ -12,14 +12,14 @@ use crate::model::{Instant, Str};
 use crate::plugins::usable::selected_node;
 use crate::snapshot::PodInfo;
 
-/// The API server deletes an event after an hour.
+/// How often the event about a delay is repeated. The API server deletes events after an hour.
 const REPEATED_EVERY: Duration = Duration::from_secs(30 * 60);
-/// In a burst, thousands of pods are delayed. 20 events a second leave the API server to bindings.
+/// The most delay events per second. Thousands of them in a burst would slow down bindings.
 const EVENTS_MAX: usize = 20;
 const SEARCH_PAUSE: Duration = Duration::from_secs(1);
 
 impl Scheduler {
-    /// Reports the delayed pods, and ends late waits for holds. Returns when to call again.
+    /// Reports delayed pods, and stops waiting for overdue holds. Returns when to call again.
     pub(super) fn attend_to_delays(&mut self, now: Instant) -> Option<Instant> {
         let due = self.pending.next_search.filter(|_| self.synced && !self.queue.is_empty())?;
         if now < due {
@@ -45,7 +45,7 @@ impl Scheduler {
         let text = self.describe_delay(pod);
         self.pending.records.get_mut(uid)?.report_at =
             text.as_ref().map(|_| now.plus(REPEATED_EVERY));
-        // Many provisioners take this long, so that is no reason for a warning.
+        // A wait for a new volume is not a warning, because many provisioners are slow.
         let is_usual =
             self.binder.has(uid) && selected_node(pod, &self.cache.snapshot.view()).is_some();
         let type_ = if is_usual { "Normal" } else { "Warning" };

@@ -1,4 +1,4 @@
-//! What the scheduler wants done, as values. A shell carries them out and replies with the id.
+//! The scheduler's API calls, as values. The I/O layer (the *shell*) sends them and replies.
 
 use std::time::Duration;
 
@@ -18,12 +18,12 @@ pub const CALL_DEADLINE: Duration = Duration::from_secs(4);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct EffectId(pub u64);
 
-/// One API call for the shell to make.
+/// One API call for the I/O layer to make.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Effect {
     pub id: EffectId,
     pub epoch: LeaseEpoch,
-    /// Do not send later than this; answer [`Outcome::NotSent`] instead.
+    /// The deadline for sending. After it, drop the call and answer [`Outcome::NotSent`].
     pub not_after: Instant,
     /// How long to wait for the response before answering [`Outcome::Unknown`].
     #[serde(default)]
@@ -62,11 +62,11 @@ pub enum Op {
     PatchCondition { pod: PodKey, uid: Str, condition: Condition },
     /// POST an event. Best effort, no reply.
     Record { note: Note },
-    /// A call of repair or of holds, which needs a role of its own, or a question to extenders.
+    /// A call for repair or holds, which needs a separate RBAC role, or a request to extenders.
     Repair(RepairOp),
 }
 
-/// The operations of repair, of holds and for extenders. Unlike [`Op`], this type can grow.
+/// The calls for repair, holds and extenders. Unlike [`Op`], this enum is non-exhaustive.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum RepairOp {
@@ -88,7 +88,7 @@ pub enum RepairOp {
     CreateMove {
         object: Box<Move>,
     },
-    /// PATCH the status of a Move at exactly this version, or at any if it is empty.
+    /// PATCH the status of a Move, with `resource_version` as precondition unless it is empty.
     UpdateMove {
         key: PodKey,
         resource_version: Str,
@@ -125,8 +125,8 @@ pub enum RepairOp {
         pod: PodKey,
         uid: Str,
     },
-    /// PATCH pods/NAME/status: nominate a hold for another member, and name both in its
-    /// annotations.
+    /// PATCH pods/NAME/status: reuse a hold pod for another member. Nominates it for `node`, and
+    /// writes `member` and `node` into its annotations.
     PassHold {
         pod: PodKey,
         uid: Str,
@@ -145,7 +145,7 @@ pub enum RepairOp {
 }
 
 impl RepairOp {
-    /// The request for a call of this move.
+    /// Converts a call that the Move `object` needs into an API operation.
     pub(crate) fn of(call: &Call, object: &Move, now: Instant) -> Self {
         match call {
             Call::Displace(clearance) | Call::Evict(clearance) => {
@@ -173,7 +173,7 @@ pub struct Condition {
     pub observed_generation: i64,
     /// Whether to set `lastTransitionTime`, because the pod has no such condition yet.
     pub transition: bool,
-    /// The annotation `quorate.dev/wait`, which the same call writes.
+    /// The value of the annotation `quorate.dev/wait`, which is written with the condition.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait: Option<Str>,
     /// Whether the call also writes the annotation `quorate.dev/extenders`.
@@ -205,11 +205,11 @@ pub enum Outcome {
     Refused { code: u16, retry_after: Option<Duration> },
     /// The call never left this process.
     NotSent,
-    /// Nobody knows: a timeout, a broken connection, or an answer 5xx.
+    /// The call may or may not have taken effect: a timeout, a broken connection, or a 5xx.
     Unknown,
 }
 
-/// How many new operations the shell can take now, so that a decision never waits for a connection.
+/// How many new calls the I/O layer can send now, so that no decision waits for a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Credit {
     pub binds: u32,

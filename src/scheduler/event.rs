@@ -10,10 +10,10 @@ use crate::model::Str;
 use crate::snapshot::ExtenderAnswer;
 pub use crate::watch::Audit;
 
-/// Something that happened outside the core.
+/// An input to the scheduler's state machine.
 ///
-/// The order of events of one kind is the order of the API server. A relist reaches the core as the
-/// upserts and deletes that lead from the last known state to the listed one.
+/// Events about one kind of object arrive in the API server's order. A relist arrives as the
+/// upserts and deletes that lead from the last known state to the listed state.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Event {
     Object(ObjectChange),
@@ -22,10 +22,10 @@ pub enum Event {
         kind: Kind,
         audit: Audit,
     },
-    /// Every kind has been listed once. Nothing is decided before this.
+    /// Every kind has been listed once. No pod is scheduled before this event.
     Synced,
-    /// The lease is ours for this term, won or renewed; none while it is not. A shell that elects
-    /// no leader never sends this, and the scheduler assumes that it is the only one.
+    /// The term for which this replica has won or renewed the leader lease. None if it is not the
+    /// leader. Without leader election, this event is never sent, and writing is always allowed.
     Lease(Option<Term>),
     Reply(Reply),
 }
@@ -65,7 +65,7 @@ impl Reply {
         Self { id, outcome, pod: None, message: Str::default(), extenders: None }
     }
 
-    /// Why the call has failed, for people.
+    /// A human-readable reason why the call failed.
     pub(super) fn cause(&self) -> String {
         match self.outcome {
             Outcome::Refused { .. } if !self.message.is_empty() => self.message.to_string(),

@@ -24,7 +24,7 @@ use crate::snapshot::PodInfo;
 
 /// How long a pod is not chosen as a victim after the API server has refused its eviction.
 pub const REFUSED_FOR: Duration = Duration::from_secs(5 * 60);
-/// What the API server writes if a role lacks a permission, and not if a webhook refuses a call.
+/// Text in the API server's message that tells a missing permission from a webhook's refusal.
 const NO_PERMISSION: &str = "cannot delete resource";
 /// Replaces the API server's message, which would name a pod of another tenant.
 const FOREIGN_REFUSED: &str = "failed to evict a pod of another namespace; Quorate's log shows why";
@@ -39,7 +39,7 @@ const DELETION_IN_DOUBT_FOR: Duration = Duration::from_secs(2 * 60);
 /// All pods that are being evicted.
 #[derive(Debug, Default)]
 pub(super) struct Evictions {
-    /// The pods that need room, by uid, until all their victims are leaving.
+    /// The evictions for each preemptor, by its uid, until all its victims are leaving.
     rounds: BTreeMap<Str, Round>,
     /// The victims, by uid, until they are deleted.
     victims: BTreeMap<Str, EvictedPod>,
@@ -68,7 +68,7 @@ pub(super) struct Round {
 #[derive(Debug)]
 struct EvictedPod {
     pod: Arc<PodInfo>,
-    /// The pods that need its room, by uid.
+    /// The uids of the preemptors that need this victim's room.
     wanted_by: BTreeSet<Str>,
     /// The text for the condition DisruptionTarget, and for the event.
     condition: Str,
@@ -96,7 +96,7 @@ enum EvictionStep {
     Delete,
 }
 
-/// The end of a round.
+/// The finished or failed evictions for one preemptor.
 #[derive(Debug)]
 pub(super) struct EndedRound {
     pub round: Round,
@@ -114,7 +114,7 @@ pub(super) enum RoundResult {
 }
 
 impl Evictions {
-    /// Begins to evict pods for another one, whose nomination has been sent.
+    /// Plans the evictions for a preemptor whose nomination has been sent. `release` starts them.
     pub(super) fn begin(&mut self, round: Round, victims: &[Arc<PodInfo>]) {
         for pod in victims {
             let victim = self.victims.entry(pod.uid.clone());
@@ -150,7 +150,7 @@ impl Evictions {
         self.rounds.contains_key(uid)
     }
 
-    /// Whether no pod can be evicted for now.
+    /// Whether all evictions are paused because Quorate lacks the permission to delete pods.
     pub(super) fn is_forbidden(&self, now: Instant) -> bool {
         self.forbidden.is_some_and(|until| until > now)
     }
@@ -167,7 +167,7 @@ impl Evictions {
         due.filter(|victim| victim.is_deletion_sent).count()
     }
 
-    /// Ends the round of a pod that no longer needs room. Victims that are not deleted yet stay.
+    /// Cancels the evictions for a preemptor. Deletions that were already sent are not undone.
     pub(super) fn cancel(&mut self, uid: &str) {
         if !planted(Bug::EvictForNobody) {
             self.end(uid);
@@ -208,7 +208,7 @@ impl Evictions {
         if self.victims.remove(uid).is_some() { self.evicted() } else { Vec::new() }
     }
 
-    /// Takes in the answer to a call. Returns the rounds that end with it.
+    /// Handles the reply to a nomination or eviction call. Returns the rounds that it ends.
     pub(super) fn on_reply(
         &mut self,
         reply: &Reply,
@@ -226,7 +226,7 @@ impl Evictions {
         ended
     }
 
-    /// The pods that need room, each with its node.
+    /// The uid and the nominated node of each preemptor whose evictions are in progress.
     pub(super) fn rounds(&self) -> impl Iterator<Item = (&Str, &Str)> {
         self.rounds.iter().map(|(uid, round)| (uid, &round.node))
     }
@@ -305,7 +305,7 @@ impl Evictions {
                 victim.report(calls, now);
                 RoundState::Leaving
             }
-            // The pod is deleted. Another one may have its name.
+            // The victim is already deleted, and a new pod may have taken its name.
             Outcome::Refused { code: 404 | 409 | 422, .. } => RoundState::Leaving,
             Outcome::Refused { code: 429, retry_after } => {
                 RoundState::Due(now.plus(pause_after(*retry_after)), step)
@@ -351,8 +351,8 @@ impl Evictions {
         }
     }
 
-    /// Ends a round. The victims that nobody else wants to leave stay, unless they may have been
-    /// deleted already.
+    /// Ends the evictions for the preemptor `uid`. Forgets the victims that no other preemptor
+    /// needs, unless they may have been deleted already.
     fn end(&mut self, uid: &str) -> Option<Round> {
         let round = self.rounds.remove(uid)?;
         self.victims.retain(|_, victim| {

@@ -1,5 +1,4 @@
-//! PodGroups with a minimum count: no pod of such a group gets a node before enough of them can
-//! have one.
+//! Gang scheduling: no pod of a PodGroup is bound until `minCount` of its pods fit.
 //!
 //! One step looks for nodes for the whole group, and counts each pod on its node while it looks for
 //! the next. If there is room for enough pods, all of them are bound. Otherwise all of them leave
@@ -20,12 +19,12 @@ use crate::model::{Instant, PodKey, Str};
 use crate::queue::{Queue, QueuedPod};
 use crate::snapshot::{GANG_PODS_MAX, Gang, PodInfo};
 
-/// The reasons of the condition PodScheduled. Autoscalers add nodes for the first one only.
+/// The reasons of the condition PodScheduled. Autoscalers add nodes only for `Unschedulable`.
 const UNSCHEDULABLE: &str = "Unschedulable";
 const SCHEDULER_ERROR: &str = "SchedulerError";
 
-/// The groups for which there was no room the last time. New pods and changes of a group cannot
-/// make it try more often than the back-off allows.
+/// The back-offs of the PodGroups whose last attempt failed. Neither new pods nor changes to a
+/// group shorten its back-off.
 #[derive(Debug, Default)]
 pub(super) struct Gangs {
     failed: BTreeMap<PodKey, Failed>,
@@ -46,12 +45,11 @@ enum MemberResult {
     Untried,
 }
 
-/// One try to place a group.
 struct Attempt {
     fates: Vec<(QueuedPod, MemberResult)>,
-    /// How many pods of the group have a node, those that had one before included.
+    /// How many pods of the group have a node, including those placed before this attempt.
     placed: usize,
-    /// How many were not tried.
+    /// How many pods of the group have not been tried.
     remaining: usize,
     /// The pod for which a plugin failed.
     error: Option<(Str, CycleError)>,
@@ -59,7 +57,7 @@ struct Attempt {
 
 impl Gangs {
     fn fail(&mut self, group: &PodKey, queue: &Queue, now: Instant) {
-        // A group that has had time for two more tries starts again.
+        // Forget a group's failures once two more back-off periods have passed without a new one.
         self.failed.retain(|_, one| one.rests_until.plus(2 * queue.backoff(one.times)) > now);
         let times = self.failed.get(group).map_or(0, |failed| failed.times).saturating_add(1);
         let rests_until = now.plus(queue.backoff(times));
@@ -95,7 +93,7 @@ impl Scheduler {
         }
     }
 
-    /// Schedules a pod with its PodGroup, and counts the decisions. None if it can be placed alone.
+    /// Schedules a pod's whole PodGroup. Returns the decision count, or None to place it alone.
     pub(super) fn schedule_in_group(
         &mut self,
         queued: &QueuedPod,
@@ -116,7 +114,7 @@ impl Scheduler {
             return Some(1);
         }
         let gang = groups.gang(pod)?;
-        // The nodes that fit a pod depend on those before it, and one step cannot wait for calls.
+        // Reject extenders: each placement depends on the last, so none can wait for a call.
         if gang.waiting.iter().any(|member| self.needs_extenders(member)) {
             let reason =
                 "a PodGroup with a minCount is not supported for pods that need an extender";
@@ -181,8 +179,7 @@ impl Scheduler {
         members
     }
 
-    /// Looks for a node for each pod until enough of them have one, or too few can. Each pod then
-    /// counts on its node.
+    /// Reserves a node in the cache for each pod, until `minCount` is reached or out of reach.
     fn try_gang(&mut self, members: Vec<QueuedPod>, gang: &Gang) -> Attempt {
         let remaining = members.len();
         let mut attempt =
@@ -226,7 +223,7 @@ impl Scheduler {
         }
     }
 
-    /// Binds the pods that have a node. The others can be placed alone from now on.
+    /// Binds the placed pods of a group, and requeues its other pods to be scheduled singly.
     fn bind_gang(&mut self, attempt: Attempt, load: &mut Load, now: Instant) {
         for (member, fate) in attempt.fates {
             let profile = &member.pod.template.scheduler_name;
@@ -239,7 +236,7 @@ impl Scheduler {
         }
     }
 
-    /// Takes all pods off their nodes, and puts them back into the queue.
+    /// Frees the nodes reserved in a group's failed attempt, and requeues all its pods.
     fn give_up_gang(&mut self, attempt: Attempt, gang: &Gang, now: Instant) {
         let Attempt { fates, placed, remaining, error } = attempt;
         for (member, fate) in fates.iter().rev() {
@@ -270,8 +267,8 @@ impl Scheduler {
         }
     }
 
-    /// Puts back a pod that cannot be placed with its group. Without a diagnosis, only another pod
-    /// or a change of the group can help.
+    /// Reports and requeues a pod that cannot be placed with its PodGroup. Without `diagnosis`,
+    /// only a new pod in the group or a change to the group can help.
     fn refuse_member(
         &mut self,
         member: &QueuedPod,

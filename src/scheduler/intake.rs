@@ -221,7 +221,7 @@ impl Scheduler {
         }
     }
 
-    /// Takes in a new or changed pod without a node, if it names one of Quorate's profiles.
+    /// Queues a new or changed unbound pod, if it names one of Quorate's profiles.
     fn on_pending_pod(&mut self, old: Option<&Arc<PodInfo>>, new: &Arc<PodInfo>, now: Instant) {
         let Some(framework) = self.frameworks.get(&new.template.scheduler_name) else { return };
         if new.terminating && !planted(Bug::BindDeleting) {
@@ -275,7 +275,7 @@ impl Scheduler {
     /// Retries pending pods if a pod of any scheduler has lost its nominated node, which frees the
     /// room there. `node` is its new nominated node, or the node to which it is bound.
     fn on_nomination(&mut self, old: &Arc<PodInfo>, node: &Str, now: Instant) {
-        // The pod of a hold takes no room from Quorate's own decisions.
+        // Skip hold pods: Quorate does not count their nominations as used room.
         if !old.nominated_node.is_empty() && old.nominated_node != *node && !old.is_hold() {
             self.wake_after_removal(old, now);
         }
@@ -287,7 +287,7 @@ impl Scheduler {
         framework.pre_enqueue(pod).or_else(|| self.group_gate(pod))
     }
 
-    /// Moves a pod into the phase `Gated` or out of it, as the queue has just done.
+    /// Moves a pod into or out of the phase `Gated`, to match its state in the queue.
     fn note_gate(&mut self, pod: &PodInfo, gate: Option<(Str, Status)>, now: Instant) {
         let is_gated = || self.queue.get(&pod.uid).is_some_and(QueuedPod::is_gated);
         if let Some((plugin, status)) = gate.filter(|_| is_gated()) {
@@ -319,7 +319,7 @@ impl Scheduler {
             let assumed = assumed.map(|node| &**node);
             tracing::warn!(pod = %pod.key, node = %pod.node_name, assumed,
                 "Another scheduler bound the pod to another node.");
-            // If the pod was to be preempted on the node that Quorate chose, that is now needless.
+            // If the pod is a victim on the node that Quorate chose, cancel its eviction.
             let ended = self.evictions.note_moved(&pod.uid);
             self.end_rounds(ended, now);
             // The room and the volumes that were reserved on the chosen node are free again.
@@ -337,13 +337,12 @@ impl Scheduler {
         }
     }
 
-    /// Retries the pending pods that may fit now that this pod has left its node, or has lost its
-    /// reservation.
+    /// Retries the pending pods that may fit now that `pod` has lost its node or reservation.
     pub(super) fn wake_after_removal(&mut self, pod: &Arc<PodInfo>, now: Instant) {
         self.wake(&ClusterEvent::PodRemoved(pod), now);
     }
 
-    /// Wakes the waiting pods that the event may help.
+    /// Retries the pending pods that the event may help.
     pub(super) fn wake(&mut self, event: &ClusterEvent<'_>, now: Instant) {
         wake(&self.frameworks, &mut self.queue, event, now);
     }

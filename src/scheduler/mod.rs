@@ -111,10 +111,10 @@ pub struct Scheduler {
     binder: Binder,
     pending: Pending,
     seed: u64,
-    /// The date of `Instant(0)`.
+    /// The wall-clock time of `Instant(0)`.
     pub(crate) start_time: jiff::Timestamp,
     synced: bool,
-    /// When storage that Quorate has counted as used by new volumes next counts as free again.
+    /// When Quorate next stops subtracting a new volume from its driver's reported capacity.
     estimates_end: Option<Instant>,
     rejections: Rejections,
     nominations: Nominations,
@@ -277,12 +277,12 @@ impl Scheduler {
         Lengths { held: lengths.held + self.extender_lines.len(), ..lengths }
     }
 
-    /// Whether a pod waits a while for a better node.
+    /// Whether any queued pod is waiting, with a deadline, for a better node.
     pub fn is_patient(&self) -> bool {
         self.queue.is_patient()
     }
 
-    /// Whether the checks of holds are paused, so that some holds may no longer be needed.
+    /// Whether updates of holds are paused, so that holds may exist that are no longer needed.
     pub(crate) fn has_unchecked_holds(&self, now: Instant) -> bool {
         self.holds.paused_until(now).is_some()
     }
@@ -292,14 +292,14 @@ impl Scheduler {
         self.binder.len()
     }
 
-    /// How many bindings, evictions and writes about claims the API server may still carry out
-    /// although nobody waits for them. Another scheduler that got the lease now would not know of
-    /// them.
+    /// How many bindings, evictions and writes to claims or volumes have an unknown outcome and may
+    /// still take effect. A replica that became leader now would not know of them.
     pub fn in_doubt(&self) -> usize {
         self.binder.in_doubt(&self.cache.snapshot.volumes) + self.evictions.in_doubt()
     }
 
-    /// Brings the snapshot up to this time. Returns when room that others have booked is free.
+    /// Advances the snapshot's clock and expires what is due. Returns when the next reservation for
+    /// another scheduler's pod ends, if Quorate has pending pods.
     fn pass_time(&mut self, now: Instant) -> Option<Instant> {
         self.cache.snapshot.time = self.time_of(now);
         self.find_groups(now);

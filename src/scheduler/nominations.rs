@@ -1,7 +1,7 @@
 //! Decides how long the nominated node of a pending pod keeps room for that pod.
 //!
-//! A nomination of our own ends as soon as the pod does not get the node, whether or not the API
-//! server learns that.
+//! The nomination of a Quorate pod ends in the cache as soon as the pod gives up the node, even if
+//! the write that clears it in the API server is lost.
 //!
 //! Another scheduler nominates a node for a pod when it evicts others there, and binds the pod once
 //! they have ended. Until then the room is not for our pods. A nomination that nobody takes back
@@ -16,15 +16,15 @@ use crate::model::{Instant, Str};
 use crate::planted::{Bug, planted};
 use crate::snapshot::{PodInfo, Snapshot};
 
-/// How long a nomination counts while no pod is leaving its node: the victims are deleted a moment
-/// after it, and the pod is bound a moment after the last one has ended.
+/// How long a nomination reserves room while no pod is leaving its node. It covers the gaps between
+/// nominating and deleting the victims, and between the last victim's end and the binding.
 pub const COUNTS_FOR: Duration = Duration::from_millis(500);
 
 /// The nominations that can expire, by uid: those of other schedulers' pods, and of gated pods.
 #[derive(Debug, Default)]
 pub(super) struct Nominations {
     pub due: BTreeMap<Str, NominationCheck>,
-    /// Whether the nominations of our own gated pods count without an end.
+    /// Whether the nominations of Quorate's gated pods never expire.
     trusts_gated: bool,
 }
 
@@ -32,7 +32,7 @@ pub(super) struct Nominations {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct NominationCheck {
     at: Instant,
-    /// Pods were leaving the node the last time.
+    /// Whether pods on the nominated node were terminating at the previous check.
     had_victims: bool,
 }
 
@@ -44,7 +44,7 @@ impl Nominations {
 }
 
 impl Scheduler {
-    /// Keeps the nominated node of a gated pod for as long as kube-scheduler does.
+    /// Makes the nominations of Quorate's gated pods never expire, as in kube-scheduler.
     #[must_use]
     pub(crate) fn trusting_gated_pods(mut self) -> Self {
         self.nominations.trusts_gated = true;
@@ -65,12 +65,12 @@ impl Scheduler {
         }
     }
 
-    /// Takes back the nomination of a pod of ours that does not get the node. Others may have the
-    /// room at once, as the write may be lost. Returns whether the node was kept until now.
+    /// Clears the nomination of a Quorate pod. The cache frees the room at once, because the write
+    /// may be lost. Returns whether the nomination was still reserving room on `node`.
     pub(super) fn take_back_nomination(&mut self, pod: &PodInfo, node: &Str, now: Instant) -> bool {
         self.binder.calls.nominate(pod, &Str::default(), now);
         let was_kept = self.cache.end_nomination(&pod.uid, node);
-        // If the pod has a hold there, that keeps the room from the next pod in the queue.
+        // Recount the holds, so that a hold of this pod keeps the next pod out of the freed room.
         self.count_holds();
         was_kept
     }
@@ -83,7 +83,7 @@ impl Scheduler {
         }
     }
 
-    /// Ends the nominations that nobody needs any more.
+    /// Expires the nominations whose node had no terminating pod at this check or the last.
     pub(super) fn end_nominations(&mut self, now: Instant) {
         let due: Vec<_> = self.nominations.due.extract_if(.., |_, check| check.at <= now).collect();
         for (uid, check) in due {

@@ -45,8 +45,8 @@ impl Scheduler {
         true
     }
 
-    /// The wait that a member would go on with even if this node had room, and its plugin. To evict
-    /// pods there would only let others take their place, again and again.
+    /// Returns the wait, and the plugin behind it, if a member would wait for a safer node even
+    /// with room on `node`. Preempting there would only free room for other pods, again and again.
     pub(super) fn wait_despite(
         &self,
         pod: &PodInfo,
@@ -78,7 +78,7 @@ impl Scheduler {
         let would_wait_at = |nodes: &NodeSet| {
             nodes.iter().next().and_then(|node| self.wait_despite(pod, framework, node)).is_some()
         };
-        // Neither repair nor an autoscaler is to make room that the member would not take.
+        // Drop the full nodes if the member would refuse them anyway, so no room is made there.
         if would_wait_at(&framework.safest(pod, &view, &wait.room.with(Obstacle::Full))) {
             wait.room.nodes.remove(&Obstacle::Full);
             nodes = framework.safest(pod, &view, &wait.room.all_nodes());
@@ -94,7 +94,7 @@ impl Scheduler {
         self.hold_for_wait(pod, framework, &wait, now);
     }
 
-    /// Retries the waiting siblings of a bound member, because its node changes their safe places.
+    /// Retries the waiting members of a newly bound pod's database: their safe nodes changed.
     pub(super) fn review_waits_beside(&mut self, pod: &PodInfo) {
         let groups = self.cache.snapshot.groups();
         let own = groups.of_known(&pod.uid).iter().filter_map(|member| groups.get(&member.key));
@@ -128,7 +128,8 @@ impl Scheduler {
         question.decide(node)
     }
 
-    /// Tells a member at its first attempt that a `Required` level does not protect it.
+    /// Warns at a member's first attempt if its policy requires spreading over a kind of failure
+    /// domain (such as racks) that the cluster does not have.
     pub(super) fn report_unknown_level(&mut self, queued: &QueuedPod, now: Instant) {
         let view = &self.cache.snapshot.view();
         let has_policy = |group: &Membership| {
@@ -143,7 +144,8 @@ impl Scheduler {
         }
     }
 
-    /// Warns if the node is unsafe. `is_known` can miss that, because it needs a safer place.
+    /// Warns if, with the pod on `node`, the failure of one domain stops its database. `is_known`
+    /// means that the caller has found this already, which it can only if a safer place exists.
     pub(super) fn report_if_unsafe(
         &mut self,
         pod: &PodInfo,

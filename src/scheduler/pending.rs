@@ -19,13 +19,13 @@ use crate::model::{Instant, Str};
 use crate::queue::QueuedPod;
 use crate::waiting::Wait;
 
-/// In a healthy cluster, a pod passes a phase sooner, and so costs no event.
+/// The time in one phase after which a pod is reported as delayed. Healthy clusters are faster.
 const REPORTED_AFTER: Duration = Duration::from_secs(10);
 
 /// Quorate's pods that are neither bound nor terminating.
 #[derive(Debug, Default)]
 pub(super) struct Pending {
-    /// By uid.
+    /// The record of each pod, by uid.
     pub records: FxHashMap<Str, Record>,
     /// An index of the pods in `Securing` that have a hold, because each turn visits them.
     held: BTreeSet<Str>,
@@ -46,7 +46,7 @@ pub(super) struct Record {
     pub asks_again: Instant,
 }
 
-/// A pod keeps the phase of its last attempt until the next attempt has a result.
+/// The state of a pending pod. It stays the same until the pod's next attempt has a result.
 #[derive(Debug, Default)]
 pub(super) enum Phase {
     /// A scheduling gate or an incomplete PodGroup keeps the pod out of the queue.
@@ -54,13 +54,13 @@ pub(super) enum Phase {
     /// The pod is new to this leader, or its binding has failed.
     #[default]
     Queued,
-    /// Extenders have to answer first. Meanwhile, the pod keeps all that it had `before`.
+    /// The pod waits for extenders to answer. `before` is its previous phase, whose data is kept.
     Asking { question: Box<Question>, before: Box<Phase> },
     /// The pod fits on no node, or a plugin has failed. `ask` is its request to an autoscaler.
     Unschedulable { ask: Option<Box<Ask>> },
     /// The member fits only on unsafe nodes, and waits for a safer one.
     Waiting { wait: Box<Wait>, ask: Option<Box<Ask>> },
-    /// Other pods have to leave a node first. A member that also fits on an unsafe node has a wait.
+    /// Victims must leave a node first. `wait` is set only if a member also fits an unsafe node.
     Preempting { wait: Option<Box<Wait>>, ask: Option<Box<Ask>> },
     /// The node is chosen, and nothing is written until a hold keeps the room there.
     Securing(Stage),
@@ -82,7 +82,7 @@ impl Phase {
         }
     }
 
-    /// The phase itself, or the one that a question to extenders has interrupted.
+    /// The previous phase if this phase is `Asking`, and otherwise this phase.
     pub(super) fn base(&self) -> &Self {
         if let Asking { before, .. } = self { before } else { self }
     }
@@ -91,7 +91,7 @@ impl Phase {
         if let Asking { before, .. } = self { *before } else { self }
     }
 
-    /// Whether this leader has looked at the pod, and has given it no node.
+    /// Whether the pod is gated, or its last attempt under this leader gave it no node.
     pub(super) fn is_refused(&self) -> bool {
         !matches!(self.base(), Queued | Securing(_) | Binding)
     }
@@ -122,7 +122,7 @@ impl Phase {
 }
 
 impl Pending {
-    /// Starts the clock of a phase. A pod without a record gets one, in the phase `Queued`.
+    /// Records that a pod's phase begins now. An unknown pod is added in the phase `Queued`.
     pub(super) fn start_clock(&mut self, uid: &Str, now: Instant) {
         let record = self.records.entry(uid.clone()).or_default();
         record.since = now;
@@ -143,7 +143,7 @@ impl Pending {
         self.phase(uid).is_some_and(Phase::is_refused)
     }
 
-    /// The pods in `Securing` that have a hold, each with its wait for other bindings.
+    /// The pods in `Securing` that have a hold, each with its wait for other schedulers' bindings.
     pub(super) fn held(&self) -> impl Iterator<Item = (Str, Option<Arrivals>)> {
         self.held.iter().filter_map(|uid| match self.phase(uid)? {
             Securing(Stage::Held(wait)) => Some((uid.clone(), *wait)),

@@ -23,7 +23,7 @@ const TOO_LARGE: &str = "preemption: not helpful, because the API server has ref
     pod as too large. Recreate it with less data.";
 const BUSY: &str = "preemption: waiting, because the limit on holds is reached";
 
-/// What preemption does for a pod.
+/// The result of a search for victims for one pod.
 #[derive(Default)]
 struct Help {
     /// The text for the event.
@@ -34,16 +34,16 @@ struct Help {
     rejectors: BTreeSet<Str>,
     /// All holds of the namespace are in use, so the pod is tried again soon.
     is_early: bool,
-    /// When a pod is tried again for which preemption has stopped, or an eviction was refused.
+    /// When to retry the pod after preemption was stopped, or after an eviction was refused.
     retry_at: Option<Instant>,
     /// The node that is to have room, and who has to leave it.
     found: Option<Candidate>,
-    /// Evictions would only make room on a node that the pod does not take during this wait.
+    /// A plugin and its wait for a safer node, if the pod would refuse the node that victims free.
     wait: Option<(Str, Wait)>,
 }
 
 impl Scheduler {
-    /// Puts back a pod that fits on no node.
+    /// Reports and requeues a pod that fits on no node, and preempts for it if that helps.
     pub(super) fn refuse(
         &mut self,
         pod: &Arc<PodInfo>,
@@ -78,13 +78,13 @@ impl Scheduler {
                 if !help.waits {
                     self.give_up_nomination(pod, now);
                 }
-                // No node helps a pod that is rejected on all, for example for a missing claim.
+                // Hold no starting node if room is coming, or if no node helps (a missing claim).
                 let nowhere = NodeSet::default();
                 let is_hopeless = help.waits || diagnosis.rejected.is_some();
                 self.hold_for_start(pod, framework, is_hopeless.then_some(&nowhere), now);
                 self.put_off(pod, help.is_early, rejectors, now);
                 help.retry_at.into_iter().for_each(|at| self.queue.retry_at(&pod.uid, at));
-                // The hold on a new node has begun or ended, and the condition has to show that.
+                // Retry to rewrite the condition if a hold on a new node has changed its reason.
                 if self.pending_reason(pod) != reason {
                     self.queue.retry(&pod.uid);
                 }
@@ -92,8 +92,8 @@ impl Scheduler {
         }
     }
 
-    /// Evicts pods from a safer node, although the member would fit on an unsafe one. Returns
-    /// whether pods are leaving for the member, which is then back in the queue.
+    /// Preempts on a safer node for a member that fits on an unsafe node. Returns true if the
+    /// member is requeued to wait, either for victims to leave or for a free hold.
     pub(super) fn preempts_for_safety(
         &mut self,
         pod: &Arc<PodInfo>,
@@ -135,7 +135,7 @@ impl Scheduler {
         true
     }
 
-    /// Puts back a pod for which nobody is evicted now.
+    /// Requeues a pod: for a back-off if it awaits a free hold (`is_early`), else until an event.
     fn put_off(&mut self, pod: &PodInfo, is_early: bool, rejectors: BTreeSet<Str>, now: Instant) {
         match is_early {
             true => self.queue.fail(&pod.uid, now),
@@ -143,7 +143,7 @@ impl Scheduler {
         }
     }
 
-    /// Lets the evictions begin whose room is held, or cannot be held, and sends their calls.
+    /// Starts the evictions of preemptors whose hold is set or has failed, and sends the due calls.
     pub(super) fn continue_evictions(&mut self, now: Instant) {
         let settled = self.evictions.unreleased().filter_map(|round| {
             let unheld_because = match self.holds.state(&round.pod.key, &round.node) {
@@ -177,7 +177,7 @@ impl Scheduler {
         leaving
     }
 
-    /// What preemption finds for a pod, within the limits on wasted victims and on holds.
+    /// Finds victims for a pod, unless too many evictions were in vain or no hold is free.
     fn look_for_room(
         &mut self,
         pod: &Arc<PodInfo>,
@@ -188,7 +188,7 @@ impl Scheduler {
         let help = self.find_victims(pod, framework, diagnosis, now);
         let nominated = self.cache.nominated_node(pod).clone();
         if help.waits && self.cache.snapshot.is_nominated(&pod.uid, &nominated) {
-            // An earlier leader may have left no hold.
+            // Make sure that the nominated node is held: an earlier leader may have left no hold.
             self.hold_for_preemption(pod, &nominated, now);
         }
         let mut victims = help.found.iter().flat_map(|found| &found.victims);
@@ -262,12 +262,11 @@ impl Scheduler {
         }
     }
 
-    /// Withdraws the nomination of a pod that cannot use the node, so that others may have the
-    /// room.
+    /// Clears the nomination of a pod that cannot use the node, and retries other pending pods.
     pub(super) fn give_up_nomination(&mut self, pod: &Arc<PodInfo>, now: Instant) {
         let node = self.cache.nominated_node(pod).clone();
         if !node.is_empty() && self.take_back_nomination(pod, &node, now) {
-            // This pod is not yet back in the queue, so that it does not wake itself.
+            // Wake the other pods before this pod is requeued, so that it does not wake itself.
             self.wake_after_removal(pod, now);
         }
     }
@@ -296,7 +295,7 @@ impl Scheduler {
             if pod.nominated_node != node {
                 self.binder.calls.nominate(pod, &node, now);
             }
-            // The pod is tried again when the last ones have left.
+            // Retry the pod once the terminating victims are gone, or at once if there are none.
             return match found.victims.iter().any(|victim| victim.terminating) {
                 true => self.queue.refuse(&pod.uid, rejectors, now),
                 false => self.queue.put_back(&pod.uid),
@@ -320,7 +319,7 @@ impl Scheduler {
         gives_way
     }
 
-    /// Pods of lower priority that wait for the same node have to look for another one.
+    /// Clears the nominations for `node` of Quorate's pods of lower priority, and retries them.
     fn clear_lower_nominations(&mut self, pod: &PodInfo, node: &Str, now: Instant) {
         let nominated = self.cache.snapshot.nominated_for(node);
         let lower = nominated.filter(|other| {
@@ -334,9 +333,9 @@ impl Scheduler {
         }
     }
 
-    /// Evicts nobody else for pods that have room by now, or that cannot use it any more: somebody
-    /// else may have taken the disk that they need, or the node may be cordoned. The same
-    /// holds if a victim is protected by now, because another member of its database is down.
+    /// Cancels the remaining evictions of a preemptor and retries it if it already fits, if it
+    /// would not fit even afterwards (its disk is taken, or the node is cordoned), or if a victim
+    /// is now protected because another member of the victim's database is down.
     fn end_needless_rounds(&mut self, now: Instant) {
         if planted(Bug::EvictWithoutRecheck) {
             return;

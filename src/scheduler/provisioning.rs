@@ -16,8 +16,8 @@ use crate::snapshot::{NodeSet, View};
 const REFUSALS_PER_ZONE_MAX: usize = 3;
 
 impl Scheduler {
-    /// Selects a node anew for a member whose volume has failed. The member tries the safest nodes
-    /// for as long as it would wait for room there. None if the usual cycle decides.
+    /// Chooses another node for a member whose volume was not provisioned. It takes a less safe
+    /// node only once it would no longer wait for a safer one. None if the usual cycle must decide.
     pub(super) fn decide_after_failed_volumes(
         &mut self,
         queued: &QueuedPod,
@@ -25,7 +25,7 @@ impl Scheduler {
         now: Instant,
     ) -> Option<Decision> {
         let pod = &queued.pod;
-        // `queued` also has the nodes whose kubelets have rejected other pods.
+        // Read the queue's copy: `queued.failed_on` also has nodes that rejected other pods.
         let names = &self.queue.get(&pod.uid).filter(|own| !own.failed_on.is_empty())?.failed_on;
         let view = self.cache.snapshot.view();
         view.memberships(pod).iter().find(|membership| membership.voter)?;
@@ -35,7 +35,7 @@ impl Scheduler {
             return None;
         }
 
-        // After most errors, a provisioner leaves the node in the claim, and the binding times out.
+        // Detect a timeout: after most errors, a provisioner leaves the failed node in the claim.
         let has_timed_out = new_claims(pod, &view)
             .any(|claim| claim.selected_node.as_ref().is_some_and(|node| names.contains(node)));
         let view = if has_timed_out { view.without_selected_nodes(pod) } else { view };
@@ -49,7 +49,7 @@ impl Scheduler {
         };
 
         let failed: NodeSet = names.iter().filter_map(|name| view.nodes().find(name)).collect();
-        // Another timeout in the same zone would take too long.
+        // Skip the whole zone after one timeout, because a second timeout would take too long.
         let failures_max = if has_timed_out { 1 } else { REFUSALS_PER_ZONE_MAX };
         let (decision, is_unsafe) = choose(&nodes_to_try(&failed, failures_max, &view))
             .or_else(|| has_timed_out.then(|| choose(view.nodes().present()))?)?;

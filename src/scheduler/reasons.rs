@@ -15,15 +15,15 @@ use crate::placement::{FailureDomains, GroupStanding, State, Topology, TopologyM
 use crate::plugins::ROOM_RESERVE;
 use crate::snapshot::{NodeIndex, Overlay, PodInfo, View};
 
-/// The annotation of a binding, and then of its pod.
+/// The key of the annotation that explains why a pod's node was chosen.
 pub const ANNOTATION: &str = "quorate.dev/reasons";
 
-/// The longest text of the annotation: the pod carries it for life, and every watcher of pods reads
-/// it. A usual one has 500 bytes.
+/// The size limit of the explanation, because the pod carries it for life and every watcher of pods
+/// reads it. A typical explanation has 500 bytes.
 pub const ANNOTATION_BYTES_MAX: usize = 2 << 10;
 
-/// A pod whose annotations take more gets no explanation. The API server takes 256 KiB for each
-/// pod, and network plugins and kubelets have to add theirs.
+/// A pod with more bytes of annotations than this limit gets no explanation. The API server allows
+/// 256 KiB per pod, and network plugins and kubelets must still add their annotations.
 pub const OTHER_ANNOTATIONS_MAX: u32 = 128 << 10;
 
 /// Why a node was chosen for a pod.
@@ -37,7 +37,7 @@ pub struct Reasons {
     pub total: i64,
     /// The weighted score of each plugin, without those that are zero.
     pub scores: BTreeMap<Str, i64>,
-    /// The best of the other nodes.
+    /// The node with the highest score apart from the chosen node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next: Option<RunnerUp>,
     /// Why the pod has left other nodes to later members. Each completes "It avoided nodes …".
@@ -57,19 +57,19 @@ pub struct RunnerUp {
     pub total: i64,
 }
 
-/// One group of the pod.
+/// How one replica group of the pod is spread, with the pod on the chosen node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupReasons {
     pub group: String,
     /// The rack that the database has assigned to the pod. If set, racks are counted, not voters.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rack: Option<Str>,
-    /// The levels, the widest first.
+    /// One entry per kind of failure domain (such as zone or node), the widest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub levels: Vec<LevelReasons>,
 }
 
-/// The domain of the node at one level.
+/// The chosen node's failure domain of one kind (`level`), such as its zone.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LevelReasons {
     pub level: Str,
@@ -83,7 +83,7 @@ pub struct LevelReasons {
 #[derive(Clone, Copy, Debug)]
 pub struct Scored<'a> {
     pub nodes: &'a [NodeIndex],
-    /// Empty if only one node was feasible.
+    /// The total score of each of `nodes`. Empty if only one node was feasible.
     pub totals: &'a [i64],
     pub columns: &'a [BriefColumn],
 }
@@ -122,7 +122,7 @@ pub fn topology(configuration: &EffectiveConfiguration) -> Result<Topology, Prof
 }
 
 impl Reasoning {
-    /// Why the pod goes to `node`, one of those that were scored.
+    /// Explains why `node` was chosen for the pod among the scored nodes.
     pub(super) fn of(
         &self,
         framework: &Framework,
@@ -170,7 +170,7 @@ impl Reasoning {
 }
 
 impl Scored<'_> {
-    /// The best of the other nodes; among equals the first by name.
+    /// The node with the highest score apart from `node`. Ties go to the first name.
     fn next(&self, node: NodeIndex, view: &View<'_>) -> Option<RunnerUp> {
         let others = self.nodes.iter().zip(self.totals).filter(|(other, _)| **other != node);
         let total = others.clone().map(|(_, total)| *total).max()?;
@@ -211,8 +211,8 @@ fn group(
 }
 
 impl Reasons {
-    /// The text of the annotation. Where it would be too long, groups are left out, the last one
-    /// first, and then the smallest scores; none if nothing helps.
+    /// The JSON for the annotation. While it is too long, drops groups from the end, and then the
+    /// smallest scores. None if it is still too long.
     pub fn annotation(&self) -> Option<String> {
         let mut shown = self.clone();
         loop {

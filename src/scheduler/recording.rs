@@ -1,4 +1,4 @@
-//! Recordings: everything that a scheduler was told, one JSON line each, and what it wanted done.
+//! Recordings for replay: each input of a scheduler as a JSON line, with hashes of its output.
 //!
 //! The first line says how the scheduler was built. Then come its calls in their order: an
 //! `observe` with its event, an `advance` with a hash of the effects that it gave back. Nothing
@@ -36,14 +36,14 @@ pub struct RecordingHeader {
     /// The version of Quorate that recorded.
     pub version: String,
     pub seed: u64,
-    /// The configuration file as it was read; none where there was no file.
+    /// The text of the configuration file. None if there was no file.
     pub config: Option<String>,
     /// Whether bindings say why their node was chosen.
     #[serde(default)]
     pub reasons: bool,
 }
 
-/// The first line as it is stored.
+/// The first line of a recording: the public header and the crate-internal settings.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct FirstLine {
     #[serde(flatten)]
@@ -54,15 +54,15 @@ pub(crate) struct FirstLine {
     pub holds: Option<HoldSettings>,
     #[serde(default, rename = "ownPods")]
     pub own_pods: OwnPodTemplate,
-    /// The date of `Instant(0)`.
+    /// The wall-clock time of `Instant(0)`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub started: Option<jiff::Timestamp>,
-    /// The files of `--presets`.
+    /// The contents of the files given with `--presets`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub presets: Vec<String>,
 }
 
-/// Any other line: one call.
+/// One call of `observe` or `advance`. Each line after the header has one call.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum RecordedCall<E = Event> {
@@ -106,14 +106,14 @@ pub struct Replay {
     pub decisions_hash: String,
 }
 
-/// An `advance` whose effects differ.
+/// An `advance` whose effects in the replay differ from the recorded effects.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Divergence {
     /// Which `advance`, counted from 0.
     pub index: u64,
-    /// The hash of the effects then.
+    /// The hash of the effects in the recording.
     pub recorded: String,
-    /// The hash of the effects now.
+    /// The hash of the effects in the replay.
     pub replayed: String,
 }
 
@@ -134,7 +134,7 @@ impl RecordingHeader {
         Self { schema: SCHEMA.to_owned(), version: version.to_owned(), seed, config, reasons: true }
     }
 
-    /// The scheduler that was recorded.
+    /// Builds an empty scheduler with the recorded `seed` and `reasons` settings.
     pub fn scheduler(
         &self,
         configuration: &EffectiveConfiguration,
@@ -175,7 +175,7 @@ impl<R: BufRead> Reader<R> {
         self.first.repair.as_ref()
     }
 
-    /// The presets of the user; none if the recording has none.
+    /// Parses the recorded `--presets` files. None if there were no such files.
     pub(crate) fn presets(&self) -> Result<Option<Presets>, PresetError> {
         let texts = self.first.presets.iter();
         let own = texts.map(|text| Ok((Preset::parse("presets", text)?, text.clone())));
@@ -183,8 +183,8 @@ impl<R: BufRead> Reader<R> {
         Ok((!own.is_empty()).then(|| Presets::new(own)))
     }
 
-    /// The next call, or none at the end. A last line without its end is not a call: whoever wrote
-    /// it was killed before it took effect.
+    /// The next call, or None at the end. A last line without a newline is skipped: the recorder
+    /// was killed before that call took effect.
     pub fn next_call(&mut self) -> Result<Option<RecordedCall>, RecordingError> {
         if self.first.header.schema == SCHEMA {
             return self.lines.next_line();
@@ -254,7 +254,7 @@ pub fn effects_hash(effects: &[Effect]) -> Result<String, serde_json::Error> {
     hash_lines(effects.iter().filter(is_hashed))
 }
 
-/// Earlier releases wrote no events about delays, and their recordings must still match.
+/// Leaves events about delays out of the hash, so that recordings without them also match.
 fn is_hashed(effect: &&Effect) -> bool {
     !matches!(&effect.op, Op::Record { note } if note.reason == DELAYED)
 }

@@ -1,13 +1,12 @@
 //! Nodes whose kubelet rejected a pod that should have fitted are tried last for a while.
 //!
-//! A kubelet decides on its own whether a pod fits, and a pod that it rejects has failed for ever.
-//! Where that happens to a pod that we have bound, our picture of the node is behind, mostly
-//! because somebody else binds there, too. It concerns the next pods of the same controller, and
-//! all pods only if pods of several namespaces are rejected there. No pod waits for it: a node that
-//! is the only one is used.
+//! A kubelet decides on its own whether a pod fits, and a rejected pod has failed for ever. If
+//! Quorate bound that pod, its cache of the node is stale, mostly because another scheduler also
+//! binds there. The next pods of the same controller then avoid the node, and all pods do if it has
+//! rejected pods of several namespaces. The node is still used if no other node fits.
 //!
-//! If both schedulers send a pod to the same room, the kubelet may reject that of the other one.
-//! That is reported too, because its owner would not look for the cause in Quorate.
+//! If Quorate and another scheduler use the same room, the kubelet may reject the other's pod. That
+//! is reported too, because its owner would not look for the cause in Quorate.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -19,20 +18,20 @@ use crate::model::{Instant, Str};
 use crate::queue::Origin;
 use crate::snapshot::PodInfo;
 
-/// How long a rejection counts. Watches lag by less, so by then the cache shows the node as full.
+/// How long a node is avoided after a rejection. By then, the watch shows the node as full.
 pub const COUNTS_FOR: Duration = Duration::from_secs(10);
-/// Two bindings to a node can have raced if the kubelet rejects one within this time of both. It
-/// reports within seconds, unless it is overloaded.
+/// A rejection counts as a race if two pods were bound to the node at most this long before it. A
+/// kubelet reports within seconds, unless it is overloaded.
 const RACED_WITHIN: Duration = Duration::from_secs(60);
-/// The most recent bindings that are remembered: a minute at the rate limit of kube-scheduler, and
-/// as many of Quorate.
+/// How many bindings are remembered: a minute's worth at kube-scheduler's rate limit, and as many
+/// again for Quorate.
 const BINDINGS_MAX: usize = 6000;
 
 /// What kubelets rejected a moment ago, by node.
 #[derive(Debug, Default)]
 pub(super) struct Rejections {
     of_node: BTreeMap<Str, Vec<Rejection>>,
-    /// The oldest first.
+    /// The recent bindings of all schedulers, the oldest first.
     bindings: VecDeque<RecentBinding>,
 }
 
@@ -48,7 +47,7 @@ struct RecentBinding {
 struct Rejection {
     at: Instant,
     namespace: Str,
-    /// The narrowest origin of the pod.
+    /// The pod's controller, or its namespace if it has no controller.
     origin: Option<Origin>,
 }
 
@@ -61,7 +60,7 @@ impl Rejections {
         self.bindings.push_back(RecentBinding { at: now, uid: pod.uid.clone(), node, is_ours });
     }
 
-    /// Whether a scheduler has just bound this pod to a node to which Quorate has just bound one.
+    /// Whether the pod `uid` was recently bound to `node`, and Quorate recently bound a pod there.
     fn has_raced(&self, uid: &str, node: &str, now: Instant) -> bool {
         let recent = self.bindings.iter().filter(|binding| now < binding.at.plus(RACED_WITHIN));
         let mut on_node = recent.filter(|binding| *binding.node == *node);
@@ -69,7 +68,7 @@ impl Rejections {
             && on_node.any(|binding| *binding.uid == *uid)
     }
 
-    /// The nodes that a pod is to try last.
+    /// The nodes that a pod should try last, because their kubelets have just rejected pods.
     pub(super) fn nodes_against(&mut self, pod: &PodInfo, now: Instant) -> BTreeSet<Str> {
         self.of_node.retain(|_, rejections| {
             rejections.retain(|rejection| rejection.at.plus(COUNTS_FOR) > now);
@@ -87,8 +86,7 @@ impl Rejections {
 
 impl Scheduler {
     /// Reports a pod that its kubelet has rejected, if Quorate bound it or raced with its binding.
-    /// A pod that was created with a `nodeName` is ignored: it does not show that the cache is
-    /// stale.
+    /// Ignores pods created with a `nodeName`, which are no sign of a stale cache.
     pub(super) fn note_kubelet(&mut self, pod: &api::Pod, now: Instant) {
         let uid = &pod.metadata.uid;
         let node = &pod.spec.node_name;

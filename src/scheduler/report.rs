@@ -14,8 +14,8 @@ use crate::model::{Instant, Str, later};
 use crate::queue::{Origin, QueuedPod};
 use crate::snapshot::PodInfo;
 
-/// A pod carries its message in its status, and every watcher of it reads that. Usual ones have
-/// a few hundred bytes.
+/// The size limit of a condition's message, because every watcher of the pod reads it. A typical
+/// message has a few hundred bytes.
 const MESSAGE_BYTES_MAX: usize = 32 << 10;
 
 /// From this age on, a wait counts in the metric behind the alert QuorateMembersWaiting.
@@ -23,7 +23,7 @@ const LONG_FROM: Duration = Duration::from_secs(5 * 60);
 /// The reason of the event that reports that a pod is bound.
 pub const SCHEDULED: &str = "Scheduled";
 
-/// One reason of one plugin, and on how many nodes it stood in the way.
+/// A plugin's reason for rejecting a pod, and the number of nodes to which it applies.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Refusal {
     pub plugin: Str,
@@ -94,7 +94,7 @@ impl Scheduler {
         if now < self.pending.next_count {
             return;
         }
-        // The rest reads all pending pods. With 10,000 of them, it runs once a second.
+        // Throttle the gauges below, which read all pending pods: once a second for 10,000 pods.
         self.pending.next_count = now.plus(Duration::from_micros(100 * self.queue.len() as u64));
         metrics::phases(self.pending.phases().map(|(_, phase)| phase.name()));
         metrics::preemptions_stopped(self.waste.stopped());
@@ -105,7 +105,7 @@ impl Scheduler {
     }
 }
 
-/// The part of a message that is reported.
+/// Truncates a message to `MESSAGE_BYTES_MAX`.
 pub(super) fn cut(message: &str) -> &str {
     &message[..message.floor_char_boundary(MESSAGE_BYTES_MAX)]
 }

@@ -9,12 +9,11 @@ use crate::api::hold::{DEFAULT_HOLD_NAMESPACE, DEFAULT_HOLD_PRIORITY_CLASS};
 use crate::config::EffectiveConfiguration;
 use crate::framework::{ProfileError, Registry};
 
-/// What a scheduler needs besides its configuration file. Nothing here changes how long a member
-/// waits.
+/// A scheduler's settings outside its configuration file. They do not affect how long members wait.
 #[derive(Clone, Debug)]
 pub(crate) struct Setup {
     pub seed: u64,
-    /// The date of `Instant(0)`. Waits count from the times that objects state.
+    /// The wall-clock time of `Instant(0)`, needed because waits count from objects' timestamps.
     pub start: Timestamp,
     pub holds: Option<HoldSettings>,
     pub repair: Option<RepairSettings>,

@@ -1,4 +1,4 @@
-//! What repair and anchors remember of pods on nodes, whose specs the cache does not keep.
+//! Keeps the specs of bound pods, which the cache drops, to predict where replacements would fit.
 
 use std::sync::{Arc, Weak};
 
@@ -9,7 +9,7 @@ use crate::api;
 use crate::model::Str;
 use crate::snapshot::{PodInfo, Template, replicates};
 
-/// The pods that may have to be placed again.
+/// The specs of the bound pods that may have to be placed again.
 #[derive(Debug, Default)]
 pub(super) struct Specs {
     by_uid: FxHashMap<Str, Arc<Spec>>,
@@ -25,7 +25,7 @@ struct Spec {
 }
 
 impl Scheduler {
-    /// Stores the spec of a pod that the cache has. Anchors need only those of possible members.
+    /// Stores a bound pod's spec for repair. With only placeholders on, stores possible members.
     pub(super) fn note_spec(&mut self, pod: &api::Pod) {
         let Some(known) = self.cache.pod(&pod.metadata.uid) else { return };
         let is_ours = self.frameworks.contains_key(&pod.spec.scheduler_name);
@@ -41,7 +41,8 @@ impl Scheduler {
 }
 
 impl Specs {
-    /// Keeps pods of our profiles, and the stateless pods whose scheduler decides as ours do.
+    /// Stores the spec of a bound pod with a controller, if it is Quorate's or a stateless pod of
+    /// the default scheduler, whose decisions Quorate can predict. Forgets any other pod.
     fn set(&mut self, pod: &api::Pod, is_ours: bool) {
         let uid = &pod.metadata.uid;
         let is_known = is_ours || api::is_default_scheduler(&pod.spec.scheduler_name);
@@ -71,7 +72,7 @@ impl Specs {
         self.by_uid.contains_key(uid)
     }
 
-    /// The pending pod that would replace this one. It has the same uid.
+    /// The pending pod that a controller would create to replace `pod`, but with `pod`'s uid.
     pub(super) fn successor(&self, pod: &PodInfo) -> Option<PodInfo> {
         let Spec { spec, template } = &**self.by_uid.get(&pod.uid)?;
         Some(PodInfo {
@@ -84,8 +85,8 @@ impl Specs {
     }
 }
 
-/// The pod as it is created again. Admission gives each pod's token volume another name, which
-/// would keep the pods of a controller from sharing their spec.
+/// The pod as its controller would recreate it, without the token volume. Admission names that
+/// volume randomly, which would keep the pods of a controller from sharing their spec.
 fn without_random_names(pod: &api::Pod) -> api::Pod {
     let is_kept = |name: &Str| !name.starts_with("kube-api-access-");
     let mut pod = pod.created_again();

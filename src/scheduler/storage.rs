@@ -9,12 +9,11 @@ use crate::framework::{ClusterEvent, StorageEvent};
 use crate::model::Instant;
 
 /// How long a new volume is subtracted from its driver's reported capacity if no new report comes.
-/// A driver does not report an unchanged capacity, so this needs a limit. Drivers check each
-/// minute.
+/// Drivers check each minute but do not report an unchanged capacity, so a report may never come.
 const TOLD_WITHIN: Duration = Duration::from_secs(120);
 
 impl Scheduler {
-    /// Tells the bindings that may wait for a claim or a volume that it is about to change.
+    /// Makes the bindings that use a changed claim or volume check their claims again.
     pub(super) fn note_storage_change(&mut self, change: &ObjectChange) {
         match change {
             ObjectChange::PersistentVolumeClaim(claim) => {

@@ -5,12 +5,12 @@ use crate::api::phase::{PhaseName, Table};
 use crate::model::{Instant, Str};
 
 impl Scheduler {
-    /// The phase of a pod, and the phase that a question to extenders has interrupted.
+    /// A pod's phase, twice. If it is `Asking`, the second value is the previous phase instead.
     pub(crate) fn phase_of(&self, uid: &str) -> Option<[PhaseName; 2]> {
         self.pending.phase(uid).map(|phase| [phase.name(), phase.base().name()])
     }
 
-    /// Each entry of a table, with the uid of its pod. The uid is empty if the pod is gone.
+    /// Lists all state kept for pending pods, as table and pod uid (empty if the pod is gone).
     pub(crate) fn entries(&self, now: Instant) -> Vec<(Table, Str)> {
         let mut all = Vec::new();
         let mut add =
@@ -30,7 +30,7 @@ impl Scheduler {
         add(Table::Bindings, self.binder.uids().chain(assumed).collect());
         add(Table::Holds, self.holds.pending_members(now).map(uid_of).collect());
         match (&self.repair, &self.placeholders) {
-            // Repair also asks for nodes for members that run, so its placeholders have no phase.
+            // With repair on, skip placeholders: some are for running members, which have no phase.
             (Some(repair), _) => add(Table::Repair, repair.rounds.pending.keys().collect()),
             (_, Some(all)) => add(Table::Placeholders, all.members(now).map(uid_of).collect()),
             _ => {}

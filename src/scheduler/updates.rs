@@ -88,8 +88,8 @@ impl Scheduler {
         self.cache.forget(uid);
         self.enter(uid, Phase::Queued, now);
         self.count_holds();
-        // The pod would keep others away from its nominated node. This can be another node than
-        // that of the binding, and the watch may not show it yet.
+        // Clear the nomination, which would keep other pods off the nominated node. That node can
+        // differ from the binding's node, and the watch may not show the nomination yet.
         let pod = self.cache.pod(uid).cloned();
         let pod = pod.filter(|pod| binding.is_nominated || !pod.nominated_node.is_empty());
         if let Some(pod) = pod.filter(|_| !matches!(requeue, Requeue::AtOnce | Requeue::No)) {

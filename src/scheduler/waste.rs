@@ -1,9 +1,9 @@
 //! Stops preemption that evicts pods in vain, because others take the room each time.
 //!
-//! A round is wasted if its victims have left and the pod needs more victims. The wasted rounds of
-//! a pod count against the pod. Those without a hold also count against its namespace, whose other
-//! pods would fare no better. While a namespace is stopped, one of its pods asks for a hold from
-//! time to time. If it gets one, preemption goes on.
+//! A *round* is one set of evictions for a pod. It is wasted if a victim has left and the pod needs
+//! new victims. Wasted rounds count against the pod. Those without a hold also count against its
+//! namespace, whose other pods would fare no better. While a namespace is stopped, one of its pods
+//! asks for a hold from time to time (a *probe*). If the hold is set, preemption resumes.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -12,21 +12,21 @@ use crate::cache::Cache;
 use crate::model::{Instant, Str};
 use crate::snapshot::PodInfo;
 
-/// Preemption stops after so many wasted rounds.
+/// Preemption stops for a pod or namespace once others have taken the freed room this many times.
 const WASTED_ROUNDS_MAX: usize = 3;
-/// How long a wasted round counts.
+/// How long evictions that were in vain count towards `WASTED_ROUNDS_MAX`.
 const COUNTS_FOR: Duration = Duration::from_secs(30 * 60);
-/// How often a stopped namespace asks for a hold, and how long this hold may take.
+/// How often a namespace barred from preempting tests if holds work, and how long a test may take.
 const PROBE_EVERY: Duration = Duration::from_secs(60);
 const PROBE_TIME: Duration = Duration::from_secs(10);
-/// How the reason starts in the condition of a pod.
+/// The text that precedes the reason in a pod's condition when preemption has stopped.
 const STOPPED: &str = "preemption: stopped, because ";
 
 #[derive(Debug, Default)]
 pub(super) struct Waste {
     /// The pending pods that have preempted, by uid.
     pub pods: BTreeMap<Str, Attempts>,
-    /// By namespace.
+    /// The preemptions that had no hold and were in vain, by namespace.
     unheld: BTreeMap<Str, Unheld>,
 }
 
@@ -39,9 +39,9 @@ pub(super) struct Attempts {
     wasted: Vec<Instant>,
     /// When the pod last asked for a hold although preemption had stopped.
     probed: Option<Instant>,
-    /// When such a hold has last given it another round.
+    /// When a successful test hold last allowed the pod to preempt once more.
     resumed: Option<Instant>,
-    /// The API server has refused its binding because of its size.
+    /// The API server has refused to bind the pod because the pod object is too large.
     is_too_large: bool,
     /// The namespace of the pod, while preemption has stopped for it.
     stopped_in: Option<Str>,
@@ -51,7 +51,7 @@ pub(super) struct Attempts {
 #[derive(Debug, Default)]
 struct Unheld {
     wasted: Vec<Instant>,
-    /// Why the last one had no hold.
+    /// Why the latest wasted preemption had no hold.
     because: Str,
     next_probe: Instant,
 }
@@ -59,11 +59,11 @@ struct Unheld {
 /// Why a pod may not preempt.
 pub(super) struct Stop {
     pub message: String,
-    /// The pod has not been told yet.
+    /// Preemption has only just stopped for the pod, so no event has reported it yet.
     pub is_new: bool,
     /// The pod should ask for a hold, to find out whether holds work again.
     pub probes: bool,
-    /// When its namespace asks for a hold again. None if a hold would not help.
+    /// When the pod's namespace next tests whether holds work. None if a hold would not help.
     pub next_probe: Option<Instant>,
 }
 
@@ -137,25 +137,24 @@ impl Waste {
         Some(Stop { message, is_new, probes, next_probe })
     }
 
-    /// Stops counting a pod as stopped, because it has no victims even without the limit.
+    /// Clears the mark "preemption has stopped" of a pod that would find nobody to evict anyway.
     pub(super) fn note_no_victims(&mut self, uid: &str) {
         self.pods.get_mut(uid).into_iter().for_each(|attempts| attempts.stopped_in = None);
     }
 
-    /// Until when a pod may keep the hold that it has asked for as a probe.
+    /// Until when a pod may keep the hold that it requested to test whether holds work again.
     pub(super) fn end_of_probe(&self, uid: &str) -> Option<Instant> {
         self.pods.get(uid)?.probed.map(|at| at.plus(PROBE_TIME))
     }
 
-    /// Resumes preemption in a stopped namespace once this pod has a hold. Returns the uids to
-    /// retry.
+    /// Resumes preemption in `pod`'s namespace once its test hold is set. Returns uids to retry.
     pub(super) fn resume(&mut self, pod: &PodInfo) -> Vec<Str> {
         let Some(attempts) = self.pods.get_mut(&pod.uid) else { return Vec::new() };
         let has_probed = attempts.probed.is_some() && attempts.stopped_in.is_some();
         if !has_probed || self.unheld.remove(&pod.key.namespace).is_none() {
             return Vec::new();
         }
-        // Holds can come and go, so this gives a pod only one more round.
+        // Allow the pod only one extra preemption per `COUNTS_FOR`, because holds may fail again.
         let is_recent = |(at, now): (Instant, Instant)| now.since(at) < COUNTS_FOR;
         if !attempts.resumed.zip(attempts.probed).is_some_and(is_recent) {
             attempts.resumed = attempts.probed;

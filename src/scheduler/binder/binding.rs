@@ -19,18 +19,17 @@
 //! A binding ends when the watch shows the pod on a node, when the pod is deleted, or when it is
 //! rolled back. Until then the pod counts on its node.
 //!
-//! If a POST gets no answer, nobody knows whether the API server has bound the pod. Time does not
-//! settle that, a write does: the fence patches the pod at the version that the POST carried. If
-//! the fence succeeds, the POST has not been carried out, and it never will be. The pod goes back
-//! to the queue and is tried again after a back-off. If the fence is refused, the pod is looked up;
-//! a pod that is found on a node is bound, as if the watch had shown it.
+//! If a POST gets no answer, the pod may or may not be bound, and waiting cannot settle that. So a
+//! *fence* patches the pod at the resourceVersion that the POST carried. If the fence succeeds, the
+//! POST has not been carried out and never will be, and the pod is retried after a back-off. If the
+//! fence gets a 409, the pod is looked up. If it has a node, it counts as bound.
 //!
 //! A 429 does not prove that the POST is not carried out either: a proxy may have sent it a second
 //! time, and the 429 answers only one copy. While the pod has the same version, a binding
 //! that got a 429 is therefore fenced before its pod can get another node.
 //!
-//! A binding is posted again only after a 429, or if it met another version of its pod. Pod, node
-//! and claims are checked again on the latest state before that.
+//! A binding is posted again only after a 429, a resourceVersion conflict, or a 413 (then without
+//! its explanation). Pod, node and claims are first checked again on the latest state.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -46,50 +45,49 @@ use crate::scheduler::effect::{CALL_DEADLINE, EffectId, Outcome};
 use crate::scheduler::reasons::Reasons;
 use crate::snapshot::{ClaimDecision, PodInfo};
 
-/// After a binding that got no answer, the next one of the pod may take four times as long, up to
-/// this: an admission webhook may take 30 s.
+/// The longest timeout for a call, because an admission webhook may take 30 s. Each unanswered
+/// binding of a pod quadruples the timeout of its next binding, up to this value.
 pub const ANSWER_MAX: Duration = Duration::from_secs(32);
 /// How long the watch may lag behind a binding before the pod is looked up.
 pub const CONFIRM_DEADLINE: Duration = Duration::from_secs(30);
-/// How often in a row a binding may meet another version of its pod before the pod goes back to the
+/// How many resourceVersion conflicts in a row a binding may have before the pod goes back to the
 /// queue. Some controllers write to a pod many times a second.
 pub const CONFLICTS_MAX: u32 = 50;
-/// How long to wait after a 429 without `Retry-After`, and before a fence or a look-up that failed
-/// is tried again. It doubles with every failure in a row.
+/// The pause after a 429 without `Retry-After`. Also the first pause after a failed fence or
+/// look-up of the pod, which doubles with each failure in a row.
 pub const RETRY_AFTER_DEFAULT: Duration = Duration::from_secs(1);
-/// The longest `Retry-After` that counts.
+/// A longer `Retry-After` is shortened to this value.
 pub const RETRY_AFTER_MAX: Duration = Duration::from_secs(60);
 /// The longest time between two fences or look-ups of one pod, so that bindings go on soon after
 /// the API server is back.
 pub const SETTLE_PAUSE_MAX: Duration = Duration::from_secs(4);
 
-/// No node is chosen and no claim is written on an older answer of an extender. Deckhouse keeps a
-/// reservation for 60 seconds, and a call may take 30.
+/// How long an extender's answer may be used to choose a node or write a claim. Deckhouse's
+/// extender keeps a reservation for 60 seconds, and a call may take 30.
 pub const ANSWER_AGE_MAX: Duration = Duration::from_secs(30);
-/// The code of a refusal because the object would be too large.
 const TOO_LARGE: u16 = 413;
 
-/// A pod on its way to a node.
+/// The state of a pod's binding, from the choice of its node until the watch shows it as bound.
 pub struct OpenBinding {
     /// The pod as it was when its node was chosen.
     pub pod: Arc<PodInfo>,
     pub node: Str,
     /// The profile of the pod.
     pub framework: Arc<Framework>,
-    /// The version that the last POST carried.
+    /// The pod's resourceVersion that the last POST had as its precondition.
     pub posted_version: Str,
     /// The version of a POST that got a 429. A copy of the POST may still be carried out.
     throttled_version: Option<Str>,
     pub state: BindingState,
     /// How long the answer to a POST, or to a write about a claim, may take.
     pub answer_within: Duration,
-    /// How often in a row the binding has met another version of the pod.
+    /// How many POSTs in a row have failed because the pod's resourceVersion had changed.
     pub conflicts: u32,
     /// What was decided for the pod's claims.
     pub claims: Vec<ClaimDecision>,
     /// One of the pod's claims, or its volume, has changed since they were last looked at.
     pub(super) claims_changed: bool,
-    /// The node's name was written to the pod, or is being written.
+    /// The binding has sent a write of `node` to the pod's `status.nominatedNodeName`.
     pub is_nominated: bool,
     /// Why this node was chosen. None if the binding carries no explanation.
     pub reasons: Option<Box<Reasons>>,
@@ -128,7 +126,7 @@ pub enum BindingState {
     Waiting { until: Instant, then: Again },
 }
 
-/// What to do next.
+/// The next action of a binding.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BindingStep {
     /// See what the pod's claims need.
@@ -139,7 +137,7 @@ pub enum BindingStep {
     Check,
     /// Wait for the watch.
     Confirm,
-    /// Try this again later.
+    /// Wait for the duration, and then repeat the given step.
     Pause(Duration, Again),
     RollBack(Requeue),
 }
@@ -160,11 +158,11 @@ pub enum Requeue {
     AtOnce,
     /// After a back-off.
     AfterBackoff,
-    /// After a back-off, and on other nodes first: its claims cannot be made ready on this one.
+    /// After a back-off, and on other nodes first: its claims cannot be bound on the chosen node.
     OnOtherNodes,
     /// After a back-off, because a plugin failed.
     AfterError(CycleError),
-    /// Once the pod has changed: it is too large to get a node.
+    /// Once the pod has changed: the API server has refused to bind it as too large an object.
     OnceChanged,
     /// Never: the watch is about to show that the pod is deleted or has a node.
     No,
@@ -184,8 +182,8 @@ impl BindingState {
         }
     }
 
-    /// Whether the API server may still bind the pod although nobody waits for the answer. After a
-    /// 429, a copy of the POST may be carried out.
+    /// Whether a POST has been sent, or is about to be, and may still bind the pod. Even after a
+    /// 429, a proxy's copy of the POST may be carried out.
     pub fn may_land(&self) -> bool {
         let waits_after_post = matches!(self, Self::Waiting { then: Again::Post, .. });
         matches!(self, Self::Posting(_)) || waits_after_post || self.is_in_doubt()
@@ -221,7 +219,7 @@ impl OpenBinding {
             posted_version: Str::default(),
             throttled_version: None,
             state: BindingState::Reserved,
-            // After one unanswered binding, the timeout is long enough for most webhooks.
+            // Quadruple the timeout per unanswered binding. Once is enough for most webhooks.
             answer_within: longer(CALL_DEADLINE, 2 * no_answer),
             conflicts: 0,
             claims,
@@ -265,7 +263,7 @@ impl OpenBinding {
         }
     }
 
-    /// Until when turns can skip the binding, unless its claims change. None if they cannot.
+    /// Until when the binding needs no attention, unless its claims change. None if it is active.
     pub(super) fn sleeps_until(&self, now: Instant) -> Option<Instant> {
         match self.state {
             BindingState::Securing => Some(now.plus(LIFETIME_MAX)),
@@ -337,7 +335,7 @@ impl OpenBinding {
                     self.throttled_version = Some(self.posted_version.clone());
                     BindingStep::Pause(pause_after(*retry_after), Again::Post)
                 }
-                // The pod may have no room for an explanation.
+                // Retry without the annotation with the reasons, which may make the pod too large.
                 TOO_LARGE if self.reasons.is_some() => {
                     self.reasons = None;
                     BindingStep::Post
@@ -348,7 +346,8 @@ impl OpenBinding {
         }
     }
 
-    /// A fence that was written proves that the pod is unbound and that no POST before it can land.
+    /// Returns the next step after a fence, and whether the call must be repeated. A successful
+    /// fence proves that the pod is unbound and that no earlier POST can succeed.
     fn after_fence(&mut self, outcome: &Outcome) -> (BindingStep, bool) {
         match outcome {
             Outcome::Applied(_) => {
@@ -382,10 +381,10 @@ impl OpenBinding {
             return BindingStep::RollBack(Requeue::AfterBackoff);
         }
         if now.resource_version == self.posted_version {
-            // Nothing stops a lost POST at this very version from landing later.
+            // The version is unchanged, so a lost POST could still succeed. Make it fail.
             return BindingStep::Fence;
         }
-        // A POST that is still on its way carries an older version and cannot land.
+        // Posting again is safe: a POST that is still on its way has an older version and fails.
         self.conflicts += 1;
         match self.conflicts {
             0..=CONFLICTS_MAX => BindingStep::Post,
@@ -416,7 +415,7 @@ pub(super) fn explain(outcome: &Outcome, message: &str, answer_within: Duration)
     }
 }
 
-/// Doubles a time for each failure in a row.
+/// Doubles `least` for each failure in a row, up to `ANSWER_MAX`.
 pub(in crate::scheduler) fn longer(least: Duration, failures: u32) -> Duration {
     (least * 2_u32.pow(failures.min(8))).min(ANSWER_MAX)
 }

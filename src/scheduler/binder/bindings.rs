@@ -14,7 +14,7 @@ pub(super) struct Bindings {
     asleep: BTreeMap<Str, (Instant, Box<OpenBinding>)>,
     /// When each sleeping binding wakes at the latest.
     alarms: BTreeSet<(Instant, Str)>,
-    /// The pods that use a claim.
+    /// For each claim, the uids of the pods that use it.
     by_claim: BTreeMap<PodKey, BTreeSet<Str>>,
 }
 
@@ -46,7 +46,7 @@ impl Bindings {
         self.awake.get(uid).or_else(asleep).map(Box::as_ref)
     }
 
-    /// Also wakes the binding, because the caller may change its state.
+    /// Returns a pod's binding and wakes it, because the caller may change its state.
     pub(super) fn get_mut(&mut self, uid: &str) -> Option<&mut OpenBinding> {
         self.wake(uid);
         self.awake.get_mut(uid).map(Box::as_mut)
@@ -56,7 +56,7 @@ impl Bindings {
         self.awake.len() + self.asleep.len()
     }
 
-    /// The bindings that do not sleep, by uid. The others have no call and nothing to post.
+    /// The active bindings, in uid order. Sleeping bindings have no open call and nothing to post.
     pub(super) fn awake(&self) -> impl Iterator<Item = &OpenBinding> {
         self.awake.values().map(Box::as_ref)
     }
@@ -77,7 +77,7 @@ impl Bindings {
         }
     }
 
-    /// Wakes the bindings whose time is up, and lets those sleep that only wait for their claims.
+    /// Wakes the bindings whose time is up. Puts to sleep those that wait for claims or a hold.
     pub(super) fn tick(&mut self, now: Instant) {
         while let Some((_, uid)) = self.alarms.first().filter(|(at, _)| *at <= now).cloned() {
             self.wake(&uid);

@@ -1,5 +1,4 @@
-//! The calls to the API server: those that the shell has yet to send, those that have no answer
-//! yet, and the pause that the API server asked for.
+//! Tracks API calls that are unsent or unanswered, and the pause that a 429 has asked for.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -21,7 +20,7 @@ use crate::snapshot::{Extenders, PodInfo};
 pub struct OpenCalls {
     /// The schedulerNames of our profiles.
     pub(super) profiles: BTreeSet<Str>,
-    /// The extenders that the shell calls. A pod that needs one gets a mark with its condition.
+    /// The extenders in use. A pod that needs any is annotated when its condition is written.
     pub(in crate::scheduler) extenders: Extenders,
     outbox: Vec<Effect>,
     last_id: u64,
@@ -49,17 +48,17 @@ impl OpenCalls {
         Self { profiles, last_delay_id: u64::MAX / 2, ..Self::default() }
     }
 
-    /// Takes in what the elector reports: the term for which the lease is ours, or none.
+    /// Sets the term for which this replica has the leader lease. None if it is not the leader.
     pub fn set_term(&mut self, term: Option<Term>) {
         self.leadership = Leadership::Elected(term);
     }
 
-    /// Nothing is decided and no binding goes on while this is false.
+    /// Whether this replica leads or runs alone. If not, it neither schedules nor binds pods.
     pub fn may_write(&self, now: Instant) -> bool {
         self.leadership.may_write(now)
     }
 
-    /// Sends a call about a pod and waits for its answer.
+    /// Queues a call about a pod, and tracks it as open until its reply arrives.
     pub fn send(
         &mut self,
         pod: &PodInfo,
@@ -67,7 +66,7 @@ impl OpenCalls {
         answer_within: Duration,
         now: Instant,
     ) -> EffectId {
-        // The shell writes conditions with connections of their own.
+        // Condition patches use separate connections, so the limits on open calls ignore them.
         let counts = !matches!(op, Op::PatchCondition { .. });
         let write = match &op {
             Op::Write { write } => Some(write.clone()),
@@ -79,7 +78,8 @@ impl OpenCalls {
         id
     }
 
-    /// Sends a call outside the tenants' limits. A 429, as from a budget, pauses no other call.
+    /// Sends a call that the limits on open calls ignore. If it gets a 429, for example from a
+    /// PodDisruptionBudget, other calls do not pause.
     pub(crate) fn send_unshared(&mut self, op: Op, now: Instant) -> EffectId {
         self.emit(op, CALL_DEADLINE, now)
     }
@@ -104,8 +104,8 @@ impl OpenCalls {
         id
     }
 
-    /// Writes the event about a delay. Its id comes from another range, so that the replies in a
-    /// recording of a release without these events still find their calls.
+    /// Writes the event about a delay. Its effect id comes from a separate range, so that the
+    /// replies in a recording without such events still match the ids of their calls.
     pub fn report_delay(&mut self, pod: &PodInfo, type_: &str, text: &str, now: Instant) {
         std::mem::swap(&mut self.last_id, &mut self.last_delay_id);
         self.record(pod, type_, DELAYED, "Scheduling", text, now);
@@ -123,7 +123,7 @@ impl OpenCalls {
         if let Outcome::Refused { code: 429, retry_after } = reply.outcome
             && !planted(Bug::IgnoreRetryAfter)
         {
-            // The pause is for all calls, even if the pod of this one is deleted.
+            // Pause all bindings, even if the pod whose call got the 429 has been deleted.
             self.paused_until = self.paused_until.max(now.plus(pause_after(retry_after)));
         }
         Some(call)

@@ -21,7 +21,7 @@ use crate::snapshot::{ClaimDecision, Volumes};
 
 /// How long the watch may take to show a write before the write is sent again.
 const SHOWN_WITHIN: Duration = Duration::from_secs(2);
-/// How long to wait after a write that met another version of its object.
+/// How long to wait after a write that had a conflict, found no object, or may be lost.
 const CONFLICT_PAUSE: Duration = Duration::from_millis(250);
 
 /// The writes about claims and volumes that got no answer. They may still be carried out.
@@ -77,11 +77,11 @@ impl OpenBinding {
         let is_first = self.state == BindingState::Reserved;
         let takes_time = matches!(progress, Progress::Do(_) | Progress::Wait(_));
         if is_first && takes_time && self.pod.nominated_node != self.node {
-            // Autoscalers then leave the node alone, and a scheduler that restarts tries it first.
+            // Nominate the node, so that autoscalers keep it and a new leader tries it first.
             calls.nominate(&pod, &self.node, now);
             self.is_nominated = true;
         }
-        // Once all volumes are ordered, a new answer of the extenders could not change the node.
+        // The extenders' answer cannot expire once all claims are written: the node is then fixed.
         let is_expired =
             self.accepted_at.is_some_and(|at| now.since(at) + CALL_DEADLINE > ANSWER_AGE_MAX)
                 && !self.claims.iter().all(ClaimDecision::is_written);
@@ -92,7 +92,7 @@ impl OpenBinding {
             Progress::Do(_) if now < calls.paused_until => calls.paused_until,
             Progress::Do(_) if is_expired => return Some(Requeue::AtOnce),
             Progress::Do(writes) => {
-                // A write that is sent again comes seconds after the last check of the room.
+                // Check that the pod still fits: a repeated write is seconds after the last check.
                 if !is_first && let Some(requeue) = self.recheck_place(cache) {
                     return Some(requeue);
                 }
@@ -110,7 +110,7 @@ impl OpenBinding {
         None
     }
 
-    /// Takes in the answer to a write that the binding waits for.
+    /// Handles the reply to a write to a claim or volume. Returns Some if the binding must end.
     pub(super) fn on_written(
         &mut self,
         write: &Write,
@@ -160,7 +160,7 @@ impl OpenBinding {
         }
     }
 
-    /// The version that the decision behind a write is based on, and whether it was written.
+    /// The fields `resource_version` and `written` of the decision for the write's claim.
     fn decision_on(&mut self, write: &Write) -> Option<(&mut Str, &mut bool)> {
         let (Write::BindVolume { claim, .. } | Write::SelectNode { claim, .. }) = write;
         let decision = self.claims.iter_mut().find(|decision| decision.claim() == claim)?;

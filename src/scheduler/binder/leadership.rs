@@ -1,5 +1,5 @@
 //! Whether this scheduler may decide and write: always if it runs alone, else for the term of the
-//! lease. A standby takes in everything and does nothing.
+//! lease. A standby only keeps its cache up to date.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ pub(super) enum Leadership {
     /// There is no lease, and no other scheduler of this name.
     #[default]
     Alone,
-    /// There is a lease: the term for which it is ours, or none.
+    /// Leader election is on. Has this replica's term, or None if it is not the leader.
     Elected(Option<Term>),
 }
 

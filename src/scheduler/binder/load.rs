@@ -1,5 +1,5 @@
-//! Shares out calls among namespaces and controllers. Where the API server is slow or silent for
-//! some pods, because of an admission webhook for instance, it still answers all others at once.
+//! Limits the open calls per namespace and controller, so that slow calls for some pods, for
+//! example because of an admission webhook, do not delay the other pods.
 
 use std::time::Duration;
 
@@ -13,16 +13,16 @@ use crate::queue::Origin;
 use crate::scheduler::effect::Credit;
 use crate::snapshot::PodInfo;
 
-/// The most open calls that are not slow yet. More would not bind more pods per second.
+/// The most open calls younger than `SLOW_AFTER`. More would not bind more pods per second.
 pub const CALLS_MAX: u32 = 32;
 /// After this time without an answer a call is slow, and another one may start in its place.
 pub const SLOW_AFTER: Duration = Duration::from_millis(250);
 /// The most open calls and bindings in doubt of one namespace. This is enough for full speed.
 pub const NAMESPACE_CALLS_MAX: u32 = 16;
-/// The same limit for one controller. It is lower, to leave calls for the rest of the namespace.
+/// Like `NAMESPACE_CALLS_MAX`, per controller. Lower, to leave calls for the rest of the namespace.
 pub const OWNER_CALLS_MAX: u32 = 12;
-/// With so many bindings in doubt nothing new is decided. They are of many namespaces, so the API
-/// server does not answer at all.
+/// Scheduling pauses while this many bindings have an unknown outcome. That takes many namespaces,
+/// so it means that the API server is not answering at all.
 pub const IN_DOUBT_MAX: u32 = 256;
 
 /// The calls in flight, and how many more may start.
@@ -30,9 +30,9 @@ pub const IN_DOUBT_MAX: u32 = 256;
 pub struct Load {
     /// How many calls may start now.
     pub room: u32,
-    /// When the next call turns slow, so that another one may start.
+    /// When the next open call reaches the age `SLOW_AFTER`, so that another call may start.
     pub next_slow: Option<Instant>,
-    /// When calls that start now turn slow.
+    /// When calls that start now reach the age `SLOW_AFTER`.
     slow_at: Instant,
     /// Bindings whose outcome is unknown.
     pub in_doubt: u32,
@@ -43,7 +43,7 @@ pub struct Load {
 #[derive(Clone, Copy, Debug, Default)]
 struct Share {
     calls: u32,
-    /// Of these, slow calls and bindings in doubt.
+    /// How many of `calls` are older than `SLOW_AFTER`, or are bindings with an unknown outcome.
     late: u32,
 }
 
@@ -60,12 +60,12 @@ impl Load {
         self.count(Origin::of(pod), false);
     }
 
-    /// How many more calls an origin may have.
+    /// How many more calls a namespace or controller may start.
     pub fn room_of(&self, origin: &Origin) -> u32 {
         calls_max(origin).saturating_sub(self.share(origin).calls)
     }
 
-    /// Whether an origin has no room because the API server does not answer.
+    /// Whether slow or unanswered calls alone fill the call limit of a namespace or controller.
     pub fn is_stuck(&self, origin: &Origin) -> bool {
         self.share(origin).late >= calls_max(origin)
     }
@@ -107,7 +107,7 @@ impl Binder {
         }
         for binding in self.bindings.awake().filter(|binding| binding.state.is_in_doubt()) {
             load.in_doubt += 1;
-            // Those that wait for an answer are counted already.
+            // Add only paused bindings. The loop above has counted those with an open call.
             if matches!(binding.state, BindingState::Waiting { .. }) {
                 load.count(Origin::of(&binding.pod), true);
             }

@@ -1,5 +1,4 @@
-//! Binds pods to their chosen nodes: prepares their claims, posts the bindings, and limits the
-//! calls.
+//! Binds pods to their chosen nodes: prepares claims, posts bindings, and limits open calls.
 //!
 //! Treating a timeout as a failure would be wrong. The API server may still carry out the POST,
 //! after the pod's room has gone to another pod. So the pod keeps its room until a *fence* settles
@@ -231,7 +230,7 @@ impl Binder {
         self.give_up(uid, requeue, cache, now)
     }
 
-    /// Whether a pod counts on a node although its binding has not begun, or may have failed.
+    /// Whether a binding to `node` has not begun yet, or its POST has no certain outcome yet.
     pub fn is_settling_on(&self, node: &str) -> bool {
         self.bindings.awake().any(|binding| *binding.node == *node && binding.state.may_land())
             || self.unstarted_on(node).next().is_some()
@@ -242,7 +241,7 @@ impl Binder {
         self.bindings.remove(uid)
     }
 
-    /// Whether a pod is being bound, and gets a new volume for that.
+    /// Whether a pod is being bound, and its binding must provision or bind a volume first.
     pub fn orders_volume(&self, uid: &str) -> bool {
         self.bindings.get(uid).is_some_and(|binding| !binding.claims.is_empty())
     }
@@ -268,8 +267,7 @@ impl Binder {
         self.bindings.note_claim_changed(claim);
     }
 
-    /// How many bindings, and writes about claims, the API server may still carry out although
-    /// nobody waits for them.
+    /// How many bindings, and writes to claims or volumes, are unconfirmed but may yet take effect.
     pub fn in_doubt(&self, volumes: &Volumes) -> usize {
         let bindings = self.bindings.awake().filter(|binding| binding.state.may_land());
         let writes = self.calls.open().filter(|call| call.write.is_some());
@@ -281,7 +279,7 @@ impl Binder {
         load.room > 0 && self.calls.paused_until <= now
     }
 
-    /// When a new call may start, if no answer comes before.
+    /// When a new call may start, unless a reply frees a slot earlier. None if no time is known.
     pub fn next_room(&self, load: &Load, now: Instant) -> Option<Instant> {
         let next = if load.room > 0 { Some(now) } else { load.next_slow };
         next.map(|next| next.max(self.calls.paused_until))

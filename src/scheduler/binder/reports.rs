@@ -21,7 +21,7 @@ impl OpenCalls {
         text: &str,
         now: Instant,
     ) {
-        // Quorate also writes events about pods of other schedulers, as its first profile.
+        // For a pod of another scheduler, the event names Quorate's first profile as its reporter.
         let profile = self.profiles.get(&pod.template.scheduler_name);
         let note = Note {
             pod: pod.key.clone(),
@@ -54,7 +54,7 @@ impl OpenCalls {
         wait: Option<&WaitRecord>,
         now: Instant,
     ) {
-        // The API server would refuse the condition together with one annotation too many.
+        // Omit the wait if the annotations are nearly full, or the whole patch could be refused.
         let wait = wait.filter(|_| pod.annotation_bytes <= OTHER_ANNOTATIONS_MAX);
         let is_new_wait = wait.is_some() && wait != pod.template.wait.as_deref();
         let message = cut(message);
@@ -96,7 +96,7 @@ impl OpenBinding {
         }
         let Self { pod, node, failure, .. } = &*self;
         tracing::info!(pod = %pod.key, %node, ?step, ?outcome, "A binding is not confirmed yet.");
-        // Nobody knows whether the pod is bound, and the first try to find out has failed.
+        // Warn once, when the first call to find out whether the pod is bound has failed.
         if matches!(step, BindingStep::Pause(_, Again::Fence | Again::Check)) && self.failures == 1
         {
             let text = format!(

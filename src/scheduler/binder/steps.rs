@@ -40,8 +40,7 @@ impl OpenBinding {
         None
     }
 
-    /// The pod as it is now. It may be newer than the one that was decided, because of our own
-    /// writes.
+    /// The pod's latest cached version. Quorate's own writes can make it newer than `self.pod`.
     pub(super) fn pod_now<'a>(&'a self, cache: &'a Cache) -> &'a Arc<PodInfo> {
         cache.pod(&self.pod.uid).unwrap_or(&self.pod)
     }
@@ -76,8 +75,7 @@ impl OpenBinding {
         None
     }
 
-    /// Posts if the node and the claims still suit the pod. A new binding first prepares the
-    /// claims.
+    /// Posts if the node and claims still suit the pod. A new binding prepares its claims first.
     pub(super) fn post_again(
         &mut self,
         calls: &mut OpenCalls,
@@ -105,7 +103,7 @@ impl OpenBinding {
             return None;
         }
         let view = cache.snapshot.view_with(Overlay::without([pod]));
-        // After a timeout, a claim still names the node on which its volume has failed.
+        // Ignore another node that a claim still names after provisioning has timed out there.
         let has_old_node = new_claims(pod, &view)
             .any(|claim| claim.selected_node.as_ref().is_some_and(|node| *node != self.node));
         let view = if has_old_node { view.without_selected_nodes(pod) } else { view };
@@ -137,12 +135,11 @@ impl OpenBinding {
             resource_version: self.posted_version.clone(),
             value: if is_same { "".into() } else { self.node.clone() },
         };
-        // An admission webhook may delay this write, too.
+        // Lengthen the timeout after each failure: an admission webhook may delay this patch too.
         let answer_within = longer(CALL_DEADLINE, self.failures);
         self.state = BindingState::Fencing(calls.send(&pod, op, answer_within, now));
     }
 
-    /// Looks up the pod.
     fn check(&mut self, calls: &mut OpenCalls, cache: &Cache, now: Instant) {
         let pod = self.pod_now(cache).clone();
         let op = Op::GetPod { pod: pod.key.clone() };

@@ -10,11 +10,11 @@ use crate::model::Str;
 use crate::scheduler::EffectId;
 use crate::snapshot::PodInfo;
 
-/// The open questions of one line. kube-scheduler asks one at a time, so extenders are not built
-/// for many, and each question can have several megabytes of nodes.
+/// The most open requests to one set of extenders. kube-scheduler sends one at a time, so extenders
+/// are not built for many, and each request can have several megabytes of nodes.
 const OPEN_MAX: usize = 8;
 
-/// The place of a pod in its line. The pod keeps this place for its second question.
+/// A pod's place in the queue for its extenders. A follow-up request keeps the same place.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::scheduler) struct Ticket {
     priority: Reverse<i32>,
@@ -32,9 +32,9 @@ pub(in crate::scheduler) struct Lines {
 
 #[derive(Debug, Default)]
 struct Line {
-    /// By namespace.
+    /// The pods whose request has not been sent yet, by namespace.
     waiting: BTreeMap<Str, BTreeSet<Ticket>>,
-    /// The same namespaces. The one that was served last is at the end.
+    /// The namespaces of `waiting`, in round-robin order: the most recently served is last.
     turns: VecDeque<Str>,
     open: BTreeMap<EffectId, Ticket>,
 }

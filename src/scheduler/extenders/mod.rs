@@ -10,8 +10,8 @@
 //!               └────────────────────┘
 //! ```
 //!
-//! Some extenders reserve a disk on each node of a question. So the first one has only the nodes
-//! that fit. Full and closed nodes are added in a second one, and only if they matter.
+//! Some extenders reserve a disk on each node in a request, so the first request has only the nodes
+//! that fit. A second adds full and temporarily unavailable nodes, and only if they matter.
 
 mod lines;
 mod nodes;
@@ -28,23 +28,23 @@ use crate::model::{Instant, Str};
 use crate::queue::QueuedPod;
 use crate::snapshot::{ExtenderAnswer, NodeSet, PodInfo};
 
-/// Extenders confirm an older answer before a binding begins. The rest of `ANSWER_AGE_MAX` is
-/// enough to send a slow write to a claim three times.
+/// If the extenders' answer is older than this when a binding begins, they are asked again. The
+/// rest of `ANSWER_AGE_MAX` is enough to send a slow write to a claim three times.
 const CONFIRMED_AFTER: Duration = Duration::from_secs(5);
 
 /// What a pod in the phase `Asking` waits for.
 #[derive(Debug)]
 pub(super) struct Question {
     pub ticket: Ticket,
-    /// None for the first question of an attempt, whose nodes are chosen when it is sent.
+    /// The nodes to ask about. None in an attempt's first request, which picks them when sent.
     nodes: Option<Vec<Str>>,
-    /// None while the pod is parked.
+    /// The arrival time, and the extenders' answer or error. None until the reply arrives.
     reply: Option<(Instant, Result<ExtenderAnswer, Str>)>,
 }
 
 impl Scheduler {
-    /// From now on, the shell has to answer [`RepairOp::Consult`]. Commands and simulations do not
-    /// call this, and place pods as if each node were accepted.
+    /// Turns on extenders, so the caller must answer [`RepairOp::Consult`]. CLI subcommands and
+    /// simulations that leave them off place pods as if extenders accepted every node.
     pub(crate) fn call_extenders(&mut self) {
         self.binder.calls.extenders = self.cache.snapshot.extenders.clone();
     }
@@ -53,7 +53,8 @@ impl Scheduler {
         !self.binder.calls.extenders.needed_by(pod).is_empty()
     }
 
-    /// Whether the snapshot has the answer for a cycle. If not, the pod is parked or put back.
+    /// Puts the extenders' answer into the snapshot and returns true if the pod can be scheduled
+    /// now. Otherwise the pod waits for their reply, or for a back-off if they have failed.
     pub(super) fn has_answer(
         &mut self,
         queued: &QueuedPod,
@@ -71,7 +72,7 @@ impl Scheduler {
             None => {}
             Some((at, _)) if now.since(at) > ANSWER_AGE_MAX => nodes = None,
             Some((_, Err(error))) => {
-                // This is no refusal, so the pod keeps the room that is held for it.
+                // An error is not a refusal: retry after a back-off, and keep the pod's holds.
                 metrics::time_attempt().end("error", &pod.template.scheduler_name);
                 self.binder.calls.report_failure(pod, "SchedulerError", &error, now);
                 self.change_phase(&pod.uid, Phase::into_base, now);
@@ -107,8 +108,8 @@ impl Scheduler {
         for error in &answer.skipped {
             self.binder.calls.warn(pod, "ExtenderSkipped", error, now);
         }
-        // A node that has just joined has not reported its disks yet. Its refusal would end the
-        // wait of the member for which an autoscaler has added it.
+        // Ignore refusals of nodes that have just joined and have not reported their disks yet.
+        // They would end the wait of the member for which an autoscaler has added the node.
         let view = self.cache.snapshot.view();
         for names in answer.refused.values_mut() {
             names.retain(|name| !nodes::is_starting(name, pod, &view));
@@ -148,7 +149,7 @@ impl Scheduler {
                 continue;
             }
 
-            // The shell reads the pod, and then calls each extender up to twice.
+            // The timeout covers reading the pod, and up to two calls to each extender.
             let extenders = ticket.extenders.clone();
             let configured = &self.cache.snapshot.extenders.configured;
             let calls: Duration = extenders.iter().map(|at| 2 * configured[*at].timeout()).sum();
@@ -205,8 +206,8 @@ impl Scheduler {
         true
     }
 
-    /// A sentence for the event of an unsafe member, if an extender has refused a node that is not
-    /// one of the `fatal` ones.
+    /// A sentence for the event `PlacedUnsafely`, if an extender has refused a safe node. `fatal`
+    /// has the unsafe nodes.
     pub(super) fn safer_refusal(&self, pod: &PodInfo, fatal: &NodeSet) -> Option<String> {
         let view = self.cache.snapshot.view();
         view.extender_answer(pod)?.refused.iter().find_map(|(reason, names)| {

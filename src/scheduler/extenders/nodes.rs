@@ -17,15 +17,15 @@ use crate::scheduler::cycle::{self, Verdict};
 use crate::snapshot::{NodeIndex, NodeSet, PodInfo, View};
 use crate::waiting::{closed_nodes, is_about_to_open};
 
-/// kube-scheduler sends as many in a cluster of 5,000 nodes, and TopoLVM reads at most 10 MiB.
+/// The most nodes in a request. kube-scheduler sends 500 of 5,000, and TopoLVM reads up to 10 MiB.
 const NODES_MAX: usize = 500;
 
 impl Scheduler {
-    /// The nodes on which the pod fits now.
+    /// The nodes for the first request to extenders: those on which the pod fits now.
     pub(super) fn first_question(&self, queued: &QueuedPod) -> Vec<Str> {
         let pod = &queued.pod;
         let view = self.cache.snapshot.view();
-        // After a failed volume, the pod may leave the node that its claim still names.
+        // After a failed volume, ignore the node that the claim still names, to allow other nodes.
         let view =
             if queued.failed_on.is_empty() { view } else { view.without_selected_nodes(pod) };
         let framework = self.frameworks.get(&pod.template.scheduler_name);
@@ -69,8 +69,8 @@ impl Scheduler {
             return None;
         }
 
-        // csi-baremetal drops a reservation whose node is missing, so the old nodes stay if there
-        // is room. A member may also wait for any other node, once the wanted ones are refused.
+        // Repeat the accepted nodes if they fit: csi-baremetal drops reservations on omitted nodes.
+        // For a member, add all soon usable nodes, which it may wait for if `wanted` is refused.
         let mut nodes = self.in_turns(&wanted, queued);
         let rest = nodes.split_off(nodes.len().min(NODES_MAX / 2));
         nodes

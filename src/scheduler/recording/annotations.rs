@@ -13,10 +13,10 @@ use crate::api::{ACCEPT, DEFAULT_CLASS, hold, is_pause_annotation};
 use crate::scheduler::reasons::OTHER_ANNOTATIONS_MAX;
 use crate::snapshot::{Mobility, volumes};
 
-/// Stands in for annotations that are so large that a binding leaves out its reasons.
+/// A filler for very large removed annotations, so that a replay also omits a binding's reasons.
 const PADDING: &str = "quorate.dev/padding";
 
-/// An event as it is recorded. It leads to the same decisions as the whole event.
+/// An event as JSON, without the annotations that Quorate ignores. It leads to the same decisions.
 #[cfg(feature = "kubernetes")]
 pub(crate) fn redacted(event: &crate::scheduler::Event) -> serde_json::Result<Value> {
     let mut event = serde_json::to_value(event)?;
@@ -24,7 +24,7 @@ pub(crate) fn redacted(event: &crate::scheduler::Event) -> serde_json::Result<Va
     Ok(event)
 }
 
-/// Finds annotations at any depth, because templates of pods and claims have them too.
+/// Removes the annotations that Quorate ignores, at any depth, because templates have them too.
 pub(crate) fn remove_unread(value: &mut Value) {
     match value {
         Value::Array(items) => items.iter_mut().for_each(remove_unread),
@@ -32,7 +32,7 @@ pub(crate) fn remove_unread(value: &mut Value) {
             if let Some(Value::Object(annotations)) = fields.get_mut("annotations") {
                 retain_read(annotations);
             }
-            // The attributes of a volume can have mount options with credentials.
+            // Also drop unused volume attributes, which can have mount options with credentials.
             if let Some(Value::Object(attributes)) = fields.get_mut("volumeAttributes") {
                 attributes.retain(|key, _| key == CsiVolume::COPIES);
             }

@@ -11,7 +11,7 @@ use crate::scheduler::effect::{Effect, EffectId, Op};
 
 pub(super) const SCHEMA: &str = "quorate.dev/recording/v1";
 
-/// The fields of an effect that this version hashed, in their order.
+/// The fields of an effect that a v1 recording hashes, in their order.
 #[derive(Serialize)]
 struct HashedEffect<'a> {
     id: EffectId,
