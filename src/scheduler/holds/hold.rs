@@ -1,4 +1,4 @@
-//! One hold: whose room it keeps, and how Quorate's own decisions count it.
+//! One hold: the member that it keeps room for, and how Quorate's snapshot reserves that room.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,10 +15,10 @@ use crate::model::{Instant, PodKey, Resources, Str};
 use crate::plugins::demands::demands;
 use crate::snapshot::{PodInfo, Snapshot};
 
-/// The least time between two searches for rivals, because each search reads all pending pods.
+/// The least time between searches for pods that could take held room. Each reads all pending pods.
 const LOOK_PAUSE: Duration = Duration::from_millis(50);
-/// How long a hold keeps blocking a rival's priority after that rival stops competing. A rival that
-/// is bound has often preempted a pod, whose replacement is the next rival.
+/// How long a hold keeps blocking a priority after no pod of that priority wants the room. Such a
+/// pod has often preempted another pod, whose replacement will want the room next.
 const LOWERED_AFTER: Duration = Duration::from_secs(3);
 
 /// Room on one node for one member.
@@ -32,16 +32,16 @@ pub(super) struct Hold {
     pub since: Instant,
     /// When the hold got its present purpose.
     pub changed: Instant,
-    /// Whether the member waits for a new volume on this node, and when it last did.
+    /// Whether the member waits for a new volume on this node. `ordered_until` is when it last did.
     pub is_ordered: bool,
     pub ordered_until: Option<Instant>,
-    /// Since when the watch has shown the main or the raised hold pod as nominated to the node.
+    /// Since when the watch has reported the normal or high-priority hold pod as nominated here.
     pub kept_since: Option<Instant>,
-    /// The last decision whether to use the raised PriorityClass. None if the hold cannot use it.
+    /// The last decision whether the hold outranks its member. None if that is not allowed now.
     pub raise: Option<Raise>,
     /// When the member's old pod was first found to be gone.
     pub vacant_since: Option<Instant>,
-    /// Since when the controller could have created a successor, and has not.
+    /// Since when the member's controller has been able to create a replacement pod, but has not.
     pub unclaimed_since: Option<Instant>,
     /// The namespace's total requests when the hold began. Its quota allows at least that much.
     proven_quota: Option<Resources>,
@@ -49,7 +49,7 @@ pub(super) struct Hold {
     stand_in: Option<Arc<PodInfo>>,
     /// Whether other pods have taken the room, and the hold has not got it back.
     is_displaced: bool,
-    /// Whether the next pod of the member could name kube-scheduler.
+    /// Whether the member's next pod, which does not exist yet, might use another scheduler.
     pub may_lose_heir: bool,
     pub pod_name: Str,
     pub state: HoldState,
@@ -63,7 +63,7 @@ struct Look {
     at: Instant,
     /// The value of `Holds::changes` at the time of the search.
     changes: u64,
-    /// When `barrier` expires. Set only once no rival of that priority is left.
+    /// When to stop blocking the priority in `barrier`. None while such a pod still wants the room.
     lowered_at: Option<Instant>,
 }
 
@@ -105,7 +105,7 @@ impl Hold {
         self.raise.is_some_and(|raise| raise.is_raised)
     }
 
-    /// The name of the hold pod with the raised priority, or of that with the member's priority.
+    /// The name of the high-priority hold pod if `is_raised`, or else of the normal hold pod.
     pub(super) fn name_of_pod(&self, is_raised: bool) -> Str {
         match is_raised {
             true => [&self.pod_name, RAISED_SUFFIX].concat().into(),
@@ -126,7 +126,7 @@ impl Hold {
         }
     }
 
-    /// Whether the room is free, and Quorate keeps it from its other pods.
+    /// Whether the hold reserves its room in the snapshot, so that Quorate puts no other pod there.
     pub(super) fn is_counted(&self) -> bool {
         self.stand_in.is_some()
     }
@@ -173,7 +173,7 @@ impl Hold {
         self.look.insert(look).barrier.clone()
     }
 
-    /// When to search for rivals again. None if there is no cached result, or it stays valid.
+    /// When to search again for pods that could take the room. None if no cached result expires.
     pub(super) fn next_look(&self, changes: u64) -> Option<Instant> {
         let look = self.look.as_ref()?;
         (look.changes != changes).then(|| look.at.plus(LOOK_PAUSE)).or(look.lowered_at)
@@ -199,7 +199,7 @@ impl Hold {
         }
     }
 
-    /// Whether the old or the new pod of the member counts on the node already.
+    /// Whether the snapshot already gives the member's old or new pod room on the held node.
     fn is_covered(&self, cache: &Cache) -> bool {
         self.is_on_node(&self.room.predecessor, &cache.snapshot) || self.has_heir_on_node(cache)
     }
@@ -283,11 +283,11 @@ pub(super) fn follow<'a>(
     }
 }
 
-/// Reserves each hold's room in the snapshot, unless a pod of its member already counts there.
+/// Reserves each hold's room in the snapshot, unless a pod of its member already has that room.
 ///
-/// Holds of restarting or waiting members count only if they still fit, those with a pending pod
-/// first. Otherwise, two holds would block each other from the last free place. A member that has
-/// already lost its room comes last, so that it does not take the room of another member.
+/// A restarting or waiting member gets room only if it still fits, or two holds would block each
+/// other from the last free place. Members with a pending pod go first. A member that has already
+/// lost its room goes last, so that it does not take the room of another member.
 pub(super) fn count<'a>(holds: impl Iterator<Item = &'a mut Hold>, cache: &mut Cache) {
     let mut holds: Vec<&mut Hold> = holds.collect();
     holds.sort_by_cached_key(|hold| (hold.is_displaced, hold.heir(cache).is_none()));

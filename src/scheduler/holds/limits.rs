@@ -1,4 +1,4 @@
-//! How many holds there may be, and how many are set at a time.
+//! Limits the total number of holds, and the number that are being created at once.
 //!
 //! No hold is dropped for another, because its member may be getting a volume that cannot move.
 //! When a limit is reached, the next member waits before its volume is provisioned.
@@ -16,10 +16,10 @@ use crate::scheduler::pending::{Pending, Phase};
 /// The maximum number of holds. Each costs the API server one pod that never runs, and 4,096 are
 /// under 3 % of the pods that Kubernetes supports. Holds for moves are few, and are exempt.
 pub(super) const HOLDS_MAX: usize = 4096;
-/// The most pods for which holds are being set at a time: these pods have their *turn*. So many
-/// already use all of `Keeper`'s concurrent API calls, so more would only make each wait longer.
+/// The most pods whose holds are being created at once. This many already use all the concurrent
+/// API calls allowed for hold pods, so a higher limit would only make each pod wait longer.
 const TURNS_MAX: usize = 128;
-/// Volumes count as arriving quickly for this long after one is ready. Bursts have dozens a second.
+/// After a pod with a new volume is bound, how long more are expected. Bursts bind dozens a second.
 const FLOWS_FOR: Duration = Duration::from_secs(1);
 /// How long a pod awaiting its volume can count against `TURNS_MAX`. Cloud disks take seconds.
 const VOLUME_EXPECTED_WITHIN: Duration = Duration::from_secs(15);
@@ -37,8 +37,9 @@ impl Holds {
         is_within_share(HOLDS_MAX, self.table.len(), || self.of_namespace(namespace).count())
     }
 
-    /// Counts the pods against `TURNS_MAX`: until their room is secured or, while volumes arrive
-    /// quickly, until they are bound. The next pod then reuses the hold pod, saving 2 of 9 calls.
+    /// Counts the pods against `TURNS_MAX`. A pod is included until its binding begins or, while
+    /// new volumes are provisioned quickly, until it is bound. In the latter case, the next pod can
+    /// reuse the hold pod, which saves 2 of 9 API calls.
     pub(super) fn turns(&self, cache: &Cache, pending: &Pending, now: Instant) -> Turns {
         let flows = self.last_served.is_some_and(|time| now < time.plus(FLOWS_FOR));
         let has_turn = |hold: &&Hold| {
@@ -70,8 +71,8 @@ impl Turns {
     }
 }
 
-/// Whether a namespace may take another of `most` slots. It may while it has fewer than are still
-/// free, so that a single namespace gets at most half, and cannot block the other namespaces.
+/// Whether a namespace is allowed another of `most` slots: it must own fewer than are still free. A
+/// single namespace thus gets at most half, and cannot block the other namespaces.
 fn is_within_share(most: usize, taken: usize, own: impl FnOnce() -> usize) -> bool {
     let free = most.saturating_sub(taken);
     taken < free || own() < free

@@ -35,7 +35,7 @@ impl Line {
         place
     }
 
-    /// The next pod that is the first of its namespace.
+    /// The next position after `place`, considering only the first pod of each namespace.
     pub(super) fn next_after(&self, place: Option<Place>) -> Option<Place> {
         let start = place.map_or(Bound::Unbounded, Bound::Excluded);
         self.firsts.range((start, Bound::Unbounded)).next().cloned()

@@ -1,9 +1,8 @@
-//! Holds keep room on a node for a member that is not there yet. `docs/reference/holds.md` has the
-//! rules.
+//! Holds keep room on a node for a member that is not there yet. See `docs/reference/holds.md`.
 //!
 //! A hold has two forms. Quorate sees a nominated copy of the member in its snapshot, and
-//! kube-scheduler sees a gated pod with a nomination. Each scheduler turn checks all holds against
-//! the cluster, so no caller has to release a hold.
+//! kube-scheduler sees a gated pod with a nomination. The scheduling loop regularly checks all
+//! holds and ends those no longer needed, so no caller has to release a hold.
 
 mod hold;
 mod limits;
@@ -37,8 +36,8 @@ use crate::api::own_pod::OwnPodKind;
 use crate::model::{Instant, PodKey, Str};
 use crate::snapshot::PodInfo;
 
-/// What each hold for a binding, beyond `WITHOUT_PAUSE_MAX`, adds to the pause between checks of
-/// the holds. A check reads all holds, and a burst of members brings hundreds of events a second.
+/// Time added between checks of the holds, per hold for a binding beyond `WITHOUT_PAUSE_MAX`. A
+/// check reads all holds, which is too costly for each of a burst's hundreds of events a second.
 const PAUSE_FOR_HOLD: Duration = Duration::from_micros(500);
 const WITHOUT_PAUSE_MAX: usize = 8;
 /// Caps the pause from `PAUSE_FOR_HOLD`, so that a hold's API calls still follow in quick order.
@@ -54,7 +53,7 @@ const AT_LIMIT: &str = "the limit on holds is reached";
 #[serde(rename_all = "camelCase")]
 pub(crate) struct HoldSettings {
     pub namespace: Str,
-    /// The PriorityClass for holds that must outrank their member. Empty turns such holds off.
+    /// The PriorityClass for holds that must outrank their member. If "", no hold does so.
     #[serde(default, skip_serializing_if = "str::is_empty")]
     pub priority_class: Str,
     /// The settings for placeholders. If repair has its own, those are used instead.
@@ -68,22 +67,22 @@ pub(super) struct Holds {
     table: BTreeMap<HoldKey, Hold>,
     /// None if hold pods are disabled. A move's hold then blocks only pods that Quorate schedules.
     settings: Option<HoldSettings>,
-    /// The pods that have left their nodes since the last turn.
+    /// The pods that began terminating or were deleted since the holds were last checked.
     departures: BTreeMap<PodKey, Arc<PodInfo>>,
     /// When the next hold ends, if nothing happens before.
     next_end: Option<Instant>,
     /// Counts the changes to cluster objects, to detect that a cached decision is outdated.
     pub changes: u64,
-    /// Whether the last `order_pods` saw any hold, so that pods and the metric may need clearing.
+    /// Whether holds existed at the last `order_pods`. If so, their pods and metric need updating.
     has_orders: bool,
     pub line: Line,
     /// The holds that the last check ended because their member is bound. Their pods can be reused.
     served: Vec<Hold>,
-    /// When `served` last had a hold.
+    /// When a check last added a hold to `served`.
     last_served: Option<Instant>,
     /// The earliest time at which the holds are checked against the cluster again.
     next_check: Instant,
-    /// No hold gets the raised priority until this time, because the API server refused such a pod.
+    /// Until this time, no further hold gets the high priority: the API server refused such a pod.
     raises_from: Instant,
     pub readiness: Readiness,
 }
@@ -92,8 +91,7 @@ pub(super) struct Holds {
 type HoldKey = (PodKey, Str);
 
 impl Holds {
-    /// When the checks of holds resume, if they pause. A member that leaves its node ends the
-    /// pause.
+    /// When to check the holds next. None means now: the pause is over, or a member left its node.
     pub(super) fn paused_until(&self, now: Instant) -> Option<Instant> {
         Some(self.next_check).filter(|next| now < *next && self.departures.is_empty())
     }
@@ -102,7 +100,7 @@ impl Holds {
         self.get(member, node).is_some()
     }
 
-    /// The node of a member's previous pod, while it is held.
+    /// The node of a member's previous pod, if room is held there for the member's restart.
     pub(super) fn old_node_of(&self, member: &PodKey) -> Option<&Str> {
         self.node_of(member, Purpose::Restart)
     }
@@ -116,7 +114,7 @@ impl Holds {
         }
     }
 
-    /// The members whose holds end with their pending pods. Empty while the checks pause.
+    /// The members whose holds require a pending pod. Yields nothing until the next check is due.
     pub(super) fn pending_members(&self, now: Instant) -> impl Iterator<Item = &PodKey> {
         let rooms = self.table.values().map(|hold| &hold.room).filter(move |room| {
             let kind = room.properties();
@@ -159,7 +157,7 @@ impl Holds {
 }
 
 impl Scheduler {
-    /// Enables the pods that show holds to kube-scheduler. Call this before the first event.
+    /// Enables hold pods, which make kube-scheduler leave room. Call this before the first event.
     pub(super) fn turn_on_holds(&mut self, settings: HoldSettings) {
         if self.placeholders.is_none() {
             self.placeholders = settings.placeholders.clone().map(Placeholders::new);
@@ -176,8 +174,8 @@ impl Scheduler {
         self.holds.settings.as_ref()
     }
 
-    /// Holds room for a pod like `model`, if the limits allow it. An earlier hold for the same
-    /// member and node gets the new purpose, and keeps its pod if that is large enough.
+    /// Holds room with the requests and priority of `model`, if the limits allow. Replaces any hold
+    /// for the same member and node, and reuses that hold's pod if its size and priority suit.
     pub(super) fn keep_room(&mut self, room: HeldRoom, model: &Arc<PodInfo>, now: Instant) {
         let key = key_of(&room);
         let old = self.holds.table.get(&key);
@@ -214,7 +212,7 @@ impl Scheduler {
         self.holds.get(member, node)?.heir(&self.cache)
     }
 
-    /// Begins and ends holds. Each turn calls it before scheduling any pod.
+    /// Begins and ends holds. The scheduling loop calls this before it schedules pods.
     pub(super) fn update_holds(&mut self, now: Instant) {
         if !self.synced {
             return;
@@ -272,7 +270,7 @@ impl Scheduler {
         hold::count(self.holds.table.values_mut(), &mut self.cache);
     }
 
-    /// Tells the keeper which pods the holds need. Returns when to call again.
+    /// Requests the hold pods that are needed now. Returns when to call again.
     pub(super) fn order_holds(&mut self, now: Instant) -> Option<Instant> {
         self.count_holds();
         self.decide_raises(now);

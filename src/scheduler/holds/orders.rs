@@ -1,4 +1,4 @@
-//! Tells the keeper which pods the holds need, and takes over those of an earlier leader.
+//! Requests the pods that the holds need, and takes over the hold pods of an earlier leader.
 
 use std::sync::Arc;
 
@@ -41,7 +41,7 @@ impl Holds {
                 Some(_) => {}
                 None => {
                     let (name, model) = match shown.key.name.strip_suffix(RAISED_SUFFIX) {
-                        // A raised hold pod lacks the member's priority, so use the member's pod.
+                        // This hold pod has a higher priority, so use the member's own pod.
                         Some(name) => {
                             let member = cache.pod_named(&room.member);
                             (name.into(), member.filter(|member| is_as_large(pod, member)).cloned())
@@ -82,7 +82,7 @@ impl Holds {
                 Barrier::Full | Barrier::Unneeded => None,
                 Barrier::Harmful => Some(HoldState::Failed(HARMFUL.into())),
                 Barrier::Against(_) if spare == 0 => Some(HoldState::Failed(AT_LIMIT.into())),
-                // A pod's priority is immutable, so add a second hold pod at the rival's priority.
+                // Priority is immutable, so add a second hold pod at the competing pod's priority.
                 Barrier::Against(rival) => {
                     spare -= 1;
                     let name = format!("{pod_name}-{:x}", rival.template.priority).into();
@@ -120,13 +120,13 @@ impl Holds {
     }
 }
 
-/// Collects the hold pods that one call of `order_pods` requests from the keeper.
+/// Collects the hold pods that one call of `order_pods` requests.
 struct Orders<'a> {
     keeper: &'a mut Keeper,
     cache: &'a Cache,
     namespace: &'a Str,
     names: FxHashSet<Str>,
-    /// The purpose of each pod that keeps room.
+    /// The purpose of each hold pod that exists and is nominated, for the metric.
     set: Vec<Purpose>,
     now: Instant,
 }
@@ -145,7 +145,7 @@ impl Orders<'_> {
         })
     }
 
-    /// Asks the keeper for a hold pod with the requests of `sized_like`, and returns its state.
+    /// Requests a hold pod with the resource requests of `sized_like`. Returns the hold's state.
     fn add(
         &mut self,
         name: &Str,

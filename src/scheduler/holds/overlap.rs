@@ -13,7 +13,7 @@ use crate::model::{CPU, MEMORY};
 use crate::plugins::demands::{Demand, demands};
 use crate::snapshot::{NodeIndex, Overlay, PodInfo, View};
 
-/// The filters run for at most this many pending pods. The next one is assumed to be a rival.
+/// The most pending pods that one search filters. The next pod is assumed to pass the filters.
 const FILTERED_MAX: usize = 64;
 
 /// Which of kube-scheduler's pods a hold keeps out of its room.
@@ -61,7 +61,7 @@ impl Overlap<'_> {
             if !self.invites_preemption(priority) {
                 return if priority == own { Barrier::Full } else { Barrier::Against(pod.clone()) };
             }
-            // Try to block rivals of lower priority, except for a move, which must block them all.
+            // Try blocking only lower priorities, except for a move, whose hold must block all.
             let lower = priority.checked_sub(1).filter(|_| !self.room.properties().is_essential);
             rival = lower.and_then(|lower| self.highest_rival(framework, lower));
         }
@@ -103,8 +103,8 @@ impl Overlap<'_> {
         })
     }
 
-    /// Whether a pod of this priority could preempt on the node beside the hold. It cannot if there
-    /// are no victims, or if the hold would take all the room that they leave.
+    /// Whether a pod of this priority could preempt on the node despite the hold. False if there
+    /// are no victims, or if the hold would take all the CPU or memory free after their eviction.
     fn invites_preemption(&self, priority: i32) -> bool {
         let is_lower = |pod: &PodInfo| pod.template.priority < priority;
         let is_victim = |pod: &Arc<PodInfo>| {
@@ -128,7 +128,8 @@ impl Overlap<'_> {
             .all(|demand| demand.request <= self.left(demand, pod.template.priority, &is_gone))
     }
 
-    /// How much of a resource is free for a pod of this priority, beside holds and nominations.
+    /// How much of a resource is free without the `is_gone` pods, after subtracting holds and
+    /// nominated pods of at least `priority`.
     fn left(&self, demand: &Demand<'_>, priority: i32, is_gone: impl Fn(&PodInfo) -> bool) -> i64 {
         let nominated = self.view.snapshot().nominated_for(&self.room.node);
         let kept = nominated.filter(|pod| pod.template.priority >= priority);

@@ -1,4 +1,4 @@
-//! Passes the pod of a hold on to the next member.
+//! Reuses the pod of an ended hold for another member's hold.
 //!
 //! A hold pod costs three API calls: create, nominate and delete. While many new members wait for
 //! holds, a hold ends for each that begins, and those calls take a third of the time. So a new hold
@@ -12,8 +12,8 @@ use crate::scheduler::Scheduler;
 use crate::snapshot::PodInfo;
 
 impl Hold {
-    /// Whether the hold pod can be reused: it was set for a new volume, and its member is bound. An
-    /// unused hold is deleted instead: older kube-schedulers need that event to retry pending pods.
+    /// Whether the hold pod can be reused: it kept room for a new volume, and the member is bound.
+    /// Other hold pods are deleted: older kube-schedulers need that event to retry pending pods.
     pub(super) fn has_served(&self, cache: &Cache) -> bool {
         let is_bound = |uid: &str| cache.state(uid) == Some(&PodState::Bound);
         self.room.properties().guards_new_volume
@@ -24,14 +24,14 @@ impl Hold {
 }
 
 impl Scheduler {
-    /// Takes a hold pod that was freed in this turn and suits `member`, and returns its name.
+    /// Takes the pod of a just-ended hold for reuse by `member`, if one suits. Returns its name.
     pub(super) fn take_served_pod(&mut self, room: &HeldRoom, member: &PodInfo) -> Option<Str> {
         let namespace = &self.holds.settings.as_ref()?.namespace;
         let suits = |hold: &Hold| {
             let old = &hold.model.template;
             let new = &member.template;
             let other = PodKey::new(namespace.clone(), hold.name_of_pod(!hold.is_raised()));
-            // Require another node: only a changed nomination shows the reuse in the watch.
+            // Require a different node: the watch can confirm reuse only if the nomination changes.
             hold.room.node != room.node
                 && room.properties().guards_new_volume
                 && old.usage.requested == new.usage.requested

@@ -22,7 +22,7 @@ use crate::waiting::{LONG_WAIT, Wait, closed_nodes, may_have_run};
 const RESTART_MAX: Duration = LONG_WAIT;
 /// Replaces `RESTART_MAX` if Quorate cannot see whether the controller still wants the pod.
 const UNCONFIRMED_RESTART_MAX: Duration = Duration::from_secs(60);
-/// How long a hold waits for a new pod that cannot use it yet, e.g. for lack of ephemeral claims.
+/// How long a hold lasts if the new pod cannot use the room yet, e.g. for lack of ephemeral claims.
 const TAKEN_WITHIN: Duration = Duration::from_secs(10);
 
 impl Scheduler {
@@ -37,8 +37,8 @@ impl Scheduler {
     }
 
     /// Holds room on the unsafe node that a member takes if no safer node comes. Skipped if the
-    /// wait exceeds `LONG_WAIT`, which shows that the user does not want that node, or if repair is
-    /// on, which needs the room for displaced pods.
+    /// allowed wait exceeds `LONG_WAIT`, because the user then does not want that node. Also
+    /// skipped if repair is on, because repair needs the room for displaced pods.
     pub(in crate::scheduler) fn hold_for_wait(
         &mut self,
         pod: &PodInfo,
@@ -47,8 +47,8 @@ impl Scheduler {
         now: Instant,
     ) {
         let view = self.cache.snapshot.view();
-        // Hold nothing if Karpenter can add such a node. It does not see holds, and would evict
-        // pods from other nodes to fill this room.
+        // Hold nothing if Karpenter can add a similar node. Karpenter does not see holds, and would
+        // evict pods from other nodes to fill this room.
         let can_be_ordered = view.nodes().info(wait.instead).is_of_karpenter()
             && Growth::like(wait.instead, pod, &view).is_possible_in(&zone_of(wait.instead, &view));
         let is_wanted = !can_be_ordered
@@ -77,7 +77,7 @@ impl Scheduler {
         }
     }
 
-    /// Remembers a pod that is terminating or gone, so that the next turn can hold its place.
+    /// Remembers a terminating or deleted pod, so that the next check of holds can keep its room.
     pub(in crate::scheduler) fn note_departure(&mut self, pod: &Arc<PodInfo>) {
         let may_return = self.holds.settings.is_some()
             && !pod.node_name.is_empty()
@@ -89,7 +89,7 @@ impl Scheduler {
         }
     }
 
-    /// Holds the places of the pods that have left, and may need them again.
+    /// Holds the room of terminating or deleted pods whose replacements are likely to need it.
     pub(super) fn hold_for_restarts(&mut self, now: Instant) {
         for pod in std::mem::take(&mut self.holds.departures).into_values() {
             if self.needs_its_place(&pod)
@@ -124,7 +124,7 @@ impl Scheduler {
         }
     }
 
-    /// When a hold ends at the latest. None if it has lost its purpose.
+    /// The latest time at which to end a hold. None means now: the hold is no longer needed.
     pub(super) fn end_of(&self, hold: &Hold) -> Option<Instant> {
         let HeldRoom { member, node, purpose, .. } = &hold.room;
         let snapshot = &self.cache.snapshot;
@@ -145,7 +145,7 @@ impl Scheduler {
             return None;
         }
 
-        // The lifetime counts from the last wait for a volume, which can take hours to fill.
+        // Measure the lifetime from when the pod last awaited a volume: filling one can take hours.
         let latest = hold.ordered_until.unwrap_or(hold.since).plus(LIFETIME_MAX);
         // A pending pod that is being deleted counts as gone.
         let heir = heir.filter(|pod| {
@@ -157,10 +157,10 @@ impl Scheduler {
                 let uid = &heir?.uid;
                 let is_expected = snapshot.is_nominated(uid, node) || chosen == Some(index);
                 let end = is_expected.then_some(latest).or_else(|| self.waste.end_of_probe(uid));
-                // This may be a volume's hold by now: a new leader sees only the first purpose.
+                // A new leader reads only a hold's first purpose, so this one might guard a volume.
                 end.or_else(|| self.end_while_refused(hold, heir?))
             }
-            // The pod was deleted. If its volume exists or is ordered, wait for a replacement pod.
+            // The pod is gone. Await a replacement if its volume exists or is being provisioned.
             Purpose::Volume if heir.is_none() => {
                 let is_wanted = snapshot.groups().is_wanted_by_set(member) == Some(true);
                 let since = hold.unclaimed_since.or(hold.ordered_until).unwrap_or(hold.changed);
@@ -180,7 +180,7 @@ impl Scheduler {
             Purpose::Restart => self.end_of_restart(hold, index, latest),
             Purpose::Wait => {
                 let heir = heir?;
-                // A pod that has not been refused counts too: a new leader has not tried it yet.
+                // Assume that a pod waits until it is found unschedulable: the leader might be new.
                 let waits = self.pending.wait_of(&heir.uid).is_some()
                     || !self.pending.is_refused(&heir.uid);
                 let is_needed = match chosen {
@@ -207,8 +207,8 @@ impl Scheduler {
         ends.into_iter().flatten().min()
     }
 
-    /// When a hold whose Node is deleted ends. None (at once) unless the hold is for a new volume,
-    /// which stays because a kubelet can register the Node again.
+    /// When to end a hold after its Node is deleted. None means now. Only a hold for a pending
+    /// pod's new volume is kept for a while, because the kubelet can register the Node again.
     fn end_without_node(&self, hold: &Hold) -> Option<Instant> {
         let pod = hold.heir(&self.cache).filter(|pod| self.pending.phase(&pod.uid).is_some())?;
         let is_tied = match self.binder.get(&pod.uid) {
@@ -218,14 +218,14 @@ impl Scheduler {
         (is_tied && hold.room.properties().guards_new_volume).then(|| hold.changed.plus(LONG_WAIT))
     }
 
-    /// Whether a pod is between two attempts to bind it to a node: a new leader has not tried it
-    /// yet, or the last binding has failed although one of its volumes is there or is ordered.
-    /// A refusal is not final while another binding to the node may still fail, and free its room.
+    /// Whether Quorate expects to try binding `pod` to `node` again: a new leader has not tried the
+    /// pod yet, or a binding failed after one of its volumes was created or requested. An
+    /// unschedulable pod qualifies only while another binding to `node` could fail and free room.
     fn will_try_again(&self, pod: &PodInfo, node: &Str) -> bool {
         let queued = self.queue.get(&pod.uid).filter(|queued| !queued.is_gated());
         queued.is_some_and(|queued| {
             let may_fit = || !self.pending.is_refused(&pod.uid) || self.binder.is_settling_on(node);
-            // Existing volumes count even if all nodes reach them: no other node may have room.
+            // Include volumes that all nodes can reach: this node might be the only one with room.
             let has_volumes = || {
                 pod.has_claims() && new_claims(pod, &self.cache.snapshot.view()).next().is_none()
             };
@@ -235,12 +235,13 @@ impl Scheduler {
         })
     }
 
-    /// When a hold ends while a temporary obstacle keeps its member from the node of its first
-    /// volume. The hold stays, because afterwards kube-scheduler would be faster than a new hold.
+    /// When to end a hold whose member is temporarily kept off the node of its first volume. None
+    /// means now: that is not the case. The hold is kept because, once the obstacle is gone,
+    /// kube-scheduler would fill the node before a new hold took effect.
     fn end_while_refused(&self, hold: &Hold, pod: &PodInfo) -> Option<Instant> {
         let snapshot = &self.cache.snapshot;
         let node = snapshot.node(&hold.room.node)?;
-        // Wait while another pod preempts here: it counts with its victims, so the node looks full.
+        // Wait during a preemption here: preemptor and victims together make the node look full.
         let preempts = |other: &Arc<PodInfo>| self.pending.phase(&other.uid).is_some();
         let waits = !hold.room.properties().awaits_node
             && !node.taints.iter().any(Taint::is_leaving)
@@ -264,7 +265,7 @@ impl Scheduler {
         })
     }
 
-    /// Whether a pod that was meant for a node has a volume, or has ordered one for that node.
+    /// Whether `pod` has a volume (on any node), a PV reserved, or a claim that selects `node`.
     fn has_volume_on(&self, pod: &PodInfo, node: &Str) -> bool {
         let view = self.cache.snapshot.view();
         has_volume(pod, &view)
@@ -274,14 +275,14 @@ impl Scheduler {
             })
     }
 
-    /// Whether the member will get no other pod that Quorate places.
+    /// Whether the pod's namespace is being deleted, or its replacement will use another scheduler.
     pub(in crate::scheduler) fn is_lost_to_quorate(&self, pod: &PodInfo) -> bool {
         self.cache.snapshot.is_terminating(&pod.key.namespace)
             || self.next_scheduler(pod) == NextScheduler::Other
     }
 
-    /// When a restart hold ends if the new pod cannot use the room: it has another size, a gate, or
-    /// a rule that excludes the node. None if it can, or while the node temporarily takes no pods.
+    /// When to end a restart hold early because the new pod's size, gates or rules do not suit it.
+    /// None means no early end: the pod can use the room, or the node temporarily takes no pods.
     fn end_if_unusable(&self, hold: &Hold, heir: &PodInfo, node: NodeIndex) -> Option<Instant> {
         let view = self.cache.snapshot.view();
         let queued = self.queue.get(&heir.uid)?;
@@ -298,7 +299,7 @@ impl Scheduler {
     }
 
     /// Whether another hold in the namespace also awaits a new pod, and its old pod was created
-    /// after this hold's old pod ended. They never ran together, so both may exceed the quota.
+    /// after `hold`'s old pod ended. The two never ran together, so their sum might exceed quota.
     fn may_exceed_quota(&self, hold: &Hold) -> bool {
         let Some(vacated) = hold.vacant_since else { return false };
         self.holds.of_namespace(&hold.room.member.namespace).any(|other| {
@@ -310,13 +311,13 @@ impl Scheduler {
         })
     }
 
-    /// Whether a departing pod needs a hold on its node: it is a voter and the node is ready, or it
-    /// has a volume and the node either takes pods or is the only node that reaches the volume.
-    /// Voters count because they would wait for a safe node.
+    /// Whether a departing pod needs a hold on its node. A voter does if the node is ready, because
+    /// its replacement would wait for a safe node. A pod with a volume does if the node takes pods,
+    /// or if no other node reaches the volume.
     fn needs_its_place(&self, pod: &PodInfo) -> bool {
         let view = self.cache.snapshot.view();
         let Some(node) = view.snapshot().node(&pod.node_name) else { return false };
-        // On a node that is down, a pod can stay terminating for hours. Its hold begins afterwards.
+        // On a node that is down, a pod can stay terminating for hours. Hold only once it is gone.
         if node.is_not_ready() && view.snapshot().pod(&pod.uid).is_some() {
             return false;
         }
@@ -331,8 +332,8 @@ impl Scheduler {
         has_volume(pod, &view) && (takes_pods || nodes().len() == 1)
     }
 
-    /// How long a pod's room is held after the pod is gone. None if it will not return to its
-    /// volumes. `is_for_set` marks a StatefulSet's pod: one rebuilt from a hold pod has no owner.
+    /// How long to hold a pod's room after the pod is gone. None if no pod will reuse its volumes.
+    /// `is_for_set` says that a StatefulSet owns it: a `pod` rebuilt from a hold pod has no owner.
     fn restart_limit(&self, pod: &PodInfo, is_for_set: bool) -> Option<Duration> {
         let snapshot = &self.cache.snapshot;
         let is_kept = |name: &Str| {

@@ -1,9 +1,9 @@
-//! When a hold for a new volume is *raised*: it also blocks pods that outrank its member.
+//! Decides when to *raise* a hold for a new volume, so that it blocks pods that outrank its member.
 //!
-//! Such a pod ignores an ordinary hold, and strands the member although it may fit elsewhere. But
-//! kube-scheduler cannot preempt a hold. A pod that a raised hold keeps out, and that fits nowhere
-//! else, would preempt a bystander. The pod does not exist yet when Quorate has to decide, so a
-//! hold is raised only while another node has the room that such a pod would lack.
+//! Such a pod ignores an ordinary hold and strands the member, even if the pod fits elsewhere. But
+//! kube-scheduler cannot preempt a hold, so a blocked pod that fits nowhere else would preempt an
+//! unrelated pod. Quorate has to decide before the blocked pod exists, so it raises a hold only
+//! while another node has room for such a pod.
 
 use std::time::Duration;
 
@@ -26,8 +26,8 @@ pub(super) const RAISED_SUFFIX: &str = "-high";
 const REFUSAL_PAUSE: Duration = Duration::from_secs(60);
 /// The least time between two decisions whether to raise a hold, because each can read all nodes.
 const LOOK_PAUSE: Duration = Duration::from_millis(250);
-/// How long a lowered hold is not raised again. In a burst, the decision could flip with each pod,
-/// and kube-scheduler counts both pods of the hold during each switch.
+/// The least time between lowering a hold's priority and raising it again. In a burst, the decision
+/// could flip with each pod, and during each switch kube-scheduler leaves room for two hold pods.
 const LOWERED_FOR: Duration = Duration::from_secs(3);
 
 /// The last decision whether a hold is raised.
@@ -82,7 +82,7 @@ impl Scheduler {
     }
 }
 
-/// Whether pods of a higher priority can do without the room of a member on a node.
+/// Whether a hold can block pods that outrank `member` without leaving those pods nowhere to run.
 fn can_raise(member: &PodInfo, node: NodeIndex, view: &View<'_>, rivals: &Rivals) -> bool {
     let priority = member.template.priority;
     let demands = demands(member.template.usage.requested.iter(), view);

@@ -12,9 +12,9 @@
 //!  decided ─▶ in line ─▶ hold ordered ─▶ the watch shows it ─▶ bindings arrive ─▶ room checked
 //! ```
 //!
-//! kube-scheduler sees the changes of pods in the same order as Quorate's watch. So each pod that
-//! it can place without regard to the hold is known by the time that the watch shows the hold. If
-//! the node has room for all of those, there is nothing to wait for.
+//! kube-scheduler and Quorate see pod changes in the same order. So when Quorate's watch reports
+//! the hold, Quorate knows every pod that kube-scheduler could have placed before seeing the hold.
+//! If the node has room for all of those pods, there is nothing to wait for.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -33,19 +33,19 @@ use crate::scheduler::pending::Phase;
 use crate::scheduler::rivals::Rival;
 use crate::snapshot::PodInfo;
 
-/// How long a binding of kube-scheduler takes to show up. It is one call, and a second covers that
-/// on a healthy API server. kube-scheduler itself looks at new claims only once a second.
+/// How long a kube-scheduler binding takes to reach the watch: one call to a healthy API server.
+/// The delay is acceptable, because kube-scheduler itself checks new claims only once a second.
 const ARRIVES_WITHIN: Duration = Duration::from_secs(1);
 /// The longest wait for kube-scheduler's bindings. In a burst, it decides faster than its limit of
 /// 50 calls a second lets it bind. 30 seconds cover a backlog of 1,500 pods.
 const BACKLOG_MAX: Duration = Duration::from_secs(30);
 /// How long a pod without a new volume waits for its hold: 2 calls, each with 10 s for a webhook.
 const OVERDUE_AFTER: Duration = Duration::from_secs(20);
-/// How often pods that wait for a hold are checked without an event, because slots also free up as
-/// time passes. A second adds no more delay than `ARRIVES_WITHIN` does.
+/// How often to recheck pods queued for a hold when no event occurs: the limit on holds being
+/// created also eases as time passes. A second adds no more delay than `ARRIVES_WITHIN` does.
 const LINE_PAUSE: Duration = Duration::from_secs(1);
 
-/// How far a pod in the phase `Securing` has come.
+/// The progress of a pod that waits for its room to be protected before its binding begins.
 #[derive(Debug)]
 pub(in crate::scheduler) enum Stage {
     /// The pod has no hold yet.
@@ -82,9 +82,8 @@ impl Scheduler {
         }
     }
 
-    /// Notes that another scheduler has bound a pod that was pending since `first_seen`. This
-    /// extends the wait of each hold that is newer than the pod, because more such bindings may
-    /// follow.
+    /// Notes that another scheduler has bound a pod that was pending since `first_seen`. More such
+    /// bindings can follow, so each wait for them that began at or after that time is extended.
     pub(in crate::scheduler) fn note_arrival(&mut self, first_seen: Instant, now: Instant) {
         let until = now.plus(self.arrives_within(now));
         for (uid, wait) in self.pending.held().collect::<Vec<_>>() {
@@ -111,8 +110,8 @@ impl Scheduler {
         });
         for (has_hold, _, uid) in unstarted.collect::<BTreeSet<_>>() {
             if has_hold {
-                // Stop counting the fallback holds of members that wait for a safer node, until
-                // they are found to fit again. They must not displace this pod.
+                // Free the room held here for members that wait for a safer node, so that they
+                // cannot displace this pod. They get the room back later if they still fit.
                 let is_wait = |room: &HeldRoom| room.properties().is_fallback && room.node == *node;
                 for hold in self.holds.table.values_mut().filter(|hold| is_wait(&hold.room)) {
                     hold.uncount(&mut self.cache.snapshot);
@@ -137,8 +136,9 @@ impl Scheduler {
         }
     }
 
-    /// Lets pods without a new volume go on if their hold is overdue: at worst, a kubelet rejects
-    /// them, and their controller tries again. Returns whether any pod was being secured.
+    /// Begins binding pods whose hold is overdue, unless they need a new volume. At worst, a
+    /// kubelet rejects such a pod, and its controller tries again. Returns whether any pod, overdue
+    /// or not, was in the phase `Securing`.
     pub(in crate::scheduler) fn skip_late_holds(&mut self, now: Instant) -> bool {
         let pods = self.pending.phases().filter(|(_, phase)| matches!(phase, Phase::Securing(_)));
         let uids: Vec<Str> = pods.map(|(uid, _)| uid.clone()).collect();
@@ -166,7 +166,7 @@ impl Scheduler {
         }
     }
 
-    /// Starts the bindings whose room is secured. Each checks its node again first.
+    /// Starts each binding whose room is now safe from other schedulers. Each rechecks its node.
     pub(in crate::scheduler) fn release_bindings(&mut self, now: Instant) {
         for (uid, earlier) in self.pending.held().collect::<Vec<_>>() {
             match self.next_stage(&uid, earlier, now) {
@@ -185,8 +185,8 @@ impl Scheduler {
             None => return Some(Stage::InLine(self.holds.line.join(&binding.pod))),
         };
 
-        // Before a new volume, the wait starts now even if the hold is old. The room has only just
-        // become free, and another scheduler may be binding pods to the part outside this hold.
+        // If a new volume is needed, the wait starts now even for an old hold: room has only just
+        // become free, and another scheduler might be binding pods to the part that is not held.
         let starts_now = earlier.is_none() && !binding.claims.is_empty();
         let since = hold.kept_since.max(earlier.map(|wait| wait.since));
         let since = since.filter(|_| !starts_now).unwrap_or(now);
@@ -221,8 +221,8 @@ impl Scheduler {
         due.chain(self.holds.line.next_after(None).map(|_| now.plus(LINE_PAUSE))).min()
     }
 
-    /// Whether the pod watch has caught up with the end of a wait. A silent watch may just be
-    /// lagging, so it must show a write to the hold's pod. Without such a pod, the answer is true.
+    /// Whether the pod watch has caught up with the end of `wait`. A silent watch might be lagging,
+    /// so the proof is an event for a later write to the hold pod. True if no hold pod is in place.
     fn has_seen(&mut self, uid: &str, wait: Arrivals) -> bool {
         let hold = self.hold_of_binding(uid);
         let hold = hold.filter(|hold| matches!(hold.state, HoldState::Set { .. }));
@@ -241,13 +241,12 @@ impl Scheduler {
         }
     }
 
-    /// Whether the pod of a hold exists, but the watch has not shown it. That watch would also miss
-    /// the pods that take the room.
+    /// Whether the watch has yet to report a confirmed write to the hold's pod. A watch that lags
+    /// like this would also miss pods that take the room.
     fn is_unwatched(&self, hold: &Hold) -> bool {
         self.holds.pod_of(hold).is_some_and(|pod| self.keeper.is_ahead_of_watch(&pod))
     }
 
-    /// Creates or reuses a hold for a pod's binding.
     fn hold_for_binding(&mut self, uid: &Str, now: Instant) {
         let Some(binding) = self.binder.securing(uid) else { return };
         if self.cache.snapshot.node(&binding.node).is_none() {

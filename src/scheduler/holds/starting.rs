@@ -1,6 +1,6 @@
 //! Holds room for a member that waits for a node which is starting or temporarily takes no pods.
 //!
-//! When a node opens, kube-scheduler fills it with its pending pods within milliseconds. A hold
+//! Once a node accepts pods, kube-scheduler fills it with pending pods within milliseconds. A hold
 //! that begins then comes too late, and the member loses a node that may have been added for it.
 
 use std::sync::Arc;
@@ -20,8 +20,8 @@ use crate::snapshot::{NodeIndex, NodeInfo, NodeSet, PodInfo, View};
 use crate::waiting::{is_about_to_open, may_have_run, without_new_claims};
 
 impl Scheduler {
-    /// Holds the starting node that a pending member would take. `safer` are the nodes that it
-    /// waits for, or None if it fits nowhere.
+    /// Holds room for a pending member on the best node that will soon accept pods. `safer` limits
+    /// the choice to the nodes that the member waits for, and is None if the member fits nowhere.
     pub(in crate::scheduler) fn hold_for_start(
         &mut self,
         pod: &Arc<PodInfo>,
@@ -40,7 +40,7 @@ impl Scheduler {
         if let Some(node) = held {
             self.end_hold(&(pod.key.clone(), node), now);
         }
-        // Replace an existing hold only if a failed binding or preemption left it: it ends anyway.
+        // Replace only a hold left by a failed binding or preemption: such a hold would end anyway.
         let is_free = |node: &Str| {
             self.holds.get(&pod.key, node).is_none_or(|old| old.room.properties().is_of_one_attempt)
         };
@@ -50,7 +50,7 @@ impl Scheduler {
         }
     }
 
-    /// Retries pending members for a new node that takes no pods yet, because no filter wakes them.
+    /// Retries pending members if `node` is new and takes no pods yet. No filter would retry them.
     pub(in crate::scheduler) fn note_joined_node(&mut self, node: &NodeInfo) {
         let is_closed = node.is_not_ready() || node.taints.iter().any(|taint| taint.is_passing());
         if !is_closed || !self.cache.snapshot.is_new_node(&node.name) {
@@ -65,7 +65,7 @@ impl Scheduler {
     }
 
     /// Puts a member first in the queue once its held node takes pods, or is no longer expected to.
-    /// Otherwise a sibling could take that zone first, and both would compete for room again.
+    /// Otherwise another member could take that zone first, and both would compete for room again.
     pub(super) fn call_members_of_open_nodes(&mut self) {
         let view = self.cache.snapshot.view();
         for hold in self.holds.table.values().filter(|hold| hold.room.properties().awaits_node) {
@@ -101,7 +101,7 @@ impl Scheduler {
             && self.leaves_room_for_daemons(pod, node, &self.cache.snapshot.view())
     }
 
-    /// Whether the snapshot counts the pod's nomination. The pod's status lags after a withdrawal.
+    /// Whether the pod is nominated in the snapshot. Its status can still name a withdrawn node.
     pub(super) fn has_nominated_room(&self, pod: &PodInfo) -> bool {
         self.cache.snapshot.is_nominated(&pod.uid, self.cache.nominated_node(pod))
     }
@@ -140,7 +140,7 @@ impl Scheduler {
         let tolerations = vec![Toleration { operator: "Exists".into(), ..Toleration::default() }];
         let spec = Arc::new(PodSpec { tolerations, ..PodSpec::clone(&pod.spec) });
         let tolerant = &PodInfo { spec, ..pod.clone() };
-        // Require storage now, except on a node that is starting or down: it may report more later.
+        // Check storage capacity, unless the node is starting or down and might report more later.
         let nodes = nodes.filter(|node| {
             let info = view.nodes().info(*node);
             let is_starting =
@@ -159,8 +159,8 @@ impl Scheduler {
         Some(view.nodes().name(best(&safest, &totals.ok()?, view, pod, self.seed)).clone())
     }
 
-    /// Whether the node fits both `pod` and its pending DaemonSet pods. A hold must not block
-    /// those, because the node may take no other pods until they run.
+    /// Whether the node fits both `pod` and the node's pending DaemonSet pods. A hold must not
+    /// block DaemonSet pods, because some nodes accept no other pods until those run.
     fn leaves_room_for_daemons(&self, pod: &PodInfo, node: NodeIndex, view: &View<'_>) -> bool {
         let info = view.nodes().info(node);
         let daemons: Vec<_> = self.rivals.daemons_for(info).collect();

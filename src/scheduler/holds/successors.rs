@@ -1,5 +1,5 @@
-//! The next pod of a member: which scheduler it will name, and how long its place is held while it
-//! does not exist. No ResourceQuota counts this room.
+//! Predicts which scheduler a member's next pod will use, and limits how long room is held until
+//! that pod is created. Held room is not charged to any ResourceQuota.
 
 use std::time::Duration;
 
@@ -17,8 +17,8 @@ const OF_STATEFUL_SET_WITHIN: Duration = Duration::from_secs(30);
 /// How long any other controller gets to replace a pod. Operators can be slower than StatefulSets.
 const OF_OPERATOR_WITHIN: Duration = Duration::from_secs(60);
 
-/// Who will place the next pod of a member. kube-scheduler would count the member's own hold
-/// against it, and could preempt other pods although everything fits.
+/// Which scheduler will place a member's next pod. kube-scheduler would treat the room held for
+/// that pod as taken, and could preempt other pods although everything fits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum NextScheduler {
     Quorate,
@@ -39,8 +39,9 @@ impl Scheduler {
         }
     }
 
-    /// Predicts the scheduler of a member's next pod, which only a StatefulSet's template shows. If
-    /// an unchanged template names another scheduler, admission has set the pod's `schedulerName`.
+    /// Predicts the scheduler of a member's next pod from its StatefulSet's template, if any. If
+    /// the template names another scheduler but is unchanged since `pod` was created, admission set
+    /// `pod` to use Quorate. Admission will do so again if it is still enabled for the namespace.
     pub(super) fn next_scheduler(&self, pod: &PodInfo) -> NextScheduler {
         let snapshot = &self.cache.snapshot;
         let named = snapshot.groups().scheduler_in_template(&pod.key);
@@ -50,7 +51,7 @@ impl Scheduler {
         let rollout = snapshot.rollout_of(pod);
         let revisions = pod.labels.get(REVISION).zip(rollout);
         let is_current = revisions.map(|(own, set)| own == set.revision_of(&pod.key.name));
-        // Below a partition, the next pod has an older revision, which Quorate does not read.
+        // Pods below the rollout's partition use an older template, which Quorate does not read.
         if is_current == Some(false) && rollout.is_some_and(|set| set.holds_back(&pod.key.name)) {
             return NextScheduler::Unknown;
         }
@@ -69,12 +70,12 @@ impl Scheduler {
     }
 }
 
-/// Whether a pod may belong to a StatefulSet. A pod rebuilt from an old leader's hold has no owner.
+/// Whether a pod is a StatefulSet's, or has no known owner, as when it is rebuilt from a hold pod.
 pub(super) fn may_be_of_set(pod: &PodInfo) -> bool {
     pod.is_of("StatefulSet") || pod.template.owner.is_none()
 }
 
-/// The time that the controller of a pod has to create its successor.
+/// How long a hold waits for the controller of `pod` to create a replacement pod.
 pub(super) fn replaced_within(pod: &PodInfo) -> Duration {
     if pod.is_of("StatefulSet") { OF_STATEFUL_SET_WITHIN } else { OF_OPERATOR_WITHIN }
 }

@@ -2,10 +2,9 @@
 //!
 //! kube-scheduler binds such a pod minutes after its decision, and does not check the node again.
 //! If Quorate took the room meanwhile, the kubelet would reject the pod, whatever its priority. So
-//! the pod counts on its node like one that runs there, and leaves it only by preemption.
+//! Quorate treats the pod as running on that node, and takes its room only by preemption.
 //!
-//! Since Kubernetes 1.35, the pod's nomination shows the node. In all versions, the selected node
-//! of a new claim does.
+//! The node is read from a new claim's selected node or, since Kubernetes 1.35, the nomination.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,8 +19,8 @@ use crate::snapshot::{PodInfo, View};
 
 /// How long kube-scheduler waits for a volume: the default of `bindTimeoutSeconds`.
 const VOLUME_WAIT_MAX: Duration = Duration::from_secs(600);
-/// How long a booking counts while no volume is being created. kube-scheduler writes to the claims
-/// right after the nomination, and looks for bound claims once a second.
+/// How long a booking lasts while no volume is being created. This is short: kube-scheduler writes
+/// to the claims right after the nomination, and looks for bound claims once a second.
 const NEXT_STEP_WITHIN: Duration = Duration::from_secs(5);
 
 #[derive(Debug)]
@@ -35,7 +34,7 @@ pub(super) struct Booking {
 }
 
 impl Scheduler {
-    /// Updates the bookings of the rivals that use a changed claim.
+    /// Updates the room booked for other schedulers' pending pods that use the changed `claim`.
     pub(in crate::scheduler) fn note_claim_of_rivals(&mut self, claim: &PodKey, now: Instant) {
         let first = PodKey::new(claim.namespace.clone(), "");
         let pods = self.rivals.pending.range(first..).map(|(_, rival)| &rival.pod);
@@ -48,7 +47,7 @@ impl Scheduler {
         }
     }
 
-    /// Reads from a rival and its claims whether its scheduler has booked a node for it.
+    /// Records the node, if any, that another scheduler chose for a pod that awaits its volumes.
     pub(super) fn look_for_booking(&mut self, key: &PodKey, now: Instant) {
         let Some(pod) = self.rivals.pending.get(key).map(|rival| rival.pod.clone()) else { return };
         let known = self.rivals.bookings.get(key);
@@ -74,7 +73,7 @@ impl Scheduler {
         self.rivals.bookings.insert(key.clone(), booking);
     }
 
-    /// Lets the snapshot count the bookings that are valid now. Returns when the next one ends.
+    /// Adds valid bookings to the snapshot and removes expired ones. Returns the next expiry.
     pub(in crate::scheduler) fn count_bookings(&mut self, now: Instant) -> Option<Instant> {
         let mut freed = Vec::new();
         let mut taken = Vec::new();
@@ -111,7 +110,7 @@ impl Scheduler {
     }
 }
 
-/// The node that another scheduler chose for a pod's volumes, and whether a volume is ordered yet.
+/// The node that another scheduler chose for a pod, and whether a volume is being created or bound.
 fn shown(pod: &PodInfo, view: &View<'_>) -> Option<(Str, bool)> {
     // Trust the claim only if the scheduler exists: it is the default, or has nominated the pod.
     let is_served =
@@ -125,8 +124,8 @@ fn shown(pod: &PodInfo, view: &View<'_>) -> Option<(Str, bool)> {
     Some((pod.nominated_node.clone(), has_static_volume))
 }
 
-/// Whether `pod` may use `node` and fits beside its bound pods. Anybody can write a node into a
-/// claim, so a booking that fails this check is not taken to come from a scheduler.
+/// Whether `pod` is allowed on `node` and fits beside the pods bound there. Anybody can write a
+/// node into a claim, so a booking that fails this check is ignored.
 fn fits(pod: &PodInfo, node: &str, view: &View<'_>) -> bool {
     let usable = view.snapshot().node(node).filter(|node| may_use(pod, node));
     let Some(node) = usable.and(view.nodes().find(node)) else { return false };

@@ -1,8 +1,8 @@
-//! The pending pods of other schedulers, and the room that they could take.
+//! Tracks *rivals*, the pending pods of other schedulers, and the room that they could take.
 //!
-//! A scheduler counts its pod on a node from the decision on, but others see the pod there only
-//! when the binding arrives. So the room on a node is certain only as far as no pending pod could
-//! be on its way there. [`bookings`] has the pods whose node is known already.
+//! A scheduler reserves room as soon as it picks a node, but other schedulers learn of that only
+//! from the binding. So room that looks free is certain only if no pending pod could have been
+//! assigned to it. [`bookings`] tracks the pending pods whose node is already known.
 
 mod bookings;
 
@@ -19,7 +19,7 @@ use crate::plugins::demands::{Demand, demands};
 use crate::plugins::eligibility::{RequiredNodeAffinity, has_untolerated_taint};
 use crate::snapshot::{NodeIndex, NodeInfo, PodInfo, View};
 
-/// How long after Quorate binds a pod another scheduler may still bind pods without having seen it.
+/// For this long after Quorate binds a pod, another scheduler might bind pods unaware of that pod.
 /// Such a binding takes a second, and the rest allows for a lagging watch.
 const UNSEEN_FOR: Duration = Duration::from_secs(5);
 
@@ -27,7 +27,7 @@ const UNSEEN_FOR: Duration = Duration::from_secs(5);
 pub(super) struct Rivals {
     pending: BTreeMap<PodKey, Rival>,
     bookings: BTreeMap<PodKey, Booking>,
-    /// The uids of the pods that Quorate has just bound while there were rivals.
+    /// The uids of the pods that Quorate has just bound while other schedulers had pending pods.
     unseen: BTreeSet<Str>,
     /// The uids in `unseen`, each with the time at which it expires, the oldest first.
     unseen_until: VecDeque<(Instant, Str)>,
@@ -41,7 +41,7 @@ pub(super) struct Rival {
 }
 
 impl Rivals {
-    /// Remembers a binding of Quorate that current rivals may have missed. Later rivals know of it.
+    /// Records that Quorate bound `pod`. Other schedulers can miss that only for pods pending now.
     pub(super) fn note_own_binding(&mut self, pod: &PodInfo, now: Instant) {
         if !self.pending.is_empty() && self.unseen.insert(pod.uid.clone()) {
             self.unseen_until.push_back((now.plus(UNSEEN_FOR), pod.uid.clone()));
@@ -54,8 +54,8 @@ impl Rivals {
         }
     }
 
-    /// The rivals that could take the room of `pod`, which the snapshot already counts on `node`.
-    /// Empty if the node has room for the pod and for all rivals that fit there.
+    /// Other schedulers' pending pods that could take the room of `pod`, which the snapshot already
+    /// has on `node`. Returns no pods if `node` has room for all of them together with `pod`.
     pub(super) fn contesting(
         &self,
         pod: &PodInfo,
@@ -74,8 +74,8 @@ impl Rivals {
         if demands.iter().any(runs_out) { rivals } else { Vec::new() }
     }
 
-    /// The rivals that may use `node` and fit there in the resources of `demands`. Their scheduler
-    /// does not see pods that Quorate is binding or has just bound, so that room counts as free.
+    /// Other schedulers' pending pods that are allowed on `node` and fit in the resources of
+    /// `demands`. Ignores pods that Quorate is binding or just bound, as those schedulers do.
     pub(super) fn fitting_on<'a>(
         &'a self,
         node: NodeIndex,
@@ -106,9 +106,9 @@ impl Rivals {
 }
 
 impl Scheduler {
-    /// Tracks a pending pod as a rival if another scheduler may bind it.
+    /// Tracks a pending pod if another scheduler could bind it now, and otherwise forgets the pod.
     pub(super) fn note_rival(&mut self, pod: &Arc<PodInfo>, now: Instant) {
-        // If Quorate replaces kube-scheduler, it tracks no rivals, just as kube-scheduler does not.
+        // If Quorate replaces kube-scheduler, it ignores other schedulers, as kube-scheduler does.
         let is_rival = !self.frameworks.contains_key(&pod.template.scheduler_name)
             && !self.serves_default_scheduler()
             && pod.spec.scheduling_gates.is_empty()
@@ -124,7 +124,7 @@ impl Scheduler {
         self.look_for_booking(&pod.key, now);
     }
 
-    /// Forgets a rival that is bound or will not be. Returns when the rival was first seen.
+    /// Stops tracking another scheduler's pod. Returns when the pod was first seen, if tracked.
     pub(super) fn forget_rival(&mut self, pod: &PodInfo, now: Instant) -> Option<Instant> {
         let rival = self.rivals.pending.remove(&pod.key)?;
         let booking = self.rivals.bookings.remove(&pod.key);
