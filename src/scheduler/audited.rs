@@ -1,4 +1,4 @@
-//! Compares an object from a list of the API server with its copy in the cache, for each kind.
+//! Compares an object that the API server has listed with its copy in the cache, for each kind.
 
 use super::event::{Change, Kind, ObjectChange};
 use crate::api::{self, Object};
@@ -92,8 +92,8 @@ pub(super) fn differs(cache: &Cache, listed: &ObjectChange) -> Differs {
     }
 }
 
-/// A cached pod that is newer than the listed one is no difference: an API response can be ahead of
-/// the list, and the cache never goes back to an older version.
+/// Reports no difference if the cached pod is newer than the listed one: an API response can be
+/// ahead of the list, and the cache never goes back to an older version.
 fn pod_differs(cache: &Cache, pod: &api::Pod) -> Differs {
     let listed = PodInfo::new(pod);
     let Some(known) = cache.pod(&listed.uid) else {

@@ -39,7 +39,7 @@ impl Audits {
         }
     }
 
-    /// Like [`Self::note`], for an object that is given by its kind and name.
+    /// Excludes the object `key` from a running audit, because the list may have its old version.
     pub(super) fn touch(&mut self, kind: Kind, key: &PodKey) {
         if let Some(comparison) = self.running.get_mut(&kind) {
             comparison.touch(key);

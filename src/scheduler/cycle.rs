@@ -85,7 +85,7 @@ pub(super) fn schedule_among(
     Ok(Verdict::Node(Decision { node: view.nodes().name(node).clone(), claims, reasons }))
 }
 
-/// Removes the nodes on which the pod or its volumes have failed, unless no node would remain.
+/// Removes the nodes in `queued.failed_on` from `nodes`, unless no node would remain.
 fn without_failed(
     mut nodes: Vec<NodeIndex>,
     queued: &QueuedPod,

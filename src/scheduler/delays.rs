@@ -1,4 +1,4 @@
-//! Tells users about pods that stay in a phase which writes no condition.
+//! Tells users about pods that are delayed for a reason that no pod condition reports.
 //!
 //! The report is an event. A condition would change the pod while it is being bound, and would
 //! replace the reason on which autoscalers act.

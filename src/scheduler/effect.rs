@@ -1,4 +1,4 @@
-//! The scheduler's API calls, as values. The I/O layer (the *shell*) sends them and replies.
+//! The scheduler's API calls, as values. The I/O layer sends each call and reports its outcome.
 
 use std::time::Duration;
 
@@ -45,7 +45,7 @@ pub enum Op {
         reasons: Option<Box<Reasons>>,
     },
     /// PATCH pods/NAME/status: set `nominatedNodeName` to `value` at exactly `resource_version`.
-    /// If it succeeds, the pod is unbound and no earlier POST at that version can land any more.
+    /// Success proves that the pod is unbound, and makes any binding sent for that version fail.
     Fence { pod: PodKey, uid: Str, resource_version: Str, value: Str },
     /// PATCH pods/NAME/status: set `nominatedNodeName`, at whatever version. Best effort.
     Nominate { pod: PodKey, uid: Str, node: Str },
@@ -54,7 +54,7 @@ pub enum Op {
     MarkVictim { pod: PodKey, uid: Str, message: Str, observed_generation: i64 },
     /// DELETE pods/NAME with the uid as precondition.
     DeletePod { pod: PodKey, uid: Str },
-    /// PATCH a claim or a volume at exactly one version of it.
+    /// PATCH a claim or a volume, with its resourceVersion as precondition.
     Write { write: Write },
     /// GET the pod, consistently.
     GetPod { pod: PodKey },
@@ -62,7 +62,7 @@ pub enum Op {
     PatchCondition { pod: PodKey, uid: Str, condition: Condition },
     /// POST an event. Best effort, no reply.
     Record { note: Note },
-    /// A call for repair or holds, which needs a separate RBAC role, or a request to extenders.
+    /// A request to extenders, or a call for repair or holds (these two need a separate RBAC role).
     Repair(RepairOp),
 }
 
@@ -70,8 +70,8 @@ pub enum Op {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum RepairOp {
-    /// POST pods/NAME/eviction with the uid as precondition, and with the resourceVersion unless it
-    /// is empty. A budget refuses with 429.
+    /// POST pods/NAME/eviction with `uid` and, if not empty, `resource_version` as preconditions.
+    /// The answer is 429 if a PodDisruptionBudget forbids the eviction.
     Evict {
         pod: PodKey,
         uid: Str,
@@ -114,8 +114,8 @@ pub enum RepairOp {
     ReadLease {
         node: Str,
     },
-    /// GET the events of a placeholder. The outcome has the reason of an event in which an
-    /// autoscaler promises a node. If its last event is a refusal, the reply has that message.
+    /// GET the events of a placeholder. If an autoscaler has promised a node, `Outcome::Applied`
+    /// has that event's reason. If the autoscaler last refused, `Reply::message` has the refusal.
     FindScaleUp {
         pod: PodKey,
         uid: Str,
@@ -181,7 +181,7 @@ pub struct Condition {
     pub needs_extender: bool,
 }
 
-/// An event about a pod, as events.k8s.io/v1 has it.
+/// An event about a pod, with the fields of events.k8s.io/v1.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Note {
     pub pod: PodKey,

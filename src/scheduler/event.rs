@@ -1,4 +1,4 @@
-//! What the scheduler is told: changes of watched objects and answers to effects.
+//! The scheduler's inputs: changes of watched objects, and replies to its API calls.
 
 use serde::{Deserialize, Serialize};
 
@@ -17,7 +17,7 @@ pub use crate::watch::Audit;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Event {
     Object(ObjectChange),
-    /// A part of a consistent list of a kind, with which the cache is compared.
+    /// One step of an audit, which compares the cache with a consistent list of one kind of object.
     Audit {
         kind: Kind,
         audit: Audit,
@@ -43,18 +43,18 @@ impl<T: Watched> From<Change<T>> for Event {
     }
 }
 
-/// The answer to one effect.
+/// The result of one API call that the scheduler has requested.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Reply {
     pub id: EffectId,
     pub outcome: Outcome,
-    /// The pod that the answer carried: of a GET, or of a status patch.
+    /// The pod in the response to a GET or to a status patch.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pod: Option<Box<api::Pod>>,
     /// Why the call failed, in the words of the API server.
     #[serde(default, skip_serializing_if = "str::is_empty")]
     pub message: Str,
-    /// The answer to a question to extenders.
+    /// The nodes that extenders have accepted and refused, if the call was a request to extenders.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub extenders: Option<Box<ExtenderAnswer>>,
 }

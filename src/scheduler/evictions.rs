@@ -4,11 +4,11 @@
 //!  decided ─▶ nominated and held ─▶ each victim gets the condition DisruptionTarget ─▶ deleted
 //! ```
 //!
-//! The nomination and the hold are written first. The hold keeps the room from kube-scheduler, and
-//! the nomination tells the next leader for which node the pod waits. All writes can be repeated
-//! without harm, so a write without an answer is sent again. An eviction ends when the watch shows
-//! that the pod is deleted. Just before each call, the scheduler checks whether the room is still
-//! needed, and whether the victims may still leave.
+//! The nomination and the hold are written first. The hold keeps kube-scheduler out of the room,
+//! and the nomination tells the next leader for which node the pod waits. All writes can be
+//! repeated without harm, so a write without an answer is sent again. An eviction ends when the
+//! watch reports the pod's deletion. Just before each call, the scheduler checks that the room is
+//! still needed, and that evicting the victims is still allowed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -24,16 +24,15 @@ use crate::snapshot::PodInfo;
 
 /// How long a pod is not chosen as a victim after the API server has refused its eviction.
 pub const REFUSED_FOR: Duration = Duration::from_secs(5 * 60);
-/// Text in the API server's message that tells a missing permission from a webhook's refusal.
+/// Text in an API error that distinguishes a missing permission from a webhook's refusal.
 const NO_PERMISSION: &str = "cannot delete resource";
 /// Replaces the API server's message, which would name a pod of another tenant.
 const FOREIGN_REFUSED: &str = "failed to evict a pod of another namespace; Quorate's log shows why";
 const CANNOT_LEAVE: &str = "node(s) with pods that cannot be evicted";
-/// How long to wait before a call without an answer is sent again.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
-/// How long a deletion without an answer may still be carried out. It is twice the time after which
-/// the API server gives up a request.
+/// How long the API server might still carry out an unanswered deletion. This is twice the time
+/// after which the API server gives up a request.
 const DELETION_IN_DOUBT_FOR: Duration = Duration::from_secs(2 * 60);
 
 /// All pods that are being evicted.
@@ -74,7 +73,6 @@ struct EvictedPod {
     condition: Str,
     event: String,
     state: RoundState,
-    /// The API server was asked to delete the pod.
     is_deletion_sent: bool,
 }
 
@@ -85,7 +83,7 @@ enum RoundState {
     /// The next call is sent at this time, if the room is still needed.
     Due(Instant, EvictionStep),
     Calling(EffectId, EvictionStep),
-    /// The pod is leaving. The watch may not show it yet.
+    /// The pod is terminating or deleted, even if the watch has not reported that yet.
     Leaving,
 }
 
@@ -133,7 +131,7 @@ impl Evictions {
         }
     }
 
-    /// The uids of the pods that an earlier call may still delete.
+    /// The uids of the pods that an unanswered DELETE call might still delete.
     pub(super) fn unanswered(&self, now: Instant) -> impl Iterator<Item = &Str> {
         self.unanswered.iter().filter(move |(_, until)| **until > now).map(|(uid, _)| uid)
     }
@@ -155,12 +153,12 @@ impl Evictions {
         self.forbidden.is_some_and(|until| until > now)
     }
 
-    /// When all pods whose eviction was refused may be tried again.
+    /// When the last pause after a refused eviction ends. None if no such pause is running.
     pub(super) fn refused_until(&self, now: Instant) -> Option<Instant> {
         self.refused.values().map(|(until, _)| *until).max().filter(|until| *until > now)
     }
 
-    /// How many pods the API server may still delete although no call is open.
+    /// How many victims wait for a retry of their DELETE call. The earlier call might still arrive.
     pub(super) fn in_doubt(&self) -> usize {
         let due =
             self.victims.values().filter(|victim| matches!(victim.state, RoundState::Due(..)));
@@ -174,7 +172,7 @@ impl Evictions {
         }
     }
 
-    /// Marks a victim as leaving when the watch shows it terminating. Returns the rounds that end.
+    /// Records that a victim is terminating. Returns the preemptions that this completes.
     pub(super) fn note_leaving(
         &mut self,
         uid: &str,
@@ -190,7 +188,7 @@ impl Evictions {
         self.evicted()
     }
 
-    /// Spares a victim that has lost its node without an eviction. Returns the rounds that end.
+    /// Spares a victim whose binding to the node fell through. Returns the completed preemptions.
     pub(super) fn note_moved(&mut self, uid: &str) -> Vec<EndedRound> {
         let Some(victim) = self.victims.get_mut(uid) else { return Vec::new() };
         victim.wanted_by.clear();
@@ -200,7 +198,7 @@ impl Evictions {
         self.evicted()
     }
 
-    /// Forgets a deleted pod, both as preemptor and as victim. Returns the rounds that end.
+    /// Forgets a deleted pod, as preemptor and victim. Returns the preemptions that this completes.
     pub(super) fn forget(&mut self, uid: &str) -> Vec<EndedRound> {
         self.end(uid);
         self.refused.remove(uid);
@@ -208,7 +206,7 @@ impl Evictions {
         if self.victims.remove(uid).is_some() { self.evicted() } else { Vec::new() }
     }
 
-    /// Handles the reply to a nomination or eviction call. Returns the rounds that it ends.
+    /// Handles the reply to a nomination or eviction call. Returns the preemptions that end now.
     pub(super) fn on_reply(
         &mut self,
         reply: &Reply,
@@ -231,7 +229,7 @@ impl Evictions {
         self.rounds.iter().map(|(uid, round)| (uid, &round.node))
     }
 
-    /// The rounds whose node is nominated, and that wait only for their hold.
+    /// The preemptions that have written their nomination, and wait only for their hold.
     pub(super) fn unreleased(&self) -> impl Iterator<Item = &Round> {
         self.rounds.values().filter(|round| round.nomination.is_none() && !round.is_released)
     }
@@ -332,7 +330,7 @@ impl Evictions {
         Vec::new()
     }
 
-    /// Forgets a victim that nobody wants to leave any more, unless it is leaving already.
+    /// Forgets a victim whose room no preemptor needs any more, unless it is already terminating.
     fn spare(&mut self, uid: &str) {
         let victim = self.victims.get(uid);
         if victim.is_some_and(|one| one.wanted_by.is_empty() && one.state != RoundState::Leaving) {
@@ -362,7 +360,7 @@ impl Evictions {
         Some(round)
     }
 
-    /// Ends the rounds whose victims are all leaving.
+    /// Ends and returns the preemptions whose victims are all terminating or deleted.
     fn evicted(&mut self) -> Vec<EndedRound> {
         let stay = self.victims.values().filter(|victim| victim.state != RoundState::Leaving);
         let waiting: BTreeSet<Str> = stay.flat_map(|victim| victim.wanted_by.clone()).collect();

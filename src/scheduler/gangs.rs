@@ -1,9 +1,9 @@
 //! Gang scheduling: no pod of a PodGroup is bound until `minCount` of its pods fit.
 //!
-//! One step looks for nodes for the whole group, and counts each pod on its node while it looks for
-//! the next. If there is room for enough pods, all of them are bound. Otherwise all of them leave
-//! their nodes in the same step, so a group that waits holds no room. Once enough pods of a group
-//! have a node, its other pods are placed like any others.
+//! One step looks for nodes for the whole group, and reserves each pod's room in the cache before
+//! it tries the next pod. If enough pods fit, those pods are bound. Otherwise the same step undoes
+//! all reservations, so a group that waits takes no room. Once enough pods of a group have a node,
+//! its other pods are placed like any others.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -37,7 +37,6 @@ struct Failed {
     rests_until: Instant,
 }
 
-/// The result for one pod in an attempt to place its group.
 enum MemberResult {
     Placed(Decision),
     Refused(Diagnosis),
@@ -66,7 +65,7 @@ impl Gangs {
 }
 
 impl Scheduler {
-    /// What keeps a pod out of the queue because of its PodGroup.
+    /// The plugin name and the reason, if a pod's PodGroup keeps the pod out of the queue.
     pub(super) fn group_gate(&self, pod: &PodInfo) -> Option<(Str, Status)> {
         let reason = self.cache.snapshot.pod_groups().gate(pod)?;
         Some((GANG_SCHEDULING.into(), Status::unresolvable(reason)))
@@ -93,7 +92,8 @@ impl Scheduler {
         }
     }
 
-    /// Schedules a pod's whole PodGroup. Returns the decision count, or None to place it alone.
+    /// Schedules a pod together with its PodGroup. Returns the number of decisions made, or None if
+    /// the caller must schedule the pod alone.
     pub(super) fn schedule_in_group(
         &mut self,
         queued: &QueuedPod,
@@ -114,7 +114,7 @@ impl Scheduler {
             return Some(1);
         }
         let gang = groups.gang(pod)?;
-        // Reject extenders: each placement depends on the last, so none can wait for a call.
+        // Refuse extenders: each placement builds on the previous one, so none can await a call.
         if gang.waiting.iter().any(|member| self.needs_extenders(member)) {
             let reason =
                 "a PodGroup with a minCount is not supported for pods that need an extender";
@@ -163,8 +163,8 @@ impl Scheduler {
         u32::try_from(decisions).unwrap_or(u32::MAX)
     }
 
-    /// Takes the other pods of a group out of the queue. Those that failed most often come first,
-    /// so that a group that does not fit is given up early.
+    /// Takes a group's other pods out of the queue, and returns them with `queued`. The pods with
+    /// the most attempts come first, so that a group that does not fit is given up early.
     fn take_members(&mut self, queued: &QueuedPod, gang: &Gang, now: Instant) -> Vec<QueuedPod> {
         let mut members = vec![queued.clone()];
         let others =

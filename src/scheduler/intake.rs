@@ -60,7 +60,7 @@ impl Scheduler {
     /// Retries the pending pods that may fit after this change of the snapshot.
     fn wake_after(&mut self, applied: &Applied, now: Instant) {
         let event = match applied {
-            // For a changed policy, `find_groups` wakes the pods at the start of the next turn.
+            // After a policy change, `find_groups` retries the pods in the next `advance`.
             Applied::Nothing | Applied::Policy => return,
             Applied::Node { old: Some(old), new: Some(new) } => {
                 ClusterEvent::NodeUpdated { old, new }
@@ -246,8 +246,8 @@ impl Scheduler {
         self.update_queued(new, event.label(), hint, now);
     }
 
-    /// Forgets a pending pod that is being deleted, because a finalizer can keep it for ever. The
-    /// API server binds no such pod, so even a binding without an answer has failed.
+    /// Forgets a terminating pending pod right away, because a finalizer can delay its deletion for
+    /// ever. The API server binds no terminating pod, so even an unanswered binding has failed.
     fn on_terminating(&mut self, pod: &Arc<PodInfo>, now: Instant) {
         self.end_pending(&pod.uid, now);
         if let Some(binding) = self.binder.remove(&pod.uid) {
@@ -281,7 +281,6 @@ impl Scheduler {
         }
     }
 
-    /// The plugin that keeps a pod of ours out of the queue, and why.
     fn gate(&self, pod: &PodInfo) -> Option<(Str, Status)> {
         let framework = self.frameworks.get(&pod.template.scheduler_name)?;
         framework.pre_enqueue(pod).or_else(|| self.group_gate(pod))
@@ -329,8 +328,8 @@ impl Scheduler {
         self.wake(&ClusterEvent::PodPlaced(pod), now);
     }
 
-    /// Assigns the pods to databases again if a placement policy has changed. This reads all pods,
-    /// so it waits until the first lists are complete.
+    /// Recomputes which database each pod belongs to, if a placement policy has changed. This reads
+    /// all pods, so it is skipped until every kind of object has been listed once.
     pub(super) fn find_groups(&mut self, now: Instant) {
         if self.synced && self.cache.snapshot.find_groups() {
             self.wake(&ClusterEvent::PolicyChanged, now);

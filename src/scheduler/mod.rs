@@ -96,8 +96,8 @@ use crate::queue::{BackoffLimits, Lengths, Queue, QueuedPod};
 use crate::snapshot::{Extenders, PodInfo, View};
 
 /// After this many decisions, `advance` takes no more pods from the queue. The number is a
-/// judgement: events wait while a turn runs, but each turn has a fixed cost for checking the holds
-/// and bindings.
+/// compromise: events wait while `advance` runs, but each call has a fixed cost for checking the
+/// holds and bindings.
 pub const DECISIONS_MAX: u32 = 64;
 
 /// Chooses nodes for pending pods, and binds the pods to them.
@@ -114,7 +114,7 @@ pub struct Scheduler {
     /// The wall-clock time of `Instant(0)`.
     pub(crate) start_time: jiff::Timestamp,
     synced: bool,
-    /// When Quorate next stops subtracting a new volume from its driver's reported capacity.
+    /// When a new volume's size next stops being subtracted from its CSI driver's free capacity.
     estimates_end: Option<Instant>,
     rejections: Rejections,
     nominations: Nominations,
@@ -139,7 +139,7 @@ pub struct Scheduler {
 }
 
 /// A callback for each decision. It gets the pod, the chosen node, and the cluster as it was before
-/// the pod counted on that node.
+/// the pod's room was reserved.
 type OnDecision = Box<dyn Fn(&Framework, &View<'_>, &PodInfo, &Str) + Send + Sync>;
 
 impl Scheduler {
@@ -209,9 +209,8 @@ impl Scheduler {
         }
     }
 
-    /// Runs one turn: continues open bindings, schedules pending pods, and adds the resulting API
-    /// calls to `out`. `credit` limits how many calls may start. Returns when to call again if no
-    /// event arrives before.
+    /// Continues open bindings, schedules pending pods, and adds the resulting API calls to `out`.
+    /// `credit` limits how many calls can start. Returns when to call again if no event arrives.
     pub fn advance(
         &mut self,
         now: Instant,
@@ -227,7 +226,7 @@ impl Scheduler {
             self.release_bindings(now);
         }
 
-        // A replica that may not write needs no timer: it gets an event when it has the lease.
+        // A replica without a valid leader lease needs no timer: getting the lease is an event.
         let wakes = may_write.then(|| {
             self.continue_bindings(&mut load, now);
             self.continue_evictions(now);
@@ -309,7 +308,7 @@ impl Scheduler {
         self.count_bookings(now).filter(|_| !self.queue.is_empty())
     }
 
-    /// Schedules pods from the queue, but only once the first lists are complete (`synced`): a node
+    /// Schedules pods from the queue, but only once every kind has been listed (`synced`): a node
     /// whose pods are not listed yet would look empty.
     fn schedule_queued(&mut self, load: &mut Load, now: Instant) {
         self.queue.release(|origin| load.room_of(origin));
@@ -385,8 +384,8 @@ impl Scheduler {
         }
     }
 
-    /// Counts the pod on its node and starts the binding. The binding is delayed if a hold must
-    /// first protect the room from other schedulers, or if too many calls are open.
+    /// Reserves the pod's room in the cache and starts the binding. The binding is delayed if a
+    /// hold must first protect the room from other schedulers, or if too many calls are open.
     fn bind(
         &mut self,
         queued: &QueuedPod,
@@ -426,7 +425,7 @@ impl Scheduler {
         self.apply(update, now);
     }
 
-    /// Runs repair, and sends the calls for Quorate's own pods. Returns when to call again.
+    /// Runs repair, and updates the helper pods that Quorate creates. Returns when to call again.
     fn keep_own_pods(&mut self, credit: Credit, now: Instant) -> Option<Instant> {
         if !self.synced {
             return None;

@@ -4,9 +4,9 @@
 //! the write that clears it in the API server is lost.
 //!
 //! Another scheduler nominates a node for a pod when it evicts others there, and binds the pod once
-//! they have ended. Until then the room is not for our pods. A nomination that nobody takes back
-//! must not keep the room for ever, so it counts only while pods are leaving the node, and for a
-//! moment before and after. `rivals/bookings.rs` has the nominations of pods that wait for volumes.
+//! they have ended. Until then, Quorate leaves the room free. A forgotten nomination must not block
+//! the room for ever, so it applies only while pods on the node are terminating, and briefly before
+//! and after. `rivals/bookings.rs` handles the nominations of pods that wait for volumes.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -83,7 +83,7 @@ impl Scheduler {
         }
     }
 
-    /// Expires the nominations whose node had no terminating pod at this check or the last.
+    /// Expires the nominations whose node had no terminating pod at this or the previous check.
     pub(super) fn end_nominations(&mut self, now: Instant) {
         let due: Vec<_> = self.nominations.due.extract_if(.., |_, check| check.at <= now).collect();
         for (uid, check) in due {
@@ -99,7 +99,6 @@ impl Scheduler {
     }
 }
 
-/// Whether a pod on the node is being deleted.
 fn is_being_left(snapshot: &Snapshot, node: &str) -> bool {
     let view = snapshot.view();
     let node = view.nodes().find(node);

@@ -19,7 +19,7 @@ use crate::steps::Command;
 use crate::waiting::{Delay, Obstacle, Question, Wait, how_to_end};
 
 impl Scheduler {
-    /// Makes a member wait or preempt for a safer node. If true, the pod is back in the queue.
+    /// Returns true if it requeues a member to wait or preempt for a node safer than `decision`.
     pub(super) fn waits_for_better(
         &mut self,
         pod: &Arc<PodInfo>,
@@ -45,8 +45,8 @@ impl Scheduler {
         true
     }
 
-    /// Returns the wait, and the plugin behind it, if a member would wait for a safer node even
-    /// with room on `node`. Preempting there would only free room for other pods, again and again.
+    /// If a member would wait for a safer node even with room on `node`, returns the deciding
+    /// plugin and the wait. Preempting on `node` would only free room for other pods, repeatedly.
     pub(super) fn wait_despite(
         &self,
         pod: &PodInfo,
@@ -57,7 +57,7 @@ impl Scheduler {
         Some((answer.plugin, answer.wait?))
     }
 
-    /// Reports a wait, puts the member back into the queue, and asks for a node.
+    /// Reports that a member waits for a safer node, requeues it, and asks an autoscaler for one.
     pub(super) fn wait(
         &mut self,
         pod: &Arc<PodInfo>,
@@ -145,7 +145,7 @@ impl Scheduler {
     }
 
     /// Warns if, with the pod on `node`, the failure of one domain stops its database. `is_known`
-    /// means that the caller has found this already, which it can only if a safer place exists.
+    /// skips the check: the caller knows that `node` is unsafe, because it found a safer place.
     pub(super) fn report_if_unsafe(
         &mut self,
         pod: &PodInfo,

@@ -1,8 +1,8 @@
 //! The record of a pending pod, and its phase. `README.md` has the diagram.
 //!
-//! If each feature kept its own table of pending pods, each exit would have to know all tables.
-//! So a phase owns its data, `change_phase` is the only way from one phase to the next, and
-//! `end_pending` is the only exit.
+//! If each feature kept its own table of pending pods, all code that removes a pod would have to
+//! know all tables. So a phase owns its data, only `change_phase` changes a pod's phase, and only
+//! `end_pending` removes a pod.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -27,7 +27,7 @@ const REPORTED_AFTER: Duration = Duration::from_secs(10);
 pub(super) struct Pending {
     /// The record of each pod, by uid.
     pub records: FxHashMap<Str, Record>,
-    /// An index of the pods in `Securing` that have a hold, because each turn visits them.
+    /// The uids of the pods in `Securing` whose hold is requested. Each `advance` visits them.
     held: BTreeSet<Str>,
     /// When to search for delayed pods, and when to count all pods for the metrics.
     pub next_search: Option<Instant>,
@@ -37,7 +37,7 @@ pub(super) struct Pending {
 #[derive(Debug, Default)]
 pub(super) struct Record {
     phase: Phase,
-    /// When the pod entered this phase, and when an event reports that it is still there.
+    /// When the pod entered this phase. If it is still there at `report_at`, it gets an event.
     pub since: Instant,
     pub report_at: Option<Instant>,
     /// Why the last attempt found no node. Only reports read this.
@@ -143,7 +143,8 @@ impl Pending {
         self.phase(uid).is_some_and(Phase::is_refused)
     }
 
-    /// The pods in `Securing` that have a hold, each with its wait for other schedulers' bindings.
+    /// The uids of the pods in `Securing` whose hold is requested. Each comes with its wait for
+    /// other schedulers' bindings in flight, which is None until the hold is set or has failed.
     pub(super) fn held(&self) -> impl Iterator<Item = (Str, Option<Arrivals>)> {
         self.held.iter().filter_map(|uid| match self.phase(uid)? {
             Securing(Stage::Held(wait)) => Some((uid.clone(), *wait)),

@@ -28,17 +28,17 @@ const BUSY: &str = "preemption: waiting, because the limit on holds is reached";
 struct Help {
     /// The text for the event.
     message: String,
-    /// Pods are leaving the nominated node.
+    /// Whether the pod waits for room that preemption or repair is already making.
     waits: bool,
-    /// The plugins that keep evictions from making room.
+    /// The plugins that would reject the pod even after evictions.
     rejectors: BTreeSet<Str>,
-    /// All holds of the namespace are in use, so the pod is tried again soon.
+    /// Whether the limit on holds prevents preemption. The pod is then retried after a back-off.
     is_early: bool,
     /// When to retry the pod after preemption was stopped, or after an eviction was refused.
     retry_at: Option<Instant>,
-    /// The node that is to have room, and who has to leave it.
+    /// The node on which to make room, and the pods to evict from it.
     found: Option<Candidate>,
-    /// A plugin and its wait for a safer node, if the pod would refuse the node that victims free.
+    /// Set if the pod would wait for a safer node even after evictions: which plugin, and the wait.
     wait: Option<(Str, Wait)>,
 }
 
@@ -78,7 +78,8 @@ impl Scheduler {
                 if !help.waits {
                     self.give_up_nomination(pod, now);
                 }
-                // Hold no starting node if room is coming, or if no node helps (a missing claim).
+                // Do not hold a node that is starting up if room is already being made, or if no
+                // node can help, for example because a claim is missing.
                 let nowhere = NodeSet::default();
                 let is_hopeless = help.waits || diagnosis.rejected.is_some();
                 self.hold_for_start(pod, framework, is_hopeless.then_some(&nowhere), now);
@@ -135,7 +136,8 @@ impl Scheduler {
         true
     }
 
-    /// Requeues a pod: for a back-off if it awaits a free hold (`is_early`), else until an event.
+    /// Requeues a pod. If the limit on holds is reached (`is_early`), the pod is retried after a
+    /// back-off. Otherwise it waits for a cluster change that concerns one of `rejectors`.
     fn put_off(&mut self, pod: &PodInfo, is_early: bool, rejectors: BTreeSet<Str>, now: Instant) {
         match is_early {
             true => self.queue.fail(&pod.uid, now),
@@ -166,8 +168,8 @@ impl Scheduler {
         }
     }
 
-    /// The uids of the pods that preemption or a move is removing, although the watch may not show
-    /// it yet. A member also counts while a deletion without an answer may still arrive.
+    /// The uids of the pods that preemption or repair is removing, even if the watch has not
+    /// reported that yet. Includes members that an unanswered DELETE call might still delete.
     pub(super) fn leaving(&self, now: Instant) -> BTreeSet<Str> {
         let groups = self.cache.snapshot.groups();
         let members = self.evictions.unanswered(now).filter(|uid| !groups.of_known(uid).is_empty());
@@ -271,7 +273,7 @@ impl Scheduler {
         }
     }
 
-    /// Nominates a node for a pod, and evicts those who have to leave it.
+    /// Nominates a node for a pod, requests a hold there, and plans the evictions of the victims.
     fn make_room(
         &mut self,
         pod: &Arc<PodInfo>,
@@ -307,7 +309,7 @@ impl Scheduler {
         self.evictions.begin(round, &victims);
     }
 
-    /// Ends a victim's unposted binding, so that the pod need not be deleted. True if that worked.
+    /// Cancels a victim's unsent binding, so that the victim need not be deleted. True on success.
     fn gives_way(&mut self, victim: &PodInfo, pod: &PodInfo, node: &Str, now: Instant) -> bool {
         let update = self.binder.give_way(&victim.uid, &self.cache, now);
         let gives_way = update.is_some();
@@ -367,7 +369,7 @@ impl Scheduler {
         self.binder.calls.report_failure(pod, "Unschedulable", &message, now);
     }
 
-    /// Requeues the pods whose rounds of evictions have ended, and reports refusals.
+    /// Requeues the preemptors whose evictions have finished or failed, and reports refused calls.
     pub(super) fn end_rounds(&mut self, ended: Vec<EndedRound>, now: Instant) {
         for EndedRound { round, how } in ended {
             let pod = self.cache.pod(&round.pod.uid).cloned().unwrap_or(round.pod);

@@ -12,12 +12,12 @@ use crate::plugins::usable::new_claims;
 use crate::queue::QueuedPod;
 use crate::snapshot::{NodeSet, View};
 
-/// After refusals on this many nodes of a zone, its other nodes are not tried.
+/// Once provisioning is refused on this many nodes of a zone, the zone's other nodes are skipped.
 const REFUSALS_PER_ZONE_MAX: usize = 3;
 
 impl Scheduler {
-    /// Chooses another node for a member whose volume was not provisioned. It takes a less safe
-    /// node only once it would no longer wait for a safer one. None if the usual cycle must decide.
+    /// Chooses another node for a member whose volume was not provisioned. Accepts a less safe node
+    /// only if the member would not wait for a safer one. None means: schedule the pod as usual.
     pub(super) fn decide_after_failed_volumes(
         &mut self,
         queued: &QueuedPod,

@@ -40,13 +40,13 @@ pub struct Reasons {
     /// The node with the highest score apart from the chosen node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next: Option<RunnerUp>,
-    /// Why the pod has left other nodes to later members. Each completes "It avoided nodes …".
+    /// Why the pod avoided nodes that later members need. Each entry completes "It avoided nodes".
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub avoided: Vec<Str>,
     /// Whether extenders have accepted the node.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub extenders: bool,
-    /// The replica groups of the pod, with the pod counted on the node.
+    /// How each replica group of the pod is spread, with the pod on the chosen node.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub groups: Vec<GroupReasons>,
 }
@@ -61,7 +61,7 @@ pub struct RunnerUp {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupReasons {
     pub group: String,
-    /// The rack that the database has assigned to the pod. If set, racks are counted, not voters.
+    /// The rack that the database has assigned to the pod. If set, `levels` counts racks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rack: Option<Str>,
     /// One entry per kind of failure domain (such as zone or node), the widest first.
@@ -74,7 +74,7 @@ pub struct GroupReasons {
 pub struct LevelReasons {
     pub level: Str,
     pub domain: Str,
-    /// How many voters or racks of the group the domain has, and how many it may have.
+    /// How many of the group's voting members (or racks) are in the domain. `max` is the limit.
     pub voters: u32,
     pub max: u32,
 }

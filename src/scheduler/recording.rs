@@ -1,8 +1,8 @@
 //! Recordings for replay: each input of a scheduler as a JSON line, with hashes of its output.
 //!
-//! The first line says how the scheduler was built. Then come its calls in their order: an
-//! `observe` with its event, an `advance` with a hash of the effects that it gave back. Nothing
-//! else reaches the core, so the same calls give the same effects again.
+//! The first line says how the scheduler was built. Each later line is one call, in order: an
+//! `observe` with its event, or an `advance` with a hash of the effects (API calls) it returned.
+//! The scheduler has no other input, so the same calls give the same effects again.
 
 mod annotations;
 mod v1;
@@ -249,7 +249,7 @@ pub fn replay<R: BufRead>(
     Ok(replay)
 }
 
-/// A hash of effects in their order, ids and deadlines included.
+/// A hash of effects in their order, with ids and deadlines. Skips events about delayed pods.
 pub fn effects_hash(effects: &[Effect]) -> Result<String, serde_json::Error> {
     hash_lines(effects.iter().filter(is_hashed))
 }

@@ -20,14 +20,14 @@ use crate::snapshot::PodInfo;
 
 /// How long a node is avoided after a rejection. By then, the watch shows the node as full.
 pub const COUNTS_FOR: Duration = Duration::from_secs(10);
-/// A rejection counts as a race if two pods were bound to the node at most this long before it. A
-/// kubelet reports within seconds, unless it is overloaded.
+/// A kubelet's rejection is blamed on a race only if both pods were bound to the node within this
+/// time before the rejection. A kubelet reports within seconds, unless it is overloaded.
 const RACED_WITHIN: Duration = Duration::from_secs(60);
 /// How many bindings are remembered: a minute's worth at kube-scheduler's rate limit, and as many
 /// again for Quorate.
 const BINDINGS_MAX: usize = 6000;
 
-/// What kubelets rejected a moment ago, by node.
+/// The recent rejections of pods by kubelets, by node.
 #[derive(Debug, Default)]
 pub(super) struct Rejections {
     of_node: BTreeMap<Str, Vec<Rejection>>,
@@ -85,8 +85,8 @@ impl Rejections {
 }
 
 impl Scheduler {
-    /// Reports a pod that its kubelet has rejected, if Quorate bound it or raced with its binding.
-    /// Ignores pods created with a `nodeName`, which are no sign of a stale cache.
+    /// Reports a pod that its kubelet has rejected, if Quorate bound it or recently bound another
+    /// pod to its node. Ignores pods created with a `nodeName`, which are no sign of a stale cache.
     pub(super) fn note_kubelet(&mut self, pod: &api::Pod, now: Instant) {
         let uid = &pod.metadata.uid;
         let node = &pod.spec.node_name;

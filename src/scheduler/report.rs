@@ -18,7 +18,7 @@ use crate::snapshot::PodInfo;
 /// message has a few hundred bytes.
 const MESSAGE_BYTES_MAX: usize = 32 << 10;
 
-/// From this age on, a wait counts in the metric behind the alert QuorateMembersWaiting.
+/// Members that have waited this long for a safer node count for the alert QuorateMembersWaiting.
 const LONG_FROM: Duration = Duration::from_secs(5 * 60);
 /// The reason of the event that reports that a pod is bound.
 pub const SCHEDULED: &str = "Scheduled";

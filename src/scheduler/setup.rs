@@ -21,7 +21,7 @@ pub(crate) struct Setup {
 }
 
 impl Setup {
-    /// The defaults of the chart: holds and placeholders, and no repair.
+    /// The defaults of the Helm chart: holds and placeholders are on, and repair is off.
     pub(crate) fn of_chart(seed: u64, start: Timestamp) -> Self {
         let placeholders = Some(PlaceholderSettings {
             namespace: DEFAULT_HOLD_NAMESPACE.into(),

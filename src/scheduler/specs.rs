@@ -13,7 +13,7 @@ use crate::snapshot::{PodInfo, Template, replicates};
 #[derive(Debug, Default)]
 pub(super) struct Specs {
     by_uid: FxHashMap<Str, Arc<Spec>>,
-    /// The last spec of each controller, by its uid. Its pods share it.
+    /// The latest spec for each controller uid, so that pods with equal specs share one copy.
     shared: FxHashMap<Str, Weak<Spec>>,
 }
 
@@ -25,7 +25,8 @@ struct Spec {
 }
 
 impl Scheduler {
-    /// Stores a bound pod's spec for repair. With only placeholders on, stores possible members.
+    /// Stores a bound pod's spec if repair is on. If only placeholders are on, stores it only for
+    /// Quorate's pods that are members or have claims.
     pub(super) fn note_spec(&mut self, pod: &api::Pod) {
         let Some(known) = self.cache.pod(&pod.metadata.uid) else { return };
         let is_ours = self.frameworks.contains_key(&pod.spec.scheduler_name);

@@ -1,4 +1,4 @@
-//! What events about claims, volumes and drivers do to the snapshot and to waiting pods.
+//! Rechecks bindings when claims or volumes change, and retries pods when reserved storage is free.
 
 use std::time::Duration;
 
@@ -28,7 +28,7 @@ impl Scheduler {
         }
     }
 
-    /// Stops subtracting new volumes from the capacity after `TOLD_WITHIN`, and wakes pending pods.
+    /// Stops subtracting volumes older than `TOLD_WITHIN` from free capacity. Retries pending pods.
     pub(super) fn expire_storage_estimates(&mut self, now: Instant) {
         let volumes = &mut self.cache.snapshot.volumes;
         let (freed, next) = volumes.expire_promises(now, TOLD_WITHIN);
@@ -38,7 +38,7 @@ impl Scheduler {
         }
     }
 
-    /// Wakes the pods that may use the storage which a failed binding had reserved.
+    /// Retries the pending pods that could use the storage that a failed binding had reserved.
     pub(super) fn free_claims(&mut self, binding: Option<&OpenBinding>, now: Instant) {
         if binding.is_some_and(|binding| !binding.claims.is_empty()) {
             self.wake(&ClusterEvent::Storage(StorageEvent::Freed), now);

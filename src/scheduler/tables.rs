@@ -1,16 +1,16 @@
-//! Shows the checker in `sim/tables.rs` what the scheduler keeps for each pending pod.
+//! Exposes the state kept for each pending pod to the consistency check in `sim/tables.rs`.
 
 use super::Scheduler;
 use crate::api::phase::{PhaseName, Table};
 use crate::model::{Instant, Str};
 
 impl Scheduler {
-    /// A pod's phase, twice. If it is `Asking`, the second value is the previous phase instead.
+    /// Returns `[Asking, previous phase]` if a pod waits for extenders, else its phase twice.
     pub(crate) fn phase_of(&self, uid: &str) -> Option<[PhaseName; 2]> {
         self.pending.phase(uid).map(|phase| [phase.name(), phase.base().name()])
     }
 
-    /// Lists all state kept for pending pods, as table and pod uid (empty if the pod is gone).
+    /// Lists all state kept for pending pods, as (table, pod uid). The uid is "" for a deleted pod.
     pub(crate) fn entries(&self, now: Instant) -> Vec<(Table, Str)> {
         let mut all = Vec::new();
         let mut add =

@@ -14,7 +14,7 @@ use crate::snapshot::PodInfo;
 
 /// Preemption stops for a pod or namespace once others have taken the freed room this many times.
 const WASTED_ROUNDS_MAX: usize = 3;
-/// How long evictions that were in vain count towards `WASTED_ROUNDS_MAX`.
+/// How long a preemption whose freed room was taken by others counts towards `WASTED_ROUNDS_MAX`.
 const COUNTS_FOR: Duration = Duration::from_secs(30 * 60);
 /// How often a namespace barred from preempting tests if holds work, and how long a test may take.
 const PROBE_EVERY: Duration = Duration::from_secs(60);
@@ -26,28 +26,27 @@ const STOPPED: &str = "preemption: stopped, because ";
 pub(super) struct Waste {
     /// The pending pods that have preempted, by uid.
     pub pods: BTreeMap<Str, Attempts>,
-    /// The preemptions that had no hold and were in vain, by namespace.
+    /// The preemptions that had no hold and lost the freed room to other pods, by namespace.
     unheld: BTreeMap<Str, Unheld>,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct Attempts {
-    /// The uids of the victims of the last round.
     victims: Vec<Str>,
-    /// Why the last round had no hold.
+    /// Why the pod's last preemption had no hold. None if it had one.
     unheld_because: Option<Str>,
     wasted: Vec<Instant>,
-    /// When the pod last asked for a hold although preemption had stopped.
+    /// When the pod, while barred from preempting, last requested a hold to test if holds work.
     probed: Option<Instant>,
     /// When a successful test hold last allowed the pod to preempt once more.
     resumed: Option<Instant>,
     /// The API server has refused to bind the pod because the pod object is too large.
     is_too_large: bool,
-    /// The namespace of the pod, while preemption has stopped for it.
+    /// The pod's namespace while the pod is barred from preempting. Otherwise None.
     stopped_in: Option<Str>,
 }
 
-/// The rounds of one namespace that were wasted without a hold.
+/// The preemptions in one namespace that had no hold and lost the freed room to other pods.
 #[derive(Debug, Default)]
 struct Unheld {
     wasted: Vec<Instant>,
@@ -56,7 +55,7 @@ struct Unheld {
     next_probe: Instant,
 }
 
-/// Why a pod may not preempt.
+/// Why a pod is barred from preempting.
 pub(super) struct Stop {
     pub message: String,
     /// Preemption has only just stopped for the pod, so no event has reported it yet.
@@ -73,7 +72,7 @@ pub(crate) fn reported_stop(message: &str) -> Option<&str> {
 }
 
 impl Waste {
-    /// Records the victims of a round that begins. `unheld_because` says why the pod has no hold.
+    /// Records the victims of a new preemption. `unheld_because` says why the pod has no hold.
     pub(super) fn note_round(&mut self, uid: &Str, victims: Vec<Str>, unheld_because: Option<Str>) {
         let attempts = self.pods.entry(uid.clone()).or_default();
         attempts.victims = victims;
@@ -89,7 +88,8 @@ impl Waste {
         self.pods.get(uid).is_some_and(|attempts| attempts.is_too_large)
     }
 
-    /// Counts the wasted rounds of a pod that needs new victims. Returns why it must stop, if so.
+    /// For a pod that needs new victims, records its last preemption as wasted if a victim has
+    /// left. Returns a `Stop` if the pod or its namespace has wasted too many preemptions.
     pub(super) fn check(&mut self, pod: &PodInfo, cache: &Cache, now: Instant) -> Option<Stop> {
         let counts = |at: &Instant| now.since(*at) < COUNTS_FOR;
         self.unheld.retain(|_, unheld| {
@@ -147,7 +147,7 @@ impl Waste {
         self.pods.get(uid)?.probed.map(|at| at.plus(PROBE_TIME))
     }
 
-    /// Resumes preemption in `pod`'s namespace once its test hold is set. Returns uids to retry.
+    /// Resumes preemption in a namespace once `pod` proves that holds work. Returns uids to retry.
     pub(super) fn resume(&mut self, pod: &PodInfo) -> Vec<Str> {
         let Some(attempts) = self.pods.get_mut(&pod.uid) else { return Vec::new() };
         let has_probed = attempts.probed.is_some() && attempts.stopped_in.is_some();

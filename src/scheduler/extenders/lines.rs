@@ -1,7 +1,7 @@
-//! Decides about which pod the extenders are asked next.
+//! Chooses the pod for the next request to extenders.
 //!
 //! A call can hang for the pods of one tenant, or for all pods of one extender. So each set of
-//! extenders has its own line, and in a line, the namespaces take turns with one question each.
+//! extenders has its own queue, which serves namespaces round-robin, with one open request each.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -51,7 +51,7 @@ impl Lines {
         }
     }
 
-    /// Puts a pod in line, unless it is in line already or its question is open.
+    /// Queues a pod for its extenders, unless it is already queued or its request awaits a reply.
     pub(super) fn join(&mut self, ticket: &Ticket) {
         let Line { waiting, turns, open } = self.line_of(ticket);
         if open.values().all(|asked| asked != ticket) {
@@ -63,14 +63,14 @@ impl Lines {
         }
     }
 
-    /// Takes a pod out of its line. An open question keeps its slot until the reply comes.
+    /// Dequeues a pod. A request that was already sent counts towards `OPEN_MAX` until its reply.
     pub(in crate::scheduler) fn leave(&mut self, ticket: &Ticket) {
         if let Some(pods) = self.line_of(ticket).waiting.get_mut(&ticket.namespace) {
             pods.remove(ticket);
         }
     }
 
-    /// Takes out a pod whose question may be sent now.
+    /// Dequeues the next pod whose request is allowed to be sent now.
     pub(super) fn next(&mut self) -> Option<Ticket> {
         self.by_extenders.values_mut().find_map(Line::next)
     }

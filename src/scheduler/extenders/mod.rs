@@ -1,8 +1,8 @@
 //! Asks scheduler extenders about a pod, and schedules other pods in the meantime.
 //!
-//! kube-scheduler calls extenders in the middle of its cycle, so a slow one stops all pods. Here, a
-//! question is an effect. The pod is parked without any room, and once the reply is there, an
-//! ordinary cycle runs in the cluster as it is then.
+//! kube-scheduler calls extenders in the middle of its cycle, so a slow one stops all pods. Here,
+//! the request is asynchronous. The pod waits without reserving room, and after the reply, an
+//! ordinary scheduling cycle runs on the current state of the cluster.
 //!
 //! ```text
 //!  popped ─▶ in line ─▶ asked ─▶ answered ─▶ cycle
@@ -11,7 +11,7 @@
 //! ```
 //!
 //! Some extenders reserve a disk on each node in a request, so the first request has only the nodes
-//! that fit. A second adds full and temporarily unavailable nodes, and only if they matter.
+//! that fit. If the pod would preempt or wait, a second adds full and briefly unavailable nodes.
 
 mod lines;
 mod nodes;
@@ -32,11 +32,11 @@ use crate::snapshot::{ExtenderAnswer, NodeSet, PodInfo};
 /// rest of `ANSWER_AGE_MAX` is enough to send a slow write to a claim three times.
 const CONFIRMED_AFTER: Duration = Duration::from_secs(5);
 
-/// What a pod in the phase `Asking` waits for.
+/// A pod's request to extenders, and the reply once it has arrived.
 #[derive(Debug)]
 pub(super) struct Question {
     pub ticket: Ticket,
-    /// The nodes to ask about. None in an attempt's first request, which picks them when sent.
+    /// The nodes to ask about. None in an attempt's first request: they are chosen when it is sent.
     nodes: Option<Vec<Str>>,
     /// The arrival time, and the extenders' answer or error. None until the reply arrives.
     reply: Option<(Instant, Result<ExtenderAnswer, Str>)>,
@@ -126,7 +126,7 @@ impl Scheduler {
         let Some((answer, queued)) = extenders.answers.get(uid).zip(self.queue.get(uid)) else {
             return;
         };
-        // Keep one timer per pod. If each attempt after an event set one, they would multiply.
+        // Keep one retry timer per pod. Otherwise each attempt caused by an event would add one.
         let record = self.pending.records.get_mut(uid).filter(|record| record.asks_again <= now);
         let may_help = !answer.refused.is_empty() || queued.rejectors.contains(EXTENDERS);
         if let Some(record) = record.filter(|_| may_help) {
@@ -135,7 +135,7 @@ impl Scheduler {
         }
     }
 
-    /// Sends the questions whose turn has come.
+    /// Sends queued requests to extenders, as far as the limits on open calls allow.
     pub(super) fn send_questions(&mut self, credit: Credit, now: Instant) {
         let most = if credit.binds > 0 { super::DECISIONS_MAX } else { 0 };
         for _ in 0..most {
@@ -192,8 +192,9 @@ impl Scheduler {
         }
     }
 
-    /// Asks the extenders about the chosen node again if securing its room has taken long, and then
-    /// returns true. A new attempt would lose the hold, and could take as long each time.
+    /// Asks the extenders to confirm the chosen node if their answer grew old while the pod waited
+    /// for its hold. Returns whether it asked. Scheduling the pod anew instead would lose the hold,
+    /// and could take as long each time.
     pub(super) fn asks_again(&mut self, uid: &Str, now: Instant) -> bool {
         let binding = self.binder.securing(uid).filter(|binding| {
             !binding.claims.is_empty() && self.cache.snapshot.node(&binding.node).is_some()

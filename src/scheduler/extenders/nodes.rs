@@ -25,7 +25,7 @@ impl Scheduler {
     pub(super) fn first_question(&self, queued: &QueuedPod) -> Vec<Str> {
         let pod = &queued.pod;
         let view = self.cache.snapshot.view();
-        // After a failed volume, ignore the node that the claim still names, to allow other nodes.
+        // After provisioning failed, ignore the claim's selected node, so that other nodes can fit.
         let view =
             if queued.failed_on.is_empty() { view } else { view.without_selected_nodes(pod) };
         let framework = self.frameworks.get(&pod.template.scheduler_name);
@@ -33,8 +33,8 @@ impl Scheduler {
         names(self.in_turns(&nodes.unwrap_or_default(), queued), &view)
     }
 
-    /// The nodes of the first question, and those on which the pod might preempt or for which it
-    /// might wait. None if the first answer is enough.
+    /// The nodes for a second request to extenders: those of the first request, plus those on which
+    /// the pod might preempt or for which it might wait. None if the first answer is enough.
     pub(super) fn second_question(
         &self,
         queued: &QueuedPod,
@@ -69,8 +69,8 @@ impl Scheduler {
             return None;
         }
 
-        // Repeat the accepted nodes if they fit: csi-baremetal drops reservations on omitted nodes.
-        // For a member, add all soon usable nodes, which it may wait for if `wanted` is refused.
+        // Resend accepted nodes, up to the limit: csi-baremetal drops reservations on omitted ones.
+        // A member might wait for any soon usable node if `wanted` is refused, so add those too.
         let mut nodes = self.in_turns(&wanted, queued);
         let rest = nodes.split_off(nodes.len().min(NODES_MAX / 2));
         nodes
@@ -105,7 +105,7 @@ impl Scheduler {
     }
 }
 
-/// Whether a node has just joined, and does not take the pod yet.
+/// Whether a node has just joined, and cannot run the pod yet but is expected to soon.
 pub(super) fn is_starting(name: &str, pod: &PodInfo, view: &View<'_>) -> bool {
     let snapshot = view.snapshot();
     let opens = |node| is_about_to_open(node, pod, &Drivers::of(pod, view), view);
@@ -123,7 +123,6 @@ fn with_victims(pod: &PodInfo, view: &View<'_>) -> NodeSet {
     reaching_claims_of(pod, nodes, view)
 }
 
-/// The names of the first `NODES_MAX` distinct nodes.
 fn names(nodes: Vec<NodeIndex>, view: &View<'_>) -> Vec<Str> {
     let mut chosen = NodeSet::default();
     for node in nodes {

@@ -13,7 +13,8 @@ use crate::api::{ACCEPT, DEFAULT_CLASS, hold, is_pause_annotation};
 use crate::scheduler::reasons::OTHER_ANNOTATIONS_MAX;
 use crate::snapshot::{Mobility, volumes};
 
-/// A filler for very large removed annotations, so that a replay also omits a binding's reasons.
+/// The key of a filler that replaces very large annotations. A pod with such annotations gets no
+/// `quorate.dev/reasons`, and the filler keeps that true in a replay.
 const PADDING: &str = "quorate.dev/padding";
 
 /// An event as JSON, without the annotations that Quorate ignores. It leads to the same decisions.
