@@ -16,20 +16,20 @@
 //!            └─┘ no answer
 //! ```
 //!
-//! A binding ends when the watch shows the pod on a node, when the pod is deleted, or when it is
-//! rolled back. Until then the pod counts on its node.
+//! A binding ends when the watch reports the pod as bound, when the pod is deleted, or when the
+//! binding is rolled back. Until then, the pod's room on the chosen node stays reserved.
 //!
 //! If a POST gets no answer, the pod may or may not be bound, and waiting cannot settle that. So a
 //! *fence* patches the pod at the resourceVersion that the POST carried. If the fence succeeds, the
 //! POST has not been carried out and never will be, and the pod is retried after a back-off. If the
 //! fence gets a 409, the pod is looked up. If it has a node, it counts as bound.
 //!
-//! A 429 does not prove that the POST is not carried out either: a proxy may have sent it a second
-//! time, and the 429 answers only one copy. While the pod has the same version, a binding
-//! that got a 429 is therefore fenced before its pod can get another node.
+//! A 429 does not prove that the POST failed either: a proxy might have sent the POST twice, and
+//! the 429 answers only one copy. So after a 429, a fence is sent before the pod can get another
+//! node, unless the pod's resourceVersion has already changed.
 //!
 //! A binding is posted again only after a 429, a resourceVersion conflict, or a 413 (then without
-//! its explanation). Pod, node and claims are first checked again on the latest state.
+//! the annotation that explains the choice of node). Pod, node and claims are rechecked first.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -48,59 +48,59 @@ use crate::snapshot::{ClaimDecision, PodInfo};
 /// The longest timeout for a call, because an admission webhook may take 30 s. Each unanswered
 /// binding of a pod quadruples the timeout of its next binding, up to this value.
 pub const ANSWER_MAX: Duration = Duration::from_secs(32);
-/// How long the watch may lag behind a binding before the pod is looked up.
+/// How long to wait for the watch to confirm a successful binding before fetching the pod.
 pub const CONFIRM_DEADLINE: Duration = Duration::from_secs(30);
 /// How many resourceVersion conflicts in a row a binding may have before the pod goes back to the
 /// queue. Some controllers write to a pod many times a second.
 pub const CONFLICTS_MAX: u32 = 50;
-/// The pause after a 429 without `Retry-After`. Also the first pause after a failed fence or
-/// look-up of the pod, which doubles with each failure in a row.
+/// The pause after a 429 without `Retry-After`. Also the pause after a failed call to find out
+/// whether a pod is bound; that pause doubles with each further failure in a row.
 pub const RETRY_AFTER_DEFAULT: Duration = Duration::from_secs(1);
 /// A longer `Retry-After` is shortened to this value.
 pub const RETRY_AFTER_MAX: Duration = Duration::from_secs(60);
-/// The longest time between two fences or look-ups of one pod, so that bindings go on soon after
-/// the API server is back.
+/// The longest pause between failed calls to find out whether a pod is bound, except after a 429.
+/// Short, so that bindings continue soon after the API server is back.
 pub const SETTLE_PAUSE_MAX: Duration = Duration::from_secs(4);
 
-/// How long an extender's answer may be used to choose a node or write a claim. Deckhouse's
-/// extender keeps a reservation for 60 seconds, and a call may take 30.
+/// How long an extender's answer stays valid for choosing a node or writing a claim. Deckhouse's
+/// extender keeps a reservation for 60 seconds, and a call can take 30.
 pub const ANSWER_AGE_MAX: Duration = Duration::from_secs(30);
 const TOO_LARGE: u16 = 413;
 
-/// The state of a pod's binding, from the choice of its node until the watch shows it as bound.
+/// The state of a binding, from the choice of a node until the watch reports the pod as bound.
 pub struct OpenBinding {
     /// The pod as it was when its node was chosen.
     pub pod: Arc<PodInfo>,
     pub node: Str,
-    /// The profile of the pod.
+    /// The plugins of the pod's scheduling profile.
     pub framework: Arc<Framework>,
     /// The pod's resourceVersion that the last POST had as its precondition.
     pub posted_version: Str,
-    /// The version of a POST that got a 429. A copy of the POST may still be carried out.
+    /// The pod's resourceVersion in a POST that got a 429. A proxy's duplicate could still succeed.
     throttled_version: Option<Str>,
     pub state: BindingState,
-    /// How long the answer to a POST, or to a write about a claim, may take.
+    /// The timeout for the binding POST, and for writes to claims and volumes.
     pub answer_within: Duration,
     /// How many POSTs in a row have failed because the pod's resourceVersion had changed.
     pub conflicts: u32,
-    /// What was decided for the pod's claims.
+    /// For each unbound claim of the pod: the volume to bind, or the node to provision for.
     pub claims: Vec<ClaimDecision>,
-    /// One of the pod's claims, or its volume, has changed since they were last looked at.
+    /// Whether one of the pod's claims or volumes has changed since the binding last checked them.
     pub(super) claims_changed: bool,
     /// The binding has sent a write of `node` to the pod's `status.nominatedNodeName`.
     pub is_nominated: bool,
     /// Why this node was chosen. None if the binding carries no explanation.
     pub reasons: Option<Box<Reasons>>,
-    /// Writes about the claims that have no answer yet.
+    /// The unanswered writes to the pod's claims and volumes.
     pub writes: BTreeSet<EffectId>,
-    /// Fences and look-ups in a row that failed.
+    /// How many calls in a row have failed while finding out whether the pod is bound.
     pub failures: u32,
     /// Why the last POST failed, in the words of the API server.
     pub failure: Str,
     pub decided_at: Instant,
     /// When extenders last accepted the node. None if the pod needs no extender.
     pub accepted_at: Option<Instant>,
-    /// When the pod's room was secured. The timeout for its claims counts from then.
+    /// When the timeout for the claims starts: at the choice of node, or after waiting for a hold.
     pub(super) began_at: Instant,
     /// Whether the event that reports the pod as bound has been sent.
     pub is_reported: bool,
@@ -108,7 +108,7 @@ pub struct OpenBinding {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BindingState {
-    /// Nothing is sent until a hold keeps the room: see `holds/securing.rs`.
+    /// Nothing is sent until a hold protects the pod's room from other schedulers.
     Securing,
     /// Nothing has been sent yet. The binding may be waiting for a free call slot.
     Reserved,
@@ -116,9 +116,9 @@ pub enum BindingState {
     Preparing { until: Instant },
     /// A POST has no answer yet.
     Posting(EffectId),
-    /// The API server has bound the pod; the watch has yet to show it.
+    /// The API server has bound the pod, but no watch event has confirmed that yet.
     Confirming { since: Instant },
-    /// Nobody knows whether a POST was carried out; a fence has no answer yet.
+    /// A POST's outcome is unknown. A pod patch to stop it from succeeding later awaits a reply.
     Fencing(EffectId),
     /// The pod is being looked up.
     Checking(EffectId),
@@ -129,13 +129,13 @@ pub enum BindingState {
 /// The next action of a binding.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BindingStep {
-    /// See what the pod's claims need.
+    /// Check the pod's claims, and send the writes that bind or provision their volumes.
     Prepare,
     /// Post as soon as a call slot is free, if the pod is unchanged and still fits on the node.
     Post,
     Fence,
     Check,
-    /// Wait for the watch.
+    /// Wait for the watch to report the pod as bound.
     Confirm,
     /// Wait for the duration, and then repeat the given step.
     Pause(Duration, Again),
@@ -162,14 +162,14 @@ pub enum Requeue {
     OnOtherNodes,
     /// After a back-off, because a plugin failed.
     AfterError(CycleError),
-    /// Once the pod has changed: the API server has refused to bind it as too large an object.
+    /// Once the pod has changed: the API server refused the binding because the pod is too large.
     OnceChanged,
     /// Never: the watch is about to show that the pod is deleted or has a node.
     No,
 }
 
 impl BindingState {
-    /// Whether nobody knows if the pod is bound.
+    /// Whether the binding is still finding out if an earlier POST has bound the pod.
     pub fn is_in_doubt(&self) -> bool {
         match self {
             Self::Fencing(_) | Self::Checking(_) => true,
@@ -202,8 +202,8 @@ impl Again {
 }
 
 impl OpenBinding {
-    /// A binding of which nothing has been sent. `no_answer` is how many bindings of the pod in a
-    /// row got no answer.
+    /// Creates a binding without sending anything. `no_answer` is how many of the pod's previous
+    /// bindings in a row got no answer.
     pub fn new(
         pod: Arc<PodInfo>,
         framework: Arc<Framework>,
@@ -219,7 +219,7 @@ impl OpenBinding {
             posted_version: Str::default(),
             throttled_version: None,
             state: BindingState::Reserved,
-            // Quadruple the timeout per unanswered binding. Once is enough for most webhooks.
+            // Quadruple the timeout per unanswered binding. One increase suits most slow webhooks.
             answer_within: longer(CALL_DEADLINE, 2 * no_answer),
             conflicts: 0,
             claims,
@@ -249,12 +249,12 @@ impl OpenBinding {
         }
     }
 
-    /// Whether a POST that got a 429 may still be carried out at the present version of the pod.
+    /// Whether a duplicate of a POST that got a 429 could still succeed, as the pod is unchanged.
     pub(super) fn copy_may_land(&self, cache: &Cache) -> bool {
         self.throttled_version.as_ref() == Some(&self.pod_now(cache).resource_version)
     }
 
-    /// When the POST may be sent. None if the binding is not waiting to be posted.
+    /// The earliest time to send the POST. None if the binding is not waiting to be posted.
     pub(super) fn post_due(&self) -> Option<Instant> {
         match self.state {
             BindingState::Reserved => Some(self.decided_at),
@@ -263,7 +263,7 @@ impl OpenBinding {
         }
     }
 
-    /// Until when the binding needs no attention, unless its claims change. None if it is active.
+    /// Until when the binding can be skipped, unless its claims change. None means do not skip it.
     pub(super) fn sleeps_until(&self, now: Instant) -> Option<Instant> {
         match self.state {
             BindingState::Securing => Some(now.plus(LIFETIME_MAX)),
@@ -335,7 +335,7 @@ impl OpenBinding {
                     self.throttled_version = Some(self.posted_version.clone());
                     BindingStep::Pause(pause_after(*retry_after), Again::Post)
                 }
-                // Retry without the annotation with the reasons, which may make the pod too large.
+                // Retry without the explanatory annotation, in case that made the pod too large.
                 TOO_LARGE if self.reasons.is_some() => {
                     self.reasons = None;
                     BindingStep::Post
@@ -346,8 +346,8 @@ impl OpenBinding {
         }
     }
 
-    /// Returns the next step after a fence, and whether the call must be repeated. A successful
-    /// fence proves that the pod is unbound and that no earlier POST can succeed.
+    /// Handles the reply to the pod patch that invalidates earlier POSTs. Success proves that the
+    /// pod is unbound and stays so. Returns the next step, and whether to repeat the patch.
     fn after_fence(&mut self, outcome: &Outcome) -> (BindingStep, bool) {
         match outcome {
             Outcome::Applied(_) => {
@@ -381,7 +381,7 @@ impl OpenBinding {
             return BindingStep::RollBack(Requeue::AfterBackoff);
         }
         if now.resource_version == self.posted_version {
-            // The version is unchanged, so a lost POST could still succeed. Make it fail.
+            // The version is unchanged, so a lost POST could still succeed. Patch to prevent that.
             return BindingStep::Fence;
         }
         // Posting again is safe: a POST that is still on its way has an older version and fails.

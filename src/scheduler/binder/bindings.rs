@@ -1,5 +1,5 @@
-//! All open bindings. Thousands may wait for their volumes at a time. These sleep until one of
-//! their claims changes or their time is up, so that a turn of the scheduler does not visit them.
+//! All bindings in progress. Thousands can be waiting for volumes at once. Those *sleep*: the
+//! scheduler loop skips them until one of their claims changes or their timer expires.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,7 +7,7 @@ use super::binding::OpenBinding;
 use crate::model::{Instant, PodKey, Str};
 use crate::snapshot::{PodInfo, PodVolume};
 
-/// Pods that have a node and that the watch does not show there yet, by uid.
+/// The bindings, by pod uid, from the choice of a node until the watch reports the pod as bound.
 #[derive(Default)]
 pub(super) struct Bindings {
     awake: BTreeMap<Str, Box<OpenBinding>>,
@@ -56,7 +56,7 @@ impl Bindings {
         self.awake.len() + self.asleep.len()
     }
 
-    /// The active bindings, in uid order. Sleeping bindings have no open call and nothing to post.
+    /// The bindings that are awake, in uid order. The rest have no open call and nothing to post.
     pub(super) fn awake(&self) -> impl Iterator<Item = &OpenBinding> {
         self.awake.values().map(Box::as_ref)
     }

@@ -20,14 +20,14 @@ use crate::snapshot::{Extenders, PodInfo};
 pub struct OpenCalls {
     /// The schedulerNames of our profiles.
     pub(super) profiles: BTreeSet<Str>,
-    /// The extenders in use. A pod that needs any is annotated when its condition is written.
+    /// The extenders in use. A pod that needs one gets an annotation when PodScheduled is patched.
     pub(in crate::scheduler) extenders: Extenders,
     outbox: Vec<Effect>,
     last_id: u64,
     last_delay_id: u64,
     open: BTreeMap<EffectId, OpenCall>,
     leadership: Leadership,
-    /// Nothing is decided or bound before this time, because the API server answered 429.
+    /// No pod is scheduled or bound before this time, because the API server answered 429.
     pub(super) paused_until: Instant,
 }
 
@@ -53,7 +53,7 @@ impl OpenCalls {
         self.leadership = Leadership::Elected(term);
     }
 
-    /// Whether this replica leads or runs alone. If not, it neither schedules nor binds pods.
+    /// Whether this replica is the leader, or leader election is off. Only then does it schedule.
     pub fn may_write(&self, now: Instant) -> bool {
         self.leadership.may_write(now)
     }
@@ -84,13 +84,13 @@ impl OpenCalls {
         self.emit(op, CALL_DEADLINE, now)
     }
 
-    /// Like [`Self::send_unshared`], with the longest timeout: webhooks for new pods are common,
-    /// and the API server drops a call that its client gives up.
+    /// Like [`Self::send_unshared`], with the longest timeout: admission webhooks often delay the
+    /// creation of a pod, and the API server aborts a call when the client times out.
     pub(in crate::scheduler) fn send_for_own_pod(&mut self, op: Op, now: Instant) -> EffectId {
         self.emit(op, ANSWER_MAX, now)
     }
 
-    /// Adds an effect to the outbox.
+    /// Queues an API call for sending, without tracking its reply.
     pub(in crate::scheduler) fn emit(
         &mut self,
         op: Op,
@@ -104,20 +104,20 @@ impl OpenCalls {
         id
     }
 
-    /// Writes the event about a delay. Its effect id comes from a separate range, so that the
-    /// replies in a recording without such events still match the ids of their calls.
+    /// Writes a SchedulingDelayed event. Its call id comes from a separate range, so that other
+    /// calls keep their ids when replaying a run that was recorded without such events.
     pub fn report_delay(&mut self, pod: &PodInfo, type_: &str, text: &str, now: Instant) {
         std::mem::swap(&mut self.last_id, &mut self.last_delay_id);
         self.record(pod, type_, DELAYED, "Scheduling", text, now);
         std::mem::swap(&mut self.last_id, &mut self.last_delay_id);
     }
 
-    /// Moves what is to be sent to `out`.
+    /// Moves all queued API calls to `out`, for the caller to send.
     pub fn hand_out(&mut self, out: &mut Vec<Effect>) {
         out.append(&mut self.outbox);
     }
 
-    /// Closes and returns the call that a reply answers. None unless [`Self::send`] has sent it.
+    /// Removes and returns the call that `reply` answers. None for calls not from [`Self::send`].
     pub fn end(&mut self, reply: &Reply, now: Instant) -> Option<OpenCall> {
         let call = self.open.remove(&reply.id)?;
         if let Outcome::Refused { code: 429, retry_after } = reply.outcome

@@ -1,9 +1,9 @@
 //! Makes the claims of a pod ready before its binding is posted.
 //!
-//! The binding remembers only what was decided for the claims, and what of it was written. What
-//! comes next follows from the claims and volumes as they are, so a write that was lost is sent
-//! again, and a scheduler that restarts goes on where it stopped. Each write holds for one version
-//! of its object: one that arrives late meets another version and is refused.
+//! A binding remembers only the decision for each claim, and whether that decision was written. The
+//! next step is derived from the current claims and volumes, so a lost write is sent again, and a
+//! restarted scheduler continues where it stopped. Each write has a resourceVersion precondition,
+//! so a late write is refused if the object has changed.
 
 use std::time::Duration;
 
@@ -19,12 +19,12 @@ use crate::scheduler::effect::{CALL_DEADLINE, Op, Outcome};
 use crate::scheduler::event::Reply;
 use crate::snapshot::{ClaimDecision, Volumes};
 
-/// How long the watch may take to show a write before the write is sent again.
+/// A write is sent again if no watch event confirms the write within this time.
 const SHOWN_WITHIN: Duration = Duration::from_secs(2);
 /// How long to wait after a write that had a conflict, found no object, or may be lost.
 const CONFLICT_PAUSE: Duration = Duration::from_millis(250);
 
-/// The writes about claims and volumes that got no answer. They may still be carried out.
+/// The writes to claims and volumes that got no answer, and so could still take effect.
 #[derive(Debug, Default)]
 pub(super) struct LostWrites(Vec<Write>);
 
@@ -36,7 +36,7 @@ impl LostWrites {
 
     /// Remembers a write whose outcome is unknown, and forgets those that can no longer succeed.
     pub(super) fn note_answer(&mut self, write: &Write, outcome: &Outcome, volumes: &Volumes) {
-        // The object has another version now, so an earlier copy of this write must fail.
+        // These outcomes mean that the object has changed or is gone, so earlier copies must fail.
         let has_moved =
             matches!(outcome, Outcome::Applied(_) | Outcome::Refused { code: 404 | 409, .. });
         self.0.retain(|lost| may_land(lost, volumes) && !(has_moved && lost == write));
@@ -61,7 +61,7 @@ fn may_land(write: &Write, volumes: &Volumes) -> bool {
 }
 
 impl OpenBinding {
-    /// Does what the pod's claims need next. Posts the binding if they are ready.
+    /// Takes the next step to get the pod's claims bound. Posts the binding once they are ready.
     pub(super) fn prepare(
         &mut self,
         calls: &mut OpenCalls,
@@ -92,7 +92,7 @@ impl OpenBinding {
             Progress::Do(_) if now < calls.paused_until => calls.paused_until,
             Progress::Do(_) if is_expired => return Some(Requeue::AtOnce),
             Progress::Do(writes) => {
-                // Check that the pod still fits: a repeated write is seconds after the last check.
+                // Check that the pod still fits: on a retry, the last check can be seconds old.
                 if !is_first && let Some(requeue) = self.recheck_place(cache) {
                     return Some(requeue);
                 }
@@ -150,8 +150,8 @@ impl OpenBinding {
         None
     }
 
-    /// Records the version that a write has as its precondition. If another version of the object
-    /// lacks the write, somebody else has changed the object since.
+    /// Records the write's resourceVersion precondition. If the object later has another version
+    /// but lacks the written value, somebody else has changed the object.
     fn note_version(&mut self, write: &Write) {
         let (Write::BindVolume { resource_version: sent, .. }
         | Write::SelectNode { resource_version: sent, .. }) = write;
@@ -170,7 +170,7 @@ impl OpenBinding {
     }
 }
 
-/// Marks a decision as written if the claim or volume shows it, because the response may be lost.
+/// Marks a decision as written if the cached claim or volume has the value, as replies can be lost.
 fn note_shown(decision: &mut ClaimDecision, volumes: &Volumes) {
     let claim = volumes.claim(decision.claim());
     match decision {

@@ -1,5 +1,5 @@
-//! Whether this scheduler may decide and write: always if it runs alone, else for the term of the
-//! lease. A standby only keeps its cache up to date.
+//! Whether this replica is allowed to schedule and write: always without leader election, otherwise
+//! only while it has the leader lease. A standby only keeps its cache up to date.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ pub(super) enum Leadership {
     /// There is no lease, and no other scheduler of this name.
     #[default]
     Alone,
-    /// Leader election is on. Has this replica's term, or None if it is not the leader.
+    /// Leader election is on. Contains this replica's term as leader, or None on a standby.
     Elected(Option<Term>),
 }
 
@@ -24,8 +24,8 @@ impl Leadership {
         }
     }
 
-    /// The epoch and the deadline of an effect with this timeout. After the end of the term, the
-    /// deadline has already passed, so the effect is not sent.
+    /// The id of the leader term, and the deadline for sending an API call: after `timeout`, or at
+    /// the term's end if sooner. On a standby the deadline is in the past, so nothing is sent.
     pub(super) fn limits(self, now: Instant, timeout: Duration) -> (LeaseEpoch, Instant) {
         let latest = now.plus(timeout);
         match self {

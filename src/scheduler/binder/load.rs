@@ -15,14 +15,14 @@ use crate::snapshot::PodInfo;
 
 /// The most open calls younger than `SLOW_AFTER`. More would not bind more pods per second.
 pub const CALLS_MAX: u32 = 32;
-/// After this time without an answer a call is slow, and another one may start in its place.
+/// A call that is unanswered for this long is slow, and frees its slot for another call.
 pub const SLOW_AFTER: Duration = Duration::from_millis(250);
-/// The most open calls and bindings in doubt of one namespace. This is enough for full speed.
+/// The limit per namespace on open calls plus bindings of unknown outcome. Enough for full speed.
 pub const NAMESPACE_CALLS_MAX: u32 = 16;
 /// Like `NAMESPACE_CALLS_MAX`, per controller. Lower, to leave calls for the rest of the namespace.
 pub const OWNER_CALLS_MAX: u32 = 12;
-/// Scheduling pauses while this many bindings have an unknown outcome. That takes many namespaces,
-/// so it means that the API server is not answering at all.
+/// Scheduling pauses while this many bindings have an unknown outcome. Only many namespaces
+/// together can reach this number, so reaching it means that the API server is not answering.
 pub const IN_DOUBT_MAX: u32 = 256;
 
 /// The calls in flight, and how many more may start.
@@ -48,7 +48,7 @@ struct Share {
 }
 
 impl Load {
-    /// The pod's controller or namespace, if that has reached its limit on calls.
+    /// Returns the pod's controller or namespace if it has reached its limit on open calls.
     pub fn full_of(&self, pod: &PodInfo) -> Option<Origin> {
         Origin::of(pod).find(|origin| self.room_of(origin) == 0)
     }
@@ -65,7 +65,7 @@ impl Load {
         calls_max(origin).saturating_sub(self.share(origin).calls)
     }
 
-    /// Whether slow or unanswered calls alone fill the call limit of a namespace or controller.
+    /// Whether slow calls and bindings of unknown outcome fill a namespace's or controller's limit.
     pub fn is_stuck(&self, origin: &Origin) -> bool {
         self.share(origin).late >= calls_max(origin)
     }
@@ -92,7 +92,7 @@ fn calls_max(origin: &Origin) -> u32 {
 }
 
 impl Binder {
-    /// Counts the calls in flight and the bindings in doubt.
+    /// Counts the open calls and the bindings of unknown outcome, and how many calls can start now.
     pub fn load(&self, credit: Credit, now: Instant) -> Load {
         let mut load = Load { slow_at: now.plus(SLOW_AFTER), ..Load::default() };
         let mut quick = 0;

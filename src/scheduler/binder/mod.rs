@@ -44,9 +44,9 @@ pub struct Binder {
 
 /// A change that the scheduler must make to its cache and queue after a step of a binding.
 pub enum Update {
-    /// It is unknown whether the pod is bound. `no_answer` is true if its POST got no response.
+    /// Whether the pod is bound is unknown. `no_answer` is true if the binding POST got no reply.
     InDoubt { uid: Str, no_answer: bool },
-    /// The pod is not bound and will not be: its room is free.
+    /// The binding was abandoned, so the room reserved for the pod is free again.
     GivenUp { binding: Box<OpenBinding>, requeue: Requeue },
 }
 
@@ -60,7 +60,7 @@ impl Binder {
         }
     }
 
-    /// Starts to bind a pod that the cache counts on its node.
+    /// Starts to bind a pod. The cache must already have reserved the pod's room on the node.
     pub fn start(&mut self, binding: OpenBinding, cache: &Cache, now: Instant) -> Option<Update> {
         let uid = binding.pod.uid.clone();
         self.bindings.insert(binding);
@@ -72,19 +72,19 @@ impl Binder {
         self.bindings.insert(binding);
     }
 
-    /// Keeps a binding until [`Self::begin`] says that its room is secured.
+    /// Stores a binding without starting it. Call [`Self::begin`] once a hold protects the room.
     pub fn start_once_secured(&mut self, mut binding: OpenBinding) {
         binding.state = BindingState::Securing;
         self.bindings.insert(binding);
     }
 
-    /// The binding of a pod, if it waits until its room is secured.
+    /// The pod's binding, if that binding is waiting for a hold to protect the pod's room.
     pub fn securing(&self, uid: &str) -> Option<&OpenBinding> {
         self.bindings.get(uid).filter(|binding| binding.state == BindingState::Securing)
     }
 
-    /// Releases a binding whose room is now secured. It checks its node again and starts as soon as
-    /// the limits on open API calls allow it.
+    /// Ends a binding's wait for a hold. As soon as the limits on open API calls allow, the binding
+    /// checks that the pod still fits on the node, and starts.
     pub fn begin(&mut self, uid: &str, now: Instant) {
         if let Some(binding) = self.bindings.get_mut(uid) {
             binding.state = BindingState::Reserved;
@@ -97,8 +97,8 @@ impl Binder {
         self.bindings.get_mut(uid).into_iter().for_each(|binding| binding.accepted_at = Some(now));
     }
 
-    /// Handles the response to an API call. If the response contained a pod, `pod` is the cache's
-    /// current version of it.
+    /// Handles the response to an API call. `pod` is the cache's current version of the pod in the
+    /// response, or None if the response contained no pod.
     pub fn on_reply(
         &mut self,
         call: &OpenCall,
@@ -130,8 +130,8 @@ impl Binder {
         given_up.or_else(|| is_in_doubt.then(|| Update::InDoubt { uid: uid.clone(), no_answer }))
     }
 
-    /// The bindings whose next step is due: a pause has ended, claims may be ready, or the watch is
-    /// late in confirming them. [`Self::due_posts`] returns those whose next step is a POST.
+    /// The binding steps that are due, by pod uid: a pause has ended, claims need a check, or the
+    /// watch is late in confirming a binding. POSTs are left to [`Self::due_posts`].
     pub fn due(&mut self, now: Instant) -> Vec<(Str, BindingStep)> {
         self.bindings.tick(now);
         let due = self.bindings.awake();
@@ -166,7 +166,7 @@ impl Binder {
         self.give_up(uid, requeue, cache, now)
     }
 
-    /// Posts a binding if pod, node and claims are still as they were decided.
+    /// Continues a binding if its node and claims still suit the pod, and abandons it otherwise.
     pub fn post_again(&mut self, uid: &Str, cache: &Cache, now: Instant) -> Option<Update> {
         let binding = self.bindings.get_mut(uid)?;
         let requeue = binding.post_again(&mut self.calls, cache, now)?;
@@ -183,8 +183,8 @@ impl Binder {
         now: Instant,
     ) -> Option<Update> {
         let binding = self.bindings.get_mut(uid)?;
-        // No fence is needed if the pod is not retried, or only after it has changed: its new
-        // `resourceVersion` then makes the old POST fail.
+        // Skip the patch if the pod will never be retried, or will be retried only after a change.
+        // A change gives the pod a new `resourceVersion`, so the old POST fails anyway.
         let needs_no_fence = matches!(requeue, Requeue::No | Requeue::OnceChanged);
         if !needs_no_fence && binding.copy_may_land(cache) {
             binding.step(BindingStep::Fence, &mut self.calls, cache, now);
@@ -197,7 +197,7 @@ impl Binder {
         Some(Update::GivenUp { binding: Box::new(binding), requeue })
     }
 
-    /// Ends the binding of a pod that the watch shows on a node.
+    /// Removes and returns a pod's binding, once the pod is seen to be bound to any node.
     pub fn land(&mut self, pod: &PodInfo, now: Instant) -> Option<OpenBinding> {
         let mut binding = self.bindings.remove(&pod.uid)?;
         if binding.node == pod.node_name {
@@ -230,7 +230,7 @@ impl Binder {
         self.give_up(uid, requeue, cache, now)
     }
 
-    /// Whether a binding to `node` has not begun yet, or its POST has no certain outcome yet.
+    /// Whether any binding to `node` has not started, or has a POST that could still bind the pod.
     pub fn is_settling_on(&self, node: &str) -> bool {
         self.bindings.awake().any(|binding| *binding.node == *node && binding.state.may_land())
             || self.unstarted_on(node).next().is_some()
@@ -262,7 +262,7 @@ impl Binder {
         self.bindings.len()
     }
 
-    /// Wakes the bindings that wait for this claim, so that they check whether it is ready.
+    /// Wakes the bindings of the pods that use this claim, to check whether the claim is ready.
     pub fn note_claim_changed(&mut self, claim: &PodKey) {
         self.bindings.note_claim_changed(claim);
     }
@@ -274,12 +274,12 @@ impl Binder {
         bindings.count() + writes.count() + self.lost_writes.in_doubt(volumes)
     }
 
-    /// Whether a new call may start now.
+    /// Whether a new API call is allowed now: a slot is free, and no pause after a 429 is running.
     pub fn has_room(&self, load: &Load, now: Instant) -> bool {
         load.room > 0 && self.calls.paused_until <= now
     }
 
-    /// When a new call may start, unless a reply frees a slot earlier. None if no time is known.
+    /// When the next API call is allowed, unless a reply frees a slot earlier. None if unknown.
     pub fn next_room(&self, load: &Load, now: Instant) -> Option<Instant> {
         let next = if load.room > 0 { Some(now) } else { load.next_slow };
         next.map(|next| next.max(self.calls.paused_until))

@@ -1,4 +1,4 @@
-//! What users read about pods that are placed or not: events, and the condition PodScheduled.
+//! Reports scheduling results to users, through events and the PodScheduled condition.
 
 use super::binding::{Again, BindingStep, OpenBinding};
 use super::calls::OpenCalls;
@@ -40,12 +40,12 @@ impl OpenCalls {
         self.record(pod, "Warning", reason, "Scheduling", text, now);
     }
 
-    /// Reports that a pod was not placed. The condition is written only if it changes.
+    /// Reports a scheduling failure in an event, and updates PodScheduled if its text differs.
     pub fn report_failure(&mut self, pod: &PodInfo, reason: &str, message: &str, now: Instant) {
         self.report_unscheduled(pod, reason, message, None, now);
     }
 
-    /// Like [`Self::report_failure`], and also stores the wait of a member in an annotation.
+    /// Like [`Self::report_failure`], and records the member's wait for a node in an annotation.
     pub(crate) fn report_unscheduled(
         &mut self,
         pod: &PodInfo,
@@ -54,7 +54,7 @@ impl OpenCalls {
         wait: Option<&WaitRecord>,
         now: Instant,
     ) {
-        // Omit the wait if the annotations are nearly full, or the whole patch could be refused.
+        // Omit `wait` if the annotations are near the size limit: it could get the patch refused.
         let wait = wait.filter(|_| pod.annotation_bytes <= OTHER_ANNOTATIONS_MAX);
         let is_new_wait = wait.is_some() && wait != pod.template.wait.as_deref();
         let message = cut(message);
@@ -106,8 +106,8 @@ impl OpenBinding {
         }
     }
 
-    /// Reports that the pod is bound to the node that was chosen. The answer to the POST, a look-up
-    /// and the watch may all show it, and the first one counts.
+    /// Reports that the pod is bound to the chosen node. Only the first call reports, because the
+    /// POST's reply, a GET of the pod and the watch can each confirm the same binding.
     pub(super) fn report_scheduled(&mut self, calls: &mut OpenCalls, now: Instant) {
         if self.is_reported {
             return;
@@ -127,7 +127,7 @@ impl OpenBinding {
         calls.report_failure(pod, "SchedulerError", &message, now);
     }
 
-    /// Reports why the last POST failed, if there was one.
+    /// Reports why the last POST failed. Does nothing if no failure is recorded.
     pub(super) fn report_failure(&self, calls: &mut OpenCalls, now: Instant) {
         if self.failure.is_empty() {
             return;

@@ -90,8 +90,8 @@ impl OpenBinding {
             .or_else(|| self.post(calls, cache, now))
     }
 
-    /// Checks pod and node on the latest state, as if the pod were not on its node. If the binding
-    /// must not be posted any more, returns when the pod is tried again.
+    /// Checks that the pod is unchanged and still fits on the node, ignoring its own reservation.
+    /// Returns None if so. Otherwise the binding must end, and the result says when to retry.
     pub(super) fn recheck_place(&self, cache: &Cache) -> Option<Requeue> {
         let Some(pod) = cache.pod(&self.pod.uid).filter(|pod| !pod.terminating) else {
             return Some(Requeue::No);
@@ -103,7 +103,7 @@ impl OpenBinding {
             return None;
         }
         let view = cache.snapshot.view_with(Overlay::without([pod]));
-        // Ignore another node that a claim still names after provisioning has timed out there.
+        // Ignore a claim's selected node if left over from provisioning that timed out elsewhere.
         let has_old_node = new_claims(pod, &view)
             .any(|claim| claim.selected_node.as_ref().is_some_and(|node| *node != self.node));
         let view = if has_old_node { view.without_selected_nodes(pod) } else { view };
@@ -124,8 +124,8 @@ impl OpenBinding {
         (!matches!(progress, Progress::Done)).then_some(Requeue::AtOnce)
     }
 
-    /// Patches `status.nominatedNodeName` at the version that the lost POST carried. The value has
-    /// to change, because a patch that changes nothing makes no new version.
+    /// Stops an earlier POST from succeeding, by patching `status.nominatedNodeName` at that POST's
+    /// resourceVersion. The value must change, because a no-op patch creates no new version.
     fn fence(&mut self, calls: &mut OpenCalls, cache: &Cache, now: Instant) {
         let pod = self.pod_now(cache).clone();
         let is_same = (pod.nominated_node == self.node) != planted(Bug::FenceUnchanged);

@@ -16,31 +16,31 @@ const URGENT_DELAY: Duration = Duration::from_secs(1);
 /// The most groups checked in one pass of the scheduler loop, so that pending pods are not delayed.
 const CHECKED_MAX: usize = 16;
 
-/// Something that repair should mend.
+/// A problem that repair should fix.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Need {
     /// A pending member, by its uid.
     Room(Str),
-    /// A group that one failure would stop.
+    /// A group that would stop working if one failure domain were lost.
     Spread(GroupKey),
 }
 
 /// The groups and pending members that repair has to look at, and when.
 #[derive(Debug, Default)]
 pub(super) struct Agenda {
-    /// When the next round starts.
+    /// When the next search for moves starts. None if no search is scheduled.
     pub due: Option<Instant>,
     /// The groups that may have changed since they were checked.
     changed: BTreeSet<GroupKey>,
     is_all_changed: bool,
-    /// The groups that one failure would stop, each with the time until which repair skips it.
+    /// The groups that losing one failure domain would stop. Each is skipped until the given time.
     exposed: BTreeMap<GroupKey, Instant>,
-    /// What is left of the current round.
+    /// The problems that the current search for moves has not looked at yet.
     pub round: VecDeque<Need>,
 }
 
 impl Agenda {
-    /// Schedules a round, because a change in the cluster may allow a move.
+    /// Schedules a search for moves, because a change in the cluster can make a move possible.
     pub(super) fn note_change(&mut self, now: Instant) {
         self.wake_at(now.plus(ROUND_DELAY));
     }
@@ -66,7 +66,7 @@ impl Agenda {
         self.exposed.entry(key.clone()).and_modify(|rest| *rest = until);
     }
 
-    /// Updates `exposed` for a batch of changed groups. Returns whether no changed group is left.
+    /// Checks a batch of changed groups for bad spread. Returns true if none is left to check.
     pub(super) fn check_changed(&mut self, context: &Context<'_>) -> bool {
         let view = context.view();
         if std::mem::take(&mut self.is_all_changed) {
@@ -89,7 +89,7 @@ impl Agenda {
         self.changed.is_empty()
     }
 
-    /// Queues the `pending` members and the due groups. Returns all needs, even those not yet due.
+    /// Queues `pending` members and badly spread groups. Returns those plus the postponed groups.
     pub(super) fn begin_round(&mut self, pending: Vec<Str>, now: Instant) -> BTreeSet<Need> {
         self.due = None;
         let due = self.exposed.iter().filter(|(_, rest)| **rest <= now);

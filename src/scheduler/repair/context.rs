@@ -49,7 +49,7 @@ impl<'a> Context<'a> {
         memberships.into_iter().find(|membership| membership.voter).map(|one| one.key.cluster)
     }
 
-    /// The name of a pod's node; empty if it has none.
+    /// The name of a pod's node, or "" if the pod has no node.
     pub(super) fn node_of(&self, pod: &PodInfo) -> Str {
         let snapshot = &self.cache.snapshot;
         let node = snapshot.node_of(&pod.uid);
@@ -61,7 +61,7 @@ impl<'a> Context<'a> {
         Exposure::of(group, &self.domains) != Exposure::default()
     }
 
-    /// Whether a pod is being deleted, and its room can be counted on.
+    /// Whether a pod is terminating and not stuck, so that its room will soon be free.
     pub(super) fn is_leaving(&self, pod: &PodInfo) -> bool {
         pod.terminating && !self.deletions.is_stuck(&pod.key, self.now)
     }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use crate::api::{self, Change};
 use crate::model::{Instant, PodKey};
 
-/// After this time, repair no longer waits for the room of a terminating pod.
+/// Once a pod has been terminating for this long, repair stops expecting its room to become free.
 pub(super) const STUCK_AFTER: Duration = Duration::from_secs(10 * 60);
 
 /// When each pod was first seen as terminating.

@@ -1,5 +1,4 @@
-//! How often repair may act: for one member, for one namespace, and in a cluster that is in
-//! trouble.
+//! Limits repair: moves per member, evictions per namespace, and no moves during a wide outage.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -44,7 +43,7 @@ impl History {
         self.0.push_back(Attempt { at: now, member: object.pod(), displaced });
     }
 
-    /// When a member that was moved recently may move again. None if it may move now.
+    /// When a recently moved member is allowed to move again. None means now.
     pub(super) fn pause_of(&self, member: &PodKey, now: Instant) -> Option<Instant> {
         let own = self.within(DAY, now).filter(|attempt| attempt.member == *member);
         let times: Vec<Instant> = own.map(|attempt| attempt.at).collect();
@@ -56,19 +55,19 @@ impl History {
         (now < end).then_some(end)
     }
 
-    /// How many pods the databases of a namespace have displaced in the last hour.
+    /// How many pods repair has evicted in the last hour to make room for this namespace's members.
     pub(super) fn displaced_by(&self, namespace: &str, now: Instant) -> usize {
         let own = self.within(HOUR, now).filter(|attempt| attempt.member.namespace == namespace);
         own.map(|attempt| attempt.displaced.len()).sum()
     }
 
-    /// How many pods of a namespace repair has displaced in the last hour.
+    /// How many of this namespace's pods repair has evicted in the last hour to make room.
     pub(super) fn displaced_in(&self, namespace: &str, now: Instant) -> usize {
         let all = self.within(HOUR, now).flat_map(|attempt| &attempt.displaced);
         all.filter(|other| **other == namespace).count()
     }
 
-    /// When the oldest displacement stops counting against `evictions_per_hour`.
+    /// When the oldest eviction of the last hour stops counting against `evictions_per_hour`.
     pub(super) fn next_relief(&self, now: Instant) -> Option<Instant> {
         let oldest = self.within(HOUR, now).find(|attempt| !attempt.displaced.is_empty())?;
         Some(oldest.at.plus(HOUR))
@@ -79,7 +78,7 @@ impl History {
     }
 }
 
-/// Whether a whole zone is down, or more than a tenth of the nodes and more than one.
+/// Whether a whole zone is down, or more than a tenth of all nodes (and at least two) are down.
 pub(super) fn is_wide_outage(view: &View<'_>) -> bool {
     let table = view.nodes();
     let is_down = |node: &NodeIndex| table.info(*node).is_not_ready();

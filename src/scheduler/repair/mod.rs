@@ -1,4 +1,4 @@
-//! Repair: moves badly placed members, and makes room for those that wait.
+//! Repair: moves badly placed members, and makes room for pending members.
 //! `docs/reference/repair.md` has the rules.
 //!
 //! ```text
@@ -71,7 +71,7 @@ impl Scheduler {
         self.repair.as_ref().map(|repair| &repair.settings)
     }
 
-    /// Marks the groups that `change` affects and schedules a search. Runs before the cache update.
+    /// Schedules a check of the groups that `change` affects. Call before updating the cache.
     pub(super) fn note_for_repair(&mut self, change: &ObjectChange, now: Instant) {
         let Some(repair) = &mut self.repair else { return };
         let snapshot = &self.cache.snapshot;
@@ -133,7 +133,7 @@ impl Scheduler {
         }
     }
 
-    /// Marks the groups of a newly bound pod for a check, because the pod may crowd a domain.
+    /// Marks a newly bound pod's groups for a check: too many members may share a failure domain.
     pub(super) fn note_placed_for_repair(&mut self, pod: &PodInfo) {
         if let Some(repair) = &mut self.repair {
             let groups = self.cache.snapshot.groups().of_known(&pod.uid);
@@ -141,7 +141,7 @@ impl Scheduler {
         }
     }
 
-    /// Adds a pod that got no node to those for which repair may make room.
+    /// Records a pod that found no node, so that repair considers making room for the pod.
     pub(super) fn note_pending_for_repair(&mut self, queued: &QueuedPod, now: Instant) {
         // Skip pods that need an extender, which could refuse the room that repair makes.
         if !self.needs_extenders(&queued.pod)
@@ -151,7 +151,7 @@ impl Scheduler {
         }
     }
 
-    /// Repair's requests for new nodes, for members for which it cannot make room.
+    /// The requests for new nodes that repair has made for members and that are still needed.
     pub(super) fn requests_of_repair(&self) -> impl Iterator<Item = NodeRequest> {
         let all = self.repair.iter().flat_map(|repair| &repair.rounds.requests);
         let open = all.filter(|(need, _)| match need {
@@ -170,7 +170,7 @@ impl Scheduler {
         self.repair.iter().flat_map(|repair| repair.moves.leaving())
     }
 
-    /// Passes the reply to an API call that is not part of a binding on to the moves.
+    /// Passes an API reply to the moves. Replies to the calls of a binding do not come here.
     pub(super) fn on_repair_reply(&mut self, reply: &Reply, now: Instant) {
         if let Some(Turn { context, moves, calls, .. }) = self.turn(now) {
             moves.on_reply(reply, &context, calls);

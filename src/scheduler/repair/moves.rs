@@ -23,7 +23,7 @@ const ACTIVE_IN_NAMESPACE_MAX: usize = 4;
 /// The most proposals, in the cluster and in one namespace.
 const PROPOSED_MAX: usize = 200;
 const PROPOSED_IN_NAMESPACE_MAX: usize = 20;
-/// The most finished Moves that are kept. Beyond it, the oldest are deleted before the usual day.
+/// The most finished Moves kept. Moves are normally kept for a day; any excess goes oldest first.
 const ENDED_MAX: usize = 500;
 
 #[derive(Debug, Default)]
@@ -36,7 +36,7 @@ pub(super) struct Moves {
 }
 
 impl Moves {
-    /// Applies a watch event. Returns the Move if it is new to this process and not a proposal.
+    /// Applies a watch event. Returns the Move if new to this process and not in phase `Proposed`.
     pub(super) fn observe(&mut self, change: Change<Move>, now: Instant) -> Option<&Move> {
         let key = change.key();
         self.is_changed = true;
@@ -62,7 +62,7 @@ impl Moves {
         self.records.values().take_while(move |_| any).filter(|record| record.phase().is_active())
     }
 
-    /// The uids of the members that are leaving.
+    /// The uids of the members that moves in progress might already have evicted.
     pub(super) fn leaving(&self) -> impl Iterator<Item = Str> {
         let forgets = planted(Bug::TwoMovesAtOnce) || planted(Bug::PreemptDuringMove);
         let evicting = self.active().filter(move |record| record.may_have_evicted() && !forgets);
@@ -74,8 +74,8 @@ impl Moves {
         !self.has_active && !self.is_changed && self.due.is_none_or(|due| now < due)
     }
 
-    /// Whether the move `new` may start. One member of a database moves at a time, but room may be
-    /// made for a pending member meanwhile. A target node takes one move at a time.
+    /// Whether the limits on concurrent moves let `new` start. Each target node and each database
+    /// has one move at a time. A move for a pending member is exempt from the limit per database.
     pub(super) fn has_slot_for(&self, new: &Move, holds: &Holds) -> bool {
         let namespace = &new.metadata.namespace;
         // Count a finished move until its end is stored: a new leader would see it as running.
@@ -102,7 +102,7 @@ impl Moves {
             && beside.len() < ACTIVE_IN_NAMESPACE_MAX
     }
 
-    /// The targets of earlier moves whose members have not yet been seen to start there.
+    /// The nodes that running members are moving to, or where a member is down after a failed move.
     pub(super) fn unproven_targets(&self, context: &Context<'_>) -> NodeSet {
         let view = context.view();
         let all = self.records.values().map(Record::wanted);
@@ -110,8 +110,8 @@ impl Moves {
         unproven.filter_map(|object| view.nodes().find(&object.spec.to)).collect()
     }
 
-    /// Until when `new` must wait, if at all. It waits an hour after a move of its database has
-    /// failed, or after its member was already moved off the node that it would now leave.
+    /// Until when `new` must wait: an hour after a move in the same database failed, or after the
+    /// same member was moved off the same node. None means no wait. Pending members never wait.
     pub(super) fn pause_before(&self, new: &Move, now: Instant) -> Option<Instant> {
         let is_reason = |record: &&Record| {
             let old = record.wanted();
@@ -223,7 +223,7 @@ impl Moves {
         }
     }
 
-    /// Marks old finished Moves for deletion. Drops finished or withdrawn ones that are not stored.
+    /// Marks old finished Moves for deletion. Forgets finished or withdrawn Moves once not stored.
     fn expire(&mut self, now: Instant) {
         self.records.retain(|_, record| {
             let is_over = has_ended(record) || record.retention == Retention::Delete;

@@ -1,4 +1,4 @@
-//! The places that a move holds for its member: the target, and the node that the member leaves.
+//! The holds that a move needs: one on the target node, and one on the node that the member leaves.
 
 use std::sync::Arc;
 
@@ -39,7 +39,7 @@ impl Scheduler {
         own.any(|object| places(object).any(|place| place == node))
     }
 
-    /// The target that a move holds for a pending pod.
+    /// The target node of the move that holds room for this pending pod, if there is such a move.
     pub(in crate::scheduler) fn move_target(&self, pod: &PodInfo) -> Option<&Str> {
         let object = self.active_moves().find(|object| {
             self.heir_of(&object.pod(), &object.spec.to).is_some_and(|heir| heir.uid == pod.uid)
@@ -47,7 +47,7 @@ impl Scheduler {
         Some(&object.spec.to)
     }
 
-    /// Whether a move is displacing pods for this pending pod.
+    /// Whether a move is evicting other pods to make room for this pending pod.
     pub(in crate::scheduler) fn is_getting_room(&self, pod: &PodInfo) -> bool {
         self.active_moves().any(|object| {
             object.spec.pod_uid == pod.uid && object.status.phase == MovePhase::MakingRoom
@@ -59,7 +59,7 @@ impl Scheduler {
         records.map(Record::wanted).filter(|object| !object.is_of_command())
     }
 
-    /// The pending pod that will arrive on the target, or a prediction if it is not created yet.
+    /// The pending pod for the move's target. While the old pod exists, its predicted replacement.
     fn arriving(&self, object: &Move) -> Option<Arc<PodInfo>> {
         let pod = self.cache.pod(self.cache.uid_of(&object.pod())?)?;
         let is_member = pod.uid == object.spec.pod_uid;
@@ -73,8 +73,9 @@ impl Scheduler {
     }
 }
 
-/// The nodes to hold for a move. kube-scheduler counts a hold in addition to the running member, so
-/// the old place is held only after the displaced pods have found their nodes.
+/// The nodes to hold for a move: the target and, once room is made there, the member's old node.
+/// kube-scheduler reserves room for both the hold and the running member, so holding the old node
+/// earlier would take room from the pods evicted from the target.
 pub(super) fn places(object: &Move) -> impl Iterator<Item = &Str> {
     let is_leaving = !object.spec.from.is_empty() && object.status.phase != MovePhase::MakingRoom;
     [&object.spec.to].into_iter().chain(is_leaving.then_some(&object.spec.from))

@@ -1,4 +1,4 @@
-//! Decides what helps one database. The search goes on in small steps between scheduling cycles.
+//! Searches for a move that helps one database, in small steps between scheduling cycles.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -26,13 +26,13 @@ const MEMBERS_MAX: usize = 8;
 pub(super) struct Search {
     /// The members that are still to be looked at, by uid.
     members: VecDeque<Str>,
-    /// The uid of a member, and a node on which room may be made for it.
+    /// The attempts to make room that are still to be tried, as (member uid, node name).
     targets: VecDeque<(Str, Str)>,
-    /// The best plan so far. The search stops as soon as a plan has no restrictions.
+    /// The best plan so far. The search stops at the first plan that needs no person's approval.
     pub plan: Option<Move>,
     /// The request for a new node, used if no room can be made.
     pub request: Option<NodeRequest>,
-    /// Whether freed room or pods becoming ready may later allow a move that needs no approval.
+    /// Whether an automatic move could become possible later, as room frees up or pods get ready.
     pub may_change: bool,
     /// Pods that are being deleted will make enough room.
     pub awaits_room: bool,
@@ -49,8 +49,8 @@ impl Search {
         Self { members, ..Self::default() }
     }
 
-    /// Looks at one member or one node. Returns whether the search has ended. No running member
-    /// goes to one of the `avoided` nodes.
+    /// Looks at one member or one node. Returns whether the search has ended. The `avoided` nodes
+    /// are excluded as targets for running members.
     pub(super) fn step(&mut self, context: &Context<'_>, avoided: &NodeSet) -> bool {
         if let Some(pod) = self.members.pop_front().and_then(|uid| context.cache.pod(&uid)) {
             if pod.node_name.is_empty() {
@@ -76,7 +76,7 @@ impl Search {
         }
     }
 
-    /// Finds target nodes for a member that waits for a safe node, or that fits on none.
+    /// Queues the nodes on which to try making room for a pending member.
     fn look_at_pending(&mut self, pod: &Arc<PodInfo>, context: &Context<'_>) -> Option<()> {
         let view = context.view();
         let framework = context.framework_of(pod)?;
@@ -107,7 +107,7 @@ impl Search {
         Some(())
     }
 
-    /// Searches for a safer place for a running member of a group that one failure would stop.
+    /// Searches for a safer node for a running member of a badly spread group.
     fn look_at_placed(
         &mut self,
         pod: &Arc<PodInfo>,
@@ -166,7 +166,7 @@ impl Search {
         Some(())
     }
 
-    /// The reasons why moving `pod` needs a person's approval. None if it must not move now.
+    /// The reasons why moving `pod` needs a person's approval. None if `pod` must not move now.
     fn restrictions(
         &mut self,
         pod: &PodInfo,
@@ -238,8 +238,8 @@ impl Search {
 }
 
 impl Context<'_> {
-    /// The members that share a domain whose failure would stop the group. Those that were moved
-    /// lately come last.
+    /// The uids of the members that share a failure domain whose loss would stop the group. Members
+    /// that must wait after a recent move come last.
     fn crowded_members(&self, key: &GroupKey) -> VecDeque<Str> {
         let view = self.view();
         let Some(group) = GroupStanding::of(&view, &self.domains, key) else {

@@ -1,4 +1,4 @@
-//! Counts the ready pods of each application, so that its last ready pod is displaced last.
+//! Counts each application's ready pods, so that repair can avoid evicting the last one.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,7 +8,7 @@ use crate::model::{Selector, Str};
 use crate::placement::Health;
 use crate::snapshot::PodInfo;
 
-/// The number of ready pods of each controller. A namespace is counted when it is first needed.
+/// The number of ready pods of each controller, computed for each namespace on first use.
 pub(super) struct ReadyPods<'a> {
     context: &'a Context<'a>,
     /// By namespace, and by the uid of the controller.

@@ -12,11 +12,11 @@ use crate::scheduler::{EffectId, Op, RepairOp};
 use crate::snapshot::Snapshot;
 use crate::steps::Command;
 
-/// A write is sent again if the watch does not show it within this time.
+/// A write is sent again if no watch event confirms the write within this time.
 const SHOWN_WITHIN: Duration = Duration::from_secs(5);
 /// How long to wait before repeating a write that the API server has refused.
 pub(super) const REFUSAL_PAUSE: Duration = Duration::from_secs(5 * 60);
-/// After this long in one phase, repair takes over a move from `plan --apply`, which may have died.
+/// Repair takes over a move that stays in one phase this long, in case `plan --apply` has died.
 const COMMAND_EVICTING_MAX: Duration = Duration::from_secs(10 * 60);
 const COMMAND_RETURNING_MAX: Duration = Duration::from_secs(2 * 60 * 60);
 
@@ -24,14 +24,14 @@ const COMMAND_RETURNING_MAX: Duration = Duration::from_secs(2 * 60 * 60);
 #[derive(Debug)]
 pub(super) struct Record {
     pub executor: Executor,
-    /// The version and the status that the watch shows.
+    /// The Move's resourceVersion and status from the watch. None if not seen yet, or deleted.
     pub stored: Option<(Str, MoveStatus)>,
     pub retention: Retention,
     /// Whether this process runs the move. False for another process's move until it is taken over.
     pub is_own: bool,
     /// The problem for which this process proposed the move. None for any other move.
     pub need: Option<Need>,
-    /// The last write, and when the next one may be sent.
+    /// The id of the last write to the Move object, and the earliest time for the next write.
     pub write: Option<(EffectId, Instant)>,
     /// The calls of the executor that have no answer yet.
     pub calls: Vec<(EffectId, Call)>,
@@ -42,12 +42,12 @@ pub(super) struct Record {
 pub(super) enum Retention {
     Keep,
     Delete,
-    /// Somebody has deleted the Move. A member that may have left is still brought back.
+    /// Somebody has deleted the Move. If the member might be evicted already, the move continues.
     Deleted,
 }
 
 impl Record {
-    /// The record for a plan, only `Proposed` if it has restrictions. `salt` makes its name unique.
+    /// Records a planned move, as `Proposed` if it needs a person. `salt` makes the name unique.
     pub(super) fn planned(planned: &moves::Move, database: Str, salt: u64, now: Instant) -> Self {
         let mut object = planned.object(database, &format!("{salt} {}", now.0));
         if !planned.restrictions.is_empty() {
@@ -72,7 +72,7 @@ impl Record {
         }
     }
 
-    /// The move as it should be stored.
+    /// The desired state of the Move object in the API server.
     pub(super) fn wanted(&self) -> &Move {
         &self.executor.object
     }
@@ -102,7 +102,7 @@ impl Record {
         self.stored.as_ref().is_some_and(|(_, status)| *status == self.wanted().status)
     }
 
-    /// Whether the member may have been evicted, even if the watch does not show it yet.
+    /// Whether the member might have been evicted, even if no watch event has confirmed that yet.
     pub(super) fn may_have_evicted(&self) -> bool {
         self.executor.may_have_evicted() || (!self.is_own && self.phase() == MovePhase::Evicting)
     }

@@ -1,4 +1,4 @@
-//! Finds the stateless pods that make room for a member, and that fit elsewhere.
+//! Chooses stateless pods to evict to make room for a member. Each must fit on another node.
 
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use crate::safety::consent::{is_switched_off, may_displace};
 use crate::safety::is_displaceable;
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
 
-/// The most pods that leave for one member.
+/// The most pods that are evicted for one member.
 const DISPLACED_MAX: usize = 16;
 /// The most pods on one node that are considered for eviction.
 const CANDIDATES_MAX: usize = 32;
@@ -30,7 +30,7 @@ pub(super) struct RoomSearch<'a> {
 }
 
 impl<'a> RoomSearch<'a> {
-    /// None for a member of another scheduler.
+    /// Returns None if `member` belongs to another scheduler.
     pub(super) fn new(context: &'a Context<'a>, member: &'a Arc<PodInfo>) -> Option<Self> {
         let framework = context.framework_of(member)?;
         Some(Self { context, framework, member, obeys_budgets: true })
@@ -44,8 +44,8 @@ impl<'a> RoomSearch<'a> {
             && Self { obeys_budgets: false, ..self }.displaced_from(target).is_some()
     }
 
-    /// The nodes on which evicting stateless pods would free enough room. Those on which each
-    /// application can keep a ready pod come first, and then the ones that lack least.
+    /// The nodes on which evicting stateless pods would free enough room. Nodes where no
+    /// application would lose its last ready pod come first. Ties go to the smallest shortfall.
     pub(super) fn targets(&self, nodes: &NodeSet) -> Vec<NodeIndex> {
         let view = self.context.view();
         let demands = demands(self.member.template.requests.iter(), &view);
@@ -82,8 +82,8 @@ impl<'a> RoomSearch<'a> {
         nodes
     }
 
-    /// The pods to evict so that the member fits on `target`. Empty if pods that are already
-    /// terminating free enough room. None if no room can be made.
+    /// The pods to evict so that the member fits on `target`. An empty list means that enough room
+    /// is free, or will be once terminating pods are gone. None if no room can be made.
     pub(super) fn displaced_from(&self, target: NodeIndex) -> Option<Vec<Arc<PodInfo>>> {
         let ready = &mut ReadyPods::new(self.context);
         let candidates = self.candidates(target, ready);
@@ -91,8 +91,8 @@ impl<'a> RoomSearch<'a> {
             return None;
         }
 
-        // If the greedy choice fails, try each pod alone: a pod chosen early may have used the only
-        // other room for a later pod, whose eviction alone would be enough.
+        // If the greedy choice fails, try each pod alone. Evicting one pod could be enough, but the
+        // greedy choice may have given that pod's only alternative node to an earlier pod.
         let candidates = &candidates[..candidates.len().min(CANDIDATES_MAX)];
         self.take_in_order(candidates, target, ready).or_else(|| {
             let mut enough = candidates.chunks(1).filter(|pod| self.fits_without(pod, target));
@@ -129,14 +129,14 @@ impl<'a> RoomSearch<'a> {
         (displaced.len() <= DISPLACED_MAX).then_some(displaced)
     }
 
-    /// Whether the member has room on a node although no pod leaves it.
+    /// Whether the member fits on `target` right now, with all other pods still there.
     pub(super) fn fits_now(&self, target: NodeIndex) -> bool {
         let view = self.context.view().with(Overlay::without([self.member]));
         self.framework.fits(self.member, &view, target)
     }
 
-    /// Whether the member passes all filters on `target` once `displaced` are gone, including the
-    /// filters that compare nodes with each other. So it has to evaluate all nodes.
+    /// Whether the member passes all filters on `target` once `displaced` are gone. Evaluates all
+    /// nodes, because some filters compare nodes with each other.
     pub(super) fn would_take(&self, target: NodeIndex, displaced: &[Arc<PodInfo>]) -> bool {
         let view = self.view_without(displaced, target);
         let nominated_node = view.nodes().name(target).clone();
@@ -144,7 +144,7 @@ impl<'a> RoomSearch<'a> {
         self.framework.filter(&steered, &view).is_ok_and(|found| found.feasible.contains(&target))
     }
 
-    /// Whether all these pods of the target fit on other nodes.
+    /// Whether the replacements of `pods` all fit, together, on nodes other than `target`.
     pub(super) fn fit_elsewhere(&self, pods: &[Arc<PodInfo>], target: NodeIndex) -> bool {
         let mut elsewhere = Overlay::default();
         pods.iter().all(|pod| self.relocate(pod, target, &mut elsewhere))
@@ -175,7 +175,7 @@ impl<'a> RoomSearch<'a> {
         self.framework.fits(self.member, &self.view_without(pods, target), target)
     }
 
-    /// The cluster without the member, these pods, and those that are leaving the target anyway.
+    /// The cluster without the member, `pods`, and the pods that are about to leave `target`.
     fn view_without(&self, pods: &[Arc<PodInfo>], target: NodeIndex) -> View<'a> {
         let view = self.context.view();
         let leaving = view.pods_on(target).filter(|pod| self.context.is_leaving(pod));
@@ -195,8 +195,8 @@ impl<'a> RoomSearch<'a> {
             && (!self.obeys_budgets || view.snapshot().budgets().refusing(&view, pod).is_none())
     }
 
-    /// Simulates scheduling the replacement of `pod` while `pod` is still terminating, and records
-    /// it in `elsewhere`. False if the replacement fits nowhere, or might land on `target`.
+    /// Simulates scheduling the replacement of `pod` while `pod` is still terminating, and adds the
+    /// result to `elsewhere`. False if the replacement fits nowhere, or might land on `target`.
     fn relocate(&self, pod: &Arc<PodInfo>, target: NodeIndex, elsewhere: &mut Overlay) -> bool {
         let Some(successor) = self.context.specs.successor(pod) else { return false };
         let uid = format!("terminating {}", pod.uid).into();

@@ -1,4 +1,4 @@
-//! A round searches once for a move for each pending member and badly spread group, and starts it.
+//! Finds and starts moves. A *round* is one pass over all pending members and badly spread groups.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -20,12 +20,12 @@ use crate::safety::Restriction;
 use crate::scheduler::binder::OpenCalls;
 use crate::scheduler::placeholders::NodeRequest;
 
-/// How long the search pauses after starting a move that displaces pods. Their replacements must
-/// take their room on other nodes first, so that the next search does not count it as free.
+/// How long the search pauses after starting a move that evicts stateless pods. Their replacements
+/// must be scheduled first, or the next search would treat the room that they need as free.
 const DISPLACEMENT_PAUSE: Duration = Duration::from_secs(2);
-/// How long repair skips a group that only a person can help.
+/// How long repair skips a badly spread group that cannot be fixed without a person.
 const REST: Duration = Duration::from_secs(30 * 60);
-/// The longest time for which the search for moves yields to pods in the scheduling queue.
+/// The longest time that the search for moves is postponed while pods wait to be scheduled.
 const YIELDS_FOR: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Default)]
@@ -35,7 +35,7 @@ pub(in crate::scheduler) struct Rounds {
     pub pending: BTreeMap<Str, (Reverse<i32>, Instant)>,
     /// The search in progress, and the problem that it tries to solve.
     current: Option<(Search, Need)>,
-    /// When the current round takes its next step. None between rounds.
+    /// When the search for moves takes its next step. None if no search is in progress.
     next_step: Option<Instant>,
     pub(super) requests: BTreeMap<Need, NodeRequest>,
     started: u64,
@@ -59,8 +59,8 @@ impl Rounds {
         }
     }
 
-    /// The uids of the pending pods for a new round, most urgent first. Empty during a round.
-    /// `is_open` returns whether repair should look at a pod, or None if it is no longer pending.
+    /// The uids of the pending pods to search for, most urgent first. Returns no uids mid-search.
+    /// `is_open` returns whether to include a pod, or None if the pod is no longer pending.
     pub(super) fn pending(&mut self, is_open: impl Fn(&Str) -> Option<bool>) -> Vec<Str> {
         if self.next_step.is_some() {
             return Vec::new();
@@ -112,7 +112,7 @@ impl Rounds {
         moves.retain_proposals(&needs, &context.cache.snapshot);
         self.requests.retain(|need, _| needs.contains(need));
 
-        // Schedule another round, as a move that was never stored ends without a watch event.
+        // Schedule another search, as a move that was never stored ends without a watch event.
         if moves.active().next().is_some() {
             self.agenda.note_change(context.now);
         }
@@ -128,7 +128,7 @@ impl Rounds {
         self.next_step = Some(context.now);
     }
 
-    /// Sets the node request for `need`. Drops it in a dry run or if the member's move is paused.
+    /// Sets the node request for `need`, or clears it in a dry run or while the move has to wait.
     fn request(
         &mut self,
         need: &Need,

@@ -1,5 +1,5 @@
-//! Connects the executor of one move to the scheduler: its calls, its holds, its events, and the
-//! reasons that only repair has to give up a move.
+//! Runs one move inside the scheduler: sends the move's API calls, writes its events, and checks
+//! its holds and repair's own conditions for continuing.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::scheduler::holds::HoldState;
 use crate::scheduler::{Op, Outcome, RepairOp, Reply};
 use crate::snapshot::{NodeIndex, Overlay, PodInfo};
 
-/// The most pending pods that are checked for whether they would take the room a member leaves.
+/// The most pending pods to test for a fit in the room that a moving member would free.
 const RIVALS_MAX: usize = 256;
 
 /// One move, with the cluster state that it reads and the API calls that it can send.
@@ -31,7 +31,7 @@ pub(super) struct Running<'a> {
 struct Conditions<'a> {
     context: &'a Context<'a>,
     is_deleted: bool,
-    /// Whether the watch has shown the Move object. Until it has, the create call is repeated.
+    /// Whether the watch has delivered the Move object. Until then, the create call is repeated.
     is_shown: bool,
     /// Whether `quorate plan --apply` is running another move in this move's database.
     has_rival: bool,
@@ -45,7 +45,7 @@ impl Running<'_> {
         self.flush();
     }
 
-    /// Takes the next step. Returns when to look again if nothing happens.
+    /// Takes the move's next step. Returns when to call again if no event arrives first.
     pub(super) fn advance(&mut self, has_rival: bool) -> Option<Instant> {
         let context = self.context;
         let uid = &self.record.wanted().spec.pod_uid;
@@ -69,7 +69,7 @@ impl Running<'_> {
         due
     }
 
-    /// Passes an API reply to the executor, if it answers a call of this move.
+    /// Passes an API reply to this move's executor. Ignores replies to other calls.
     pub(super) fn on_reply(&mut self, reply: &Reply) {
         let own = self.record.calls.extract_if(.., |(id, _)| *id == reply.id).next();
         let Some((_, call)) = own else { return };
@@ -99,7 +99,7 @@ impl Running<'_> {
         self.flush();
     }
 
-    /// Writes the status to the log, and to an event about the member's pod.
+    /// Writes the move's status message to the log, and to an event about the member's pod.
     pub(super) fn report(&mut self, type_: &str, reason: &str) {
         let object = self.record.wanted();
         let text = format!("move {}: {}", object.metadata.name, object.status.message);
@@ -166,8 +166,8 @@ impl Caller for Conditions<'_> {
         require(!self.has_rival || object.spec.from.is_empty(), "a command is moving a member")?;
         require(!is_wide_outage(&context.view()), "many nodes are down")?;
         require(context.is_enabled_for(member), "a policy has turned repair off")?;
-        // Cancel if a pod to displace is already leaving before the Move is stored. The plan is
-        // then out of date, because nothing checks any more that the pod fits elsewhere.
+        // Cancel if a pod to evict is terminating or gone before the Move is stored. The plan is
+        // then out of date: nothing would check that the pod's replacement fits on another node.
         let mut displaced = object.spec.displaced.iter().map(|pod| context.cache.pod(&pod.uid));
         let is_leaving = displaced.any(|pod| pod.is_none_or(|pod| pod.terminating));
         require(self.is_shown || !is_leaving, "a pod on the target is leaving by itself")?;
@@ -188,7 +188,7 @@ impl Caller for Conditions<'_> {
         require(fits, "the target cannot take the member any more")
     }
 
-    /// When the move's last hold was set. None while a hold is pending. Failed holds are ignored.
+    /// Since when all the move's holds are in place, ignoring failed ones. None if any is pending.
     fn held_since(&self, object: &Move) -> Option<Instant> {
         places(object).try_fold(Instant::default(), |latest, node| {
             match self.context.holds.state(&object.pod(), node) {

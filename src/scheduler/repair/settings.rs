@@ -11,10 +11,10 @@ use crate::scheduler::placeholders::PlaceholderSettings;
 pub struct RepairSettings {
     /// Moves are only proposed. No pod is evicted or created.
     pub dry_run: bool,
-    /// How many stateless pods the databases of one namespace may displace in an hour, and how many
-    /// one namespace may lose.
+    /// The hourly limit on evictions of stateless pods. It applies both to the evictions made for
+    /// one namespace's databases, and to the pods evicted from one namespace.
     pub evictions_per_hour: u32,
-    /// Settings for placeholders. If None, the placeholder settings given for holds apply.
+    /// Settings for placeholders. If None, repair uses the same placeholder settings as holds.
     pub placeholders: Option<PlaceholderSettings>,
 }
 
