@@ -1,5 +1,5 @@
-//! The manifests of holds, placeholders and anchors. The admission policy of the chart allows
-//! nothing else.
+//! The manifests of holds, placeholders and anchors (pods that block scale-down). The Helm chart's
+//! admission policy lets Quorate create no other pods.
 
 use std::collections::BTreeMap;
 
@@ -18,13 +18,12 @@ use crate::scheduler::PlaceholderSettings;
 
 /// The default image of Quorate's own pods. It does nothing, and runs without privileges.
 pub(crate) const PAUSE_IMAGE: &str = "registry.k8s.io/pause:3.10";
-/// Prints the version of the pause program. A probe over the network would fail, because the
-/// program opens no port.
+/// The probe command, which prints a version. A network probe would fail: `pause` opens no port.
 const PROBE: [&str; 2] = ["/pause", "-v"];
-/// The readiness probe runs rarely, because nothing depends on the readiness of an anchor.
+/// The readiness probe runs rarely, because nothing depends on the readiness of these pods.
 const PROBE_PERIOD_SECONDS: u32 = 300;
 
-/// Administrator settings for holds, placeholders and anchors, to satisfy a cluster's policies.
+/// Administrator settings for the pods that Quorate creates, to satisfy a cluster's policies.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(crate) struct OwnPodTemplate {
@@ -37,8 +36,8 @@ pub(crate) struct OwnPodTemplate {
 
 impl OwnPodTemplate {
     /// Builds a hold pod. kube-scheduler keeps room for its own nominated pods, even gated ones.
-    /// The node affinity contradicts itself, so no node matches if somebody removes the gate. It
-    /// uses a standard label key, because GKE Autopilot refuses others.
+    /// The node affinity contradicts itself, so no node matches if somebody removes the gate. The
+    /// affinity uses a standard label key, because GKE Autopilot refuses other keys.
     pub(crate) fn hold(
         &self,
         key: &PodKey,
@@ -68,8 +67,8 @@ impl OwnPodTemplate {
         pod
     }
 
-    /// Builds a placeholder pod, which no scheduler binds. If it arrived on the new node together
-    /// with its member, the kubelet could reject the member.
+    /// Builds a placeholder pod. No scheduler binds it, because the kubelet could reject the member
+    /// if the placeholder and the member both arrived on the new node.
     pub(crate) fn placeholder(
         &self,
         key: &PodKey,

@@ -1,11 +1,11 @@
-//! `Keeper` manages Quorate's own pods: holds, placeholders and anchors. Other modules *order* the
-//! pods that should exist. It creates, renews, replaces and removes them, and reports refusals.
+//! `Keeper` creates, renews, replaces and deletes holds, placeholders and anchors (pods that block
+//! scale-down), and reports failures. Other modules *order* a pod: they declare that it must exist.
 //!
 //! ```text
 //!  ordered ─▶ created ─▶ shown by the watch ─▶ nominated or marked ─▶ cancelled ─▶ deleted
 //! ```
 //!
-//! Each call follows from what the watch shows, and can be repeated without harm.
+//! Each API call is derived from the observed state of the pod, and is safe to repeat.
 
 mod manifest;
 mod shown;
@@ -32,14 +32,14 @@ use crate::snapshot::PodInfo;
 
 /// The most API calls in flight, so that a hanging webhook leaves connections free for bindings.
 const OPEN_CALLS_MAX: usize = 32;
-/// Renewals pause at this many calls in flight: a new hold must be set before the old pod is gone.
+/// Renewals pause at this many calls in flight, so new holds are set before members' old pods go.
 const RENEWS_BELOW_OPEN_CALLS: usize = 8;
 /// The least time between two renewals of any holds. Ten holds are still renewed on time, and
 /// thousands cost the API server no more than those ten.
 const RENEWAL_PAUSE: Duration = Duration::from_millis(500);
 /// The API server gives up a call after a minute. A pod that has not appeared by then never will.
 const CREATED_WITHIN: Duration = Duration::from_secs(60);
-/// How long a slow call counts in `latency`: as long as the API server can work on another call.
+/// How long the duration of a slow call is remembered. Equals the API server's timeout for calls.
 const LATENCY_COUNTS_FOR: Duration = CREATED_WITHIN;
 const LABEL_LENGTH_MAX: usize = 63;
 
@@ -48,7 +48,7 @@ pub(super) struct Keeper {
     pub template: OwnPodTemplate,
     /// The namespaces of Quorate's own pods. Pods elsewhere are ignored, whatever their labels.
     namespaces: BTreeSet<Str>,
-    /// The values of the label that mark a hold as ours.
+    /// The values of the hold label that identify this scheduler's holds, one per profile.
     hold_labels: Vec<Str>,
     wanted: BTreeMap<PodKey, WantedPod>,
     shown: BTreeMap<PodKey, ShownPod>,
@@ -59,8 +59,8 @@ pub(super) struct Keeper {
     next_renewal: Instant,
     /// How long the slowest recent call took, and when it ended.
     slowest: (Duration, Instant),
-    /// The first and the last failed call since a hold was last set. `FAILING_MAX` counts from the
-    /// first, so that members that start in order do not each wait that long.
+    /// When the first and the latest hold call failed since a hold was last set. All holds time out
+    /// from the first failure, so members that start in sequence do not each wait `FAILING_MAX`.
     outage: Option<(Instant, Instant)>,
 }
 
@@ -84,12 +84,12 @@ impl Keeper {
         self.namespaces.insert(namespace.clone());
     }
 
-    /// The value of the label of new holds.
+    /// The label value that identifies new hold pods as this scheduler's.
     pub(super) fn hold_label(&self) -> Str {
         self.hold_labels.first().cloned().unwrap_or_default()
     }
 
-    /// Takes in a change of any pod. Returns its kind if the pod is or was ours.
+    /// Records a pod change. Returns the pod's kind if one of Quorate's own pods was affected.
     pub(super) fn observe(&mut self, change: &Change<api::Pod>) -> Option<OwnPodKind> {
         let key = Some(change.key()).filter(|key| self.namespaces.contains(&key.namespace))?;
         let known = self.shown.get(&key);
@@ -113,7 +113,7 @@ impl Keeper {
         self.shown.remove(&key).map(|pod| pod.kind)
     }
 
-    /// Records a pod's version from the watch, which has then also shown all earlier pod changes.
+    /// Records a pod's version from the watch, as proof that all earlier pod changes have arrived.
     pub(super) fn note_watched(&mut self, key: &PodKey, pod: &api::Pod) {
         if let Some(shown) = self.shown.get_mut(key).filter(|shown| shown.uid == pod.metadata.uid) {
             shown.watched_node = pod.status.nominated_node_name.clone();
@@ -124,19 +124,19 @@ impl Keeper {
         }
     }
 
-    /// Whether the watch still lacks a write to this pod, and so may lack those to other pods.
+    /// Whether the watch has yet to deliver a write to this pod. If so, other pods might be stale.
     pub(super) fn is_ahead_of_watch(&self, key: &PodKey) -> bool {
         self.wanted.get(key).is_some_and(WantedPod::is_ahead_of_watch)
     }
 
-    /// Whether the watch has shown all changes of pods up to `time`. The proof is a later renewal
-    /// of this hold in the watch. The first call of this function requests that renewal.
+    /// Whether the watch has delivered all pod changes up to `time`. To find out, the first call
+    /// requests an update of the `hold` pod, and later calls check whether that update has arrived.
     pub(super) fn is_watched_past(&mut self, hold: &PodKey, time: Instant) -> bool {
         let pods = self.wanted.get_mut(hold).zip(self.shown.get(hold));
         pods.is_some_and(|(wanted, shown)| wanted.is_watched_past(time, shown))
     }
 
-    /// How long calls to the API server can take at the moment.
+    /// The duration of the slowest recent API call, or zero if none is recent.
     pub(super) fn latency(&self, now: Instant) -> Duration {
         let (latency, ended) = self.slowest;
         if now.since(ended) < LATENCY_COUNTS_FOR { latency } else { Duration::ZERO }
@@ -183,17 +183,17 @@ impl Keeper {
         wanted.state.clone()
     }
 
-    /// Fails an order whose pod exists, but is of no use.
+    /// Marks a wanted pod as failed, because the existing pod is unusable for the reason `flaw`.
     pub(super) fn reject(&mut self, key: &PodKey, flaw: &'static str) {
         self.wanted.get_mut(key).into_iter().for_each(|pod| pod.flaw = Some(flaw));
     }
 
-    /// Cancels the orders of a kind that are no longer wanted.
+    /// Stops maintaining the pods of `kind` that `is_wanted` rejects, so that they get deleted.
     pub(super) fn retain(&mut self, kind: OwnPodKind, is_wanted: impl Fn(&PodKey) -> bool) {
         self.wanted.retain(|key, pod| pod.order.kind != kind || is_wanted(key));
     }
 
-    /// Sends the calls that are missing. Returns when to call again.
+    /// Sends the API calls that bring the pods to their desired state. Returns when to call again.
     pub(super) fn reconcile(
         &mut self,
         cache: &Cache,
@@ -296,7 +296,7 @@ impl Keeper {
         })
     }
 
-    /// Deletes the pods that are no longer ordered. Returns when each deletion may be repeated.
+    /// Deletes the pods that are no longer wanted. Returns the retry time of each deletion.
     fn remove_unwanted(&mut self, calls: &mut OpenCalls, now: Instant) -> Vec<Instant> {
         let mut times = Vec::new();
         for (key, shown) in &mut self.shown {
@@ -333,12 +333,11 @@ impl Keeper {
     }
 }
 
-/// Whether a call slot is free, and the same call is not in flight already.
 fn may_send(open: &BTreeMap<EffectId, Call>, key: &PodKey, step: Step) -> bool {
     open.len() < OPEN_CALLS_MAX && open.values().all(|call| call.step != step || call.pod != *key)
 }
 
-/// Reports a failed hold, placeholder or anchor in a metric, the log and an event on `member`.
+/// Reports that one of Quorate's own pods failed, in a metric, the log and an event on `member`.
 pub(super) fn report_failure(
     kind: OwnPodKind,
     member: Option<&Arc<PodInfo>>,

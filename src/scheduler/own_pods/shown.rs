@@ -1,4 +1,4 @@
-//! One of Quorate's own pods, as the watch shows it.
+//! The last observed state of a pod that Quorate created.
 
 use crate::api::Pod;
 use crate::api::hold::HeldRoom;
@@ -14,7 +14,7 @@ pub(in crate::scheduler) struct ShownPod {
     pub member: Option<PodKey>,
     /// The room that a hold pod reserves, read from its annotations.
     pub room: Option<HeldRoom>,
-    /// The node of an anchor, and the uid of that Node.
+    /// The node that the pod is bound to, and the uid of the Node that owns the pod. "" for none.
     pub node: Str,
     pub node_uid: Str,
     pub nominated_node: Str,
@@ -26,13 +26,13 @@ pub(in crate::scheduler) struct ShownPod {
     pub(super) is_terminating: bool,
     /// The pod has ended, or is a placeholder that has a node. Autoscalers ignore both.
     pub(super) is_spent: bool,
-    /// Whether a deletion was sent. It may take effect at any time, so the pod cannot be reused.
+    /// Whether a deletion was sent. It could take effect at any time, so the pod cannot be reused.
     pub is_deleted: bool,
-    /// Whether a call may still change the pod: one without an answer, or one of an earlier leader.
+    /// Whether a call with an unknown outcome, or by an earlier leader, might still change the pod.
     pub(super) is_in_doubt: bool,
-    /// Whether this process created the pod or took it over as leader, and so may delete it.
+    /// Whether this process created the pod or took it over as leader. Only such pods are deleted.
     pub(super) is_adopted: bool,
-    /// When the next call to remove the pod may be sent.
+    /// The earliest time for the next call to remove the pod.
     pub(super) removal_due: Instant,
 }
 

@@ -1,7 +1,7 @@
-//! One pod that should exist, and the calls that bring it about.
+//! Tracks one pod that Quorate wants to exist, and chooses the API calls that set the pod up.
 //!
-//! New volumes and evictions go ahead once a hold has failed, and cannot be undone. So a pod counts
-//! as failed at once only if the API server denies it. Other failed or slow calls are repeated.
+//! Only a denial by the API server fails a pod at once; other failed or slow calls are retried. The
+//! reason: once a hold fails, volume creation and evictions go ahead, and cannot be undone.
 
 use std::time::Duration;
 
@@ -20,15 +20,15 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 const CONFLICT_PAUSE: Duration = Duration::from_millis(50);
 /// A failure is reported after this many failed calls in a row. A webhook's restart causes fewer.
 const FAILURES_REPORTED: u32 = 3;
-/// A pod needs two calls. After this many, somebody must be undoing them, so they count as failing.
+/// After this many calls for a pod (two are normal), assume that they are being undone and failing.
 const QUICK_CALLS_MAX: u32 = 20;
-/// Calls that keep failing for this long count as a denial. Otherwise, a broken webhook for the
-/// namespace of holds would stop all new databases. It equals a member's short wait for a node.
+/// A pod is marked failed once its calls have failed this long. Otherwise, a broken webhook for the
+/// namespace of holds would stop all new databases. Equals a member's short wait for a node.
 pub(super) const FAILING_MAX: Duration = SHORT_WAIT;
-/// The pause between the calls for a pod that is denied.
+/// The retry pause after the API server denies a call, or after too many calls for one pod.
 const FAILURE_PAUSE: Duration = Duration::from_secs(30);
-/// How often a nominated hold pod is updated. After a restart, kube-scheduler 1.31 and 1.34 ignore
-/// it until it changes.
+/// How often a nominated hold pod is updated. After kube-scheduler 1.31 or 1.34 restarts, it
+/// ignores the nomination until the pod changes.
 const RENEWED_EVERY: Duration = Duration::from_secs(5);
 
 /// A pod that should exist.
@@ -36,20 +36,20 @@ const RENEWED_EVERY: Duration = Duration::from_secs(5);
 pub(in crate::scheduler) struct Order {
     pub kind: OwnPodKind,
     pub key: PodKey,
-    /// The pod that gets the event about a failure.
+    /// The member that gets a warning event if this pod cannot be set up.
     pub member: Option<PodKey>,
-    /// The node to which a hold pod should be nominated. Empty for no nomination.
+    /// The node to which a hold pod should be nominated. An empty string means no nomination.
     pub nominated_node: Str,
 }
 
-/// Whether the watch shows a pod as it was ordered.
+/// Whether a wanted pod has been observed in its desired state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::scheduler) enum OrderState {
     Pending,
     Set {
         since: Instant,
     },
-    /// The pod could not be set, for this reason. Nothing waits for the pod any longer.
+    /// Setting up the pod failed for this reason. Scheduling and repair stop waiting for the pod.
     Failed(Str),
 }
 
@@ -69,33 +69,34 @@ pub(super) struct WantedPod {
     pub state: OrderState,
     /// The cause of a failure that has yet to be reported.
     pub unreported: Option<Str>,
-    /// Why the pod that exists is of no use.
+    /// Why the existing pod is unusable, if it is.
     pub flaw: Option<&'static str>,
     /// Since when the calls for the pod have made no progress.
     pub failing_since: Option<Instant>,
-    /// Whether a binding waits for the next renewal, which then skips the rate limit on renewals.
+    /// Whether a binding waits for this hold's next renewal. Such a renewal is not rate-limited.
     pub is_renewal_awaited: bool,
     creation: RepairOp,
-    /// The last call, and when it may be sent again.
+    /// The last API call, and the earliest time to repeat it.
     last: Option<(Step, Instant)>,
     calls: u32,
-    /// The calls in a row that have failed, and what the API server said to the last one.
+    /// The number of consecutive failed calls, and the error message of the last one.
     failures: (u32, Str),
     renewal_due: Instant,
-    /// When the last renewal was sent, and the version that it has written, once that is known.
+    /// When the last renewal was sent, and the resulting resource version once the reply is in.
     renewal: Option<(Instant, Option<Str>)>,
-    /// The resource version of the last creation or nomination. Empty if the reply had no version.
+    /// The resource version returned by the last successful creation or nomination. None before any
+    /// is confirmed. "" if the version is unknown, as when a creation finds that the pod exists.
     answered: Option<Str>,
     watched: Option<Str>,
     has_second_try: bool,
 }
 
-/// What an answer means for the next call.
+/// Classifies an API reply, to decide when to repeat the call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Answer {
-    /// The call succeeded, or the pod has changed or is gone. The watch will show its state.
+    /// The call succeeded, or the pod has changed or is gone. The watch will report the result.
     Settled,
-    /// The same call may succeed after this pause.
+    /// The call failed, but a retry after this pause might succeed.
     Failed(Duration),
     /// The same call would be refused again.
     Denied,
@@ -130,7 +131,7 @@ impl WantedPod {
         }
     }
 
-    /// Brings the state up to date with the watch.
+    /// Updates `state` from the observed pod `shown`, which is None if no pod has been observed.
     pub(super) fn refresh(&mut self, shown: Option<&ShownPod>, now: Instant) {
         if let Some(flaw) = self.flaw {
             return self.fail(flaw.into());
@@ -146,7 +147,7 @@ impl WantedPod {
                 self.renewal_due = now.plus(RENEWED_EVERY);
             }
             _ if is_late => self.fail(self.cause_of_delay()),
-            // Somebody may have deleted the pod, or kube-scheduler has preempted on its node.
+            // Not set yet, or undone by a deletion or by kube-scheduler preempting on the node.
             _ => self.state = OrderState::Pending,
         }
     }
@@ -161,7 +162,7 @@ impl WantedPod {
         Some((step, last.map(|(_, due)| due).unwrap_or_default()))
     }
 
-    /// Notes that a step is taken, and returns its call.
+    /// Records `step` as sent, and returns the API call that performs it.
     pub(super) fn take(&mut self, step: Step, shown: Option<&ShownPod>, now: Instant) -> Op {
         if step == Step::Renew {
             self.renewal_due = now.plus(RENEWED_EVERY);
@@ -191,7 +192,7 @@ impl WantedPod {
         }
     }
 
-    /// Whether the watch has shown a renewal sent at `time` or later. Requests one if needed.
+    /// Whether the watch has delivered a renewal sent at or after `time`. Requests one if needed.
     pub(super) fn is_watched_past(&mut self, time: Instant, shown: &ShownPod) -> bool {
         let Some((_, version)) = self.renewal.as_ref().filter(|(sent, _)| time <= *sent) else {
             self.renewal_due = self.renewal_due.min(time);
@@ -209,7 +210,7 @@ impl WantedPod {
         self.answered.as_deref().is_some_and(is_behind)
     }
 
-    /// Records the watched version. An order that failed while the watch lagged gets a second try.
+    /// Records the version from the watch. If setup failed while the watch lagged, retries it once.
     pub(super) fn note_watched(&mut self, version: &Str) {
         let was_delayed = matches!(self.state, OrderState::Failed(_)) && self.is_ahead_of_watch();
         self.watched = Some(version.clone());
@@ -228,7 +229,7 @@ impl WantedPod {
         };
         match (step, answer) {
             (Step::Renew, _) => {
-                // No watch will show a denied renewal, so there is nothing to wait for.
+                // A denied renewal causes no watch event, so there is nothing to wait for.
                 let version = version.or_else(|| (answer == Answer::Denied).then(Str::default));
                 self.is_renewal_awaited &= version.is_none();
                 self.renewal.iter_mut().for_each(|(_, written)| written.clone_from(&version));
@@ -280,7 +281,7 @@ impl WantedPod {
         self.last = Some((step, now.plus(pause.max(least))));
     }
 
-    /// The new member of a reused hold pod whose annotations still name another member or node.
+    /// The member to record on a reused hold pod, if its annotations name another member or node.
     fn new_member(&self, shown: Option<&ShownPod>) -> Option<PodKey> {
         let room = shown?.room.as_ref()?;
         let node = &self.order.nominated_node;

@@ -20,27 +20,27 @@ use crate::scheduler::pending::Pending;
 use crate::scheduler::{PlaceholderSettings, RepairOp};
 use crate::snapshot::{NodeIndex, PodInfo};
 
-/// The most anchors in the cluster. Limited because each pass of the scheduler loop reads them all.
+/// The most pods that block scale-down, cluster-wide. Each scheduler loop pass reads them all.
 const ANCHORS_MAX: usize = 1000;
-/// The most anchors for the members of one namespace.
+/// The most nodes protected from scale-down for the members of one namespace.
 const OF_NAMESPACE_MAX: usize = 500;
-/// How long a node is kept for a member that is on its way, or restarts.
+/// How long a node is protected from scale-down for a member that has yet to arrive or to return.
 const GRACE: Duration = Duration::from_secs(10 * 60);
-/// Replaces `GRACE` if the member has no pod and no known StatefulSet, so it may never return.
+/// The shorter protection for a member with no pod and no known StatefulSet: it might never return.
 const UNCONFIRMED_GRACE: Duration = Duration::from_secs(60);
-/// The pause between recomputations of the anchors, per node, since each reads all nodes and their
-/// members. It totals 10 s for 5,000 nodes, and Karpenter waits 15 s before it removes a node.
+/// Times the node count, the least pause between searches for nodes to protect. Each search reads
+/// all nodes and members. 5,000 nodes give 10 s, below the 15 s Karpenter waits before a removal.
 const PAUSE_FOR_NODE: Duration = Duration::from_millis(2);
 
 #[derive(Debug, Default)]
 pub(super) struct Anchors {
     by_node: BTreeMap<Str, Anchor>,
     pub nodes: NodeMarks,
-    /// The nodes with room that members could move to, so that their own nodes need no anchor.
+    /// The nodes whose free room is relied on for members whose current nodes are left unprotected.
     pub spare: BTreeSet<Str>,
-    /// The nodes whose missing anchor has been reported.
+    /// The nodes already reported as impossible to protect from scale-down.
     unprotected: BTreeSet<Str>,
-    /// Whether pod changes trigger an update of the anchors. False if no autoscaler is known.
+    /// Whether pod changes trigger an update of node protection. False if no autoscaler is known.
     pub is_active: bool,
     pub due: Option<Instant>,
     paused_until: Instant,
@@ -51,7 +51,7 @@ struct Anchor {
     key: PodKey,
     node: Str,
     node_uid: Str,
-    /// None if the anchor pod names no member. It then serves any member that Quorate schedules.
+    /// The member for which the node is kept. None means any member that Quorate schedules.
     member: Option<PodKey>,
     /// Since when the member has no pod on any node.
     vacant_since: Option<Instant>,
@@ -63,7 +63,7 @@ impl Anchors {
         self.due = Some(self.due.map_or(at, |due| due.min(at)));
     }
 
-    /// Creates and deletes anchors, so that only the `wanted` nodes have an anchor.
+    /// Tells `keeper` to run a pod that blocks scale-down on each `wanted` node, and on no other.
     pub(super) fn order(
         &mut self,
         wanted: BTreeMap<NodeIndex, PodKey>,
@@ -100,8 +100,8 @@ impl Anchors {
         keeper.retain(OwnPodKind::Anchor, |key| keys.contains(key));
     }
 
-    /// Takes over the anchors of an earlier leader. Returns the nodes that should have an anchor,
-    /// each with its member.
+    /// Returns the nodes to protect from scale-down, each with a member that needs the node. Also
+    /// takes over the protecting pods that an earlier leader created.
     pub(super) fn wanted(
         &mut self,
         cluster: &Cluster<'_>,
@@ -125,7 +125,7 @@ impl Anchors {
         let may_go = |node: &NodeIndex| {
             removers.get(node).is_some_and(|remover| *remover != Remover::Nobody)
                 && !is_leaving(*node, view)
-                // Never anchor a dead node: its members are recreated only once it is removed.
+                // Never protect a dead node: its members are recreated only after the node is gone.
                 && !view.nodes().info(*node).is_not_ready()
         };
         self.is_active = !self.by_node.is_empty()
@@ -140,7 +140,7 @@ impl Anchors {
 
         let returning = self.by_node.values_mut().filter_map(|anchor| {
             let end = anchor.awaits_member(cluster, deliveries, now)?;
-            // If the anchor names no member, any key keeps it, so use the anchor's own key.
+            // With no member named, `order` accepts any key, so use the protecting pod's own.
             Some((&anchor.node, anchor.member.as_ref().unwrap_or(&anchor.key), end))
         });
         let arriving = deliveries
@@ -167,7 +167,7 @@ impl Anchors {
         pending: &Pending,
     ) -> Exposed<'a> {
         let view = cluster.view;
-        // Keep only nodes for running members, whose moves can take minutes. Others bind at once.
+        // Consider only new nodes for running members, whose moves are slow. Others bind at once.
         let is_running =
             |member| cluster.cache.pod_named(member).is_some_and(|pod| !pod.node_name.is_empty());
         let awaited =
@@ -178,7 +178,7 @@ impl Anchors {
         for (node, remover) in nodes {
             let anchor = self.by_node.get(view.nodes().name(*node));
             let has_anchor = |pod: &PodInfo| anchor.is_some_and(|anchor| anchor.is_for(pod));
-            // A node that has joined for a placeholder proves that it has an autoscaler.
+            // If a node joined for a placeholder, an autoscaler must be managing that node.
             let new = deliveries.new_nodes.get(view.nodes().name(*node));
             let has_asked =
                 |pod: &PodInfo| new.is_some_and(|new| new.requesters.contains_key(&pod.key));
@@ -195,7 +195,7 @@ impl Anchors {
         exposed
     }
 
-    /// Why a node cannot get an anchor.
+    /// Why no pod can be added to `node` to block its scale-down. None if one can.
     fn obstacle(
         &self,
         node: NodeIndex,
@@ -220,7 +220,7 @@ impl Anchor {
         Self { key, node: node.clone(), node_uid, member: Some(member), vacant_since: None }
     }
 
-    /// Until when to keep the anchor while its member has no node and may come to the anchor's.
+    /// Until when to keep this node for a member that has no node. None if no member is expected.
     fn awaits_member(
         &mut self,
         cluster: &Cluster<'_>,
@@ -247,7 +247,7 @@ impl Anchor {
         Some(self.vacant_since?.plus(grace?))
     }
 
-    /// Whether `pod` is the anchor's member. Ignores a ReplicaSet pod's name suffix, which changes.
+    /// Whether the node is kept for `pod`. Ignores the random name suffix of a ReplicaSet's pods.
     fn is_for(&self, pod: &PodInfo) -> bool {
         let Some(member) = &self.member else { return true };
         let stems = [member, &pod.key].map(|key| key.name.rsplit_once('-').map(|(stem, _)| stem));

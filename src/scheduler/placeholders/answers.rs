@@ -1,4 +1,4 @@
-//! Finds out whether an autoscaler adds a node for a placeholder. Only events show that.
+//! Polls each placeholder's Events, the only way to learn whether an autoscaler adds a node for it.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use crate::snapshot::NODE_START_MAX;
 
 /// How often a placeholder's events are read. Cluster Autoscaler checks pending pods every 10 s.
 const LOOK_EVERY: Duration = Duration::from_secs(15);
-/// How often events are read after `NODE_START_MAX`, when an answer only changes status messages.
+/// The polling interval after `NODE_START_MAX`. By then, events only affect status messages.
 const LATER_LOOK_EVERY: Duration = Duration::from_secs(10 * 60);
 
 #[derive(Debug, Default)]
@@ -39,18 +39,18 @@ struct Look {
 }
 
 impl Answers {
-    /// Whether an autoscaler has ever answered.
+    /// Whether this process has ever read an autoscaler's event about a placeholder.
     pub(super) fn are_given(&self) -> bool {
         self.heard.is_some()
     }
 
-    /// Whether an autoscaler has recently answered any placeholder. If so, a placeholder without
-    /// events is assumed to fit on a node already ordered, the only case that gets no event.
+    /// Whether an autoscaler's event about any placeholder was read recently. If so, a placeholder
+    /// without events is assumed to fit on a node being added: all other cases get an event.
     pub(super) fn are_recent(&self, now: Instant) -> bool {
         self.heard.is_some_and(|time| now.since(time) < NODE_START_MAX)
     }
 
-    /// Reads the events of the placeholders of these members. Returns when to call again.
+    /// Polls the events of each (member uid, placeholder) that is due. Returns when to call again.
     pub(super) fn look<'a>(
         &mut self,
         members: impl Iterator<Item = (&'a Str, &'a ShownPod)>,
@@ -76,7 +76,7 @@ impl Answers {
         self.looks.values().filter_map(|look| look.next).min()
     }
 
-    /// The answer of an autoscaler in a reply, with the uid of the member that it concerns.
+    /// Extracts the member's uid and the autoscaler's decision from the reply to an event poll.
     pub(super) fn take_in(&mut self, reply: &Reply, now: Instant) -> Option<(&Str, Answer)> {
         let look = self.looks.values().find(|look| look.call == Some(reply.id))?;
         let Outcome::Applied(promise) = &reply.outcome else { return None };

@@ -1,8 +1,8 @@
 //! The request of each pending member to an autoscaler, and the state of that request.
 //!
-//! An autoscaler adds a node for each unschedulable pod that fits nowhere, so it would add one
-//! for the placeholder, and another in any zone for the member. So while a member has a
-//! placeholder, its condition has a reason that autoscalers ignore.
+//! An autoscaler adds a node for each unschedulable pod, so it would add one for the placeholder,
+//! and another in any zone for the member. To prevent that, a member with a placeholder gets a
+//! `PodScheduled` reason that makes autoscalers ignore the member.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -16,8 +16,8 @@ use crate::model::{Instant, Str};
 use crate::plugins::growth::{Growth, OTHER_ZONE};
 use crate::snapshot::{NODE_START_MAX, View};
 
-/// How long to wait for an autoscaler to react before assuming that it ignores the placeholder. It
-/// reacts in 10 s, or a minute in a large cluster, and Quorate reads the events every 15 s.
+/// How long to wait before assuming that autoscalers ignore a placeholder. An autoscaler reacts in
+/// 10 s, or a minute in a large cluster, and Quorate reads the events every 15 s.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(90);
 
 /// Why a member is pending.
@@ -27,13 +27,13 @@ pub(super) enum Cause {
     Wait,
     /// The member fits nowhere, and would take a node in any zone.
     NoRoom,
-    /// The member fits nowhere, and its zones or racks are `Required`.
+    /// The member fits nowhere, and spreading its database over zones or racks is `Required`.
     Required,
 }
 
 #[derive(Debug)]
 pub(in crate::scheduler) struct Ask {
-    /// The request with all zones in which a node helps.
+    /// The full request, listing every zone in which a new node would help the member.
     pub request: NodeRequest,
     membership: Membership,
     cause: Cause,
@@ -46,12 +46,12 @@ pub(in crate::scheduler) struct Ask {
 /// The state of a request for a node, which is kept from one scheduling attempt to the next.
 #[derive(Debug, Default)]
 pub(super) struct Progress {
-    /// The zones of the placeholder.
+    /// The zones that the member's placeholder currently allows.
     zones: Vec<Str>,
     given_up: BTreeSet<Str>,
     /// When the member began to ask for `zones`. None if it is not asking, or the request failed.
     since: Option<Instant>,
-    /// Whether a node seems to be on its way.
+    /// Whether an autoscaler seems to be adding a node for the member.
     is_expected: bool,
     pub is_promised: bool,
     pub refusal: Option<NodeRefusal>,
@@ -70,8 +70,8 @@ impl Ask {
         let pod = &request.member;
         let membership = view.memberships(pod).into_iter().find(|member| member.voter)?;
         let occupancy = Occupancy::of(pod, &membership, view);
-        // A request lists an overfull zone only if the member lacks a host or a rack, or has its
-        // volume there. In those cases, accept nodes in unsafe zones too.
+        // A request lists a zone with too many members only if this member needs a separate host or
+        // rack, or has its volume there. In those cases, accept nodes in unsafe zones too.
         let takes_any_zone =
             cause == Cause::NoRoom || request.zones.iter().any(|zone| occupancy.is_crowded(zone));
         let refusal = pod.template.wait.as_ref().and_then(|wait| wait.refusal.clone());
@@ -96,14 +96,14 @@ impl Ask {
         }
     }
 
-    /// Whether Cluster Autoscaler waits for a node that may suit the placeholder.
+    /// Whether Cluster Autoscaler is already adding a node that might suit the placeholder.
     fn is_ordered(&self, view: &View<'_>) -> bool {
         let zones = &self.progress.zones;
         let has_order = |growth: Growth<'_>| zones.iter().any(|zone| growth.is_ordered_in(zone));
         view.snapshot().node_pools.is_growing() && has_order(Growth::of(&self.request.member, view))
     }
 
-    /// When the request for the assigned zones times out. That is later if a node is expected.
+    /// When the request for the assigned zones times out. A scale-up in progress extends the limit.
     pub(super) fn deadline(&self) -> Option<Instant> {
         let limit = if self.progress.is_expected { NODE_START_MAX } else { ANSWERS_WITHIN };
         Some(self.progress.since?.plus(limit))
@@ -113,7 +113,7 @@ impl Ask {
     pub(super) fn read_answer(&mut self, view: &View<'_>, now: Instant) {
         let is_ordered = self.is_ordered(view);
         match self.progress.unread.take() {
-            // Skip refusals while the ordered node starts: multi-zone node groups cause false ones.
+            // Ignore refusals during a scale-up: multi-zone node groups cause spurious refusals.
             Some(Answer { has_ordered, refusal: Some(text) }) if !(has_ordered && is_ordered) => {
                 self.progress.note_refusal(NodeRefusal::new(view.snapshot().time, &text));
             }
@@ -121,13 +121,13 @@ impl Ask {
             None => self.progress.is_expected |= is_ordered,
         }
         if self.deadline().is_some_and(|deadline| deadline <= now) {
-            // Timed out. Give up every zone, which lets the placeholder allow all useful zones.
+            // Timed out. Mark every zone as failed, so the placeholder is widened to all of them.
             self.progress.given_up.extend(self.request.zones.iter().cloned());
             self.progress.since = None;
         }
     }
 
-    /// The flags that affect the member's pod condition and wait. A change requeues the member.
+    /// Returns [hidden from autoscalers, node promised, node refused]. Changes requeue the member.
     pub(super) fn standing(&self) -> [bool; 3] {
         [self.hides_member(), self.progress.is_promised, self.progress.refusal.is_some()]
     }
@@ -142,7 +142,7 @@ impl Progress {
         self.is_expected = true;
     }
 
-    /// Gives up the zones. Keeps the first refusal, as Cluster Autoscaler shuffles its reasons.
+    /// Marks the zones as failed. Keeps the first refusal: Cluster Autoscaler's text keeps varying.
     fn note_refusal(&mut self, refusal: NodeRefusal) {
         self.given_up.extend(self.zones.iter().cloned());
         self.refusal.get_or_insert(refusal);
@@ -160,16 +160,16 @@ impl Progress {
             self.since = None;
         } else if zones.iter().any(is_new) {
             self.since = Some(now);
-            // New zones clear the refusal, unless no zone was given up: then a new leader has read
-            // the refusal from the pod's annotation, and is asking for the refused zones again.
+            // Clear the refusal when trying new zones. But if `given_up` is empty, keep it: it came
+            // from the pod's annotation after a leader change, and these are the refused zones.
             self.refusal.take_if(|_| !self.given_up.is_empty());
         }
         self.zones = zones;
     }
 }
 
-/// Assigns each asking member the zones for its placeholder. Members that are being bound, or that
-/// have a hold on a starting node, count as already on those nodes.
+/// Assigns zones to each member's placeholder. Other members that are being bound to a node, or
+/// have a hold on a starting node, are treated as already running there.
 pub(super) fn plan<'a>(asks: impl Iterator<Item = &'a mut Ask>, view: &View<'_>, now: Instant) {
     let mut groups: BTreeMap<GroupKey, Vec<&mut Ask>> = BTreeMap::new();
     asks.for_each(|ask| groups.entry(ask.membership.key.clone()).or_default().push(ask));

@@ -1,4 +1,4 @@
-//! The nodes that have joined for placeholders, and whether they have helped their members.
+//! Tracks the nodes added for placeholders, and whether the members that needed them can use them.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use crate::snapshot::PodInfo;
 /// The most newly joined nodes that are tracked, and how long each is tracked.
 const NODES_MAX: usize = 100;
 const NEW_FOR: Duration = Duration::from_secs(30 * 60);
-/// A new node is useless if its member still asks for a node this long after the node has started.
+/// A new node is useless if, this long after it started, the member it was added for needs another.
 const HELPS_WITHIN: Duration = Duration::from_secs(60);
 /// How long a member gets no placeholder after a node added for it has proved useless.
 const STOPPED_FOR: Duration = Duration::from_secs(24 * 60 * 60);
@@ -40,13 +40,13 @@ pub(super) struct NewNode {
 #[derive(Clone, Debug)]
 pub(super) struct Requester {
     pod: Arc<PodInfo>,
-    /// The placeholder, renamed to the member so that fit checks ignore the member's own holds.
+    /// The placeholder under the member's name, so that fit checks ignore the member's own holds.
     placeholder: Arc<PodInfo>,
-    /// The real name of the placeholder, which differs for each request.
+    /// The placeholder's real name, which changes if the member needs a different kind of node.
     request: PodKey,
 }
 
-/// A new node has room for the placeholder of a member.
+/// Records that a member's placeholder fits on a newly joined node.
 #[derive(Debug)]
 pub(super) struct Delivery {
     requester: Requester,
@@ -61,7 +61,7 @@ impl Deliveries {
     }
 
     /// The new nodes that members are about to use, as (node, member, since when). Includes unsafe
-    /// nodes that members take when their wait ends: if those were removed, they would order more.
+    /// fallback nodes of waiting members: removing such a node would only cause another scale-up.
     pub(super) fn awaited<'a>(
         &'a self,
         cluster: &'a Cluster<'a>,
@@ -91,7 +91,7 @@ impl Deliveries {
             let placeholder = cache.pod(&shown.uid)?.stand_in(pod.key.clone(), Str::default());
             Some(Requester { pod, placeholder: Arc::new(placeholder), request: shown.key.clone() })
         });
-        // Include members already matched to a new node: several may expect it, but one gets it.
+        // Include members already matched to an earlier node, which another member might take.
         let expecting = self.by_member.values().filter(|delivery| !delivery.is_useless);
         let requesters = asking.chain(expecting.map(|delivery| delivery.requester.clone()));
         let requesters: BTreeMap<_, _> = requesters.map(|it| (it.pod.key.clone(), it)).collect();
@@ -113,7 +113,7 @@ impl Deliveries {
         now: Instant,
     ) -> Option<Instant> {
         self.new_nodes.retain(|_, node| now.since(node.joined) < NEW_FOR);
-        // Ignore a node if its member's request has changed since: it may not suit the new request.
+        // Ignore a new node for a member whose request has changed: the node might no longer suit.
         let current: BTreeMap<&PodKey, PodKey> =
             requests.iter().map(|request| (&request.member.key, request.key(settings))).collect();
         let is_unchanged = |requester: &Requester| {
@@ -165,7 +165,7 @@ impl Delivery {
             && (self.is_useless || is_expected())
     }
 
-    /// Whether other pods took the room. Ignores DaemonSet and static pods, which every node has.
+    /// Whether other pods took the member's room. Ignores DaemonSet and static pods (on all nodes).
     fn is_taken(&self, cluster: &Cluster<'_>) -> bool {
         let Some(node) = cluster.node(&self.node) else { return false };
         let nominated = cluster.view.snapshot().nominated_for(&self.node);
@@ -174,7 +174,7 @@ impl Delivery {
             && !self.requester.is_served_by(&self.node, cluster)
     }
 
-    /// Reports the node as useless if the member still asks for a node. Returns when to call again.
+    /// Warns once if the member has not used the new node in time. Returns when to call again.
     fn judge(
         &mut self,
         member: &PodInfo,

@@ -1,4 +1,4 @@
-//! Which pending members ask for a node, and what their conditions tell an autoscaler.
+//! Decides which pending members request a new node, and which are hidden from autoscalers.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,7 +17,7 @@ use crate::snapshot::{NodeSet, PodInfo};
 
 /// How long a member is pending before it asks for a node, so preemption and repair can try first.
 const ASKS_AFTER: Duration = Duration::from_secs(10);
-/// Replaces `ASKS_AFTER` without repair if no node fits. Lets members created in parallel appear.
+/// The shorter delay if repair is off and no node fits. Allows time for sibling pods to be created.
 const SIBLINGS_WITHIN: Duration = Duration::from_secs(1);
 /// The `PodScheduled` reason that makes autoscalers ignore a pending member.
 const WAITING_FOR_NODE: &str = "WaitingForNode";
@@ -68,7 +68,7 @@ impl Scheduler {
         is_useful.then(|| self.next_ask(request, cause, now))?
     }
 
-    /// Whether an autoscaler has promised a node to a member, and its refusal if that came last.
+    /// Returns whether an autoscaler ever promised the member a node, and any current refusal.
     pub(in crate::scheduler) fn answer_for<'a>(
         &'a self,
         pod: &'a PodInfo,
@@ -101,7 +101,7 @@ impl Scheduler {
             Some(refusal) => format!("{message} {}", refusal.describe()),
             None => message.to_owned(),
         };
-        // Store a changed refusal in the wait annotation even without a wait, for `quorate why`.
+        // Write a changed refusal to the wait annotation for `quorate why`, even if `wait` is None.
         let stored = pod.template.wait.as_deref();
         let is_new =
             wait.is_none() && stored.and_then(|wait| wait.refusal.as_ref()) != refusal.as_ref();
@@ -126,7 +126,7 @@ impl Scheduler {
             || self.placeholders.as_ref().is_some_and(|all| all.answers.are_given())
     }
 
-    /// Builds a member's new `Ask`, carrying over the progress of its current `Ask`, if any.
+    /// Builds a member's new request for a node, keeping the progress of the previous request.
     fn next_ask(&mut self, request: NodeRequest, cause: Cause, now: Instant) -> Option<Box<Ask>> {
         let view = &self.cache.snapshot.view();
         self.placeholders.as_ref().filter(|_| is_enabled(&request.member, view))?;
@@ -143,7 +143,7 @@ impl Scheduler {
     }
 }
 
-/// Whether a pod has hard rules about other pods that its placeholder cannot express.
+/// Whether a pod has required inter-pod affinity or spread rules that a placeholder cannot express.
 fn has_own_rules(pod: &PodInfo) -> bool {
     let terms = &pod.template.terms;
     let mut spread = pod.spec.topology_spread_constraints.iter();

@@ -1,5 +1,5 @@
-//! Tells an autoscaler where a database needs nodes, because to the autoscaler, members fit on any
-//! node. A placeholder asks for a node, and an anchor keeps one.
+//! Tells autoscalers where databases need nodes, since they do not know which nodes are safe. A
+//! placeholder pod triggers a scale-up. An anchor pod protects its node from scale-down.
 //!
 //! ```text
 //!  members ─▶ asks ─▶ zones ─▶ slots ─▶ the pod of a request ─▶ answers, deliveries
@@ -40,10 +40,10 @@ use crate::model::{Instant, PodKey, Str};
 use crate::placement::FailureDomains;
 use crate::snapshot::{NodeIndex, PodInfo, View};
 
-/// The delay from a relevant change to the update of placeholders and anchors. It is short because
+/// The delay between an urgent change and updating the pods that steer autoscalers. Short, because
 /// Karpenter adds a second node if a placeholder remains 1 s after its member took the first.
 const SOON: Duration = Duration::from_millis(200);
-/// The delay before anchors are updated after a change that is not urgent.
+/// The delay between a non-urgent change and updating which nodes are protected from scale-down.
 const LATER: Duration = Duration::from_secs(60);
 
 /// Settings for placeholders, the pending pods that show an autoscaler which zone needs a node.
@@ -53,7 +53,7 @@ pub struct PlaceholderSettings {
     /// The namespace in which placeholders are created. Only Quorate's own pods belong there.
     pub namespace: Str,
     pub image: Str,
-    /// A PriorityClass that does not preempt; empty for none.
+    /// The name of a non-preempting PriorityClass for the pods. An empty string means no class.
     pub priority_class: Str,
 }
 
@@ -68,7 +68,7 @@ pub(super) struct Placeholders {
     due: Option<Instant>,
 }
 
-/// The cluster state that is read to decide which placeholders and anchors should exist.
+/// The cluster state used to decide which nodes to request and which to protect from scale-down.
 struct Cluster<'a> {
     cache: &'a Cache,
     view: &'a View<'a>,
@@ -108,7 +108,7 @@ impl Placeholders {
         }
     }
 
-    /// The members that have or await a placeholder. Empty if the list is about to be recomputed.
+    /// The members that have or await a placeholder. Yields nothing if a recomputation is imminent.
     pub(super) fn members(&self, now: Instant) -> impl Iterator<Item = &PodKey> {
         self.slots.shares.keys().filter(move |_| self.due.is_none_or(|due| now.plus(SOON) < due))
     }
@@ -117,7 +117,7 @@ impl Placeholders {
         self.due = Some(self.due.map_or(at, |due| due.min(at)));
     }
 
-    /// Tells `keeper` which placeholders should exist. Returns their names and their members' uids.
+    /// Tells `keeper` which placeholders should exist. Returns member uids by placeholder name.
     fn order(
         &mut self,
         requests: &[NodeRequest],
@@ -177,14 +177,14 @@ impl Scheduler {
         }
     }
 
-    /// Schedules a review of the anchors, because a node, a pool or an anchor has changed.
+    /// Schedules an update of scale-down protection after a node, pool or protecting pod changed.
     pub(super) fn review_anchors(&mut self, now: Instant) {
         if let Some(placeholders) = &mut self.placeholders {
             placeholders.anchors.wake_at(now.plus(SOON));
         }
     }
 
-    /// Notes new nodes, and schedules reviews after a change. Runs before the cache is updated.
+    /// Records node changes and schedules updates. Call this before applying `change` to the cache.
     pub(super) fn note_for_placeholders(&mut self, change: &ObjectChange, now: Instant) {
         let Some(placeholders) = &mut self.placeholders else { return };
         let Placeholders { deliveries, anchors, .. } = placeholders;
@@ -234,7 +234,7 @@ impl Scheduler {
         self.review_placeholders(now);
     }
 
-    /// Updates which placeholder and anchor pods should exist. Returns when to call again.
+    /// Updates which pods should exist to request or to protect nodes. Returns when to call again.
     pub(super) fn order_placeholders(&mut self, now: Instant) -> Option<Instant> {
         let Some(placeholders) = &self.placeholders else {
             // Placeholders are turned off. Take over leftover pods, so that `keeper` deletes them.
@@ -297,7 +297,7 @@ impl Scheduler {
         Some(())
     }
 
-    /// Whether no room is being made or kept for a pending member.
+    /// Whether a pending member has no nomination, no hold on a new node, and no room being freed.
     fn lacks_room(&self, uid: &str) -> bool {
         self.cache.pod(uid).is_some_and(|pod| {
             self.cache.nominated_node(pod).is_empty()

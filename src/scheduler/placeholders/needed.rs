@@ -1,4 +1,4 @@
-//! Finds the nodes without which a member would have no safe place.
+//! Finds the nodes to protect from scale-down, because their members could not move to a safe node.
 //!
 //! It is not enough that another safe node has room now. The autoscaler may remove both nodes at
 //! once, and several members may count on the same room. So the search first marks all members'
@@ -21,27 +21,27 @@ use crate::safety::consent::is_enabled;
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, ResourceId, View};
 use crate::waiting::{CREATED_TOGETHER, closed_nodes};
 
-/// Cluster Autoscaler keeps a node if more than this share is requested. If it runs with a higher
+/// Cluster Autoscaler by default keeps nodes with utilization above this. If it runs with a higher
 /// `--scale-down-utilization-threshold`, its deletion-candidate taint warns Quorate in time.
 const BUSY_PERMILLE: i128 = 500;
-/// How long a node stays anchored after it joined for a restarted member that had found no room.
-/// The time is limited because the anchor also keeps Karpenter from choosing a cheaper machine.
+/// How long to protect a node from scale-down after it joined for a restarted, pending member.
+/// The time is limited because protection also keeps Karpenter from choosing a cheaper machine.
 const RESTS_FOR: Duration = Duration::from_secs(24 * 60 * 60);
-/// The most alternative nodes filtered for a member. If all fail, its own node keeps its anchor.
+/// The most nodes tried as a new place for a member. If none fits, its current node is kept.
 const TRIED_MAX: usize = 16;
-/// How often to choose again which of a database's drifted nodes goes without an anchor. The choice
-/// rotates because something else may keep Karpenter from replacing the chosen node.
+/// How often to choose again which of a database's drifted nodes Karpenter is allowed to replace.
+/// The choice rotates because something else might block the replacement of the chosen node.
 pub(super) const DRIFT_TURN_SECONDS: u32 = 15 * 60;
 
-/// The members on each node for which [`is_exposed`] is true.
+/// For each node, the members that might be left without a safe place if the node were removed.
 pub(super) type Exposed<'a> = BTreeMap<NodeIndex, Vec<&'a Arc<PodInfo>>>;
 
-/// The state and result of the search for the nodes that need an anchor.
+/// The state and result of the search for the nodes to protect from scale-down.
 pub(super) struct Needed<'a> {
     cluster: &'a Cluster<'a>,
-    /// The nodes that need an anchor, each with a member that needs it.
+    /// The nodes to protect from scale-down, each with a member that needs the node.
     pub anchored: BTreeMap<NodeIndex, PodKey>,
-    /// For each node, the members that would move to it if their own nodes were removed.
+    /// By target node: the members that would move there if their current nodes were removed.
     pub booked: BTreeMap<NodeIndex, Vec<&'a Arc<PodInfo>>>,
     /// The same moves as in `booked`, by database.
     moves: BTreeMap<String, Overlay>,
@@ -50,7 +50,7 @@ pub(super) struct Needed<'a> {
 }
 
 impl<'a> Needed<'a> {
-    /// Runs the search. It tries to do without unanchored nodes first, so that anchors rarely move.
+    /// Runs the search. Tries to give up unprotected nodes first, so that protection rarely moves.
     pub(super) fn find(
         cluster: &'a Cluster<'a>,
         mut exposed: Exposed<'a>,
@@ -86,8 +86,8 @@ impl<'a> Needed<'a> {
             (has_anchor(*node), load(*node, view), view.nodes().name(*node))
         });
         for (node, members) in nodes {
-            // A lone member may also count on a fuller Karpenter node. That node then gets the
-            // anchor instead, because Karpenter could consolidate it too.
+            // If only one member needs this node, also try fuller Karpenter nodes as its target.
+            // The target is then protected instead, because Karpenter could consolidate it too.
             let own = load(node, view);
             let fuller = others.iter().filter(|(_, load)| *load > own && members.len() == 1);
             needed.let_go(node, &members, &fuller.map(|(node, _)| *node).collect());
@@ -95,7 +95,7 @@ impl<'a> Needed<'a> {
         needed
     }
 
-    /// Removes `node` from `anchored` if all of `members` have safe places on other nodes.
+    /// Allows scale-down of `node` if all `members` fit safely elsewhere, and records their moves.
     fn let_go(&mut self, node: NodeIndex, members: &[&'a Arc<PodInfo>], fuller: &NodeSet) {
         let view = self.cluster.view;
         if self.booked.contains_key(&node)
@@ -123,7 +123,7 @@ impl<'a> Needed<'a> {
         }
     }
 
-    /// Whether a database stops if the node's members are evicted at once, as far as PDBs allow.
+    /// Whether a database would stop if all `members` whose PDBs allow it were evicted together.
     fn removal_stops(&self, node: NodeIndex, members: &[&Arc<PodInfo>]) -> bool {
         let Cluster { view, domains, .. } = self.cluster;
         let pods: Vec<_> = members.iter().copied().cloned().collect();
@@ -172,14 +172,14 @@ impl<'a> Needed<'a> {
     }
 }
 
-/// Whether a pod is a member that Quorate places, and may have an anchor.
+/// Whether Quorate schedules this member and is allowed to protect its node from scale-down.
 pub(super) fn is_guarded(pod: &PodInfo, cluster: &Cluster<'_>) -> bool {
     cluster.framework_of(pod).is_some() && is_enabled(pod, cluster.view)
 }
 
-/// Whether an autoscaler might remove `node` assuming that the member can move to a node that is
-/// unsafe, or is in `awaited` (it looks free, but is meant for another member). Mostly false,
-/// because a zonal volume keeps the member in a zone without other members.
+/// Whether scale-down of `node` endangers the member: the autoscaler could expect it to move to an
+/// unsafe node or to one meant for another member (`awaited`), or it recently had to wait for
+/// `node`. Usually false, because a zonal volume keeps a member in a zone without other members.
 pub(super) fn is_exposed(
     pod: &PodInfo,
     node: NodeIndex,
@@ -192,8 +192,8 @@ pub(super) fn is_exposed(
         || has_needed_new_node(pod, node, cluster.view)
 }
 
-/// Whether the member recently restarted and was pending until `node` joined. Without an anchor,
-/// the autoscaler could evict it every minute, counting on room that other pods then take first.
+/// Whether the member recently restarted and was pending until `node` joined. If allowed to, the
+/// autoscaler could evict the member every minute, relying on room that other pods then take first.
 fn has_needed_new_node(pod: &PodInfo, node: NodeIndex, view: &View<'_>) -> bool {
     let snapshot = view.snapshot();
     let joined = snapshot.times_of(view.nodes().name(node)).created;
@@ -222,8 +222,8 @@ pub(super) fn is_leaving(node: NodeIndex, view: &View<'_>) -> bool {
     info.is_cordoned() || info.taints.iter().any(Taint::is_leaving)
 }
 
-/// Leaves one drifted node per healthy database unanchored, for Karpenter to replace. With more, it
-/// would evict a second member while the first waits: it adds no node if an unsafe node has room.
+/// Lets Karpenter replace one drifted node per healthy database. Given more, Karpenter would evict
+/// a second member while the first is pending, since it adds no node if an unsafe node has room.
 fn yield_to_drift(exposed: &mut Exposed<'_>, drifted: &NodeSet, view: &View<'_>) {
     let turn = view.snapshot().time.as_second().unsigned_abs() / u64::from(DRIFT_TURN_SECONDS);
     let mut nodes = drifted.to_vec();
@@ -246,7 +246,7 @@ fn yield_to_drift(exposed: &mut Exposed<'_>, drifted: &NodeSet, view: &View<'_>)
     }
 }
 
-/// Whether autoscalers will keep the node even if it has no anchor.
+/// Whether autoscalers will keep the node even if Quorate does not protect it from scale-down.
 fn stays(node: NodeIndex, remover: Remover, view: &View<'_>) -> bool {
     let mut pods =
         view.pods_on(node).filter(|pod| is_evicted(pod)).map(|pod| pod.template.mobility);

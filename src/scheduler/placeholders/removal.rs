@@ -1,4 +1,4 @@
-//! Whether an autoscaler may remove a node.
+//! Determines which autoscaler, if any, is able to remove each node.
 
 use std::collections::BTreeMap;
 
@@ -11,31 +11,32 @@ use crate::model::{Str, Taint};
 use crate::placement::ZONE;
 use crate::snapshot::{NodeIndex, NodeInfo, View};
 
-/// Who may remove a node.
+/// Which autoscaler is able to remove a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Remover {
     Nobody,
     ClusterAutoscaler,
     Karpenter,
-    /// No object shows an autoscaler for the node.
+    /// No node pool, autoscaler status or taint tells whether an autoscaler manages the node.
     Unknown,
 }
 
-/// By node name: the facts that decisions about anchors need and the snapshot does not store.
+/// Facts about each node that affect scale-down and are missing from the snapshot, by node name.
 #[derive(Debug, Default)]
 pub(super) struct NodeMarks(BTreeMap<Str, Marks>);
 
 #[derive(Debug, PartialEq)]
 struct Marks {
     uid: Str,
-    /// An annotation tells its autoscaler to keep the node.
+    /// Whether the node has an annotation that forbids the autoscaler to remove the node.
     is_kept: bool,
-    /// Whether Cluster Autoscaler ever tainted the node for removal. It untaints anchored nodes.
+    /// Whether the node ever had Cluster Autoscaler's deletion-candidate taint. This is remembered
+    /// because the autoscaler removes the taint once Quorate protects the node from scale-down.
     was_candidate: bool,
 }
 
 impl NodeMarks {
-    /// Stores the marks of a node. Returns whether they have changed.
+    /// Records a node's uid, scale-down annotation and taint. Returns whether the record changed.
     pub(super) fn set(&mut self, node: &api::Node) -> bool {
         let meta = &node.metadata;
         let old = self.0.get(&meta.name).filter(|old| old.uid == meta.uid);
@@ -57,7 +58,7 @@ impl NodeMarks {
         self.0.get(node).map(|marks| marks.uid.clone()).unwrap_or_default()
     }
 
-    /// Whether the node with this name now has a uid other than `uid`, so that it is a new node.
+    /// Whether the Node with `uid` has been replaced by another Node of the same name.
     pub(super) fn is_replaced(&self, node: &str, uid: &Str) -> bool {
         self.0.get(node).is_some_and(|marks| !marks.uid.is_empty() && marks.uid != *uid)
     }

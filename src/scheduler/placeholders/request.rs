@@ -20,7 +20,7 @@ use crate::snapshot::{NodeSet, PodInfo, View};
 pub(in crate::scheduler) struct NodeRequest {
     /// The member as a pending pod.
     pub member: Arc<PodInfo>,
-    /// The zones in which a node helps. The empty name stands for nodes without a zone.
+    /// The zones in which a new node would help the member. "" stands for nodes without a zone.
     pub(super) zones: BTreeSet<Str>,
     /// The zones known by name. [`OTHER_ZONE`] means any zone except these.
     known_zones: BTreeSet<Str>,
@@ -33,7 +33,7 @@ pub(in crate::scheduler) struct NodeRequest {
 }
 
 impl NodeRequest {
-    /// Asks for a node in the domains of the `full` nodes, or in one of `zones`.
+    /// Requests a node in the failure domains of the `full` nodes, or in one of `zones`.
     pub(in crate::scheduler) fn new(
         member: &Arc<PodInfo>,
         full: &NodeSet,
@@ -187,7 +187,7 @@ impl NodeRequest {
         pod
     }
 
-    /// The required node affinity of the member, narrowed to the safe domains.
+    /// The member's required node affinity, restricted to the requested zones and to safe racks.
     fn terms(&self) -> Vec<NodeSelectorTerm> {
         let affinity = self.member.spec.affinity.as_ref();
         let required =

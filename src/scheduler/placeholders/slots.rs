@@ -8,27 +8,27 @@ use crate::model::{Instant, PodKey, Str};
 
 /// The most placeholders in the cluster. Each costs a read of its events every 15 s.
 const PLACEHOLDERS_MAX: usize = 100;
-/// The most placeholders for one namespace. Further members must wait until another node has
-/// started, so the value is high enough for a namespace that starts all its databases at once.
+/// The most placeholders for one namespace. Members over the limit get their nodes later, so the
+/// value is high enough for a namespace that starts all its databases at once.
 const OF_NAMESPACE_MAX: usize = 50;
-/// How long a member keeps its placeholder before it yields to members waiting for theirs. Yielding
-/// is harmless, because an autoscaler does not cancel a node that it has ordered.
+/// How long a member keeps its placeholder while the limits leave other members without one. Losing
+/// a placeholder is harmless, because an autoscaler does not cancel a scale-up in progress.
 const TURN: Duration = Duration::from_secs(2 * 60);
-/// Replaces `TURN` once every member has had a placeholder, so futile requests cause few writes.
+/// The longer time limit once every member has had a placeholder. Saves writes for futile requests.
 const LATER_TURN: Duration = Duration::from_secs(60 * 60);
 
 #[derive(Debug, Default)]
 pub(super) struct Slots {
     pub shares: BTreeMap<PodKey, Share>,
-    /// When the next member must yield its placeholder. None if no member waits for a placeholder.
+    /// When a member next has to give up its placeholder. None if no member is waiting for one.
     pub next_change: Option<Instant>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Share {
-    /// When the member last used up its time with a placeholder. None if it never has.
+    /// When the member last reached the time limit for keeping a placeholder. None if it never has.
     last_turn: Option<Instant>,
-    /// When the member's current time with a placeholder began. None while it waits for one.
+    /// When the member was last granted a placeholder. None while the member waits for one.
     turn_began: Option<Instant>,
 }
 

@@ -15,20 +15,20 @@ use crate::snapshot::{PodInfo, View};
 /// A database's voting members (or racks) in each zone, excluding the member that asks for a node.
 #[derive(Clone, Debug)]
 pub(super) struct Occupancy {
-    /// The name of the member, or of its rack if the database counts racks.
+    /// The requesting member's name, or its rack's name if the database tolerates failures by rack.
     own: Str,
     others: BTreeMap<Str, BTreeSet<Str>>,
     /// The most voters or racks that a zone can safely have.
     limit: usize,
 }
 
-/// A member that needs a zone.
+/// A member that needs zones assigned to its placeholder.
 pub(super) struct Applicant<'a> {
     pub occupancy: Occupancy,
     pub candidates: &'a BTreeSet<Str>,
     /// The zones for which the member has asked without getting a node.
     pub given_up: &'a BTreeSet<Str>,
-    /// The zones that the member got last time. The autoscaler may have ordered a node there.
+    /// The zones last assigned to the member. An autoscaler might already be adding a node there.
     pub previous: &'a [Str],
     /// Whether a node in an unsafe zone also helps the member.
     pub takes_any_zone: bool,
@@ -72,7 +72,7 @@ impl Occupancy {
 }
 
 impl Applicant<'_> {
-    /// None if a node in the zone would not help.
+    /// How useful a new node in `zone` would be to the member. None if it would not help.
     fn prospect(&self, zone: &Str) -> Option<Prospect> {
         let is_crowded = zone != OTHER_ZONE && self.occupancy.is_crowded(zone);
         let prospect = match is_crowded {
@@ -84,7 +84,7 @@ impl Applicant<'_> {
         (self.candidates.contains(zone) && (self.takes_any_zone || !is_crowded)).then_some(prospect)
     }
 
-    /// The first zone of the member's previous assignment, unless it is now crowded or given up.
+    /// The first zone last assigned to the member, unless it is now unsafe or has yielded no node.
     fn kept_zone(&self) -> Option<&Str> {
         let is_good =
             |zone: &&Str| matches!(self.prospect(zone), Some(Prospect::Safe | Prospect::Unknown));
@@ -98,12 +98,12 @@ impl Applicant<'_> {
             Some((self.prospect(zone)?, is_new, self.occupancy.count(zone), place, zone))
         });
         let (prospect, .., zone) = ranked.min()?;
-        // Only one member at a time may ask for an unknown zone, or two could get the same zone.
+        // Let only one member at a time request "any other zone", or two could get the same zone.
         (prospect != Prospect::Unknown || !self.occupancy.others.contains_key(zone))
             .then(|| zone.clone())
     }
 
-    /// Whether a node in `zone` is as welcome as one in the `first` zone of the member.
+    /// Whether to allow `zone` too: it is safe and no fuller than `first`, or was tried in vain.
     fn also_takes(&self, zone: &Str, first: &Str) -> bool {
         match self.prospect(zone) {
             Some(Prospect::GivenUp) => true,
@@ -113,7 +113,7 @@ impl Applicant<'_> {
     }
 }
 
-/// Returns each applicant's zones, empty if no node helps. It counts as placed in the first zone.
+/// Returns each applicant's zones (none if no node helps), starting with the zone that it picked.
 pub(super) fn divide(mut applicants: Vec<Applicant<'_>>) -> Vec<Vec<Str>> {
     let mut shares = vec![Vec::new(); applicants.len()];
     let mut order: Vec<usize> = (0..applicants.len()).collect();
@@ -152,8 +152,8 @@ pub(super) fn divide(mut applicants: Vec<Applicant<'_>>) -> Vec<Vec<Str>> {
 mod tests {
     use super::*;
 
-    /// Each member is `candidates/previous/given up`, with a letter for each zone. A zone takes
-    /// `limit` members, and `placed` are the zones of those that have nodes.
+    /// Checks `divide`. Each letter is a zone, and each member is `candidates/previous/given up`.
+    /// `limit` is the most members per zone, and `placed` lists the zones of running members.
     #[track_caller]
     fn check(
         placed: &str,
