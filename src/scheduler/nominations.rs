@@ -70,7 +70,7 @@ impl Scheduler {
     pub(super) fn take_back_nomination(&mut self, pod: &PodInfo, node: &Str, now: Instant) -> bool {
         self.binder.calls.nominate(pod, &Str::default(), now);
         let was_kept = self.cache.end_nomination(&pod.uid, node);
-        // Recount the holds, so that a hold of this pod keeps the next pod out of the freed room.
+        // If this pod has a hold there, reserve its room again before another pod can take it.
         self.count_holds();
         was_kept
     }

@@ -95,7 +95,7 @@ pub struct OpenBinding {
     pub writes: BTreeSet<EffectId>,
     /// How many calls in a row have failed while finding out whether the pod is bound.
     pub failures: u32,
-    /// Why the last POST failed, in the words of the API server.
+    /// Why the last POST failed: the reply's message, or Quorate's own text. Empty if none failed.
     pub failure: Str,
     pub decided_at: Instant,
     /// When extenders last accepted the node. None if the pod needs no extender.

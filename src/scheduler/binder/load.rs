@@ -19,7 +19,7 @@ pub const CALLS_MAX: u32 = 32;
 pub const SLOW_AFTER: Duration = Duration::from_millis(250);
 /// The limit per namespace on open calls plus bindings of unknown outcome. Enough for full speed.
 pub const NAMESPACE_CALLS_MAX: u32 = 16;
-/// Like `NAMESPACE_CALLS_MAX`, per controller. Lower, to leave calls for the rest of the namespace.
+/// The most open calls of one controller's pods. It leaves some for the rest of the namespace.
 pub const OWNER_CALLS_MAX: u32 = 12;
 /// Scheduling pauses while this many bindings have an unknown outcome. Only many namespaces
 /// together can reach this number, so reaching it means that the API server is not answering.

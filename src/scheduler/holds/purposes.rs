@@ -241,7 +241,7 @@ impl Scheduler {
     fn end_while_refused(&self, hold: &Hold, pod: &PodInfo) -> Option<Instant> {
         let snapshot = &self.cache.snapshot;
         let node = snapshot.node(&hold.room.node)?;
-        // Wait during a preemption here: preemptor and victims together make the node look full.
+        // Keep the hold while a pod preempts on the node: it and its victims make it look full.
         let preempts = |other: &Arc<PodInfo>| self.pending.phase(&other.uid).is_some();
         let waits = !hold.room.properties().awaits_node
             && !node.taints.iter().any(Taint::is_leaving)

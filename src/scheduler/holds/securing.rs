@@ -33,8 +33,8 @@ use crate::scheduler::pending::Phase;
 use crate::scheduler::rivals::Rival;
 use crate::snapshot::PodInfo;
 
-/// How long a kube-scheduler binding takes to reach the watch: one call to a healthy API server.
-/// The delay is acceptable, because kube-scheduler itself checks new claims only once a second.
+/// How long Quorate delays a binding, so that kube-scheduler's bindings in flight reach the watch.
+/// kube-scheduler delays pods with new volumes as much: it checks their claims once a second.
 const ARRIVES_WITHIN: Duration = Duration::from_secs(1);
 /// The longest wait for kube-scheduler's bindings. In a burst, it decides faster than its limit of
 /// 50 calls a second lets it bind. 30 seconds cover a backlog of 1,500 pods.

@@ -2,7 +2,7 @@
 //! scale-down), and reports failures. Other modules *order* a pod: they declare that it must exist.
 //!
 //! ```text
-//!  ordered ─▶ created ─▶ shown by the watch ─▶ nominated or marked ─▶ cancelled ─▶ deleted
+//!  ordered ─▶ created ─▶ in the watch ─▶ nominated or marked unschedulable ─▶ cancelled ─▶ deleted
 //! ```
 //!
 //! Each API call is derived from the observed state of the pod, and is safe to repeat.

@@ -36,7 +36,7 @@ const PAUSE_FOR_NODE: Duration = Duration::from_millis(2);
 pub(super) struct Anchors {
     by_node: BTreeMap<Str, Anchor>,
     pub nodes: NodeMarks,
-    /// The nodes whose free room is relied on for members whose current nodes are left unprotected.
+    /// The nodes that members would move to if an autoscaler removed their current nodes.
     pub spare: BTreeSet<Str>,
     /// The nodes already reported as impossible to protect from scale-down.
     unprotected: BTreeSet<Str>,

@@ -50,7 +50,7 @@ pub(super) struct Needed<'a> {
 }
 
 impl<'a> Needed<'a> {
-    /// Runs the search. Tries to give up unprotected nodes first, so that protection rarely moves.
+    /// Finds the nodes to protect from scale-down. Prefers those that are protected already.
     pub(super) fn find(
         cluster: &'a Cluster<'a>,
         mut exposed: Exposed<'a>,
