@@ -174,8 +174,8 @@ impl Scheduler {
         self.holds.settings.as_ref()
     }
 
-    /// Holds room with the requests and priority of `model`, if the limits allow. Replaces any hold
-    /// for the same member and node, and reuses that hold's pod if its size and priority suit.
+    /// Holds room with `model`'s requests and priority. Only a move's hold may exceed the limits.
+    /// Replaces the member's hold on that node, and reuses its pod if size and priority suit.
     pub(super) fn keep_room(&mut self, room: HeldRoom, model: &Arc<PodInfo>, now: Instant) {
         let key = key_of(&room);
         let old = self.holds.table.get(&key);

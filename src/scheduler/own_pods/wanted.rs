@@ -36,7 +36,7 @@ const RENEWED_EVERY: Duration = Duration::from_secs(5);
 pub(in crate::scheduler) struct Order {
     pub kind: OwnPodKind,
     pub key: PodKey,
-    /// The member that gets a warning event if this pod cannot be set up.
+    /// The member that this pod is for. It gets a warning event if the pod cannot be set up.
     pub member: Option<PodKey>,
     /// The node to which a hold pod should be nominated. An empty string means no nomination.
     pub nominated_node: Str,

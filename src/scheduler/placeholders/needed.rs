@@ -24,8 +24,8 @@ use crate::waiting::{CREATED_TOGETHER, closed_nodes};
 /// Cluster Autoscaler by default keeps nodes with utilization above this. If it runs with a higher
 /// `--scale-down-utilization-threshold`, its deletion-candidate taint warns Quorate in time.
 const BUSY_PERMILLE: i128 = 500;
-/// How long to protect a node from scale-down after it joined for a restarted, pending member.
-/// The time is limited because protection also keeps Karpenter from choosing a cheaper machine.
+/// How long a new node is protected from scale-down if a restarted member on it was pending when
+/// it joined. Limited, because protection also keeps Karpenter from choosing a cheaper machine.
 const RESTS_FOR: Duration = Duration::from_secs(24 * 60 * 60);
 /// The most nodes tried as a new place for a member. If none fits, its current node is kept.
 const TRIED_MAX: usize = 16;

@@ -24,7 +24,7 @@ const TARGETS_MAX: usize = 32;
 pub(super) struct RoomSearch<'a> {
     context: &'a Context<'a>,
     framework: &'a Framework,
-    /// The member as a pending pod.
+    /// The pending member, or its replacement if it runs. `fit_elsewhere` also takes a bound pod.
     member: &'a Arc<PodInfo>,
     obeys_budgets: bool,
 }
