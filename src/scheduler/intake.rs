@@ -250,6 +250,9 @@ impl Scheduler {
     /// ever. The API server binds no terminating pod, so even an unanswered binding has failed.
     fn on_terminating(&mut self, pod: &Arc<PodInfo>, now: Instant) {
         self.end_pending(&pod.uid, now);
+        let nodes = self.cache.snapshot.nodes().present().len();
+        let reason = "the pod is being deleted".into();
+        self.pending.terminating = Some(super::Refusal { plugin: Str::default(), nodes, reason });
         if let Some(binding) = self.binder.remove(&pod.uid) {
             self.requeue(&binding, Requeue::No, now);
         }

@@ -264,6 +264,9 @@ impl Scheduler {
 
     /// Why a waiting pod fitted nowhere the last time it was tried.
     pub fn refusals(&self, uid: &str) -> &[Refusal] {
+        if self.cache.pod(uid).is_some_and(|pod| pod.terminating && pod.node_name.is_empty()) {
+            return self.pending.terminating.as_slice();
+        }
         self.pending.records.get(uid).map_or(&[], |record| &record.refusals)
     }
 

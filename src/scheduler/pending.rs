@@ -32,6 +32,8 @@ pub(super) struct Pending {
     /// When to search for delayed pods, and when to count all pods for the metrics.
     pub next_search: Option<Instant>,
     pub next_count: Instant,
+    /// The reason that reports give for all terminating pods, which have no record.
+    pub terminating: Option<Refusal>,
 }
 
 #[derive(Debug, Default)]

@@ -273,11 +273,6 @@ impl RunReport {
 fn pod_report(world: &SimulatedCluster, pod: &api::Pod) -> Option<PodReport> {
     let node = pod.spec.node_name.clone();
     let refusals = match &*node {
-        "" if pod.metadata.deletion_timestamp.is_some() => vec![Refusal {
-            plugin: Str::default(),
-            nodes: world.scheduler.cache().snapshot.nodes().present().len(),
-            reason: "the pod is being deleted".into(),
-        }],
         "" => world.scheduler.refusals(&pod.metadata.uid).to_vec(),
         _ => Vec::new(),
     };
