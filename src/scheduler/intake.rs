@@ -225,7 +225,8 @@ impl Scheduler {
     fn on_pending_pod(&mut self, old: Option<&Arc<PodInfo>>, new: &Arc<PodInfo>, now: Instant) {
         let Some(framework) = self.frameworks.get(&new.template.scheduler_name) else { return };
         if new.terminating && !planted(Bug::BindDeleting) {
-            if old.is_none_or(|old| !old.terminating) && self.binder.calls.may_write(now) {
+            // Each ordinary deletion passes through this state too, and must cost no event.
+            if old.is_none() && self.binder.calls.may_write(now) {
                 let text = format!("skip schedule deleting pod: {}", new.key);
                 self.binder.calls.warn(new, "FailedScheduling", &text, now);
             }
