@@ -229,9 +229,7 @@ impl Scheduler {
             let has_volumes = || {
                 pod.has_claims() && new_claims(pod, &self.cache.snapshot.view()).next().is_none()
             };
-            queued.attempts == 0
-                || (has_volumes() && self.binder.is_settling_on(node))
-                || (may_fit() && self.has_volume_on(pod, node))
+            queued.attempts == 0 || (may_fit() && (has_volumes() || self.has_volume_on(pod, node)))
         })
     }
 

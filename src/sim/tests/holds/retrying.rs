@@ -10,14 +10,16 @@ use crate::testing::storage::claim;
 
 #[test]
 fn a_member_keeps_its_room_while_its_binding_is_refused() {
-    let mut site = waiting_for_volume(|op| matches!(op, Op::Bind { .. }));
-    site.set(app("batch", "2"));
-    site.add_volume(0, &["a"]);
-    site.pass(MINUTE);
+    for zones in [&["a"][..], &[]] {
+        let mut site = waiting_for_volume(|op| matches!(op, Op::Bind { .. }));
+        site.set(app("batch", "2"));
+        site.add_volume(0, zones);
+        site.pass(MINUTE);
 
-    site.refuses = |_| false;
-    site.pass(MINUTE);
-    assert_eq!(site.shown_on("default", "db-0"), "a1");
+        site.refuses = |_| false;
+        site.pass(MINUTE);
+        assert_eq!(site.shown_on("default", "db-0"), "a1", "{zones:?}");
+    }
 }
 
 #[test]
