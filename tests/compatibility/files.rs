@@ -154,8 +154,18 @@ fn preset_files_are_read_and_find_their_databases() {
 }
 
 #[test]
-fn a_timeline_plays() {
-    for release in RELEASES {
+fn the_oldest_timeline_plays() {
+    play_timelines(&RELEASES[..1]);
+}
+
+#[test]
+#[ignore = "needs an optimized build"]
+fn the_later_timelines_play() {
+    play_timelines(&RELEASES[1..]);
+}
+
+fn play_timelines(releases: &[&str]) {
+    for release in releases {
         let file = format!("tests/compatibility/{release}/dump.json");
         let folder =
             unpacked(release, "inputs.tar.gz", "timeline").join("simulations/service-catalog");

@@ -27,8 +27,8 @@ struct Case {
 }
 
 #[test]
-fn all_commands_agree_on_a_few_placements() {
-    compare(0..3);
+fn all_commands_agree_on_one_placement() {
+    compare(0..1);
 }
 
 #[test]

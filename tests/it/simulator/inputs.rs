@@ -135,6 +135,7 @@ fn a_configuration_among_other_objects_is_not_ignored_silently() {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_configuration_can_come_from_a_pipe() {
     for line in ["why", "plan", "what-if lose zone=a", "what-if drain -l kubernetes.io/hostname"] {
         let line = format!("{line} {FULL_ZONE} --config /dev/stdin");

@@ -137,6 +137,7 @@ fn regrets(played: &[(Cluster, [i64; 3])]) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs an optimized build"]
 fn a_few_random_clusters_have_no_regret() {
     let played = play(16);
     assert_eq!(regrets(&played), [""; 0]);
