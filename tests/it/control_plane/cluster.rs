@@ -57,6 +57,8 @@ impl Cluster {
             let mut config = config.unwrap();
             config.default_retry = false;
             config.read_timeout = Some(Duration::from_secs(ANSWER_SECONDS_MAX));
+            // Otherwise, the time in which a connection was idle counts against its next answer.
+            config.reset_reader_on_write = true;
             kube::Client::try_from(config).unwrap()
         });
         Self { client }
