@@ -18,6 +18,8 @@ pub enum Act {
     Ungate(PodKey),
     /// Deleted and made anew under the same name.
     Recreate(PodKey),
+    /// The same, and the new pod has a scheduling gate for a while.
+    RecreateGated(PodKey),
     /// The node's kubelet takes the pod in, or refuses it.
     Admit(PodKey, String),
     /// The pod has done its work.

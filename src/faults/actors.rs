@@ -64,6 +64,12 @@ impl World<'_> {
                     self.recreate(&key, false);
                 }
             }
+            Act::RecreateGated(key) => {
+                if self.pod(&key).is_some() {
+                    self.inject(Fault::PodChurn, || format!("{key} is made anew with a gate"));
+                    self.recreate(&key, true);
+                }
+            }
             Act::Admit(key, uid) => self.admit(&key, &uid),
             Act::Finish(key) => self.finish(&key),
             Act::RivalBinds(key) => self.rival_binds(&key, None),

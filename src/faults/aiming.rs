@@ -14,6 +14,7 @@ use super::meetings::Sighting;
 use super::plan::FAULTS_LAST;
 use super::pods::{FLAP, tainted};
 use super::world::World;
+use crate::api::phase::PhaseName;
 use crate::api::{self, Kind, Object as _};
 use crate::model::{Instant, PodKey, Str};
 
@@ -41,8 +42,10 @@ impl World<'_> {
             possible.extend([NodeTainted, NodeLost, NodeDeleted]);
         }
         let Some(disturbance) = dice.pick(&possible).copied() else { return };
-        if self.healed || !is_pending || !dice.permille(AIMED_PERMILLE) || !self.aimed.insert(phase)
-        {
+        // A gated pod has a node only while its hold lasts, which is too rare to let it pass.
+        let is_rare = phase == PhaseName::Gated && node.is_some();
+        let mut is_drawn = || dice.permille(AIMED_PERMILLE) && self.aimed.insert(phase);
+        if self.healed || !is_pending || !(is_rare || is_drawn()) {
             return;
         }
 

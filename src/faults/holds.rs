@@ -34,6 +34,7 @@ impl World<'_> {
     pub(super) fn refuse_hold(&mut self, op: &RepairOp) -> u16 {
         let hold = new_pod(op).and_then(Result::ok);
         if let Some(room) = hold.as_ref().and_then(HeldRoom::of) {
+            self.checker.note_denied_restart(&room, &self.history);
             self.checker.orders.note_refused_hold(room.member);
         }
         DENIED

@@ -260,6 +260,12 @@ impl RunPlan {
             acts.push(Act::Controller(ControllerAct::Outage(failed.map(api::Node::key).collect())));
         }
 
+        if self.faults.contains(Fault::PodChurn) {
+            let mut dice = Dice::new(self.seed, "gates");
+            let members = workloads.databases.iter().flat_map(|database| database.member_keys());
+            acts.extend(members.filter(|_| dice.permille(200)).map(Act::RecreateGated));
+        }
+
         for act in acts {
             self.acts.push((Instant(0).plus(dice.millis(0, millis(FAULTS_LAST))), act));
         }

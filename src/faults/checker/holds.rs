@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::Checker;
-use crate::api::hold::{HELD_NODE, HeldRoom};
+use crate::api::hold::{HELD_NODE, HeldRoom, Purpose};
 use crate::cache::{Cache, PodState};
 use crate::faults::history::{History, StoredObject, StoredWrite};
 use crate::faults::mirror::Mirror;
@@ -25,6 +25,8 @@ pub struct PreemptionRecord {
     nominated: BTreeSet<(usize, Str)>,
     /// When the first victim of each round left.
     rounds: BTreeMap<(usize, Str), Vec<Instant>>,
+    /// The old node of each restarted member whose hold was denied, by the uid of its new pod.
+    pub(super) denied_restarts: BTreeMap<Str, Str>,
 }
 
 impl PreemptionRecord {
@@ -50,6 +52,15 @@ impl Checker {
             });
         let [before, after] = self.chosen.entry(process).or_default();
         *before = std::mem::replace(after, chosen.collect());
+    }
+
+    /// Quorate keeps its own pods out of a restarting member's room, even if no hold may show that.
+    pub(in crate::faults) fn note_denied_restart(&mut self, room: &HeldRoom, history: &History) {
+        if room.purpose == Purpose::Restart
+            && let Some(pod) = history.pods.get(&room.member)
+        {
+            self.preemption.denied_restarts.insert(pod.metadata.uid.clone(), room.node.clone());
+        }
     }
 
     /// The nodes that a process had chosen for pods during its last turn, or has held for them.
