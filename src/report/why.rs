@@ -117,7 +117,7 @@ fn headline(pods: &[Explanation], screen: &Screen) -> String {
     let counts = [
         (waiting, "waits for a node", "wait for a node"),
         (stuck, "is stuck on a node that is down", "are stuck on nodes that are down"),
-        (pods.len() - waiting - stuck, "has a node, but is down", "have a node, but are down"),
+        (pods.len() - waiting - stuck, "is down", "are down"),
     ];
     let lines = counts.into_iter().filter_map(|(count, singular, plural)| match count {
         0 => None,

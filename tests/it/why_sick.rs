@@ -99,7 +99,7 @@ fn a_pod_on_a_dead_node_is_listed_and_only_a_person_gives_the_node_up() {
 
 #[test]
 fn members_that_have_a_node_but_are_down_are_listed() {
-    check(&case("reports/vault-sealed"), &[], &["3 database pods have a node, but are down"], &[]);
+    check(&case("reports/vault-sealed"), &[], &["3 database pods are down"], &[]);
     check(
         &case("day-two/one-member-crashloops"),
         &[],

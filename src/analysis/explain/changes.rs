@@ -63,6 +63,20 @@ impl Impact {
     }
 }
 
+/// How to remove the gate of a pod that also fits on no node. Nothing else helps before that, and
+/// the controller behind the gate may be about to make room.
+pub(super) fn ungate(
+    question: &ExplainQuestion<'_>,
+    Attempt { pod, verdicts, .. }: &Attempt,
+    replay: &Replay<'_>,
+) -> Option<SuggestedChange> {
+    let gate = verdicts.iter().find(|verdict| verdict.is_gate)?;
+    let proposal = proposals(question, pod, gate, &gate.nodes, replay).into_iter().next()?;
+    let mut change = suggestion(question, pod, gate, proposal);
+    change.cause += ", and no node would take it now";
+    Some(SuggestedChange { nodes: 0, ..change })
+}
+
 pub(super) fn unblock(
     question: &ExplainQuestion<'_>,
     attempt: &Attempt,

@@ -342,6 +342,9 @@ fn for_nodes(
     }
     let mut found = Vec::new();
     if feasible.is_empty() {
+        if let Some(change) = changes::ungate(question, attempt, &replay) {
+            return vec![checked(change)];
+        }
         // Whatever else refuses the pod does so because of such a claim or volume.
         let storage = claims::unusable(question, pod, &replay)
             .or_else(|| volumes::unavailable(question, pod, &replay));

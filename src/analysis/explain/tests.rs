@@ -168,6 +168,15 @@ fn gates_and_two_obstacles_at_once_are_told() {
 }
 
 #[test]
+fn a_gate_comes_before_a_lack_of_room() {
+    let gated = pod("p").gate("data").requests(&[("cpu", "7")]).build();
+    let report = explain_on(&[server("a", "z1").build()], &[], &gated);
+    let advice = "remove the scheduling gate data, if no controller does it";
+    assert_eq!(changes(&report), [(advice, 0)]);
+    assert!(report.unblock[0].cause.ends_with("no node would take it now"));
+}
+
+#[test]
 fn a_scheduler_that_nobody_runs_is_named() {
     let nodes = [server("a", "z1").build()];
     let pending = |name: &str| pod("p").scheduler_name(name).build();
