@@ -92,7 +92,7 @@ pub fn run(args: &Args, show: impl Fn(&Row)) -> Report {
         let Outcome { others, figures, words, broken } = play(&mut site);
         let broken = others.broken().into_iter().chain(broken);
         let broken: Vec<String> = broken.map(|what| format!("{name}: {what}")).collect();
-        let Sides { quorate, kube_scheduler } = others;
+        let Sides { quorate, kube_scheduler, .. } = others;
         let kept = broken.is_empty();
         let row = Row { name, kept, quorate, kube_scheduler, figures, words };
         show(&row);

@@ -42,6 +42,8 @@ pub struct Delays {
 pub struct Sides {
     pub quorate: Delays,
     pub kube_scheduler: Delays,
+    /// How long Quorate must wait for bindings of another scheduler that may be under way.
+    pub contested_seconds: f64,
 }
 
 impl Others {
@@ -72,14 +74,18 @@ impl Others {
         wait_for_the_last(&site.cluster);
         let audit = site.plane.audit();
         let now = Timestamp::now();
-        Sides { quorate: delays(&audit, OURS, now), kube_scheduler: delays(&audit, THEIRS, now) }
+        Sides {
+            quorate: delays(&audit, OURS, now),
+            kube_scheduler: delays(&audit, THEIRS, now),
+            contested_seconds: 0.0,
+        }
     }
 }
 
 impl Sides {
     /// Why the delays are too long.
     pub fn broken(&self) -> Vec<String> {
-        let Self { quorate, kube_scheduler } = self;
+        let Self { quorate, kube_scheduler, contested_seconds } = self;
         let mut broken = Vec::new();
         let mut compare = |what: &str, ours: f64, theirs: f64, margin: f64| {
             if ours > theirs + margin {
@@ -92,7 +98,7 @@ impl Sides {
         let medians = (quorate.median_seconds, kube_scheduler.median_seconds);
         compare("median", medians.0, medians.1, MEDIAN_MARGIN_SECONDS);
         let worst = (quorate.worst_seconds, kube_scheduler.worst_seconds);
-        compare("worst", worst.0, worst.1, WORST_MARGIN_SECONDS);
+        compare("worst", worst.0, worst.1, contested_seconds + WORST_MARGIN_SECONDS);
         if quorate.unbound > 0 {
             broken.push(format!(
                 "Quorate has not bound {} of {} others",

@@ -54,5 +54,6 @@ pub fn stale_nomination(site: &mut Site) -> Outcome {
     }
     let others = Others::start(&site.cluster, others::EVERY);
     thread::sleep(NOMINATED_FOR);
-    Outcome::new(others.end(site))
+    // Quorate cannot know that this scheduler is gone, so the room on an empty node is contested.
+    Outcome::new(others::Sides { contested_seconds: 1.0, ..others.end(site) })
 }
