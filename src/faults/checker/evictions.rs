@@ -58,17 +58,9 @@ impl Checker {
             let moving = moves.filter(|plan| plan.spec.from == *node);
             let members = moving.filter_map(|plan| mirror.pods.get(&plan.pod()));
             let away = members.filter(|member| member.spec.node_name != *node);
-            let restarting = mirror.pods.values().filter(|other| {
-                other.spec.node_name.is_empty()
-                    && other.metadata.uid != pod.metadata.uid
-                    && other.priority() >= pod.priority()
-                    && self.preemption.denied_restarts.get(&other.metadata.uid) == Some(node)
-            });
-            placed.extend(away.chain(restarting).map(|pod| PodOnNode {
-                pod,
-                node,
-                doubtful: true,
-            }));
+            let pods = mirror.pods.values();
+            let away = away.chain(pods.filter(|it| self.preemption.keeps_room(it, node, pod)));
+            placed.extend(away.map(|pod| PodOnNode { pod, node, doubtful: true }));
             Scene { nodes: &mirror.nodes, placed }.surely_takes(pod, node)
         };
         let obstacle = |pod: &&api::Pod| self.obstacle(process, pod, node, history);

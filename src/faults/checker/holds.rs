@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::Checker;
+use crate::api::Pod;
 use crate::api::hold::{HELD_NODE, HeldRoom, Purpose};
 use crate::cache::{Cache, PodState};
 use crate::faults::history::{History, StoredObject, StoredWrite};
@@ -26,12 +27,20 @@ pub struct PreemptionRecord {
     /// When the first victim of each round left.
     rounds: BTreeMap<(usize, Str), Vec<Instant>>,
     /// The old node of each restarted member whose hold was denied, by the uid of its new pod.
-    pub(super) denied_restarts: BTreeMap<Str, Str>,
+    denied_restarts: BTreeMap<Str, Str>,
 }
 
 impl PreemptionRecord {
     pub(super) fn nominates(&mut self, process: usize, uid: &Str) {
         self.nominated.insert((process, uid.clone()));
+    }
+
+    /// Whether a restarted member whose hold was denied still has its room on a node before `pod`.
+    pub(super) fn keeps_room(&self, member: &Pod, node: &Str, pod: &Pod) -> bool {
+        member.spec.node_name.is_empty()
+            && member.metadata.uid != pod.metadata.uid
+            && member.priority() >= pod.priority()
+            && self.denied_restarts.get(&member.metadata.uid) == Some(node)
     }
 
     /// A new process knows nothing of earlier rounds.
