@@ -93,6 +93,13 @@ impl OwnPodTemplate {
     ) -> Value {
         let PlaceholderSettings { image, priority_class, .. } = settings;
         let mut pod = self.idle_pod(key, image, priority_class, &Resources::default());
+        // Many platforms fill in missing requests. An anchor runs, so it gets no limits of zero:
+        // the kubelet would evict it for its first byte of ephemeral storage.
+        for name in [CPU, MEMORY, EPHEMERAL_STORAGE] {
+            if self.requests.get(name) == 0 {
+                pod["spec"]["containers"][0]["resources"]["requests"][name] = json!("0");
+            }
+        }
         pod["metadata"]["labels"][ANCHOR_LABEL] = json!("true");
         pod["metadata"]["annotations"] = json!({
             MEMBER: member.map(PodKey::to_string).unwrap_or_default(),
@@ -194,6 +201,21 @@ mod tests {
             let matches = RequiredNodeAffinity::of(&hold.spec).matches("n1", &labels);
             assert!(!matches.unwrap(), "{label:?}");
         }
+    }
+
+    #[test]
+    fn an_anchor_states_all_requests_and_has_no_limit_of_zero() {
+        let requests = Resources { milli_cpu: 10, ..Resources::default() };
+        let template = OwnPodTemplate { requests, ..OwnPodTemplate::default() };
+        let settings = PlaceholderSettings {
+            namespace: "own".into(),
+            image: PAUSE_IMAGE.into(),
+            priority_class: Str::default(),
+        };
+        let anchor = template.anchor(&PodKey::new("own", "anchor"), &settings, None, "n1", "uid");
+        let requests = json!({"cpu": "10m", "memory": "0", "ephemeral-storage": "0"});
+        let expected = json!({"requests": requests, "limits": {"cpu": "10m"}});
+        assert_eq!(anchor["spec"]["containers"][0]["resources"], expected);
     }
 
     #[test]

@@ -7,6 +7,7 @@
 //!
 //! Each API call is derived from the observed state of the pod, and is safe to repeat.
 
+mod losses;
 mod manifest;
 mod shown;
 mod wanted;
@@ -14,6 +15,8 @@ mod wanted;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
+
+use jiff::Timestamp;
 
 pub(crate) use self::manifest::{OwnPodTemplate, PAUSE_IMAGE};
 pub(super) use self::shown::ShownPod;
@@ -27,7 +30,7 @@ use crate::api::own_pod::OwnPodKind;
 use crate::api::{self, Change};
 use crate::cache::Cache;
 use crate::metrics;
-use crate::model::{Instant, PodKey, Str, is_older};
+use crate::model::{Instant, PodKey, Resources, Str, is_older};
 use crate::snapshot::PodInfo;
 
 /// The most API calls in flight, so that a hanging webhook leaves connections free for bindings.
@@ -62,6 +65,8 @@ pub(super) struct Keeper {
     /// When the first and the latest hold call failed since a hold was last set. All holds time out
     /// from the first failure, so members that start in sequence do not each wait `FAILING_MAX`.
     outage: Option<(Instant, Instant)>,
+    /// When the newest anchor was created, and its requests after admission.
+    newest_anchor: (Option<Timestamp>, Resources),
 }
 
 #[derive(Debug)]
@@ -89,6 +94,14 @@ impl Keeper {
         self.hold_labels.first().cloned().unwrap_or_default()
     }
 
+    /// What the next anchor will probably request. A webhook can raise the requests of the
+    /// template, and only a stored anchor shows that.
+    pub(super) fn anchor_requests(&self) -> Resources {
+        let mut requests = self.newest_anchor.1.clone();
+        requests.max(&self.template.requests);
+        requests
+    }
+
     /// Records a pod change. Returns the pod's kind if one of Quorate's own pods was affected.
     pub(super) fn observe(&mut self, change: &Change<api::Pod>) -> Option<OwnPodKind> {
         let key = Some(change.key()).filter(|key| self.namespaces.contains(&key.namespace))?;
@@ -101,6 +114,10 @@ impl Keeper {
                     return None;
                 }
                 if let Some(kind) = self.kind_of(pod) {
+                    let created = pod.metadata.creation_timestamp;
+                    if kind == OwnPodKind::Anchor && self.newest_anchor.0 <= created {
+                        self.newest_anchor = (created, api::requests::requests(pod));
+                    }
                     let mut shown = ShownPod::new(kind, pod, known);
                     shown.is_adopted |= self.created.remove(&key).is_some();
                     self.shown.insert(key, shown);

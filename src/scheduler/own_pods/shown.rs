@@ -26,6 +26,8 @@ pub(in crate::scheduler) struct ShownPod {
     pub(super) is_terminating: bool,
     /// The pod has ended, or is a placeholder that has a node. Autoscalers ignore both.
     pub(super) is_spent: bool,
+    /// Why the kubelet has rejected or evicted the pod, such as `OutOfcpu`. "" if it has not.
+    pub(super) reason: Str,
     /// Whether a deletion was sent. It could take effect at any time, so the pod cannot be reused.
     pub is_deleted: bool,
     /// Whether a call with an unknown outcome, or by an earlier leader, might still change the pod.
@@ -59,6 +61,7 @@ impl ShownPod {
             is_unschedulable: pod.condition("PodScheduled").is_some_and(|it| it.status == "False"),
             is_terminating: meta.deletion_timestamp.is_some(),
             is_spent: pod.is_terminal() || (kind == OwnPodKind::Placeholder && !node.is_empty()),
+            reason: pod.status.reason.clone(),
             node,
             is_deleted: earlier.is_some_and(|pod| pod.is_deleted),
             is_in_doubt: earlier.is_some_and(|pod| pod.is_in_doubt),

@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use super::ShownPod;
+use super::losses::Losses;
 use crate::api::own_pod::OwnPodKind;
 use crate::model::{Instant, PodKey, Str, is_older};
 use crate::scheduler::binder::longer;
@@ -89,6 +90,7 @@ pub(super) struct WantedPod {
     answered: Option<Str>,
     watched: Option<Str>,
     has_second_try: bool,
+    losses: Losses,
 }
 
 /// Classifies an API reply, to decide when to repeat the call.
@@ -120,6 +122,7 @@ impl WantedPod {
             answered: None,
             watched: None,
             has_second_try: false,
+            losses: Losses::default(),
         }
     }
 
@@ -135,6 +138,11 @@ impl WantedPod {
     pub(super) fn refresh(&mut self, shown: Option<&ShownPod>, now: Instant) {
         if let Some(flaw) = self.flaw {
             return self.fail(flaw.into());
+        }
+        if self.order.kind == OwnPodKind::Anchor
+            && let Some(cause) = self.losses.observe(shown, now)
+        {
+            self.unreported = Some(cause);
         }
         let is_late = self.failing_since.is_some_and(|since| now.since(since) >= FAILING_MAX);
 
@@ -159,7 +167,8 @@ impl WantedPod {
             return is_nominated.then_some((Step::Renew, self.renewal_due));
         };
         let last = self.last.filter(|(last, _)| *last == step || self.calls >= QUICK_CALLS_MAX);
-        Some((step, last.map(|(_, due)| due).unwrap_or_default()))
+        let due = last.map(|(_, due)| due).unwrap_or_default();
+        Some((step, due.max(self.losses.paused_until)))
     }
 
     /// Records `step` as sent, and returns the API call that performs it.

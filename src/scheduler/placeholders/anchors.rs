@@ -9,11 +9,12 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::Cluster;
 use super::deliveries::Deliveries;
 use super::needed::{
-    DRIFT_TURN_SECONDS, Exposed, Needed, is_exposed, is_guarded, is_leaving, is_whole,
+    DRIFT_TURN_SECONDS, Exposed, Needed, is_anchor, is_exposed, is_guarded, is_leaving, is_whole,
 };
 use super::removal::{NodeMarks, Remover};
 use crate::api::own_pod::OwnPodKind;
-use crate::model::{Instant, PodKey, Str};
+use crate::model::{Instant, PodKey, Resources, Str};
+use crate::plugins::demands::demands;
 use crate::scheduler::binder::OpenCalls;
 use crate::scheduler::own_pods::{Keeper, Order, OwnPodTemplate, ShownPod, report_failure};
 use crate::scheduler::pending::Pending;
@@ -73,9 +74,14 @@ impl Anchors {
         calls: &mut OpenCalls,
         now: Instant,
     ) {
+        let expected = keeper.anchor_requests();
         self.by_node.retain(|node, anchor| {
-            let member = cluster.node(node).and_then(|node| wanted.get(&node));
-            member.is_some_and(|member| anchor.member.as_ref().is_none_or(|own| own == member))
+            let found = cluster.node(node).and_then(|node| wanted.get_key_value(&node));
+            let Some((node, member)) = found else { return false };
+            let pod = cluster.cache.pod_named(&anchor.key).map(AsRef::as_ref);
+            let requests = pod.map_or(&expected, |pod: &PodInfo| &pod.template.usage.requested);
+            anchor.member.as_ref().is_none_or(|own| own == member)
+                && shortage(requests, pod, *node, member, cluster).is_none()
         });
         let reported = std::mem::take(&mut self.unprotected);
         for (index, member) in wanted {
@@ -83,15 +89,19 @@ impl Anchors {
             if self.by_node.contains_key(node) {
                 continue;
             }
-            let Some(cause) = self.obstacle(index, &member, cluster) else {
+            let Some(cause) = self.obstacle(index, &member, &expected, cluster) else {
                 let anchor = Anchor::new(node, self.nodes.uid_of(node), member, settings);
                 self.by_node.insert(node.clone(), anchor);
                 continue;
             };
+            // The end of an earlier anchor can make room, and causes another review.
+            if cluster.view.pods_on(index).any(|pod| is_anchor(pod)) {
+                continue;
+            }
             self.unprotected.insert(node.clone());
             if !reported.contains(node) {
                 let pod = cluster.cache.pod_named(&member);
-                report_failure(OwnPodKind::Anchor, pod, cause, calls, now);
+                report_failure(OwnPodKind::Anchor, pod, &cause, calls, now);
             }
         }
 
@@ -134,8 +144,9 @@ impl Anchors {
 
         let nodes = removers.iter().filter(|(node, _)| self.is_active && may_go(node));
         let exposed = self.exposed_on(nodes, cluster, deliveries, pending);
+        let has_anchor = |node| self.by_node.contains_key(name(node));
         let Needed { anchored: mut wanted, booked, .. } =
-            Needed::find(cluster, exposed, &removers, |node| self.by_node.contains_key(name(node)));
+            Needed::find(cluster, exposed, &removers, keeper.anchor_requests(), has_anchor);
         self.spare = booked.into_keys().map(|node| name(node).clone()).collect();
 
         let returning = self.by_node.values_mut().filter_map(|anchor| {
@@ -200,16 +211,51 @@ impl Anchors {
         &self,
         node: NodeIndex,
         member: &PodKey,
+        requests: &Resources,
         cluster: &Cluster<'_>,
-    ) -> Option<&'static str> {
+    ) -> Option<String> {
         let members = self.by_node.values().filter_map(|anchor| anchor.member.as_ref());
         let of_namespace = members.filter(|other| other.namespace == member.namespace).count();
         if self.by_node.len() >= ANCHORS_MAX || of_namespace >= OF_NAMESPACE_MAX {
-            return Some("the limit on anchors is reached");
+            return Some("the limit on anchors is reached".into());
         }
-        let slots = usize::try_from(cluster.view.nodes().info(node).pods_allocatable).unwrap_or(0);
-        (cluster.view.pods_on(node).count() >= slots).then_some("the node takes no more pods")
+        shortage(requests, None, node, member, cluster)
     }
+}
+
+/// What `node` lacks for an anchor with these requests, once `member` and all nominated pods have
+/// arrived. `own` is the pod of the anchor, if it exists.
+fn shortage(
+    requests: &Resources,
+    own: Option<&PodInfo>,
+    node: NodeIndex,
+    member: &PodKey,
+    cluster: &Cluster<'_>,
+) -> Option<String> {
+    let view = cluster.view;
+    let snapshot = view.snapshot();
+    let pod = cluster.cache.pod_named(member);
+    // The kubelet counts terminating pods against a new anchor. One that exists outlasts them.
+    let present = view.pods_on(node).filter(|pod| own.is_none() || !pod.terminating);
+    let pods = snapshot.nominated_for(view.nodes().name(node)).chain(present).chain(pod);
+    // A member, its hold and its next pod have one name, and count once.
+    let mut others: BTreeMap<&PodKey, &Resources> =
+        pods.map(|pod| (&pod.key, &pod.template.usage.requested)).collect();
+    if let Some(next) = snapshot.groups().needs_in_template(member) {
+        others.entry(member).or_insert(&next.requests);
+    }
+    if let Some(own) = own {
+        others.remove(&own.key);
+    }
+
+    let lacking = demands(requests.iter(), view).into_iter().find(|demand| {
+        let taken = others.values().map(|other| demand.resource.map_or(1, |name| other.get(name)));
+        taken.fold(demand.request, i64::saturating_add) > demand.offer(node)
+    })?;
+    Some(match lacking.resource {
+        Some(name) => format!("the node has too little {name} for the requests of an anchor"),
+        None => "the node takes no more pods".into(),
+    })
 }
 
 impl Anchor {

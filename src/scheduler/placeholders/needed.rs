@@ -12,8 +12,9 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::Cluster;
 use super::removal::{Remover, is_candidate};
+use crate::api::moves::ANCHOR_LABEL;
 use crate::groups::GroupKey;
-use crate::model::{PodKey, Taint, later};
+use crate::model::{PodKey, Resources, Taint, later};
 use crate::plugins::demands::demands;
 use crate::plugins::usable::eligible_once_ready;
 use crate::plugins::{FatalPlaces, reaching_claims_of};
@@ -47,6 +48,7 @@ pub(super) struct Needed<'a> {
     moves: BTreeMap<String, Overlay>,
     /// The nodes that accept new pods and that no autoscaler will remove.
     staying: NodeSet,
+    anchor_requests: Resources,
 }
 
 impl<'a> Needed<'a> {
@@ -55,6 +57,7 @@ impl<'a> Needed<'a> {
         cluster: &'a Cluster<'a>,
         mut exposed: Exposed<'a>,
         removers: &BTreeMap<NodeIndex, Remover>,
+        anchor_requests: Resources,
         has_anchor: impl Fn(NodeIndex) -> bool,
     ) -> Self {
         let view = cluster.view;
@@ -78,6 +81,7 @@ impl<'a> Needed<'a> {
             anchored: first.collect(),
             booked: BTreeMap::new(),
             moves: BTreeMap::new(),
+            anchor_requests,
             staying: staying.into_iter().map(|(node, _)| *node).collect(),
         };
 
@@ -154,12 +158,23 @@ impl<'a> Needed<'a> {
             safe.difference_with(&FatalPlaces::of(pod, view, domains).worse_than(own));
         }
 
-        let demands = demands(successor.template.requests.iter(), view);
+        let requests = &successor.template.requests;
+        let mut both = self.anchor_requests.clone();
+        both.add(requests);
+        let alone = demands(requests.iter(), view);
+        let mut with_anchor = demands(both.iter(), view);
+        with_anchor
+            .iter_mut()
+            .for_each(|demand| demand.request += i64::from(demand.resource.is_none()));
         // Also require room for the node's other evicted pods: most are recreated before a member.
         let evicted = view.pods_on(own).filter(|other| other.uid != pod.uid && is_evicted(other));
         let evicted: Vec<_> = evicted.collect();
         let has_room = |node: &NodeIndex| {
             let coming = self.booked.get(node).into_iter().flatten().chain(&evicted);
+            // A node that does not stay by itself gets the anchor, which takes a pod slot too.
+            let gets_anchor =
+                !self.staying.contains(*node) && !view.pods_on(*node).any(|pod| is_anchor(pod));
+            let demands = if gets_anchor { &with_anchor } else { &alone };
             demands.iter().all(|demand| {
                 let taken = coming.clone().map(|other| demand.of(other));
                 taken.fold(demand.request, i64::saturating_add) <= demand.left(*node)
@@ -170,6 +185,10 @@ impl<'a> Needed<'a> {
         let without = view.with(Overlay::without([pod]));
         framework.filter_among(&successor, &without, &tried).ok()?.feasible.first().copied()
     }
+}
+
+pub(super) fn is_anchor(pod: &PodInfo) -> bool {
+    pod.is_of("Node") && pod.labels.contains_key(ANCHOR_LABEL)
 }
 
 /// Whether Quorate schedules this member and is allowed to protect its node from scale-down.
