@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use super::NAMES_SHOWN_MAX;
 use crate::api::hold::HOLD;
 use crate::api::own_pod::OwnPodKind;
-use crate::kubernetes::{ExistingHold, OwnPodSetup, PodCreation};
+use crate::kubernetes::{ExistingHold, Mutations, OwnPodSetup, PodCreation};
 use crate::model::{PodKey, Str, all_of};
 use crate::report::AdvisedCheck;
 use crate::steps::{Command, Step};
@@ -31,6 +31,7 @@ pub(super) fn check_setup((kind, setup): &(OwnPodKind, OwnPodSetup)) -> Option<A
         PodCreation::Possible => {
             AdvisedCheck::good(name, format!("can be created in namespace {namespace}"))
         }
+        PodCreation::Changed(mutations) => changed(*kind, namespace, mutations),
         PodCreation::Unknown => AdvisedCheck::unknown(
             name,
             format!("you may not check whether they can be created in namespace {namespace}"),
@@ -59,6 +60,16 @@ pub(super) fn name_and_effect(kind: OwnPodKind) -> (&'static str, &'static str) 
         OwnPodKind::Placeholder => ("placeholders", "no autoscaler is asked for safe nodes"),
         OwnPodKind::Anchor => ("anchors", "an autoscaler can remove nodes that members need"),
     }
+}
+
+/// A changed pod may still do its job, so this is a warning and leaves the exit code alone.
+pub(super) fn changed(kind: OwnPodKind, namespace: &str, mutations: &Mutations) -> AdvisedCheck {
+    let (name, effect) = name_and_effect(kind);
+    let text = format!("in namespace {namespace}, {mutations}. Where they then fail, {effect}");
+    AdvisedCheck::unknown(name, text).then(Step::manual(
+        "exempt Quorate's namespaces from what changes the pod. For minimum requests or another \
+         image, you can instead set the values ownPods of the chart to the result",
+    ))
 }
 
 pub(super) fn exempt(namespaces: &str) -> Step {

@@ -1,6 +1,6 @@
 //! Whether the rules of a cluster allow pods that name Quorate, and the pods that it would create.
 
-use super::holds::{exempt, name_and_effect};
+use super::holds::{changed, exempt, name_and_effect};
 use crate::analysis::audit::AuditQuestion;
 use crate::api::Pod;
 use crate::api::own_pod::OwnPodKind;
@@ -43,6 +43,16 @@ fn of_member(Trial { namespace, result, .. }: &Trial) -> AdvisedCheck {
         DryRun::Accepted => {
             AdvisedCheck::good(MEMBERS, format!("a pod in namespace {namespace} may name Quorate"))
         }
+        DryRun::Changed(mutations) if mutations.changes_scheduler => AdvisedCheck::problem(
+            MEMBERS,
+            format!("a pod in namespace {namespace} does not reach Quorate: {mutations}"),
+            Step::manual("exempt the namespaces of databases from what changes the pod"),
+        ),
+        // Quorate schedules a member as it is stored, so a sidecar or a selector does no harm.
+        DryRun::Changed(mutations) => AdvisedCheck::good(
+            MEMBERS,
+            format!("a pod in namespace {namespace} may name Quorate; {mutations}"),
+        ),
         DryRun::Unknown(reason) => AdvisedCheck::unknown(
             MEMBERS,
             format!(
@@ -66,6 +76,7 @@ fn of_own_pod(Trial { namespace, result, .. }: &Trial, kind: OwnPodKind) -> Advi
     let tried = format!("a dry run in namespace {namespace}");
     match result {
         DryRun::Accepted => AdvisedCheck::good(name, format!("accepted in {tried}")),
+        DryRun::Changed(mutations) => changed(kind, namespace, mutations),
         DryRun::Unknown(reason) => {
             AdvisedCheck::unknown(name, format!("cannot make {tried}: {reason}"))
         }

@@ -121,3 +121,25 @@ fn the_hold_of_the_dry_run_is_as_large_as_the_largest_member() {
     create_replica(&cluster);
     expect(&plane, &[("holds", "problem", "is 4, but limit is 6")]);
 }
+
+#[test]
+#[ignore = "needs Kubernetes"]
+fn check_names_a_default_node_selector_and_default_requests_change_nothing() {
+    let options = Options::default().apiserver_flag("--enable-admission-plugins=PodNodeSelector");
+    let plane = ControlPlane::start(options);
+    let cluster = plane.cluster();
+    cluster.create_namespace(HOLDS);
+    let limits = json!({"limits": [{"type": "Container", "default": {"cpu": "500m"}}]});
+    let range = json!({"metadata": {"name": "defaults"}, "spec": limits});
+    cluster.post(&format!("/api/v1/namespaces/{HOLDS}/limitranges"), &range).unwrap();
+    let names = ["holds", "placeholders", "anchors"];
+    expect(&plane, &names.map(|name| (name, "good", HOLDS)));
+
+    let selector = "scheduler.alpha.kubernetes.io/node-selector=pool=apps";
+    shell(&plane, &format!("kubectl annotate namespace default {HOLDS} {selector}"));
+    let change = r#"changes nodeSelector to {"pool":"apps"}"#;
+    expect(&plane, &[("members", "good", change), ("anchors", "unknown", change)]);
+    shell(&plane, "kubectl apply -k deploy/");
+    create_replica(&cluster);
+    expect(&plane, &names.map(|name| (name, "unknown", change)));
+}

@@ -5,6 +5,7 @@ use kube::{Client, Error};
 use serde_json::Value;
 
 use super::flags::Flags;
+use super::mutations::Mutations;
 use super::samples::sample;
 use super::trials::{DryRun, dry_run};
 use super::{FORBIDDEN, NOT_FOUND, Permission, SchedulerPod, list_if_allowed, missing, text};
@@ -41,6 +42,7 @@ pub(crate) enum OwnPodSetup {
 #[derive(Debug, PartialEq)]
 pub(crate) enum PodCreation {
     Possible,
+    Changed(Mutations),
     NoNamespace,
     NoPermission,
     /// With the message of the API server.
@@ -114,6 +116,7 @@ async fn try_creation(
     Ok(match dry_run(client, namespace, pod).await? {
         DryRun::Accepted if lacking.is_some() => PodCreation::Possible,
         DryRun::Accepted | DryRun::Unknown(_) => PodCreation::Unknown,
+        DryRun::Changed(mutations) => PodCreation::Changed(mutations),
         DryRun::Refused(message) => PodCreation::Refused(message),
     })
 }

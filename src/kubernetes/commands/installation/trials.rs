@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use super::Permission;
 use super::flags::Flags;
+use super::mutations::Mutations;
 use super::samples::{LargestMember, member, sample};
 use crate::api::DEFAULT_SCHEDULER;
 use crate::api::hold::DEFAULT_HOLD_NAMESPACE;
@@ -29,6 +30,8 @@ pub(crate) struct Trial {
 #[derive(Debug)]
 pub(crate) enum DryRun {
     Accepted,
+    /// Accepted, but not as it was sent.
+    Changed(Mutations),
     /// With the message of the API server.
     Refused(String),
     /// With the reason.
@@ -77,7 +80,9 @@ pub(super) async fn dry_run(
     }
     let path = format!("/api/v1/namespaces/{namespace}/pods?dryRun=All");
     match ask_json(client, requests::write(Method::POST, &path, JSON, pod)).await {
-        Ok(_) => Ok(DryRun::Accepted),
+        Ok(stored) => {
+            Ok(Mutations::between(pod, &stored).map_or(DryRun::Accepted, DryRun::Changed))
+        }
         Err(Error::Api(status)) => Ok(DryRun::Refused(status.message)),
         Err(error) => Err(error),
     }
@@ -89,7 +94,7 @@ async fn try_member(client: &Client, namespace: &Str, flags: &Flags<'_>) -> Resu
     let named = async |name| dry_run(client, namespace, &member(namespace, name, flags)).await;
     let mut result = named(SCHEDULER_NAME).await?;
     if let DryRun::Refused(message) = &result
-        && !matches!(named(DEFAULT_SCHEDULER).await?, DryRun::Accepted)
+        && !matches!(named(DEFAULT_SCHEDULER).await?, DryRun::Accepted | DryRun::Changed(_))
     {
         result = DryRun::Unknown(format!("the sample is refused with any scheduler: {message}"));
     }
