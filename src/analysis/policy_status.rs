@@ -207,6 +207,10 @@ pub fn status(
     };
     let ready = match problem {
         None => condition("Ready", "True", "InEffect", "the policy is in effect".to_owned()),
+        // A policy comes before its database, and `helm --wait` and Flux wait until it is ready.
+        Some(problem @ PolicyProblem::NoPods) => {
+            condition("Ready", "True", problem.reason(), problem.to_string())
+        }
         Some(problem) => condition("Ready", "False", problem.reason(), problem.to_string()),
     };
     let degraded = match (figures.degraded.first(), &figures.unknown) {

@@ -72,7 +72,7 @@ impl Statuses {
                 let reason = |ready: PolicyCondition| (ready.status, ready.reason);
                 let before = ready(before).map(reason);
                 let warning = ready(&status)
-                    .filter(|now| &*now.status == "False" && before != Some(reason(now.clone())));
+                    .filter(|now| problem.is_some() && before != Some(reason(now.clone())));
                 patches.push(PolicyPatch { policy, uid: meta.uid.clone(), status, warning });
             }
         }
@@ -128,7 +128,8 @@ mod tests {
         let patch = statuses.due(&scheduler, second(10), wall).remove(0);
         assert_eq!((&*patch.uid, patch.status.observed_generation), ("u1", 2));
         assert_eq!(patch.warning.map(|warning| warning.reason), Some("NoPods".into()));
-        assert_eq!(&*patch.status.conditions[0].reason, "NoPods");
+        let ready = &patch.status.conditions[0];
+        assert_eq!((&*ready.status, &*ready.reason), ("True", "NoPods"));
         // The watch does not show it yet, but it was written just now.
         assert_eq!(statuses.due(&scheduler, second(20), wall), []);
         let shown = PlacementPolicy { status: patch.status, ..policy("db") };
