@@ -23,10 +23,14 @@ pub enum LogFormat {
 /// Starts the log. `level` is a level or a list of directives; the default is RUST_LOG.
 pub fn start(format: LogFormat, level: Option<&str>) -> Result<(), ParseError> {
     let builder = EnvFilter::builder().with_default_directive(LevelFilter::INFO.into());
-    let filter = match level {
+    let mut filter = match level {
         Some(level) => builder.parse(level)?,
         None => builder.from_env_lossy(),
     };
+    // The client warns of each broken connection. Its callers retry, and log the errors that last.
+    if filter.max_level_hint() <= Some(LevelFilter::INFO) && !filter.to_string().contains("kube") {
+        filter = filter.add_directive("kube_client::client=off".parse()?);
+    }
     let log = tracing_subscriber::fmt()
         .with_env_filter(filter)
         .with_writer(io::stderr)

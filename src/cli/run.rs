@@ -235,7 +235,8 @@ fn announce(configuration: &EffectiveConfiguration, connection: &Connection, is_
             tracing::warn!(schedulerName = scheduler_name, "{notice}");
         }
         let unsupported: Vec<&str> = profile.unsupported.iter().map(|name| &**name).collect();
-        if !unsupported.is_empty() {
+        // Each profile has this plugin by default, and a pod that needs it gets an event.
+        if unsupported.iter().any(|name| *name != "DynamicResources") {
             let plugins = unsupported.join(", ");
             tracing::warn!(
                 schedulerName = scheduler_name,

@@ -12,7 +12,7 @@ use serde_json::json;
 
 use crate::check::live::shell;
 use crate::control_plane::{
-    Cluster, ControlPlane, Options, Process, is_refused, node, pod, wait_for,
+    Cluster, ControlPlane, Options, Process, Signal, is_refused, node, pod, wait_for,
 };
 use crate::repair::rig::{HOLDS, database};
 use crate::storage::{
@@ -199,4 +199,34 @@ fn a_hold_keeps_the_room_of_slow_victims_from_kube_scheduler() {
     let is_released = || rig.cluster.list::<Pod>(HOLDS).is_empty().then_some(());
     wait_for("the end of the hold", SOON, is_released);
     assert_sound(&rig.plane);
+}
+
+#[test]
+#[ignore = "needs Kubernetes"]
+fn a_start_and_a_restart_of_the_api_server_log_no_warning() {
+    let mut plane = ControlPlane::start(Options::default());
+    shell(&plane, "kubectl apply -k deploy/");
+    plane.cluster().create(&node("a1").build());
+    // A leader ends if it cannot renew its Lease, and a restart is slow on a busy machine.
+    let quorate = plane.start_quorate(&[
+        "run",
+        "--http-port=0",
+        "--leader-elect-own-namespace=quorate-system",
+        "--leader-elect-lease-duration=90s",
+        "--leader-elect-renew-deadline=60s",
+    ]);
+    let schedule = |cluster: Cluster, name: &str| {
+        let mut pod = pod(APPLICATIONS, name).build();
+        pod.spec.as_mut().unwrap().scheduler_name = Some("quorate".into());
+        cluster.create(&pod);
+        wait_for(name, 2 * SOON, || decided(cluster.get(APPLICATIONS, name)?).flatten());
+    };
+    schedule(plane.cluster(), "before");
+    plane.stop_apiserver(Signal::Kill);
+    plane.start_apiserver();
+    schedule(plane.cluster(), "after");
+
+    let mut lines = quorate.lines();
+    lines.retain(|line| line.contains("WARN") || line.contains("ERROR"));
+    assert_eq!(lines, [""; 0]);
 }

@@ -6,15 +6,17 @@
 
 use std::future::pending;
 use std::pin::Pin;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use jiff::Timestamp;
 use k8s_openapi::api::coordination::v1::Lease as Object;
 use kube::Client;
 use tokio::sync::{oneshot, watch};
+use tokio::time::Instant as Point;
 
+use super::outage::Outage;
 use crate::kubernetes::answer::{HttpAnswer, ask};
 use crate::kubernetes::clock::Clock;
 use crate::kubernetes::lease::{self, LeaseName};
@@ -48,6 +50,7 @@ pub(super) struct Elector {
     lease_duration: Duration,
     /// The last version of the Lease that was seen.
     version: Str,
+    outage: Arc<Mutex<Outage>>,
 }
 
 /// Shows whether some replica leads. A change of leaders does not interrupt it.
@@ -92,6 +95,7 @@ impl Elector {
             sign: LeaderSign { clock, until: Arc::default() },
             lease_duration: settings.lease_duration,
             version: Str::default(),
+            outage: Arc::default(),
             election: Election::new(settings),
             place,
             own,
@@ -159,10 +163,11 @@ impl Elector {
         };
         let client = self.client.clone();
         let clock = self.clock;
+        let outage = self.outage.clone();
         self.open = Some(Box::pin(async move {
             let is_read = request == LeaseRequest::Get;
             if let Some(look) = look {
-                match read(&ask(&client, look, None, clock.point(deadline)).await) {
+                match read(&ask(&client, look, None, clock.point(deadline)).await, &outage) {
                     (LeaseAnswer::Missing, _) => {}
                     (answer @ LeaseAnswer::Found(_), object) => {
                         let answer = if is_read { answer } else { LeaseAnswer::Failed };
@@ -176,7 +181,7 @@ impl Elector {
             let permit = Permit::in_any_term(clock, &unlimited, deadline);
             let permit = (!is_read).then_some(&permit);
             let (answer, object) =
-                read(&ask(&client, written, permit, clock.point(deadline)).await);
+                read(&ask(&client, written, permit, clock.point(deadline)).await, &outage);
             Answered { number, answer, object, is_redirected: false }
         }));
     }
@@ -254,11 +259,21 @@ pub(super) async fn changed(standings: &mut Standings) {
 }
 
 /// Translates an answer, and logs a failure.
-fn read(reply: &HttpAnswer) -> (LeaseAnswer, Option<Object>) {
+fn read(reply: &HttpAnswer, outage: &Mutex<Outage>) -> (LeaseAnswer, Option<Object>) {
     let (answer, object) = lease::read(reply);
-    if answer == LeaseAnswer::Failed {
-        let outcome = reply.outcome();
-        tracing::warn!(?outcome, "Failed to read or write the lease.");
+    let mut outage = outage.lock().unwrap_or_else(PoisonError::into_inner);
+    if answer != LeaseAnswer::Failed {
+        outage.end();
+        return (answer, object);
+    }
+    let needs_person = match reply.is_transient() {
+        true => outage.note_failure(Point::now()),
+        false => outage.note_denial(Point::now()),
+    };
+    if needs_person {
+        tracing::warn!(outcome = ?reply.outcome(), "Failed to read or write the lease.");
+    } else {
+        tracing::info!(outcome = ?reply.outcome(), "Failed to read or write the lease.");
     }
     (answer, object)
 }

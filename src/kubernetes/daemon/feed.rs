@@ -11,10 +11,12 @@ use kube::Client;
 use kube::core::WatchEvent;
 use tokio::sync::mpsc::error::SendError;
 use tokio::sync::mpsc::{OwnedPermit, Sender};
+use tokio::time::Instant as Point;
 
 use super::elector::{self, Standings};
 use super::extenders::WholeNodes;
 use super::health::Health;
+use super::outage::Outage;
 use super::pages::{PageLimit, read_page};
 use crate::api::admission::UNREAD;
 use crate::api::{Change, CustomResource, Kind, ObjectChange, ObjectMeta};
@@ -88,6 +90,7 @@ pub(super) struct FeedRunner {
     is_absent: bool,
     /// Whether the scheduler has all objects of the kind.
     is_listed: bool,
+    outage: Outage,
 }
 
 impl FeedRunner {
@@ -110,6 +113,7 @@ impl FeedRunner {
             leads: false,
             is_absent: false,
             is_listed: false,
+            outage: Outage::default(),
         }
     }
 
@@ -200,15 +204,27 @@ impl FeedRunner {
         let Incoming { heard, bytes, error } = incoming;
         self.unsent_bytes += bytes;
         let now = self.context.clock.now();
+        // A refused watch also opens, and then has the error as its only line.
+        if matches!(heard, Heard::Page(_) | Heard::Event(_)) {
+            self.outage.end();
+        }
         self.feed.hear(now, number, heard, rand::random());
         if let Some(error) = error.filter(|_| !self.feed.watch().is_absent()) {
             let kind = &*self.source.name;
+            let needs_person = match wire::failure(&error).code {
+                // Before the first list, the address, the certificate or the role is likely wrong.
+                0 | 401 | 403 if self.lists == 0 => true,
+                401 | 403 => self.outage.note_denial(Point::now()),
+                _ => self.outage.note_failure(Point::now()),
+            };
             let error = describe(&error);
             // Older API servers refuse streaming lists. The feed then lists in pages.
             if error.contains("sendInitialEvents") {
                 tracing::debug!(kind, error, "The API server has no streaming lists.");
-            } else {
+            } else if needs_person {
                 tracing::warn!(kind, error, "A list or watch failed.");
+            } else {
+                tracing::debug!(kind, error, "A list or watch was interrupted.");
             }
         }
     }

@@ -20,6 +20,7 @@ mod feed;
 mod health;
 mod http;
 mod listener;
+mod outage;
 mod pages;
 mod questions;
 mod readers;

@@ -11,6 +11,7 @@ use tokio::sync::Notify;
 use tokio::sync::mpsc::UnboundedSender;
 use tokio::time::Instant as Point;
 
+use super::outage::Outage;
 use super::tasks::Tasks;
 use crate::kubernetes::answer::{HttpAnswer, ask};
 use crate::kubernetes::clock::Clock;
@@ -55,6 +56,7 @@ struct WriterState {
     /// The number of the last event.
     events: u64,
     warned: Option<Point>,
+    outage: Outage,
 }
 
 impl WriterState {
@@ -246,7 +248,9 @@ impl ReportWriter {
             }
         };
         metrics::report(what, answer.label());
-        if !matches!(answer.label(), "done" | "gone" | "conflict") {
+        if matches!(answer.label(), "done" | "gone" | "conflict") {
+            self.state().outage.end();
+        } else {
             self.warn(what, &answer);
         }
         answer
@@ -255,7 +259,9 @@ impl ReportWriter {
     fn warn(&self, what: &str, answer: &HttpAnswer) {
         let now = Point::now();
         let mut state = self.state();
-        if state.warned.is_none_or(|last| now - last >= WARN_EVERY) {
+        if (!answer.is_transient() || state.outage.note_failure(now))
+            && state.warned.is_none_or(|last| now - last >= WARN_EVERY)
+        {
             state.warned = Some(now);
             let outcome = answer.outcome();
             tracing::warn!(what, ?outcome, "A report failed. Others may have failed too.");

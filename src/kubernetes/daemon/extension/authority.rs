@@ -21,10 +21,11 @@ use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
 use serde_json::{Value, json};
 use tokio::sync::watch;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::{API_SERVICE, ExtensionSettings};
 use crate::kubernetes::connection::{describe, identity};
+use crate::kubernetes::daemon::outage::Outage;
 use crate::kubernetes::requests::{self, JSON, Written};
 use crate::kubernetes::untyped::{ask_json, items};
 use crate::steps::url_segment;
@@ -96,14 +97,20 @@ impl Authority {
 
     pub(super) async fn run(self) {
         let mut complaint = String::new();
+        let mut outage = Outage::default();
+        let mut has_worked = false;
         loop {
             let checked = timeout(CHECK_TIMEOUT, self.check()).await;
             let checked = checked.unwrap_or_else(|elapsed| Err(elapsed.to_string()));
             let error = checked.clone().err().unwrap_or_default();
-            if error != complaint && !error.is_empty() {
+            if error.is_empty() {
+                has_worked = true;
+                outage.end();
+                complaint.clear();
+            } else if (!has_worked || outage.note_failure(Instant::now())) && error != complaint {
                 tracing::warn!(error, "Failed to maintain the certificate of the extensions.");
+                complaint = error;
             }
-            complaint = error;
             sleep(if checked == Ok(true) { CHECK_EVERY } else { RETRY_EVERY }).await;
         }
     }

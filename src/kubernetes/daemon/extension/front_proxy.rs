@@ -22,6 +22,7 @@ use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
 use crate::kubernetes::connection::describe;
+use crate::kubernetes::daemon::outage::Outage;
 use crate::kubernetes::daemon::tasks::Tasks;
 use crate::kubernetes::untyped::ask_json;
 use crate::kubernetes::{requests, reviews};
@@ -96,6 +97,7 @@ impl FrontProxy {
 /// Reads the settings again and again, because the authority can be rotated.
 async fn follow(client: Client, trust: watch::Sender<Option<Trust>>) {
     let mut complaint = String::new();
+    let mut outage = Outage::default();
     loop {
         let read = timeout(REQUEST_TIMEOUT, ask_json(&client, requests::read(SETTINGS))).await;
         let error = match read {
@@ -110,11 +112,16 @@ async fn follow(client: Client, trust: watch::Sender<Option<Trust>>) {
         };
 
         let error = error.unwrap_or_default();
-        if error != complaint && !error.is_empty() {
+        let has_worked = trust.borrow().is_some();
+        if error.is_empty() {
+            outage.end();
+            complaint.clear();
+        } else if (!has_worked || outage.note_failure(Instant::now().into())) && error != complaint
+        {
             tracing::warn!(error, "Failed to read how the aggregator authenticates.");
+            complaint.clone_from(&error);
         }
         sleep(if error.is_empty() { READ_EVERY } else { RETRY_EVERY }).await;
-        complaint = error;
     }
 }
 
