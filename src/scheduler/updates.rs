@@ -40,17 +40,17 @@ impl Scheduler {
     /// Applies the pod in the response to a call about `uid`, as if the watch had shown it. The
     /// response can be older than the watch, so it must not bring back a deleted pod.
     fn on_answered_pod(&mut self, uid: &Str, pod: Box<api::Pod>, now: Instant) {
-        if self.cache.pod(uid).is_none() {
-            return;
-        }
+        // A look-up goes by name, so it can return a successor that the watch has already shown.
+        let known = [&pod.metadata.uid, uid].into_iter().find(|uid| self.cache.pod(uid).is_some());
+        let Some(uid) = known.cloned() else { return };
         let key = api::Object::key(&*pod);
-        let is_other = pod.metadata.uid != *uid;
+        let is_other = pod.metadata.uid != uid;
         if is_other || pod.is_terminal() {
             self.cache.note_gone(key.clone(), uid.clone());
         }
         if is_other {
             // Another pod has the name now. The watch will show that pod.
-            self.change_pod(&Change::Delete { key, uid: uid.clone() }, now);
+            self.change_pod(&Change::Delete { key, uid }, now);
         } else {
             self.change_pod(&Change::Upsert(pod), now);
         }

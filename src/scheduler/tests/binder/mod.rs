@@ -374,6 +374,26 @@ fn an_answer_of_another_pod_of_the_name_ends_the_one_that_was_asked_for() {
 }
 
 #[test]
+fn an_answer_about_a_known_successor_counts_unless_the_watch_is_ahead() {
+    let check = |answered_version: u64, expected: &str| {
+        let successor = |version| {
+            let mut pod = at_version(ours("a"), version);
+            pod.metadata.uid = "a2".into();
+            pod
+        };
+        let mut cluster = Cluster::new();
+        let (post, _) = posted(&mut cluster);
+        cluster.answer(post.id, refused(409));
+        let get = cluster.advance().remove(0);
+        cluster.see(&successor(8));
+        cluster.answer_with(get.id, Outcome::Applied(None), Some(successor(answered_version)));
+        assert_eq!(&*cluster.scheduler.cache().pod("a2").unwrap().resource_version, expected);
+    };
+    check(9, "9");
+    check(7, "8");
+}
+
+#[test]
 fn a_binding_is_posted_again_only_when_patience_and_credit_allow_it() {
     let mut cluster = Cluster::new();
     cluster.see(&ours("b"));
