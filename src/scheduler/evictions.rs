@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::binder::{OpenCalls, pause_after};
+use super::binder::{OpenCalls, longer, pause_after};
 use super::effect::{CALL_DEADLINE, EffectId, Op, Outcome};
 use super::event::Reply;
 use crate::framework::{self, Protection};
@@ -74,6 +74,9 @@ struct EvictedPod {
     event: String,
     state: RoundState,
     is_deletion_sent: bool,
+    /// The timeout of the next call. It grows like that of a binding, because an admission webhook
+    /// can be slow, and the API server aborts a call when the client times out.
+    answer_within: Duration,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -294,6 +297,9 @@ impl Evictions {
         if is_lost && !planted(Bug::ForgetLostDeletion) {
             self.unanswered.insert(uid.clone(), now.plus(DELETION_IN_DOUBT_FOR));
         }
+        if reply.outcome == Outcome::Unknown {
+            victim.answer_within = longer(victim.answer_within, 2);
+        }
 
         victim.state = match &reply.outcome {
             Outcome::Applied(_) if step == EvictionStep::Mark => {
@@ -383,6 +389,7 @@ impl EvictedPod {
             event: format!("Preempted by pod {} on node {}", round.pod.uid, round.node),
             state: RoundState::Planned,
             is_deletion_sent: false,
+            answer_within: CALL_DEADLINE,
         }
     }
 
@@ -409,7 +416,7 @@ impl EvictedPod {
                 Op::DeletePod { pod, uid }
             }
         };
-        self.state = RoundState::Calling(calls.send(&self.pod, op, CALL_DEADLINE, now), step);
+        self.state = RoundState::Calling(calls.send(&self.pod, op, self.answer_within, now), step);
     }
 
     fn report(&self, calls: &mut OpenCalls, now: Instant) {

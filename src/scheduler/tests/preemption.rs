@@ -191,6 +191,25 @@ fn a_deletion_without_an_answer_is_sent_again() {
 }
 
 #[test]
+fn a_slow_deletion_gets_the_time_of_a_binding() {
+    let mut cluster = full_cluster();
+    let mut delete = deleting(&mut cluster);
+    for seconds in [4, 16, 32, 32] {
+        let timeout = cluster.out.iter().find(|it| it.id == delete).unwrap().answer_within;
+        assert_eq!(timeout, Duration::from_secs(seconds));
+        cluster.wait(timeout);
+        assert_eq!(cluster.advance(), []);
+        assert!(cluster.scheduler.cache().snapshot.is_nominated("a", "n1"));
+        cluster.answer(delete, Outcome::Unknown);
+        cluster.wait(Duration::from_secs(1));
+        delete = next(&mut cluster).0;
+    }
+    cluster.answer(delete, Outcome::Applied(None));
+    cluster.see_deleted("b");
+    assert_eq!(next(&mut cluster).1, "bind");
+}
+
+#[test]
 fn a_deletion_without_an_answer_is_not_sent_again_if_nobody_needs_the_room() {
     let mut cluster = full_cluster();
     let delete = deleting(&mut cluster);
