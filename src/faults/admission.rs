@@ -61,9 +61,7 @@ impl World<'_> {
         let is_full = pod.is_some_and(tenant::is_full);
         match rule(op, pod) {
             // The API server answers 403, which the daemon reads as the end of the pod.
-            _ if matches!(op, Op::Bind { .. }) && self.history.is_terminating(&key.namespace) => {
-                Ruling::Refused(404)
-            }
+            _ if self.binds_in_deleted_namespace(op) => Ruling::Refused(404),
             // Each renewal writes another time, which the rules for all simulations do not know.
             Ruling::Unchanged if matches!(op, Op::Repair(RepairOp::RenewHold { .. })) => {
                 let mut hold = pod.cloned().unwrap_or_default();
@@ -83,6 +81,11 @@ impl World<'_> {
             }
             ruling => ruling,
         }
+    }
+
+    /// Such a binding is refused for good: a namespace terminates until all its pods are gone.
+    pub(super) fn binds_in_deleted_namespace(&self, op: &Op) -> bool {
+        matches!(op, Op::Bind { pod, .. } if self.history.is_terminating(&pod.namespace))
     }
 
     /// Somebody changes what matters to nobody, and will do so again.

@@ -190,7 +190,7 @@ impl World<'_> {
         let landed = matches!(ruling, Ruling::Changed(_));
         let outcome = match ruling {
             Ruling::Refused(code) => {
-                if code == TOO_LARGE {
+                if code == TOO_LARGE || self.binds_in_deleted_namespace(&call.op) {
                     // Each copy gets the same answer.
                     self.checker.denied(call.post);
                 }
@@ -341,4 +341,51 @@ impl World<'_> {
 
 fn is_eviction(op: &Op) -> bool {
     matches!(op, Op::Repair(RepairOp::Evict { .. }))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use super::*;
+    use crate::api;
+    use crate::config::resolve;
+    use crate::faults::fault::FaultSet;
+    use crate::faults::plan::{RunPlan, Scope};
+    use crate::faults::world::Setup;
+    use crate::model::Instant;
+    use crate::plugins::registry;
+    use crate::testing::{node, pod};
+
+    #[test]
+    fn no_copy_of_a_binding_takes_room_once_a_deleted_namespace_has_refused_it() {
+        let registry = registry();
+        let configuration = resolve(&Default::default(), &registry.catalog()).unwrap();
+        let setup = Setup { configuration: &configuration, registry: &registry };
+        let mut plan = RunPlan::new(0, &Scope { faults: FaultSet::NONE, ..Scope::default() });
+        plan.faults = "duplicate".parse().unwrap();
+        plan.permille = 1_000;
+        plan.seats = 1;
+        let mut world = World::new(setup, plan, false).unwrap();
+
+        let mut namespace = api::Namespace::default();
+        namespace.metadata.name = "deleted".into();
+        namespace.metadata.deletion_timestamp = world.timestamp();
+        world.write(Writer::Other, StoredObject::Namespace(Arc::new(namespace)), None);
+        let pool = &[("pool", "own")];
+        let only = node("only").labels(pool).allocatable(&[("pods", "1")]).build();
+        world.write(Writer::Other, StoredObject::Node(Arc::new(only)), None);
+        for (name, namespace, priority) in [("first", "deleted", 1), ("second", "default", 0)] {
+            let pod = pod(name).uid(name).scheduler_name(OURS).node_selector(pool);
+            let mut pod = pod.priority(priority).build();
+            pod.metadata.namespace = namespace.into();
+            world.write(Writer::Other, StoredObject::Pod(Arc::new(pod)), None);
+        }
+
+        world.run_until(Instant(0).plus(Duration::from_secs(20))).unwrap();
+        assert_eq!(world.checker.broken, None);
+        let node_of = |key| &*world.pod(&key).unwrap().spec.node_name;
+        assert_eq!(node_of(PodKey::new("deleted", "first")), "");
+        assert_eq!(node_of(PodKey::new("default", "second")), "only");
+    }
 }
