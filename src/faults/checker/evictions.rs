@@ -58,8 +58,11 @@ impl Checker {
             let moving = moves.filter(|plan| plan.spec.from == *node);
             let members = moving.filter_map(|plan| mirror.pods.get(&plan.pod()));
             let away = members.filter(|member| member.spec.node_name != *node);
-            let pods = mirror.pods.values();
-            let away = away.chain(pods.filter(|it| self.preemption.keeps_room(it, node, pod)));
+            let restarting = mirror
+                .pods
+                .values()
+                .filter(|it| self.preemption.keeps_room(process, it, node, pod));
+            let away = away.chain(restarting);
             placed.extend(away.map(|pod| PodOnNode { pod, node, doubtful: true }));
             Scene { nodes: &mirror.nodes, placed }.surely_takes(pod, node)
         };

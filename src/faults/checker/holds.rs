@@ -28,6 +28,8 @@ pub struct PreemptionRecord {
     rounds: BTreeMap<(usize, Str), Vec<Instant>>,
     /// The old node of each restarted member whose hold was denied, by the uid of its new pod.
     denied_restarts: BTreeMap<Str, Str>,
+    /// Those of these pods whose room a process still kept, before and after its last turn.
+    kept: BTreeMap<usize, [Vec<Str>; 2]>,
 }
 
 impl PreemptionRecord {
@@ -36,16 +38,29 @@ impl PreemptionRecord {
     }
 
     /// Whether a restarted member whose hold was denied still has its room on a node before `pod`.
-    pub(super) fn keeps_room(&self, member: &Pod, node: &Str, pod: &Pod) -> bool {
+    pub(super) fn keeps_room(&self, process: usize, member: &Pod, node: &Str, pod: &Pod) -> bool {
+        let mut kept = self.kept.get(&process).into_iter().flatten().flatten();
         member.spec.node_name.is_empty()
             && member.metadata.uid != pod.metadata.uid
             && member.priority() >= pod.priority()
             && self.denied_restarts.get(&member.metadata.uid) == Some(node)
+            && kept.any(|uid| *uid == member.metadata.uid)
+    }
+
+    /// A denied hold has no pod, so only the cache of its process shows when the hold ends.
+    fn note_kept(&mut self, process: usize, cache: &Cache) {
+        let kept = self.denied_restarts.iter().filter(|(uid, node)| {
+            let mut held = cache.snapshot.nominated_for(node);
+            cache.pod(uid).is_some_and(|member| held.any(|it| it.key == member.key))
+        });
+        let [before, after] = self.kept.entry(process).or_default();
+        *before = std::mem::replace(after, kept.map(|(uid, _)| uid.clone()).collect());
     }
 
     /// A new process knows nothing of earlier rounds.
     pub(super) fn restarts(&mut self, process: usize) {
         self.rounds.retain(|(other, _), _| *other != process);
+        self.kept.remove(&process);
     }
 }
 
@@ -61,6 +76,7 @@ impl Checker {
             });
         let [before, after] = self.chosen.entry(process).or_default();
         *before = std::mem::replace(after, chosen.collect());
+        self.preemption.note_kept(process, cache);
     }
 
     /// Quorate keeps its own pods out of a restarting member's room, even if no hold may show that.
@@ -126,5 +142,37 @@ impl Checker {
             return;
         };
         self.report("S21", format!("the hold {} {wrong}", write.key), &[&write.key.name]);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use super::*;
+    use crate::snapshot::PodInfo;
+    use crate::testing::pod;
+
+    #[test]
+    fn a_denied_hold_excuses_an_eviction_only_while_its_process_keeps_the_room() {
+        let member = pod("db-0").uid("db-0").build();
+        let preemptor = pod("urgent").uid("urgent").build();
+        let node = Str::from("n1");
+        let mut record = PreemptionRecord::default();
+        record.denied_restarts.insert("db-0".into(), node.clone());
+        let mut cache = Cache::default();
+        cache.set_pod(&member);
+        cache.snapshot.nominate(Arc::new(PodInfo::new(&pod("db-0").uid("hold").build())), &node);
+
+        record.note_kept(0, &cache);
+        assert!(record.keeps_room(0, &member, &node, &preemptor));
+        assert!(!record.keeps_room(1, &member, &node, &preemptor));
+
+        // The hold still counts for the turn in which it ends.
+        cache.snapshot.withdraw_nomination("hold");
+        for expected in [true, false] {
+            record.note_kept(0, &cache);
+            assert_eq!(record.keeps_room(0, &member, &node, &preemptor), expected);
+        }
     }
 }

@@ -95,3 +95,10 @@ fn a_member_keeps_the_room_at_its_new_volume_while_its_node_is_refused() {
         check_holds("all --extenders", seed..seed + 1);
     }
 }
+
+/// A pod preempts beside the room of a gated member whose hold was denied.
+#[test]
+#[ignore = "needs an optimized build"]
+fn nobody_is_evicted_because_of_a_hold_that_has_ended() {
+    check_holds("all --repair", 885..886);
+}
