@@ -25,7 +25,7 @@ const REST_AFTER_FAILURE: Duration = Duration::from_mins(3);
 const REMOVALS_MAX: usize = 10;
 /// Karpenter checks its choice again after this time.
 const VALIDATION: Duration = Duration::from_secs(15);
-/// Karpenter's default budget allows one disruption for so many nodes.
+/// Karpenter's default budget allows one disruption for so many nodes of a NodePool.
 const NODES_PER_DISRUPTION: usize = 10;
 
 const CANDIDATE: &str = "DeletionCandidateOfClusterAutoscaler";
@@ -59,9 +59,9 @@ impl World<'_> {
         for node in &unneeded {
             let (delay, purpose) = match self.autoscaler.is_karpenter {
                 true => (VALIDATION, Purpose::Consolidation),
-                false => (UNNEEDED, Purpose::ScaleDown),
+                false if self.is_node_ready(node) => (UNNEEDED, Purpose::ScaleDown),
+                false => (UNREADY, Purpose::ScaleDown),
             };
-            let delay = if self.is_node_ready(node) { delay } else { UNREADY };
             let due = self.autoscaler.unneeded[node].plus(delay).max(self.autoscaler.rests_until);
             self.scan_at(Scan::Down, due);
             if due <= self.now && self.may_remove_now(node) {
@@ -185,7 +185,12 @@ impl World<'_> {
         let of_pool = self.leaving().filter(|other| pool.machines.contains_key(*other)).count();
         let has_pods = |node: &Str| self.pods_on(node).iter().any(|pod| !self.is_daemon(pod));
         let has_turn = if self.autoscaler.is_karpenter {
-            self.leaving().count() < self.hosts.len().div_ceil(NODES_PER_DISRUPTION)
+            // As in `BuildDisruptionBudgetMapping`, a node that is not ready counts as disrupted.
+            let nodes = pool.machines.keys().filter(|name| self.hosts.contains_key(*name));
+            let is_disrupted =
+                |name: &&Str| !self.is_node_ready(name) || self.leaving().any(|it| it == *name);
+            nodes.clone().filter(is_disrupted).count()
+                < nodes.count().div_ceil(NODES_PER_DISRUPTION)
         } else {
             self.leaving().count() < REMOVALS_MAX
                 && !(has_pods(node) && self.leaving().any(has_pods))

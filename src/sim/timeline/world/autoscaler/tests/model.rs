@@ -158,6 +158,19 @@ fn a_node_without_power_goes_after_twenty_minutes_and_the_next_one_takes_its_rol
 }
 
 #[test]
+fn nodes_that_are_not_ready_use_up_the_budget_of_their_node_pool() {
+    for (nodes, dead, left) in [(4, 0, 0), (4, 1, 4), (12, 2, 12)] {
+        let groups = [group("a", nodes, 4), group("b", 1, 4)];
+        let web = Application { cpu: 3, replicas: nodes + 1, until: Some(200), ..WEB };
+        in_world(Kind::Karpenter, &groups, &[web], |world| {
+            sizes_at(world, 60);
+            world.power_off(&["a4-0".into(), "a4-1".into()][..dead]);
+            assert_eq!(sizes_at(world, 3_000), [left, 0], "{dead} of {nodes}");
+        });
+    }
+}
+
+#[test]
 fn the_objects_of_pools_are_decoded_with_their_zones() {
     for kind in [Kind::ClusterApi, Kind::Karpenter] {
         in_world(kind, &[full("a", 4)], &[], |world| {
