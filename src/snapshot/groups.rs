@@ -315,6 +315,14 @@ impl Groups {
         self.sets.get(set).is_none_or(|set| set.starts_in_order)
     }
 
+    /// Whether their StatefulSet creates `pod` only when `other` is ready.
+    pub(super) fn starts_after(&self, pod: &PodKey, other: &PodKey) -> bool {
+        let both = self.set_of_pod(pod).zip(self.set_of_pod(other));
+        both.is_some_and(|((set, ordinal), (other_set, other_ordinal))| {
+            std::ptr::eq(set, other_set) && set.starts_in_order && other_ordinal < ordinal
+        })
+    }
+
     /// Takes in for which members a StatefulSet asks. Returns whether that has changed.
     pub(super) fn set_stateful_set(
         &mut self,

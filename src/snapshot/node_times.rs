@@ -5,13 +5,16 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
-use super::Snapshot;
+use super::{NodeInfo, Snapshot};
 use crate::api;
 use crate::model::{Str, later};
 
 /// How long a new node may take to become usable: `--max-node-provision-time` of Cluster
 /// Autoscaler.
 pub(crate) const NODE_START_MAX: Duration = Duration::from_secs(15 * 60);
+
+/// A kubelet reports within this time after its Node is created, even with a clock that is off.
+const REPORTS_WITHIN: Duration = Duration::from_secs(30);
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct NodeTimes {
@@ -44,5 +47,13 @@ impl Snapshot {
     /// Whether a node is so new that its agents may still be starting.
     pub(crate) fn is_new_node(&self, node: &str) -> bool {
         self.times_of(node).created.is_some_and(|time| self.time < later(time, NODE_START_MAX))
+    }
+
+    /// Whether a node is new and has not failed, so that it is at most on its way to being ready.
+    pub(crate) fn is_booting(&self, node: &NodeInfo) -> bool {
+        let NodeTimes { created, unready, .. } = self.times_of(&node.name);
+        self.is_new_node(&node.name)
+            && *unready <= created.map(|time| later(time, REPORTS_WITHIN))
+            && node.taints.iter().all(|taint| taint.key != "node.kubernetes.io/unreachable")
     }
 }

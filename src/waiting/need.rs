@@ -9,7 +9,7 @@ use super::rule::{LONG_WAIT, SHORT_WAIT};
 use crate::model::{PodKey, Str, later};
 use crate::placement::{DownReason, FailureDomains, GroupStanding, Health, State};
 use crate::snapshot::volumes::ClaimInfo;
-use crate::snapshot::{Member, PodInfo, View};
+use crate::snapshot::{Member, PodInfo, Returning, View};
 
 /// A controller creates a pod within this time after its claims. An older claim has outlived a pod.
 pub(crate) const CREATED_TOGETHER: Duration = Duration::from_secs(5);
@@ -25,14 +25,19 @@ pub(super) fn needed_from(
 }
 
 /// Whether a database does not serve without this pending pod. Members that are starting count as
-/// working, and so do new ones for which room is being made.
+/// working, and so do new ones for which room is being made. For an empty member, so do those that
+/// restart: they are back before it has copied the data, and its volume would be for good.
 pub(crate) fn is_needed(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains) -> bool {
     let view = &view.with_nominated(pod);
+    let is_empty = !may_have_run(pod, view);
+    let returning = if is_empty { view.returning_siblings(pod) } else { Returning::default() };
+    let view = &view.with(returning.overlay);
     let snapshot = view.snapshot();
     let is_lost = |member: &&Member| {
         let is_only_expected = snapshot.node_of(&member.pod.uid).is_none();
         let is_hold = || snapshot.groups().of_known(&member.pod.uid).is_empty();
         match Health::of(view, &member.pod, member.node) {
+            _ if returning.names.contains(&member.pod.key.name) => false,
             _ if is_only_expected => is_hold() || may_have_run(&member.pod, view),
             Health::Down(DownReason::NotReady) => match end_of_startup(&member.pod) {
                 Some(end) => end <= snapshot.time || member.pod.start_failure.is_some(),
@@ -52,13 +57,14 @@ pub(crate) fn is_needed(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains
         })
 }
 
-/// When the next member that is not ready stops counting as starting.
+/// When the next member stops counting as starting or returning.
 pub(super) fn next_end_of_startup(pod: &PodInfo, view: &View<'_>) -> Option<Timestamp> {
     let memberships = view.memberships(pod);
     let ends = memberships.iter().filter_map(|membership| {
         let group = view.group(&membership.key);
         let unready = group.voters().filter(|member| member.pod.unready || member.pod.starting);
         let ends = unready.filter_map(|member| end_of_startup(&member.pod));
+        let ends = ends.chain(group.waiting.values().filter_map(|other| Returning::until(other)));
         ends.filter(|end| view.snapshot().time < *end).min()
     });
     ends.min()

@@ -5,10 +5,13 @@ use serde_json::json;
 use super::holds::{SECOND, events};
 use super::site::{MINUTE, Site, host, member, ready, web};
 use crate::api::Kind;
+use crate::model::{CORDONED, PodKey};
 use crate::placement::ZONE;
 use crate::scheduler::{Event, Op, Outcome, RepairSettings, Reply};
 use crate::testing::storage::{capacity, claim, class};
 use crate::testing::{PodBuilder, pod};
+
+const UNREACHABLE: &str = "node.kubernetes.io/unreachable";
 
 /// Members run on `a1` and `b1`, with zonal disks or with disks that all zones reach.
 pub fn two_members(repair: Option<RepairSettings>, is_zonal: bool) -> Site {
@@ -140,7 +143,81 @@ fn a_wait_ends_when_another_member_is_in_danger() {
     };
     check(1, |site| site.set(running(1, "b1", false)));
     check(60, |site| site.set(running(1, "b1", false)));
-    check(60, |site| site.delete("db-1"));
+    check(60, |site| {
+        site.delete("db-1");
+        site.close("b1", UNREACHABLE, 0);
+    });
+}
+
+#[test]
+fn the_restart_of_a_sibling_ends_no_wait_of_an_empty_member() {
+    let check = |case: &str, node: &str, next: fn(&mut Site)| {
+        let mut site = two_members(None, true);
+        fill_zone_c(&mut site, immovable);
+        site.add_policy(json!({"patience": "2h"}));
+        site.set(third());
+        site.pass(MINUTE);
+        site.delete("db-1");
+        site.pass(SECOND / 2);
+        // The successor finds no room at first.
+        site.add_node(host("b1", "1"));
+        let gone = site.api.delete(&PodKey::new("default", "db-1")).unwrap();
+        site.see(gone);
+        let created = site.ago(0);
+        let successor = member(1).uid("next").claim("data-1");
+        site.set(successor.with(|pod| pod.metadata.creation_timestamp = created));
+        site.pass(MINUTE);
+        assert_eq!(site.node_of("db-2"), "", "{case}");
+
+        next(&mut site);
+        site.pass(MINUTE / 4);
+        assert_eq!(site.node_of("db-2"), node, "{case}");
+    };
+    check("returns", "", |site| site.set(running(1, "b1", true).uid("next")));
+    check("new leader", "", Site::change_leader);
+    check("node lost", "a2", |site| site.close("b1", UNREACHABLE, 0));
+    check("node deleted", "a2", |site| site.remove_node("b1"));
+    check("never returns", "a2", |site| site.pass(14 * MINUTE));
+}
+
+#[test]
+fn a_member_with_data_is_needed_while_a_sibling_restarts() {
+    let mut site = two_members(None, false);
+    site.add_volume(2, &[]);
+    site.close("c1", CORDONED, 0);
+    site.set(third());
+    site.pass(MINUTE);
+    assert_eq!(site.node_of("db-2"), "");
+    site.delete("db-1");
+    site.pass(MINUTE / 4);
+    assert_ne!(site.node_of("db-2"), "");
+}
+
+#[test]
+fn a_sibling_without_a_pod_returns_unless_its_stateful_set_waits_for_the_empty_member() {
+    for (policy, absent, waits) in
+        [("Parallel", 2, true), ("OrderedReady", 0, true), ("OrderedReady", 2, false)]
+    {
+        let mut site = Site::new(None);
+        let set = json!({
+            "metadata": {"name": "db", "namespace": "default", "uid": "db"},
+            "spec": {
+                "replicas": 3, "template": member(0).build(), "podManagementPolicy": policy,
+                "volumeClaimTemplates": [{"metadata": {"name": "data"}}],
+            },
+        });
+        site.see_json(Some(Kind::StatefulSet), set);
+        fill_zone_c(&mut site, immovable);
+        site.add_volume(2 - absent, &["a"]);
+        site.set(running(2 - absent, "a1", true));
+        site.add_volume(absent, &["b"]);
+        let data = claim(&format!("data-db-{absent}")).bound_to(&format!("data-{absent}"));
+        site.see(Event::upsert(data.build()));
+        site.see(Event::upsert(claim("data-1").class("disks").build()));
+        site.set(member(1).claim("data-1"));
+        site.pass(MINUTE);
+        assert_eq!(site.node_of("db-1").is_empty(), waits, "{policy} {absent}");
+    }
 }
 
 #[test]

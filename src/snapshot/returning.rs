@@ -1,0 +1,100 @@
+//! The members that are between two pods. Their database lacks them now, but needs nobody in their
+//! place. A pending pod alone does not show this: it may be new, or have lost its node.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use jiff::Timestamp;
+
+use super::{NODE_START_MAX, NodeIndex, Overlay, PodInfo, View};
+use crate::model::{PodKey, Str, later};
+
+/// The members that have their volumes, are between two pods, and have lost no node.
+#[derive(Default)]
+pub(crate) struct Returning {
+    /// The names of their pods.
+    pub names: BTreeSet<Str>,
+    /// Puts those without a node on one that reaches their volumes.
+    pub overlay: Overlay,
+}
+
+impl Returning {
+    /// When a pending pod has had the time for a new node. After that, it counts as stuck.
+    pub(crate) fn until(pod: &PodInfo) -> Option<Timestamp> {
+        pod.creation_time().map(|time| later(time, NODE_START_MAX))
+    }
+}
+
+impl View<'_> {
+    /// The returning voters in the database of a pending pod. One without a pod needs a StatefulSet
+    /// that would create it now, or a hold in this view.
+    pub(crate) fn returning_siblings(&self, pod: &PodInfo) -> Returning {
+        let snapshot = self.snapshot();
+        let groups = snapshot.groups();
+        let mut returning = Returning::default();
+        for membership in self.memberships(pod) {
+            let group = self.group(&membership.key);
+            let (placed, expected): (Vec<_>, Vec<_>) =
+                group.voters().partition(|member| snapshot.node_of(&member.pod.uid).is_some());
+            let ending = placed.iter().filter(|member| member.pod.terminating);
+            let pending = group.waiting.values();
+            let pending =
+                pending.filter(|it| Returning::until(it).is_none_or(|end| snapshot.time < end));
+            let absent = groups.replicas_of(&membership.key).filter_map(|replica| {
+                let key = PodKey::new(pod.key.namespace.clone(), replica.name);
+                let has_pod = group.pods().any(|other| other.key == key);
+                (!has_pod).then(|| Arc::new(pod.stand_in(key.clone(), key.to_string().into())))
+            });
+
+            let with_node = ending.chain(&expected).map(|it| (it.pod.clone(), Some(it.node)));
+            for (other, node) in
+                with_node.chain(pending.cloned().chain(absent).map(|it| (it, None)))
+            {
+                let has_successor = group.waiting.values().any(|next| next.key == other.key);
+                let gets_successor = groups.is_wanted_by_set(&other.key) != Some(false)
+                    && !groups.starts_after(&other.key, &pod.key);
+                let mut claims = groups.claims_in_template(&other.key);
+                claims.extend(other.named_claims().cloned());
+                claims.retain(|claim| pod.named_claims().all(|own| own != claim));
+                if (has_successor || gets_successor)
+                    && let Some(place) = self.place_of_return(&pod.key.namespace, &claims, node)
+                    && returning.names.insert(other.key.name.clone())
+                    && group.voters().all(|member| member.pod.key != other.key)
+                {
+                    returning.overlay.added.push((other, place));
+                }
+            }
+        }
+        returning
+    }
+
+    /// A ready node that reaches the volumes of these claims. None if a volume is missing, or if
+    /// the member's `node` is lost. If that node is unknown, it may be any that went down lately.
+    fn place_of_return(
+        &self,
+        namespace: &Str,
+        claims: &[Str],
+        node: Option<NodeIndex>,
+    ) -> Option<NodeIndex> {
+        let snapshot = self.snapshot();
+        let mut nodes = claims.first().map(|_| self.nodes().present().clone())?;
+        for name in claims {
+            let claim = snapshot.volumes.claim(&PodKey::new(namespace.clone(), name.clone()));
+            let volume = snapshot.volumes.volume(&claim.filter(|it| !it.terminating)?.volume)?;
+            nodes.intersect_with(&self.nodes_reaching(volume));
+        }
+        let is_up = |node: &NodeIndex| {
+            let info = self.nodes().info(*node);
+            !info.is_not_ready() || snapshot.is_booting(info)
+        };
+        let is_recent = |node: NodeIndex| {
+            let since = snapshot.times_of(self.nodes().name(node)).unready;
+            since.is_none_or(|time| snapshot.time < later(time, NODE_START_MAX))
+        };
+        match node {
+            Some(node) => Some(node).filter(|node| nodes.contains(*node) && is_up(node)),
+            None if nodes.iter().any(|node| !is_up(&node) && is_recent(node)) => None,
+            None => nodes.iter().find(is_up),
+        }
+    }
+}
