@@ -61,7 +61,11 @@ pub(super) fn may_get_drivers(node: NodeIndex, view: &View<'_>) -> bool {
         || view.pods_on(node).any(|pod| pod.is_of("DaemonSet") && restarts(pod))
 }
 
-fn unknown_taints<'a>(taints: &'a [Taint], pod: &'a PodInfo) -> impl Iterator<Item = &'a Taint> {
+/// The taints that keep a pod off a node, and that are not known to pass.
+pub(crate) fn unknown_taints<'a>(
+    taints: &'a [Taint],
+    pod: &'a PodInfo,
+) -> impl Iterator<Item = &'a Taint> {
     let repels = |taint: &&Taint| has_untolerated_taint(from_ref(*taint), &pod.spec);
     taints.iter().filter(|taint| !taint.is_passing()).filter(repels)
 }

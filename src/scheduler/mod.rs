@@ -47,7 +47,7 @@ mod tests;
 mod updates;
 mod waste;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use xxhash_rust::xxh3::Xxh3;
@@ -129,6 +129,8 @@ pub struct Scheduler {
     specs: Specs,
     repair: Option<Repair>,
     placeholders: Option<Placeholders>,
+    /// The uids of the members that held a starting node in the last turn.
+    on_starting_nodes: BTreeSet<Str>,
     audits: Audits,
     /// Produces the explanation that is stored with each binding. None if that is turned off.
     reasoning: Option<Reasoning>,
@@ -190,6 +192,7 @@ impl Scheduler {
             specs: Specs::default(),
             repair: None,
             placeholders: None,
+            on_starting_nodes: BTreeSet::new(),
             audits: Audits::default(),
             reasoning: None,
             on_decision: None,
@@ -433,6 +436,7 @@ impl Scheduler {
         if !self.synced {
             return None;
         }
+        self.review_starting_nodes(now);
         // Repair and placeholders can wait. They pause while the caller allows no new bindings,
         // which means that the API server is busy or the cache may be out of date.
         let repair = (credit.binds > 0).then(|| self.advance_repair(now)).flatten();

@@ -69,7 +69,6 @@ impl Scheduler {
             more => format!("{own} {more}"),
         };
         self.report_pending(pod, &message, None, now);
-        let reason = self.pending_reason(pod);
         let mut rejectors = diagnosis.unschedulable_plugins();
         rejectors.extend(help.rejectors);
         match help.found {
@@ -85,10 +84,6 @@ impl Scheduler {
                 self.hold_for_start(pod, framework, is_hopeless.then_some(&nowhere), now);
                 self.put_off(pod, help.is_early, rejectors, now);
                 help.retry_at.into_iter().for_each(|at| self.queue.retry_at(&pod.uid, at));
-                // Retry to rewrite the condition if a hold on a new node has changed its reason.
-                if self.pending_reason(pod) != reason {
-                    self.queue.retry(&pod.uid);
-                }
             }
         }
     }

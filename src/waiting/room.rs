@@ -17,9 +17,9 @@ use crate::plugins::demands::demands;
 use crate::plugins::drivers::Drivers;
 use crate::plugins::eligibility::has_untolerated_taint;
 use crate::plugins::growth::{Growth, OTHER_ZONE, zone_of, zones_of};
-use crate::plugins::passing::newly_tainted_at;
+use crate::plugins::passing::{newly_tainted_at, unknown_taints};
 use crate::plugins::usable::{new_claims, pool_adds_node};
-use crate::snapshot::{NodeIndex, NodeInfo, NodeSet, Overlay, PodInfo, PodVolume, View};
+use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, PodVolume, View};
 
 /// The most zones in the annotation of a pod.
 const RECORDED_ZONES_MAX: usize = 16;
@@ -36,8 +36,10 @@ pub(crate) enum Obstacle {
     Starting,
     Cordoned,
     Down,
-    /// It has another taint that may pass: that of an autoscaler or a move, or any new one.
+    /// It has another taint that is known to pass, such as that of an autoscaler or a move.
     Tainted,
+    /// It has a new taint that may pass or last. This gives the short wait, and nothing else.
+    UnknownTaint,
     /// It lacks only free storage for a new volume.
     Storage,
     Full,
@@ -103,12 +105,11 @@ impl Room {
                     let zone = view.nodes().info(node).labels.get(ZONE);
                     room.zones.extend(zone.filter(|zone| growing.contains(*zone)).cloned());
                 }
-                // A new taint may also be meant to last, so it gets only the short time, unless a
-                // cordon shows maintenance. Later changes of the taints do not prolong a wait.
-                (_, Some(time)) if !is_in_maintenance(view.nodes().info(node)) => {
+                // Later changes of the taints, such as a cordon, do not prolong the wait.
+                (_, Some(time)) => {
                     let end = later(time, SHORT_WAIT);
                     let end = pod.template.wait.as_ref().map_or(end, |wait| end.min(wait.until));
-                    room.add(Obstacle::Tainted, node, Some(end));
+                    room.add(Obstacle::UnknownTaint, node, Some(end));
                 }
                 (Some((obstacle, time)), _) => {
                     room.add(obstacle, node, time.map(|time| later(time, LONG_WAIT)));
@@ -176,7 +177,7 @@ impl Room {
     ) {
         let Question { pod, view, refusal, .. } = *question;
         self.zones_to_ask = self.helpful_zones(question, model, growth);
-        let mut zones = zones_of(&self.all_nodes(), view);
+        let mut zones = zones_of(&self.known_nodes(), view);
         zones.extend(self.zones_to_ask.iter().cloned());
         // An autoscaler adds no node to a zone in which the placeholder fits.
         let zones = &zones - &zones_of(&self.with(Obstacle::Storage), view);
@@ -212,7 +213,7 @@ impl Room {
         self.may_grow
             || self.expected_until == Some(Timestamp::MAX)
             || may_get_back(&self.with(Obstacle::Storage), pod, view)
-            || self.closed().any(has_room)
+            || self.before(Obstacle::Storage).any(has_room)
     }
 
     pub(crate) fn with(&self, obstacle: Obstacle) -> NodeSet {
@@ -223,12 +224,18 @@ impl Room {
         self.nodes.values().flat_map(NodeSet::iter).collect()
     }
 
+    /// Leaves out nodes with an unknown taint, whose pool may grow and shrink for other pods.
+    fn known_nodes(&self) -> NodeSet {
+        let known = self.nodes.iter().filter(|(obstacle, _)| **obstacle != Obstacle::UnknownTaint);
+        known.flat_map(|(_, nodes)| nodes.iter()).collect()
+    }
+
     /// The zones that have had a safer node during the wait, and are still awaited.
     pub(super) fn zones_to_record(&self, pod: &PodInfo, view: &View<'_>) -> BTreeSet<Str> {
         let recorded = pod.template.wait.iter().flat_map(|record| &record.zones);
         let emptied = recorded.filter(|zone| self.zones.contains(zone)).cloned();
         emptied
-            .chain(zones_of(&self.all_nodes(), view))
+            .chain(zones_of(&self.known_nodes(), view))
             .filter(|zone| !zone.is_empty())
             .take(RECORDED_ZONES_MAX)
             .collect()
@@ -236,13 +243,13 @@ impl Room {
 
     /// The closed nodes, and those that were deleted during the wait.
     pub(super) fn hosts_to_record(&self, view: &View<'_>) -> BTreeSet<Str> {
-        let closed = self.closed().map(|node| view.nodes().name(node).clone());
-        let closed: BTreeSet<Str> = closed.collect();
+        let closed = self.before(Obstacle::UnknownTaint);
+        let closed: BTreeSet<Str> = closed.map(|node| view.nodes().name(node).clone()).collect();
         self.lost_hosts.iter().cloned().chain(closed).take(RECORDED_HOSTS_MAX).collect()
     }
 
-    fn closed(&self) -> impl Iterator<Item = NodeIndex> + '_ {
-        self.nodes.range(..Obstacle::Storage).flat_map(|(_, nodes)| nodes.iter())
+    fn before(&self, obstacle: Obstacle) -> impl Iterator<Item = NodeIndex> + '_ {
+        self.nodes.range(..obstacle).flat_map(|(_, nodes)| nodes.iter())
     }
 
     /// Adds nodes that take pods, if the member lacks only room or storage there.
@@ -291,25 +298,18 @@ pub(crate) fn is_about_to_open(
 ) -> bool {
     let snapshot = view.snapshot();
     let info = view.nodes().info(node);
-    let keeps_out = |taint: &Taint| {
-        taint.is_passing() && has_untolerated_taint(std::slice::from_ref(taint), &pod.spec)
-    };
     let is_closed = info.unschedulable
-        || info.taints.iter().any(keeps_out)
+        || has_untolerated_taint(&info.taints, &pod.spec)
         || (snapshot.is_new_node(&info.name) && !drivers.are_ready_on(info));
     let is_recent = || {
         let since =
             closure(node, view, drivers).and_then(|(_, since)| since.or(pod.creation_time()));
         since.is_some_and(|time| snapshot.time < later(time, LONG_WAIT))
     };
-    // Pods that tolerate a new taint may need the room, so it is kept only for the short time.
-    let may_open = match newly_tainted_at(pod, node, view) {
-        Some(time) => {
-            snapshot.time < later(time.max(pod.creation_time().unwrap_or(time)), SHORT_WAIT)
-        }
-        None => is_closed && is_recent(),
-    };
-    may_open && !info.taints.iter().any(Taint::is_leaving)
+    is_closed
+        && unknown_taints(&info.taints, pod).next().is_none()
+        && is_recent()
+        && !info.taints.iter().any(Taint::is_leaving)
 }
 
 /// The pod without the claims that have no volume yet.
@@ -376,10 +376,6 @@ fn holds_up(pod: &PodInfo, view: &View<'_>, node: NodeIndex) -> bool {
         .filter(|other| other.key.namespace == pod.key.namespace && other.key != pod.key)
         .filter(|other| !other.terminating)
         .any(|other| is_sibling(other) || view.snapshot().budgets().holds_back(view, other, pod))
-}
-
-fn is_in_maintenance(node: &NodeInfo) -> bool {
-    node.is_cordoned() && !node.taints.iter().any(Taint::is_leaving)
 }
 
 fn closes(taint: &Taint) -> bool {

@@ -22,7 +22,7 @@ impl Room {
                 Obstacle::Starting => format!("node {names} to start"),
                 Obstacle::Cordoned => format!("node {names} to be uncordoned"),
                 Obstacle::Down => format!("node {names} to be ready"),
-                Obstacle::Tainted => {
+                Obstacle::Tainted | Obstacle::UnknownTaint => {
                     let taints = nodes.iter().flat_map(|node| &*view.nodes().info(node).taints);
                     let repels = |taint: &&Taint| has_untolerated_taint(from_ref(taint), &pod.spec);
                     let keys = taints.filter(repels).map(|taint| &taint.key);

@@ -83,14 +83,9 @@ impl Scheduler {
         self.holds.node_of(&pod.key, Purpose::Start)
     }
 
-    /// Whether a pod has a hold on a new node that is neither cordoned nor unreachable.
-    pub(in crate::scheduler) fn holds_new_node(&self, pod: &PodInfo) -> bool {
-        let snapshot = &self.cache.snapshot;
-        self.held_start(pod).and_then(|name| snapshot.node(name)).is_some_and(|node| {
-            let is_lost =
-                node.taints.iter().any(|taint| taint.key == "node.kubernetes.io/unreachable");
-            snapshot.is_new_node(&node.name) && !node.is_cordoned() && !is_lost
-        })
+    pub(in crate::scheduler) fn holders_of_starts(&self) -> impl Iterator<Item = &Arc<PodInfo>> {
+        let holds = self.holds.table.values().filter(|hold| hold.room.properties().awaits_node);
+        holds.filter_map(|hold| hold.heir(&self.cache))
     }
 
     /// Whether a pending member still waits for the node of its hold.

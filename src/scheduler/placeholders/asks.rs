@@ -13,8 +13,8 @@ use super::zones::{Applicant, Occupancy, divide};
 use crate::api::wait::NodeRefusal;
 use crate::groups::{GroupKey, Membership};
 use crate::model::{Instant, Str};
-use crate::plugins::growth::{Growth, OTHER_ZONE};
-use crate::snapshot::{NODE_START_MAX, View};
+use crate::plugins::growth::{Growth, OTHER_ZONE, zone_of};
+use crate::snapshot::{NODE_START_MAX, NodeIndex, View};
 
 /// How long to wait before assuming that autoscalers ignore a placeholder. An autoscaler reacts in
 /// 10 s, or a minute in a large cluster, and Quorate reads the events every 15 s.
@@ -54,6 +54,8 @@ pub(super) struct Progress {
     /// Whether an autoscaler seems to be adding a node for the member.
     is_expected: bool,
     pub is_promised: bool,
+    /// The limits on placeholders leave the member without one.
+    pub lacks_slot: bool,
     pub refusal: Option<NodeRefusal>,
     /// The autoscaler's latest answer, until `read_answer` applies it.
     pub unread: Option<Answer>,
@@ -86,14 +88,23 @@ impl Ask {
     }
 
     /// Whether autoscalers should ignore the member's own pod. A member that fits nowhere is shown
-    /// to them again once its placeholder has failed, because any node is better than no node.
+    /// to them if its placeholder fails or has no slot, because any node is better than no node.
     pub(super) fn hides_member(&self) -> bool {
-        let Progress { zones, since, refusal, .. } = &self.progress;
+        let Progress { zones, since, refusal, lacks_slot, .. } = &self.progress;
         match (self.cause, refusal) {
             (Cause::Wait, _) | (Cause::Required, Some(_)) => true,
             (Cause::NoRoom, Some(_)) => false,
-            (_, None) => since.is_some() || zones.is_empty(),
+            (_, None) => (since.is_some() || zones.is_empty()) && !lacks_slot,
         }
+    }
+
+    /// Whether the member would crowd `node` or its zone, and can still ask for a better place.
+    pub(super) fn may_get_safer_than(&self, node: NodeIndex, view: &View<'_>) -> bool {
+        let occupancy = Occupancy::of(&self.request.member, &self.membership, view);
+        let is_crowded = occupancy.is_crowded(&zone_of(node, view));
+        let is_shared = view.group(&self.membership.key).voters().any(|other| other.node == node);
+        let mut untried = self.request.zones.difference(&self.progress.given_up);
+        untried.any(|zone| is_shared || (is_crowded && !occupancy.is_crowded(zone)))
     }
 
     /// Whether Cluster Autoscaler is already adding a node that might suit the placeholder.

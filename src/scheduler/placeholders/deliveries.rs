@@ -9,6 +9,7 @@ use crate::api::own_pod::OwnPodKind;
 use crate::cache::Cache;
 use crate::model::{Instant, PodKey, Str};
 use crate::plugins::drivers::Drivers;
+use crate::plugins::passing::unknown_taints;
 use crate::scheduler::PlaceholderSettings;
 use crate::scheduler::binder::OpenCalls;
 use crate::scheduler::own_pods::Keeper;
@@ -165,12 +166,15 @@ impl Delivery {
             && (self.is_useless || is_expected())
     }
 
-    /// Whether other pods took the member's room. Ignores DaemonSet and static pods (on all nodes).
+    /// Whether other pods took the member's room, or a late taint shows that the node is for them.
+    /// Ignores DaemonSet and static pods, which are on all nodes.
     fn is_taken(&self, cluster: &Cluster<'_>) -> bool {
         let Some(node) = cluster.node(&self.node) else { return false };
         let nominated = cluster.view.snapshot().nominated_for(&self.node);
         let mut pods = cluster.view.pods_on(node).chain(nominated);
-        pods.any(|pod| !pod.is_of("DaemonSet") && !pod.is_of("Node"))
+        let mut taints =
+            unknown_taints(&cluster.view.nodes().info(node).taints, &self.requester.pod);
+        (taints.next().is_some() || pods.any(|pod| !pod.is_of("DaemonSet") && !pod.is_of("Node")))
             && !self.requester.is_served_by(&self.node, cluster)
     }
 

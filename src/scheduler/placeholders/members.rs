@@ -79,12 +79,12 @@ impl Scheduler {
         }
     }
 
-    /// The reason for a pending pod's `PodScheduled` condition. A pod with a hold on a new node is
+    /// The reason for a pending pod's `PodScheduled` condition. A pod that holds a starting node is
     /// hidden from autoscalers, because Cluster Autoscaler would count both the pod and the hold.
-    pub(in crate::scheduler) fn pending_reason(&self, pod: &PodInfo) -> &'static str {
+    fn pending_reason(&self, pod: &PodInfo) -> &'static str {
         let is_hidden = self.sees_autoscaler()
             && (self.pending.ask_of(&pod.uid).is_some_and(Ask::hides_member)
-                || self.holds_new_node(pod));
+                || self.held_starting_node(pod).is_some());
         if is_hidden { WAITING_FOR_NODE } else { "Unschedulable" }
     }
 

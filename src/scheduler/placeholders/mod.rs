@@ -15,6 +15,7 @@ mod needed;
 mod removal;
 mod request;
 mod slots;
+mod starting;
 mod zones;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -158,6 +159,7 @@ impl Placeholders {
 
         for NodeRequest { member, .. } in requests {
             let Some(ask) = pending.ask_mut(&member.uid) else { continue };
+            ask.progress.lacks_slot = self.slots.has_passed_over(&member.key);
             let is_useless = self.deliveries.get(&member.key).is_some_and(|node| node.is_useless);
             if is_useless || in_vain.contains(&member.uid) {
                 ask.progress.note_failure();
@@ -297,12 +299,12 @@ impl Scheduler {
         Some(())
     }
 
-    /// Whether a pending member has no nomination, no hold on a new node, and no room being freed.
+    /// Whether a pending member has no nomination, no starting node, and no room being freed.
     fn lacks_room(&self, uid: &str) -> bool {
         self.cache.pod(uid).is_some_and(|pod| {
             self.cache.nominated_node(pod).is_empty()
                 && !self.is_getting_room(pod)
-                && !self.holds_new_node(pod)
+                && !self.is_served_by_starting_node(pod)
         })
     }
 }

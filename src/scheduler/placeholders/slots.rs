@@ -33,6 +33,11 @@ pub(super) struct Share {
 }
 
 impl Slots {
+    /// Whether the limits leave a member without a placeholder for now.
+    pub(super) fn has_passed_over(&self, member: &PodKey) -> bool {
+        self.shares.get(member).is_some_and(|share| share.turn_began.is_none())
+    }
+
     /// The requests that get a placeholder now. Each namespace gets one before any gets two.
     pub(super) fn choose<'a>(
         &mut self,

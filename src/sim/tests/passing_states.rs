@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::holds::{SECOND, events};
+use super::holds::{SECOND, events, holds};
 use super::one_answer::advice_for_third;
 use super::site::{MINUTE, Site, host, member, ready, web};
 use super::waiting::{minutes_waited, third, two_members};
@@ -52,14 +52,15 @@ fn a_member_waits_for_a_new_taint_but_not_for_one_that_lasts() {
 }
 
 #[test]
-fn a_member_gets_the_node_whose_taint_has_passed_although_other_pods_want_it() {
-    for key in ["maintenance", CLOSED_KEY] {
+fn a_member_gets_the_node_whose_taint_has_passed_and_holds_it_only_if_the_taint_is_known() {
+    for (key, other_pods) in [("maintenance", 0), (CLOSED_KEY, 40)] {
         let mut site = two_members(None, true);
         taint(&mut site, "c1", &with_key(key), Some(0));
         site.set(third());
         site.pass(SECOND);
-        (0..40).for_each(|number| site.set(web(&format!("web-{number}"), "")));
+        (0..other_pods).for_each(|number| site.set(web(&format!("web-{number}"), "")));
         site.pass(2 * MINUTE);
+        assert_eq!(holds(&site).contains(&"db-2 c1 Start".into()), key == CLOSED_KEY);
         let awaited = format!("node c1 to lose the taint {key}");
         assert!(events(&site, "FailedScheduling")[0].contains(&awaited));
         assert!(advice_for_third(&site.dump()).contains(&awaited));
@@ -71,8 +72,8 @@ fn a_member_gets_the_node_whose_taint_has_passed_although_other_pods_want_it() {
 }
 
 #[test]
-fn a_cordon_prolongs_the_wait_for_a_new_taint_but_other_changes_do_not() {
-    for (is_cordoned, node) in [(true, ""), (false, "a2")] {
+fn no_change_of_its_node_prolongs_the_wait_for_a_new_taint() {
+    for is_cordoned in [true, false] {
         let mut site = two_members(None, true);
         let mut cordon = with_key(CORDONED)[0].clone();
         cordon["timeAdded"] = json!(site.ago(0));
@@ -82,7 +83,22 @@ fn a_cordon_prolongs_the_wait_for_a_new_taint_but_other_changes_do_not() {
             taint(&mut site, "c1", &json!(taints[..1 + usize::from(is_cordoned)]), Some(0));
             site.pass(MINUTE);
         }
-        assert_eq!(site.node_of("db-2"), node);
+        assert_eq!(site.node_of("db-2"), "a2");
+    }
+}
+
+#[test]
+fn a_tainted_pool_that_grows_or_shrinks_prolongs_no_wait() {
+    let changes: [fn(&mut Site); 2] =
+        [|site| site.remove_node("c1"), |site| site.show_group([0, 4, 5])];
+    for change in changes {
+        let mut site = two_members(None, true);
+        taint(&mut site, "c1", &with_key("gpu"), Some(0));
+        site.set(third());
+        site.pass(MINUTE);
+        change(&mut site);
+        site.pass(2 * MINUTE + 10 * SECOND);
+        assert_eq!(site.node_of("db-2"), "a2");
     }
 }
 

@@ -8,6 +8,8 @@ use rand::{RngExt, SeedableRng};
 
 pub const MEMBERS: usize = 3;
 pub const MEMBER_CPUS: usize = 2;
+/// The taint of a pool that no member can use.
+pub const POOL: &str = "spot";
 /// The databases of a burst have 201 members.
 const BURST: usize = 67;
 
@@ -26,6 +28,8 @@ pub struct Day {
     pub failing: Option<Trouble>,
     /// When enough pods of kube-scheduler arrive to fill the cluster.
     pub flood: Option<Duration>,
+    /// When each node of a tainted pool exists, and its name. Each joins for one job.
+    pub pool: Vec<(Range<Duration>, String)>,
 }
 
 pub struct Database {
@@ -97,7 +101,13 @@ impl Day {
         let latest = [40, 90, 300, if has_sources { 2_000 } else { 60 }][dice.random_range(0..4)];
         let flood = dice.random_bool(0.7).then(|| seconds(dice, 22..latest));
         let has_local_volumes = dice.random();
-        Self { seed, nodes, cpus, has_local_volumes, databases, taints, slow, failing, flood }
+        let pool = (0..6).map(|number| {
+            let start = seconds(dice, 0..20 << number);
+            let zone = ["a", "b", "c"][dice.random_range(0..3)];
+            (start..start + seconds(dice, 60..600), format!("{zone}-{POOL}-{number}"))
+        });
+        let pool = pool.collect();
+        Self { seed, nodes, cpus, has_local_volumes, databases, taints, slow, failing, flood, pool }
     }
 
     /// By then, each database has had the time for its volumes and for the longest wait.

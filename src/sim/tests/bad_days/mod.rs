@@ -1,6 +1,7 @@
 //! Plays random bad days with Quorate, and with kube-scheduler under a hard spread constraint.
 //! Wherever the rival's database is whole and safe, Quorate may strand no member, and may pin one
-//! unsafely only after a wait for room that did not exist.
+//! unsafely only after a wait for room that did not exist. Meanwhile, a tainted pool grows and
+//! shrinks, and Quorate may hold none of its room.
 //!
 //! `QUORATE_BAD_DAYS` sets the seeds, such as `0..300`.
 

@@ -9,7 +9,7 @@ use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
-use super::day::{Day, MEMBER_CPUS, MEMBERS, Trouble};
+use super::day::{Day, MEMBER_CPUS, MEMBERS, POOL, Trouble};
 use crate::api::hold::HeldRoom;
 use crate::api::{self, DEFAULT_SCHEDULER, Kind, ObjectChange, Objects};
 use crate::framework::Write;
@@ -63,6 +63,8 @@ enum Happening {
     DatabaseArrives(usize),
     SetArrives(usize),
     Flood,
+    PoolGrows(String),
+    PoolShrinks(String),
     CallArrives(usize, Box<Effect>),
     CallFails(usize, Box<Reply>),
     VolumeIsMade(Order),
@@ -136,6 +138,10 @@ impl<'a> World<'a> {
         for (number, database) in day.databases.iter().enumerate() {
             self.agenda.push(at(database.created), Happening::DatabaseArrives(number));
         }
+        for (time, name) in &day.pool {
+            self.agenda.push(at(time.start), Happening::PoolGrows(name.clone()));
+            self.agenda.push(at(time.end), Happening::PoolShrinks(name.clone()));
+        }
         day.flood.into_iter().for_each(|time| self.agenda.push(at(time), Happening::Flood));
     }
 
@@ -169,6 +175,13 @@ impl<'a> World<'a> {
                 }
             }
             Happening::Flood => self.flood(),
+            Happening::PoolGrows(name) => self.add_pool_node(&name),
+            Happening::PoolShrinks(name) => {
+                let job = self.api.delete(&PodKey::new("jobs", &*name));
+                let node =
+                    ObjectChange::deletion(Some(Kind::Node), PodKey::new("", name), "".into());
+                job.into_iter().chain([Event::Object(node)]).for_each(|event| self.publish(event));
+            }
             Happening::CallArrives(index, effect) => self.carry_out(index, &effect),
             Happening::CallFails(index, reply) => self.tell(index, Event::Reply(*reply)),
             Happening::VolumeIsMade(order) => {
@@ -226,6 +239,9 @@ impl<'a> World<'a> {
         result.event.into_iter().for_each(|event| self.publish(event));
 
         match &effect.op {
+            Op::Nominate { node, .. } | Op::Repair(RepairOp::PassHold { node, .. }) => {
+                assert!(!node.contains(POOL), "a hold is on {node}: {}", self.day.summary());
+            }
             Op::Write { write: Write::SelectNode { claim, node, .. } } if is_applied => {
                 self.note_order(member_of(claim).unwrap(), node);
             }
@@ -302,6 +318,18 @@ impl<'a> World<'a> {
                 }),
             );
         }
+    }
+
+    /// The job leaves room for members, so only the taint keeps them away.
+    fn add_pool_node(&mut self, name: &str) {
+        let mut node = host(name, "8").taint(POOL, "", "NoSchedule").build();
+        node.metadata.creation_timestamp = Some(date(self.now));
+        node.spec.taint_times.insert(POOL.into(), date(self.now));
+        self.publish(Event::upsert(node));
+        let job = pod(name).namespace("jobs").scheduler_name(DEFAULT_SCHEDULER);
+        let job = job.toleration(POOL, "Exists", "", "").node_selector(&[(HOST, name)]);
+        let created = self.api.create(job.requests(&[("cpu", "4")]).build());
+        created.into_iter().for_each(|event| self.publish(event));
     }
 
     /// Only the image shows that this is a database.

@@ -15,7 +15,7 @@ use crate::testing::storage::{claim, volume};
 
 const AT_MAX: &str = "1 max node group size reached";
 
-fn reason(site: &Site) -> &str {
+pub(super) fn reason(site: &Site) -> &str {
     &site
         .api
         .pod(&PodKey::new("default", "db-2"))

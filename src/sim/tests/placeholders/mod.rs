@@ -2,6 +2,7 @@
 
 mod anchors;
 mod asking;
+mod starting;
 
 use std::collections::BTreeSet;
 
@@ -346,6 +347,13 @@ fn namespaces_take_turns_if_more_of_them_ask_than_there_are_placeholders() {
             site.set(pod.on(node));
         }
     }
+
+    // Those without a placeholder ask by themselves.
+    site.show_group([4, 4, 4]);
+    site.pass(20 * SECOND);
+    let members = site.api.pods().filter(|pod| pod.metadata.name == "db-2");
+    let reasons = members.map(|pod| &pod.condition("PodScheduled").unwrap().reason);
+    assert_eq!(reasons.filter(|reason| *reason == "Unschedulable").count(), 5);
 
     let mut served = BTreeSet::new();
     for _ in 0..3 {

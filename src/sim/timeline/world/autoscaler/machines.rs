@@ -73,6 +73,9 @@ impl World<'_> {
         };
         let mut node = new_node_like(template, name.clone());
         node.metadata.creation_timestamp = Some(timestamp(self.now));
+        // In a cluster, `managedFields` show that a node has had its taints since it joined.
+        let keys = node.spec.taints.iter().map(|taint| taint.key.clone());
+        node.spec.taint_times = keys.map(|key| (key, timestamp(self.now))).collect();
 
         let mut installed = self.script.cluster.csi_nodes.iter();
         let installed = installed.find(|node| node.metadata.name == template.metadata.name);

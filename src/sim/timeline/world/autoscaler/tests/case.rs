@@ -20,6 +20,8 @@ use crate::snapshot::Snapshot;
 pub const NAMESPACE: &str = "shop";
 pub const INSTANCE: &str = "app.kubernetes.io/instance";
 pub const MEMBERS: usize = 3;
+/// The taint and the label of a pool for jobs. Only the taint keeps members away from it.
+pub const BATCH: &str = "batch";
 
 /// All times are in seconds.
 #[derive(Clone, Debug)]
@@ -71,6 +73,7 @@ pub struct Group {
     pub max: usize,
     pub start: u64,
     pub flaw: Option<Flaw>,
+    pub is_batch: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -101,6 +104,7 @@ pub struct Application {
     pub cpu: u32,
     pub replicas: usize,
     pub zone: Option<&'static str>,
+    pub is_batch: bool,
 }
 
 pub const DB: Database = Database {
@@ -111,7 +115,8 @@ pub const DB: Database = Database {
     is_parallel: false,
     is_spread: false,
 };
-pub const WEB: Application = Application { at: 1, until: None, cpu: 1, replicas: 1, zone: None };
+pub const WEB: Application =
+    Application { at: 1, until: None, cpu: 1, replicas: 1, zone: None, is_batch: false };
 
 pub fn case(groups: &[Group], databases: &[Database]) -> Case {
     let has_one_zone = groups.iter().all(|group| group.zones == "a");
@@ -131,7 +136,7 @@ pub fn case(groups: &[Group], databases: &[Database]) -> Case {
 }
 
 pub fn group(zones: &'static str, nodes: usize, cpu: u32) -> Group {
-    Group { zones, nodes, full: 0, cpu, min: nodes, max: 9, start: 60, flaw: None }
+    Group { zones, nodes, full: 0, cpu, min: nodes, max: 9, start: 60, flaw: None, is_batch: false }
 }
 
 /// A group with one node, which has no room.
@@ -189,10 +194,10 @@ impl Case {
 impl Group {
     /// The pool of the model. Its nodes and their pods go into `items`.
     fn pool(&self, kind: Kind, items: &mut Vec<Value>) -> Pool {
-        let name = format!("{}{}", self.zones, self.cpu);
+        let name = format!("{}{}{}", self.zones, self.cpu, if self.is_batch { BATCH } else { "" });
         let zones: Vec<char> = self.zones.chars().collect();
         let first = format!("{name}-0");
-        let template = |zone| api::from_value(&node(&first, zone, self.cpu)).unwrap();
+        let template = |zone| api::from_value(&self.node(&first, zone)).unwrap();
         let templates = zones.iter().map(|zone| template(Some(*zone))).collect();
         let mut pool = Pool {
             min: if kind == Kind::Karpenter { 0 } else { self.min },
@@ -213,7 +218,7 @@ impl Group {
         for index in 0..self.nodes {
             let name = format!("{name}-{index}");
             pool.add_first(&name.as_str().into(), index % zones.len());
-            items.push(node(&name, Some(zones[index % zones.len()]), self.cpu));
+            items.push(self.node(&name, Some(zones[index % zones.len()])));
             if index + self.full >= self.nodes {
                 let mut spec = pod_spec("filler", self.cpu);
                 spec["nodeName"] = json!(name);
@@ -221,6 +226,15 @@ impl Group {
             }
         }
         pool
+    }
+
+    fn node(&self, name: &str, zone: Option<char>) -> Value {
+        let mut node = node(name, zone, self.cpu);
+        if self.is_batch {
+            node["metadata"]["labels"][BATCH] = json!("true");
+            node["spec"]["taints"][0]["value"] = json!(BATCH);
+        }
+        node
     }
 
     fn machine_deployment(&self, name: &str) -> Value {
@@ -236,7 +250,8 @@ impl Group {
         let annotations = &mut object["metadata"]["annotations"];
         annotations[size("min")] = json!(self.min.to_string());
         annotations[size("max")] = json!(self.max.to_string());
-        annotations[capacity("taints")] = json!("pool=data:NoSchedule");
+        let purpose = if self.is_batch { BATCH } else { "data" };
+        annotations[capacity("taints")] = json!(format!("pool={purpose}:NoSchedule"));
         annotations[capacity("labels")] = match self.flaw {
             Some(Flaw::NoLabel) => json!("pool=data"),
             _ => json!(format!("pool=data,{ZONE}={}", &self.zones[..1])),
@@ -298,6 +313,10 @@ impl Application {
         let mut spec = pod_spec("web", self.cpu);
         if let Some(zone) = self.zone {
             spec["nodeSelector"][ZONE] = json!(zone);
+        }
+        if self.is_batch {
+            spec["nodeSelector"][BATCH] = json!("true");
+            spec["tolerations"][0]["value"] = json!(BATCH);
         }
         let deployment = json!({
             "replicas": self.replicas,

@@ -8,9 +8,10 @@ use rand::rngs::ChaCha8Rng;
 use serde_json::json;
 
 use super::super::PodEvent;
-use super::case::{Case, INSTANCE, Kind, MEMBERS, Mode, NAMESPACE, instant};
+use super::case::{BATCH, Case, INSTANCE, Kind, MEMBERS, Mode, NAMESPACE, instant};
 use super::upgrade::Upgrade;
 use crate::api;
+use crate::api::own_pod::MEMBER;
 use crate::model::{Instant, Str};
 use crate::placement::Topology;
 use crate::plugins::registry;
@@ -34,6 +35,7 @@ pub struct Played {
     /// How long nodes were not ready, and how long those had a pod of Quorate.
     pub dead_seconds: f64,
     pub anchored_dead_seconds: f64,
+    pub has_held_batch_node: bool,
     /// The holds, placeholders and anchors at the end.
     pub left_over: Vec<Str>,
     /// The reasons of the schedulers' events.
@@ -50,6 +52,11 @@ pub struct Fate {
     /// Two members have shared a domain at some time.
     pub has_shared: bool,
     pub longest_wait: u64,
+    /// The autoscaler has seen a pending member, or its placeholder.
+    pub has_asked: bool,
+    /// The longest time for which it has seen neither. The nodes of the model take pods as soon as
+    /// they appear, so no starting node is an excuse.
+    pub longest_silence: u64,
     pub restarts: usize,
     /// How often the removal of a node has ended the majority, and how often all members served
     /// until then.
@@ -65,6 +72,8 @@ struct Observer<'a> {
     played: Played,
     /// When each pod of a member was created, by uid.
     created: BTreeMap<Str, Instant>,
+    /// Until when each pending member has asked for a node, by uid.
+    asked: BTreeMap<Str, Instant>,
     /// The uid of the last pod with each name.
     uids: BTreeMap<Str, Str>,
     /// What has been printed about each object; none if nothing is printed.
@@ -88,6 +97,7 @@ impl Case {
             case: self,
             played: Played { databases, ..Played::default() },
             created: BTreeMap::new(),
+            asked: BTreeMap::new(),
             uids: BTreeMap::new(),
             printed: std::env::var_os("QUORATE_TRACE").map(|_| BTreeMap::new()),
         };
@@ -153,7 +163,11 @@ impl Observer<'_> {
         let played = &mut self.played;
         played.reasons.extend(world.notes.drain(..).map(|note| note.reason));
         let seconds = world.now.since(now).as_secs_f64();
-        for pool in &world.autoscaler.pools {
+        played.has_held_batch_node |= world.api.pods().any(|pod| {
+            pod.metadata.namespace != NAMESPACE && pod.status.nominated_node_name.contains(BATCH)
+        });
+        // The nodes for jobs would only hide a difference in costs.
+        for pool in world.autoscaler.pools.iter().filter(|pool| !pool.name.contains(BATCH)) {
             played.node_seconds += seconds * pool.machines.len() as f64;
             played.elastic_seconds += seconds * pool.machines.len().saturating_sub(pool.min) as f64;
         }
@@ -194,6 +208,12 @@ impl Observer<'_> {
                 continue;
             }
             fate.longest_wait = fate.longest_wait.max(world.now.since(created).as_secs());
+            let asked = self.asked.entry(uid.clone()).or_insert(now);
+            if asks(world, pod) {
+                fate.has_asked = true;
+                *asked = world.now;
+            }
+            fate.longest_silence = fate.longest_silence.max(world.now.since(*asked).as_secs());
             let Some(condition) = pod.condition("PodScheduled") else { continue };
             for (text, is_shown) in &mut self.played.refusals {
                 let reasons = text.trim_start_matches("pod didn't trigger scale-up: ");
@@ -249,6 +269,15 @@ impl Observer<'_> {
         }
         *printed = state;
     }
+}
+
+/// Whether the autoscaler sees a pending member or its placeholder.
+fn asks(world: &World<'_>, member: &api::Pod) -> bool {
+    let name = Str::from(member.metadata.key().to_string());
+    world.unschedulable_pods().any(|pod| {
+        pod.metadata.uid == member.metadata.uid
+            || pod.metadata.annotations.get(MEMBER) == Some(&name)
+    })
 }
 
 fn describe(pod: &api::Pod) -> String {

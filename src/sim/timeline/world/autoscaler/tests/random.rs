@@ -7,7 +7,7 @@ use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 use rayon::prelude::*;
 
-use super::case::{Application, Case, Database, Flaw, Group, Kind, Mode, case};
+use super::case::{Application, Case, Database, Flaw, Group, Kind, Mode, case, group};
 use super::play::Played;
 use super::trouble::Trouble;
 use crate::placement::{HOST, ZONE};
@@ -25,6 +25,7 @@ const EXCEPTIONS: &[(u64, &str)] = &[
 const AT_MAXIMUM: &str = "the wait is over: the safe nodes are full, and their pools may not grow";
 /// The costs of fewer histories are mostly chance.
 const HISTORIES_FOR_COSTS_MIN: usize = 100;
+const ASKS_WITHIN_SECONDS: u64 = 30;
 const WORST_SHOWN: usize = 5;
 /// From this seed on, each history has a dead node or a crowded start.
 const TROUBLED: u64 = 1_000;
@@ -57,7 +58,27 @@ fn draw(seed: u64) -> Case {
         seed,
         ..case(&groups, &databases)
     };
-    if seed < TROUBLED { case } else { with_trouble(rng, case) }
+    let case = if seed < TROUBLED { case } else { with_trouble(rng, case) };
+    with_tainted_pool(rng, case, zones)
+}
+
+/// Jobs come and go all the time, and so do the tainted nodes on which they run.
+fn with_tainted_pool(rng: &mut ChaCha8Rng, mut case: Case, zones: &[&'static str]) -> Case {
+    let pool = |zone| Group { is_batch: true, start: 30, ..group(zone, 0, 8) };
+    case.groups.extend(zones.iter().copied().map(pool));
+    let mut at = 1;
+    while at < case.deletion_at {
+        case.applications.push(Application {
+            at,
+            until: Some(at + rng.random_range(60..600)),
+            cpu: rng.random_range(3..=5),
+            replicas: rng.random_range(1..=2),
+            zone: Some(pick(rng, zones)),
+            is_batch: true,
+        });
+        at += rng.random_range(30..600);
+    }
+    case
 }
 
 fn with_trouble(rng: &mut ChaCha8Rng, mut case: Case) -> Case {
@@ -95,6 +116,7 @@ fn draw_group(rng: &mut ChaCha8Rng, zones: &'static str, cpu: u32) -> Group {
         max: (nodes + pick(rng, &[0, 2, 9, 9, 9, 9, 9, 9])).max(1),
         start: pick(rng, &[30, 60, 120, 240, 420]),
         flaw: rng.random_bool(0.04).then_some(Flaw::SoldOut),
+        is_batch: false,
     }
 }
 
@@ -117,6 +139,7 @@ fn draw_application(rng: &mut ChaCha8Rng, zones: &[&'static str]) -> Application
         cpu: rng.random_range(1..=3),
         replicas: rng.random_range(1..=5),
         zone: rng.random_bool(0.3).then(|| pick(rng, zones)),
+        is_batch: false,
     }
 }
 
@@ -147,6 +170,9 @@ impl History {
                 let wait = rival.longest_wait;
                 faults.push(format!("db{index} {fate:?}; the rival waits {wait} s"));
             }
+            if rival.has_asked && fate.longest_silence > ASKS_WITHIN_SECONDS {
+                faults.push(format!("db{index} asks for no node for {} s", fate.longest_silence));
+            }
             if fate.stops_when_whole > 0 {
                 faults.push(format!("a scale-down has stopped db{index}"));
             }
@@ -154,6 +180,9 @@ impl History {
         if self.quorate.anchored_dead_seconds > 5.0 {
             let seconds = [&self.quorate, &self.rival].map(|played| played.dead_seconds);
             faults.push(format!("a dead node has an anchor, and stays for {seconds:.0?} s"));
+        }
+        if self.quorate.has_held_batch_node {
+            faults.push("a hold keeps room in the tainted pool".to_owned());
         }
         faults.extend(self.quorate.left_over.iter().map(|pod| format!("{pod} is left")));
         faults.iter().map(|fault| format!("seed {seed} {kind:?}: {fault}")).collect()
