@@ -14,7 +14,8 @@ spec:
   template:
     metadata: { labels: *labels }
     spec:
-      schedulerName: quorate
+      schedulerName: $scheduler
+      topologySpreadConstraints: $spread
       nodeSelector: { scenario: $scenario }
       containers:
         - name: etcd

@@ -19,6 +19,8 @@ POOL = "karpenter.sh/nodepool"
 LARGE_CPU = 3
 SMALL_CPU = 1
 FULL_NODE_CPU = 16
+# With this suffix, kube-scheduler plays a scenario, with a hard constraint for zones.
+RIVAL = "-rival"
 
 
 class Scenario:
@@ -75,8 +77,24 @@ class Scenario:
     def add_databases(self, *names: str, cpu: int, order: str = "OrderedReady") -> None:
         for name in names:
             self.databases[name] = []
-            self.create("etcd.yaml", name=name, cpu=cpu, order=order)
+            self.create("etcd.yaml", name=name, cpu=cpu, order=order, **self.placement(name))
         self.wait_until("each database has a ready member in each zone", self.is_safe)
+
+    def placement(self, database: str) -> dict[str, str]:
+        if not self.name.endswith(RIVAL):
+            return {"scheduler": "quorate", "spread": "[]"}
+        rule = {
+            "maxSkew": 1,
+            "topologyKey": ZONE,
+            "whenUnsatisfiable": "DoNotSchedule",
+            "labelSelector": {"matchLabels": {INSTANCE: database}},
+        }
+        return {"scheduler": "default-scheduler", "spread": json.dumps([rule])}
+
+    def add_job(self) -> None:
+        self.launches_allowed += 1
+        self.create("job.yaml")
+        self.wait_until("a tainted node has joined", lambda: all(map(is_ready, self.pods("job"))))
 
     def look(self) -> None:
         pods = self.pods(INSTANCE)
@@ -196,19 +214,45 @@ def deleted(scenario: Scenario) -> None:
     scenario.wait_until("the nodes are removed", lambda: scenario.has_none_of(added), minutes=17)
 
 
+def tainted(scenario: Scenario) -> None:
+    scenario.launches_allowed = 1
+    scenario.add_fixed_nodes(full=["c"])
+    scenario.create("tainted-pool.yaml")
+    scenario.add_job()
+    scenario.add_databases("zonal", cpu=LARGE_CPU)
+    scenario.stay_safe()
+
+
+def lost(scenario: Scenario) -> None:
+    scenario.launches_allowed = 1
+    scenario.restarts_allowed = 1
+    scenario.add_fixed_nodes(full=[])
+    scenario.add_databases("zonal", cpu=LARGE_CPU)
+    scenario.create("tainted-pool.yaml")
+    scenario.add_job()
+    scenario.kubectl("delete", "node", f"{scenario.name}-c")
+    scenario.say("a member has lost its node")
+    scenario.add_job()
+    # The wait for a tainted node would take three minutes.
+    scenario.wait_until("the member is back", scenario.is_safe, minutes=2)
+    scenario.stay_safe()
+
+
 SCENARIOS = {
     "one-full": one_full,
     "two-full": two_full,
     "half-empty": half_empty,
     "drift": drift,
     "deleted": deleted,
+    "tainted": tainted,
+    "lost": lost,
 }
 
 
 def passes(scenario: Scenario) -> bool:
     try:
         scenario.add_pool()
-        SCENARIOS[scenario.name](scenario)
+        SCENARIOS[scenario.name.removesuffix(RIVAL)](scenario)
         # With fewer, the scenario has not tested what it should.
         require(len(scenario.node_claims) == scenario.launches_allowed, "a node was not needed")
         require(scenario.restarts() == scenario.restarts_allowed, "a member was not replaced")
