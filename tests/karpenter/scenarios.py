@@ -21,6 +21,8 @@ SMALL_CPU = 1
 FULL_NODE_CPU = 16
 # With this suffix, kube-scheduler plays a scenario, with a hard constraint for zones.
 RIVAL = "-rival"
+# Less than the three minutes for which a member would wait for a tainted node.
+PROMPT_MINUTES = 2
 
 
 class Scenario:
@@ -74,11 +76,13 @@ class Scenario:
             self.create("node.yaml", zone=zone)
         self.add_fillers(full, FULL_NODE_CPU)
 
-    def add_databases(self, *names: str, cpu: int, order: str = "OrderedReady") -> None:
+    def add_databases(
+        self, *names: str, cpu: int, order: str = "OrderedReady", minutes: int = 5
+    ) -> None:
         for name in names:
             self.databases[name] = []
             self.create("etcd.yaml", name=name, cpu=cpu, order=order, **self.placement(name))
-        self.wait_until("each database has a ready member in each zone", self.is_safe)
+        self.wait_until("each database has a ready member in each zone", self.is_safe, minutes)
 
     def placement(self, database: str) -> dict[str, str]:
         if not self.name.endswith(RIVAL):
@@ -219,7 +223,7 @@ def tainted(scenario: Scenario) -> None:
     scenario.add_fixed_nodes(full=["c"])
     scenario.create("tainted-pool.yaml")
     scenario.add_job()
-    scenario.add_databases("zonal", cpu=LARGE_CPU)
+    scenario.add_databases("zonal", cpu=LARGE_CPU, minutes=PROMPT_MINUTES)
     scenario.stay_safe()
 
 
@@ -233,8 +237,7 @@ def lost(scenario: Scenario) -> None:
     scenario.kubectl("delete", "node", f"{scenario.name}-c")
     scenario.say("a member has lost its node")
     scenario.add_job()
-    # The wait for a tainted node would take three minutes.
-    scenario.wait_until("the member is back", scenario.is_safe, minutes=2)
+    scenario.wait_until("the member is back", scenario.is_safe, PROMPT_MINUTES)
     scenario.stay_safe()
 
 
