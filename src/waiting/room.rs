@@ -198,7 +198,11 @@ impl Room {
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.nodes.is_empty()
+        self.nodes.is_empty() && self.has_only_unknown_taints()
+    }
+
+    pub(crate) fn has_only_unknown_taints(&self) -> bool {
+        self.known_nodes().is_empty()
             && self.zones.is_empty()
             && self.lost_hosts.is_empty()
             && !self.new_host
@@ -301,14 +305,10 @@ pub(crate) fn is_about_to_open(
     let is_closed = info.unschedulable
         || has_untolerated_taint(&info.taints, &pod.spec)
         || (snapshot.is_new_node(&info.name) && !drivers.are_ready_on(info));
-    let is_recent = || {
-        let since =
-            closure(node, view, drivers).and_then(|(_, since)| since.or(pod.creation_time()));
-        since.is_some_and(|time| snapshot.time < later(time, LONG_WAIT))
-    };
+    let since = || closure(node, view, drivers).and_then(|(_, time)| time.or(pod.creation_time()));
     is_closed
         && unknown_taints(&info.taints, pod).next().is_none()
-        && is_recent()
+        && since().is_some_and(|time| snapshot.time < later(time, LONG_WAIT))
         && !info.taints.iter().any(Taint::is_leaving)
 }
 

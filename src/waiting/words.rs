@@ -25,8 +25,8 @@ impl Room {
                 Obstacle::Tainted | Obstacle::UnknownTaint => {
                     let taints = nodes.iter().flat_map(|node| &*view.nodes().info(node).taints);
                     let repels = |taint: &&Taint| has_untolerated_taint(from_ref(taint), &pod.spec);
-                    let keys = taints.filter(repels).map(|taint| &taint.key);
-                    let key = keys.min().cloned().unwrap_or_default();
+                    let keys = taints.filter(repels).map(|taint| (taint.is_passing(), &*taint.key));
+                    let (_, key) = keys.min().unwrap_or_default();
                     format!("node {names} to lose the taint {key}")
                 }
                 Obstacle::Storage => format!("free storage on node {names}"),

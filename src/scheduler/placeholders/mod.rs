@@ -158,12 +158,16 @@ impl Placeholders {
         keeper.retain(kind, |key| ordered.contains_key(key));
 
         for NodeRequest { member, .. } in requests {
+            // Silence promises nothing if only a tainted pool shows that a safer domain exists.
+            let wait = pending.wait_of(&member.uid);
+            let trusts_silence = self.answers.are_recent(now)
+                && !wait.is_some_and(|wait| wait.room.has_only_unknown_taints());
             let Some(ask) = pending.ask_mut(&member.uid) else { continue };
             ask.progress.lacks_slot = self.slots.has_passed_over(&member.key);
             let is_useless = self.deliveries.get(&member.key).is_some_and(|node| node.is_useless);
             if is_useless || in_vain.contains(&member.uid) {
                 ask.progress.note_failure();
-            } else if self.answers.are_recent(now) && ask.progress.refusal.is_none() {
+            } else if trusts_silence && ask.progress.refusal.is_none() {
                 ask.progress.note_promise(now);
             }
         }

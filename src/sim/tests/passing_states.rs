@@ -103,6 +103,22 @@ fn a_tainted_pool_that_grows_or_shrinks_prolongs_no_wait() {
 }
 
 #[test]
+fn only_an_order_for_the_member_itself_prolongs_the_wait_for_a_new_taint() {
+    for (is_ordered, minutes) in [(false, 3), (true, 15)] {
+        let mut site = two_members(None, true).with_placeholders();
+        taint(&mut site, "c1", &with_key("gpu"), Some(0));
+        // The autoscaler has lately answered for another pod.
+        site.promises_nodes = true;
+        site.set(third().uid("earlier"));
+        site.pass(MINUTE);
+        site.delete("db-2");
+        site.pass(MINUTE);
+        site.promises_nodes = is_ordered;
+        assert_eq!(minutes_waited(&mut site), minutes);
+    }
+}
+
+#[test]
 fn a_claim_that_was_restored_before_its_pod_is_no_reason_to_hurry() {
     // Static volumes are older than their binding.
     for (age_of_volume, phase, age_of_phase, node) in [
