@@ -13,7 +13,7 @@ use super::upgrade::Upgrade;
 use crate::api;
 use crate::api::own_pod::MEMBER;
 use crate::model::{Instant, Str};
-use crate::placement::Topology;
+use crate::placement::{Topology, ZONE};
 use crate::plugins::registry;
 use crate::sim::placer::PlacerSettings;
 use crate::sim::strategy::{Contender, Strategy};
@@ -54,8 +54,7 @@ pub struct Fate {
     pub longest_wait: u64,
     /// The autoscaler has seen a pending member, or its placeholder.
     pub has_asked: bool,
-    /// The longest time for which it has seen neither. The nodes of the model take pods as soon as
-    /// they appear, so no starting node is an excuse.
+    /// The longest time for which it has seen neither, and no node was starting for the member.
     pub longest_silence: u64,
     pub restarts: usize,
     /// How often the removal of a node has ended the majority, and how often all members served
@@ -209,8 +208,8 @@ impl Observer<'_> {
             }
             fate.longest_wait = fate.longest_wait.max(world.now.since(created).as_secs());
             let asked = self.asked.entry(uid.clone()).or_insert(now);
-            if asks(world, pod) {
-                fate.has_asked = true;
+            fate.has_asked |= asks(world, pod);
+            if asks(world, pod) || shares_order(world, pod) {
                 *asked = world.now;
             }
             fate.longest_silence = fate.longest_silence.max(world.now.since(*asked).as_secs());
@@ -278,6 +277,22 @@ fn asks(world: &World<'_>, member: &api::Pod) -> bool {
         pod.metadata.uid == member.metadata.uid
             || pod.metadata.annotations.get(MEMBER) == Some(&name)
     })
+}
+
+/// Whether a sibling asks, and a node is starting in a zone without a member. Either of the two can
+/// get that node. Where no object names its zone, nobody knows yet what the other has to ask for.
+fn shares_order(world: &World<'_>, member: &api::Pod) -> bool {
+    let database = member.metadata.labels.get(INSTANCE);
+    let members = || world.api.pods().filter(|pod| pod.metadata.labels.get(INSTANCE) == database);
+    let zone = |node: &api::Node| node.metadata.labels.get(ZONE).cloned();
+    let hosts = members().filter_map(|pod| world.hosts.get(&pod.spec.node_name));
+    let taken: Vec<_> = hosts.map(|host| zone(&host.node)).collect();
+    let mut pools = world.autoscaler.pools.iter().filter(|pool| !pool.name.contains(BATCH));
+    members().any(|sibling| asks(world, sibling))
+        && pools.any(|pool| {
+            let mut starting = pool.machines.iter().filter(|it| !world.hosts.contains_key(it.0));
+            starting.any(|(_, machine)| !taken.contains(&zone(&pool.templates[machine.template])))
+        })
 }
 
 fn describe(pod: &api::Pod) -> String {
