@@ -1,6 +1,5 @@
 //! Whether a database has data, and whether it can do without a pending member.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use jiff::Timestamp;
@@ -33,12 +32,18 @@ pub(crate) fn is_needed(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains
     let returning = if is_empty { view.returning_siblings(pod) } else { Returning::default() };
     let view = &view.with(returning.overlay);
     let snapshot = view.snapshot();
-    let is_lost = |member: &&Member| {
+    let restarts = |other: &PodInfo| {
+        let starts = end_of_startup(other).is_some_and(|end| snapshot.time < end);
+        returning.names.contains(&other.key.name) || (starts && may_have_run(other, view))
+    };
+    let is_lost = |member: &Member, has_restart: bool| {
         let is_only_expected = snapshot.node_of(&member.pod.uid).is_none();
         let is_hold = || snapshot.groups().of_known(&member.pod.uid).is_empty();
         match Health::of(view, &member.pod, member.node) {
             _ if returning.names.contains(&member.pod.key.name) => false,
             _ if is_only_expected => is_hold() || may_have_run(&member.pod, view),
+            // A probe that needs a quorum, like that of etcd, fails until the sibling is back.
+            Health::Down(DownReason::NotReady) if has_restart => member.pod.start_failure.is_some(),
             Health::Down(DownReason::NotReady) => match end_of_startup(&member.pod) {
                 Some(end) => end <= snapshot.time || member.pod.start_failure.is_some(),
                 None => member.pod.unready,
@@ -52,8 +57,9 @@ pub(crate) fn is_needed(pod: &PodInfo, view: &View<'_>, domains: &FailureDomains
         .filter(|membership| membership.voter)
         .filter_map(|member| GroupStanding::in_state(view, domains, &member.key, State::Placement))
         .any(|group| {
-            let lost = group.pods.voters().filter(is_lost).map(|member| member.pod.uid.clone());
-            group.stops_without(&lost.collect::<BTreeSet<Str>>())
+            let has_restart = is_empty && group.pods.voters().any(|other| restarts(&other.pod));
+            let lost = group.pods.voters().filter(|member| is_lost(member, has_restart));
+            group.stops_without(&lost.map(|member| member.pod.uid.clone()).collect())
         })
 }
 
@@ -62,8 +68,8 @@ pub(super) fn next_end_of_startup(pod: &PodInfo, view: &View<'_>) -> Option<Time
     let memberships = view.memberships(pod);
     let ends = memberships.iter().filter_map(|membership| {
         let group = view.group(&membership.key);
-        let unready = group.voters().filter(|member| member.pod.unready || member.pod.starting);
-        let ends = unready.filter_map(|member| end_of_startup(&member.pod));
+        let has_unready = group.voters().any(|member| member.pod.unready || member.pod.starting);
+        let ends = group.voters().filter(|_| has_unready).filter_map(|it| end_of_startup(&it.pod));
         let ends = ends.chain(group.waiting.values().filter_map(|other| Returning::until(other)));
         ends.filter(|end| view.snapshot().time < *end).min()
     });
@@ -121,12 +127,9 @@ fn has_data_from(pod: &PodInfo, view: &View<'_>) -> Option<Timestamp> {
     let bound_at = |claim: &ClaimInfo| {
         let volume = view.snapshot().volumes.volume(&claim.volume);
         // The watch of volumes can lag behind that of claims.
-        let since = volume.and_then(|volume| {
-            volume
-                .phase_since
-                .map(|time| if volume.available { view.snapshot().time } else { time })
-        });
-        Some(claim.created?).max(since)
+        let lags = volume.is_some_and(|volume| volume.available);
+        let since = volume.and_then(|volume| volume.phase_since);
+        Some(claim.created?).max(since.map(|time| if lags { view.snapshot().time } else { time }))
     };
     pod.named_claims()
         .filter_map(|name| claim(pod, name, view))

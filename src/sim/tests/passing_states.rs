@@ -114,6 +114,7 @@ fn only_an_order_for_the_member_itself_prolongs_the_wait_for_a_new_taint() {
         site.delete("db-2");
         site.pass(MINUTE);
         site.promises_nodes = is_ordered;
+        taint(&mut site, "c1", &with_key("gpu"), Some(0));
         assert_eq!(minutes_waited(&mut site), minutes);
     }
 }

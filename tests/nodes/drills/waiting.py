@@ -95,6 +95,28 @@ def restart_during_wait() -> None:
 
 
 @drill
+def sibling_restart_during_wait() -> None:
+    """An empty member goes on waiting while a restart makes both its siblings unready."""
+    start_cluster()
+    kube.kubectl("cordon", "c1")
+    orders = Etcd("orders", restart_seconds=30).create()
+
+    def ready() -> list[kube.Pod]:
+        return [pod for pod in orders.members() if pod.is_ready]
+
+    wait_until("two members are ready", lambda: len(ready()) == 2)
+    # Until then, Quorate excuses any member that is not ready.
+    settled = time.monotonic() + WAIT_SECONDS
+    wait_until("their start is over", lambda: time.monotonic() > settled, seconds=2 * WAIT_SECONDS)
+
+    kube.kubectl("delete", "pod", ready()[0].name)
+    wait_until("the probe of the other one fails", lambda: not ready())
+    wait_until("both are ready again", lambda: len(ready()) >= 2)
+    kube.kubectl("uncordon", "c1")
+    expect(sorted(orders.wait().zones()) == list("abc"), "orders is in all zones")
+
+
+@drill
 def helm_install_in_full_zones() -> None:
     """Members that start in order share one wait, which ends before Helm gives up."""
     start_cluster()
