@@ -220,7 +220,8 @@ pub struct SaferPlaces {
     /// its number of members is reduced.
     pub is_precaution: bool,
     /// Those of `nodes` with which fewer failures stop the database. Nodes that only help after a
-    /// scale-down are included if an autoscaler can add a node to their domain.
+    /// scale-down are included if an autoscaler can add a node to their domain. So are cordoned
+    /// hosts, if the pod would otherwise share a host with another member.
     pub(crate) protecting: NodeSet,
     /// How long the pod waits at most.
     pub patience: Duration,

@@ -4,7 +4,7 @@ use super::domain_limits::{DomainLimits, voting};
 use crate::api::node_pool::is_zone_label;
 use crate::framework::SaferPlaces;
 use crate::groups::Membership;
-use crate::model::Str;
+use crate::model::{Str, Taint};
 use crate::placement::{
     FailureDomains, HOST, LevelDomains, Quota, TopologyMemo, Unit, UnitKind, Units, ZONE,
     levels_at_stake,
@@ -39,6 +39,9 @@ pub(super) fn safer_places(
     let safer =
         |limits: &DomainLimits| usable.iter().filter(|other| limits.prefer(*other, node)).collect();
     let mut nodes: NodeSet = safer(&limits);
+
+    let mut cordoned = cordoned_free_hosts(&crowded, node, &usable, view);
+    cordoned.retain(|other| !limits.prefer(node, *other));
 
     let mut zones = expected_zones(pod, view, node);
     if !zones.is_empty()
@@ -80,7 +83,12 @@ pub(super) fn safer_places(
         protecting = growth.in_growing_zones(&nodes);
     }
 
-    let is_fatal_host = crowded.iter().any(|group| group.stops_with_host(node));
+    for host in cordoned {
+        nodes.insert(host);
+        protecting.insert(host);
+    }
+
+    let is_fatal_host = crowded.iter().any(|group| group.fills_host(node, group.units.tolerance));
     let lost_hosts = if is_fatal_host { lost_hosts(pod, view) } else { Vec::new() };
     let new_host = is_fatal_host && growth.may_add_host();
     let other_zone =
@@ -117,6 +125,26 @@ fn crowded_groups<'a>(
         Others { membership, units: Units::beside(&pod.uid, membership, &group), levels }
     });
     groups.filter(|group| group.is_crowded_at(node, domains)).collect()
+}
+
+/// The cordoned hosts without a member, if the pod would join one on `node`. Their database may
+/// survive the loss of both, but its budget lets only one go, which can block the next drain.
+fn cordoned_free_hosts(
+    groups: &[Others<'_>],
+    node: NodeIndex,
+    usable: &NodeSet,
+    view: &View<'_>,
+) -> Vec<NodeIndex> {
+    let has_member = |node| groups.iter().any(|group| group.fills_host(node, 1));
+    if !has_member(node) {
+        return Vec::new();
+    }
+    let returns = |node: &NodeIndex| {
+        let info = view.nodes().info(*node);
+        (info.is_cordoned() || view.cordons().contains(*node))
+            && !info.taints.iter().any(Taint::is_leaving)
+    };
+    usable.iter().filter(returns).filter(|node| !has_member(*node)).collect()
 }
 
 /// The nodes that share no domain with a member of these groups.
@@ -161,11 +189,11 @@ impl Others<'_> {
                 .any(|domain| self.units.overfill(self.units.on(&domain.hosts).into_iter(), limit))
     }
 
-    /// Whether the failure of the node alone would stop the group if it had the pod.
-    fn stops_with_host(&self, node: NodeIndex) -> bool {
-        self.levels.iter().any(|level| {
-            level.key == HOST && self.units.overfill_at(level, node, self.units.tolerance)
-        })
+    /// Whether the node itself would have more than `limit` members with the pod.
+    fn fills_host(&self, node: NodeIndex, limit: u32) -> bool {
+        self.levels
+            .iter()
+            .any(|level| level.key == HOST && self.units.overfill_at(level, node, limit))
     }
 
     /// The hosts of each domain that the pod would push over a limit: over what the group can lose,

@@ -181,6 +181,27 @@ fn the_restart_of_a_sibling_ends_no_wait_of_an_empty_member() {
 }
 
 #[test]
+fn a_probe_that_fails_while_a_sibling_restarts_ends_no_wait() {
+    let mut site = two_members(None, true);
+    fill_zone_c(&mut site, immovable);
+    site.add_policy(json!({"patience": "2h"}));
+    site.set(third());
+    site.delete("db-1");
+    site.set(running(0, "a1", false));
+    site.pass(SECOND / 2);
+    let created = site.ago(0);
+    for is_ready in [false, true] {
+        let next = running(1, "b1", is_ready).uid("next");
+        site.set(next.with(|pod| pod.metadata.creation_timestamp = created));
+        site.pass(MINUTE);
+        assert_eq!(site.node_of("db-2"), "", "{is_ready}");
+    }
+    // By now, the restart no longer explains it.
+    site.pass(MINUTE + 10 * SECOND);
+    assert_eq!(site.node_of("db-2"), "a2");
+}
+
+#[test]
 fn a_member_with_data_is_needed_while_a_sibling_restarts() {
     let mut site = two_members(None, false);
     site.add_volume(2, &[]);
@@ -399,4 +420,36 @@ fn a_required_level_that_no_node_has_gets_one_event() {
         assert_eq!(told.len(), expected, "{told:?}");
         assert!(told.iter().all(|text| text.contains(key)), "{told:?}");
     }
+}
+
+#[test]
+fn a_member_waits_for_a_cordoned_host_rather_than_share_one() {
+    let check = |case: &str, minutes: u32, change: fn(&mut Site)| {
+        let mut site = Site::new(None);
+        site.remove_node("b1");
+        // The database could lose two members.
+        site.add_policy(json!({"rule": "promotion"}));
+        (0..3).for_each(|ordinal| site.add_volume(ordinal, &[]));
+        site.set(running(0, "a1", true));
+        site.set(running(1, "a2", true));
+        site.close("a3", CORDONED, 0);
+        change(&mut site);
+        assert_eq!(minutes_waited(&mut site), minutes, "{case}");
+    };
+    check("cordoned", 15, |_| {});
+    check("another host is free", 0, |site| site.add_node(host("a4", "8")));
+    check("cordoned long ago", 0, |site| site.close("a3", CORDONED, 20));
+    check("only lost", 0, |site| site.close("a3", UNREACHABLE, 0));
+    check("it has a sibling", 0, |site| {
+        site.set(running(1, "a3", true));
+        site.remove_node("a2");
+    });
+    check("an autoscaler removes it", 0, |site| {
+        let leaving = host("a3", "8").taint("ToBeDeletedByClusterAutoscaler", "", "NoSchedule");
+        site.add_node(leaving.unschedulable());
+    });
+    check("needed", 0, |site| {
+        site.set(running(0, "a1", false));
+        site.set(running(1, "a2", false));
+    });
 }
