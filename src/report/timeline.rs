@@ -1,6 +1,6 @@
 //! The results of a timeline: a table for the terminal, and a page that plots the exposure.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use minijinja::context;
 use minijinja::value::Serde;
@@ -217,6 +217,26 @@ pub(crate) fn headline(report: &TimelineReport) -> String {
     verdict::of_hours(&series(report))
         .filter(|_| has_databases)
         .unwrap_or_else(|| "The cluster has no databases in this timeline.".to_owned())
+        + &drains_given_up(report)
+}
+
+/// A drain that gives up restarts fewer members, so the hours alone would favour its strategy.
+fn drains_given_up(report: &TimelineReport) -> String {
+    let mut strategies: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    for row in &report.compare {
+        let Some(first) = &row.first_drain_given_up else { continue };
+        let node = plain(&first.node);
+        let pods = all_of(first.pods.iter().map(|pod| plain(pod)), NAMES_SHOWN_MAX);
+        let text = match row.counts.drains_given_up {
+            1 => format!("the drain of {node} gives up on {pods}"),
+            all => format!("{all} drains give up, first that of {node} on {pods}"),
+        };
+        strategies.entry(text).or_default().push(plain(&row.name));
+    }
+    let sentences = strategies
+        .iter()
+        .map(|(text, names)| format!(" With {}, {text}.", all_of(names, names.len())));
+    sentences.collect()
 }
 
 fn source(report: &TimelineReport) -> String {

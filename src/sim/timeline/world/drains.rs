@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use serde::Serialize;
+
 use super::kubelet::{is_terminating, timestamp};
 use super::nodes::taint;
 use super::{Timer, World};
@@ -23,6 +25,13 @@ const DISRUPTED: &str = "karpenter.sh/disrupted";
 pub(super) struct Drain {
     since: Instant,
     purpose: Purpose,
+}
+
+/// A drain that has reached its timeout, and the pods that were left on its node.
+#[derive(Debug, Serialize)]
+pub(crate) struct GivenUp {
+    pub node: Str,
+    pub pods: Vec<String>,
 }
 
 pub(super) enum Purpose {
@@ -106,7 +115,11 @@ impl World<'_> {
             self.on_scale_down_failed();
             self.end_drain(node);
         } else if self.now >= drain.since.plus(self.times.drain_timeout) {
-            self.counts.drains_given_up += u64::from(!is_removal);
+            if !is_removal {
+                self.counts.drains_given_up += 1;
+                let pods = pods.iter().map(|pod| pod.key.to_string()).collect();
+                self.first_drain_given_up.get_or_insert(GivenUp { node: node.clone(), pods });
+            }
             self.end_drain(node);
         } else {
             pods.retain(|pod| !self.pod(pod).is_some_and(is_terminating));

@@ -79,6 +79,7 @@ pub(super) struct World<'a> {
     descheduled_at: Instant,
     judge: Judge<'a>,
     counts: Counts,
+    first_drain_given_up: Option<drains::GivenUp>,
     /// The events that the schedulers have written.
     #[cfg(test)]
     notes: Vec<crate::scheduler::Note>,
@@ -165,6 +166,7 @@ impl<'a> World<'a> {
             descheduled_at: Instant::default(),
             judge: Judge::new(script, topology, timeline.duration()),
             counts: Counts::default(),
+            first_drain_given_up: None,
             #[cfg(test)]
             notes: Vec::new(),
         };

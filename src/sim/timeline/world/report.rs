@@ -6,6 +6,7 @@ use std::time::Duration;
 use serde::Serialize;
 
 use super::World;
+use super::drains::GivenUp;
 use super::judge::Totals;
 use crate::model::Str;
 use crate::placement::Topology;
@@ -62,6 +63,7 @@ pub(crate) struct StrategyReport {
     pub times: DatabaseTimes,
     #[serde(flatten)]
     pub counts: Counts,
+    pub first_drain_given_up: Option<GivenUp>,
     pub plans: BTreeMap<Str, DatabaseTimes>,
     pub exposed_seconds_by_level: BTreeMap<Str, u64>,
     /// The exposed seconds in each of equal periods.
@@ -155,6 +157,7 @@ impl StrategyReport {
             summary: Summary::of(&world.cluster, topology).0,
             times,
             counts: world.counts,
+            first_drain_given_up: world.first_drain_given_up.take(),
             plans,
             exposed_seconds_by_level: levels
                 .map(|(key, time)| (key.clone(), seconds(time)))
