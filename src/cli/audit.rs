@@ -15,6 +15,7 @@ use crate::analysis::audit::{
     Acceptances, AuditQuestion, AuditReport, FindingKind, Gate, Loss, add_fragile, audit,
 };
 use crate::analysis::extenders::forget_managed_resources;
+use crate::api::Objects;
 use crate::framework::Framework;
 use crate::model::Str;
 use crate::offline::input::read_small_file;
@@ -85,8 +86,12 @@ pub fn run(args: &AuditArgs, database: Option<&str>) -> anyhow::Result<ExitCode>
     let accepted: Vec<String> = named.keys().cloned().collect();
     let selection = args.selector.and(database);
     let mut lacks_policies = false;
-    let mut audited =
-        ask_selected(&args.scope, args.scope.read_for(selection)?, selection, named, |question| {
+    let mut audited = ask_selected(
+        &args.scope,
+        args.scope.read_for(selection)?,
+        selection,
+        named,
+        |question, _| {
             let report = audit(&AuditQuestion { lost: &lost, seed: args.seed, ..*question });
             let mut report = report.context("--if-lost")?;
             let snapshot = question.view.snapshot();
@@ -102,7 +107,8 @@ pub fn run(args: &AuditArgs, database: Option<&str>) -> anyhow::Result<ExitCode>
                 add_fragile(question, &map, &mut report);
             }
             Ok(Audited { report, map })
-        })?;
+        },
+    )?;
     audited.report.connect(&args.scope.invocation().connection());
     let Audited { map, report } = &audited;
     let is_known = |name: &String| {
@@ -192,16 +198,16 @@ pub(super) fn ask_about<T>(
     accepted: BTreeMap<String, Str>,
     answer: impl FnOnce(&AuditQuestion<'_>) -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
-    ask_selected(scope, cluster, Selection::default(), accepted, answer)
+    ask_selected(scope, cluster, Selection::default(), accepted, |question, _| answer(question))
 }
 
-/// The same for some of its databases.
-fn ask_selected<T>(
+/// The same for some of its databases. `answer` also gets the objects, for copies of the cluster.
+pub(super) fn ask_selected<T>(
     scope: &ScopeArgs,
     cluster: Cluster,
     selection: Selection<'_>,
     accepted: BTreeMap<String, Str>,
-    answer: impl FnOnce(&AuditQuestion<'_>) -> anyhow::Result<T>,
+    answer: impl FnOnce(&AuditQuestion<'_>, &Objects) -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
     let Cluster { mut objects, has_budgets, forbidden, rendered, .. } = cluster;
     forget_managed_resources(&mut objects);
@@ -216,7 +222,7 @@ fn ask_selected<T>(
     let registry = registry();
     let settings = PlacerSettings::read(None, &registry)?.with(Placer::Parity)?;
     let profile = settings.profiles.first().context("there is no profile")?;
-    let answer = answer(&AuditQuestion {
+    let question = AuditQuestion {
         view: &view,
         framework: &Framework::new(profile, &registry)?,
         topology: &topology,
@@ -227,7 +233,8 @@ fn ask_selected<T>(
         accepted: &Acceptances::new(accepted, &objects.custom_resources, &objects.stateful_sets),
         lost: &[],
         seed: 0,
-    });
+    };
+    let answer = answer(&question, &objects);
     // The process ends soon. Freeing the memory of a large cluster would only take time.
     std::mem::forget(objects);
     std::mem::forget(snapshot);
@@ -239,7 +246,7 @@ fn map(question: &AuditQuestion<'_>) -> Map {
     Map::of(question.view, &domains, question.namespace)
 }
 
-fn read_accepted(file: &Path) -> anyhow::Result<BTreeMap<String, Str>> {
+pub(super) fn read_accepted(file: &Path) -> anyhow::Result<BTreeMap<String, Str>> {
     let name = file.display();
     let text = read_small_file(file).with_context(|| format!("--accept: {name}"))?;
     accept_file::parse(&text).with_context(|| format!("--accept: {name}"))

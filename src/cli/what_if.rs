@@ -1,7 +1,8 @@
-//! `quorate what-if`: what a failure, a drain or more databases would do. Changes nothing.
+//! `quorate what-if`: what a failure, drains or more databases would do. Changes nothing.
 
 mod add;
 mod lose;
+mod upgrade;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
@@ -42,13 +43,16 @@ enum WhatIfCommand {
     Add(add::AddArgs),
     /// Shows in which order the pods of these nodes would leave, what would block `kubectl drain`,
     /// and which databases would stop, in all namespaces.
+    #[command(mut_arg("nodes", |nodes| nodes.required_unless_present("selector")))]
     Drain(DrainArgs),
+    /// Shows whether a rolling upgrade of the nodes would finish, and which databases would stop.
+    Upgrade(upgrade::UpgradeArgs),
 }
 
 #[derive(Debug, clap::Args)]
 struct DrainArgs {
     /// The names of the nodes, in the order in which they are drained.
-    #[arg(required_unless_present = "selector", value_name = "NODE")]
+    #[arg(value_name = "NODE")]
     nodes: Vec<String>,
     /// Drain the nodes with these labels instead, such as pool=db, in the order of their names.
     #[arg(long, short = 'l', value_name = "SELECTOR", value_parser = selector)]
@@ -70,18 +74,18 @@ struct DrainArgs {
 /// A reason for a drain to fail a job.
 #[derive(Clone, Copy, Debug, clap::ValueEnum)]
 enum DrainGate {
-    /// A database that loses a member would be down or may be, even for a moment.
+    /// A database would be down or may be. In a drain, even the restart of a single pod counts.
     Stop,
-    /// The drain would not complete, or may not.
+    /// A drain would not complete, or may not.
     Blocked,
 }
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Drained<'a> {
+struct Versioned<'a, T> {
     schema: &'static str,
     #[serde(flatten)]
-    report: &'a DrainReport,
+    report: &'a T,
 }
 
 pub fn run(args: &WhatIfArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
@@ -89,6 +93,7 @@ pub fn run(args: &WhatIfArgs, registry: &Registry) -> anyhow::Result<ExitCode> {
         WhatIfCommand::Lose(args) => lose::run(args, registry),
         WhatIfCommand::Add(args) => add::run(args, registry),
         WhatIfCommand::Drain(args) => drain_nodes(args),
+        WhatIfCommand::Upgrade(args) => upgrade::run(args),
     }
 }
 
@@ -120,9 +125,7 @@ fn drain_nodes(args: &DrainArgs) -> anyhow::Result<ExitCode> {
     let mut cluster = args.scope.read_configured(args.config.as_ref())?;
     require_nodes(&cluster.forbidden, &cluster.objects.gaps)?;
     let objects = &cluster.objects;
-    let is_foreign_dump =
-        args.scope.cluster.has_snapshot() && objects.dump.is_none() && cluster.seed.is_none();
-    let may_lack_budgets = is_foreign_dump && objects.pod_disruption_budgets.is_empty();
+    let caveat = caveat_of(&args.scope, &cluster);
     let nodes = args.nodes(&objects.nodes)?;
     let names: BTreeSet<&Str> = nodes.iter().collect();
     let pods = objects.pods.iter().filter(|pod| names.contains(&pod.spec.node_name));
@@ -132,19 +135,28 @@ fn drain_nodes(args: &DrainArgs) -> anyhow::Result<ExitCode> {
         let quorate = args.scope.profile(args.config.as_ref(), question.view)?;
         Ok(drain_with(question, Some(&quorate), &nodes, copy)?)
     })?;
-    let drained = Drained { schema: DRAIN_SCHEMA, report: &report };
-    match args.output {
-        Format::Json => print_json(&drained)?,
-        Format::Yaml => print_yaml(&drained)?,
-        Format::Text => {
-            print(&drain_text(&report, &screen()))?;
-            if may_lack_budgets {
-                print("\nThe dump has no PodDisruptionBudgets, which can block a drain.\n")?;
-            }
-        }
-    }
+    let text = || drain_text(&report, &screen()) + caveat;
+    Versioned { schema: DRAIN_SCHEMA, report: &report }.print(args.output, text)?;
     let fails = args.fail_on.iter().any(|gate| gate.fails(&report));
     Ok(if fails { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
+}
+
+fn caveat_of(scope: &ScopeArgs, Cluster { objects, seed, .. }: &Cluster) -> &'static str {
+    let is_foreign_dump = scope.cluster.has_snapshot() && objects.dump.is_none() && seed.is_none();
+    match is_foreign_dump && objects.pod_disruption_budgets.is_empty() {
+        true => "\nThe dump has no PodDisruptionBudgets, which can block a drain.\n",
+        false => "",
+    }
+}
+
+impl<T: Serialize> Versioned<'_, T> {
+    fn print(&self, format: Format, text: impl FnOnce() -> String) -> anyhow::Result<()> {
+        match format {
+            Format::Json => print_json(self),
+            Format::Yaml => print_yaml(self),
+            Format::Text => print(&text()),
+        }
+    }
 }
 
 impl DrainArgs {

@@ -13,8 +13,21 @@ const NAMES_SHOWN_MAX: usize = 5;
 
 pub fn drain_text(report: &DrainReport, screen: &Screen) -> String {
     let headline = headline(report);
-    let mut text = screen.paint(Tone::Headline, screen.wrap("", &headline).trim_end()) + "\n";
-    for node in &report.nodes {
+    let text = screen.paint(Tone::Headline, screen.wrap("", &headline).trim_end()) + "\n";
+    text + &steps_text(&report.nodes, &report.pending_because, screen)
+        + &doubts_text(&report.unknown_returns, screen)
+        + &preemptions_text(report, screen)
+        + &waits_text(report, screen)
+}
+
+/// `reasons` says why pods stay pending, unless they fit on no node.
+pub(super) fn steps_text(
+    nodes: &[DrainedNode],
+    reasons: &BTreeMap<String, String>,
+    screen: &Screen,
+) -> String {
+    let mut text = String::new();
+    for node in nodes {
         text += &format!("\n{}:\n", printable(&node.node));
         if node.steps.is_empty() && node.blocked.is_empty() {
             text += "  No pod has to leave.\n";
@@ -35,13 +48,13 @@ pub fn drain_text(report: &DrainReport, screen: &Screen) -> String {
             }
             text += &screen.wrap("  ", &format!("{when}{}.", leaving(step)));
             let (explained, refused): (Vec<_>, Vec<_>) =
-                step.pending.iter().partition(|pod| report.pending_because.contains_key(*pod));
+                step.pending.iter().partition(|pod| reasons.contains_key(*pod));
             if !refused.is_empty() {
                 text += &screen.wrap("  ", &pending_text(step, &refused));
             }
             let more = explained.len().saturating_sub(NAMES_SHOWN_MAX);
             for pod in explained.into_iter().take(NAMES_SHOWN_MAX) {
-                let reason = &report.pending_because[pod];
+                let reason = &reasons[pod];
                 text += &screen.wrap("  ", &format!("{pod} does not start again: {reason}."));
             }
             if more > 0 {
@@ -58,14 +71,12 @@ pub fn drain_text(report: &DrainReport, screen: &Screen) -> String {
             text += &because.replacen("Blocked", &screen.paint(Tone::Danger, "Blocked"), 1);
         }
     }
-    text + &doubts_text(report, screen)
-        + &preemptions_text(report, screen)
-        + &waits_text(report, screen)
+    text
 }
 
-fn doubts_text(report: &DrainReport, screen: &Screen) -> String {
+pub(super) fn doubts_text(doubts: &BTreeMap<String, String>, screen: &Screen) -> String {
     let mut by_reason: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-    for (pod, reason) in &report.unknown_returns {
+    for (pod, reason) in doubts {
         by_reason.entry(reason).or_default().push(pod);
     }
     let paragraphs = by_reason.into_iter().map(|(reason, pods)| {

@@ -27,6 +27,7 @@ mod steps;
 pub(crate) mod sweep;
 mod table;
 pub(crate) mod timeline;
+mod upgrade;
 mod verdict;
 mod why;
 
@@ -55,4 +56,5 @@ pub(crate) use simulation::{SimulationView, input_notes};
 #[cfg(feature = "kubernetes")]
 pub(crate) use steps::sentence;
 pub use table::table;
+pub(crate) use upgrade::upgrade_text;
 pub use why::{Detail, waiting_text};

@@ -157,7 +157,12 @@ impl Overview<'_> {
         if findings.len() > most {
             text += "\n";
         }
-        text + &self.more(findings.len().saturating_sub(most), "finding")
+        text += &self.more(findings.len().saturating_sub(most), "finding");
+        if findings.iter().any(|finding| finding.kind == FindingKind::DrainBlocked) {
+            let command = self.invocation.line(&Command::quorate("what-if upgrade"));
+            text += &format!("\nBefore a node upgrade:\n  {command}\n");
+        }
+        text
     }
 
     /// Takes out the findings about drains that the only member of a database blocks, and returns

@@ -81,6 +81,7 @@ mod live_cluster;
 mod main_job;
 mod narrow_screens;
 mod neighbours;
+mod node_upgrades;
 mod one_verdict;
 #[cfg(feature = "kubernetes")]
 mod operators;

@@ -33,7 +33,7 @@ impl Acceptances {
     }
 
     /// Why the findings about a database are accepted; none if they are not.
-    fn reason(&self, snapshot: &Snapshot, group: &GroupStanding<'_>) -> Option<&Str> {
+    pub(super) fn reason(&self, snapshot: &Snapshot, group: &GroupStanding<'_>) -> Option<&Str> {
         let key = &group.key;
         let cluster = key.database();
         let pooler = key.part.starts_with("pooler/").then(|| format!("{cluster}/pooler"));

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::findings::Findings;
 use super::pinned::is_pinned;
 use super::remedies::Remedies;
 use super::report::{Finding, FindingKind, Remedy, Severity};
@@ -109,7 +108,7 @@ fn always_held(drains: &Drains<'_>, node: NodeIndex, placements_left: &mut usize
 
 impl<'a> Blocked<'a> {
     /// None if the pods do not concern this namespace.
-    fn new(drains: &Drains<'a>, held: Held, namespace: Option<&str>) -> Option<Self> {
+    pub(super) fn new(drains: &Drains<'a>, held: Held, namespace: Option<&str>) -> Option<Self> {
         let budgets = drains.budgets;
         let budget = budgets.get(*held.budgets.first()?);
         let other_namespace =
@@ -263,14 +262,15 @@ impl DrainObstacle<'_> {
 }
 
 /// One finding for all nodes that the same budgets block.
-pub(super) fn add_findings(
+pub(super) fn findings(
     blocked: &[Blocked<'_>],
     budgets: &BudgetIndex<'_>,
     groups: &[GroupStanding<'_>],
-    findings: &mut Findings<'_>,
-) {
+    remedies: &Remedies<'_>,
+) -> Vec<Finding> {
+    let mut findings = Vec::new();
     if blocked.is_empty() {
-        return;
+        return findings;
     }
 
     let mut by_budget: BTreeMap<Option<&str>, Vec<&Blocked<'_>>> = BTreeMap::new();
@@ -307,12 +307,13 @@ pub(super) fn add_findings(
                 .all(|group| group.serves_without(State::Now, &uids).is_yes())
         });
         let most = several.iter().map(|blocked| blocked.pods.len()).max().unwrap_or(0);
-        findings.add(Finding {
+        findings.push(Finding {
             text,
-            remedy: first.obstacle.remedy(group, findings.remedies(), most, is_safe),
+            remedy: first.obstacle.remedy(group, remedies, most, is_safe),
             domains: nodes.cloned().collect(),
             group: group.map(|group| group.key.to_string()),
             ..Finding::about_cluster(Severity::Medium, FindingKind::DrainBlocked)
         });
     }
+    findings
 }

@@ -11,8 +11,51 @@ use crate::analysis::drain::budgets::BudgetIndex;
 use crate::groups::GroupKey;
 use crate::model::{LabelSelector, Str};
 use crate::placement::GroupStanding;
-use crate::snapshot::PodInfo;
+use crate::snapshot::{PodInfo, Snapshot};
 use crate::steps::{Command, Step};
+
+/// Why evictions can take more members than a group can lose.
+pub(super) enum Weakness {
+    NoBudget,
+    /// The budgets with these names let so many members go.
+    TooLoose {
+        names: Vec<Str>,
+        at_once: u32,
+    },
+}
+
+pub(super) fn weakness(
+    budgets: &BudgetIndex<'_>,
+    group: &GroupStanding<'_>,
+    snapshot: &Snapshot,
+) -> Option<Weakness> {
+    let mut covered: BTreeMap<usize, u32> = BTreeMap::new();
+    let mut free = 0;
+    for member in group.pods.voters() {
+        match budgets.of_pod(&member.pod.uid) {
+            [] => free += 1,
+            [only] => *covered.entry(*only).or_default() += 1,
+            // The API server evicts no pod that has two.
+            _ => {}
+        }
+    }
+    if covered.is_empty() && free == group.placed {
+        // The budgets that an operator would create for rendered pods are not known.
+        let is_derived = |pod: &Arc<PodInfo>| {
+            snapshot.rendered.contains(&pod.uid)
+                && snapshot.groups().owners(pod).iter().any(|owner| owner.is_custom())
+        };
+        return (!group.pods.pods().any(is_derived)).then_some(Weakness::NoBudget);
+    }
+    // Budgets know nothing of each other, so that what they allow adds up.
+    let allowed = covered.iter().map(|(place, voters)| {
+        budgets.get(*place).allowed_if_healthy().map_or(0, |allowed| allowed.min(*voters))
+    });
+    let at_once = allowed.sum::<u32>() + free;
+    let names = covered.keys().map(|place| budgets.get(*place).object.metadata.name.clone());
+    (at_once > group.units.tolerance)
+        .then(|| Weakness::TooLoose { names: names.collect(), at_once })
+}
 
 /// Finds the groups that evictions can stop.
 pub(super) fn add_findings(
@@ -23,34 +66,12 @@ pub(super) fn add_findings(
     let mut bare = Vec::new();
     // No budget is right for a group that can lose nothing.
     for group in groups.iter().filter(|group| group.is_tolerant() && group.placed > 0) {
-        let mut covered: BTreeMap<usize, u32> = BTreeMap::new();
-        let mut free = 0;
-        for member in group.pods.voters() {
-            match budgets.of_pod(&member.pod.uid) {
-                [] => free += 1,
-                [only] => *covered.entry(*only).or_default() += 1,
-                // The API server evicts no pod that has two.
-                _ => {}
+        match weakness(budgets, group, findings.remedies().snapshot) {
+            Some(Weakness::NoBudget) => bare.push(group),
+            Some(Weakness::TooLoose { names, at_once }) => {
+                findings.add(too_loose(group, &names, at_once));
             }
-        }
-        if covered.is_empty() && free == group.placed {
-            // The budgets that an operator would create for rendered pods are not known.
-            let snapshot = findings.remedies().snapshot;
-            let is_derived = |pod: &Arc<PodInfo>| {
-                snapshot.rendered.contains(&pod.uid)
-                    && snapshot.groups().owners(pod).iter().any(|owner| owner.is_custom())
-            };
-            bare.extend(Some(group).filter(|_| !group.pods.pods().any(is_derived)));
-            continue;
-        }
-        // Budgets know nothing of each other, so that what they allow adds up.
-        let allowed = covered.iter().map(|(place, voters)| {
-            budgets.get(*place).allowed_if_healthy().map_or(0, |allowed| allowed.min(*voters))
-        });
-        let at_once = allowed.sum::<u32>() + free;
-        if at_once > group.units.tolerance {
-            let names = covered.keys().map(|place| &budgets.get(*place).object.metadata.name);
-            findings.add(too_loose(group, &names.cloned().collect::<Vec<_>>(), at_once));
+            None => {}
         }
     }
     if !bare.is_empty() {

@@ -37,6 +37,7 @@ mod spot;
 #[cfg(test)]
 mod tests;
 mod unknown;
+pub(crate) mod upgrade;
 mod what_if;
 
 use std::collections::BTreeSet;
@@ -148,7 +149,8 @@ pub(crate) fn audit_for(
     let drains = Drains::new(replay.scheduling(&topology, None), &budgets);
     let (blocked, drains_left_out) = blocked_nodes::blocked(&drains, question.namespace);
     incomplete::of_drains(drains_left_out).into_iter().for_each(|finding| findings.add(finding));
-    blocked_nodes::add_findings(&blocked, &budgets, groups, &mut findings);
+    let of_drains = blocked_nodes::findings(&blocked, &budgets, groups, findings.remedies());
+    of_drains.into_iter().for_each(|finding| findings.add(finding));
     let mut findings = findings.ranked();
     if view.snapshot().selected.is_some() {
         keep_selected(&mut findings, &reports);

@@ -9,7 +9,7 @@ use crate::analysis::verdict::{LEFT_OUT, unknown_databases};
 use crate::framework::Framework;
 use crate::model::Str;
 use crate::placement::{ClusterStanding, FailureDomains, TopologyMemo};
-use crate::snapshot::{NodeIndex, Snapshot};
+use crate::snapshot::{NodeIndex, Snapshot, View};
 
 /// Plays a drain through. The names have to be those of nodes.
 pub fn drain(question: &AuditQuestion<'_>, nodes: &[Str]) -> Result<DrainReport, LossError> {
@@ -25,18 +25,7 @@ pub(crate) fn drain_with(
     copy: Option<Snapshot>,
 ) -> Result<DrainReport, LossError> {
     let view = question.view;
-    let mut nodes: Vec<NodeIndex> = Vec::new();
-    for name in names {
-        let node = view.nodes().find(name).filter(|node| view.nodes().present().contains(*node));
-        let node = node.ok_or_else(|| LossError::Unknown {
-            loss: format!("node {name}"),
-            expected: "the name of a node in this cluster".to_owned(),
-        })?;
-        if !nodes.contains(&node) {
-            nodes.push(node);
-        }
-    }
-
+    let nodes = nodes_named(view, names)?;
     let domains = FailureDomains::of(view, question.topology);
     let replay = Replay::new(view, question.framework, question.pods).with_domains(&domains);
     let topology = TopologyMemo::new(question.topology.clone());
@@ -62,4 +51,20 @@ pub(crate) fn drain_with(
         report.may_block.extend(drains.copies.warning(nodes.len()));
     }
     Ok(report)
+}
+
+/// The nodes with these names, each once.
+pub(super) fn nodes_named(view: &View<'_>, names: &[Str]) -> Result<Vec<NodeIndex>, LossError> {
+    let mut nodes: Vec<NodeIndex> = Vec::new();
+    for name in names {
+        let node = view.nodes().find(name).filter(|node| view.nodes().present().contains(*node));
+        let node = node.ok_or_else(|| LossError::Unknown {
+            loss: format!("node {name}"),
+            expected: "the name of a node in this cluster".to_owned(),
+        })?;
+        if !nodes.contains(&node) {
+            nodes.push(node);
+        }
+    }
+    Ok(nodes)
 }

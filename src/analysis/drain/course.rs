@@ -16,10 +16,10 @@ use crate::api::PodSpec;
 use crate::model::Str;
 use crate::safety::admission::Refusal;
 use crate::safety::{Ruling, is_guarded, rule_on_eviction};
-use crate::snapshot::{Allowance, Member, NodeIndex, NodeSet, PodInfo, Snapshot};
+use crate::snapshot::{Allowance, Member, NodeIndex, NodeSet, Overlay, PodInfo, Snapshot};
 
 /// `blockedBy` of pods that `kubectl drain` deletes only with `--force`.
-const NO_CONTROLLER: &str = "no controller";
+pub(crate) const NO_CONTROLLER: &str = "no controller";
 /// `blockedBy` of pods that the eviction guard refuses.
 const GUARD: &str = "eviction guard";
 
@@ -37,12 +37,16 @@ pub(crate) struct Variation {
     pub skips_scheduling: bool,
     /// No pod comes back of which that is not known.
     pub is_pessimistic: bool,
+    /// The nodes return after this time, so a longer wait for a safer node does not run out.
+    pub reboot_seconds: Option<u64>,
 }
 
 pub(crate) struct Outcome {
     pub report: DrainReport,
     pub held: Vec<Held>,
     pub placements: usize,
+    /// The pods that have left or moved. Empty if the drain was played on a copy.
+    pub changes: Overlay,
 }
 
 /// Pods that their budgets keep on a node.
@@ -105,11 +109,17 @@ impl<'c, 'a> Course<'c, 'a> {
         };
         let nodes = nodes.iter().map(|node| course.empty(*node)).collect();
         let mut goes_on = !variation.ignores_returns;
-        while goes_on {
+        while goes_on && !course.awaits_reboot() {
             let events = course.forecast.wait();
             goes_on = course.note(events);
         }
         course.finish(nodes)
+    }
+
+    /// Whether all that is left are members that wait until the drained nodes are back.
+    fn awaits_reboot(&self) -> bool {
+        let outlasts = |reboot| self.report.waits.iter().all(|wait| wait.seconds >= reboot);
+        self.forecast.is_idle() && self.variation.reboot_seconds.is_some_and(outlasts)
     }
 
     fn finish(self, nodes: Vec<DrainedNode>) -> Outcome {
@@ -141,7 +151,8 @@ impl<'c, 'a> Course<'c, 'a> {
                 report.unknown_databases.extend(groups_of(pod).map(|group| group.database()));
             }
         }
-        Outcome { report, held: self.held, placements: self.forecast.placements() }
+        let placements = self.forecast.placements();
+        Outcome { report, held: self.held, placements, changes: self.forecast.into_changes().0 }
     }
 
     /// Evicts the pods of a node, as many at a time as their budgets allow.

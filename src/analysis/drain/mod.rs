@@ -13,7 +13,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use self::budgets::BudgetIndex;
-pub(crate) use self::course::{Course, Held, Outcome, Variation};
+pub(crate) use self::course::{Course, Held, NO_CONTROLLER, Outcome, Variation};
 use self::longhorn::LonghornCopies;
 pub use self::report::{Drain, DrainReport, DrainStep, DrainedNode, MemberWait};
 pub(crate) use self::stops::Dependents;

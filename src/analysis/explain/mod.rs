@@ -37,7 +37,7 @@ use serde::Serialize;
 
 pub(crate) use self::down::down_reason;
 pub(crate) use self::exposure::Exposure;
-pub(crate) use self::new_node::ClusterCopy;
+pub(crate) use self::new_node::{ClusterCopy, renamed};
 pub(crate) use self::ranking::Avoided;
 use self::ranking::Ranking;
 pub(crate) use self::spread::SpreadCount;

@@ -38,7 +38,7 @@ impl ClusterCopy {
         let copy = copy.get_or_insert_with(|| {
             Snapshot::from_objects(objects, Catalogue::new(question.presets).ok())
         });
-        let metadata = renamed(&node.metadata);
+        let metadata = renamed(&node.metadata, NAME);
         if let Some(drivers) = objects.csi_nodes.iter().find(|it| it.metadata.name == *model) {
             let drivers = api::CsiNode { metadata: metadata.clone(), ..drivers.clone() };
             copy.apply(Change::upsert(drivers).into());
@@ -67,13 +67,13 @@ impl ClusterCopy {
 }
 
 /// The labels that tell one machine from the others get the new name.
-fn renamed(node: &ObjectMeta) -> ObjectMeta {
+pub(crate) fn renamed(node: &ObjectMeta, name: &str) -> ObjectMeta {
     let is_own = |key: &str, value: &Str| {
         is_label_of_host(key) || *value == node.name || Some(value) == node.labels.get(HOST)
     };
     let labels = node.labels.iter().map(|(key, value)| {
         let is_zone = api::node_pool::is_zone_label(key);
-        (key.clone(), if is_own(key, value) && !is_zone { NAME.into() } else { value.clone() })
+        (key.clone(), if is_own(key, value) && !is_zone { name.into() } else { value.clone() })
     });
-    ObjectMeta { name: NAME.into(), labels: labels.collect(), ..ObjectMeta::default() }
+    ObjectMeta { name: name.into(), labels: labels.collect(), ..ObjectMeta::default() }
 }

@@ -190,6 +190,11 @@ impl Forecast<'_> {
         view.cordoning(&self.closed).with_disrupted(&self.absent)
     }
 
+    /// Whether only the end of a wait can still change anything.
+    pub(crate) fn is_idle(&self) -> bool {
+        self.queue.is_empty() && self.starting.is_empty()
+    }
+
     /// How often a scheduler has run.
     pub(crate) fn placements(&self) -> usize {
         self.placements

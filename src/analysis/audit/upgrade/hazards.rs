@@ -1,0 +1,115 @@
+//! What today's cluster shows about an upgrade, in whatever order it runs.
+
+use super::super::evictions::{Weakness, weakness};
+use super::{Kind, Obstacle, Upgrade, UpgradeReport};
+use crate::analysis::drain::budgets::BudgetIndex;
+use crate::analysis::drain::longhorn::{self, LonghornCopies};
+use crate::analysis::explain::renamed;
+use crate::analysis::verdict::LEFT_OUT;
+use crate::placement::{GroupStanding, State};
+use crate::safety::is_guarded;
+use crate::snapshot::NodeSet;
+
+pub(super) const SEE_AUDIT: &str = "see what quorate audit --verbose advises";
+/// The node labels of platforms whose upgrades replace or reimage the machines.
+const REPLACING: [(&str, &str); 5] = [
+    ("cloud.google.com/gke-nodepool", "GKE"),
+    ("eks.amazonaws.com/nodegroup", "EKS"),
+    ("kubernetes.azure.com/agentpool", "AKS"),
+    ("karpenter.sh/nodepool", "Karpenter"),
+    ("kops.k8s.io/instancegroup", "kops"),
+];
+
+impl Upgrade<'_> {
+    pub(super) fn hazards(
+        &self,
+        nodes: &NodeSet,
+        groups: &[GroupStanding<'_>],
+        has_guard: bool,
+    ) -> UpgradeReport {
+        let view = self.question.view;
+        let is_set =
+            |label| nodes.iter().any(|it| view.nodes().info(it).labels.contains_key(label));
+        let mut report = UpgradeReport {
+            nodes: nodes.len(),
+            replace: self.replace,
+            replacing_platform: REPLACING.iter().find(|it| is_set(it.0)).map(|it| it.1),
+            ..UpgradeReport::default()
+        };
+        if self.replace {
+            self.add_local_data(nodes, &mut report);
+        }
+        let mut add = |kind, object: String, because: &str, remedy| {
+            report.add(Obstacle::new(kind, object, because, remedy), &[]);
+        };
+        view.snapshot().gaps.left_out().for_each(|it| add(Kind::MayStop, it, LEFT_OUT, SEE_AUDIT));
+        let mut pods = nodes.iter().flat_map(|node| view.pods_on(node));
+        if let Some(warning) = LonghornCopies::of(view).warning(1)
+            && pods.any(|pod| longhorn::is_instance_manager(pod))
+        {
+            add(Kind::MayBlock, "Longhorn".into(), &warning, longhorn::REMEDY);
+        }
+        let Some(budgets) = self.question.budgets else {
+            let remedy = "run the command as a user who may list them";
+            add(Kind::MayBlock, "PodDisruptionBudgets".into(), "they could not be listed", remedy);
+            return report;
+        };
+
+        let budgets = BudgetIndex::new(budgets, view);
+        for group in groups.iter().filter(|group| must_serve(group)) {
+            let evicted = group.pods.voters().filter(|member| nodes.contains(member.node));
+            let exposed = evicted.filter(|member| !(has_guard && is_guarded(view, &member.pod)));
+            let exposed = exposed.map(|member| member.pod.uid.clone()).collect();
+            let cause = match weakness(&budgets, group, view.snapshot()) {
+                _ if group.serves_without(State::Placement, &exposed).is_yes() => continue,
+                Some(Weakness::NoBudget) => "it has no PodDisruptionBudget".to_owned(),
+                // Operators change their budgets while members are down.
+                Some(Weakness::TooLoose { at_once, .. }) if group.availability.lost == 0 => {
+                    format!("its PodDisruptionBudgets let {at_once} members go at once")
+                }
+                _ => continue,
+            };
+            let because =
+                format!("{cause}, so no drain waits until the last member is ready again");
+            let remedy = "give its members one PodDisruptionBudget with maxUnavailable: 1";
+            add(Kind::MayStop, group.key.to_string(), &because, remedy);
+        }
+        report
+    }
+
+    fn add_local_data(&self, nodes: &NodeSet, report: &mut UpgradeReport) {
+        let view = self.question.view;
+        let volumes = &view.snapshot().volumes;
+        for node in &self.objects.nodes {
+            let name = &node.metadata.name;
+            let index = view.nodes().find(name).filter(|index| nodes.contains(*index));
+            let labels = renamed(&node.metadata, "").labels;
+            for pod in index.into_iter().flat_map(|index| view.pods_on(index)) {
+                let claims = volumes.claims_of(pod).flatten();
+                let mut own = claims
+                    .filter(|claim| pod.named_claims().any(|name| *name == claim.key.name))
+                    .filter_map(|claim| volumes.volume(&claim.volume));
+                let database = view.memberships(pod).first().map(|it| it.key.to_string());
+                // Beside a claim, a hostPath mostly has logs, sockets or the time zone.
+                let is_on_host = pod.template.mobility.has_host_path && !pod.has_claims();
+                if own.any(|volume| volume.is_host_path || !volume.is_reached_from(&labels))
+                    || (is_on_host && database.is_some())
+                {
+                    let object = database.unwrap_or_else(|| pod.key.to_string());
+                    let because = format!(
+                        "{} has its data on node {name}, which does not return",
+                        pod.key.name
+                    );
+                    let remedy = "upgrade such nodes in place, or move the data off each one first";
+                    report.add(Obstacle::new(Kind::LosesData, object, &because, remedy), &[]);
+                }
+            }
+        }
+    }
+}
+
+/// Whether a moment without the group is a fault. A pooler has no data and is back in seconds, and
+/// the pods of RabbitMQ's operator wait for each other in a hook.
+pub(super) fn must_serve(group: &GroupStanding<'_>) -> bool {
+    group.is_tolerant() && !group.key.part.starts_with("pooler") && group.key.preset != "rabbitmq"
+}

@@ -1,0 +1,95 @@
+//! What a rolling upgrade of nodes would do.
+//!
+//! A drain of all nodes at once leaves the pods nowhere to go, and a drain of each node alone
+//! misses that an earlier one has put two members on a host. So the drains are played in turn on a
+//! copy of the cluster, and in several orders, because each tool has its own.
+
+mod hazards;
+mod moving;
+mod report;
+mod rollout;
+
+use std::collections::BTreeMap;
+
+use rand::SeedableRng;
+use rand::rngs::ChaCha8Rng;
+use rand::seq::SliceRandom;
+
+use self::moving::Rollout;
+pub(crate) use self::report::{Ending, Kind, Obstacle, UpgradeReport};
+use super::what_if::nodes_named;
+use super::{AuditQuestion, LossError};
+use crate::analysis::drain::runs_guard;
+use crate::analysis::replay::Replay;
+use crate::api::Objects;
+use crate::framework::Framework;
+use crate::model::Str;
+use crate::placement::{ClusterStanding, FailureDomains, TopologyMemo};
+
+/// Four nodes have this many orders.
+const ORDERS_MIN: u64 = 24;
+/// The same while pods lack room and no order has hung: chance then decides which pod waits.
+const ORDERS_MAX: u64 = 128;
+/// No further order starts after so many pods were copied or scheduled, which takes seconds.
+const WORK_MAX: usize = 30_000;
+
+/// The upgrade that a user asks about.
+pub(crate) struct Upgrade<'a> {
+    pub question: &'a AuditQuestion<'a>,
+    pub objects: &'a Objects,
+    pub quorate: &'a Framework,
+    /// Each node gets a successor before its drain, and does not return.
+    pub replace: bool,
+}
+
+impl Upgrade<'_> {
+    /// The first order is that of `names`.
+    pub(crate) fn forecast(&self, names: &[Str]) -> Result<UpgradeReport, LossError> {
+        let AuditQuestion { view, framework, pods, topology, accepted, .. } = *self.question;
+        let nodes = nodes_named(view, names)?;
+        let domains = FailureDomains::of(view, topology);
+        let replay = Replay::new(view, framework, pods).with_domains(&domains);
+        let topology = TopologyMemo::new(topology.clone());
+        let today = replay.scheduling(&topology, Some(self.quorate));
+        let groups = ClusterStanding::of_namespace(view, &domains, None).groups;
+        let has_guard = pods.iter().any(runs_guard);
+
+        let mut report = self.hazards(&nodes.iter().copied().collect(), &groups, has_guard);
+        let mut order: Vec<Str> = nodes.iter().map(|it| view.nodes().name(*it).clone()).collect();
+        let mut chance = ChaCha8Rng::seed_from_u64(0);
+        let mut wanted = ORDERS_MIN;
+        let mut hung = 0;
+        let mut work = 0;
+        while report.orders < wanted && work < WORK_MAX {
+            let mut rollout = Rollout::new(self, today, has_guard, report.orders);
+            let steps = rollout.play(&order, &mut report);
+            let hangs = steps.iter().any(|node| !node.blocked.is_empty() || node.is_stuck());
+            hung += u64::from(hangs);
+            if report.orders == 0 || (hangs && hung == 1) {
+                report.steps = steps;
+            }
+            if hung > 0 {
+                wanted = ORDERS_MIN;
+            } else if rollout.has_lacked_room {
+                wanted = ORDERS_MAX;
+            }
+            report.orders += 1;
+            work += pods.len() + rollout.placements;
+            order.shuffle(&mut chance);
+        }
+        report.orders_limited = report.orders < wanted;
+        if hung == report.orders {
+            report.outcome = Ending::Hangs;
+        } else if report.obstacles.iter().any(|obstacle| obstacle.kind.is_of_drain()) {
+            report.outcome = Ending::MayHang;
+        }
+
+        let by_name: BTreeMap<_, _> = groups.iter().map(|it| (it.key.to_string(), it)).collect();
+        for obstacle in &mut report.obstacles {
+            let group = obstacle.database.as_ref().and_then(|name| by_name.get(name));
+            obstacle.accepted = group.and_then(|it| accepted.reason(view.snapshot(), it)).cloned();
+        }
+        report.obstacles.sort_by_key(|obstacle| (obstacle.accepted.is_some(), obstacle.kind));
+        Ok(report)
+    }
+}

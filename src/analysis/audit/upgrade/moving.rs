@@ -1,0 +1,190 @@
+//! The copy of a cluster in which pods stay where a drain has put them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use super::Upgrade;
+use crate::analysis::controllers::{DrainProgress, Release, has_successor};
+use crate::analysis::drain::longhorn;
+use crate::analysis::explain::renamed;
+use crate::analysis::forecast::Scheduling;
+use crate::api::{self, Change};
+use crate::groups::Catalogue;
+use crate::model::{Labels, PodKey, Str};
+use crate::placement::{Health, Promoters};
+use crate::snapshot::{Member, NodeIndex, NodeSet, Overlay, PodInfo, Snapshot};
+
+/// One order of an upgrade.
+pub(super) struct Rollout<'a> {
+    pub upgrade: &'a Upgrade<'a>,
+    /// The present cluster, whose controllers create all new pods.
+    pub today: Scheduling<'a>,
+    pub has_guard: bool,
+    pub seed: u64,
+    pub cluster: Snapshot,
+    /// The pods that need a node, as they were on their last one.
+    pub absent: BTreeMap<PodKey, Arc<PodInfo>>,
+    pub placements: usize,
+    pub has_lacked_room: bool,
+}
+
+impl<'a> Rollout<'a> {
+    pub(super) fn new(
+        upgrade: &'a Upgrade<'a>,
+        today: Scheduling<'a>,
+        has_guard: bool,
+        seed: u64,
+    ) -> Self {
+        let presets = Catalogue::new(upgrade.question.presets).ok();
+        let cluster = Snapshot::from_objects(upgrade.objects, presets);
+        // Pods that are pending already compete for each node that returns.
+        let pending = cluster.all_pods().filter(|pod| {
+            pod.node_name.is_empty()
+                && pod.spec.scheduling_gates.is_empty()
+                && has_successor(pod).is_ok()
+        });
+        let absent = pending.map(|pod| (pod.key.clone(), pod.clone())).collect();
+        Self {
+            upgrade,
+            today,
+            has_guard,
+            seed,
+            cluster,
+            absent,
+            placements: 0,
+            has_lacked_room: false,
+        }
+    }
+
+    /// Schedules the pods without a node. Quorate holds the old place of each of its members.
+    pub(super) fn settle(&mut self) {
+        if self.absent.is_empty() {
+            return;
+        }
+        let view = &self.cluster.view();
+        let domains = &self.today.topology.domains(view);
+        let scheduling = Scheduling { view, domains, ..self.today };
+        let mut forecast = scheduling.forecast(&NodeSet::default(), self.seed);
+        self.absent.values().for_each(|pod| forecast.remove(pod));
+        let has_hold = |pod: &PodInfo| pod.has_claims() && scheduling.schedulers.is_quorate(pod);
+        for is_first in [true, false] {
+            let pods = self.absent.values().filter(|pod| has_hold(pod) == is_first);
+            pods.for_each(|pod| _ = forecast.recreate(pod));
+            while forecast.wait().is_some() {}
+        }
+        self.placements += forecast.placements();
+        let (changes, _) = forecast.into_changes();
+        self.apply(&changes);
+    }
+
+    pub(super) fn apply(&mut self, changes: &Overlay) {
+        for uid in &changes.removed {
+            let pod = self.cluster.pod(uid).filter(|pod| !belongs_to_node(pod)).cloned();
+            let Some(pod) = pod else { continue };
+            self.cluster.remove_pod(uid);
+            if has_successor(&pod).is_ok() {
+                self.write(&pod.key, &pod.labels, "");
+                self.absent.insert(pod.key.clone(), pod);
+            }
+        }
+        for (pod, node) in &changes.added {
+            let Some(old) = self.absent.remove(&pod.key) else { continue };
+            self.write(&old.key, &old.labels, &self.cluster.nodes().name(*node).clone());
+        }
+    }
+
+    /// Stores the next pod of a name, which is as healthy as today's. Without a node, it is pending.
+    fn write(&mut self, key: &PodKey, labels: &Labels, node: &str) {
+        let controllers = self.today.controllers;
+        let Some((old, mut new)) = controllers.declared(key).zip(controllers.next_pod(key)) else {
+            return;
+        };
+        new.metadata.labels = labels.clone();
+        new.spec.node_name = node.into();
+        if !node.is_empty() && !old.spec.node_name.is_empty() {
+            new.status = old.status.clone();
+        }
+        self.cluster.apply(Change::upsert(new).into());
+    }
+
+    /// Lets operators move their primaries off a cordoned node. An old primary takes the role of its
+    /// heir, and so the budget of the replicas. Returns the old primaries.
+    pub(super) fn switch_over(&mut self, node: NodeIndex) -> Vec<String> {
+        let view = &self.cluster.view();
+        let is_cordoned =
+            &|it: &Member| it.node == node || view.nodes().info(it.node).unschedulable;
+        let promoters = &Promoters::new(view);
+        let operators = DrainProgress { view, promoters, away: &BTreeSet::new(), is_cordoned };
+        let primaries =
+            view.pods_on(node).filter(|pod| operators.release(pod) == Some(Release::Switchover));
+        let pairs = primaries.filter_map(|primary| {
+            let own = view.memberships(primary).into_iter().next()?;
+            let group = view.group(&own.key);
+            let can_lead =
+                |it: &&Member| !is_cordoned(it) && !Health::of(view, &it.pod, it.node).is_down();
+            let heirs: Vec<_> = group.voters().filter(can_lead).collect();
+            let heir = heirs.get(usize::try_from(self.seed).ok()?.checked_rem(heirs.len())?)?;
+            let role = primary.labels.get(&own.definition.role.as_ref()?.key)?.clone();
+            Some((primary.clone(), heir.pod.clone(), role))
+        });
+        let pairs: Vec<_> = pairs.collect();
+        for (primary, heir, role) in &pairs {
+            // An operator can show the role in several labels.
+            let is_role = |key: &Str| primary.labels.get(key) == Some(role);
+            for (pod, other) in [(primary, heir), (heir, primary)] {
+                let kept = pod.labels.iter().filter(|(key, _)| !is_role(key));
+                let labels = kept.chain(other.labels.iter().filter(|(key, _)| is_role(key)));
+                let labels = labels.map(|(key, value)| (key.clone(), value.clone())).collect();
+                self.write(&pod.key, &labels, &pod.node_name);
+            }
+        }
+        pairs.iter().map(|(primary, ..)| primary.key.to_string()).collect()
+    }
+
+    /// Adds a healthy copy of a node, with the pods that each node has.
+    pub(super) fn add_successor(&mut self, old: NodeIndex) -> Option<()> {
+        let api::Objects { nodes, csi_nodes, .. } = self.upgrade.objects;
+        let name = self.cluster.nodes().name(old).clone();
+        let new = Str::from(format!("{name} (new)"));
+        let mut node = nodes.iter().find(|node| node.metadata.name == name)?.clone();
+        node.metadata = renamed(&node.metadata, &new);
+        node.spec.unschedulable = false;
+        node.spec.taints.retain(|taint| !taint.is_passing());
+        node.status.conditions.clear();
+        if let Some(drivers) = csi_nodes.iter().find(|it| it.metadata.name == name) {
+            let drivers = api::CsiNode { metadata: node.metadata.clone(), ..drivers.clone() };
+            self.cluster.apply(Change::upsert(drivers).into());
+        }
+        self.cluster.apply(Change::upsert(node).into());
+        for pod in self.pods_on(old).iter().filter(|pod| belongs_to_node(pod)) {
+            let uid = format!("{} (new)", pod.uid).into();
+            // Longhorn gives the new node a budget of its own.
+            let labels = if longhorn::is_instance_manager(pod) {
+                Labels::default()
+            } else {
+                pod.labels.clone()
+            };
+            self.cluster.place(Arc::new(PodInfo { uid, labels, ..PodInfo::clone(pod) }), &new);
+        }
+        Some(())
+    }
+
+    /// Deletes a drained node. Pods that tolerate its cordon may have returned to it.
+    pub(super) fn remove(&mut self, node: NodeIndex) {
+        let pods = self.pods_on(node);
+        self.apply(&Overlay::without(&pods));
+        pods.iter().for_each(|pod| _ = self.cluster.remove_pod(&pod.uid));
+        self.cluster.remove_node(&self.cluster.nodes().name(node).clone());
+    }
+
+    pub(super) fn pods_on(&self, node: NodeIndex) -> Vec<Arc<PodInfo>> {
+        self.cluster.view().pods_on(node).cloned().collect()
+    }
+}
+
+/// Whether a pod comes back with its node. OpenShift's operators create their guard pods again.
+pub(super) fn belongs_to_node(pod: &PodInfo) -> bool {
+    let is_guard = pod.key.namespace.starts_with("openshift-")
+        && pod.labels.get("app").is_some_and(|it| it == "guard");
+    is_guard || pod.is_of("DaemonSet") || pod.is_of("Node") || longhorn::is_instance_manager(pod)
+}

@@ -1,0 +1,202 @@
+//! Plays the drains of one order, and reports what they meet.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::super::blocked_nodes::{Blocked, findings};
+use super::super::remedies::Remedies;
+use super::hazards::{SEE_AUDIT, must_serve};
+use super::moving::{Rollout, belongs_to_node};
+use super::{Kind, Obstacle, UpgradeReport};
+use crate::analysis::drain::budgets::BudgetIndex;
+use crate::analysis::drain::{
+    Course, Dependents, Drain, DrainReport, DrainedNode, Drains, Held, NO_CONTROLLER, Outcome,
+    Variation,
+};
+use crate::analysis::forecast::Scheduling;
+use crate::analysis::words;
+use crate::model::Str;
+use crate::placement::GroupStanding;
+use crate::snapshot::{NodeIndex, PodInfo, View};
+
+/// How long a node is assumed to be away, as in a timeline.
+const REBOOT_SECONDS: u64 = 600;
+const MAKE_ROOM: &str = "add a node that can take these pods before the upgrade";
+
+impl Rollout<'_> {
+    /// A drain that hangs gives up, so that the obstacles of the later nodes are found too.
+    pub(super) fn play(&mut self, order: &[Str], report: &mut UpgradeReport) -> Vec<DrainedNode> {
+        let mut steps = Vec::new();
+        for (done, name) in order.iter().enumerate() {
+            let Some(node) = self.cluster.nodes().find(name) else { continue };
+            // Each drain has its own chance, except in the first order, whose seed is 0.
+            self.seed = self.seed.wrapping_mul(0x9e37_79b9_7f4a_7c15).rotate_left(32);
+            if self.upgrade.replace {
+                self.add_successor(node);
+                self.settle();
+            }
+            let primaries = self.switch_over(node);
+            let pods = self.pods_on(node);
+            let bare = pods.iter().filter(|it| it.template.owner.is_none() && !belongs_to_node(it));
+            report.deleted_pods.extend(bare.map(|pod| pod.key.to_string()));
+
+            let mut outcome = self.drain(node, pods, &order[..=done], report);
+            self.placements += outcome.placements;
+            self.has_lacked_room |= outcome.report.pending() + outcome.report.preempted.len() > 0;
+            self.apply(&outcome.changes);
+            let Some(mut drained) = outcome.report.nodes.pop() else { continue };
+            if self.upgrade.replace && drained.blocked.is_empty() {
+                self.remove(node);
+            }
+            self.settle();
+            if let Some(first) = drained.steps.first_mut() {
+                first.replaced_primaries.extend(primaries);
+            }
+            steps.push(drained);
+        }
+
+        report.pending_pods.extend(self.homeless().map(|pod| pod.key.to_string()));
+        let view = &self.cluster.view();
+        for group in self.groups_of(view, self.homeless()).iter().filter(|it| it.serves().is_no()) {
+            let because = "too few of its pods get a node again";
+            report
+                .add(Obstacle::new(Kind::Stops, group.key.to_string(), because, MAKE_ROOM), order);
+        }
+        steps
+    }
+
+    /// Judges only the databases of `pods`, because all would take too long in a large cluster.
+    fn drain(
+        &self,
+        node: NodeIndex,
+        pods: Vec<Arc<PodInfo>>,
+        order: &[Str],
+        report: &mut UpgradeReport,
+    ) -> Outcome {
+        let view = &self.cluster.view();
+        let domains = &self.today.topology.domains(view);
+        let groups = self.groups_of(view, pods.iter());
+        let budgets = BudgetIndex::new(self.upgrade.question.budgets.unwrap_or_default(), view);
+        let drains = Drains {
+            dependents: Dependents::of(&groups),
+            has_guard: self.has_guard,
+            ..Drains::new(Scheduling { view, domains, ..self.today }, &budgets)
+        };
+        let reboot_seconds = (!self.upgrade.replace).then_some(REBOOT_SECONDS);
+        let variation = Variation { seed: self.seed, reboot_seconds, ..Variation::default() };
+        let mut outcome = Course::play(&drains, &[node], &variation, None);
+
+        // The same seed gives the same victims, so one more course judges their databases too.
+        let left = outcome.changes.removed.iter().filter_map(|uid| self.cluster.pod(uid));
+        let victims: Vec<_> =
+            left.filter(|it| pods.iter().all(|pod| pod.uid != it.uid)).cloned().collect();
+        if victims.iter().any(|victim| !view.memberships(victim).is_empty()) {
+            return self.drain(node, [pods, victims].concat(), order, report);
+        }
+
+        add_stops(&outcome.report, &groups, order, report);
+        let mut held = std::mem::take(&mut outcome.held).into_iter();
+        for drained in &mut outcome.report.nodes {
+            drained.blocked.retain(|drain| drain.blocked_by != NO_CONTROLLER);
+            for drain in &drained.blocked {
+                let held = held.next().filter(|_| !report.has(true, &drain.blocked_by));
+                report.add(self.explain(drain, held, &drains, &groups), order);
+            }
+            if drained.is_stuck() {
+                let because = "the node is not ready, so its evicted pods stay Terminating";
+                let remedy = "first repair or delete the node";
+                report.add(
+                    Obstacle::new(Kind::Blocks, drained.node.to_string(), because, remedy),
+                    &[],
+                );
+            }
+        }
+        outcome
+    }
+
+    /// The audit has the remedy, unless an earlier drain is the cause.
+    fn explain(
+        &self,
+        drain: &Drain,
+        held: Option<Held>,
+        drains: &Drains<'_>,
+        groups: &[GroupStanding<'_>],
+    ) -> Obstacle {
+        let mut obstacle =
+            Obstacle::new(Kind::Blocks, drain.blocked_by.clone(), &drain.because, MAKE_ROOM);
+        let Some(held) = held else { return obstacle };
+        let question = self.upgrade.question;
+        let today = question.view.snapshot();
+        let has_moved =
+            |pod: &Arc<PodInfo>| today.pod(&pod.uid).is_some_and(|it| it.node_name != drain.node);
+        let are_crowded =
+            !held.missing.is_empty() && held.pods.iter().chain(&held.missing).any(has_moved);
+        let holds_back = |missing: &&Arc<PodInfo>| {
+            held.pods
+                .iter()
+                .any(|pod| today.budgets().holds_back(drains.scheduling.view, pod, missing))
+        };
+        let missing = words::names(self.homeless().filter(holds_back).map(|pod| &pod.key.name));
+
+        let blocked = Blocked::new(drains, held, None);
+        let remedies = Remedies::new(question.presets, question.pods, &self.cluster);
+        let finding = findings(blocked.as_slice(), drains.budgets, groups, &remedies).pop();
+        let Some((blocked, finding)) = blocked.zip(finding) else { return obstacle };
+        obstacle.database = finding.group;
+        if !missing.is_empty() {
+            obstacle.because += &format!(". An earlier drain has left {missing} without a node");
+        } else if are_crowded {
+            obstacle.because += ". An earlier drain has put several of them on this node";
+            obstacle.remedy += ", or give them required anti-affinity for hosts";
+        } else {
+            obstacle.because = blocked.drain.because;
+            obstacle.remedy = match finding.remedy.text {
+                text if text.is_empty() => SEE_AUDIT.to_owned(),
+                text if finding.remedy.commands.is_empty() => text,
+                text => format!("{text}. For the command, run quorate audit --verbose"),
+            };
+        }
+        obstacle
+    }
+
+    /// The pods that have a node today, and none in this order.
+    fn homeless(&self) -> impl Iterator<Item = &Arc<PodInfo>> {
+        self.absent.values().filter(|pod| self.today.view.snapshot().pod(&pod.uid).is_some())
+    }
+
+    fn groups_of<'v, 'p>(
+        &self,
+        view: &View<'v>,
+        pods: impl Iterator<Item = &'p Arc<PodInfo>>,
+    ) -> Vec<GroupStanding<'v>> {
+        let domains = self.today.topology.domains(view);
+        let keys: BTreeSet<_> =
+            pods.flat_map(|pod| view.memberships(pod)).map(|it| it.key).collect();
+        keys.iter().filter_map(|key| GroupStanding::of(view, &domains, key)).collect()
+    }
+}
+
+fn add_stops(
+    drain: &DrainReport,
+    groups: &[GroupStanding<'_>],
+    order: &[Str],
+    report: &mut UpgradeReport,
+) {
+    report.unknown_returns.extend(drain.unknown_returns.clone());
+    for group in groups {
+        let name = group.key.to_string();
+        let stops = drain.stops.contains(&name) || drain.interrupted.contains(&name);
+        if drain.already_down.contains(&name) {
+            let because = "it is down before the drain, and loses another member";
+            report.add(Obstacle::new(Kind::Stops, name, because, SEE_AUDIT), order);
+        } else if !must_serve(group) {
+            report.interrupted.extend(stops.then_some(name));
+        } else if stops {
+            let because = "the drain takes more members than it can lose";
+            let remedy = "have all members ready, with a PodDisruptionBudget that lets only one go";
+            report.add(Obstacle::new(Kind::Stops, name, because, remedy), order);
+        } else if let Some(doubt) = drain.may_stop.get(&name) {
+            report.add(Obstacle::new(Kind::MayStop, name, doubt, SEE_AUDIT), &[]);
+        }
+    }
+}

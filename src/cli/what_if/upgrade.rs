@@ -1,0 +1,57 @@
+//! `quorate what-if upgrade`: drains one node after the other in a copy of the cluster.
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use super::{DrainArgs, DrainGate, Versioned, caveat_of};
+use crate::analysis::audit::upgrade::Upgrade;
+use crate::cli::FOUND;
+use crate::cli::audit::{ask_selected, read_accepted};
+use crate::cli::cluster::require_nodes;
+use crate::cli::selection::Selection;
+use crate::cli::terminal::screen;
+use crate::report::upgrade_text;
+
+const SCHEMA: &str = "quorate.dev/upgrade/v1";
+
+#[derive(Debug, clap::Args)]
+#[command(mut_arg("nodes", |nodes| nodes.help("The nodes to upgrade. By default all")))]
+#[command(mut_arg("selector", |it| it.help("Upgrade the nodes with these labels, such as pool=db")))]
+pub(super) struct UpgradeArgs {
+    /// A like node arrives before each drain, and the old one never returns.
+    #[arg(long)]
+    replace: bool,
+    /// A YAML file with the databases whose obstacles are accepted, as in the audit.
+    #[arg(long, value_name = "FILE")]
+    accept: Option<PathBuf>,
+    /// Show all obstacles, and the steps of one order.
+    #[arg(long, short)]
+    verbose: bool,
+    #[command(flatten)]
+    drain: DrainArgs,
+}
+
+pub(super) fn run(args: &UpgradeArgs) -> anyhow::Result<ExitCode> {
+    let DrainArgs { scope, config, fail_on, output, .. } = &args.drain;
+    let accepted = args.accept.as_deref().map(read_accepted).transpose()?.unwrap_or_default();
+    let cluster = scope.read_configured(config.as_ref())?;
+    require_nodes(&cluster.forbidden, &cluster.objects.gaps)?;
+    let caveat = caveat_of(scope, &cluster);
+    let mut nodes = args.drain.nodes(&cluster.objects.nodes)?;
+    if nodes.is_empty() {
+        nodes = cluster.objects.nodes.iter().map(|node| node.metadata.name.clone()).collect();
+        nodes.sort();
+    }
+
+    let report =
+        ask_selected(scope, cluster, Selection::default(), accepted, |question, objects| {
+            let quorate = &scope.profile(config.as_ref(), question.view)?;
+            Ok(Upgrade { question, objects, quorate, replace: args.replace }.forecast(&nodes)?)
+        })?;
+    let text = || upgrade_text(&report, args.verbose, &screen()) + caveat;
+    Versioned { schema: SCHEMA, report: &report }.print(*output, text)?;
+    let fails = report.obstacles.iter().filter(|it| it.accepted.is_none()).any(|obstacle| {
+        fail_on.iter().any(|gate| matches!(gate, DrainGate::Blocked) == obstacle.kind.is_of_drain())
+    });
+    Ok(if fails { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
+}

@@ -1,0 +1,90 @@
+//! The text of `quorate what-if upgrade`.
+
+use std::collections::BTreeMap;
+
+use super::drain::{doubts_text, steps_text};
+use super::screen::{Screen, Tone};
+use super::steps::sentence;
+use crate::analysis::audit::upgrade::{Ending, Kind, Obstacle, UpgradeReport};
+use crate::model::{all_of, counted};
+
+/// So many obstacles, and names in a list, fit on one screen.
+const SHOWN_MAX: usize = 4;
+
+pub(crate) fn upgrade_text(report: &UpgradeReport, is_verbose: bool, screen: &Screen) -> String {
+    let most = if is_verbose { usize::MAX } else { SHOWN_MAX };
+    let paragraph = |text: &str| format!("\n{}", screen.wrap("", text));
+    let mut text =
+        screen.paint(Tone::Headline, screen.wrap("", &headline(report)).trim_end()) + "\n";
+    // A member that has lost its data also blocks a later drain, but has one remedy.
+    let is_effect = |it: &Obstacle| {
+        let mut losses = report.obstacles.iter().filter(|other| other.kind == Kind::LosesData);
+        it.kind == Kind::Blocks && losses.any(|loss| loss.database == it.database)
+    };
+    let obstacles: Vec<_> = report.obstacles.iter().filter(|it| !is_effect(it)).collect();
+    for obstacle in obstacles.iter().take(most) {
+        text += &paragraph(&describe(obstacle, most));
+        let accepted = obstacle.accepted.as_ref().map(|reason| format!("Accepted: {reason}"));
+        text += &screen.wrap("  ", &accepted.unwrap_or_else(|| sentence(&obstacle.remedy)));
+    }
+    if obstacles.len() > most {
+        text += &paragraph(&format!("--verbose shows {} more.", obstacles.len() - most));
+    }
+    let lists = [
+        ("Down while their pods restart", &report.interrupted),
+        ("Deleted for good, because they have no controller", &report.deleted_pods),
+        ("May stay Pending afterwards", &report.pending_pods),
+    ];
+    for (title, names) in lists.into_iter().filter(|(_, names)| !names.is_empty()) {
+        text += &paragraph(&format!("{title}: {}.", all_of(names, most)));
+    }
+    text += &doubts_text(&report.unknown_returns, screen);
+    if is_verbose {
+        text += &steps_text(&report.steps, &BTreeMap::new(), screen);
+    }
+    if let Some(platform) = report.replacing_platform.filter(|_| !report.replace) {
+        text += &paragraph(&format!("{platform} replaces its nodes in an upgrade: add --replace."));
+    }
+    text + &paragraph(
+        "Quorate cannot foresee whether databases and storage recover from their restarts, \
+         or whether your tool forces a blocked drain.",
+    )
+}
+
+fn headline(report: &UpgradeReport) -> String {
+    let how = if report.replace { "Replacing" } else { "Rebooting" };
+    let outcome = match report.outcome {
+        Ending::Finishes => "would finish",
+        Ending::MayHang => "may hang",
+        Ending::Hangs => "would hang",
+    };
+    let databases =
+        match report.obstacles.iter().map(|it| it.kind).filter(|it| !it.is_of_drain()).min() {
+            Some(Kind::LosesData) => "Data would be lost",
+            Some(_) => "A database may stop",
+            None if report.interrupted.is_empty() => "No database would stop",
+            None => "Some databases would be down for a restart",
+        };
+    let limit = report.orders_limited.then(|| {
+        let orders = counted(report.orders as usize, "order");
+        format!(" The cluster is large, so Quorate has tried only {orders}.")
+    });
+    let nodes = counted(report.nodes, "node");
+    format!("{how} {nodes} in turn {outcome}. {databases}.{}", limit.unwrap_or_default())
+}
+
+fn describe(Obstacle { kind, object, because, order, .. }: &Obstacle, most: usize) -> String {
+    let what = match kind {
+        Kind::LosesData => "Data is lost in",
+        Kind::Stops => "A drain stops",
+        Kind::Blocks => "A drain hangs on",
+        Kind::MayStop => "A drain may stop",
+        Kind::MayBlock => "A drain may hang on",
+    };
+    let when = match order.split_last() {
+        None => String::new(),
+        Some((node, [])) => format!(" at {node}"),
+        Some((node, before)) => format!(" at {node}, after {}", all_of(before, most)),
+    };
+    format!("{what} {object}{when}: {because}.")
+}
