@@ -16,7 +16,7 @@ const SCHEMA: &str = "quorate.dev/upgrade/v1";
 
 #[derive(Debug, clap::Args)]
 #[command(mut_arg("nodes", |nodes| nodes.help("The nodes to upgrade. By default all")))]
-#[command(mut_arg("selector", |it| it.help("Upgrade the nodes with these labels, such as pool=db")))]
+#[command(mut_arg("selector", |it| it.help("Only the nodes with these labels, such as pool=db")))]
 pub(super) struct UpgradeArgs {
     /// A like node arrives before each drain, and the old one never returns.
     #[arg(long)]

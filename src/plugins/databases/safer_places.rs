@@ -40,15 +40,10 @@ pub(super) fn safer_places(
         |limits: &DomainLimits| usable.iter().filter(|other| limits.prefer(*other, node)).collect();
     let mut nodes: NodeSet = safer(&limits);
 
-    let mut cordoned = cordoned_free_hosts(&crowded, node, &usable, view);
-    cordoned.retain(|other| !limits.prefer(node, *other));
+    let cordoned = cordoned_free_hosts(&crowded, node, &usable, view).into_iter();
+    let cordoned: NodeSet = cordoned.filter(|other| !limits.prefer(node, *other)).collect();
 
-    let mut zones = expected_zones(pod, view, node);
-    if !zones.is_empty()
-        && !crowded.iter().any(|group| group.gains_from(zones.len(), node, &usable))
-    {
-        zones.clear();
-    }
+    let mut zones = helpful_zones(pod, view, &crowded, node, &usable);
 
     // A volume that a whole zone reaches does not keep its member on one host.
     let pinned_by = pinning_level(pod, view, &domains);
@@ -83,10 +78,8 @@ pub(super) fn safer_places(
         protecting = growth.in_growing_zones(&nodes);
     }
 
-    for host in cordoned {
-        nodes.insert(host);
-        protecting.insert(host);
-    }
+    nodes.union_with(&cordoned);
+    protecting.union_with(&cordoned);
 
     let is_fatal_host = crowded.iter().any(|group| group.fills_host(node, group.units.tolerance));
     let lost_hosts = if is_fatal_host { lost_hosts(pod, view) } else { Vec::new() };
@@ -125,6 +118,19 @@ fn crowded_groups<'a>(
         Others { membership, units: Units::beside(&pod.uid, membership, &group), levels }
     });
     groups.filter(|group| group.is_crowded_at(node, domains)).collect()
+}
+
+/// The zones without a node for the pod, unless no group would gain from them.
+fn helpful_zones(
+    pod: &PodInfo,
+    view: &View<'_>,
+    groups: &[Others<'_>],
+    node: NodeIndex,
+    usable: &NodeSet,
+) -> Vec<Str> {
+    let zones = expected_zones(pod, view, node);
+    let gains = |group: &Others<'_>| group.gains_from(zones.len(), node, usable);
+    if zones.is_empty() || groups.iter().any(gains) { zones } else { Vec::new() }
 }
 
 /// The cordoned hosts without a member, if the pod would join one on `node`. Their database may

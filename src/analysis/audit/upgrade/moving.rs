@@ -93,7 +93,7 @@ impl<'a> Rollout<'a> {
         }
     }
 
-    /// Stores the next pod of a name, which is as healthy as today's. Without a node, it is pending.
+    /// Stores the next pod of a name, as healthy as today's. Without a node, it is pending.
     fn write(&mut self, key: &PodKey, labels: &Labels, node: &str) {
         let controllers = self.today.controllers;
         let Some((old, mut new)) = controllers.declared(key).zip(controllers.next_pod(key)) else {
@@ -107,8 +107,8 @@ impl<'a> Rollout<'a> {
         self.cluster.apply(Change::upsert(new).into());
     }
 
-    /// Lets operators move their primaries off a cordoned node. An old primary takes the role of its
-    /// heir, and so the budget of the replicas. Returns the old primaries.
+    /// Lets operators move their primaries off a cordoned node. An old primary takes the role of
+    /// its heir, and so the budget of the replicas. Returns the old primaries.
     pub(super) fn switch_over(&mut self, node: NodeIndex) -> Vec<String> {
         let view = &self.cluster.view();
         let is_cordoned =
