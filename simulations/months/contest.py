@@ -21,12 +21,16 @@ HERE = Path(__file__).parent
 STRATEGIES: tuple[str, ...] = ("parity", "soft-spread", "database", "repair")
 STRATEGIES += ("hard-spread", "required", "required-repair")
 HOUR = 3600
+# No placement protects a majority in two zones, so this month counts only what one could avoid.
+# In any other month, that would also excuse a zone whose nodes the autoscaler has deleted.
+TOO_FEW_ZONES = "two-zones"
 
 
 @dataclass
 class Run:
-    exposed: float
     stopped: float
+    unsafe: int
+    exposed: float
     pending: float
     one_copy: float
     startup: float
@@ -41,10 +45,12 @@ Game = dict[str, Run]
 def play(program: str, month: Path, seed: int) -> Game:
     flags = [f"--seed={seed}", f"--compare={','.join(STRATEGIES)}", "--output=json"]
     report = json.loads(subprocess.check_output([program, "simulate", month, *flags]))
+    exposed = "avoidableExposedSeconds" if month.name == TOO_FEW_ZONES else "exposedSeconds"
     return {
         run["profile"]: Run(
-            exposed=run["avoidableExposedSeconds"] / HOUR,
             stopped=run["stoppedSeconds"] / HOUR,
+            unsafe=len(run["neverStarted"]) + len(run["atRisk"]) - run["fragile"],
+            exposed=run[exposed] / HOUR,
             pending=run["pendingSeconds"] / HOUR,
             one_copy=run["oneCopySeconds"] / HOUR,
             startup=run["longestStartupSeconds"] / 60,
