@@ -81,7 +81,14 @@ impl Search {
         let view = context.view();
         let framework = context.framework_of(pod)?;
         self.may_change = true;
+        let is_new = new_claims(pod, &view).next().is_some();
         if let Some(wait) = context.pending.wait_of(&pod.uid) {
+            // Displaced pods would crowd the next node of an upgrade, and can block its drain. If
+            // the cordon stays, a member that has its volumes can still be moved later.
+            let is_cordoned = |node| view.nodes().info(node).is_cordoned();
+            if !is_new && wait.room.all_nodes().iter().any(is_cordoned) {
+                return None;
+            }
             // Rank the nodes again: another member may have taken a safe domain during the wait.
             let mut nodes = wait.room.with(Obstacle::Full);
             nodes.insert(wait.instead);
@@ -100,7 +107,6 @@ impl Search {
         if let Some(unsafe_node) = usable.iter().next() {
             self.request = context.request(pod, &safest, expected_zones(pod, &view, unsafe_node));
         }
-        let is_new = new_claims(pod, &view).next().is_some();
         if !is_new || is_needed(pod, &view, &context.domains) {
             self.add_targets(pod, &framework.full_nodes(pod, &view, &usable), context);
         }

@@ -3,6 +3,7 @@
 use serde_json::json;
 
 use crate::api::Kind;
+use crate::model::CORDONED;
 use crate::placement::HOST;
 use crate::scheduler::{Event, RepairSettings};
 use crate::sim::tests::site::{MINUTE, Site, host, ready, web};
@@ -76,6 +77,22 @@ fn nothing_is_displaced_for_a_member_that_may_not_preempt_or_for_a_guess() {
     check(third(), 2);
     check(third().with(|pod| pod.spec.preemption_policy = Some("Never".into())), 0);
     check(unknown.requests(&[("cpu", "2")]), 0);
+}
+
+#[test]
+fn nothing_is_displaced_for_a_member_with_a_volume_that_waits_for_a_cordoned_node() {
+    for (has_volume, is_cordoned, expected) in [(true, true, 0), (false, true, 2), (true, false, 2)]
+    {
+        let mut site = two_members(Some(RepairSettings::default()), false);
+        fill_zone_c(&mut site, |pod| pod);
+        if has_volume {
+            site.add_volume(2, &[]);
+        }
+        if is_cordoned {
+            site.close("c2", CORDONED, 0);
+        }
+        assert_eq!(displaced_for(third(), site).len(), expected, "{has_volume} {is_cordoned}");
+    }
 }
 
 #[test]
