@@ -16,7 +16,7 @@ use crate::plugins::usable::{expected_zones, new_claims, usable_nodes};
 use crate::safety::{Departure, Restriction, database_of};
 use crate::scheduler::placeholders::NodeRequest;
 use crate::snapshot::{NodeIndex, NodeSet, Overlay, PodInfo, View};
-use crate::waiting::{Obstacle, is_needed};
+use crate::waiting::{Obstacle, Question, Wait, is_needed};
 
 /// The most members of one group that a search considers moving.
 const MEMBERS_MAX: usize = 8;
@@ -81,12 +81,8 @@ impl Search {
         let view = context.view();
         let framework = context.framework_of(pod)?;
         self.may_change = true;
-        let is_new = new_claims(pod, &view).next().is_some();
         if let Some(wait) = context.pending.wait_of(&pod.uid) {
-            // Displaced pods would crowd the next node of an upgrade, and can block its drain. If
-            // the cordon stays, a member that has its volumes can still be moved later.
-            let is_cordoned = |node| view.nodes().info(node).is_cordoned();
-            if !is_new && wait.room.all_nodes().iter().any(is_cordoned) {
+            if is_for_reboot(wait, pod, &view) {
                 return None;
             }
             // Rank the nodes again: another member may have taken a safe domain during the wait.
@@ -107,6 +103,7 @@ impl Search {
         if let Some(unsafe_node) = usable.iter().next() {
             self.request = context.request(pod, &safest, expected_zones(pod, &view, unsafe_node));
         }
+        let is_new = new_claims(pod, &view).next().is_some();
         if !is_new || is_needed(pod, &view, &context.domains) {
             self.add_targets(pod, &framework.full_nodes(pod, &view, &usable), context);
         }
@@ -217,7 +214,11 @@ impl Search {
         let member = if is_placed {
             context.is_better(pod, target).then(|| context.specs.successor(pod))??.into()
         } else {
-            pod.clone()
+            // A member that fits nowhere would not take free room beside a sibling either.
+            let view = &context.view();
+            let question = Question::new(context.framework_of(pod)?, view, &context.domains, pod);
+            let wait = question.decide(target).and_then(|delay| delay.wait);
+            wait.is_none_or(|wait| !is_for_reboot(&wait, pod, view)).then(|| pod.clone())?
         };
 
         let search = RoomSearch::new(context, &member)?;
@@ -261,6 +262,13 @@ impl Context<'_> {
     fn request(&self, pod: &Arc<PodInfo>, full: &NodeSet, zones: Vec<Str>) -> Option<NodeRequest> {
         NodeRequest::new(pod, full, &zones, &self.view(), &self.domains)
     }
+}
+
+/// Whether a member that has its volumes waits for a cordoned node. Room for it would crowd the
+/// next node of an upgrade, and can block its drain. If the cordon stays, it can move later.
+fn is_for_reboot(wait: &Wait, pod: &PodInfo, view: &View<'_>) -> bool {
+    new_claims(pod, view).next().is_none()
+        && wait.room.all_nodes().iter().any(|node| view.nodes().info(node).is_cordoned())
 }
 
 /// The best-scoring node for `pod`, after `keep` has narrowed down the feasible nodes.

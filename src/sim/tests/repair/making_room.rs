@@ -4,7 +4,7 @@ use serde_json::json;
 
 use crate::api::Kind;
 use crate::model::CORDONED;
-use crate::placement::HOST;
+use crate::placement::{HOST, ZONE};
 use crate::scheduler::{Event, RepairSettings};
 use crate::sim::tests::site::{MINUTE, Site, host, ready, web};
 use crate::sim::tests::waiting::{fill_zone_c, third, two_members};
@@ -81,17 +81,31 @@ fn nothing_is_displaced_for_a_member_that_may_not_preempt_or_for_a_guess() {
 
 #[test]
 fn nothing_is_displaced_for_a_member_with_a_volume_that_waits_for_a_cordoned_node() {
-    for (has_volume, is_cordoned, expected) in [(true, true, 0), (false, true, 2), (true, false, 2)]
+    let down = "node.kubernetes.io/unreachable";
+    for (has_volume, taint, expected) in
+        [(true, CORDONED, 0), (false, CORDONED, 2), (true, down, 2)]
     {
         let mut site = two_members(Some(RepairSettings::default()), false);
         fill_zone_c(&mut site, |pod| pod);
         if has_volume {
             site.add_volume(2, &[]);
         }
-        if is_cordoned {
-            site.close("c2", CORDONED, 0);
-        }
-        assert_eq!(displaced_for(third(), site).len(), expected, "{has_volume} {is_cordoned}");
+        site.close("c2", taint, 0);
+        assert_eq!(displaced_for(third(), site).len(), expected, "{has_volume} {taint}");
+    }
+}
+
+#[test]
+fn no_room_is_made_beside_a_sibling_while_the_own_host_reboots() {
+    for (cordoned_minutes, expected) in [(0, 0), (600, 2)] {
+        let mut site = two_members(Some(RepairSettings::default()), false);
+        site.add_volume(2, &[]);
+        site.add_node(host("a1", "4"));
+        ["web-1", "web-2"].into_iter().for_each(|name| site.set(web(name, "a1")));
+        site.close("a3", CORDONED, cordoned_minutes);
+        site.add_node(host("a2", "1"));
+        let member = third().node_selector(&[(ZONE, "a")]);
+        assert_eq!(displaced_for(member, site).len(), expected, "{cordoned_minutes}");
     }
 }
 
