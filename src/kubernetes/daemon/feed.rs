@@ -214,6 +214,8 @@ impl FeedRunner {
             let needs_person = match wire::failure(&error).code {
                 // Before the first list, the address, the certificate or the role is likely wrong.
                 0 | 401 | 403 if self.lists == 0 => true,
+                // A restart would have ended the watch too.
+                401 | 403 if self.watching.is_some() && !self.outage.has_begun() => true,
                 401 | 403 => self.outage.note_denial(Point::now()),
                 _ => self.outage.note_failure(Point::now()),
             };

@@ -33,6 +33,11 @@ impl Outage {
         extend(&mut self.denials, now) >= READS_ROLES_WITHIN
     }
 
+    /// Whether a call has failed since the last success.
+    pub(super) fn has_begun(&self) -> bool {
+        self.failures.is_some()
+    }
+
     /// Records a success. Denials still count, because a role can allow reads and deny writes.
     pub(super) fn end(&mut self) {
         self.failures = None;
