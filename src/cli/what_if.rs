@@ -74,7 +74,7 @@ struct DrainArgs {
 /// A reason for a drain to fail a job.
 #[derive(Clone, Copy, Debug, clap::ValueEnum)]
 enum DrainGate {
-    /// A database would be down or may be. In a drain, even the restart of a single pod counts.
+    /// A database may be down, or lose data in an upgrade. In `drain`, even a restart counts.
     Stop,
     /// A drain would not complete, or may not.
     Blocked,

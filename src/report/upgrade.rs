@@ -9,19 +9,24 @@ use crate::analysis::audit::upgrade::{Ending, Kind, Obstacle, UpgradeReport};
 use crate::model::{all_of, counted};
 
 /// So many obstacles, and names in a list, fit on one screen.
-const SHOWN_MAX: usize = 4;
+const SHOWN_MAX: usize = 3;
 
 pub(crate) fn upgrade_text(report: &UpgradeReport, is_verbose: bool, screen: &Screen) -> String {
     let most = if is_verbose { usize::MAX } else { SHOWN_MAX };
     let paragraph = |text: &str| format!("\n{}", screen.wrap("", text));
     let mut text =
         screen.paint(Tone::Headline, screen.wrap("", &headline(report)).trim_end()) + "\n";
+    if report.outcome != Ending::Finishes && !report.cordoned.is_empty() {
+        let nodes = all_of(&report.cordoned, most);
+        text += &paragraph(&format!("First uncordon {nodes}, and ask again when all pods run."));
+    }
     // A member that has lost its data also blocks a later drain, but has one remedy.
     let is_effect = |it: &Obstacle| {
         let mut losses = report.obstacles.iter().filter(|other| other.kind == Kind::LosesData);
         it.kind == Kind::Blocks && losses.any(|loss| loss.database == it.database)
     };
-    let obstacles: Vec<_> = report.obstacles.iter().filter(|it| !is_effect(it)).collect();
+    let obstacles: Vec<_> =
+        report.obstacles.iter().filter(|it| is_verbose || !is_effect(it)).collect();
     for obstacle in obstacles.iter().take(most) {
         text += &paragraph(&describe(obstacle, most));
         let accepted = obstacle.accepted.as_ref().map(|reason| format!("Accepted: {reason}"));
@@ -32,14 +37,16 @@ pub(crate) fn upgrade_text(report: &UpgradeReport, is_verbose: bool, screen: &Sc
     }
     let lists = [
         ("Down while their pods restart", &report.interrupted),
+        ("Their members restart empty, because they use an emptyDir", &report.wiped),
         ("Deleted for good, because they have no controller", &report.deleted_pods),
-        ("May stay Pending afterwards", &report.pending_pods),
+        ("In some orders, Pending afterwards", &report.pending_pods),
     ];
     for (title, names) in lists.into_iter().filter(|(_, names)| !names.is_empty()) {
         text += &paragraph(&format!("{title}: {}.", all_of(names, most)));
     }
     text += &doubts_text(&report.unknown_returns, screen);
     if is_verbose {
+        text += &paragraph("One order. Pending pods get another try after each node.");
         text += &steps_text(&report.steps, &BTreeMap::new(), screen);
     }
     if let Some(platform) = report.replacing_platform.filter(|_| !report.replace) {
@@ -69,8 +76,10 @@ fn headline(report: &UpgradeReport) -> String {
         let orders = counted(report.orders as usize, "order");
         format!(" The cluster is large, so Quorate has tried only {orders}.")
     });
-    let nodes = counted(report.nodes, "node");
-    format!("{how} {nodes} in turn {outcome}. {databases}.{}", limit.unwrap_or_default())
+    let nodes = counted(report.nodes, "node") + if report.nodes > 1 { " in turn" } else { "" };
+    let is_accepted = report.obstacles.first().is_some_and(|it| it.accepted.is_some());
+    let accepted = if is_accepted { " All obstacles are accepted." } else { "" };
+    format!("{how} {nodes} {outcome}. {databases}.{accepted}{}", limit.unwrap_or_default())
 }
 
 fn describe(Obstacle { kind, object, because, order, .. }: &Obstacle, most: usize) -> String {
@@ -84,7 +93,7 @@ fn describe(Obstacle { kind, object, because, order, .. }: &Obstacle, most: usiz
     let when = match order.split_last() {
         None => String::new(),
         Some((node, [])) => format!(" at {node}"),
-        Some((node, before)) => format!(" at {node}, after {}", all_of(before, most)),
+        Some((node, before)) => format!(" at {node}, after {}", all_of(before, most.max(5))),
     };
     format!("{what} {object}{when}: {because}.")
 }

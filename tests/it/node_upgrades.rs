@@ -169,3 +169,66 @@ fn a_blocked_drain_in_the_audit_leads_to_the_forecast() {
         assert_eq!(text.contains("quorate what-if upgrade"), expected, "{text}");
     }
 }
+
+#[test]
+fn the_static_pods_of_the_control_plane_need_no_budget_and_lose_no_data() {
+    let mut dump = Dump::read("healthy-etcd-on-local-disks").with("Pod", |pod| {
+        pod["metadata"]["ownerReferences"][0]["kind"] = json!("Node");
+        pod["spec"]["volumes"] = json!([{"name": "data", "hostPath": {"path": "/var/lib/etcd"}}]);
+    });
+    dump.0.retain(|object| object["kind"] == "Node" || object["kind"] == "Pod");
+    dump.check("", "finishes", &[]);
+    dump.check("--replace", "finishes", &[]);
+}
+
+#[test]
+fn an_empty_dir_loses_the_data_of_a_single_database() {
+    let wiped = |name| {
+        let volumes = json!([{"name": "data", "emptyDir": {}}]);
+        Dump::read(name).with("Pod", |pod| pod["spec"]["volumes"] = volumes.clone())
+    };
+    let (code, text) = wiped("healthy-single-database").run("what-if upgrade --fail-on stop");
+    assert!(code == 1 && text.contains("Data is lost in db/wiki"), "{text}");
+    let report = wiped("healthy-etcd-on-local-disks").check("", "finishes", &[]);
+    assert_eq!(report["wiped"], json!(["db/locks/members"]));
+}
+
+#[test]
+fn a_local_volume_without_a_pod_is_lost_too_and_can_be_accepted() {
+    let mut dump = Dump::read("healthy-etcd-on-local-disks")
+        .with("StatefulSet", |set| set["spec"]["replicas"] = json!(0));
+    dump.0.retain(|object| object["kind"] != "Pod");
+    dump.check("n3 --replace", "finishes", &["losesData db/data-locks-2"]);
+    let accept = file("yaml", "db/data-locks-2: old");
+    let (code, text) =
+        dump.run(&format!("what-if upgrade n3 --replace --fail-on stop --accept {accept}"));
+    assert!(code == 0 && text.contains("All obstacles are accepted"), "{text}");
+}
+
+#[test]
+fn a_vault_that_waits_for_its_own_node_may_stay_sealed() {
+    let mut dump = Dump::read("healthy-vault-with-auto-unseal");
+    let used = Vec::from_iter(dump.0.iter().map(|object| object["spec"]["nodeName"].clone()));
+    dump.0.retain(|object| object["kind"] != "Node" || used.contains(&object["metadata"]["name"]));
+    assert!(dump.check("", "finishes", &[])["unknownReturns"]["db/secrets-0"].is_string());
+}
+
+#[test]
+fn an_old_cordon_is_named_if_it_keeps_a_member_from_its_disk() {
+    let dump = Dump::read("healthy-etcd-on-local-disks").with("Node", |node| {
+        node["spec"]["unschedulable"] = json!(node["metadata"]["name"] == "n1")
+    });
+    let (_, text) = dump.run("what-if upgrade");
+    assert!(text.contains("First uncordon n1"), "{text}");
+}
+
+#[test]
+fn a_replica_that_starts_is_no_reason_to_give_up_the_budget() {
+    let dump = Dump::read("healthy-cnpg-on-local-disks").with("Pod", |pod| {
+        if pod["metadata"]["labels"]["cnpg.io/instanceRole"] == "replica" {
+            pod["status"] = json!({"phase": "Pending"});
+        }
+    });
+    let (_, text) = dump.run("what-if upgrade");
+    assert!(text.contains("First wait until all members") && !text.contains("enablePDB"), "{text}");
+}

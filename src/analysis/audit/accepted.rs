@@ -12,7 +12,7 @@ use crate::snapshot::Snapshot;
 #[derive(Clone, Debug, Default)]
 pub struct Acceptances {
     /// By the name of the database, with or without its part.
-    named: BTreeMap<String, Str>,
+    pub(super) named: BTreeMap<String, Str>,
     /// By kind and name of an object with the annotation.
     annotated: BTreeMap<(Str, PodKey), Str>,
 }

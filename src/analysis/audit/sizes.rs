@@ -165,6 +165,9 @@ impl Remedies<'_> {
         if budget.is_waiting() {
             return "wait until all its pods are healthy, or repair them".to_owned().into();
         }
+        if group.is_some_and(|group| group.is_tolerant() && group.availability.lost > 0) {
+            return "first wait until all members are ready, or repair them".to_owned().into();
+        }
         let others = budget.pods().saturating_sub(1);
         let (field, value) = if budget.is_uncountable() || budget.lacks_replicas {
             // The controller then asks no owner how many pods there should be.

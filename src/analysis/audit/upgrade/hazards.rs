@@ -1,11 +1,16 @@
 //! What today's cluster shows about an upgrade, in whatever order it runs.
 
+use super::super::empty_dirs;
 use super::super::evictions::{Weakness, weakness};
+use super::super::remedies::Remedies;
+use super::moving::belongs_to_node;
 use super::{Kind, Obstacle, Upgrade, UpgradeReport};
 use crate::analysis::drain::budgets::BudgetIndex;
 use crate::analysis::drain::longhorn::{self, LonghornCopies};
 use crate::analysis::explain::renamed;
 use crate::analysis::verdict::LEFT_OUT;
+use crate::analysis::words;
+use crate::model::PodKey;
 use crate::placement::{GroupStanding, State};
 use crate::safety::is_guarded;
 use crate::snapshot::NodeSet;
@@ -28,18 +33,20 @@ impl Upgrade<'_> {
         has_guard: bool,
     ) -> UpgradeReport {
         let view = self.question.view;
-        let is_set =
-            |label| nodes.iter().any(|it| view.nodes().info(it).labels.contains_key(label));
+        let infos = || nodes.iter().map(|node| view.nodes().info(node));
+        let is_set = |label| infos().any(|node| node.labels.contains_key(label));
         let mut report = UpgradeReport {
             nodes: nodes.len(),
             replace: self.replace,
+            cordoned: infos().filter(|it| it.is_cordoned()).map(|it| it.name.clone()).collect(),
             replacing_platform: REPLACING.iter().find(|it| is_set(it.0)).map(|it| it.1),
             ..UpgradeReport::default()
         };
         if self.replace {
             self.add_local_data(nodes, &mut report);
         }
-        let mut add = |kind, object: String, because: &str, remedy| {
+        self.add_empty_dirs(nodes, groups, &mut report);
+        let mut add = |kind, object: String, because: &str, remedy: &str| {
             report.add(Obstacle::new(kind, object, because, remedy), &[]);
         };
         view.snapshot().gaps.left_out().for_each(|it| add(Kind::MayStop, it, LEFT_OUT, SEE_AUDIT));
@@ -57,29 +64,63 @@ impl Upgrade<'_> {
 
         let budgets = BudgetIndex::new(budgets, view);
         for group in groups.iter().filter(|group| must_serve(group)) {
-            let evicted = group.pods.voters().filter(|member| nodes.contains(member.node));
+            let evicted = group
+                .pods
+                .voters()
+                .filter(|it| nodes.contains(it.node) && !belongs_to_node(&it.pod));
             let exposed = evicted.filter(|member| !(has_guard && is_guarded(view, &member.pod)));
             let exposed = exposed.map(|member| member.pod.uid.clone()).collect();
-            let cause = match weakness(&budgets, group, view.snapshot()) {
+            let (cause, remedy) = match weakness(&budgets, group, view.snapshot()) {
                 _ if group.serves_without(State::Placement, &exposed).is_yes() => continue,
-                Some(Weakness::NoBudget) => "it has no PodDisruptionBudget".to_owned(),
+                Some(Weakness::NoBudget) => (
+                    "it has no PodDisruptionBudget".to_owned(),
+                    "create one with maxUnavailable: 1, or let its operator create one",
+                ),
                 // Operators change their budgets while members are down.
-                Some(Weakness::TooLoose { at_once, .. }) if group.availability.lost == 0 => {
-                    format!("its PodDisruptionBudgets let {at_once} members go at once")
-                }
+                Some(Weakness::TooLoose { at_once, names }) if group.availability.lost == 0 => (
+                    format!("{at_once} members may go at once under {}", words::names(&names)),
+                    "change its PodDisruptionBudgets, so that they let only one member go",
+                ),
                 _ => continue,
             };
             let because =
                 format!("{cause}, so no drain waits until the last member is ready again");
-            let remedy = "give its members one PodDisruptionBudget with maxUnavailable: 1";
             add(Kind::MayStop, group.key.to_string(), &because, remedy);
         }
         report
     }
 
+    /// A member gets its data back from its siblings, and a single Redis is mostly a cache.
+    fn add_empty_dirs(
+        &self,
+        nodes: &NodeSet,
+        groups: &[GroupStanding<'_>],
+        report: &mut UpgradeReport,
+    ) {
+        let question = self.question;
+        let remedies = Remedies::new(question.presets, question.pods, question.view.snapshot());
+        for group in groups.iter().filter(|it| it.pods.voters().any(|it| nodes.contains(it.node))) {
+            let Some(found) = empty_dirs::finding(group, &remedies) else { continue };
+            let name = group.key.to_string();
+            if group.size == 1 && group.definition.terms.engine.is_some_and(|it| it != "redis") {
+                report.add(
+                    Obstacle::new(Kind::LosesData, name, &found.text, &found.remedy.text),
+                    &[],
+                );
+            } else {
+                report.wiped.insert(name);
+            }
+        }
+    }
+
     fn add_local_data(&self, nodes: &NodeSet, report: &mut UpgradeReport) {
         let view = self.question.view;
         let volumes = &view.snapshot().volumes;
+        let mut lose = |object, owner: &str, node: &str| {
+            let because = format!("{owner} has its data on node {node}, which does not return");
+            let remedy = "upgrade such nodes in place, or move the data off each one first";
+            report.add(Obstacle::new(Kind::LosesData, object, &because, remedy), &[]);
+        };
         for node in &self.objects.nodes {
             let name = &node.metadata.name;
             let index = view.nodes().find(name).filter(|index| nodes.contains(*index));
@@ -90,19 +131,24 @@ impl Upgrade<'_> {
                     .filter(|claim| pod.named_claims().any(|name| *name == claim.key.name))
                     .filter_map(|claim| volumes.volume(&claim.volume));
                 let database = view.memberships(pod).first().map(|it| it.key.to_string());
-                // Beside a claim, a hostPath mostly has logs, sockets or the time zone.
+                // Beside a claim, a hostPath mostly has logs, sockets or the time zone. The tool
+                // itself replaces the static pods of the control plane's etcd.
                 let is_on_host = pod.template.mobility.has_host_path && !pod.has_claims();
                 if own.any(|volume| volume.is_host_path || !volume.is_reached_from(&labels))
-                    || (is_on_host && database.is_some())
+                    || (is_on_host && database.is_some() && !pod.is_of("Node"))
                 {
-                    let object = database.unwrap_or_else(|| pod.key.to_string());
-                    let because = format!(
-                        "{} has its data on node {name}, which does not return",
-                        pod.key.name
-                    );
-                    let remedy = "upgrade such nodes in place, or move the data off each one first";
-                    report.add(Obstacle::new(Kind::LosesData, object, &because, remedy), &[]);
+                    lose(database.unwrap_or_else(|| pod.key.to_string()), &pod.key.name, name);
                 }
+            }
+        }
+        // A database that sleeps has claims, but no pods.
+        for meta in self.objects.persistent_volume_claims.iter().map(|claim| &claim.metadata) {
+            let key = PodKey::new(meta.namespace.clone(), meta.name.clone());
+            let volume = volumes.claim(&key).and_then(|claim| volumes.volume(&claim.volume));
+            let idle = volume.filter(|it| it.is_local() && view.claim_users(&key) == 0);
+            let hosts = idle.map(|it| view.nodes_reaching(it)).filter(|it| it.is_subset(nodes));
+            if let Some(host) = hosts.and_then(|hosts| hosts.iter().next()) {
+                lose(key.to_string(), "this claim", view.nodes().name(host));
             }
         }
     }

@@ -87,7 +87,11 @@ impl Upgrade<'_> {
         let by_name: BTreeMap<_, _> = groups.iter().map(|it| (it.key.to_string(), it)).collect();
         for obstacle in &mut report.obstacles {
             let group = obstacle.database.as_ref().and_then(|name| by_name.get(name));
-            obstacle.accepted = group.and_then(|it| accepted.reason(view.snapshot(), it)).cloned();
+            let reason = group.and_then(|it| accepted.reason(view.snapshot(), it));
+            obstacle.accepted = reason.or_else(|| accepted.named.get(&obstacle.object)).cloned();
+            if obstacle.kind <= Kind::Stops {
+                report.interrupted.remove(&obstacle.object);
+            }
         }
         report.obstacles.sort_by_key(|obstacle| (obstacle.accepted.is_some(), obstacle.kind));
         Ok(report)

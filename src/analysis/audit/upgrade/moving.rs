@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::Upgrade;
+use super::{Upgrade, UpgradeReport};
 use crate::analysis::controllers::{DrainProgress, Release, has_successor};
 use crate::analysis::drain::longhorn;
 use crate::analysis::explain::renamed;
@@ -57,7 +57,7 @@ impl<'a> Rollout<'a> {
     }
 
     /// Schedules the pods without a node. Quorate holds the old place of each of its members.
-    pub(super) fn settle(&mut self) {
+    pub(super) fn settle(&mut self, report: &mut UpgradeReport) {
         if self.absent.is_empty() {
             return;
         }
@@ -72,6 +72,8 @@ impl<'a> Rollout<'a> {
             pods.for_each(|pod| _ = forecast.recreate(pod));
             while forecast.wait().is_some() {}
         }
+        let doubt = |pod: &PodKey| Some((pod.to_string(), forecast.doubt_about(pod)?.clone()));
+        report.unknown_returns.extend(self.absent.keys().filter_map(doubt));
         self.placements += forecast.placements();
         let (changes, _) = forecast.into_changes();
         self.apply(&changes);

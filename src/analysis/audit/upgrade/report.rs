@@ -19,9 +19,13 @@ pub(crate) struct UpgradeReport {
     pub obstacles: Vec<Obstacle>,
     /// The databases and poolers that are down until their pods run again.
     pub interrupted: BTreeSet<String>,
+    /// The databases whose members restart without their data.
+    pub wiped: BTreeSet<String>,
     pub deleted_pods: BTreeSet<String>,
     pub pending_pods: BTreeSet<String>,
     pub unknown_returns: BTreeMap<String, String>,
+    /// Those of the nodes that are cordoned today.
+    pub cordoned: BTreeSet<Str>,
     /// The platform of the nodes, if it replaces them.
     pub replacing_platform: Option<&'static str>,
     /// The drains of the first order that hangs, or else of the first order.

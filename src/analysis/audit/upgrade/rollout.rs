@@ -33,7 +33,7 @@ impl Rollout<'_> {
             self.seed = self.seed.wrapping_mul(0x9e37_79b9_7f4a_7c15).rotate_left(32);
             if self.upgrade.replace {
                 self.add_successor(node);
-                self.settle();
+                self.settle(report);
             }
             let primaries = self.switch_over(node);
             let pods = self.pods_on(node);
@@ -48,7 +48,7 @@ impl Rollout<'_> {
             if self.upgrade.replace && drained.blocked.is_empty() {
                 self.remove(node);
             }
-            self.settle();
+            self.settle(report);
             if let Some(first) = drained.steps.first_mut() {
                 first.replaced_primaries.extend(primaries);
             }
@@ -57,10 +57,15 @@ impl Rollout<'_> {
 
         report.pending_pods.extend(self.homeless().map(|pod| pod.key.to_string()));
         let view = &self.cluster.view();
-        for group in self.groups_of(view, self.homeless()).iter().filter(|it| it.serves().is_no()) {
-            let because = "too few of its pods get a node again";
-            report
-                .add(Obstacle::new(Kind::Stops, group.key.to_string(), because, MAKE_ROOM), order);
+        for pod in self.homeless() {
+            for group in
+                self.groups_of(view, [pod].into_iter()).iter().filter(|it| it.serves().is_no())
+            {
+                let because = format!("{} gets no node again, so it stays down", pod.key.name);
+                let remedy = format!("to see why, run quorate what-if drain {}", pod.node_name);
+                report
+                    .add(Obstacle::new(Kind::Stops, group.key.to_string(), &because, &remedy), &[]);
+            }
         }
         steps
     }
