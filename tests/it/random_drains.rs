@@ -2,6 +2,8 @@
 //!
 //! Each cluster has nodes and a namespace of its own, so several are drained at once.
 
+mod upgrades;
+
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
@@ -54,9 +56,14 @@ struct Compared {
 #[test]
 #[ignore = "needs the control plane"]
 fn what_if_drain_says_beforehand_how_a_drain_ends() {
+    judge(&play(5 * AT_ONCE, compare));
+}
+
+/// Calls `compare` with `count` seeds, unless the environment asks for others.
+fn play<T: Send>(count: u64, compare: fn(&Rig, u64) -> T) -> Vec<T> {
     let number = |name, default| std::env::var(name).map_or(default, |text| text.parse().unwrap());
     let first = number("QUORATE_DRAIN_SEED", 0);
-    let seeds = Mutex::new(first..first + number("QUORATE_DRAINS", 5 * AT_ONCE));
+    let seeds = Mutex::new(first..first + number("QUORATE_DRAINS", count));
     let rig = Rig::start(&[], &[]);
     let defaults = json!({
         "apiVersion": "quorate.dev/v1alpha1", "kind": "ClusterPlacementPolicy",
@@ -85,7 +92,7 @@ fn what_if_drain_says_beforehand_how_a_drain_ends() {
             });
         }
     });
-    judge(&all.into_inner().unwrap());
+    all.into_inner().unwrap()
 }
 
 fn judge(all: &[Compared]) {
@@ -129,22 +136,14 @@ fn compare(rig: &Rig, seed: u64) -> Compared {
     site.nodes.shuffle(&mut random);
     let drained = &site.nodes[..if random.random_bool(0.25) { 2 } else { 1 }];
 
-    let dump = rig.plane.file(&format!("{}.json", site.name));
-    let kubeconfig = rig.plane.kubeconfig("admin");
-    std::fs::write(&dump, quorate(&["dump", "--kubeconfig", kubeconfig.to_str().unwrap()]).stdout)
-        .unwrap();
-    let mut line = vec!["what-if", "drain", "-o", "json", "--snapshot", dump.to_str().unwrap()];
-    line.extend(drained.iter().map(String::as_str));
-    let report: Value = serde_json::from_slice(&quorate(&line).stdout).unwrap();
+    let report = site.what_if(&["drain"], drained);
     let ends = report["nodes"].as_array().unwrap().iter().all(|node| node["blocked"] == json!([]));
     let pending = serde_json::from_value(report["pendingMembers"].clone()).unwrap();
 
-    let taint = json!({"key": "node.kubernetes.io/unschedulable", "effect": "NoSchedule"});
-    let cordon = json!({"spec": {"unschedulable": true, "taints": [taint]}});
-    drained.iter().for_each(|name| _ = rig.cluster.patch::<Node>("", name, &cordon));
+    drained.iter().for_each(|name| site.cordon(name));
     let mut has_ended = true;
     for name in drained {
-        has_ended &= site.settle(Some(name)).iter().all(|pod| pod["spec"]["nodeName"] != **name);
+        has_ended &= site.drain(name);
     }
     let left_pending = &site.pending_members(&site.settle(None)) - &waiting;
     let stops = &databases(report["stops"].as_array().unwrap().iter().flat_map(Value::as_str))
@@ -152,10 +151,6 @@ fn compare(rig: &Rig, seed: u64) -> Compared {
     // Timing decides these, so either is right.
     let may_stop = databases(report["mayStop"].as_object().unwrap().keys().map(String::as_str));
     let seen = (has_ended, left_pending, &(&site.stopped.take() - &down_before) - &may_stop);
-    if let Some(folder) = std::env::var_os("QUORATE_DRAIN_DUMPS") {
-        let name = format!("{}.json", drained.join("+"));
-        std::fs::copy(&dump, std::path::Path::new(&folder).join(name)).unwrap();
-    }
     site.delete();
     Compared {
         seed,
@@ -273,6 +268,31 @@ impl<'a> Site<'a> {
         wait_for("the status of a quota", TIMEOUT, || {
             self.list("/api/v1", "resourcequotas")[0]["status"]["used"].is_object().then_some(())
         });
+    }
+
+    fn what_if(&self, question: &[&str], nodes: &[String]) -> Value {
+        let name = format!("{}.json", nodes.join("+"));
+        let kept = std::env::var_os("QUORATE_DRAIN_DUMPS").map(std::path::PathBuf::from);
+        let dump = kept.map_or_else(|| self.rig.plane.file(&name), |folder| folder.join(&name));
+        let kubeconfig = self.rig.plane.kubeconfig("admin");
+        let objects = quorate(&["dump", "--kubeconfig", kubeconfig.to_str().unwrap()]).stdout;
+        std::fs::write(&dump, objects).unwrap();
+
+        let flags = ["-o", "json", "--snapshot", dump.to_str().unwrap()];
+        let mut line = [&["what-if"], question, &flags].concat();
+        line.extend(nodes.iter().map(String::as_str));
+        serde_json::from_slice(&quorate(&line).stdout).unwrap()
+    }
+
+    fn cordon(&self, node: &str) {
+        let taint = json!({"key": "node.kubernetes.io/unschedulable", "effect": "NoSchedule"});
+        let cordon = json!({"spec": {"unschedulable": true, "taints": [taint]}});
+        self.rig.cluster.patch::<Node>("", node, &cordon);
+    }
+
+    /// Returns whether the drain ends.
+    fn drain(&self, node: &str) -> bool {
+        self.settle(Some(node)).iter().all(|pod| pod["spec"]["nodeName"] != node)
     }
 
     /// Each database has three members, and needs two.
