@@ -10,6 +10,8 @@ use crate::model::{all_of, counted};
 
 /// So many obstacles, and names in a list, fit on one screen.
 const SHOWN_MAX: usize = 3;
+/// The order of a small cluster is shown whole, so that a user can avoid it.
+const ORDER_SHOWN_MAX: usize = 5;
 
 pub(crate) fn upgrade_text(report: &UpgradeReport, is_verbose: bool, screen: &Screen) -> String {
     let most = if is_verbose { usize::MAX } else { SHOWN_MAX };
@@ -93,7 +95,9 @@ fn describe(Obstacle { kind, object, because, order, .. }: &Obstacle, most: usiz
     let when = match order.split_last() {
         None => String::new(),
         Some((node, [])) => format!(" at {node}"),
-        Some((node, before)) => format!(" at {node}, after {}", all_of(before, most.max(5))),
+        Some((node, before)) => {
+            format!(" at {node}, after {}", all_of(before, most.max(ORDER_SHOWN_MAX)))
+        }
     };
     format!("{what} {object}{when}: {because}.")
 }

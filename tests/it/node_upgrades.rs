@@ -203,6 +203,10 @@ fn a_local_volume_without_a_pod_is_lost_too_and_can_be_accepted() {
     let (code, text) =
         dump.run(&format!("what-if upgrade n3 --replace --fail-on stop --accept {accept}"));
     assert!(code == 0 && text.contains("All obstacles are accepted"), "{text}");
+
+    let owners = json!([{"kind": "Pod", "name": "job", "controller": true}]);
+    dump.with("PersistentVolumeClaim", |it| it["metadata"]["ownerReferences"] = owners.clone())
+        .check("--replace", "finishes", &[]);
 }
 
 #[test]

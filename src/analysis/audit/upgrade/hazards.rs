@@ -10,7 +10,6 @@ use crate::analysis::drain::longhorn::{self, LonghornCopies};
 use crate::analysis::explain::renamed;
 use crate::analysis::verdict::LEFT_OUT;
 use crate::analysis::words;
-use crate::model::PodKey;
 use crate::placement::{GroupStanding, State};
 use crate::safety::is_guarded;
 use crate::snapshot::NodeSet;
@@ -141,9 +140,10 @@ impl Upgrade<'_> {
                 }
             }
         }
-        // A database that sleeps has claims, but no pods.
-        for meta in self.objects.persistent_volume_claims.iter().map(|claim| &claim.metadata) {
-            let key = PodKey::new(meta.namespace.clone(), meta.name.clone());
+        // A database that sleeps has claims, but no pods. An ephemeral claim ends with its pod.
+        let claims = self.objects.persistent_volume_claims.iter().map(|claim| &claim.metadata);
+        for meta in claims.filter(|it| it.controller().is_none_or(|owner| owner.kind != "Pod")) {
+            let key = meta.key();
             let volume = volumes.claim(&key).and_then(|claim| volumes.volume(&claim.volume));
             let idle = volume.filter(|it| it.is_local() && view.claim_users(&key) == 0);
             let hosts = idle.map(|it| view.nodes_reaching(it)).filter(|it| it.is_subset(nodes));
