@@ -155,8 +155,9 @@ fn only_first_member(site: &mut Site, claim_age: u32, pod_age: u32) {
     let first = ready(member(0).claim("data-0").on("a1"), true);
     site.set(first.with(|pod| pod.metadata.creation_timestamp = created));
 
-    site.see(Event::upsert(claim("data-1").class("disks").build()));
-    site.set(member(1).uid("new").claim("data-1").gate("later"));
+    // The simulator would bind `data-1` to its old volume, and `db-1` would then only restart.
+    site.see(Event::upsert(claim("new-1").class("disks").build()));
+    site.set(member(1).uid("new").claim("new-1").gate("later"));
     site.set(web("large", "b1").requests(&[("cpu", "8")]));
 }
 
